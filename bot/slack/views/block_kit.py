@@ -277,14 +277,14 @@ def merge_rich_text(drawn: list[Block]) -> list[Block]:
     return merged
 
 
-def _can_merge(first: Block, other: Block) -> bool:
-    is_rich = first.block["type"] == other.block["type"] == "rich_text"
-    return is_rich and len(first.text) + len(other.text) < TEXT_MAX
+def _can_merge(first: Block, second: Block) -> bool:
+    is_rich = first.block["type"] == second.block["type"] == "rich_text"
+    return is_rich and len(first.text) + len(second.text) < TEXT_MAX
 
 
-def _merge(first: Block, other: Block) -> Block:
-    elements = [*_end_line(_elements(first)), *_elements(other)]
-    return Block({"type": "rich_text", "elements": elements}, f"{first.text}\n{other.text}")
+def _merge(first: Block, second: Block) -> Block:
+    elements = [*_end_line(_elements(first)), *_elements(second)]
+    return Block({"type": "rich_text", "elements": elements}, f"{first.text}\n{second.text}")
 
 
 def _end_line(elements: list[Json]) -> list[Json]:

@@ -95,8 +95,8 @@ def _render_step(step: Step, codes: tuple[CodeBlock, ...], language: Language) -
 
 
 def _votes_table(before: Votes, after: Votes) -> Table:
-    def row(name: Text, old: object, other: object) -> tuple[Cell, Cell, Cell]:
-        return (name, _cell(old), _cell(other))
+    def row(name: Text, old: object, new: object) -> tuple[Cell, Cell, Cell]:
+        return (name, _cell(old), _cell(new))
 
     rows = (
         row(PRESENT, before.present, after.present),

@@ -26,7 +26,7 @@ from migrations import versions
 
 # Every command checks the schema, so the check does without Alembic. Revision 0001 is in the file r0001_*.py.
 _REVISIONS = sorted(
-    found[1] for module in iter_modules(versions.__path__) if (found := re.match(r"r(\d+)_", module.name))
+    match[1] for module in iter_modules(versions.__path__) if (match := re.match(r"r(\d+)_", module.name))
 )
 _VERSION_TABLE = table("alembic_version", column("version_num"))
 
