@@ -84,7 +84,7 @@ def overview() -> Iterator[Figure]:
     """Time `overview` against the `status` of the smallest cluster, while the last five clusters are unreachable."""
     lost = _SITES[-5:]
     with _fleet(_SITES) as fleet, ExitStack() as outage:
-        fleet.await_slow_facts(len(_SITES))
+        fleet.await_hourly_facts(len(_SITES))
         outage.enter_context(fleet.unreachable([node for site in lost for node in site.nodes]))
         with counted_execs() as execs:
             end_s = time.monotonic() + 2 * _POLL_S

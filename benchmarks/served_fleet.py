@@ -116,7 +116,7 @@ class Fleet:
         with closing(sqlite3.connect(self.folder / "bot.db")) as database:
             return set(database.execute("SELECT cluster, looked_us FROM sight WHERE looked_us > 0 AND seen != ''"))
 
-    def await_slow_facts(self, count: int) -> None:
+    def await_hourly_facts(self, count: int) -> None:
         """Wait until `count` clusters have had the hourly round for `overview`."""
         query = "SELECT count(*) FROM sight WHERE looked_us > 0 AND cluster LIKE ?"
         for _ in range(_STALLED_S):
@@ -124,7 +124,7 @@ class Fleet:
                 if database.execute(query, [f"{ROW_PREFIX}%"]).fetchone()[0] >= count:
                     return
             time.sleep(1)
-        raise RuntimeError("the slow facts are not read")
+        raise RuntimeError("the hourly facts are not read")
 
     def await_polls(self, count: int) -> None:
         """Wait for `count` more polls, of whichever clusters."""

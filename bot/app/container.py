@@ -268,7 +268,7 @@ def _build_app_home(
     def refresh(name: ClusterName) -> None:
         background.health_monitor.refresh(name)
         if overview and name not in overview.watched:
-            overview.refresh_slow_facts(name)
+            overview.refresh_hourly_facts(name)
 
     return HomePublisher(client, loader, changed, refresh, refresh_pool, now_us, handler.language)
 

@@ -48,7 +48,7 @@ def facts_for_change(declared: Collection[Any]) -> dict[Any, type]:
 
 
 @dataclass(frozen=True)
-class NodeEvidence:
+class FaultEvidence:
     quorum: PerNode[Quorum] = NOT_QUERIED
     members: PerNode[Members] = NOT_QUERIED
     conf: PerNode[CorosyncConf] = NOT_QUERIED

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import replace
 
-from bot.commands.rollout_effects import Schedule
+from bot.commands.rollout_effects import RolloutSchedule
 from bot.core.action import Finding, Severity
 from bot.core.i18n import Text
 from bot.core.plan import Plan
@@ -13,7 +13,7 @@ from bot.core.timeparse import format_timestamp
 from bot.core.units import SECOND_US
 
 
-def with_backup_overlap(plan: Plan, load_schedule: Callable[[], Schedule]) -> Plan:
+def with_backup_overlap(plan: Plan, load_schedule: Callable[[], RolloutSchedule]) -> Plan:
     """Call this before the routine verdict, which the warning decides."""
     if (plan.action, plan.verb) != ("guest", "backup"):
         return plan

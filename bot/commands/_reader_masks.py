@@ -53,7 +53,7 @@ def _for(facts: str, *hidden: str, free_text: str = "") -> dict[str, Masks]:
 
 
 _JOURNALS = "CorosyncLog DaemonLog FenceLog HaLog PmxcfsLog QdeviceLog StorageLog"
-MASKS: dict[str, Masks] = {
+_MASKS: dict[str, Masks] = {
     **dict.fromkeys((_STATE + _HARMLESS_CONFIGURATION).split(), NO_SECRETS),
     **_for("Storages", _COMMENT, _values_except(STORAGE_KEYS)),
     **_for("AcmePlugins", _COMMENT, _values_except("api")),
@@ -106,4 +106,4 @@ UNDECLARED = Masks(
 def declared_masks(fact: type) -> Masks | None:
     """Return None if the fact declares nothing. Masks are not inherited, because a subclass may run another command."""
     masks = vars(fact).get("MASKS")
-    return masks if isinstance(masks, Masks) else MASKS.get(fact.__name__)
+    return masks if isinstance(masks, Masks) else _MASKS.get(fact.__name__)

@@ -125,9 +125,9 @@ def _guest_reads() -> Iterator[AllowedRead]:
     yield _ending_in(RrdHistory, RrdHistory.argv("node", _SAMPLE), "vm|node", _NODE)
     for by_node in (migration.MoveConditions, MigrationSettings, RecoveryState):
         yield _ending_in(by_node, by_node.argv(_SAMPLE), _NODE)
-    for script, bounds in ((migration._QUICK_SCRIPT, ()), (migration._RANGE_SCRIPT, (_NUMBER, _NUMBER))):
+    for script, bounds in ((migration.QUICK_SCRIPT, ()), (migration.RANGE_SCRIPT, (_NUMBER, _NUMBER))):
         yield AllowedRead(migration.MoveConditions, ("sh", "-c", script, "move-conditions"), (_NODE, *bounds))
-    yield AllowedRead(migration.MoveConditions, ("sh", "-c", migration._SHARED_SCRIPT, "move-conditions"), (_NODE,))
+    yield AllowedRead(migration.MoveConditions, ("sh", "-c", migration.SHARED_SCRIPT, "move-conditions"), (_NODE,))
     yield AllowedRead(VolumeSnapshots, VolumeSnapshots.argv(()), repeated=(_DATASET,))
     yield AllowedRead(GuestConfigs, GuestConfigs.argv(), repeated=(_NODE_FOLDER,))
     yield _ending_in(BackupListings, BackupListings.argv(_SAMPLE, "local"), _NODE, _STORAGE)
@@ -157,10 +157,10 @@ def _ceph_reads() -> Iterator[AllowedRead]:
     yield AllowedRead(CephNode, CephNode.argv(_SAMPLE)[:-1], repeated=(_NODE,))
     yield AllowedRead(CephDaemonKeys, CephDaemonKeys.argv())
     # The usual queries with a longer time limit.
-    yield AllowedRead(CephStatus, CephStatus.argv(outage_facts._CEPH_TIMEOUT_S))
-    yield AllowedRead(CephStatus, (*ceph_removal._PATIENT_CLIENT, "status", "--format", "json"))
+    yield AllowedRead(CephStatus, CephStatus.argv(outage_facts.CEPH_TIMEOUT_S))
+    yield AllowedRead(CephStatus, (*ceph_removal.PATIENT_CLIENT, "status", "--format", "json"))
     for query in (maps.CephOsdMap, maps.CephMonMap, maps.CephMdsMap, maps.CephPlacementGroups, CephCrushMap):
-        yield AllowedRead(query, (*ceph_removal._PATIENT_CLIENT, *query.ARGV[len(maps.CEPH_CLIENT) :]))
+        yield AllowedRead(query, (*ceph_removal.PATIENT_CLIENT, *query.ARGV[len(maps.CEPH_CLIENT) :]))
 
 
 def _qdevice_reads() -> Iterator[AllowedRead]:

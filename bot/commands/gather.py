@@ -10,7 +10,7 @@ from hashlib import sha256
 from itertools import islice
 from typing import Any, Protocol, get_args, get_origin, runtime_checkable
 
-from bot.cluster._node_faults import NodeEvidence, facts_for_change
+from bot.cluster._node_faults import FaultEvidence, facts_for_change
 from bot.cluster.fitness import Fitness
 from bot.cluster.ha.config import HaResources
 from bot.cluster.ha.status import Ha
@@ -317,7 +317,7 @@ class FactCollector:
         reads: dict[Any, Any] = self._read_per_node(per_node, getattr(facts, "_SHARED_FACTS", None))
         self._confirm_missing_ha_status(reads)
         if per_node:
-            self.fitness = self._assess(NodeEvidence.from_reads(reads))
+            self.fitness = self._assess(FaultEvidence.from_reads(reads))
             self.clocks = reads.get(PerNode[Clock], NOT_QUERIED)
         order = self._responsive_first(reads)
         reads |= {kind: self._read_single(kind, order) for kind in dict.fromkeys(initial) if kind not in per_node}
@@ -365,9 +365,9 @@ class FactCollector:
             present = [parsed for _, parsed in answers if parsed.by_node]
             reads[PerNode[Ha]] = _merged([reads[PerNode[Ha]], *present])
 
-    def _assess(self, evidence: NodeEvidence) -> Fitness:
+    def _assess(self, evidence: FaultEvidence) -> Fitness:
         if self.is_for_change and evidence.followup_reads():
-            evidence = self.gather_followups(evidence, NodeEvidence.followup_reads)
+            evidence = self.gather_followups(evidence, FaultEvidence.followup_reads)
         return evidence.assess()
 
     def _load_record(self) -> tuple[LoadedMeasures | None, OpenMeasures]:

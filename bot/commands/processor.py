@@ -49,7 +49,7 @@ from bot.commands.phrases.matcher import has_word_as_name, interpret
 from bot.commands.resolver import KnownNames, UnresolvedNodeError, resolve
 from bot.commands.result import LocalChange, Proposal, ReplanResult, Response
 from bot.commands.rollout_child import ChildPlanner, with_newer_packages
-from bot.commands.rollout_effects import Schedule, with_rollout_effects
+from bot.commands.rollout_effects import RolloutSchedule, with_rollout_effects
 from bot.commands.rollout_plan import with_scope
 from bot.commands.rollout_window import is_rollout, pin_window, pinned_line
 from bot.commands.suggestions import add_suggestions
@@ -184,7 +184,7 @@ class CommandProcessor:
     power_offs_of: Callable[[ClusterName], dict[str, Json]] = lambda _cluster: {}
     shell_only: frozenset[str] = frozenset()
     known_guests: Callable[[ClusterName], Mapping[int, str]] = lambda _cluster: {}
-    schedule_of: Callable[[ClusterName], Schedule] = lambda _cluster: Schedule()
+    schedule_of: Callable[[ClusterName], RolloutSchedule] = lambda _cluster: RolloutSchedule()
 
     def process(self, line: str, who: User, channel: str | None = None, track: CollectorHook | None = None) -> Response:
         """Process a command line. Refusals are returned as responses; any exception is a bug."""

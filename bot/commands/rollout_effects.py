@@ -10,7 +10,7 @@ from bot.approvals.repository import RequestRepository
 from bot.approvals.request import Request, State
 from bot.approvals.requirements import ApprovalRequirements
 from bot.approvals.rollout_outcomes import first_start_us, node_runs
-from bot.cluster.operations.rollout.failed_guests import RUNNING_KEY, FailureFacts, has_failed_since
+from bot.cluster.operations.rollout.failed_guests import RUNNING_KEY, FailedGuestFacts, has_failed_since
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.model import ClusterModel
 from bot.cluster.placement.obstacles import migration_obstacle
@@ -57,21 +57,21 @@ class _Rollout:
 
 
 @dataclass(frozen=True)
-class Schedule:
+class RolloutSchedule:
     """A cluster's approved rollouts at `now_us`, without those that are held."""
 
     rollouts: Sequence[_Rollout] = ()
     now_us: int = 0
 
 
-def load_schedule(requests: RequestRepository, cluster: str) -> Schedule:
+def load_schedule(requests: RequestRepository, cluster: str) -> RolloutSchedule:
     rollouts = []
     for parent in find_schedule(requests, cluster):
         children = node_runs(requests.children(parent.id))
         is_held = not children and requests.find_holding_rollout(parent)
         if parent.plan.scope and not is_held and not parent.stop_by:
             rollouts.append(_Rollout(parent, parent.plan.scope, children))
-    return Schedule(rollouts, requests.clock_us())
+    return RolloutSchedule(rollouts, requests.clock_us())
 
 
 def may_change_node_plans(plan: Plan) -> bool:
@@ -97,7 +97,7 @@ def describe_new_halt(approved: Plan, now: Plan) -> Text | None:
 
 
 def with_rollout_effects(
-    plan: Plan, requirements: ApprovalRequirements, schedule: Schedule, facts: Any, collector: FactCollector
+    plan: Plan, requirements: ApprovalRequirements, schedule: RolloutSchedule, facts: Any, collector: FactCollector
 ) -> Plan:
     """Put the findings about rollouts first. The plan must have its routine verdict."""
     latest_start_us = schedule.now_us + (requirements.approve_within_s + requirements.execute_within_s) * SECOND_US
@@ -141,7 +141,7 @@ def _describe_effect(
 def _check_failed_guests(plan: Plan, rollout: _Rollout, facts: Any, collector: FactCollector) -> Iterator[Finding]:
     if rollout.begun_us is None:
         return
-    evidence = collector.gather_more(FailureFacts, facts, lambda _fact, _node: True, lambda _facts: {})
+    evidence = collector.gather_more(FailedGuestFacts, facts, lambda _fact, _node: True, lambda _facts: {})
     for stored in _list_guests(plan):
         for vmid in (stored["vmid"], *map(int, stored.get("moves_along", ()))):
             guest = facts.model.guest(vmid)

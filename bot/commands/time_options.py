@@ -37,14 +37,14 @@ def find_times(line: str) -> Iterator[FreeTextSpan]:
                 yield FreeTextSpan((f"{name}={value}",), value, *option.span())
             continue
         name = (option["name"] or option["key"]).lower()
-        value, end = _value(line, option.end(), _ACCEPTS[name])
+        value, end = read_time_value(line, option.end(), _ACCEPTS[name])
         if _VALUE.fullmatch(value) and not re.fullmatch(r"[\w.,:/+@-]*", line[option.end() : end], re.ASCII):
             name = f"--{name}" if option["dash"] else name
             words = (name, value) if (option["glue"] or "").isspace() else (f"{name}={value}",)
             yield FreeTextSpan(words, value, option.start(), end)
 
 
-def _value(line: str, start: int, accepts: Callable[[str], object]) -> tuple[str, int]:
+def read_time_value(line: str, start: int, accepts: Callable[[str], object]) -> tuple[str, int]:
     """Return the longest valid value and its end. It includes any later word about time, so that an error names it."""
     words: list[str] = []
     ends = [start]

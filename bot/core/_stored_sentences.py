@@ -15,7 +15,7 @@ from bot.core.suggestion import Suggestion
 
 
 @dataclass(frozen=True)
-class StoredSentence:
+class _StoredSentence:
     """Every template in which a release has stored one message.
 
     The methods also take `current`, the message as the bot writes it now. Its bound values must match; any other
@@ -50,18 +50,18 @@ class StoredSentence:
 
 
 # The phases of a plan, since 0.2.0.
-REBOOT_PHASE = StoredSentence(("Reboot once",))
-RECOVERY_PHASE = StoredSentence(("Wait for recovery",))
+REBOOT_PHASE = _StoredSentence(("Reboot once",))
+RECOVERY_PHASE = _StoredSentence(("Wait for recovery",))
 
 # Why a rollout ended, since 0.4.0.
-SOAK_NOT_PASSED = StoredSentence(("{node} did not pass its soak. {why}",))
-NODE_NOT_BACK = StoredSentence(("{node} is unreachable or has dropped out of the cluster",))
+SOAK_NOT_PASSED = _StoredSentence(("{node} did not pass its soak. {why}",))
+NODE_NOT_BACK = _StoredSentence(("{node} is unreachable or has dropped out of the cluster",))
 
 # The output of a BMC step, since 0.5.0.
-POWER_UNCHANGED = StoredSentence(("No request was needed", "Aucune requête n'était nécessaire"))
+POWER_UNCHANGED = _StoredSentence(("No request was needed", "Aucune requête n'était nécessaire"))
 
 # The advice of an incident: in 0.2.0, and since 0.3.0.
-FENCING_ADVICE = StoredSentence(
+FENCING_ADVICE = _StoredSentence(
     (
         (
             "Fencing {node} and recovery normally take two to three minutes. Do not start the guests by hand. "
@@ -75,7 +75,7 @@ FENCING_ADVICE = StoredSentence(
 )
 
 # The advice for a node that is off and only needs power.
-POWER_ON_ADVICE = StoredSentence(("To start it: /pve-cluster power on {node}",))
+POWER_ON_ADVICE = _StoredSentence(("To start it: /pve-cluster power on {node}",))
 
 # The headline in a health snapshot of 0.1.0. Later releases store its code.
 STANDALONE = "Not in a cluster: the nodes that answered stand alone"

@@ -18,7 +18,7 @@ from bot.core.plan import CERTIFIED_KEY, Host
 from bot.services._measure_document import Document, encode
 from bot.services._measure_record import MeasureRecord, get_readable, load_record
 
-log = structlog.get_logger()
+_logger = structlog.get_logger()
 _ATTEMPTS = 5
 
 
@@ -49,7 +49,7 @@ class ClusterRecords:
     def _log_damage(self, name: str, damage: RecordDamage | None) -> None:
         if damage and not damage.is_settled and self._logged_damage.get(name) != damage:
             self._logged_damage[name] = damage
-            log.error("the record of open measures is damaged", cluster=name)
+            _logger.error("the record of open measures is damaged", cluster=name)
 
     def hosts_of(self, name: str) -> set[str]:
         if name not in self._hosts:
@@ -73,7 +73,7 @@ class ClusterRecords:
             document = replace(records[old].document, hosts=tuple(sorted(self.hosts_of(new))))
             rows[new] = replace(records[new].stored, text=encode(document))
         if self.requests.store_measures(*rows.values()):
-            log.info("open measures moved to the renamed clusters", renamed=new_names)
+            _logger.info("open measures moved to the renamed clusters", renamed=new_names)
         return True
 
     def _find_renames(self, records: Mapping[str, MeasureRecord]) -> dict[str, str]:
@@ -88,7 +88,7 @@ class ClusterRecords:
             if heirs:
                 new_names[old] = heirs[0]
             elif old not in self.clusters and records[old].measures != NO_MEASURES:
-                log.warning("a cluster with open measures is no longer in the config", cluster=old)
+                _logger.warning("a cluster with open measures is no longer in the config", cluster=old)
         return new_names
 
     def _recorded_hosts(self, record: MeasureRecord) -> set[str]:

@@ -13,7 +13,7 @@ from bot.core.units import MINUTE_US
 _MAX_DELAY_US = 12 * 60 * MINUTE_US  # after that, the next post is closer
 
 
-class DailyPostRepository(Protocol):
+class _DailyPostRepository(Protocol):
     def is_queued(self, channel: str, due_us: int) -> bool: ...
 
     def queue(self, channel: str, due_us: int, messages: Sequence[OutboundMessage]) -> None:
@@ -32,7 +32,7 @@ class DailyPost:
 
     channel: str
     times: Sequence[DailyTime]
-    posts: DailyPostRepository
+    posts: _DailyPostRepository
     is_polled: Callable[[], bool]
     render: Callable[[], Sequence[OutboundMessage]]
     now_us: Callable[[], int]

@@ -36,7 +36,7 @@ REWORDED = Text("Reworded for {node}", "Reformulé pour {node}").format(node="pv
 
 
 def test_table_has_each_current_wording():
-    assert {*CURRENT} == {entry for entry in vars(table).values() if isinstance(entry, table.StoredSentence)}
+    assert {*CURRENT} == {entry for entry in vars(table).values() if isinstance(entry, table._StoredSentence)}
     for sentence, message in CURRENT.items():
         suggestion = message.values.get("suggestion")
         wording = message.en.replace("{suggestion}", f"/pve-cluster {suggestion.template}" if suggestion else "")

@@ -13,7 +13,7 @@ from bot.cluster.packages.repositories import LISTS, REFRESH_OK, Repositories
 from bot.cluster.pve.task_history import TaskHistory
 from bot.commands.processor import Cluster
 from bot.core.action import Severity
-from bot.services._overview.slow_facts import read_slow_facts
+from bot.services._overview.slow_facts import read_hourly_facts
 from tests.cluster.backups.test_watch import poll
 from tests.field.test_failed_tasks import TaskSite, quotes, target_of
 from tests.support import backup_site
@@ -65,7 +65,7 @@ def warnings(site, **options):
     if any(issue.code in FAILURE_CODES for issue in snapshot.troubles):
         places |= {"alert", "overview"}
     figures = SimpleNamespace(responding={"pve01", "pve02", "pve03"}, guest_names="", nodes=())
-    if read_slow_facts(Cluster("lab", site, **options).background_collector(), figures, 1).failures:
+    if read_hourly_facts(Cluster("lab", site, **options).background_collector(), figures, 1).failures:
         places.add("overview")
     return places
 

@@ -11,10 +11,10 @@ from bot.app.factories.approvals import with_snoozes
 from bot.commands.policy import Rule
 from bot.commands.processor import Cluster, CommandProcessor
 from bot.core.action import Risk
-from bot.services._overview.slow_facts import SlowFacts, load_slow_facts
+from bot.services._overview.slow_facts import HourlyFacts, load_hourly_facts
 from bot.services.clock import now_us
 from bot.store import SqlLedger, SqlSnapshotRepository, SqlSnoozeRepository
-from bot.store.repositories._slow_facts import SqlSlowFacts
+from bot.store.repositories._slow_facts import SqlHourlyFacts
 from tests.field.test_failed_tasks import TaskSite, quotes
 from tests.field.test_failure_agreement import EVERYWHERE, FULL, Site, backup, twice, warnings
 from tests.services.monitoring.test_snooze_handler import ACTIONS, ALICE, BOB
@@ -82,11 +82,11 @@ def test_health_watch_loads_the_dismissals(engine):
 
 
 def test_overview_reads_the_tasks_again(engine):
-    repository = SqlSlowFacts(engine, now_us)
+    repository = SqlHourlyFacts(engine, now_us)
     repository.claim("lab", 0)
-    repository.store("lab", now_us(), SlowFacts(failures=1).encode())
+    repository.store("lab", now_us(), HourlyFacts(failures=1).encode())
     dismiss(Site(tasks=twice("qmclone:100", "timeout")), engine, "all")
-    assert load_slow_facts(repository, now_us())["lab"].is_superseded
+    assert load_hourly_facts(repository, now_us())["lab"].is_superseded
 
 
 @pytest.mark.parametrize("selector", [{"risks": frozenset({Risk.CHANGE})}, {"actions": frozenset({"snooze"})}])

@@ -183,7 +183,7 @@ def test_unwatched_clusters_are_read_in_parallel_and_fail_alone(engine):
     assert levels == [("c", "unknown"), ("a", "good"), ("b", "good")]
 
 
-def test_replicas_read_slow_facts_once_an_hour(engine):
+def test_replicas_read_hourly_facts_once_an_hour(engine):
     nodes = Nodes()
     for minutes, reads in ((0, 3), (59, 3), (61, 6)):
         replica = Fleet(engine, lab=nodes)
@@ -194,8 +194,8 @@ def test_replicas_read_slow_facts_once_an_hour(engine):
 
 def test_slow_read_excludes_another_but_not_a_poll(engine):
     service = Fleet(engine, lab=Nodes()).service
-    assert service.slow_facts.claim("lab", 0)
-    assert not service.slow_facts.claim("lab", 0)
+    assert service.hourly_facts.claim("lab", 0)
+    assert not service.hourly_facts.claim("lab", 0)
     assert service.monitor.snapshots.take("lab", MINUTE_US)
     assert list(service.monitor.snapshots.states()) == ["lab"]
 
@@ -339,8 +339,8 @@ def test_wide_snooze_is_shown_once_in_full_and_short_sections(engine, key, is_he
     snapshot = fleet.poll("c0")
     for name in names[1:]:
         fleet.keep(name, snapshot)
-        fleet.service.slow_facts.claim(name, 0)
-        fleet.service.slow_facts.store(name, *fleet.service.slow_facts.load()["c0"])
+        fleet.service.hourly_facts.claim(name, 0)
+        fleet.service.hourly_facts.store(name, *fleet.service.hourly_facts.load()["c0"])
     snooze(fleet, "c5", key)
     for report in (fleet.ask(), fleet.ask("overview --cluster c5")):
         assert report.level is (Severity.GOOD if is_healthy else Severity.BAD)
@@ -363,15 +363,15 @@ def test_thirty_clusters_fit_and_every_broken_one_has_a_button(engine, broken_co
     clusters = samples.service.monitor.clusters
     clusters["good"] = replace(clusters["good"], backup_exemptions=BackupExemptions(all=True))
     snapshots = {name: samples.poll(name) for name in ("good", "bad")}
-    at_us, text = samples.service.slow_facts.load()["good"]
+    at_us, text = samples.service.hourly_facts.load()["good"]
     up_to_date = json.dumps({**json.loads(text), "updates": dict.fromkeys(THREE.nodes, 0)})
     names = [f"c{number:02}" for number in range(30)]
     broken = names[-broken_count:]
     fleet = Fleet(engine, **dict.fromkeys(names, Nodes()))
     for name in names:
         fleet.keep(name, snapshots["bad" if name in broken else "good"])
-        fleet.service.slow_facts.claim(name, 0)
-        fleet.service.slow_facts.store(name, at_us, up_to_date)
+        fleet.service.hourly_facts.claim(name, 0)
+        fleet.service.hourly_facts.store(name, at_us, up_to_date)
     report = fleet.ask()
     assert [section.cluster for section in report.sections][:broken_count] == broken
     messages = split_messages(render_report(report, "fr", ""), "fr")
@@ -512,9 +512,9 @@ def test_long_command_stays_in_the_text(engine):
 def test_unknown_need_for_a_reboot_leaves_the_updates_known(engine):
     fleet = Fleet(engine, lab=Nodes())
     fleet.poll()
-    at_us, text = fleet.service.slow_facts.load()["lab"]
-    fleet.service.slow_facts.claim("lab", at_us)
-    fleet.service.slow_facts.store(
+    at_us, text = fleet.service.hourly_facts.load()["lab"]
+    fleet.service.hourly_facts.claim("lab", at_us)
+    fleet.service.hourly_facts.store(
         "lab", at_us, json.dumps({**json.loads(text), "reboots": dict.fromkeys(THREE.nodes)})
     )
     assert first(fleet.stored())["health"] == "3 nodes have updates · Need for a reboot unknown on 3 nodes"

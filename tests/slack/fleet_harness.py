@@ -47,14 +47,14 @@ class Fleet:
     def poll(self, first, *alike):
         """Read one cluster, and store the same observations for the others."""
         self.overview.monitor.refresh(first)
-        self.overview.refresh_slow_facts(first)
+        self.overview.refresh_hourly_facts(first)
         snapshot = self.snapshots.last()[first]
-        slow_facts = self.overview.slow_facts
-        stored = slow_facts.load().get(first)
+        hourly_facts = self.overview.hourly_facts
+        stored = hourly_facts.load().get(first)
         for name in alike:
             self.keep(name, snapshot)
-            if stored and slow_facts.claim(name, 0):
-                slow_facts.store(name, *stored)
+            if stored and hourly_facts.claim(name, 0):
+                hourly_facts.store(name, *stored)
 
     def keep(self, name, snapshot):
         lease = self.snapshots.take(name, 0)

@@ -23,7 +23,7 @@ from bot.slack.api.client import async_client
 from bot.slack.handlers.app_home import REFRESH_INTERVAL_US, HomePublisher, register_home_handler
 from bot.slack.views.home_data import HomeLoader
 from bot.store import SqlSnapshotRepository
-from bot.store.repositories._slow_facts import SqlSlowFacts
+from bot.store.repositories._slow_facts import SqlHourlyFacts
 from tests.demo.slack.helpers import sim, until
 from tests.slack.harness import SlackHarness
 from tests.support.simulated_nodes import SimulatedNodes
@@ -56,7 +56,7 @@ class HomeHarness:
         actions = {**made.handler.workflow.actions, **load_actions(), OVERVIEW.name: OVERVIEW}
         processor = replace(made.handler.workflow, clusters=clusters, actions=actions)
         glass = lambda: BreakGlassPolicy(made.approvals.glass_group, made.requests.unreviewed())  # noqa: E731 - one use
-        overview = OverviewService(processor, health_monitor, SqlSlowFacts(slack.engine, now), {})
+        overview = OverviewService(processor, health_monitor, SqlHourlyFacts(slack.engine, now), {})
         source = HomeLoader(
             processor, made.requests, snapshots, made.audit, slack.directory.who, glass, overview=overview
         )

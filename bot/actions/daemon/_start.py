@@ -11,7 +11,7 @@ from bot.actions.daemon._rejoin import DIAGNOSE, check_rejoin
 from bot.actions.daemon._selection import find_hung_pmxcfs, select_units
 from bot.actions.daemon._start_report import check_not_started, find_errors, name_units, report_start
 from bot.actions.daemon._start_step import start_units
-from bot.actions.daemon.facts import Facts, _cluster_reads, _unit_name
+from bot.actions.daemon.facts import Facts, cluster_reads, unit_name
 from bot.actions.daemon.report import DISABLED, ENABLE
 from bot.cluster.host._cluster_units import FIREWALL, GUESTS, LRM, QDEVICE, RRDCACHED, SCHEDULER, STARTABLE
 from bot.cluster.host.services import COROSYNC, CRM, PMXCFS, RESTARTABLE
@@ -29,7 +29,7 @@ class _UnitName(str):
     SHOWN: ClassVar = "UNIT"
 
     def __new__(cls, word: str) -> Self:
-        unit = _unit_name(word)
+        unit = unit_name(word)
         if unit not in STARTABLE:
             text = {COROSYNC: _IS_COROSYNC, GUESTS: _IS_GUESTS}.get(unit, _UNKNOWN)
             raise UserError(text.format(unit=truncate(unit), known=", ".join(STARTABLE)))
@@ -50,12 +50,12 @@ def _units(args: _Args, facts: Facts) -> tuple[str, ...]:
 def _followup_reads(args: _Args, facts: Facts) -> FollowupReads:
     if args.node not in facts.units.by_node or args.node not in facts.identity.by_node:
         return {}
-    return _cluster_reads(args.node, facts.started_units or _units(args, facts), facts)
+    return cluster_reads(args.node, facts.started_units or _units(args, facts), facts)
 
 
 def _check(args: _Args, facts: Facts) -> list[Finding]:
     node = args.node
-    if refusal := restart._refuse_node(node, args.unit or _SERVICES, facts, facts.units):
+    if refusal := restart.refuse_node(node, args.unit or _SERVICES, facts, facts.units):
         return [refusal]
     if args.unit and args.unit not in facts.units.by_node[node].by_name:
         return [blocker(restart.NOT_INSTALLED.format(node=node, unit=args.unit))]

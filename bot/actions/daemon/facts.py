@@ -37,7 +37,7 @@ from bot.core.names import NodeName, truncate
 from bot.core.overrides import AcceptedRisks
 
 
-def _unit_name(word: str) -> str:
+def unit_name(word: str) -> str:
     unit = word.lower().removesuffix(".service")
     return PMXCFS if unit == "pmxcfs" else unit
 
@@ -48,7 +48,7 @@ class DaemonName(str):
     SHOWN: ClassVar = "|".join((*RESTARTABLE, PMXCFS))
 
     def __new__(cls, word: str) -> Self:
-        unit = _unit_name(word)
+        unit = unit_name(word)
         if unit not in STARTABLE:
             text = IS_COROSYNC if unit == COROSYNC else UNKNOWN
             raise UserError(text.format(unit=truncate(unit), known=", ".join((*RESTARTABLE, PMXCFS))))
@@ -150,7 +150,7 @@ def followup_reads(args: Args, facts: Facts) -> FollowupReads:
         return {}
     reads = {"bystanders": {args.node: Bystanders.argv(args.unit)}} if service.is_running else {}
     if args.unit == PMXCFS:
-        return {**reads, **_cluster_reads(args.node, [PMXCFS], facts)}
+        return {**reads, **cluster_reads(args.node, [PMXCFS], facts)}
     reads["jobs"] = {args.node: ShutdownJobs.ARGV}
     if not service.is_running:
         return {**reads, "log": {args.node: DaemonLog.argv(args.unit)}}
@@ -163,7 +163,7 @@ def followup_reads(args: Args, facts: Facts) -> FollowupReads:
     return reads
 
 
-def _cluster_reads(node: NodeName, units: Sequence[str], facts: Facts) -> FollowupReads:
+def cluster_reads(node: NodeName, units: Sequence[str], facts: Facts) -> FollowupReads:
     """Read /etc/pve only where it has just answered."""
     mounted = list(filter(facts.has_pmxcfs, facts.members.by_node))
     source = sorted(mounted, key=lambda peer: (not facts.members.by_node[peer].quorate, peer == node))[:1]

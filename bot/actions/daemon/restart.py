@@ -19,12 +19,12 @@ from bot.core.names import NodeName
 
 def check(args: Args, facts: Facts) -> list[Finding]:
     is_daemon = args.unit in RESTARTABLE
-    if refusal := _refuse_node(args.node, args.unit, facts, facts.daemons if is_daemon else facts.units):
+    if refusal := refuse_node(args.node, args.unit, facts, facts.daemons if is_daemon else facts.units):
         return [refusal]
     return _check_unit(args, facts) if is_daemon else _check_cluster_service(args, facts)
 
 
-def _refuse_node(node: NodeName, unit: str | Text, facts: Facts, states: PerNode[Any]) -> Finding | None:
+def refuse_node(node: NodeName, unit: str | Text, facts: Facts, states: PerNode[Any]) -> Finding | None:
     if why := facts.identity.errors.get(node) or states.errors.get(node):
         return blocker(UNREADABLE.format(node=node, unit=unit, why=why))
     if node not in facts.identity.by_node:

@@ -46,7 +46,7 @@ def _migration(args: MigrateArgs, guest: Selected, earlier: _Moves = ()) -> _Mig
     return _Migration(Args(guest.node, to=to, accept=args.accept), guest.facts, vmid=guest.id, earlier=earlier)
 
 
-def _place(args: MigrateArgs, facts: Facts, earlier: _Moves = ()) -> tuple[Selected, Placement]:
+def select_and_place(args: MigrateArgs, facts: Facts, earlier: _Moves = ()) -> tuple[Selected, Placement]:
     guest = select(args, facts)
     return guest, place_guests(_migration(args, guest, earlier))
 
@@ -108,14 +108,14 @@ def _describe(guest: Selected, plan: Placement) -> Iterator[Finding]:
 
 
 def plan(args: MigrateArgs, facts: Facts, earlier: _Moves = ()) -> tuple[Step, ...]:
-    guest, placed = _place(args, facts, earlier)
+    guest, placed = select_and_place(args, facts, earlier)
     ((group, target),) = placed.steps
     return migration_steps(placed.evac, group, target, [binding.identity_guard(guest)])
 
 
 def preconditions(args: MigrateArgs, facts: Facts, earlier: _Moves = ()) -> dict[str, Json]:
     """Add the target, and for each guest that moves along whether it runs."""
-    guest, placed = _place(args, facts, earlier)
+    guest, placed = select_and_place(args, facts, earlier)
     partners: dict[str, Json] = {str(mover.id): mover.runs for mover, _ in placed.moves if mover.id != guest.id}
     avoided = facts.placement.preconditions(placed.homes)
     return (
@@ -124,7 +124,7 @@ def preconditions(args: MigrateArgs, facts: Facts, earlier: _Moves = ()) -> dict
 
 
 def summarize(args: MigrateArgs, facts: Facts) -> Text:
-    guest, placed = _place(args, facts)
+    guest, placed = select_and_place(args, facts)
     return SUMMARY.format(guest=guest.label, node=guest.node, target=placed.homes[guest.id])
 
 

@@ -21,7 +21,7 @@ from bot.core.names import NodeName
 
 COPIES_KEY = "ceph_copies"
 # The usual reads give up after two or five seconds. A node that has just taken over guests can need longer.
-_PATIENT_CLIENT = ("timeout", "-k", "1", "15", "ceph")
+PATIENT_CLIENT = ("timeout", "-k", "1", "15", "ceph")
 
 
 @dataclass(frozen=True)
@@ -135,7 +135,7 @@ def followup_facts(args: Args, removal: Removal) -> FollowupReads:
         "mds": CephMdsMap.ARGV,
         **({"groups": CephPlacementGroups.ARGV} if args.ceph and ceph.has_manager else {}),
     }
-    reads = {name: (*_PATIENT_CLIENT, *argv[len(CEPH_CLIENT) :]) for name, argv in queries.items()}
+    reads = {name: (*PATIENT_CLIENT, *argv[len(CEPH_CLIENT) :]) for name, argv in queries.items()}
     reads |= {"conf": CephConf.ARGV, "daemon_keys": CephDaemonKeys.argv()}
     return followups_in("ceph_maps", {name: {ceph.executor: argv} for name, argv in reads.items()})
 

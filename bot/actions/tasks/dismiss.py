@@ -12,7 +12,7 @@ from bot.core.i18n import Text, UserError
 from bot.core.names import truncate
 
 _EVERYTHING = "all"
-_PERIOD = tasks.Args(days=tasks._Days("35"))  # as long as `backups` reports a failure
+_PERIOD = tasks.Args(days=tasks.Days("35"))  # as long as `backups` reports a failure
 
 
 @dataclass(frozen=True)

@@ -31,7 +31,7 @@ DEFAULT_DAYS = 7
 DAY_S = 86_400
 
 
-class _Days(Number):
+class Days(Number):
     """A number of days, or a duration such as `2 weeks`."""
 
     def __new__(cls, word: str) -> Self:
@@ -42,7 +42,7 @@ class _Days(Number):
 class Args:
     guest: GuestSelector | None = None
     node: NodeName | None = field(default=None, kw_only=True)
-    days: _Days | None = field(default=None, kw_only=True)
+    days: Days | None = field(default=None, kw_only=True)
     all: bool = field(default=False, kw_only=True)
 
 
@@ -79,7 +79,7 @@ def followup_reads(args: Args, facts: Facts) -> FollowupReads:
     mounted = {node: members for node, members in facts.members.by_node.items() if members.mounted}
     readers = sorted(mounted, key=lambda node: not mounted[node].quorate)[:1]
     backups = stuck_tasks.backup_reads(facts.history.by_node)
-    tasks = _failure_facts(args, facts)
+    tasks = select_failures(args, facts)
     of_guests = {failure.node for failure in tasks.all_failures if failure.vmid or failure.task.type == BACKUP}
     of_services = {failure.node for failure in tasks.unresolved if failure.operation == SERVICE}
     of_certificates = {failure.node for failure in tasks.unresolved if failure.operation == CERTIFICATE}
@@ -104,7 +104,7 @@ def followup_reads(args: Args, facts: Facts) -> FollowupReads:
     }
 
 
-def _failure_facts(args: Args, facts: Facts) -> FailuresInPeriod:
+def select_failures(args: Args, facts: Facts) -> FailuresInPeriod:
     return FailuresInPeriod(
         PerNode({**facts.peer_history.by_node, **facts.history.by_node}, {}),
         facts.logs,

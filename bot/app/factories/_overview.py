@@ -1,4 +1,4 @@
-"""Build the service behind `overview`, and the task that refreshes its slow facts."""
+"""Build the service behind `overview`, and the task that refreshes its hourly facts."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from bot.core.units import SECOND_US
 from bot.services._overview.service import OverviewService
 from bot.services.clock import now_us
 from bot.services.periodic import ParallelTask, PeriodicTask
-from bot.store.repositories._slow_facts import SqlSlowFacts
+from bot.store.repositories._slow_facts import SqlHourlyFacts
 
 _CHECK_EVERY_S = 10
 _REFRESH_THREADS = 2
@@ -36,7 +36,7 @@ def build_overview(
     snapshots = store.SqlSnapshotRepository(engine, clock)
     # This monitor watches no cluster, so it never notifies.
     monitor = SafetyFactory(processor, requests).build_monitor({}, snapshots, lambda *_alert: "", heartbeats={})
-    return OverviewService(processor, monitor, SqlSlowFacts(engine, clock), watched)
+    return OverviewService(processor, monitor, SqlHourlyFacts(engine, clock), watched)
 
 
 def build_refresh_task(service: OverviewService) -> PeriodicTask:

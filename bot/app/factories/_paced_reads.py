@@ -7,18 +7,18 @@ from collections.abc import Callable, Sequence
 from bot.connectors.ssh.messages import COMMAND_TIMEOUT
 from bot.core.action import CommandResult, NodeUnreachableError, RemoteCommand
 
-Answer = CommandResult | NodeUnreachableError
+_Answer = CommandResult | NodeUnreachableError
 _READS_AT_ONCE = 8
 _MAX_HUNG_READS = 2
 
 
-def ask_paced(ask: Callable[[Sequence[RemoteCommand]], list[Answer]], calls: Sequence[RemoteCommand]) -> list[Answer]:
+def ask_paced(ask: Callable[[Sequence[RemoteCommand]], list[_Answer]], calls: Sequence[RemoteCommand]) -> list[_Answer]:
     """Send a few reads at a time, and repeat alone each one that times out.
 
     Reads that also time out alone are not waiting for the CPU but for something like a blocked /etc/pve. The rest then
     go out together, so that their timeouts do not add up.
     """
-    answers: list[Answer] = []
+    answers: list[_Answer] = []
     hung_reads = 0
     while pending := calls[len(answers) :]:
         batch = pending[:_READS_AT_ONCE] if hung_reads < _MAX_HUNG_READS else pending
@@ -33,5 +33,5 @@ def ask_paced(ask: Callable[[Sequence[RemoteCommand]], list[Answer]], calls: Seq
     return answers
 
 
-def is_timeout(answer: Answer) -> bool:
+def is_timeout(answer: _Answer) -> bool:
     return isinstance(answer, NodeUnreachableError) and answer.text.code == COMMAND_TIMEOUT.code

@@ -22,7 +22,7 @@ from bot.core.names import NodeName
 from bot.core.step_ticket import unit_name
 
 
-class Origin(StrEnum):
+class TaskOrigin(StrEnum):
     """What started a task. With `USER`, the Proxmox user is known, and perhaps a systemd unit."""
 
     USER = "user"
@@ -35,10 +35,10 @@ class Origin(StrEnum):
 
 
 _SERVICES = {
-    "pve-ha-lrm.service": Origin.HA,
-    "pve-guests.service": Origin.NODE,
-    "qmeventd.service": Origin.REBOOT,  # qemu-server 9.2.6, CLI/qm.pm: cleanup
-    "pvescheduler.service": Origin.JOB,
+    "pve-ha-lrm.service": TaskOrigin.HA,
+    "pve-guests.service": TaskOrigin.NODE,
+    "qmeventd.service": TaskOrigin.REBOOT,  # qemu-server 9.2.6, CLI/qm.pm: cleanup
+    "pvescheduler.service": TaskOrigin.JOB,
 }
 _API_DAEMONS = frozenset({"pvedaemon.service", "pveproxy.service"})  # they act for whoever logged in
 _LOGIN = re.compile(r"session-\w+\.scope|user@\d+\.service|(?:sshd?|(?:serial-)?getty)(?:@.*)?\.service")
@@ -59,7 +59,7 @@ class TaskRecord:
 
     node: NodeName
     task: TaskEntry
-    origin: Origin
+    origin: TaskOrigin
     target: str = ""
     ha_task: TaskEntry | None = None
     migration_source: str = ""
@@ -99,7 +99,7 @@ def attribute_tasks(scope: TaskScope, facts: TaskFacts) -> list[TaskRecord]:
 
 def _is_job(record: TaskRecord) -> bool:
     """Scheduled backups would push everything else off the page. `backups` reports them."""
-    return record.origin is Origin.JOB and record.operation == "backup"
+    return record.origin is TaskOrigin.JOB and record.operation == "backup"
 
 
 def _is_in_scope(record: TaskRecord, scope: TaskScope) -> bool:
@@ -112,18 +112,18 @@ def attribute_task(task: TaskEntry, node: NodeName, facts: TaskFacts) -> TaskRec
     unit = facts.units.by_node.get(node, TaskUnits()).by_upid.get(task.upid, "")
     origin = _origin(task, unit, facts.markers.by_node.get(node, TaskMarkers()))
     target = facts.targets.by_node.get(node, MigrationTargets()).by_upid.get(task.upid, "")
-    is_worth_naming = origin is Origin.USER and unit not in _API_DAEMONS
+    is_worth_naming = origin is TaskOrigin.USER and unit not in _API_DAEMONS
     return TaskRecord(node, task, origin, target, unit=unit if is_worth_naming else "")
 
 
-def _origin(task: TaskEntry, unit: str, markers: TaskMarkers) -> Origin:
+def _origin(task: TaskEntry, unit: str, markers: TaskMarkers) -> TaskOrigin:
     if unit.startswith((unit_name(""), SCOPE_PREFIX)):
-        return Origin.BOT
+        return TaskOrigin.BOT
     if task.upid in markers.by_ha:
-        return Origin.HA
+        return TaskOrigin.HA
     if task.upid in markers.incoming:
-        return Origin.MIGRATION
-    return _SERVICES.get(unit, Origin.USER)
+        return TaskOrigin.MIGRATION
+    return _SERVICES.get(unit, TaskOrigin.USER)
 
 
 def _find_backup_stops(backups: list[TaskEntry], node: NodeName, facts: TaskFacts) -> list[TaskRecord]:
@@ -173,11 +173,11 @@ def _merge_ha_requests(oldest_first: list[TaskRecord]) -> list[TaskRecord]:
 
 def _prepares(record: TaskRecord, request: TaskRecord) -> bool:
     """HA shuts a container down in a task of its own before it migrates it."""
-    return request.last_task.type == "hamigrate" and record.origin is Origin.HA and record.operation == "shutdown"
+    return request.last_task.type == "hamigrate" and record.origin is TaskOrigin.HA and record.operation == "shutdown"
 
 
 def _carries_out(record: TaskRecord, request: TaskRecord) -> bool:
-    if record.origin is not Origin.HA or request.outcome != "requested":
+    if record.origin is not TaskOrigin.HA or request.outcome != "requested":
         return False
     is_prompt = record.task.started_s - request.task.started_s <= RELATED_WITHIN_S
     return is_prompt and record.operation in _HA_REQUESTS[request.task.type]
@@ -188,9 +188,9 @@ def _merge_migrations(records: list[TaskRecord]) -> list[TaskRecord]:
     migrations = [record for record in records if record.target]
     merged = []
     for record in records:
-        if record.origin is Origin.MIGRATION and _find_source(record, migrations, skew_s=RELATED_WITHIN_S):
+        if record.origin is TaskOrigin.MIGRATION and _find_source(record, migrations, skew_s=RELATED_WITHIN_S):
             continue
-        is_unexplained = record.origin is Origin.USER and record.task.user == ROOT
+        is_unexplained = record.origin is TaskOrigin.USER and record.task.user == ROOT
         source = _find_source(record, migrations, skew_s=0) if is_unexplained else ""
         merged.append(replace(record, migration_source=source))
     return merged

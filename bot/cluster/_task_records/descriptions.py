@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from bot.cluster._task_records.attribution import Origin, TaskRecord
+from bot.cluster._task_records.attribution import TaskOrigin, TaskRecord
 from bot.cluster.pve.guest_selector import guest_type
 from bot.core.i18n import Text, verbatim
 
@@ -38,12 +38,12 @@ _STOP_FOR_BACKUP = Text("Stop of {guest} for a backup")
 _THROUGH_HA = Text("{user}, through HA")
 _DURING_MIGRATION = Text("{user}, during the migration from {node}")
 _ORIGINS = {
-    Origin.BOT: Text("the bot"),
-    Origin.HA: verbatim("HA"),
-    Origin.MIGRATION: Text("an incoming migration"),
-    Origin.NODE: Text("the node's boot or shutdown"),
-    Origin.REBOOT: Text("the guest's reboot"),
-    Origin.JOB: Text("a scheduled job"),
+    TaskOrigin.BOT: Text("the bot"),
+    TaskOrigin.HA: verbatim("HA"),
+    TaskOrigin.MIGRATION: Text("an incoming migration"),
+    TaskOrigin.NODE: Text("the node's boot or shutdown"),
+    TaskOrigin.REBOOT: Text("the guest's reboot"),
+    TaskOrigin.JOB: Text("a scheduled job"),
 }
 _TITLES = {
     "start": Text("Start of {guest}"),

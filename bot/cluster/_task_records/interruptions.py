@@ -8,7 +8,7 @@ from dataclasses import replace
 from itertools import pairwise
 from statistics import median
 
-from bot.cluster._task_records.attribution import Origin, TaskRecord, attribute_task
+from bot.cluster._task_records.attribution import TaskOrigin, TaskRecord, attribute_task
 from bot.cluster._task_records.descriptions import describe_actor
 from bot.cluster._task_records.evidence import TaskUnits
 from bot.cluster._task_records.facts import RELATED_WITHIN_S, TaskFacts
@@ -29,7 +29,7 @@ _MAX_UNIT_READS = 150  # per node
 _MAX_ACTORS = 3
 # After these it is another guest, as in a test pipeline that reuses a VMID.
 _REPLACING = frozenset({task_operations.CREATE, task_operations.RESTORE, task_operations.DESTROY, "rollback"})
-_EXPLAINED = frozenset({Origin.BOT, Origin.NODE})
+_EXPLAINED = frozenset({TaskOrigin.BOT, TaskOrigin.NODE})
 
 _Series = list[TaskRecord]
 
@@ -77,7 +77,7 @@ def _find_series(histories: PerNode[TaskHistory]) -> dict[int, _Series]:
         for task in history.tasks:
             has_succeeded = not (task.is_running or task.has_failed)
             if has_succeeded and now_s - task.started_s < _PERIOD_S and (vmid := task.vmid):
-                by_guest.setdefault(vmid, []).append(TaskRecord(node, task, Origin.USER))
+                by_guest.setdefault(vmid, []).append(TaskRecord(node, task, TaskOrigin.USER))
     all_series = {vmid: _select_interruptions(tasks) for vmid, tasks in by_guest.items()}
     return {vmid: series for vmid, series in all_series.items() if _goes_on(series, now_s)}
 
@@ -127,7 +127,7 @@ def _goes_on(series: _Series, now_s: int) -> bool:
 def _is_by_program(record: TaskRecord) -> bool:
     """HA also stops a guest for a person's `ha-manager set`, which leaves no task, so it does not count."""
     is_service = bool(record.unit) and not record.is_from_login
-    return is_service or "!" in record.task.user or record.origin is Origin.JOB
+    return is_service or "!" in record.task.user or record.origin is TaskOrigin.JOB
 
 
 def _describe(records: Sequence[TaskRecord], recent: Iterable[TaskRecord], now_s: int) -> Text:

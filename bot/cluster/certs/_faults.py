@@ -7,7 +7,7 @@ from bot.core.i18n import Text
 from bot.core.names import NodeName
 
 NODE_KEY = "pve-ssl.key"
-CUSTOM_KEY = "pveproxy-ssl.key"
+_CUSTOM_KEY = "pveproxy-ssl.key"
 
 
 def describe_fault(certificates: Certificates, file: str) -> Text | None:
@@ -73,7 +73,7 @@ def files_to_archive(certificates: Certificates) -> tuple[str, ...]:
     elif has_damaged_node_key(certificates):
         files.append(NODE_KEY)
     if describe_fault(certificates, CUSTOM):
-        files += [CUSTOM, CUSTOM_KEY] if _has_key_file(certificates, CUSTOM, CUSTOM_KEY) else [CUSTOM]
+        files += [CUSTOM, _CUSTOM_KEY] if _has_key_file(certificates, CUSTOM, _CUSTOM_KEY) else [CUSTOM]
     return tuple(files)
 
 

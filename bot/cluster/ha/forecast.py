@@ -14,7 +14,7 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 from bot.cluster.ha.config import IGNORED
-from bot.cluster.ha.requests import Arm, Boot, HaRequest, Migrate, Remove, SetMaintenance, SetState, Wait
+from bot.cluster.ha.requests import Arm, Boot, HaRequest, Migrate, Remove, SetMaintenance, SetState, WaitForHa
 from bot.cluster.ha.selection import HaScheduler
 from bot.cluster.ha.status import ERROR, FENCE, IGNORE_MODE, RECOVERY
 from bot.core.names import NodeName
@@ -29,7 +29,7 @@ _MAX_STATES = 50_000  # for each set of resources that rules connect; about a se
 
 
 @dataclass(frozen=True, order=True)
-class HaMove:
+class ForecastMove:
     """A migration that HA may make.
 
     Attributes:
@@ -90,7 +90,7 @@ class _State(NamedTuple):
 
 def forecast_moves(
     ha: HaScheduler, online: Collection[NodeName], requests: Sequence[HaRequest], places: Mapping[str, GuestPlace]
-) -> set[HaMove]:
+) -> set[ForecastMove]:
     """Return the possible migrations, including the requested ones.
 
     A resource that has no reason to move by itself is left out.
@@ -98,7 +98,7 @@ def forecast_moves(
     clusters = _trace_cluster(ha, online, requests)
     if not any(cluster.is_armed for cluster in clusters):
         return set()
-    moves: set[HaMove] = set()
+    moves: set[ForecastMove] = set()
     for sids in _affected_sets(ha, requests, clusters):
         services = {sid: service for sid in sorted(sids) if (service := _read_service(ha, sid, places.get(sid)))}
         if services:
@@ -176,7 +176,7 @@ class _Search:
         self._apart = [self._indexes(ha.rules.separated(sid)) for sid in services]
         self._lookalikes = self._group_lookalikes()
         self._preferred: dict[tuple[str, frozenset[NodeName]], frozenset[str]] = {}
-        self._moves: set[HaMove] = set()
+        self._moves: set[ForecastMove] = set()
 
     def _indexes(self, sids: Collection[str]) -> list[int]:
         return [index for index, sid in enumerate(self._sids) if sid in sids]
@@ -194,7 +194,7 @@ class _Search:
             lookalikes[node].append(node)
         return lookalikes
 
-    def run(self) -> set[HaMove]:
+    def run(self) -> set[ForecastMove]:
         seen = {self._first}
         pending = [self._first]
         while pending:
@@ -206,7 +206,7 @@ class _Search:
                     pending.append(state)
         return self._moves
 
-    def _every_move(self) -> Iterator[HaMove]:
+    def _every_move(self) -> Iterator[ForecastMove]:
         """Assume the worst of a set that is too large to search."""
         nodes = {node for cluster in self._clusters for node in cluster.available}
         started = {request.sid for request in self._requests if isinstance(request, SetState)}
@@ -214,7 +214,7 @@ class _Search:
             rule = self._ha.node_rule(sid)
             if service.requested == _STARTED or sid in started:
                 targets = (node for node in nodes - {service.node} if rule is None or rule.allows(node))
-                yield from (HaMove(sid, "", target, runs=True) for target in targets)
+                yield from (ForecastMove(sid, "", target, runs=True) for target in targets)
 
     def _successors(self, state: _State) -> Iterator[_State]:
         # The manager reads its configuration and commands only between its passes over the services.
@@ -230,17 +230,19 @@ class _Search:
     def _record(self, sid: str, before: _Service, after: _Service) -> None:
         if after.target and not before.target:
             targets = self._lookalikes.get(after.target, [after.target])
-            self._moves.update(HaMove(sid, before.node, target, before.runs) for target in targets)
+            self._moves.update(ForecastMove(sid, before.node, target, before.runs) for target in targets)
         elif before.state == RECOVERY and after.node != before.node:
             targets = self._lookalikes[after.node]
-            self._moves.update(HaMove(sid, before.node, target, runs=False, is_recovery=True) for target in targets)
+            self._moves.update(
+                ForecastMove(sid, before.node, target, runs=False, is_recovery=True) for target in targets
+            )
 
     def _make_request(self, state: _State) -> tuple[_Service, ...] | None:
         """Return the services after the next request, or None if the plan is still waiting."""
         services = list(state.services)
         cluster = self._clusters[state.done]
         match self._requests[state.done]:
-            case Wait(sids):
+            case WaitForHa(sids):
                 if not all(self._is_at_rest(state, index) for index in self._indexes(sids)):
                     return None
             case SetState(sid, requested) if sid in self._sids:

@@ -42,7 +42,7 @@ class Arm:
 
 
 @dataclass(frozen=True)
-class Wait:
+class WaitForHa:
     """The next request follows once HA has nothing left to do for these resources.
 
     Attributes:
@@ -55,4 +55,4 @@ class Wait:
     target: str = ""
 
 
-HaRequest: TypeAlias = SetState | Remove | Migrate | SetMaintenance | Boot | Arm | Wait
+HaRequest: TypeAlias = SetState | Remove | Migrate | SetMaintenance | Boot | Arm | WaitForHa

@@ -21,7 +21,7 @@ def offer_protection(measures: OpenMeasures, node: NodeName) -> Finding | None:
     jobs = ",".join([job for disk in disks for job in disk.due_jobs][:MAX_JOBS])
     return Finding(
         Severity.WARNING,
-        AT_RISK.format(node=node, guests=_name_guests(disks)),
+        _AT_RISK.format(node=node, guests=_name_guests(disks)),
         _KEEP.format(jobs=jobs),
         command=f"replication disable {jobs}",
         subject=_subject(node, disks),
@@ -49,7 +49,7 @@ def _name_guests(disks: Iterable[NewerDisk]) -> str:
     return abbreviate([guest_label(disk.guest, disk.name) for disk in disks])
 
 
-AT_RISK = Text("The next sync overwrites the newer disks of {guests} on {node}", code="recovery.disks-at-risk")
+_AT_RISK = Text("The next sync overwrites the newer disks of {guests} on {node}", code="recovery.disks-at-risk")
 _KEEP = Text("To keep the newer disks: {suggestion}").suggest("replication disable {jobs}")
 OVERWRITTEN = Text(
     "Replication has overwritten the newer disks of {guests} on {node}", code="recovery.disks-overwritten"

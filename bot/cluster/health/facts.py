@@ -25,7 +25,7 @@ from bot.cluster.ha.status import Ha, Lrms
 from bot.cluster.health.cause_facts import CauseFacts, cause_followups
 from bot.cluster.health.dpkg_status import DpkgStatus
 from bot.cluster.health.inquorate_guests import InquorateFacts
-from bot.cluster.health.long_absence import AbsenceFacts
+from bot.cluster.health.long_absence import LongAbsenceFacts
 from bot.cluster.health.nodes import NodeHealth
 from bot.cluster.health.pinned_host_keys import PinnedHostKeys
 from bot.cluster.health.reads import NO_ANSWERS
@@ -151,7 +151,7 @@ class Facts(FactGroup):
     balancer: PerNode[LoadBalancer] = field(default=NOT_QUERIED, kw_only=True)
     ceph_retry: PerNode[CephStatus] = field(default=NOT_QUERIED, kw_only=True)
     inquorate: InquorateFacts = field(default_factory=InquorateFacts, kw_only=True)
-    absences: AbsenceFacts = field(default_factory=AbsenceFacts, kw_only=True)
+    absences: LongAbsenceFacts = field(default_factory=LongAbsenceFacts, kw_only=True)
 
     @property
     def ceph_answers(self) -> PerNode[CephStatus]:

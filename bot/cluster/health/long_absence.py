@@ -25,7 +25,7 @@ _MEMBERSHIP = re.compile(r"A new membership.* Members(?: joined:((?: \d{1,10})+)
 
 
 @dataclass(frozen=True)
-class AbsenceFacts(FactGroup):
+class LongAbsenceFacts(FactGroup):
     """The corosync journal of some members, read only while a node may have long been gone."""
 
     logs: PerNode[CorosyncLog] = NOT_QUERIED

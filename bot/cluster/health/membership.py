@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Any
 
@@ -46,6 +46,11 @@ def check(facts: Facts) -> Iterator[Finding]:
         yield from check_wait_for_all(best)
         yield from check_offline_nodes(views)
         yield from check_qdevice_vote(views, best)
+
+
+def node_fault_keys(parts: Sequence[str]) -> list[str]:
+    """Return the keys of the alerts that explain another alert about the node in `parts[0]`."""
+    return [f"{cause} {parts[0]}" for cause in (OFF, "files", "disk-full", "inodes-full")]
 
 
 def _reads(facts: Facts) -> tuple[PerNode[Any], ...]:

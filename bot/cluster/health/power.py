@@ -13,7 +13,7 @@ from bot.cluster.health.absence import POWERED_OFF
 from bot.cluster.health.evidence import evidence_of, with_evidence, without_evidence
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.headlines import split_lead
-from bot.cluster.health.long_absence import AbsenceFacts, advise_removal
+from bot.cluster.health.long_absence import LongAbsenceFacts, advise_removal
 from bot.cluster.health.replication import find_overwriting_jobs
 from bot.cluster.node_verdict import POWER_STATEMENTS, POWER_UNKNOWN, with_reading_time
 from bot.cluster.packages.summaries import abbreviate
@@ -122,7 +122,7 @@ def _silent_nodes(facts: Facts) -> list[NodeName]:
 
 def power_followups(facts: Facts, only: NodeName | None = None) -> FollowupReads:
     silent = [node for node in _silent_nodes(facts) if only in {None, node}]
-    absences = AbsenceFacts.followup_reads(facts.views, _lrms(facts), _possible_owners(facts)) if silent else {}
+    absences = LongAbsenceFacts.followup_reads(facts.views, _lrms(facts), _possible_owners(facts)) if silent else {}
     return {"bmc": dict.fromkeys(silent, BmcState.DETAILS), **followups_in("absences", absences)}
 
 

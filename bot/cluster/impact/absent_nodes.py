@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from functools import cached_property
 
 from bot.cluster.health.inquorate_guests import InquorateFacts, InquorateGuests
-from bot.cluster.health.long_absence import AbsenceFacts
+from bot.cluster.health.long_absence import LongAbsenceFacts
 from bot.cluster.impact.facts import ImpactFacts
 from bot.core.action import FollowupReads, followups_in
 from bot.core.names import NodeName
@@ -16,12 +16,12 @@ from bot.core.names import NodeName
 @dataclass(frozen=True)
 class AbsentNodeFacts(ImpactFacts):
     inquorate: InquorateFacts = field(default_factory=InquorateFacts, kw_only=True)
-    absences: AbsenceFacts = field(default_factory=AbsenceFacts, kw_only=True)
+    absences: LongAbsenceFacts = field(default_factory=LongAbsenceFacts, kw_only=True)
 
     def absent_node_reads(self) -> FollowupReads:
         return {
             **followups_in("inquorate", InquorateFacts.followup_reads(self.views)),
-            **followups_in("absences", AbsenceFacts.followup_reads(self.views, self.lrm_statuses)),
+            **followups_in("absences", LongAbsenceFacts.followup_reads(self.views, self.lrm_statuses)),
         }
 
     @cached_property

@@ -8,7 +8,7 @@ from functools import wraps
 from typing import Protocol, TypeVar
 
 from bot.cluster.ha.config import IGNORED
-from bot.cluster.ha.requests import Arm, Boot, HaRequest, Migrate, Remove, SetMaintenance, SetState, Wait
+from bot.cluster.ha.requests import Arm, Boot, HaRequest, Migrate, Remove, SetMaintenance, SetState, WaitForHa
 from bot.cluster.operations import rollback
 from bot.cluster.operations.evacuate import scripts as migration
 from bot.cluster.operations.maintenance import scripts as maintenance
@@ -25,7 +25,7 @@ _A = TypeVar("_A")
 _F = TypeVar("_F")
 
 
-class HaView(Protocol):
+class _HaView(Protocol):
     """The facts of a change, as far as HA's reaction depends on them."""
 
     @property
@@ -37,7 +37,7 @@ class HaView(Protocol):
 
 
 def with_ha_effects(
-    subcommand: Subcommand[_A, _F], command: str, view: Callable[[_A, _F], HaView]
+    subcommand: Subcommand[_A, _F], command: str, view: Callable[[_A, _F], _HaView]
 ) -> Subcommand[_A, _F]:
     """Extend the check of a subcommand's change. `command` is how it is typed, for the offer of `--accept`."""
     change = subcommand.change
@@ -58,7 +58,7 @@ def with_ha_effects(
     return replace(subcommand, change=replace(change, check=check))
 
 
-def check_ha_effects(facts: HaView, findings: Sequence[Finding], plan: Callable[[], Iterable[Step]]) -> list[Finding]:
+def check_ha_effects(facts: _HaView, findings: Sequence[Finding], plan: Callable[[], Iterable[Step]]) -> list[Finding]:
     """Return what the change's own `findings` lack."""
     ha = facts.model.ha
     has_rules = ha.configured_rules.rules or ha.configured_rules.affinities
@@ -66,7 +66,7 @@ def check_ha_effects(facts: HaView, findings: Sequence[Finding], plan: Callable[
     may_react = has_rules or has_maintenance or ha.balancer.moves_on_start or ha.unread
     if not may_react or _is_refused_for_good(findings):
         return []
-    requests = [request for step in plan() for request in read_requests(step)]
+    requests = [request for step in plan() for request in _read_requests(step)]
     online = [node for node in facts.views.ids if facts.views.online(node)]
     return check_reactions(facts.model, online, requests, facts.protected, findings) if requests else []
 
@@ -76,7 +76,7 @@ def _is_refused_for_good(findings: Iterable[Finding]) -> bool:
     return any(finding.blocks and not finding.override for finding in findings)
 
 
-def read_requests(step: Step) -> Iterator[HaRequest]:
+def _read_requests(step: Step) -> Iterator[HaRequest]:
     yield from map(Boot, powered_on([step]))
     match step.argv:
         case ("ha-manager", "add" | "set", sid, "--state", state, *_):
@@ -93,7 +93,7 @@ def read_requests(step: Step) -> Iterator[HaRequest]:
 
 def _release(sid: str, state: str) -> tuple[HaRequest, ...]:
     """HA ignores the resource while a script acts on it, and then takes it back in `state`."""
-    return SetState(sid, IGNORED), Wait((sid,)), SetState(sid, state)
+    return SetState(sid, IGNORED), WaitForHa((sid,)), SetState(sid, state)
 
 
 def _read_script(name: str, arguments: Sequence[str]) -> Iterator[HaRequest]:
@@ -101,18 +101,18 @@ def _read_script(name: str, arguments: Sequence[str]) -> Iterator[HaRequest]:
         case migration.NAME, (target, *sids):
             yield from (Migrate(sid, target) for sid in sids)
         case migration.PROBE_NAME, (target, *sids):
-            yield Wait(tuple(sids), target=target)
+            yield WaitForHa(tuple(sids), target=target)
         case maintenance.NAME, (node, maintenance.IN, *sids):
-            yield Wait(tuple(sids), source=node)
+            yield WaitForHa(tuple(sids), source=node)
         case maintenance.NAME, (node, _, *sids):
-            yield Wait(tuple(sids), target=node)
+            yield WaitForHa(tuple(sids), target=node)
         case power.HA_SHUTDOWN_NAME | force.STOP_NAME, (*_, sid) if sid != force.NONE:
             yield from _release(sid, "stopped")
         case force.RESET_NAME, (vmid, *_, "started"):
             yield from _release(f"vm:{vmid}", "started")
         case rollback.ROLLBACK_NAME, (_, _, _, _, _, _, sid, *_):
-            yield from (SetState(sid, "stopped"), Wait((sid,)), SetState(sid, "started"))
+            yield from (SetState(sid, "stopped"), WaitForHa((sid,)), SetState(sid, "started"))
         case power.HA_START_NAME, sids:
             yield from (SetState(sid, "started") for sid in sids)
         case power.STARTED_NAME, sids:
-            yield Wait(tuple(sids))
+            yield WaitForHa(tuple(sids))

@@ -13,8 +13,8 @@ from bot.cluster.host.hardware import Processor
 from bot.cluster.placement.compatibility import needed_machine
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.model import ClusterModel
-from bot.cluster.placement.risks import _HOST_TYPES, _is_vendor_specific
-from bot.cluster.pve.machines import _REVISION_SINCE, QemuPackages
+from bot.cluster.placement.risks import HOST_CPU_TYPES, is_vendor_specific
+from bot.cluster.pve.machines import REVISION_SINCE, QemuPackages
 from bot.core.action import Step
 from bot.core.i18n import Text
 from bot.core.names import NodeName
@@ -48,7 +48,7 @@ require pve-qemu-kvm "$2"
 
 def depends_on_processor(guest: Guest) -> bool:
     """Return whether a live migration to a different processor may crash the VM."""
-    return guest.migrates_live and (not guest.is_known or _is_vendor_specific(guest.needs.cpu))
+    return guest.migrates_live and (not guest.is_known or is_vendor_specific(guest.needs.cpu))
 
 
 def comparison_steps(model: ClusterModel, vms: Iterable[Guest], node: NodeName) -> list[Step]:
@@ -60,7 +60,7 @@ def comparison_steps(model: ClusterModel, vms: Iterable[Guest], node: NodeName) 
 def _steps_for(model: ClusterModel, guest: Guest, node: NodeName) -> Iterator[Step]:
     machine, _ = needed_machine(model, guest, is_live=True)
     if machine:
-        server = ".".join(map(str, _REVISION_SINCE.get(machine, ())))
+        server = ".".join(map(str, REVISION_SINCE.get(machine, ())))
         argv = ("sh", "-c", _RUNS_MACHINE, "runs-machine", str(machine), f"{machine.major}.{machine.minor}", server)
         yield Step(node, _CHECK_MACHINE.format(node=node, machine=str(machine)), argv, wait=True)
     if depends_on_processor(guest):
@@ -69,7 +69,7 @@ def _steps_for(model: ClusterModel, guest: Guest, node: NodeName) -> Iterator[St
 
 def _processor_step(model: ClusterModel, guest: Guest, node: NodeName) -> Step:
     processor = model.facts.processors.by_node.get(NodeName(guest.node), Processor())
-    needs_same_model = guest.needs.cpu in _HOST_TYPES or not guest.is_known
+    needs_same_model = guest.needs.cpu in HOST_CPU_TYPES or not guest.is_known
     generation = "/".join(processor.generation) if needs_same_model else ""
     flags = sha256("".join(f"{flag}\n" for flag in sorted(processor.flags)).encode()).hexdigest()
     words = (guest.node, processor.vendor, generation, processor.name, flags)

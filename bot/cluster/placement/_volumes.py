@@ -27,17 +27,17 @@ _NEWER_CONTENT = {"images": ("vm-vol", "vm-state"), "rootdir": ("ct-vol",)}  # s
 def volume_obstacles(model: ClusterModel, guest: Guest) -> Iterator[tuple[Text, str]]:
     """Yield (refusal, detail) for each reason why Proxmox VE aborts the migration of one of the guest's volumes."""
     local = [disk for disk in model.local_disks(guest) if disk.storage]
-    if foreign := [disk.volume for disk in local if is_foreign(guest, disk)]:
-        yield FOREIGN, ", ".join(foreign)
+    if foreign := [disk.volume for disk in local if _is_foreign(guest, disk)]:
+        yield _FOREIGN, ", ".join(foreign)
     if settings := dict.fromkeys(_missing_settings(model, guest)):
-        yield STORAGE_SETTING, ", ".join(settings)
+        yield _STORAGE_SETTING, ", ".join(settings)
     if unsupported := [disk.volume for disk in local if model.storage_of(disk).type not in {"", *_LOCATION_OPTIONS}]:
-        yield STORAGE_TYPE, ", ".join(unsupported)
+        yield _STORAGE_TYPE, ", ".join(unsupported)
     if aliases := [*_aliases(model, local)]:
-        yield ALIASED, ", ".join(aliases)
+        yield _ALIASED, ", ".join(aliases)
 
 
-def is_foreign(guest: Guest, disk: Disk) -> bool:
+def _is_foreign(guest: Guest, disk: Disk) -> bool:
     """Return whether the volume's name gives it to another guest or to none. Cloud-init images are exempt."""
     if _FILE_CONTENT.match(disk.volume):
         return True
@@ -89,7 +89,7 @@ def describe_borrowers(model: ClusterModel, guest: Guest) -> str:
     """
     details = []
     for disk in model.local_disks(guest):
-        if not disk.storage or is_foreign(guest, disk):
+        if not disk.storage or _is_foreign(guest, disk):
             continue
         for user in model.volume_users(guest.node, disk):
             if user.id != guest.id:
@@ -98,7 +98,7 @@ def describe_borrowers(model: ClusterModel, guest: Guest) -> str:
     return ", ".join(details)
 
 
-FOREIGN = Text(
+_FOREIGN = Text(
     "Proxmox VE does not migrate a local volume that belongs to another guest or to none: {guests}",
     code="placement.foreign-volume",
 )
@@ -106,23 +106,23 @@ IN_USE = Text(
     "Other guests use local volumes of {guests}. A migration moves those volumes away, so those guests would lose writes or fail to start",
     code="placement.volume-in-use",
 )
-STORAGE_SETTING = Text(
+_STORAGE_SETTING = Text(
     "These guests cannot migrate because their storage does not list a content type or node that they need: {guests}",
     code="placement.storage-setting",
 )
-STORAGE_TYPE = Text(
+_STORAGE_TYPE = Text(
     "Proxmox VE cannot migrate local volumes on this type of storage: {guests}", code="placement.storage-type"
 )
-ALIASED = Text(
+_ALIASED = Text(
     "These guests cannot migrate because they refer to one volume through two storages: {guests}",
     code="placement.aliased-volume",
 )
 FIXES = {
-    FOREIGN.code: Text("Detach the volume from this guest and remove its unused entry, or keep the guest on its node"),
+    _FOREIGN.code: Text("Detach the volume from this guest and remove its unused entry, or keep the guest on its node"),
     IN_USE.code: Text("Detach the volume from the other guests, or keep its owner on its node"),
-    STORAGE_SETTING.code: Text("Add it to the storage in Datacenter > Storage"),
-    STORAGE_TYPE.code: Text("Move the volumes to another storage"),
-    ALIASED.code: Text(
+    _STORAGE_SETTING.code: Text("Add it to the storage in Datacenter > Storage"),
+    _STORAGE_TYPE.code: Text("Move the volumes to another storage"),
+    _ALIASED.code: Text(
         "Delete the duplicate line from the guest's configuration file. Removing the disk in Proxmox VE can destroy its data"
     ),
 }

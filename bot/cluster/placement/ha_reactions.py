@@ -7,8 +7,8 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 
 from bot.cluster.ha._arrivals import forecast_arrivals
 from bot.cluster.ha.facts import service_id
-from bot.cluster.ha.forecast import GuestPlace, HaMove, forecast_moves
-from bot.cluster.ha.requests import Boot, HaRequest, SetState, Wait
+from bot.cluster.ha.forecast import ForecastMove, GuestPlace, forecast_moves
+from bot.cluster.ha.requests import Boot, HaRequest, SetState, WaitForHa
 from bot.cluster.ha.status import RECOVERY
 from bot.cluster.placement import risks
 from bot.cluster.placement._ha_moves import refuse_overwrite
@@ -58,15 +58,15 @@ def describe_new_moves(approved: Iterable[Finding], fresh: Iterable[Finding]) ->
 
 
 def _unplanned(
-    model: ClusterModel, online: Collection[NodeName], requests: Sequence[HaRequest], moves: Iterable[HaMove]
-) -> list[HaMove]:
+    model: ClusterModel, online: Collection[NodeName], requests: Sequence[HaRequest], moves: Iterable[ForecastMove]
+) -> list[ForecastMove]:
     """Drop the moves that the plan waits for, those to a node that it boots, and recoveries that it does not cause."""
     departures: set[tuple[str, str]] = set()
     arrivals: set[tuple[str, str]] = set()
     stuck = {sid for sid, (_, state) in model.ha.status.services.items() if state == RECOVERY}
     for request in requests:
         match request:
-            case Wait(sids, source, target):
+            case WaitForHa(sids, source, target):
                 departures.update((sid, source) for sid in sids if source)
                 arrivals.update((sid, target) for sid in sids if target)
             case Boot(node):
@@ -81,14 +81,16 @@ def _unplanned(
     return unplanned
 
 
-def _targets_by_sid(moves: Iterable[HaMove]) -> dict[str, list[NodeName]]:
+def _targets_by_sid(moves: Iterable[ForecastMove]) -> dict[str, list[NodeName]]:
     targets: dict[str, set[NodeName]] = {}
     for move in moves:
         targets.setdefault(move.sid, set()).add(NodeName(move.target))
     return {sid: sorted(nodes) for sid, nodes in targets.items()}
 
 
-def _check_overwrites(model: ClusterModel, moves: Iterable[HaMove], earlier: Iterable[Finding]) -> Iterator[Finding]:
+def _check_overwrites(
+    model: ClusterModel, moves: Iterable[ForecastMove], earlier: Iterable[Finding]
+) -> Iterator[Finding]:
     """Refuse a migration onto newer disks. It runs the guest's replication job, even a disabled one."""
     asked = {vmid for finding in earlier if finding.question for vmid in finding.subject.guests}
     for sid, targets in _targets_by_sid(moves).items():
@@ -100,7 +102,7 @@ def _check_overwrites(model: ClusterModel, moves: Iterable[HaMove], earlier: Ite
                 yield refuse_overwrite(model, guest, target, detail)
 
 
-def _check_targets(model: ClusterModel, moves: Iterable[HaMove]) -> Iterator[Finding]:
+def _check_targets(model: ClusterModel, moves: Iterable[ForecastMove]) -> Iterator[Finding]:
     """HA compares neither processors nor networks."""
     routes = []
     for sid, targets in _targets_by_sid(moves).items():
@@ -110,7 +112,7 @@ def _check_targets(model: ClusterModel, moves: Iterable[HaMove]) -> Iterator[Fin
     return (finding for finding in findings if finding.code not in risks.DATA_LOSS_CODES)
 
 
-def _describe(model: ClusterModel, moves: Sequence[HaMove]) -> Iterator[Finding]:
+def _describe(model: ClusterModel, moves: Sequence[ForecastMove]) -> Iterator[Finding]:
     running = {move.sid for move in moves if move.runs}
     migrating = {move.sid for move in moves if not move.is_recovery}
     targets = _targets_by_sid(moves)

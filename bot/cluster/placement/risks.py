@@ -16,7 +16,7 @@ from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 
 _MAX_FAULTS = 2
-_HOST_TYPES = frozenset({"host", "max"})
+HOST_CPU_TYPES = frozenset({"host", "max"})
 _GENERIC_TYPES = ("kvm", "qemu", "x86-64-")  # these work on both vendors' processors (qm(1), QEMU CPU Types)
 # The flag that sets each generic type apart from the one below it.
 _TYPE_FLAGS = {"x86-64-v2": "sse4_2", "x86-64-v2-AES": "aes", "x86-64-v3": "avx2", "x86-64-v4": "avx512f"}
@@ -122,12 +122,12 @@ def has_severe_fault(model: ClusterModel, node: NodeName) -> bool:
 
 
 def _depends_on_difference(cpu: str, here: Processor, there: Processor) -> bool:
-    if cpu in _HOST_TYPES:
+    if cpu in HOST_CPU_TYPES:
         return not here.matches(there)
-    return _is_vendor_specific(cpu) and here.vendor != there.vendor
+    return is_vendor_specific(cpu) and here.vendor != there.vendor
 
 
-def _is_vendor_specific(cpu: str) -> bool:
+def is_vendor_specific(cpu: str) -> bool:
     return bool(cpu) and not cpu.startswith(_GENERIC_TYPES)
 
 

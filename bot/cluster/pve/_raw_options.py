@@ -28,7 +28,7 @@ _ON_EVERY_NODE = re.compile(
 
 
 @dataclass(frozen=True)
-class RawNeeds:
+class _RawNeeds:
     """The raw options of one guest.
 
     Attributes:
@@ -52,7 +52,7 @@ class RawOptions:
     MAX_BYTES: ClassVar[int] = 8 << 20
     MASKS: ClassVar[Masks] = NO_SECRETS
 
-    by_id: Mapping[int, RawNeeds] = field(default_factory=dict)
+    by_id: Mapping[int, _RawNeeds] = field(default_factory=dict)
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
@@ -66,7 +66,7 @@ class RawOptions:
         return cls({vmid: _parse_guest(lines) for vmid, lines in files.items() if lines[0] != "["})
 
 
-def _parse_guest(lines: Sequence[str]) -> RawNeeds:
+def _parse_guest(lines: Sequence[str]) -> _RawNeeds:
     cpu = ""
     paths = []
     nic_options = {}
@@ -80,7 +80,7 @@ def _parse_guest(lines: Sequence[str]) -> RawNeeds:
             paths.append(option[2].rstrip("/") or "/")
         else:
             nic_options[option[1]] = option[2]
-    return RawNeeds(
+    return _RawNeeds(
         cpu,
         paths=tuple(path for path in paths if not _ON_EVERY_NODE.fullmatch(path)),
         interfaces=_links(nic_options, "phys", "macvlan", "ipvlan", "vlan"),

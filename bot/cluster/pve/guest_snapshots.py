@@ -63,7 +63,7 @@ class SnapshotName(str):
 
 
 @dataclass(frozen=True)
-class GuestSettings:
+class _GuestSettings:
     """A guest's options, now or in a snapshot. `options` has only its volumes, size, name and state."""
 
     options: Mapping[str, str] = field(default_factory=dict)
@@ -88,7 +88,7 @@ class Snapshot:
     description: str = ""
     state: str = ""
     changed: tuple[str, ...] = ()
-    settings: GuestSettings = field(default_factory=GuestSettings)
+    settings: _GuestSettings = field(default_factory=_GuestSettings)
 
 
 @dataclass(frozen=True)
@@ -98,7 +98,7 @@ class GuestSnapshots:
     MASKS: ClassVar = Masks(free_text=(r"^#\K.+",))
 
     snapshots: tuple[Snapshot, ...] = ()
-    current: GuestSettings = field(default_factory=GuestSettings)
+    current: _GuestSettings = field(default_factory=_GuestSettings)
     asked_at_s: int = field(default=0, compare=False)
 
     @staticmethod
@@ -137,7 +137,7 @@ def _parse_snapshot(kind: str, name: str, text: str) -> Snapshot:
     )
 
 
-def _parse_settings(kind: str, text: str) -> GuestSettings:
+def _parse_settings(kind: str, text: str) -> _GuestSettings:
     options = {}
     for line in text.splitlines():
         key, _, value = line.partition(":")
@@ -145,7 +145,7 @@ def _parse_settings(kind: str, text: str) -> GuestSettings:
             options[key] = value.strip()
     drives = [f"{key}: {value}" for key, value in options.items() if key != "vmstate" and "media=cdrom" not in value]
     needs = parse_needs(kind, drives)
-    return GuestSettings(options, needs.disks, needs.host_paths)
+    return _GuestSettings(options, needs.disks, needs.host_paths)
 
 
 _INVALID_NAME = Text(

@@ -21,7 +21,7 @@ _VM_LINE = re.compile(r"vm (\d{1,9}) (\d+) (\d+)")
 _MACHINE_LINE = re.compile(r"/proc/(\d+)/cmdline:,?type=([\w.-]+?(?:\+pve(\d{1,4}))?)[,.]?")
 _PROGRAM_LINE = re.compile(r"/proc/(\d+)/exe:QEMU emulator version (\d{1,4})\.(\d{1,4})")
 # The qemu-server that introduced each of Proxmox's revisions since Proxmox VE 8.0 (its changelog, and Machine.pm).
-_REVISION_SINCE = {(9, 2, 1): (8, 3, 10), (10, 0, 1): (9, 0, 20), (11, 0, 1): (9, 1, 18), (11, 0, 2): (9, 2, 0)}
+REVISION_SINCE = {(9, 2, 1): (8, 3, 10), (10, 0, 1): (9, 0, 20), (11, 0, 1): (9, 1, 18), (11, 0, 2): (9, 2, 0)}
 # Prints "vm VMID PID OWNER" for each VM, then the machine types on their command lines. A VM keeps its program when
 # the package is upgraded: OWNER is then the first PID with that program, whose version is printed too, and otherwise 0.
 _SCRIPT = (
@@ -77,14 +77,12 @@ class QemuPackages:
     def newest(self) -> Machine:
         """The highest machine version that the node can run."""
         major, minor = self.qemu[:2]
-        revisions = (
-            key for key, since in _REVISION_SINCE.items() if key[:2] == (major, minor) and self.server >= since
-        )
+        revisions = (key for key, since in REVISION_SINCE.items() if key[:2] == (major, minor) and self.server >= since)
         return Machine(*max(revisions, default=(major, minor, 0)))
 
     def lacks_revision(self, machine: Machine) -> bool:
         """Return whether qemu-server is known to be too old for the machine version's `+pve` revision."""
-        return bool(self.server) and self.server < _REVISION_SINCE.get(machine, ())
+        return bool(self.server) and self.server < REVISION_SINCE.get(machine, ())
 
 
 def _parse_packages(text: str) -> dict[str, Version]:

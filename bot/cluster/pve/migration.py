@@ -25,7 +25,7 @@ _KEYS = "^(\\[|lock:|rootfs:|mp[0-9]+:|dev[0-9]+:)"  # nothing else: a guest's f
 SCRIPT = load_script(__name__, "move_conditions.sh", KEYS=_KEYS, LXC=LXC, QEMU=QEMU, CONCURRENCY=CONCURRENCY)
 _ID_LINE = "  id=${file##*/}\n"
 # The same read for the IDs from $2 up to, but not including, $3.
-_RANGE_SCRIPT = SCRIPT.replace(
+RANGE_SCRIPT = SCRIPT.replace(
     _ID_LINE, _ID_LINE + '  [ "${id%.conf}" -ge "$2" ] && [ "${id%.conf}" -lt "$3" ] || continue\n'
 )
 NOT_ASKED, RUNS = "-", "runs"
@@ -41,7 +41,7 @@ _QUICK_VALUES = {
     "QEMU": QEMU,
     "RUNS": RUNS,
 }
-_QUICK_SCRIPT = load_script(__name__, "quick_move_conditions.sh", **_QUICK_VALUES)
+QUICK_SCRIPT = load_script(__name__, "quick_move_conditions.sh", **_QUICK_VALUES)
 # Makes the calls of pvesh (pve-manager 9.2.11, CLI/pvesh.pm: call_api_method), and writes a file for each VM.
 _ASK_API = r"""use strict; use JSON; use PVE::RPCEnvironment; use PVE::API2;
 PVE::RPCEnvironment->setup_default_cli_env();
@@ -54,7 +54,7 @@ for my $id (@ids) {
   open my $file, ">", "$folder/$id" or die;
   print $file "guest qemu $id ", $answer ? 0 : 255, "\n", @lines;
 }"""
-_SHARED_SCRIPT = load_script(__name__, "shared_move_conditions.sh", ASK_API=_ASK_API, KEYS=_KEYS, **_QUICK_VALUES)
+SHARED_SCRIPT = load_script(__name__, "shared_move_conditions.sh", ASK_API=_ASK_API, KEYS=_KEYS, **_QUICK_VALUES)
 _HEAD = re.compile(rf"guest (qemu|lxc) (\d{{1,9}}) (\d{{1,3}}|{NOT_ASKED}|{RUNS})")
 _HA_OBJECTIONS = "blocking-ha-resources"
 _HA_CAUSES = (None, "node-affinity", "resource-affinity")
@@ -135,12 +135,12 @@ class MoveConditions:
         """
         ids = [guest.id for guest in (facts.resources.any or Resources()).on(node)]
         if node in facts.placement.configs.by_node:
-            released = ("sh", "-c", _QUICK_SCRIPT, "move-conditions", node)
-            shared = ("sh", "-c", _SHARED_SCRIPT, "move-conditions", node)
+            released = ("sh", "-c", QUICK_SCRIPT, "move-conditions", node)
+            shared = ("sh", "-c", SHARED_SCRIPT, "move-conditions", node)
             quick = RemoteCommand(node, released, PER_GUEST_S * BATCH_SIZE, replacement=shared)
             return [(quick, CHECKING.format(node=node, done=0, total=len(ids)))]
         bounds = [0, *ids[BATCH_SIZE::BATCH_SIZE], _END_OF_IDS]
-        ranges = [("sh", "-c", _RANGE_SCRIPT, "move-conditions", node, *map(str, pair)) for pair in pairwise(bounds)]
+        ranges = [("sh", "-c", RANGE_SCRIPT, "move-conditions", node, *map(str, pair)) for pair in pairwise(bounds)]
         timeout_s = max(READ_TIMEOUT_S, PER_GUEST_S * min(len(ids), BATCH_SIZE))
         return [
             (RemoteCommand(node, argv, timeout_s), CHECKING.format(node=node, done=number * BATCH_SIZE, total=len(ids)))

@@ -26,7 +26,7 @@ one() {
 count=0
 for file in qemu-server/*.conf lxc/*.conf; do
   [ -e "$file" ] || continue
-  ## _RANGE_SCRIPT in migration.py inserts its filter after this line.
+  ## RANGE_SCRIPT in migration.py inserts its filter after this line.
   id=${file##*/}
   kind=@LXC@
   [ "${file%%/*}" = @LXC@ ] || kind=@QEMU@

@@ -55,7 +55,7 @@ HARMLESS_CHECKS = (
 """Health checks that do not make it less safe to stop a node, whatever their severity."""
 # The two errors. The other checks of the key migration can stand for as long as an old client needs its key.
 _INSECURE_KEYS = frozenset({"AUTH_INSECURE_SERVICE_KEY_TYPE", "AUTH_INSECURE_SERVICE_TICKETS"})
-_RESTART_EFFECTS = frozenset(
+RESTART_EFFECTS = frozenset(
     {"MON_DOWN", "OSD_DOWN", "OSD_HOST_DOWN", "OSD_FLAGS", "PG_DEGRADED", "FS_DEGRADED", "MDS_INSUFFICIENT_STANDBY"}
 )
 
@@ -325,7 +325,7 @@ def _clock_skew_finding(check: HealthCheck, each: PerNode[CephStatus]) -> Findin
 
 def is_restart_effect(finding: Finding) -> bool:
     """Return whether rebooting one node with noout set is expected to cause this finding."""
-    return finding.code == WARNING.code and finding.text.values["check"] in _RESTART_EFFECTS
+    return finding.code == WARNING.code and finding.text.values["check"] in RESTART_EFFECTS
 
 
 def describe_status(status: CephStatus) -> Text:

@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 from enum import StrEnum
 
 from bot.cluster._failures.tasks import TaskFailure, without_numbers
-from bot.cluster._task_records.attribution import Origin, TaskRecord, attribute_tasks
+from bot.cluster._task_records.attribution import TaskOrigin, TaskRecord, attribute_tasks
 from bot.cluster._task_records.descriptions import describe_actor, describe_task
 from bot.cluster.host.error_log import MAX_REPEATS, ErrorLine
 from bot.cluster.host.journal_entries import guest_pattern
@@ -36,7 +36,7 @@ class Kind(StrEnum):
 
 
 @dataclass(frozen=True)
-class Event:
+class RecentEvent:
     """Something that happened to the subject, most recently at `at_s`. A failed task's `error` is not in its `text`."""
 
     kind: Kind
@@ -48,15 +48,17 @@ class Event:
     named_guest: int | None = None  # the subject, if a journal line names it
 
 
-def find_task_events(request: EvidenceRequest, facts: EvidenceFacts) -> list[Event]:
+def find_task_events(request: EvidenceRequest, facts: EvidenceFacts) -> list[RecentEvent]:
     """Return the last failures and the last operations. Other failures were slips, are resolved, or came before."""
     scope = operations_scope(request)
     records = attribute_tasks(scope, facts) if scope else []
     events = []
     for record in sorted(records, key=lambda record: (record.task.started_s, record.task.upid), reverse=True):
-        is_on_subject = bool(request.subject.guests) or (record.task.vmid is None and record.origin is not Origin.NODE)
+        is_on_subject = bool(request.subject.guests) or (
+            record.task.vmid is None and record.origin is not TaskOrigin.NODE
+        )
         if is_on_subject and record.outcome != "failed":
-            events.append(Event(Kind.OPERATION, record.task.started_s, record.node, _describe_operation(record)))
+            events.append(RecentEvent(Kind.OPERATION, record.task.started_s, record.node, _describe_operation(record)))
     return [*(_describe_failure(failure, records) for failure in request.failures), *events[:_MAX_OPERATIONS]]
 
 
@@ -65,17 +67,17 @@ def _describe_operation(record: TaskRecord) -> Text:
     return _OUTCOMES.get(record.outcome, _BY).format(task=task, actor=describe_actor(record))
 
 
-def _describe_failure(failure: TaskFailure, records: Sequence[TaskRecord]) -> Event:
+def _describe_failure(failure: TaskFailure, records: Sequence[TaskRecord]) -> RecentEvent:
     task = failure.task
     text = _FAILED.format(task=f"{task.type} {failure.vmid or task.id}".strip(), actor=task.user)
     for record in records:
         if record.last_task == task:
             text = _FAILED.format(task=describe_task(record), actor=describe_actor(record))
     at_s = task.ended_s or task.started_s
-    return Event(Kind.FAILED_TASK, at_s, failure.node, text, failure.error, 1 + len(failure.earlier))
+    return RecentEvent(Kind.FAILED_TASK, at_s, failure.node, text, failure.error, 1 + len(failure.earlier))
 
 
-def find_journal_events(request: EvidenceRequest, facts: EvidenceFacts) -> list[Event]:
+def find_journal_events(request: EvidenceRequest, facts: EvidenceFacts) -> list[RecentEvent]:
     """Return one event for the lines that differ only in their numbers, newest first."""
     lines: list[tuple[NodeName, ErrorLine]] = []
     for node, log in facts.errors.by_node.items():
@@ -84,7 +86,7 @@ def find_journal_events(request: EvidenceRequest, facts: EvidenceFacts) -> list[
     if causes or request.failures:
         lines = causes
     quoted = without_numbers(" ".join(failure.error for failure in request.failures))
-    events: dict[tuple[str, str], Event] = {}
+    events: dict[tuple[str, str], RecentEvent] = {}
     for node, line in sorted(lines, key=lambda pair: pair[1].at_us, reverse=True):
         text = _PERL_LOCATION.sub("", line.text)
         key = line.program, without_numbers(text)
@@ -92,7 +94,7 @@ def find_journal_events(request: EvidenceRequest, facts: EvidenceFacts) -> list[
             events[key] = replace(events[key], count=min(events[key].count + 1, MAX_REPEATS))
         elif key[1] not in quoted:
             quote = verbatim(f"{line.program}: {truncate(text, _MAX_LINE_LENGTH)}")
-            events[key] = Event(Kind.JOURNAL, line.at_s, node, quote, named_guest=_named_guest(request, line))
+            events[key] = RecentEvent(Kind.JOURNAL, line.at_s, node, quote, named_guest=_named_guest(request, line))
     return [*events.values()]
 
 

@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from bot.cluster.host.error_log import MAX_REPEATS
 from bot.cluster.pve.task_names import log_command
-from bot.cluster.recent_evidence.events import Event, Kind, find_journal_events, find_task_events
+from bot.cluster.recent_evidence.events import Kind, RecentEvent, find_journal_events, find_task_events
 from bot.cluster.recent_evidence.facts import EvidenceFacts
 from bot.cluster.recent_evidence.subjects import EvidenceRequest
 from bot.core.action import CodeBlock, Finding, Json, Report, Severity
@@ -51,7 +51,7 @@ def add_evidence(
     ), included
 
 
-def _leads(events: Sequence[Event], request: EvidenceRequest, report: Report) -> bool:
+def _leads(events: Sequence[RecentEvent], request: EvidenceRequest, report: Report) -> bool:
     """Return whether there are errors to read before any button. A healthy node has some on most days."""
     kinds = {event.kind for event in events}
     is_troubled = bool(request.subject.guests or request.subject.storage) or report.level is Severity.BAD
@@ -68,7 +68,7 @@ def _describe_gaps(request: EvidenceRequest, facts: EvidenceFacts) -> Iterator[F
 
 
 def _render(
-    events: Sequence[Event], omitted: int, request: EvidenceRequest, facts: EvidenceFacts, report: Report
+    events: Sequence[RecentEvent], omitted: int, request: EvidenceRequest, facts: EvidenceFacts, report: Report
 ) -> CodeBlock:
     read_times_s = [history.asked_at_s for history in facts.history.by_node.values()]
     now_s = max([*read_times_s, *(log.asked_at_s for log in facts.errors.by_node.values())])
@@ -87,7 +87,7 @@ def _render(
     return CodeBlock(_TITLE, join_texts(lines, "\n\n"))  # on a phone, each event wraps over several lines
 
 
-def _buttons(events: Sequence[Event], request: EvidenceRequest) -> Iterator[NavButton]:
+def _buttons(events: Sequence[RecentEvent], request: EvidenceRequest) -> Iterator[NavButton]:
     newest = {event.kind: event for event in reversed(events)}
     if Kind.FAILED_TASK in newest:
         yield NavButton(_TASK_LOG, log_command(request.failures[-1].task))
@@ -97,13 +97,13 @@ def _buttons(events: Sequence[Event], request: EvidenceRequest) -> Iterator[NavB
         yield NavButton(_HISTORY, f"history {(request.subject.guests or request.subject.nodes)[0]}")
 
 
-def _logs_command(event: Event) -> str:
+def _logs_command(event: RecentEvent) -> str:
     """Open the page that ends with the event's line. `--guest` would hide a line that does not name the guest."""
     option = f" --guest {event.named_guest}" if event.named_guest else ""
     return f"logs {event.node}{option} --until {format_iso_utc(event.at_s * SECOND_US)}"
 
 
-def _event_to_json(event: Event) -> Json:
+def _event_to_json(event: RecentEvent) -> Json:
     return {
         "kind": event.kind.value,
         "at_s": event.at_s,

@@ -19,7 +19,7 @@ from bot.core.action import NodeUnreachableError, RemoteCommand
 from bot.core.names import NodeName
 from bot.core.units import SECOND_US
 
-log = structlog.get_logger()
+_logger = structlog.get_logger()
 _PING_EVERY_S = 4
 # After an interruption of 10 s, TCP's next retransmission comes at about 13 s, so the connection survives.
 _PING_TIMEOUT_S = 14
@@ -160,5 +160,5 @@ class ClusterHeartbeat:
             try:
                 pause_s = self._nodes[node].beat()
             except Exception:
-                log.exception("heartbeat failed", node=node)
+                _logger.exception("heartbeat failed", node=node)
                 pause_s = _LATE_RETRY_S

@@ -30,8 +30,8 @@ from bot.connectors.ssh.session import (
     OutputBuffer,
     Session,
     SessionTimeoutError,
-    _close,
-    _login_key,
+    close_channel,
+    login_key,
 )
 from bot.core.action import CommandResult, NodeUnreachableError, RemoteCommand
 
@@ -79,7 +79,7 @@ class BatchSession(Session):
         """Run the reads, raising like `Session.run`. Some stay unanswered if the supervisor does not finish."""
         channel = self._open_channel(transport, max(self.login.connect_timeout_s, self.call.timeout_s if is_new else 0))
         limit_s = len(self._reads) / SLOTS * SLOT_S + self.call.timeout_s + KILL_AFTER_S + NETWORK_MARGIN_S
-        self._key, self._sent_at_us, self._start = _login_key(transport), self.now_us(), time.monotonic()
+        self._key, self._sent_at_us, self._start = login_key(transport), self.now_us(), time.monotonic()
         self.stdout: OutputBuffer = _FrameStream(self._deliver, max(read.call.max_bytes for read in self._reads))
         try:
             self._send(channel, limit_s)
@@ -93,7 +93,7 @@ class BatchSession(Session):
         except (paramiko.SSHException, EOFError, OSError) as error:
             raise ConnectionLostError from error
         finally:
-            _close(channel)
+            close_channel(channel)
             self.stdout = OutputBuffer()  # the reference cycle would keep every output until a full garbage collection
         if not transport.is_active() and unanswered(self._reads):
             raise ConnectionLostError

@@ -109,7 +109,7 @@ class Session:
         output = self._build_result(*self._execute(transport, is_new=is_new))
         if output.exit == 0:
             _REFUSING_MARKS.add(transport)
-        return replace(output, key=_login_key(transport))
+        return replace(output, key=login_key(transport))
 
     def _run_marked(self, transport: paramiko.Transport, *, is_new: bool) -> CommandResult | None:
         """Run the command between marks. Return None if the node refused that line, so that nothing ran."""
@@ -122,7 +122,7 @@ class Session:
         output = self._build_result(exit_, sent_at_us, took_s)
         if exit_ in _BY_SIGNAL:
             raise unreachable_error(messages.SIGNALLED, self.login, command=self._command)
-        return replace(output, key=_login_key(transport)) if has_begun else None
+        return replace(output, key=login_key(transport)) if has_begun else None
 
     def _reset(self, max_bytes: int) -> None:
         self.stdout, self.stderr = OutputBuffer(max_bytes=max_bytes), OutputBuffer(max_bytes=max_bytes)
@@ -140,7 +140,7 @@ class Session:
         except (paramiko.SSHException, EOFError, OSError) as error:  # reading also sends window adjustments
             raise ConnectionLostError from error
         finally:
-            _close(channel)
+            close_channel(channel)
 
     def _open_channel(self, transport: paramiko.Transport, limit_s: float) -> paramiko.Channel:
         deadline = time.monotonic() + self.login.connect_timeout_s
@@ -281,7 +281,7 @@ def _wait_for_any(running: list[paramiko.Channel]) -> None:
         time.sleep(SESSION_RETRY_S)
 
 
-def _login_key(transport: paramiko.Transport) -> str:
+def login_key(transport: paramiko.Transport) -> str:
     """Return the public key that this connection logged in with, in authorized_keys format."""
     key = transport.auth_handler.private_key if transport.auth_handler else None
     return f"{key.get_name()} {key.get_base64()}" if key else ""
@@ -289,10 +289,10 @@ def _login_key(transport: paramiko.Transport) -> str:
 
 def _give_up(channel: paramiko.Channel, is_given_up: threading.Event) -> None:
     is_given_up.set()
-    _close(channel)
+    close_channel(channel)
 
 
-def _close(channel: paramiko.Channel) -> None:
+def close_channel(channel: paramiko.Channel) -> None:
     """Close the channel, ignoring errors from a dead connection."""
     with suppress(EOFError, OSError, paramiko.SSHException):
         channel.close()

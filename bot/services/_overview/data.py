@@ -9,7 +9,7 @@ from bot.approvals.request import Request
 from bot.commands.rollout_status import scheduled_start_us
 from bot.core.action import Finding, Json
 from bot.core.units import SECOND_US
-from bot.services._overview.state import ClusterState, cpu_percent, memory_percent, sum_guests, sum_usage
+from bot.services._overview.state import OverviewState, cpu_percent, memory_percent, sum_guests, sum_usage
 from bot.services.monitoring._figures import NodeFigures, find_fullest
 
 _SOURCES = {
@@ -25,7 +25,7 @@ _SOURCES = {
 }
 
 
-def cluster_data(state: ClusterState, findings: Sequence[Finding], commands: Sequence[str]) -> Json:
+def cluster_data(state: OverviewState, findings: Sequence[Finding], commands: Sequence[str]) -> Json:
     hidden = {key for key, line in _SOURCES.items() if not state.may_run(line)}
     snapshot = state.snapshot
     nodes = state.figures.nodes
@@ -37,7 +37,7 @@ def cluster_data(state: ClusterState, findings: Sequence[Finding], commands: Seq
         "observed_at": snapshot.at_us // SECOND_US if snapshot else None,
         "age_s": state.age_s(snapshot.at_us) if snapshot else None,
         "stale": state.is_stale,
-        "slow_age_s": state.age_s(state.slow.at_us) if state.slow.at_us else None,
+        "slow_age_s": state.age_s(state.hourly.at_us) if state.hourly.at_us else None,
         "nodes": {"online": state.online_count, "total": len(nodes)} if nodes else None,
         **_usage_data(nodes),
         "backups": _counts(state.figures.backups),
@@ -70,13 +70,13 @@ def _usage_data(nodes: Sequence[NodeFigures]) -> dict[str, Json]:
     return data
 
 
-def _node_data(state: ClusterState, node: NodeFigures) -> dict[str, Json]:
+def _node_data(state: OverviewState, node: NodeFigures) -> dict[str, Json]:
     return {
         "name": node.name,
         "online": node.is_online,
         **_usage_data([node]),
-        "updates": state.current_slow.updates.get(node.name),
-        "reboot_due": state.current_slow.reboots.get(node.name),
+        "updates": state.current_hourly.updates.get(node.name),
+        "reboot_due": state.current_hourly.reboots.get(node.name),
     }
 
 

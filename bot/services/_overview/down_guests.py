@@ -14,7 +14,7 @@ from bot.commands.gather import FactCollector
 from bot.core.names import NodeName
 from bot.services.monitoring._figures import Figures, NodeFigures
 
-log = structlog.get_logger()
+_logger = structlog.get_logger()
 
 
 @dataclass(frozen=True)
@@ -47,7 +47,7 @@ def read_down_guests(collector: FactCollector, figures: Figures) -> DownGuests:
         facts = collector.gather(ImpactFacts, lambda facts: followup_facts(facts, dead[0] if len(dead) == 1 else None))
         outages = assess_outages(facts, dead)
     except Exception:  # the overview then counts the guests instead of naming them
-        log.exception("guests of a dead node not assessed")
+        _logger.exception("guests of a dead node not assessed")
         outages = []
     outlooks = {
         str(outage.node): group_by_outlook(outage) for outage in outages if outage.is_down and not outage.unread

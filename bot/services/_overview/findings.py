@@ -23,7 +23,7 @@ from bot.core.i18n import Text, join_texts, literal, per_language
 from bot.core.names import truncate
 from bot.core.timeparse import TIMESTAMP_PATTERN, format_timestamp
 from bot.services._overview.down_guests import list_stranded
-from bot.services._overview.state import ClusterState
+from bot.services._overview.state import OverviewState
 from bot.services.monitoring.snapshot import CERTS, LINKS, OFF, SILENT_KINDS, STATUS, HealthIssue, HealthSnapshot
 from bot.services.monitoring.snoozes import note_for
 
@@ -35,7 +35,7 @@ _MAX_INTERRUPTED = 2
 _MAX_CHARACTERS = 160
 
 
-def list_findings(state: ClusterState) -> list[Finding]:
+def list_findings(state: OverviewState) -> list[Finding]:
     """Return at least one. The first is the cluster's headline, and none is worse."""
     findings = []
     if state.snapshot is None:
@@ -54,26 +54,26 @@ def list_findings(state: ClusterState) -> list[Finding]:
     return [findings[0], *(finding for finding in findings[1:] if finding.level is not Severity.GOOD)]
 
 
-def is_unread(state: ClusterState) -> bool:
+def is_unread(state: OverviewState) -> bool:
     """Return whether no node answered, so that it is needless to say which parts are unknown."""
     if state.snapshot is None:
         return True
     return not state.figures.responding and state.snapshot.verdicts[STATUS].level not in HEALTHY
 
 
-def is_single_host(state: ClusterState) -> bool:
+def is_single_host(state: OverviewState) -> bool:
     """Return whether it is one standalone host. Several are probably meant to form a cluster."""
     return len(state.figures.nodes) == 1 and is_standalone(state)
 
 
-def is_standalone(state: ClusterState) -> bool:
+def is_standalone(state: OverviewState) -> bool:
     if state.snapshot is None:
         return False
     verdict = state.snapshot.verdicts[STATUS].state
     return verdict.code == STANDALONE.code or verdict.render("en") == _stored_sentences.STANDALONE
 
 
-def _check_health(state: ClusterState, snapshot: HealthSnapshot) -> list[Finding]:
+def _check_health(state: OverviewState, snapshot: HealthSnapshot) -> list[Finding]:
     verdict = snapshot.verdicts[STATUS]
     findings = [Finding(verdict.level, _shorten(verdict.text), command="" if verdict.level in HEALTHY else STATUS)]
     if verdict.level in HEALTHY and verdict.text == verdict.state and is_single_host(state):
@@ -106,7 +106,7 @@ def _check_health(state: ClusterState, snapshot: HealthSnapshot) -> list[Finding
     return [*findings, *_check_other_verdicts(state, snapshot)]
 
 
-def _describe_issue(state: ClusterState, issue: HealthIssue, text: Text) -> Text:
+def _describe_issue(state: OverviewState, issue: HealthIssue, text: Text) -> Text:
     """Say since when a node is offline, instead of when its BMC was read: the footer has the time of the check."""
     if issue.kind != OFF:
         return _shorten(text)
@@ -117,12 +117,12 @@ def _describe_issue(state: ClusterState, issue: HealthIssue, text: Text) -> Text
     return short
 
 
-def _check_down_guests(state: ClusterState, level: Severity) -> Iterator[Finding]:
+def _check_down_guests(state: OverviewState, level: Severity) -> Iterator[Finding]:
     """Use the words of the alert. `level` is that of the node's absence."""
     if not state.may_run("guests"):
         return
     level = Severity.NOTE if level in HEALTHY else level
-    down = state.current_slow.down
+    down = state.current_hourly.down
     outlooks = {}
     for node in list_stranded(state.figures):
         if node.name in down.outlooks and down.is_current(state.figures) and state.may_run(f"impact {node.name}"):
@@ -136,7 +136,7 @@ def _check_down_guests(state: ClusterState, level: Severity) -> Iterator[Finding
         yield Finding(level, named.with_code("overview.guests-down"), command=command)
 
 
-def _check_other_verdicts(state: ClusterState, snapshot: HealthSnapshot) -> Iterator[Finding]:
+def _check_other_verdicts(state: OverviewState, snapshot: HealthSnapshot) -> Iterator[Finding]:
     """Report links and certificates that could not be read, unless an absent node explains it."""
     if is_standalone(state) or any(issue.kind in SILENT_KINDS for issue in snapshot.troubles):
         return
@@ -146,7 +146,7 @@ def _check_other_verdicts(state: ClusterState, snapshot: HealthSnapshot) -> Iter
             yield Finding(verdict.level, _shorten(verdict.text), command=line)
 
 
-def _check_usage(state: ClusterState) -> Iterator[Finding]:
+def _check_usage(state: OverviewState) -> Iterator[Finding]:
     online = [node for node in state.figures.nodes if node.is_online]
     if not online or any(node.usage is None for node in online):
         yield Finding(Severity.UNKNOWN, _NO_USAGE, command="nodes")
@@ -156,7 +156,7 @@ def _check_usage(state: ClusterState) -> Iterator[Finding]:
         yield Finding(Severity.UNKNOWN, _NO_GUESTS, command="guests")
 
 
-def _check_backups(state: ClusterState) -> Iterator[Finding]:
+def _check_backups(state: OverviewState) -> Iterator[Finding]:
     counts = state.figures.backups
     if counts is None:
         yield Finding(Severity.UNKNOWN, _NO_BACKUPS, command="backups")
@@ -178,29 +178,29 @@ def describe_backup_faults(counts: Mapping[str, int]) -> Iterator[Text]:
             yield backups_action.COUNT.format(n=count, state=backups_action.STATES[BackupState[name.upper()]])
 
 
-def _check_failures(state: ClusterState) -> Iterator[Finding]:
+def _check_failures(state: OverviewState) -> Iterator[Finding]:
     if state.failures is None:
         yield Finding(Severity.UNKNOWN, _NO_TASKS, command="tasks")
     elif state.failures:
         yield Finding(Severity.WARNING, _FAILURES.format(n=state.failures), command="tasks")
 
 
-def _check_interruptions(state: ClusterState) -> Iterator[Finding]:
+def _check_interruptions(state: OverviewState) -> Iterator[Finding]:
     if not state.may_run("tasks"):
         return
-    sentences = [*state.current_slow.interruptions.values()]
+    sentences = [*state.current_hourly.interruptions.values()]
     for sentence in sentences[:_MAX_INTERRUPTED]:
         yield Finding(Severity.WARNING, literal(**sentence).with_code(INTERRUPTED.code), command="diagnose")
     if others := sentences[_MAX_INTERRUPTED:]:
         yield Finding(Severity.WARNING, _MORE_INTERRUPTED.format(n=len(others)), command="diagnose")
 
 
-def _check_updates(state: ClusterState) -> Iterator[Finding]:
+def _check_updates(state: OverviewState) -> Iterator[Finding]:
     counts = state.updates
     if counts is None:
         yield Finding(Severity.UNKNOWN, _NO_UPDATES, command="updates")
         return
-    unlisted = sum(state.current_slow.updates.get(node.name) is None for node in state.present_nodes)
+    unlisted = sum(state.current_hourly.updates.get(node.name) is None for node in state.present_nodes)
     counted = (
         (SOME_PENDING, counts["nodes"]),
         (SOME_REBOOTS, counts["reboots"]),
@@ -212,7 +212,7 @@ def _check_updates(state: ClusterState) -> Iterator[Finding]:
         yield Finding(level, join_texts(parts, " · ").with_code(UPDATES_CODE), command="updates")
 
 
-def _check_requests(state: ClusterState) -> Iterator[Finding]:
+def _check_requests(state: OverviewState) -> Iterator[Finding]:
     requests = sorted(
         state.requests, key=lambda request: (request.state is not State.INDETERMINATE, request.not_before_us or 0)
     )

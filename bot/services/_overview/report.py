@@ -26,7 +26,7 @@ from bot.services._overview.findings import (
     list_findings,
 )
 from bot.services._overview.snoozes import list_wide_snoozes
-from bot.services._overview.state import ClusterState, cpu_percent, memory_percent
+from bot.services._overview.state import OverviewState, cpu_percent, memory_percent
 from bot.services._overview.summary import (
     describe_backups,
     describe_briefly,
@@ -47,7 +47,7 @@ _MAX_HEALTHY_LINES = 8
 
 @dataclass(frozen=True)
 class _Entry:
-    state: ClusterState
+    state: OverviewState
     findings: list[Finding]
 
     @property
@@ -84,7 +84,7 @@ class _Entry:
         return _list_buttons(self.state, self.findings)
 
 
-def build_report(states: Sequence[ClusterState], *, with_nodes: bool, is_kept: bool) -> Report:
+def build_report(states: Sequence[OverviewState], *, with_nodes: bool, is_kept: bool) -> Report:
     """State times instead of ages if the report `is_kept`, since it is then read later."""
     entries = sorted(map(_build_entry, states), key=lambda entry: entry.rank)
     sections = _lay_out(entries, with_nodes=with_nodes)
@@ -103,7 +103,7 @@ def build_report(states: Sequence[ClusterState], *, with_nodes: bool, is_kept: b
     )
 
 
-def _build_entry(state: ClusterState) -> _Entry:
+def _build_entry(state: OverviewState) -> _Entry:
     """Put wide snoozes before the other notes. The problems that they cover do not repeat them."""
     narrow = [snooze for snooze in state.snoozes if not snooze.is_wide]
     findings = list_findings(replace(state, snoozes=narrow))
@@ -125,7 +125,7 @@ def _verdict(entries: Sequence[_Entry]) -> tuple[Severity, Text]:
     return Severity.GOOD, _HEALTHY.format(n=len(entries))
 
 
-def _list_buttons(state: ClusterState, findings: Sequence[Finding]) -> tuple[NavButton, ...]:
+def _list_buttons(state: OverviewState, findings: Sequence[Finding]) -> tuple[NavButton, ...]:
     lines = [finding.command for finding in findings if finding.command]
     if findings and findings[0].level is Severity.BAD and state.may_run("diagnose"):
         lines.insert(1, "diagnose")
@@ -219,7 +219,7 @@ def _limit(findings: Sequence[Finding], limit: int) -> tuple[Finding, ...]:
 
 def _count_quiet(entries: Sequence[_Entry]) -> list[Section]:
     """Give one line to the clusters whose backups and updates are alike."""
-    by_upkeep: dict[str, list[ClusterState]] = {}
+    by_upkeep: dict[str, list[OverviewState]] = {}
     for entry in entries:
         by_upkeep.setdefault(join_parts(describe_upkeep(entry.state)).render("en"), []).append(entry.state)
     sections = []
@@ -234,7 +234,7 @@ def _describe_age(age_s: int) -> Text:
     return _SECONDS_AGO.format(n=age_s) if age_s < 60 else format_age(age_s)
 
 
-def _describe_ages(states: Sequence[ClusterState], *, is_kept: bool) -> Text | None:
+def _describe_ages(states: Sequence[OverviewState], *, is_kept: bool) -> Text | None:
     """State those of the oldest observations. The hourly reads are mentioned once they are noticeably older."""
 
     def describe(at_us: int) -> Text:
@@ -245,13 +245,13 @@ def _describe_ages(states: Sequence[ClusterState], *, is_kept: bool) -> Text | N
         return None
     text = _CHECKED.format(when=describe(min(polls_us)))
     shown = [state for state in states if not is_unread(state) and (state.may_run("updates") or state.may_run("tasks"))]
-    slow_us = [state.slow.at_us for state in shown if state.current_slow.at_us]
-    if slow_us and min(polls_us) - min(slow_us) >= _NOTICEABLE_US:
-        return join_parts((text, _SLOW_CHECKED.format(when=describe(min(slow_us)))))
+    hourly_us = [state.hourly.at_us for state in shown if state.current_hourly.at_us]
+    if hourly_us and min(polls_us) - min(hourly_us) >= _NOTICEABLE_US:
+        return join_parts((text, _SLOW_CHECKED.format(when=describe(min(hourly_us)))))
     return text
 
 
-def _node_table(state: ClusterState) -> Table:
+def _node_table(state: OverviewState) -> Table:
     shown = [index for index, (_, source) in enumerate(_COLUMNS) if state.may_run(source)]
     rows = []
     for node in sorted(state.figures.nodes, key=lambda node: bool(node.is_online)):
@@ -260,14 +260,14 @@ def _node_table(state: ClusterState) -> Table:
     return Table(tuple(_COLUMNS[index][0] for index in shown), tuple(rows))
 
 
-def _node_cells(state: ClusterState, node: NodeFigures) -> tuple[Cell, ...]:
+def _node_cells(state: OverviewState, node: NodeFigures) -> tuple[Cell, ...]:
     notes = [verbatim(node.name)]
     if not node.is_online:
         notes.append(UNKNOWN if node.is_online is None else _OFFLINE)
     elif state.may_run("updates"):
-        if count := state.current_slow.updates.get(node.name):
+        if count := state.current_hourly.updates.get(node.name):
             notes.append(PENDING.format(n=count))
-        if state.current_slow.reboots.get(node.name):
+        if state.current_hourly.reboots.get(node.name):
             notes.append(REBOOT_DUE)
     guests = node.guests
     return (
@@ -277,7 +277,7 @@ def _node_cells(state: ClusterState, node: NodeFigures) -> tuple[Cell, ...]:
     )
 
 
-def _describe_usage(state: ClusterState, node: NodeFigures) -> Cell:
+def _describe_usage(state: OverviewState, node: NodeFigures) -> Cell:
     """Share one cell, because five columns do not fit a phone."""
     percents = []
     if node.usage and state.may_run("nodes"):

@@ -22,8 +22,14 @@ from bot.core.names import ClusterName
 from bot.core.units import MINUTE_US
 from bot.services._overview.action import NAME
 from bot.services._overview.report import build_report
-from bot.services._overview.slow_facts import SlowFactRepository, SlowFacts, catch_up, load_slow_facts, read_slow_facts
-from bot.services._overview.state import ClusterState
+from bot.services._overview.slow_facts import (
+    HourlyFactRepository,
+    HourlyFacts,
+    catch_up,
+    load_hourly_facts,
+    read_hourly_facts,
+)
+from bot.services._overview.state import OverviewState
 from bot.services.monitoring._figures import Figures
 from bot.services.monitoring.snapshot import OFF, HealthSnapshot
 from bot.services.requests_command import is_listed
@@ -31,7 +37,7 @@ from bot.services.requests_command import is_listed
 if TYPE_CHECKING:
     from bot.services.monitoring.health_monitor import HealthMonitor
 
-log = structlog.get_logger()
+_logger = structlog.get_logger()
 _MAX_PARALLEL_READS = 32
 _MAX_REQUESTS = 1000
 _UNWATCHED_INTERVAL_US = 2 * MINUTE_US  # that of the Home tab
@@ -51,12 +57,12 @@ class OverviewService:
 
     processor: CommandProcessor
     monitor: HealthMonitor
-    slow_facts: SlowFactRepository
+    hourly_facts: HourlyFactRepository
     watched: Mapping[ClusterName, int]
 
     def answer(self, command: Command, who: User, _channel: str | None) -> Report:
         """Raise `UserError` if the user may not read the named cluster, or any."""
-        names = self.readable(who)
+        names = self._readable(who)
         if command.cluster:
             names = [self.processor.cluster_for(command.cluster, None).name]
             policy.authorize(who, command, command.cluster, self.processor.rules)
@@ -86,7 +92,7 @@ class OverviewService:
         states = self._load_states(allowed, self.monitor.snapshots.last(), may_run, shown_requests)
         return build_report(states, with_nodes=with_nodes, is_kept=True)
 
-    def readable(self, who: User) -> list[ClusterName]:
+    def _readable(self, who: User) -> list[ClusterName]:
         return list(filter(partial(self.permissions_of(who), NAME), self.processor.clusters))
 
     def permissions_of(self, who: User) -> Permissions:
@@ -123,40 +129,40 @@ class OverviewService:
         if snapshot and snapshot.figures.responding:
             lines = snapshot.figures.guest_names
         else:
-            lines = self._load_slow_facts().get(name, SlowFacts()).guest_names
+            lines = self._load_hourly_facts().get(name, HourlyFacts()).guest_names
         rows = (line.partition(" ") for line in lines.split("\n") if line)
         return {int(vmid): guest for vmid, _, guest in rows}
 
     def list_due_refreshes(self) -> dict[str, Callable[[], None]]:
-        """Return a job for each watched cluster whose slow facts are due, or lag behind its last poll."""
+        """Return a job for each watched cluster whose hourly facts are due, or lag behind its last poll."""
         jobs: dict[str, Callable[[], None]] = {}
         snapshots = self.monitor.snapshots.last()
-        slow_facts = self._load_slow_facts()
+        hourly_facts = self._load_hourly_facts()
         for name in self.watched.keys() & snapshots.keys():
             figures = snapshots[name].figures
-            last = slow_facts.get(name, SlowFacts())
+            last = hourly_facts.get(name, HourlyFacts())
             is_due = last.is_due(figures, self.monitor.now_us()) or last.lags_behind(figures)
             if is_due and not self._is_stale(name, snapshots[name]):
                 jobs[name] = partial(self._refresh, name, figures)
         return jobs
 
-    def refresh_slow_facts(self, name: ClusterName) -> None:
+    def refresh_hourly_facts(self, name: ClusterName) -> None:
         """Read them if they are due and no other process is reading them."""
         if snapshot := self.monitor.snapshots.last().get(name):
             self._refresh(name, snapshot.figures)
 
     def _refresh(self, name: ClusterName, figures: Figures) -> None:
-        last = self._load_slow_facts().get(name, SlowFacts())
+        last = self._load_hourly_facts().get(name, HourlyFacts())
         at_us = self.monitor.now_us()
         is_due = last.is_due(figures, at_us)
-        if not (is_due or last.lags_behind(figures)) or not self.slow_facts.claim(name, last.at_us):
+        if not (is_due or last.lags_behind(figures)) or not self.hourly_facts.claim(name, last.at_us):
             return
         collector = self.monitor.clusters[name].background_collector()
-        facts = read_slow_facts(collector, figures, at_us) if is_due else catch_up(last, collector, figures)
-        self.slow_facts.store(name, facts.at_us, facts.encode())
+        facts = read_hourly_facts(collector, figures, at_us) if is_due else catch_up(last, collector, figures)
+        self.hourly_facts.store(name, facts.at_us, facts.encode())
 
-    def _load_slow_facts(self) -> dict[str, SlowFacts]:
-        return load_slow_facts(self.slow_facts, self.monitor.now_us())
+    def _load_hourly_facts(self) -> dict[str, HourlyFacts]:
+        return load_hourly_facts(self.hourly_facts, self.monitor.now_us())
 
     def _read_now(self, name: ClusterName) -> tuple[HealthSnapshot | None, list[LoggedRead]]:
         snapshot = None
@@ -166,7 +172,7 @@ class OverviewService:
                 snapshot = self.monitor.read_now(name, is_stored=name not in self.watched)
                 self._refresh(name, snapshot.figures)
             except Exception:  # one cluster must not hide the others
-                log.exception("cluster not read for the overview", cluster=name)
+                _logger.exception("cluster not read for the overview", cluster=name)
         return snapshot, reads
 
     def _is_stale(self, name: ClusterName, snapshot: HealthSnapshot | None) -> bool:
@@ -180,8 +186,8 @@ class OverviewService:
         snapshots: Mapping[str, HealthSnapshot],
         may_run: Permissions,
         shown_requests: Collection[str] = (),
-    ) -> list[ClusterState]:
-        slow_facts = self._load_slow_facts()
+    ) -> list[OverviewState]:
+        hourly_facts = self._load_hourly_facts()
         requests = list(filter(is_listed, self.monitor.requests.find(OPEN, limit=_MAX_REQUESTS)))
         requests = [
             request for request in requests if request.id not in shown_requests or request.state is State.INDETERMINATE
@@ -190,14 +196,14 @@ class OverviewService:
         states = []
         for name in names:
             snapshot = snapshots.get(name)
-            state = ClusterState(
+            state = OverviewState(
                 name=name,
                 now_us=self.monitor.now_us(),
                 permissions=may_run,
                 snapshot=snapshot,
                 is_watched=name in self.watched,
                 is_stale=self._is_stale(name, snapshot),
-                slow=slow_facts.get(name, SlowFacts()),
+                hourly=hourly_facts.get(name, HourlyFacts()),
                 requests=[request for request in requests if request.cluster == name],
                 snoozes=self.monitor.snoozes(name),
                 offline_since=offline_since.get(name, {}),

@@ -20,12 +20,12 @@ from bot.services._overview.down_guests import DownGuests, read_down_guests
 from bot.services.monitoring import snapshot
 from bot.services.monitoring._figures import Figures
 
-INTERVAL_US = 60 * MINUTE_US
-STALE_US = INTERVAL_US + 10 * MINUTE_US
+_INTERVAL_US = 60 * MINUTE_US
+STALE_US = _INTERVAL_US + 10 * MINUTE_US
 _CHANGES_PACKAGES = frozenset({"update", "updates", "reboot", "return", "power", "run"})
 
 
-class SlowFactRepository(Protocol):
+class HourlyFactRepository(Protocol):
     """Storage that the replicas and the shell share."""
 
     def load(self) -> dict[str, tuple[int, str]]:
@@ -42,7 +42,7 @@ class SlowFactRepository(Protocol):
 
 
 @dataclass(frozen=True)
-class SlowFacts:
+class HourlyFacts:
     """One cluster's, by the nodes that were asked. None means unknown.
 
     Attributes:
@@ -69,7 +69,7 @@ class SlowFacts:
     def is_due(self, figures: Figures, now_us: int) -> bool:
         """Return whether to read again. A node that was absent at the last read does not wait for the hour."""
         has_new_node = not figures.responding <= self.updates.keys()
-        is_outdated = self.is_superseded or self.is_older_than(INTERVAL_US, now_us)
+        is_outdated = self.is_superseded or self.is_older_than(_INTERVAL_US, now_us)
         return bool(figures.responding) and (is_outdated or has_new_node)
 
     def lags_behind(self, figures: Figures) -> bool:
@@ -77,7 +77,7 @@ class SlowFacts:
         has_moved = bool(figures.responding) and not self.down.is_current(figures)
         return has_moved or self.without_absent_nodes(figures) != self
 
-    def without_absent_nodes(self, figures: Figures) -> SlowFacts:
+    def without_absent_nodes(self, figures: Figures) -> HourlyFacts:
         """Forget the nodes that do not respond, so that their return makes a read due."""
         return replace(
             self,
@@ -89,7 +89,7 @@ class SlowFacts:
         return json.dumps(asdict(self))
 
 
-def load_slow_facts(repository: SlowFactRepository, now_us: int) -> dict[str, SlowFacts]:
+def load_hourly_facts(repository: HourlyFactRepository, now_us: int) -> dict[str, HourlyFacts]:
     by_cluster = {cluster: _decode(*row) for cluster, row in repository.load().items()}
     for cluster, action, ended_us in repository.find_last_runs(now_us - STALE_US):
         facts = by_cluster.get(cluster)
@@ -99,13 +99,13 @@ def load_slow_facts(repository: SlowFactRepository, now_us: int) -> dict[str, Sl
     return by_cluster
 
 
-def _decode(at_us: int, text: str) -> SlowFacts:
+def _decode(at_us: int, text: str) -> HourlyFacts:
     try:
         document = json.loads(text)
         down = DownGuests(**document.get("down", {}))
-        return SlowFacts(**{**document, "at_us": at_us, "tasks_read": tuple(document["tasks_read"]), "down": down})
+        return HourlyFacts(**{**document, "at_us": at_us, "tasks_read": tuple(document["tasks_read"]), "down": down})
     except (ValueError, TypeError, KeyError):  # they cover no node, so they are read again
-        return SlowFacts(at_us)
+        return HourlyFacts(at_us)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -123,11 +123,11 @@ class _TaskFacts(snapshot.Facts):
     """With the health facts, which tell whether the subject of a failure has been repaired."""
 
 
-def read_slow_facts(collector: FactCollector, figures: Figures, at_us: int) -> SlowFacts:
+def read_hourly_facts(collector: FactCollector, figures: Figures, at_us: int) -> HourlyFacts:
     collector = _on_responding(collector, figures)
     packages = collector.gather(_PackageFacts, subscription_reads)
     health = collector.gather(_TaskFacts, snapshot.followup_reads)
-    return SlowFacts(
+    return HourlyFacts(
         at_us,
         updates={node: pending_count(packages, NodeName(node)) for node in figures.responding},
         reboots={node: is_reboot_due(packages, NodeName(node)) for node in figures.responding},
@@ -150,7 +150,7 @@ def _describe_interruptions(health: _TaskFacts) -> dict[str, dict[str, str]]:
     return sentences
 
 
-def catch_up(last: SlowFacts, collector: FactCollector, figures: Figures) -> SlowFacts:
+def catch_up(last: HourlyFacts, collector: FactCollector, figures: Figures) -> HourlyFacts:
     """Bring facts that lag behind `figures` up to date, without the costly reads."""
     remaining = last.without_absent_nodes(figures)
     if not figures.responding or last.down.is_current(figures):

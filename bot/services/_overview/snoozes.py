@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from bot.core.action import Finding, Severity
 from bot.core.i18n import Text
-from bot.services._overview.state import ClusterState
+from bot.services._overview.state import OverviewState
 from bot.services.monitoring.snoozes import SNOOZE, group_by_command, name_targets
 
 _MAX_LINES = 3
 
 
-def list_wide_snoozes(state: ClusterState) -> list[Finding]:
+def list_wide_snoozes(state: OverviewState) -> list[Finding]:
     """Return a note for each command that set some, with the cluster's first."""
     wide = sorted((snooze for snooze in state.snoozes if snooze.is_wide), key=lambda snooze: snooze.node)
     groups = group_by_command(wide)

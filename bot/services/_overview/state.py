@@ -10,14 +10,14 @@ from bot.approvals.request import Request
 from bot.cluster.pve._node_usage import NodeUsage
 from bot.core.names import ClusterName
 from bot.core.units import SECOND_US
-from bot.services._overview.slow_facts import STALE_US, SlowFacts
+from bot.services._overview.slow_facts import STALE_US, HourlyFacts
 from bot.services.monitoring._figures import Figures, NodeFigures
 from bot.services.monitoring.snapshot import HealthSnapshot
 from bot.services.monitoring.snoozes import Snooze
 
 
 @dataclass(frozen=True, kw_only=True)
-class ClusterState:
+class OverviewState:
     """A part may be shown only if the reader `may_run` the command that it comes from."""
 
     name: ClusterName
@@ -26,7 +26,7 @@ class ClusterState:
     snapshot: HealthSnapshot | None
     is_watched: bool
     is_stale: bool
-    slow: SlowFacts
+    hourly: HourlyFacts
     requests: Sequence[Request]
     snoozes: Sequence[Snooze]
     offline_since: Mapping[str, int] = field(default_factory=dict)  # by the key of the issue
@@ -42,10 +42,10 @@ class ClusterState:
         return self.snapshot.figures if self.snapshot else Figures()
 
     @property
-    def current_slow(self) -> SlowFacts:
-        """The slow facts, which are empty if they are outdated."""
-        is_outdated = self.slow.is_superseded or self.slow.is_older_than(STALE_US, self.now_us)
-        return SlowFacts() if is_outdated else self.slow
+    def current_hourly(self) -> HourlyFacts:
+        """The hourly facts, which are empty if they are outdated."""
+        is_outdated = self.hourly.is_superseded or self.hourly.is_older_than(STALE_US, self.now_us)
+        return HourlyFacts() if is_outdated else self.hourly
 
     @property
     def online_count(self) -> int | None:
@@ -59,19 +59,19 @@ class ClusterState:
     @property
     def failures(self) -> int | None:
         """None if there is no known failure, but the tasks of a responding node are unread."""
-        slow = self.current_slow
-        is_complete = bool(self.figures.responding) and self.figures.responding.issubset(slow.tasks_read)
-        return slow.failures if slow.failures or is_complete else None
+        hourly = self.current_hourly
+        is_complete = bool(self.figures.responding) and self.figures.responding.issubset(hourly.tasks_read)
+        return hourly.failures if hourly.failures or is_complete else None
 
     @property
     def updates(self) -> dict[str, int] | None:
         """The totals, without the nodes that are reported as offline."""
-        slow = self.current_slow
+        hourly = self.current_hourly
         nodes = self.present_nodes
-        if not slow.updates or not nodes:
+        if not hourly.updates or not nodes:
             return None
-        counts = [slow.updates.get(node.name) for node in nodes]
-        reboots = [slow.reboots.get(node.name) for node in nodes]
+        counts = [hourly.updates.get(node.name) for node in nodes]
+        reboots = [hourly.reboots.get(node.name) for node in nodes]
         return {
             "nodes": sum(map(bool, counts)),
             "packages": sum(filter(None, counts)),

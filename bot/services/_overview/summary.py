@@ -9,7 +9,7 @@ from bot.cluster.backups.status import BackupState
 from bot.cluster.health.listing import format_bytes
 from bot.core.i18n import Text, join_texts
 from bot.services._overview.findings import BACKUPS_CODE, UPDATES_CODE, describe_backup_faults, is_standalone
-from bot.services._overview.state import ClusterState, cpu_percent, memory_percent, sum_guests, sum_usage
+from bot.services._overview.state import OverviewState, cpu_percent, memory_percent, sum_guests, sum_usage
 from bot.services.monitoring._figures import find_fullest
 
 
@@ -17,7 +17,7 @@ def join_parts(parts: Iterable[Text]) -> Text:
     return join_texts(parts, " · ")
 
 
-def describe_in_full(state: ClusterState, stated: Collection[str], *, with_free: bool) -> tuple[Text, ...]:
+def describe_in_full(state: OverviewState, stated: Collection[str], *, with_free: bool) -> tuple[Text, ...]:
     """Return up to three lines: what runs, its upkeep, and the load. `stated` are the codes of the findings shown."""
     if not state.figures.responding:
         return ()
@@ -29,7 +29,7 @@ def describe_in_full(state: ClusterState, stated: Collection[str], *, with_free:
     return tuple(join_parts(parts) for parts in (running, upkeep, load) if parts)
 
 
-def describe_briefly(state: ClusterState) -> Iterator[Text]:
+def describe_briefly(state: OverviewState) -> Iterator[Text]:
     """Yield the parts of a healthy cluster's line."""
     yield _count_nodes(state, _NODES)
     if guests := _guests(state):
@@ -39,14 +39,14 @@ def describe_briefly(state: ClusterState) -> Iterator[Text]:
     yield from _describe_updates(state, (), with_none=False)
 
 
-def describe_upkeep(state: ClusterState) -> tuple[Text, ...]:
+def describe_upkeep(state: OverviewState) -> tuple[Text, ...]:
     """Leave out the counts of nodes, so that several healthy clusters can share a line."""
     counts = state.updates if state.may_run("updates") else None
     pending = (text for key, text in (("nodes", _ANY_UPDATES), ("reboots", _ANY_REBOOT)) if counts and counts[key])
     return (*describe_backups(state, ()), *pending)
 
 
-def describe_backups(state: ClusterState, stated: Collection[str]) -> Iterator[Text]:
+def describe_backups(state: OverviewState, stated: Collection[str]) -> Iterator[Text]:
     """Count as backed up only the guests with a current backup: not one that awaits its first, or is exempt."""
     faults, sound, guests = state.figures.backups, state.figures.sound_backups, sum_guests(state.figures.nodes)
     if faults is None or not state.may_run("backups"):
@@ -70,18 +70,18 @@ def describe_backups(state: ClusterState, stated: Collection[str]) -> Iterator[T
         yield from describe_backup_faults(faults)
 
 
-def _count_nodes(state: ClusterState, if_all_online: Text) -> Text:
+def _count_nodes(state: OverviewState, if_all_online: Text) -> Text:
     online, total = state.online_count, len(state.figures.nodes)
     if online != total:
         return _NODES_UP.format(up="?" if online is None else online, n=total)
     return (_HOSTS if is_standalone(state) else if_all_online).format(up=online, n=total)
 
 
-def _guests(state: ClusterState) -> dict[str, int] | None:
+def _guests(state: OverviewState) -> dict[str, int] | None:
     return sum_guests(state.figures.nodes) if state.may_run("guests") else None
 
 
-def _describe_updates(state: ClusterState, stated: Collection[str], *, with_none: bool) -> Iterator[Text]:
+def _describe_updates(state: OverviewState, stated: Collection[str], *, with_none: bool) -> Iterator[Text]:
     counts = state.updates
     if counts is None or UPDATES_CODE in stated or not state.may_run("updates"):
         return
@@ -93,7 +93,7 @@ def _describe_updates(state: ClusterState, stated: Collection[str], *, with_none
         yield _NO_UPDATES
 
 
-def _describe_load(state: ClusterState, *, with_free: bool) -> Iterator[Text]:
+def _describe_load(state: OverviewState, *, with_free: bool) -> Iterator[Text]:
     usage = sum_usage(state.figures.nodes)
     if usage and state.may_run("nodes"):
         yield _CPU.format(percent=cpu_percent(usage))

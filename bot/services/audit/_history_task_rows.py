@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
-from bot.cluster._task_records.attribution import Origin, TaskRecord
+from bot.cluster._task_records.attribution import TaskOrigin, TaskRecord
 from bot.cluster._task_records.descriptions import describe_actor, describe_task
 from bot.cluster._task_records.facts import TaskFacts
 from bot.cluster.packages.summaries import abbreviate
@@ -92,7 +92,7 @@ def _caveats(page: TaskPage) -> Iterator[Text]:
 
 
 def _is_anonymous_root(record: TaskRecord) -> bool:
-    is_root = record.origin is Origin.USER and record.task.user == ROOT
+    is_root = record.origin is TaskOrigin.USER and record.task.user == ROOT
     return is_root and (not record.unit or record.is_from_login)
 
 

@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import NamedTuple
 
-from bot.cluster._task_records.attribution import Origin, TaskRecord, attribute_tasks
+from bot.cluster._task_records.attribution import TaskOrigin, TaskRecord, attribute_tasks
 from bot.cluster._task_records.facts import OPERATIONS, TaskFacts, TaskScope, examined_since_s, followup_reads
 from bot.commands import parser, policy
 from bot.commands.gather import FactCollector
@@ -104,7 +104,7 @@ def read_tasks(clusters: Sequence[Cluster], query: HistoryQuery, limit: int) -> 
     for name, cluster_facts in facts.items():
         rows += [TaskRow(name, record) for record in attribute_tasks(scope, cluster_facts) if _matches(record, query)]
     rows.sort(key=_started_s)
-    others = [row for row in reversed(rows) if row.record.origin is not Origin.BOT]
+    others = [row for row in reversed(rows) if row.record.origin is not TaskOrigin.BOT]
     since_s = max(examined_since_s(scope, cluster_facts) for cluster_facts in facts.values())
     if len(others) > limit and _started_s(others[-1]) < _started_s(others[limit - 1]):
         since_s = max(since_s, _started_s(others[limit - 1]))

@@ -10,18 +10,18 @@ from bot.cluster.ha.checks import MASTER_OFFLINE
 from bot.cluster.health.host.previous_boot import UNCLEAN_RESTART
 from bot.cluster.health.nodes import PMXCFS_ERROR
 from bot.cluster.health.shutdown import SHUTDOWN
-from bot.cluster.pveceph.health import _RESTART_EFFECTS, CLOCK_SKEW
+from bot.cluster.pveceph.health import CLOCK_SKEW, RESTART_EFFECTS
 from bot.core.action import Severity
 from bot.core.units import MINUTE_US, SECOND_US
 from bot.services.monitoring.incidents import IncidentEntry, MonitorState
-from bot.services.monitoring.run_effects import _MEMBERSHIP_KINDS, _RESTART_KINDS
+from bot.services.monitoring.run_effects import MEMBERSHIP_KINDS, RESTART_KINDS
 from bot.services.monitoring.snapshot import CEPH, MARGIN, OFF, SILENT_KINDS, HealthIssue, HealthSnapshot
 
 SETTLE_US = 10 * MINUTE_US  # a node that is back explains new issues for this long
 _OF_THE_NODE = frozenset(
-    {*_MEMBERSHIP_KINDS, *_RESTART_KINDS, UNCLEAN_RESTART, "ha-fence", "ha-start", "time-sync", "osd-down"}
+    {*MEMBERSHIP_KINDS, *RESTART_KINDS, UNCLEAN_RESTART, "ha-fence", "ha-start", "time-sync", "osd-down"}
 )
-_CEPH_EFFECTS = frozenset({*_RESTART_EFFECTS, CLOCK_SKEW, "PG_AVAILABILITY"})
+_CEPH_EFFECTS = frozenset({*RESTART_EFFECTS, CLOCK_SKEW, "PG_AVAILABILITY"})
 
 
 def open_entries(memory: MonitorState) -> list[IncidentEntry]:

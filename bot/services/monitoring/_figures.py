@@ -18,7 +18,7 @@ _BACKUP_FAULTS = (BackupState.FAILED, BackupState.OVERDUE, BackupState.UNCOVERED
 
 
 @dataclass(frozen=True)
-class StorageFigures:
+class _StorageFigures:
     """In bytes. `node` is None for a shared storage."""
 
     id: str
@@ -45,7 +45,7 @@ class NodeFigures:
     responds: bool
     usage: NodeUsage | None
     guests: dict[str, int] | None
-    storage: StorageFigures | None
+    storage: _StorageFigures | None
 
 
 @dataclass(frozen=True)
@@ -114,16 +114,16 @@ def _count_guests(status: ClusterUsage, node: str) -> dict[str, int] | None:
     }
 
 
-def _list_storages(facts: Facts, node: NodeName) -> Iterable[StorageFigures]:
+def _list_storages(facts: Facts, node: NodeName) -> Iterable[_StorageFigures]:
     enabled = facts.enabled_storages(node)
     for id_, usage in facts.active_storages.get(node, {}).items():
         # `local` is never counted as shared (pve-manager 9.2.11, www/manager6/dc/Summary.js).
         is_shared = id_ != "local" and id_ in enabled and enabled[id_].is_shared
         if usage.total:
-            yield StorageFigures(id_, None if is_shared else str(node), usage.used, usage.total)
+            yield _StorageFigures(id_, None if is_shared else str(node), usage.used, usage.total)
 
 
-def find_fullest(storages: Iterable[StorageFigures | None]) -> StorageFigures | None:
+def find_fullest(storages: Iterable[_StorageFigures | None]) -> _StorageFigures | None:
     return max(filter(None, storages), key=lambda storage: storage.used / storage.total, default=None)
 
 
@@ -155,6 +155,6 @@ def decode_figures(document: dict[str, Any] | None) -> Figures:
     nodes = []
     for node in document["nodes"]:
         usage = node["usage"] and NodeUsage(**node["usage"])
-        storage = node["storage"] and StorageFigures(**node["storage"])
+        storage = node["storage"] and _StorageFigures(**node["storage"])
         nodes.append(NodeFigures(node["name"], node["is_online"], node["responds"], usage, node["guests"], storage))
     return Figures(tuple(nodes), document["backups"], document["guest_names"], document.get("sound_backups", {}))

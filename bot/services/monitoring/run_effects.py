@@ -22,8 +22,8 @@ from bot.core.units import SECOND_US
 from bot.services.monitoring.snapshot import CEPH, MARGIN, OFF, QUORUM, HealthIssue, HealthSnapshot
 
 SETTLE_S = 60  # pmxcfs, pvestatd and HA catch up after the step that disturbed them
-_MEMBERSHIP_KINDS = frozenset({OFF, "files", "metrics", "ha-lrm", "link", "cut", WAITING_GUESTS})
-_RESTART_KINDS = frozenset({"unheard", "shutdown", "daemons", "hung", "storage", "packages"})
+MEMBERSHIP_KINDS = frozenset({OFF, "files", "metrics", "ha-lrm", "link", "cut", WAITING_GUESTS})
+RESTART_KINDS = frozenset({"unheard", "shutdown", "daemons", "hung", "storage", "packages"})
 
 
 def active_steps(request: Request, snapshot: HealthSnapshot) -> Iterator[StepEffects]:
@@ -108,7 +108,7 @@ class StepEffects:
 
     def _by_outage(self, node: str, issue: HealthIssue) -> bool:
         """Match a restart of the node or its services. SSH logins also fail while /etc/pve is unmounted."""
-        return (issue.kind in _RESTART_KINDS and issue.subjects[0] == node) or self._by_leaving(node, issue)
+        return (issue.kind in RESTART_KINDS and issue.subjects[0] == node) or self._by_leaving(node, issue)
 
     def _by_leaving(self, node: str, issue: HealthIssue) -> bool:
         """Match the effects of the node leaving or entering the corosync membership."""
@@ -118,7 +118,7 @@ class StepEffects:
             return True
         if issue.kind == "mtu":  # discovery restarts with each connection, and the issue names no node
             return True
-        return node in issue.subjects and (issue.kind in _MEMBERSHIP_KINDS or issue.text.code == PMXCFS_ERROR.code)
+        return node in issue.subjects and (issue.kind in MEMBERSHIP_KINDS or issue.text.code == PMXCFS_ERROR.code)
 
     def _has_lost_only(self, voter: str) -> bool:
         return all(issue.about == voter for issue in self._lost_voters())

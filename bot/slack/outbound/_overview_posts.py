@@ -44,7 +44,7 @@ class OverviewPosts:
         return len(self._current_snapshots(channel)) == len(self._watched_in(channel))
 
     def is_reading(self, channel: str) -> bool:
-        """Return whether slow facts are due or backups are unknown: a poll does not wait for backup listings."""
+        """Return whether hourly facts are due or backups are unknown: a poll does not wait for backup listings."""
         for snapshot in self._current_snapshots(channel):
             if snapshot.figures.backups and snapshot.figures.backups["unknown"]:
                 return True

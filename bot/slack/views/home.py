@@ -14,8 +14,8 @@ from bot.core.names import truncate
 from bot.core.timeparse import TIMESTAMP_PATTERN, Calendar
 from bot.core.units import SECOND_US
 from bot.services._overview.report import build_report
-from bot.services._overview.slow_facts import SlowFacts
-from bot.services._overview.state import ClusterState
+from bot.services._overview.slow_facts import HourlyFacts
+from bot.services._overview.state import OverviewState
 from bot.services.monitoring.snapshot import STATUS
 from bot.slack.views import block_kit
 from bot.slack.views.block_kit import Block
@@ -62,14 +62,14 @@ def _summarize_snapshots(healths: tuple[ClusterOverview, ...], calendar: Calenda
     now_us = round(calendar.now.timestamp() * SECOND_US)
     states = []
     for health in healths:
-        state = ClusterState(
+        state = OverviewState(
             name=health.cluster,
             now_us=now_us,
             permissions=lambda line, name: line == STATUS or line in commands[name],
             snapshot=health.snapshot,
             is_watched=False,
             is_stale=health.snapshot is None or now_us - health.snapshot.at_us > _STALE_US,
-            slow=SlowFacts(),
+            hourly=HourlyFacts(),
             requests=(),
             snoozes=health.snoozes,
         )

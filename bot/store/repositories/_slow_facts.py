@@ -1,4 +1,4 @@
-"""The slow facts of `overview`. Each cluster's have their own row and lease, so that reading them delays no poll."""
+"""The hourly facts of `overview`. Each cluster's have their own row and lease, so that reading them delays no poll."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ _RUN_ENDS = (EventType.RUN_SUCCEEDED, EventType.RUN_FAILED, EventType.RUN_ABORTE
 
 
 @dataclass(frozen=True)
-class SqlSlowFacts:
+class SqlHourlyFacts:
     """Leaves `seen` empty, so that no release takes these rows for snapshots."""
 
     engine: Engine

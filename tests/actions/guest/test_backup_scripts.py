@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from bot.actions.guest.backup import scripts
-from bot.actions.guest.backup.reads import Archive, GuestArchives
+from bot.actions.guest.backup.reads import BackupArchive, GuestArchives
 from bot.cluster.backups.running import FOLLOW_NAME, STOP, find_upid
 from bot.core.action import NOT_YET, ParseError
 from tests.support.script_sandbox import Sandbox
@@ -129,7 +129,7 @@ def test_archives_are_the_complete_ones_of_the_listed_guests(tmp_path):
     ]
     sandbox = build_sandbox(tmp_path, {"/content": json.dumps(content)}, pvesh="cat content")
     argv = GuestArchives.argv("pve01", "pbs", (100, 102))
-    expected = [Archive(10, 99, is_protected=True), Archive(20, 99, is_manual=True)]
+    expected = [BackupArchive(10, 99, is_protected=True), BackupArchive(20, 99, is_manual=True)]
     assert GuestArchives.parse(sandbox.run(argv)).by_guest == {(100, "qemu"): expected}
     sandbox.stand_in("pvesh", "echo \"storage 'pbs' is not online\" >&2; exit 255")
     with pytest.raises(ParseError, match="is not online"):

@@ -6,7 +6,7 @@ import pytest
 
 from bot.actions.guest import scripts
 from bot.cluster.ha.requests import SetState
-from bot.cluster.operations.ha_effects import read_requests
+from bot.cluster.operations.ha_effects import _read_requests
 from bot.commands._routine import is_routine
 from bot.commands.planner import stale_reason
 from bot.commands.step_commands import main_commands
@@ -201,4 +201,4 @@ def test_ha_keeps_a_forced_guest_off():
 )
 def test_the_forecast_knows_what_ha_is_asked(line, state, edits, expected):
     (step,) = ask(f"guest {line} 100 --force", state, *edits).plan.steps
-    assert [*read_requests(step)][-1:] == expected
+    assert [*_read_requests(step)][-1:] == expected

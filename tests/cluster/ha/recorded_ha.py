@@ -10,9 +10,9 @@ from types import SimpleNamespace
 from bot.actions import load_actions
 from bot.cluster.ha.balancer import LoadBalancer
 from bot.cluster.ha.config import HaResources, HaRules
-from bot.cluster.ha.requests import Wait
+from bot.cluster.ha.requests import WaitForHa
 from bot.cluster.ha.status import Ha, Lrms
-from bot.cluster.operations.ha_effects import read_requests
+from bot.cluster.operations.ha_effects import _read_requests
 from bot.commands.processor import CommandProcessor
 from bot.core.action import CommandResult
 from bot.core.plan import Host
@@ -116,7 +116,7 @@ def forecast_guests(findings):
 
 def unnamed_moves(plan, moves):
     """Return the observed (service, source, target) that neither the plan waits for nor its card announces."""
-    waits = [request for step in plan.steps for request in read_requests(step) if isinstance(request, Wait)]
+    waits = [request for step in plan.steps for request in _read_requests(step) if isinstance(request, WaitForHa)]
     announced = forecast_guests(plan.findings)
     unnamed = []
     for sid, source, target in moves:

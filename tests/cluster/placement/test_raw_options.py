@@ -3,7 +3,7 @@
 import pytest
 
 from bot.cluster.host.hardware import Processor
-from bot.cluster.pve._raw_options import RawNeeds, RawOptions
+from bot.cluster.pve._raw_options import RawOptions, _RawNeeds
 from tests.actions.evacuate.test_checks import guest_targets
 from tests.actions.impact.site import CONTAINER, Site
 from tests.cluster.placement import test_reads
@@ -15,28 +15,31 @@ from tests.support.recorded_host import recorded
 @pytest.mark.parametrize(
     ("config", "needs"),
     [
-        ("args: -cpu host,key=SECRET -spice password=SECRET", RawNeeds("host")),
-        ("args: -device a,osk=\"SECRET(c)\" -cpu 'host,+aes'", RawNeeds("host")),
-        ("args: -cpu host --cpu Skylake-Client", RawNeeds("Skylake-Client")),
-        ("args: -fw_cfg 'string=a -cpu SECRET' -name my-cpu SECRET", RawNeeds()),
-        ("#args: -cpu host\n[old]\nargs: -cpu host", RawNeeds()),
-        ("lxc.mount.entry = /srv/a/ a none bind\n[old]\nlxc.mount.entry: /b b none bind", RawNeeds(paths=("/srv/a",))),
-        ("lxc.mount.entry: /dev/dri dev/dri none bind,optional", RawNeeds(paths=("/dev/dri",))),
-        ("lxc.mount.entry: /dev/net/ dev/net none bind\nlxc.mount.entry: tmpfs tmp tmpfs", RawNeeds()),
-        ("lxc.mount.entry: //nas/a a cifs password=SECRET\nlxc.environment: A=SECRET", RawNeeds()),
-        ("lxc.net.1.link: eno2\nlxc.net.1.type: phys", RawNeeds(interfaces=("eno2",))),
-        ("lxc.net.1.type: veth\nlxc.net.1.link: vmbr1", RawNeeds(bridges=("vmbr1",))),
+        ("args: -cpu host,key=SECRET -spice password=SECRET", _RawNeeds("host")),
+        ("args: -device a,osk=\"SECRET(c)\" -cpu 'host,+aes'", _RawNeeds("host")),
+        ("args: -cpu host --cpu Skylake-Client", _RawNeeds("Skylake-Client")),
+        ("args: -fw_cfg 'string=a -cpu SECRET' -name my-cpu SECRET", _RawNeeds()),
+        ("#args: -cpu host\n[old]\nargs: -cpu host", _RawNeeds()),
+        ("lxc.mount.entry = /srv/a/ a none bind\n[old]\nlxc.mount.entry: /b b none bind", _RawNeeds(paths=("/srv/a",))),
+        ("lxc.mount.entry: /dev/dri dev/dri none bind,optional", _RawNeeds(paths=("/dev/dri",))),
+        ("lxc.mount.entry: /dev/net/ dev/net none bind\nlxc.mount.entry: tmpfs tmp tmpfs", _RawNeeds()),
+        ("lxc.mount.entry: //nas/a a cifs password=SECRET\nlxc.environment: A=SECRET", _RawNeeds()),
+        ("lxc.net.1.link: eno2\nlxc.net.1.type: phys", _RawNeeds(interfaces=("eno2",))),
+        ("lxc.net.1.type: veth\nlxc.net.1.link: vmbr1", _RawNeeds(bridges=("vmbr1",))),
     ],
 )
 def test_read_returns_only_what_placement_needs(tmp_path, config, needs):
     folder = "qemu-server" if "args" in config else "lxc"
     output = test_reads.run(RawOptions.ARGV, tmp_path, {f"nodes/pve01/{folder}/100.conf": config + "\n"})
     assert "SECRET" not in output.stdout
-    assert RawOptions.parse(output).by_id.get(100, RawNeeds()) == needs
+    assert RawOptions.parse(output).by_id.get(100, _RawNeeds()) == needs
 
 
 def test_recorded_options():
-    assert RawOptions.parse(recorded(RawOptions)).by_id == {202: RawNeeds(paths=("/srv/logs",)), 303: RawNeeds("host")}
+    assert RawOptions.parse(recorded(RawOptions)).by_id == {
+        202: _RawNeeds(paths=("/srv/logs",)),
+        303: _RawNeeds("host"),
+    }
 
 
 def test_cpu_type_in_args_overrides_the_option():

@@ -12,7 +12,7 @@ from bot.cli._config_filters import numbered_placeholders
 from bot.cli._recorded_reads import FILTERS, reduce_output
 from bot.cli._recording import _redact_output
 from bot.cluster.parsing.journal import parse_journal
-from bot.commands._reader_masks import MASKS, declared_masks
+from bot.commands._reader_masks import _MASKS, declared_masks
 from bot.commands.allowed_reads import AllowedRead, list_allowed_reads
 from bot.connectors.ssh.reader import Reader
 from bot.core.action import CommandResult
@@ -86,7 +86,7 @@ def through_reader(folder, name, text, script='cat "$0"'):
 
 
 def test_table_lists_only_facts_without_masks_of_their_own():
-    assert MASKS.keys() <= {name for name, fact in all_facts().items() if "MASKS" not in vars(fact)}
+    assert _MASKS.keys() <= {name for name, fact in all_facts().items() if "MASKS" not in vars(fact)}
 
 
 @pytest.mark.parametrize("name", OUTPUTS)

@@ -34,7 +34,7 @@ class _MigrationPart(GuestPart):
 
     @cached_property
     def placement(self) -> Placement:
-        return migrate._place(self.args, self.facts, self.earlier)[1]
+        return migrate.select_and_place(self.args, self.facts, self.earlier)[1]
 
     @property
     def fits(self) -> bool:

@@ -32,7 +32,7 @@ _BYTES_PER_S = 50 << 20  # about half of what a gigabit link carries
 _OVERHEAD_S = 600
 
 
-class BackupStorage(str):
+class _BackupStorage(str):
     """A storage ID (`pve-storage-id`, JSONSchema.pm). Raises `UserError` if invalid."""
 
     SHOWN: ClassVar = "ID"
@@ -46,7 +46,7 @@ class BackupStorage(str):
 @dataclass(frozen=True)
 class Args(guest_facts.Args):
     guest: GuestList
-    storage: BackupStorage | None = field(default=None, kw_only=True)
+    storage: _BackupStorage | None = field(default=None, kw_only=True)
 
 
 @dataclass(frozen=True, kw_only=True)

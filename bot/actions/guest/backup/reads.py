@@ -42,7 +42,7 @@ class VzdumpDefaults:
 
 
 @dataclass(frozen=True)
-class Archive:
+class BackupArchive:
     """One complete backup, begun at `at_s` by its node's clock. `is_manual` says that the bot made it."""
 
     at_s: int
@@ -60,7 +60,7 @@ class GuestArchives:
 
     listed_s: int
     utc_offset_s: int
-    by_guest: Mapping[tuple[int, str], list[Archive]]
+    by_guest: Mapping[tuple[int, str], list[BackupArchive]]
 
     @classmethod
     def argv(cls, node: str, storage: str, vmids: Iterable[int]) -> tuple[str, ...]:
@@ -73,14 +73,14 @@ class GuestArchives:
         first, *rows = output.stdout.splitlines() or [""]
         if not (offset := _OFFSET.fullmatch(first)):
             raise ParseError(f"line 1: {first[:80]!r}")
-        by_guest: dict[tuple[int, str], list[Archive]] = {}
+        by_guest: dict[tuple[int, str], list[BackupArchive]] = {}
         for number, line in enumerate(rows, 2):
             if not (row := _ROW.fullmatch(line)):
                 raise ParseError(f"line {number}: {line[:80]!r}")
-            archive = Archive(int(row[3]), int(row[4]), is_protected=bool(row[5]), is_manual=bool(row[6]))
+            archive = BackupArchive(int(row[3]), int(row[4]), is_protected=bool(row[5]), is_manual=bool(row[6]))
             by_guest.setdefault((int(row[1]), row[2]), []).append(archive)
         return cls(output.sent_at_us // SECOND_US, int(offset[1]), by_guest)
 
-    def of(self, guest: GuestEntry) -> list[Archive]:
+    def of(self, guest: GuestEntry) -> list[BackupArchive]:
         """Return the guest's backups, newest first."""
         return sorted(self.by_guest.get((guest.id, guest.kind), ()), key=lambda archive: -archive.at_s)

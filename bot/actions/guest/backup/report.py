@@ -10,7 +10,7 @@ from typing import Any
 from bot.actions.guest import checks
 from bot.actions.guest._lists.parts import approved_guests
 from bot.actions.guest.backup.facts import Args, Facts, NodeBackup, plan_backups
-from bot.actions.guest.backup.reads import Archive
+from bot.actions.guest.backup.reads import BackupArchive
 from bot.actions.guest.facts import Selected
 from bot.cluster.backups.running import TASKS_KEY
 from bot.cluster.placement.messages import format_gib
@@ -59,7 +59,7 @@ def _find_error(guest: Selected, task: dict[str, Any]) -> str:
     return match[1] if match else ""
 
 
-def _find_archive(backup: NodeBackup, guest: Selected, task: dict[str, Any]) -> Archive | None:
+def _find_archive(backup: NodeBackup, guest: Selected, task: dict[str, Any]) -> BackupArchive | None:
     """Compare times of the node's own clock. A job may have run since, so the notes or the log must agree."""
     if backup.archives is None or not task["upid"]:
         return None

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bot.cluster._node_faults import RENAMED, NodeEvidence
+from bot.cluster._node_faults import RENAMED, FaultEvidence
 from bot.cluster.health.declaration import Alert, InRollout, InStatus, Topic, declare
 from bot.cluster.health.facts import Facts
 from bot.core.action import Finding, Severity, Subject
@@ -12,7 +12,7 @@ from bot.core.i18n import Text
 
 
 def _check(facts: Facts) -> Iterator[Finding]:
-    for fault in NodeEvidence(facts.quorum, facts.members, facts.conf).name_faults():
+    for fault in FaultEvidence(facts.quorum, facts.members, facts.conf).name_faults():
         yield Finding(Severity.BAD, fault.text, fault.fix, subject=Subject((fault.node,)))
 
 

@@ -32,7 +32,7 @@ from bot.core.action import (
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
-_CEPH_TIMEOUT_S = 15
+CEPH_TIMEOUT_S = 15
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -97,7 +97,7 @@ class Facts(gates.Facts):
 def followup_facts(facts: Facts) -> FollowupReads:
     """Ask a slow Ceph again, and request what planning the power-off needs."""
     is_slow = facts.is_quorate and facts.ceph is not None and not facts.ceph.health
-    retry = {"ceph_retry": dict.fromkeys(facts.ceph_nodes[:1], CephStatus.argv(_CEPH_TIMEOUT_S))} if is_slow else {}
+    retry = {"ceph_retry": dict.fromkeys(facts.ceph_nodes[:1], CephStatus.argv(CEPH_TIMEOUT_S))} if is_slow else {}
     if facts.approved or not facts.responding:
         return {**retry, **down_daemon_reads(facts.ceph_status), **stalled.followup_facts(facts.responding, facts)}
     first = facts.responding[0]

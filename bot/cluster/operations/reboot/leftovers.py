@@ -138,7 +138,7 @@ class Leftovers:
         """Return the message and the advice for a node that is not online."""
         has_failed = self.node in self.facts.views.measures.back_from_power_off
         if self.record.powers_off and not (self.boot_id or has_failed):
-            advice = POWER_ON_AND_RETURN if _can_power_on(self.node, self.facts) else _POWER_ON
+            advice = POWER_ON_AND_RETURN if can_power_on(self.node, self.facts) else _POWER_ON
             return _STILL_OFF.format(node=self.node), advice.format(node=self.node)
         return OFFLINE.format(node=self.node), CHECK_CONSOLE
 
@@ -188,7 +188,7 @@ class Leftovers:
         }
 
 
-def _can_power_on(node: NodeName, facts: Facts) -> bool:
+def can_power_on(node: NodeName, facts: Facts) -> bool:
     """Return whether `return` boots the node. It does not if the node went down before or after its planned power-off."""
     return node in facts.bmcs and any(entry.node == node for entry in facts.views.measures.power_offs)
 

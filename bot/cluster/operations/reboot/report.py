@@ -19,7 +19,7 @@ from bot.cluster.operations.reboot.leftovers import (
     RECORDS_UNKNOWN,
     UNSET_NOOUT,
     Leftovers,
-    _can_power_on,
+    can_power_on,
 )
 from bot.cluster.packages.overview import describe_node, is_reboot_due, next_boot, next_request, pending_count
 from bot.cluster.pve.run_record import RunRecord
@@ -156,7 +156,7 @@ def _advise_return(left: Leftovers) -> Text:
 
 
 def advise_power_on(node: NodeName, facts: Facts) -> Text:
-    return (POWER_ON_AND_RETURN if _can_power_on(node, facts) else RETURN_ONCE_ON).format(node=node)
+    return (POWER_ON_AND_RETURN if can_power_on(node, facts) else RETURN_ONCE_ON).format(node=node)
 
 
 def _finish_or_undo(left: Leftovers, repeat: Text) -> tuple[Text, ...]:

@@ -19,7 +19,7 @@ _MOVES = frozenset({"qmigrate", "vzmigrate"})
 
 
 @dataclass(frozen=True)
-class FailureFacts:
+class FailedGuestFacts:
     history: PerNode[TaskHistory]
     exits: PerNode[GuestExits]
 
@@ -29,7 +29,7 @@ def list_running(model: ClusterModel) -> list[Json]:
 
 
 def has_failed_since(
-    since_us: int, guest: Guest, facts: FailureFacts, *, status: str, was_running: bool
+    since_us: int, guest: Guest, facts: FailedGuestFacts, *, status: str, was_running: bool
 ) -> bool | None:
     """Return whether it crashed, failed to start or migrate, or stopped without a task. None if that is unknown.
 
@@ -49,7 +49,7 @@ def has_failed_since(
     return should_run and (status == "stopped" or guest.has_failed)
 
 
-def _list_tasks(facts: FailureFacts, vmid: int, since_s: int) -> list[TaskEntry]:
+def _list_tasks(facts: FailedGuestFacts, vmid: int, since_s: int) -> list[TaskEntry]:
     """Return the guest's starts, stops and migrations on any node that had not ended before then, oldest first."""
     tasks = []
     for history in facts.history.by_node.values():

@@ -12,7 +12,7 @@ from bot.core.action import NOT_YET
 from bot.demo.cluster.handlers import backups
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.model import pmxcfs
-from bot.demo.cluster.model._backup_task import BackupTask
+from bot.demo.cluster.model._backup_task import VzdumpTask
 from bot.demo.cluster.model.state import ClusterState, Power
 from bot.demo.cluster.program import Invocation, ProcessOutput, Program, Scripts, single_stage
 
@@ -28,7 +28,7 @@ def _start(invocation: Invocation) -> Program:
     def effect(state: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
         if any(task[:2] == (node, "vzdump") for task in state.tasks):
             return ProcessOutput("ERROR: can't acquire lock '/var/run/vzdump.lock' (wait = 0)\n", exit=1), state
-        task = BackupTask(node, options["storage"], vmids, int(clock), len(state.backup_tasks))
+        task = VzdumpTask(node, options["storage"], vmids, int(clock), len(state.backup_tasks))
         state = replace(
             state, backup_tasks=(*state.backup_tasks, task), tasks=(*state.tasks, (node, "vzdump", task.id))
         )
@@ -44,7 +44,7 @@ def _move_lock(state: ClusterState, node: str, old: int | None, new: int | None)
     return pmxcfs.write(state, node, locks=(*locks, *([(new, "backup")] if new else ())))
 
 
-def _update(state: ClusterState, old: BackupTask, new: BackupTask) -> ClusterState:
+def _update(state: ClusterState, old: VzdumpTask, new: VzdumpTask) -> ClusterState:
     state = replace(state, backup_tasks=tuple(new if task == old else task for task in state.backup_tasks))
     if not new.is_running:
         state = replace(state, tasks=tuple(task for task in state.tasks if task != (new.node, "vzdump", new.id)))
@@ -90,7 +90,7 @@ def follow(host: HostContext, words: tuple[str, ...]) -> ProcessOutput:
 
 
 def _archives(host: HostContext, storage: str, vmids: list[str]) -> str:
-    scheduled = (line.split() for line in backups._listing(host, storage).splitlines())
+    scheduled = (line.split() for line in backups.format_listing(host, storage).splitlines())
     rows = [(vmid, kind, at_s, "") for vmid, kind, at_s, _ in scheduled]
     for task in host.now.backup_tasks:
         if task.storage == storage:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from bot.demo.cluster.handlers import ha
-from bot.demo.cluster.handlers.guests import _move_by_ha
+from bot.demo.cluster.handlers.guests import move_by_ha
 from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model._ha_rules import HaPlacement
 from bot.demo.cluster.model.guests import MEMORY
@@ -34,7 +34,7 @@ class HaRounds:
             return state
         for _ in range(min(due, _MAX_ROUNDS)):
             state = self._balance(state, master, clock)
-            for sid, target in _select_nodes(ha._placement(state, master), self._stopped).items():
+            for sid, target in _select_nodes(ha.current_placement(state, master), self._stopped).items():
                 state = _migrate(state, master, sid, target, clock)
             self._stopped.clear()
         self._stopped.update(sid for sid, (_, wanted) in ha.services(state, master).items() if wanted != "started")
@@ -42,7 +42,7 @@ class HaRounds:
 
     def _balance(self, state: ClusterState, master: str, clock: float) -> ClusterState:
         """Take the memory of a node's running guests for its load."""
-        placement = ha._placement(state, master)
+        placement = ha.current_placement(state, master)
         if not placement.balances:
             return state
         loads = dict.fromkeys(placement.online, 0)
@@ -57,7 +57,7 @@ class HaRounds:
             return state
         self._unbalanced_rounds = 0
         leader, target = move
-        for sid in ha._movers(state, master, leader, target):
+        for sid in ha.list_movers(state, master, leader, target):
             state = _migrate(state, master, sid, target, clock)
         return state
 
@@ -85,7 +85,7 @@ def _select_nodes(placement: HaPlacement, were_stopped: set[str]) -> dict[str, s
 
 def _active_master(state: ClusterState) -> str | None:
     member = next(filter(state.is_quorate, state.layout.nodes), None)
-    master = ha._master(state, member) if member else None
+    master = ha.find_master(state, member) if member else None
     return master if master and not state.pve_of(master).ha.disarm else None
 
 
@@ -94,6 +94,6 @@ def _migrate(state: ClusterState, master: str, sid: str, target: str, clock: flo
     ends_work = all(node in state.members(master) and state.has_pmxcfs(node) for node in (source, target))
     if source == target or not (ends_work and state.has_lrm(source) and state.can_write(master, clock)):
         return state
-    _, state = _move_by_ha(sid, target, state, master, clock)
+    _, state = move_by_ha(sid, target, state, master, clock)
     manager = state.pve_of(master).ha
     return pmxcfs.write(state, master, ha=replace(manager, own_moves=(*manager.own_moves, (clock, sid, target))))

@@ -15,7 +15,7 @@ from bot.demo.cluster.program import ProcessOutput
 _STARTS_S = 2 * 3600  # the time of day of the demo's job, in UTC
 
 
-def _listing(host: HostContext, storage: str) -> str:
+def format_listing(host: HostContext, storage: str) -> str:
     config = dict(host.now.pve_of(host.node).files).get("jobs.cfg", "")
     jobs = [job for job in parse_jobs(config) if job.is_enabled and job.storage == storage]
     last_run_s = (int(host.clock) - _STARTS_S - 1800) // DAY_S * DAY_S + _STARTS_S
@@ -34,7 +34,7 @@ def _change_times(host: HostContext) -> str:
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
     match argv:
         case ("sh", "-c", _, name, *_, storage) if name == NAME:
-            return ProcessOutput(_listing(host, storage))
+            return ProcessOutput(format_listing(host, storage))
         case ChangeTimes.ARGV:
             return ProcessOutput(_change_times(host), f"find: '{CRON_FILE}': No such file or directory\n", 1)
         case BackupTasks.ARGV:

@@ -187,16 +187,16 @@ def _migrate_by_ha(invocation: Invocation) -> Program:
 def _request_move(
     sid: str, target: str, state: ClusterState, node: str, clock: float
 ) -> tuple[ProcessOutput, ClusterState]:
-    moving = ha._movers(state, node, sid, target)
+    moving = ha.list_movers(state, node, sid, target)
     if not moving:
         return ProcessOutput("", f"cannot migrate resource '{sid}' to node '{target}'\n", 255), state
-    output, state = _move_by_ha(sid, target, state, node, clock)
+    output, state = move_by_ha(sid, target, state, node, clock)
     for partner in () if output.exit else moving[1:]:
-        _, state = _move_by_ha(partner, target, state, node, clock)
+        _, state = move_by_ha(partner, target, state, node, clock)
     return output, state
 
 
-def _move_by_ha(
+def move_by_ha(
     sid: str, target: str, state: ClusterState, node: str, clock: float
 ) -> tuple[ProcessOutput, ClusterState]:
     if sid in state.pve_of(node).ha.errors and ha.services(state, node)[sid][0] != target:

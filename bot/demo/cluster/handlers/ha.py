@@ -66,12 +66,12 @@ def _states(state: ClusterState, node: str) -> dict[str, str]:
     return {name: MAINTENANCE if name in invocation else "online" if name in ring else "unknown" for name in names}
 
 
-def _master(state: ClusterState, node: str) -> str | None:
+def find_master(state: ClusterState, node: str) -> str | None:
     candidates = filter(state.has_pmxcfs, state.last_seen(node))
     return next((name for name in candidates if (name, Service.CRM) not in state.stopped), None)
 
 
-def _placement(state: ClusterState, node: str) -> HaPlacement:
+def current_placement(state: ClusterState, node: str) -> HaPlacement:
     placed = services(state, node).items()
     started = {sid: place for sid, (place, wanted) in placed if wanted == "started"}
     failed = {sid: place for sid, (place, wanted) in placed if wanted == "error"}
@@ -79,12 +79,12 @@ def _placement(state: ClusterState, node: str) -> HaPlacement:
     return HaPlacement(dict(state.pve_of(node).files), _configured(state, node), started, online, failed)
 
 
-def _movers(state: ClusterState, node: str, sid: str, target: str) -> list[str]:
+def list_movers(state: ClusterState, node: str, sid: str, target: str) -> list[str]:
     """Return the service and the partners that a request moves with it, or nothing if a rival is on the target.
 
     Here, stopped services count (Manager.pm: queue_resource_motion).
     """
-    placement = _placement(state, node)
+    placement = current_placement(state, node)
     elsewhere = {other: place != target for other, (place, _) in services(state, node).items()}
     if not all(elsewhere.get(rival, True) for rival in placement.rivals(sid)):
         return []
@@ -105,11 +105,11 @@ def _manager(host: HostContext) -> str:
         for sid, (place, state) in services(now, node).items()
     }
     output = {
-        "master_node": _master(now, node) or now.last_seen(node)[0],
+        "master_node": find_master(now, node) or now.last_seen(node)[0],
         **({"node_request": {name: {"maintenance": 1} for name in kept.asked}} if kept.asked else {}),
         "node_status": _states(now, node),
         "service_status": service_status,
-        "timestamp": int(host.clock) - (0 if _master(now, node) else OFFLINE_AGE_S),
+        "timestamp": int(host.clock) - (0 if find_master(now, node) else OFFLINE_AGE_S),
     }
     return json.dumps(output | ({"disarm": {"mode": kept.disarm, "state": "disarmed"}} if kept.disarm else {}))
 
@@ -144,7 +144,7 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
     if argv == HaLog.ARGV:
         return _log(host)
     if argv == FenceLog.ARGV:
-        recoveries = host.now.pve_of(host.node).ha.recoveries if host.node == _master(host.now, host.node) else ()
+        recoveries = host.now.pve_of(host.node).ha.recoveries if host.node == find_master(host.now, host.node) else ()
         lines = (
             json.dumps({"MESSAGE": text, "__REALTIME_TIMESTAMP": str(round(at_s * 1e6))}) for at_s, text in recoveries
         )
@@ -178,7 +178,7 @@ def _status(host: HostContext) -> Iterator[str]:
     yield "quorum OK" if now.is_quorate(node) else f"quorum No quorum on node '{node}'!"
     if now.conf_of(node) is None or not _is_used(now, node):
         return
-    yield f"master {_master(now, node) or now.last_seen(node)[0]} (active, {moment})"
+    yield f"master {find_master(now, node) or now.last_seen(node)[0]} (active, {moment})"
     disarm = now.pve_of(node).ha.disarm
     yield (
         f"fencing disarmed, resource mode: {disarm} (CRM watchdog released)"
@@ -282,7 +282,7 @@ def _plan_moves_away(
 ) -> Mapping[str, str]:
     """Assign each service of node `name` that is in one of `states` to the preferred node with the fewest services."""
     placed = services(now, node)
-    placement = _placement(now, node)
+    placement = current_placement(now, node)
     load = Counter([*placement.started.values(), *placement.failed.values()])
     targets: dict[str, str] = {}
     for sid in sorted(sid for sid, (place, state) in placed.items() if place == name and state in states):

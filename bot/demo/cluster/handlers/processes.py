@@ -21,7 +21,7 @@ def running_guests(state: ClusterState, node: str) -> set[int]:
 
 def freeze_host(state: ClusterState, host: str, clock: float) -> ClusterState:
     """Freeze a host. If not even its armed watchdog resets it, its guests have stopped too."""
-    keeps_guests = host in state.layout.nodes and not _is_watchdog_armed(state, host)
+    keeps_guests = host in state.layout.nodes and not is_watchdog_armed(state, host)
     kept = {(vmid, host) for vmid in running_guests(state, host)} if keeps_guests else set()
     state = state.with_freeze(host, clock)
     return replace(state, frozen_guests=state.frozen_guests | kept)
@@ -59,11 +59,11 @@ def update_watchdogs(state: ClusterState, clock: float) -> ClusterState:
     """Note since when each armed watchdog has gone without an update, which needs quorum and /etc/pve."""
     since_s = dict(state.starved_watchdogs)
     starved = [node for node in state.layout.nodes if not (state.is_quorate(node) and state.has_pmxcfs(node))]
-    nodes = [node for node in starved if _is_watchdog_armed(state, node)]
+    nodes = [node for node in starved if is_watchdog_armed(state, node)]
     return replace(state, starved_watchdogs=tuple((node, since_s.get(node, clock)) for node in nodes))
 
 
-def _is_watchdog_armed(state: ClusterState, node: str) -> bool:
+def is_watchdog_armed(state: ClusterState, node: str) -> bool:
     """Return whether the LRM has had quorum and has a service that should run. The CRM is not simulated."""
     if state.power_of(node) is not Power.ON or state.conf_of(node) is None or state.is_cold(node):
         return False

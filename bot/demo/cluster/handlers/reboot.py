@@ -14,7 +14,7 @@ from bot.cluster.host.ssh_client import SshClient, SshLogin
 from bot.cluster.operations.reboot import boot
 from bot.cluster.pve.tasks import BackupJobs, Tasks
 from bot.demo.cluster.handlers.machine import uptime_s
-from bot.demo.cluster.handlers.processes import _is_watchdog_armed
+from bot.demo.cluster.handlers.processes import is_watchdog_armed
 from bot.demo.cluster.host import Argv, Files, HostContext, ReadHandler
 from bot.demo.cluster.model.reboot import Reboot, RebootPhase
 from bot.demo.cluster.model.state import ClusterState, Power
@@ -68,7 +68,7 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
 
 
 def _watchdog_marker(host: HostContext, argv: Argv) -> str:
-    return f"{WATCHDOG_MARKER}\n" if argv != LIST_JOBS and _is_watchdog_armed(host.now, host.node) else ""
+    return f"{WATCHDOG_MARKER}\n" if argv != LIST_JOBS and is_watchdog_armed(host.now, host.node) else ""
 
 
 def _policy(host: HostContext) -> ProcessOutput:

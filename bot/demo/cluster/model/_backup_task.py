@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 
 @dataclass(frozen=True)
-class BackupTask:
+class VzdumpTask:
     """`percent` counts 100 for each guest. `error` is why the task ended early."""
 
     node: str

@@ -6,7 +6,7 @@ from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from functools import cached_property
 
-from bot.demo.cluster.model._backup_task import BackupTask
+from bot.demo.cluster.model._backup_task import VzdumpTask
 from bot.demo.cluster.model.conf import SimulatedConf
 from bot.demo.cluster.model.disks import Disks
 from bot.demo.cluster.model.layout import MANAGEMENT, Layout
@@ -170,7 +170,7 @@ class ClusterState:
     early_starts: tuple[tuple[int, str], ...] = ()
     hung_pmxcfs: frozenset[str] = frozenset()
     lost_certificates: frozenset[str] = frozenset()
-    backup_tasks: tuple[BackupTask, ...] = field(default=(), kw_only=True)
+    backup_tasks: tuple[VzdumpTask, ...] = field(default=(), kw_only=True)
 
     def packages_of(self, node: str) -> NodePackages:
         return dict(self.packages).get(node, NodePackages())

@@ -14,7 +14,7 @@ from bot.demo.slack.people import Object
 MAX_BLOCKS = {"message": 50, "modal": 100, "home": 100}
 # Slack does not publish this limit. It was met at about 13,200 characters, and once with only 11,341 of text
 # (slackapi/bolt-js#2509 and #2867), so the simulator counts the whole JSON.
-MESSAGE_MAX_CHARACTERS = 13_200
+_MESSAGE_MAX_CHARACTERS = 13_200
 TOO_LONG = "msg_blocks_too_long"
 
 
@@ -24,7 +24,7 @@ def lint_blocks(blocks: Any, surface: Surface, at: str = "/blocks") -> list[str]
     if isinstance(blocks, list):
         named = [(f"{at}/{index}", block) for index, block in enumerate(blocks) if isinstance(block, dict)]
         violations += [*_check_unique_ids(named), *_check_single_table(named), *_check_markdown_size(named, at)]
-        if surface == "message" and sum(_size(block) for _, block in named) > MESSAGE_MAX_CHARACTERS:
+        if surface == "message" and sum(_size(block) for _, block in named) > _MESSAGE_MAX_CHARACTERS:
             violations.append(TOO_LONG)
     return violations
 

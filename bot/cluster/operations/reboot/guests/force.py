@@ -1,6 +1,6 @@
 """Shell scripts that force a guest off or reset a VM.
 
-Other scripts reuse `FORCE_FUNCTIONS`: `force_off` stops a guest, also under HA and with a shutdown pending.
+Its scripts share `_FORCE_FUNCTIONS`: `force_off` stops a guest, also under HA and with a shutdown pending.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ STOP_COMMAND, RESET_COMMAND = '"$tool" stop "$id"', 'qm reset "$id"'
 NONE = "none"
 """The argument for an HA resource, an earlier reset or a requested state that does not exist."""
 
-FORCE_FUNCTIONS = load_script(
+_FORCE_FUNCTIONS = load_script(
     __name__,
     "force_functions.sh",
     SERVICE_STATE=SERVICE_STATE,
@@ -42,7 +42,7 @@ STOP = f"""set -eu
 tool=$1 id=$2 planned_pid=$3 sid=$4
 {IS_STOPPED}
 {GUEST_PID}
-{FORCE_FUNCTIONS}
+{_FORCE_FUNCTIONS}
 is_stopped "$id" || [ "$(guest_pid "$id")" = "$planned_pid" ] || {_RESTARTED}
 force_off
 case $ha_wanted in "" | disabled) ;; *) ha_wanted=stopped ;; esac
@@ -55,7 +55,7 @@ RESET = load_script(
     GUEST_STATUS=GUEST_STATUS,
     GUEST_PID=GUEST_PID,
     LAST_RESET=LAST_RESET,
-    FORCE_FUNCTIONS=FORCE_FUNCTIONS,
+    FORCE_FUNCTIONS=_FORCE_FUNCTIONS,
     NONE=NONE,
     RESTARTED=_RESTARTED,
     RESET=RESET_COMMAND,
