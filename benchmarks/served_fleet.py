@@ -29,7 +29,7 @@ from bot.demo.nodes import SimulatedNodes
 from bot.demo.slack.server import LocalSlack
 from bot.demo.slack.workspace import Message
 from bot.demo.sshd import LOOPBACK, _ExecServer
-from bot.store.repositories._slow_facts import ROW_PREFIX
+from bot.store.repositories.hourly_facts import ROW_PREFIX
 from tests.demo.request_cards import blocks_text
 from tests.lab.kernel import CLONE, enter_network, libc, sh
 

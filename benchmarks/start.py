@@ -22,7 +22,7 @@ from bot.demo.sshd import LOOPBACK
 
 # What `serve` imports, in its order and in its way.
 _IMPORTS = """import bot.cli
-from bot.app._loading import import_deferring, loading_code
+from bot.app.loading import import_deferring, loading_code
 with loading_code():
     import_deferring("paramiko", "invoke")
     import bot.cli.serve, bot.app.factories.base, bot.slack.handlers.commands"""

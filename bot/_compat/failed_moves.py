@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator
 
-from bot.cluster._failures.tasks import FailureFacts
-from bot.cluster.placement._failed_targets import check_earlier_moves
+from bot.cluster.placement.failed_targets import check_earlier_moves
 from bot.cluster.pve.task_history import TaskHistory
+from bot.cluster.task_failures.tasks import FailureFacts
 from bot.core.action import Finding, PerNode
 
 

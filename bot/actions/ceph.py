@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 
-from bot.cluster.health._ceph_causes import MonitorSpace, explain_by_mtu
+from bot.cluster.health.ceph.causes import MonitorSpace, explain_by_mtu
+from bot.cluster.health.ceph.osds import find_down_osds
 from bot.cluster.health.coverage import not_checked
 from bot.cluster.health.evidence import ceph_check_of, with_evidence
 from bot.cluster.health.host.mtus import check_ceph_mtus
 from bot.cluster.health.listing import format_bytes, with_problems
-from bot.cluster.health.osds import find_down_osds
 from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.host.addresses import Addresses
 from bot.cluster.host.file_systems import FileSystems
@@ -20,8 +20,7 @@ from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.pve.ceph import Ceph
 from bot.cluster.pve.networks import ConfiguredNetworks
 from bot.cluster.pve.storages import Storages
-from bot.cluster.pveceph._detail import PATIENT, CephHealthDetail
-from bot.cluster.pveceph._followups import retry_query, with_retry
+from bot.cluster.pveceph.followups import retry_query, with_retry
 from bot.cluster.pveceph.health import (
     HARMLESS_CHECKS,
     SEE_DETAIL,
@@ -32,6 +31,7 @@ from bot.cluster.pveceph.health import (
     cluster_status,
     status_to_json,
 )
+from bot.cluster.pveceph.health_detail import PATIENT, CephHealthDetail
 from bot.cluster.pveceph.osds import OsdStates
 from bot.core.action import (
     NOT_QUERIED,

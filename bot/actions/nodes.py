@@ -6,10 +6,8 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 
-from bot.cluster._failures.findings import describe_failures
-from bot.cluster._failures.tasks import FailureFacts
 from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
-from bot.cluster.health import _failed_tasks, packages, registry, shutdown
+from bot.cluster.health import failed_tasks, registry
 from bot.cluster.health.coverage import not_checked
 from bot.cluster.health.declaration import with_reads
 from bot.cluster.health.evidence import rank_findings, without_evidence
@@ -18,10 +16,11 @@ from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.health.host.multipath import MultipathMaps
 from bot.cluster.health.listing import format_bytes
 from bot.cluster.health.load import Load, with_load
-from bot.cluster.health.nodes import NodeHealth
+from bot.cluster.health.nodes import packages, shutdown
+from bot.cluster.health.nodes.basics import NodeHealth
+from bot.cluster.health.nodes.packages import check_major_versions, check_support
+from bot.cluster.health.nodes.power import PowerReading, with_power
 from bot.cluster.health.overview import OverviewFacts
-from bot.cluster.health.packages import check_major_versions, check_support
-from bot.cluster.health.power import PowerReading, with_power
 from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.host.clock import Clock
 from bot.cluster.host.pressure import GuestIo, Pressure
@@ -30,16 +29,18 @@ from bot.cluster.host.root_disk import RootDisk, RootInodes
 from bot.cluster.host.services import Daemons
 from bot.cluster.host.versions import Booted, CorosyncVersion, PveVersion
 from bot.cluster.parsing.results import absent_hosts, worst_severity
-from bot.cluster.pve._node_usage import NodeUsage, parse_node_usage
 from bot.cluster.pve.guests import GuestCount, Guests
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.node_metrics import NodeMetrics
+from bot.cluster.pve.node_usage import NodeUsage, parse_node_usage
 from bot.cluster.pve.published_load import published_load
 from bot.cluster.pve.rrd_history import RrdHistory
 from bot.cluster.pve.task_history import TaskHistory
 from bot.cluster.quorum.quorumtool import Quorum
 from bot.cluster.quorum.views import ClusterViews, errors_by_node, format_by_value, pmxcfs_outages
 from bot.cluster.recent_evidence.subjects import NodeEvidence
+from bot.cluster.task_failures.findings import describe_failures
+from bot.cluster.task_failures.tasks import FailureFacts
 from bot.cluster.usage_graph import graph_button, report_graph
 from bot.core.action import (
     NOT_QUERIED,
@@ -242,13 +243,13 @@ def _check_hosts(args: Args, facts: Facts, answered: list[NodeName]) -> Iterator
         yield from _check_tasks(args, facts)
         reads = {
             **registry.reads_of(checks, facts.health),
-            _failed_tasks.TOPIC: (facts.failures.history, facts.failures.logs),
+            failed_tasks.TOPIC: (facts.failures.history, facts.failures.logs),
         }
         yield from not_checked(reads, facts.health.health.unavailable)
 
 
 def _check_tasks(args: Args, facts: Facts) -> Iterator[Finding]:
-    failures = _failed_tasks.find_persistent(facts.health, _with_peer_tasks(facts))
+    failures = failed_tasks.find_persistent(facts.health, _with_peer_tasks(facts))
     return describe_failures(failure for failure in failures if args.node in {failure.node, failure.target})
 
 

@@ -8,11 +8,11 @@ from dataclasses import KW_ONLY, dataclass, replace
 from functools import cached_property
 
 from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
-from bot.cluster.health import _open_measures, registry
 from bot.cluster.health import facts as health
+from bot.cluster.health import open_measures, registry
 from bot.cluster.health.listing import ListingFacts, with_problems, with_table
 from bot.cluster.health.reads import NO_ANSWERS
-from bot.cluster.health.replication import NEVER, OVERDUE
+from bot.cluster.health.storage.replication import NEVER, OVERDUE
 from bot.cluster.host.versions import Booted
 from bot.cluster.operations import replication_jobs
 from bot.cluster.pve.guest_index import GuestIndex
@@ -145,7 +145,7 @@ def _select_problems(facts: Facts, rows: Sequence[_Row], findings: Sequence[Find
     has_orphans = not targets <= facts.base.views.ids.keys()
     for finding in findings:
         subject = finding.subject
-        if _open_measures.CHECK.declares(finding.code):
+        if open_measures.CHECK.declares(finding.code):
             if finding.level is Severity.WARNING and any(row.job.guest in subject.guests for row in rows):
                 yield _with_next_step(finding, facts)
         elif any((vmid, subject.nodes[-1]) in jobs for vmid in subject.guests) if subject.guests else has_orphans:

@@ -9,23 +9,23 @@ from dataclasses import KW_ONLY, dataclass, field, fields, replace
 from functools import cached_property
 from typing import Self
 
-from bot.cluster._failures.findings import describe_failures
-from bot.cluster._failures.tasks import FailureFacts
 from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
-from bot.cluster.health import _failed_tasks, registry
 from bot.cluster.health import facts as health
-from bot.cluster.health._ceph_storages import CephStorageFacts, is_on_local_ceph
+from bot.cluster.health import failed_tasks, registry
+from bot.cluster.health.ceph.storages import CephStorageFacts, is_on_local_ceph
 from bot.cluster.health.declaration import with_reads
 from bot.cluster.health.host.multipath import CHECK as _MULTIPATH
 from bot.cluster.health.host.multipath import MultipathMaps
 from bot.cluster.health.listing import ListingFacts, format_bytes, with_problems, with_table
 from bot.cluster.health.reads import NO_ANSWERS
-from bot.cluster.health.storage import ZFS_HUNG, pool_name
+from bot.cluster.health.storage.status import ZFS_HUNG, pool_name
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.pve.pools import StorageLog, ThinPool, ThinPools, ZfsErrors, ZfsPools
 from bot.cluster.pve.storages import Storage, Storages
 from bot.cluster.pve.usage import StorageUsage
 from bot.cluster.recent_evidence.subjects import StorageEvidence, cluster_tasks
+from bot.cluster.task_failures.findings import describe_failures
+from bot.cluster.task_failures.tasks import FailureFacts
 from bot.core.action import (
     Action,
     Cell,
@@ -196,7 +196,7 @@ def _find_problems(args: StorageArgs, facts: Facts, rows: Sequence[_Row]) -> Ite
         if is_here and (args.storage is None or any(_concerns(finding, row, facts) for row in rows)):
             yield finding
     listed = {(row.id, node) for row in rows for node in row.states}
-    failures = _failed_tasks.find_persistent(facts.health, facts.failures)
+    failures = failed_tasks.find_persistent(facts.health, facts.failures)
     yield from describe_failures(
         failure for failure in failures if (failure.storage, failure.target or failure.node) in listed
     )
@@ -206,7 +206,7 @@ def _find_problems(args: StorageArgs, facts: Facts, rows: Sequence[_Row]) -> Ite
         yield from facts.check_reads(ceph=(facts.ceph.status,))
     yield from facts.check_sources(nodes)
     reads = {**registry.reads_of(_CHECKS, facts.health), "storage": (facts.base.metrics,)}
-    reads[_failed_tasks.TOPIC] = (facts.failures.history, facts.failures.logs)
+    reads[failed_tasks.TOPIC] = (facts.failures.history, facts.failures.logs)
     for finding in facts.check_reads(**reads):
         if args.node is None or {args.node, facts.member}.intersection(finding.subject.nodes):
             yield finding

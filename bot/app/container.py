@@ -17,11 +17,11 @@ from starlette.applications import Starlette
 from bot import store
 from bot.app import health as app_health
 from bot.app.factories import base, checkpoints, clock, feeds, monitoring, signing
-from bot.app.factories._overview import build_refresh_task
-from bot.app.factories._overview_posts import build_daily_posts
-from bot.app.factories._snoozes import build_snooze_handler
 from bot.app.factories.approvals import ApprovalServices, Dependencies, Dispatcher, build_approval_services
 from bot.app.factories.base import Connect
+from bot.app.factories.overview import build_refresh_task
+from bot.app.factories.overview_posts import build_daily_posts
+from bot.app.factories.snoozes import build_snooze_handler
 from bot.app.health import BackgroundServices, WorkerCheck
 from bot.app.web.app import SlackEndpoint, build_web_app
 from bot.app.web.metrics import Metrics
@@ -52,8 +52,8 @@ from bot.slack.handlers.dry_run import DryRunDetails, register_dry_run_handler
 from bot.slack.handlers.recorder import InboxRecorder
 from bot.slack.handlers.wizard.controller import Wizard
 from bot.slack.handlers.wizard.listeners import register_wizard_handlers
-from bot.slack.outbound._deferred_reports import fill_deferred
 from bot.slack.outbound.card_sync import CardSync
+from bot.slack.outbound.deferred_reports import fill_deferred
 from bot.slack.outbound.delivery import OutboxSender
 from bot.slack.outbound.replies import build_replies
 from bot.slack.views.home_data import HomeLoader

@@ -9,7 +9,6 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, replace
 
-from bot.approvals._waiting import waits_for_others
 from bot.approvals.labels import STATE_LABELS
 from bot.approvals.messages import Interaction, InteractionType
 from bot.approvals.request import (
@@ -34,6 +33,7 @@ from bot.approvals.requirements import (
     missing_approvals,
 )
 from bot.approvals.timers import quiet_until_us
+from bot.approvals.waiting import waits_for_others
 from bot.core.free_text import require_short
 from bot.core.i18n import Text, UserError
 from bot.core.identity import MembershipStatus, User, check_membership

@@ -5,8 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from enum import StrEnum
 
-from bot.approvals._waiting import waits_for_others
 from bot.approvals.request import Request, State, Transition, Trigger
+from bot.approvals.waiting import waits_for_others
 from bot.core.i18n import Text
 from bot.core.units import MINUTE_US
 

@@ -1,6 +1,11 @@
 """The `pve-cluster-bot` command line: argument parsing and terminal output, in modules named after commands.
 
 Exit codes: 0 success, 1 refused or failed, 2 usage error, 3 outcome unknown.
+
+`_commands` imports only the command that runs. `audit` and `db` commands use the small factories `configuration`,
+`database` and `people`, because `bot.app.factories.base` imports most of the bot. Shell commands import the Slack
+libraries, requests and Alembic only when they use them. `serve` imports the first two at start, because an upgrade
+replaces their files.
 """
 
 from __future__ import annotations
@@ -9,7 +14,7 @@ import os
 import sys
 from typing import Annotated, NoReturn
 
-from bot.app._loading import import_without, loading_code
+from bot.app.loading import import_without, loading_code
 
 with loading_code():
     import_without("structlog", "rich")  # for tracebacks with local variables, which the bot never logs

@@ -19,8 +19,8 @@ from bot.cli.init.prompts import Prompts, tell, warn
 from bot.cluster.conf.model import is_ip
 from bot.config.cross_checks import BMC_PORTS
 from bot.config.loader import Config, secret_references
-from bot.connectors.bmc._refusals import LoginRefusals
 from bot.connectors.bmc.client import Binding, open_session, require_library
+from bot.connectors.bmc.refused_logins import LoginRefusals
 from bot.connectors.bmc.session import LOGIN_REFUSED, TIMEOUT, Endpoint, Login, System
 from bot.core.bmc import BmcError
 from bot.core.hardware_id import HardwareId

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from shlex import join
 
-from bot.connectors.ssh._key_copy import COPY_COMMENT, KeyLine, RootKeys, is_for_bot
+from bot.connectors.ssh.key_copy import COPY_COMMENT, KeyLine, RootKeys, is_for_bot
 from bot.core.action import Finding, Severity
 from bot.core.i18n import Text
 from bot.core.names import NodeName

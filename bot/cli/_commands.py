@@ -10,7 +10,7 @@ import typer
 from typer.core import TyperCommand
 from typer.main import get_group
 
-from bot.app._loading import import_deferring, loading_code
+from bot.app.loading import import_deferring, loading_code
 
 
 class _Placeholder(TyperCommand):

@@ -15,7 +15,7 @@ from bot.cluster.backups.jobs import CRON_FILE, JOBS_FILE
 from bot.cluster.host import boot_state, identity
 from bot.cluster.pve import key_lists
 from bot.cluster.pve.task_history import TaskLogs
-from bot.commands._reader_masks import BACKUP_KEYS, STORAGE_KEYS, declared_masks
+from bot.commands.reader_masks import BACKUP_KEYS, STORAGE_KEYS, declared_masks
 
 
 def _unchanged(text: str, _hide: Hide) -> str:

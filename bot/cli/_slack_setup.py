@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import re
 
-from bot.config._proxy import normalize_proxy
 from bot.config.loader import Config
+from bot.config.proxy import normalize_proxy
 from bot.core.i18n import Text
 from bot.core.names import Secret
 

@@ -12,7 +12,7 @@ import typer
 
 from bot.actions.run import check_commands
 from bot.app.factories import base
-from bot.app.factories._paced_reads import is_timeout
+from bot.app.factories.paced_reads import is_timeout
 from bot.approvals.repository import CorruptRequestError
 from bot.approvals.request import OPEN, State
 from bot.cli import next_steps
@@ -27,15 +27,15 @@ from bot.cli.database_findings import check_anchors, check_other_logs, check_own
 from bot.cli.options import AsJson, ConfigFile
 from bot.cli.output import format_finding, language, print_json
 from bot.cli.progress import notice_if_slow
-from bot.commands._approval_summary import check_routine
+from bot.commands.approval_summary import check_routine
 from bot.commands.node_reads import NodeRead
 from bot.commands.policy import OPT_IN_ACTIONS, RISKS
 from bot.config.loader import Config, ConfigError, resolve_secret, secret_references
 from bot.config.open_changes import check_disabled_changes, check_open_changes
 from bot.connectors.ssh.messages import ADDRESS_FAILURES, SUDO_REFUSED, reader_command
 from bot.connectors.ssh.nodes import Login, SshProbe
-from bot.core._command_names import name_command
 from bot.core.action import CommandResult, Finding, Json, NodeUnreachableError, Severity
+from bot.core.command_names import name_command
 from bot.core.i18n import Text, UserError, verbatim
 from bot.core.names import NodeName
 from bot.core.units import SECOND_US

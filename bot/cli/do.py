@@ -16,9 +16,9 @@ import typer
 from typer.core import TyperCommand
 
 from bot import store
-from bot.app._loading import loading_code
 from bot.app.factories import base
 from bot.app.factories.people import shell_account as shell_account  # noqa: PLC0414 - its public name
+from bot.app.loading import loading_code
 from bot.approvals.messages import InboundCommand
 from bot.approvals.outcomes import describe_outcome, with_result
 from bot.approvals.repository import RequestRepository
@@ -26,10 +26,10 @@ from bot.approvals.request import Progress, Request, State
 from bot.cli.options import AsJson, ConfigFile
 from bot.cli.output import language, message_keys, print_json, print_report, print_stderr
 from bot.cli.progress import notice_if_slow, status_line
-from bot.cluster.health._power_loss import NO_POWER
+from bot.cluster.health.nodes.power_loss import NO_POWER
 from bot.cluster.quorum.standalone import is_cluster_only
 from bot.commands.result import Response
-from bot.commands.rollout_status import describe_activity, label_state, rollout_data
+from bot.commands.rollout.status import describe_activity, label_state, rollout_data
 from bot.commands.tokenizer import truncate_line
 from bot.commands.usage import common_options, options
 from bot.core import progress

@@ -20,8 +20,10 @@ from bot.core.action import Json, Report
 from bot.core.events import Event, EventType
 from bot.core.i18n import Text, UserError
 from bot.ledger.history import HistoryPage
-from bot.services.audit import _history_task_rows, history_rows
-from bot.services.audit._history_tasks import (
+from bot.services.audit import history_rows, history_task_rows
+from bot.services.audit.history_action import Cursor, SearchArgs, Selector
+from bot.services.audit.history_filters import HistorySearch
+from bot.services.audit.history_tasks import (
     NO_TASKS,
     SHELL_HINT,
     read_tasks,
@@ -29,8 +31,6 @@ from bot.services.audit._history_tasks import (
     why_no_tasks,
     with_namesake_node,
 )
-from bot.services.audit.history_action import Cursor, SearchArgs, Selector
-from bot.services.audit.history_filters import HistorySearch
 from bot.services.audit.listing import DisplayContext
 from bot.services.clock import now_us
 
@@ -131,7 +131,7 @@ def _task_report(config: Config, search: HistorySearch, limit: int) -> Report:
         if not clusters:
             raise UserError(NO_TASKS)
         page = read_tasks(clusters, search.query, limit)
-    return _history_task_rows.table_report(page, search, DisplayContext(None, {}))
+    return history_task_rows.table_report(page, search, DisplayContext(None, {}))
 
 
 def _write(page: HistoryPage, search: HistorySearch, to: Path, *, as_json: bool) -> None:

@@ -10,9 +10,9 @@ from typing import Annotated
 
 import typer
 
-from bot.app._loading import loading_code
 from bot.app.factories.configuration import load_config
 from bot.app.factories.people import shell_account
+from bot.app.loading import loading_code
 from bot.app.logs import log_to_stderr
 from bot.cli.options import ConfigFile
 from bot.cli.output import language, print_stderr

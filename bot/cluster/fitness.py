@@ -1,6 +1,6 @@
 """Whether a running node can run a step, give up a guest or receive one, decided here for every change.
 
-`bot.cluster._node_faults` finds the faults, and every `ClusterViews` has them. A read that failed is no fault.
+`bot.cluster.node_faults` finds the faults, and every `ClusterViews` has them. A read that failed is no fault.
 """
 
 from __future__ import annotations

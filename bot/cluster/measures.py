@@ -1,7 +1,7 @@
 """The record of what is still open in a cluster after an emergency.
 
 Requests open its entries (`services/_measures_from_runs.py`). Observations end them, and add what HA or an
-administrator did (`operations/_observed_measures.py`). Checks read it as `ClusterViews.measures`.
+administrator did (`operations/observed_measures.py`). Checks read it as `ClusterViews.measures`.
 """
 
 from __future__ import annotations

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import replace
 
-from bot.commands.rollout_effects import RolloutSchedule
+from bot.commands.rollout.effects import RolloutSchedule
 from bot.core.action import Finding, Severity
 from bot.core.i18n import Text
 from bot.core.plan import Plan

@@ -6,9 +6,9 @@ from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import replace
 
-from bot.cluster.health.power import describe_hardware
-from bot.cluster.operations._observation import Observation
-from bot.cluster.operations._observed_measures import with_power_states
+from bot.cluster.health.nodes.power import describe_hardware
+from bot.cluster.operations.observation import Observation
+from bot.cluster.operations.observed_measures import with_power_states
 from bot.commands.gather import BmcClient, LoadedMeasures
 from bot.commands.step_commands import cuts_power
 from bot.core.action import Finding, PerNode, Severity

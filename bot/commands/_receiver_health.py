@@ -9,7 +9,7 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import Any
 
-from bot.cluster.health import _receivers
+from bot.cluster.health import receivers
 from bot.cluster.operations.rollout.plan import Rollout
 from bot.commands.gather import FactCollector
 from bot.commands.parser import Command
@@ -28,13 +28,13 @@ def with_receiver_health(
         return plan
     guests = tuple(change.moved_guests(command.args, facts))
     health = collector.gather_more(
-        _receivers.FactsWithTasks if guests else _receivers.ReceiverFacts,
+        receivers.FactsWithTasks if guests else receivers.ReceiverFacts,
         facts.facts if isinstance(facts, Rollout) else facts,
-        lambda fact, node: node in nodes or fact in _receivers.FROM_ALL_MEMBERS,
-        _receivers.followup_facts,
+        lambda fact, node: node in nodes or fact in receivers.FROM_ALL_MEMBERS,
+        receivers.followup_facts,
     )
-    faults = _receivers.check_receivers(health, nodes, plan.findings)
+    faults = receivers.check_receivers(health, nodes, plan.findings)
     marked = mark(Report(Severity.WARNING, plan.summary, findings=faults)).findings
-    failures = _receivers.check_tasks(health, nodes, guests, plan.findings) if guests else []
-    findings = (*_receivers.as_warnings(marked), *plan.findings, *failures, *_receivers.note_unread(health, nodes))
+    failures = receivers.check_tasks(health, nodes, guests, plan.findings) if guests else []
+    findings = (*receivers.as_warnings(marked), *plan.findings, *failures, *receivers.note_unread(health, nodes))
     return replace(plan, findings=findings)

@@ -1,4 +1,4 @@
-"""The commands that can be routine, as (action, subcommand). `_routine.py` decides for each plan."""
+"""The commands that can be routine, as (action, subcommand). `routine.py` decides for each plan."""
 
 MIGRATE = ("guest", "migrate")
 DISABLE_JOB = ("replication", "disable")

@@ -10,14 +10,14 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any
 
-from bot.cluster.health.power import describe_hardware, reading_of
+from bot.cluster.health.nodes.power import describe_hardware, reading_of
 from bot.cluster.impact.facts import ImpactFacts, followup_facts
 from bot.cluster.impact.outage import assess_outages
 from bot.cluster.node_verdict import NodeVerdict
 from bot.cluster.pve.run_record import RunRecords
 from bot.cluster.quorum.forcing import advise_from_power
-from bot.commands._button_check import ButtonCheck
 from bot.commands._refusal_causes import NO_QUORUM, NODE_ABSENT
+from bot.commands.button_check import ButtonCheck
 from bot.commands.gather import FactCollector
 from bot.core.action import (
     NOT_QUERIED,

@@ -11,14 +11,13 @@ from bot.actions.guest.backup.reads import GuestArchives
 from bot.actions.logs.journal import Journal
 from bot.actions.qdevice import prepare
 from bot.actions.remove import ceph as ceph_removal
-from bot.cluster._task_records.evidence import BackupStops, TaskMarkers, TaskUnits
 from bot.cluster.backups.listing import BackupListings
 from bot.cluster.certs.facts import PeerCertificate, ServedCertificate
 from bot.cluster.corosync.conf_test import Candidate
-from bot.cluster.host._bystanders import Bystanders
-from bot.cluster.host._cluster_units import STARTABLE
 from bot.cluster.host.apt import INSTALL, AptTrial
 from bot.cluster.host.bonds import Bonds, LacpRates
+from bot.cluster.host.bystanders import Bystanders
+from bot.cluster.host.cluster_units import STARTABLE
 from bot.cluster.host.daemon_log import DaemonLog
 from bot.cluster.host.error_log import ErrorLog
 from bot.cluster.host.reachability import Paths
@@ -28,13 +27,13 @@ from bot.cluster.host.ssh_trust import SshTrust
 from bot.cluster.host.temporary_login import BriefLogins
 from bot.cluster.operations.outage import facts as outage_facts
 from bot.cluster.pve import migration
-from bot.cluster.pve._migration_targets import MigrationTargets
 from bot.cluster.pve.guest_addresses import GuestAddresses
 from bot.cluster.pve.guest_config import GuestFile
 from bot.cluster.pve.guest_index import GuestEntry
 from bot.cluster.pve.guest_needs import GuestConfigs
 from bot.cluster.pve.guest_snapshots import GuestSnapshots
 from bot.cluster.pve.migration_settings import MigrationSettings
+from bot.cluster.pve.migration_targets import MigrationTargets
 from bot.cluster.pve.recovery_state import RecoveryState
 from bot.cluster.pve.rrd_history import RrdHistory
 from bot.cluster.pve.snapshot_support import VolumeSnapshots
@@ -47,9 +46,10 @@ from bot.cluster.pveceph.health import CephStatus
 from bot.cluster.pveceph.remains import CephDaemonKeys
 from bot.cluster.pveceph.shutdown import CephNode
 from bot.cluster.quorum.qnetd import Qnetd, QnetdCertificates
+from bot.cluster.task_records.evidence import BackupStops, TaskMarkers, TaskUnits
 from bot.commands._read_names import read_name
-from bot.commands._reader_masks import UNDECLARED, declared_masks
 from bot.commands.node_reads import list_node_reads
+from bot.commands.reader_masks import UNDECLARED, declared_masks
 from bot.core.action import Action
 from bot.core.masks import Masks
 from bot.core.names import NodeName

@@ -10,28 +10,25 @@ from hashlib import sha256
 from itertools import islice
 from typing import Any, Protocol, get_args, get_origin, runtime_checkable
 
-from bot.cluster._node_faults import FaultEvidence, facts_for_change
 from bot.cluster.fitness import Fitness
 from bot.cluster.ha.config import HaResources
 from bot.cluster.ha.status import Ha
 from bot.cluster.health.reads import is_reader_error
 from bot.cluster.host.clock import Clock
 from bot.cluster.measures import NO_MEASURES, OpenMeasures
+from bot.cluster.node_faults import FaultEvidence, facts_for_change
 from bot.cluster.node_verdict import NodeVerdict
-from bot.cluster.operations._departures import with_baseline
-from bot.cluster.operations._observation import Baseline, Observation, WantedRead
-from bot.cluster.operations._observed_measures import apply_observation, find_missing_reads
+from bot.cluster.operations.departures import with_baseline
+from bot.cluster.operations.observation import Baseline, Observation, WantedRead
+from bot.cluster.operations.observed_measures import apply_observation, find_missing_reads
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.task_history import TaskHistory
 from bot.cluster.quorum.quorumtool import Quorum
 from bot.cluster.quorum.views import ClusterViews, QuorumWithMeasures
-from bot.commands._read_log import OutputDigest as OutputDigest  # noqa: PLC0414 - its public name
-from bot.commands._read_log import log_read
+from bot.commands.read_log import OutputDigest as OutputDigest  # noqa: PLC0414 - its public name
+from bot.commands.read_log import log_read
 from bot.commands.shared_reads import Answer, Read, SharedReader, can_share, has_timed_out, is_answer
 from bot.core import progress
-from bot.core._command_names import name_command
-from bot.core._fallback_reads import FallbackReads
-from bot.core._keyed_reads import KEY_MARK, split_rounds, with_answers
 from bot.core.action import (
     MAX_OUTPUT_BYTES,
     NOT_QUERIED,
@@ -59,8 +56,11 @@ from bot.core.action import (
     replacement_of,
 )
 from bot.core.bmc import Bmc, Bmcs, BmcState, Power
+from bot.core.command_names import name_command
+from bot.core.fallback_reads import FallbackReads
 from bot.core.i18n import Text, UserError
 from bot.core.introspect import field_types
+from bot.core.keyed_reads import KEY_MARK, split_rounds, with_answers
 from bot.core.names import NodeName
 from bot.core.plan import Host
 from bot.core.staged_reads import PromptReads, StagedReads

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 
-from bot.commands._approval_summary import ClusterPolicy
 from bot.commands.aliases import expand_alias
+from bot.commands.approval_summary import ClusterPolicy
 from bot.commands.examples import examples_of
 from bot.commands.spelling import action_hint
 from bot.commands.usage import usage

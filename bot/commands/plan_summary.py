@@ -8,8 +8,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
 from bot.cluster.operations.ha_waits import waits_for_ha
-from bot.commands._whole_commands import whole_commands
 from bot.commands.step_commands import changed_files, is_scripted, main_commands
+from bot.commands.whole_commands import whole_commands
 from bot.core.action import Finding, Severity, Step, Votes
 from bot.core.i18n import Language, Text, join_texts, verbatim
 from bot.core.plan import Plan

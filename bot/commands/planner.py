@@ -10,12 +10,12 @@ from typing import Any
 
 from bot.approvals.requirements import ApprovalRequirements, ReadOnlyRequirements, RedeclaredRequirements
 from bot.cluster.placement.ha_reactions import describe_new_moves
-from bot.commands._routine import describe_lapse
 from bot.commands.parser import Command
 from bot.commands.plan_format import abridge_packages, describe_timeout, format_packages, format_steps
 from bot.commands.policy import risk_of
-from bot.commands.rollout_effects import describe_new_halt
-from bot.commands.rollout_plan import show_scope
+from bot.commands.rollout.effects import describe_new_halt
+from bot.commands.rollout.plan import show_scope
+from bot.commands.routine import describe_lapse
 from bot.commands.stale_preconditions import describe_changes
 from bot.commands.usage import options, positionals
 from bot.core.action import Cell, Change, Finding, Json, Report, Severity, Step

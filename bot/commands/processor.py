@@ -22,16 +22,16 @@ from bot.cluster.host.clock import Clock
 from bot.cluster.operations.outage.record import POWERED_OFF_KEY
 from bot.cluster.operations.rollout.child import ChildFacts
 from bot.cluster.operations.rollout.command import RolloutChange
-from bot.commands import _broken_nodes, _routine, link_owner, parser, planner, policy
-from bot.commands._approval_summary import ClusterPolicy
+from bot.commands import _broken_nodes, link_owner, parser, planner, policy, routine
 from bot.commands._backup_overlap import with_backup_overlap
-from bot.commands._button_check import ButtonCheck
 from bot.commands._cut_evidence import with_cut_evidence
 from bot.commands._everyday_help import everyday_help
 from bot.commands._receiver_health import with_receiver_health
 from bot.commands._recent_evidence import with_evidence
 from bot.commands._reinstalled_nodes import explain_reinstalled, find_suspects
 from bot.commands._way_out import add_way_out, find_silent_subject, point_to_impact
+from bot.commands.approval_summary import ClusterPolicy
+from bot.commands.button_check import ButtonCheck
 from bot.commands.gather import (
     BACKGROUND,
     ApiReader,
@@ -48,10 +48,10 @@ from bot.commands.parser import Command
 from bot.commands.phrases.matcher import has_word_as_name, interpret
 from bot.commands.resolver import KnownNames, UnresolvedNodeError, resolve
 from bot.commands.result import LocalChange, Proposal, ReplanResult, Response
-from bot.commands.rollout_child import ChildPlanner, with_newer_packages
-from bot.commands.rollout_effects import RolloutSchedule, with_rollout_effects
-from bot.commands.rollout_plan import with_scope
-from bot.commands.rollout_window import is_rollout, pin_window, pinned_line
+from bot.commands.rollout.child import ChildPlanner, with_newer_packages
+from bot.commands.rollout.effects import RolloutSchedule, with_rollout_effects
+from bot.commands.rollout.plan import with_scope
+from bot.commands.rollout.window import is_rollout, pin_window, pinned_line
 from bot.commands.suggestions import add_suggestions
 from bot.commands.verdicts import Halt, Ready, Skip, Wait
 from bot.core.action import (
@@ -462,10 +462,10 @@ class CommandProcessor:
         requirements = partial(policy.requirements_for, command, _cluster_of(plan), self.rules)
         if requirements(is_routine=True) == requirements(is_routine=False):
             return plan
-        return _routine.with_verdict(plan, command, facts)
+        return routine.with_verdict(plan, command, facts)
 
     def _plan_requirements(self, plan: Plan, command: Command) -> ApprovalRequirements:
-        return policy.requirements_for(command, _cluster_of(plan), self.rules, is_routine=_routine.is_routine(plan))
+        return policy.requirements_for(command, _cluster_of(plan), self.rules, is_routine=routine.is_routine(plan))
 
     def cluster_name(self, command: Command, channel: str | None) -> ClusterName | None:
         """Return the cluster to record in the ledger, even if the command is refused."""
@@ -524,9 +524,9 @@ class CommandProcessor:
         if _has_blocker(findings):
             return ReplanResult(facts, replace(approved, findings=findings))
         plan = self._build_plan(command, _Observation(cluster, collector, facts), approved.line, requirements, findings)
-        if _routine.is_routine(approved):
+        if routine.is_routine(approved):
             plan = with_backup_overlap(plan, partial(self.schedule_of, cluster.name))
-            plan = _routine.with_verdict(plan, command, facts)
+            plan = routine.with_verdict(plan, command, facts)
             plan = with_rollout_effects(plan, requirements, self.schedule_of(cluster.name), facts, collector)
         return ReplanResult(facts, plan)
 

@@ -21,9 +21,9 @@ from bot.cluster.links.node_args import NodeAddress, NodeLinks
 from bot.cluster.pve.args import NodeNames
 from bot.cluster.pve.guest_selector import GuestList
 from bot.commands import parser
-from bot.commands._bare_periods import name_period
 from bot.commands.aliases import DELETE_WORDS, OLD_OPTIONS, expand_alias, translate_action
 from bot.commands.audit_filters import FILTER_NAMES, with_filter_colons
+from bot.commands.bare_periods import name_period
 from bot.commands.tokenizer import MAX_LINE_LENGTH, tokenize
 from bot.commands.usage import Parameter, common_options, options, positionals
 from bot.core.action import Action, AnySubcommand

@@ -7,7 +7,7 @@ import shlex
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 
-from bot.commands._log_advice import logs_for_advice, logs_for_finding
+from bot.commands.log_advice import logs_for_advice, logs_for_finding
 from bot.commands.parser import SLASH, parse
 from bot.commands.policy import BUILT_IN_ACTIONS, OPT_IN_ACTIONS, RISKS, Rule, governing_actions, is_enabled, risk_of
 from bot.core.action import Action, Finding, Report, Risk

@@ -9,7 +9,7 @@ from typing import Any, get_origin
 from pydantic import BaseModel
 from pydantic_core import ErrorDetails
 
-from bot.config._proxy import INVALID_PROXY
+from bot.config.proxy import INVALID_PROXY
 from bot.core.i18n import Text
 
 

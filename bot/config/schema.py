@@ -11,11 +11,11 @@ from pydantic import AfterValidator, BaseModel, ConfigDict, Field, ValidationInf
 from pydantic_core import PydanticCustomError
 
 from bot.approvals.requirements import ApprovalRequirements
-from bot.config._proxy import has_credentials, normalize_proxy
 from bot.config.cross_checks import ACCOUNT, BMC_PORTS
+from bot.config.proxy import has_credentials, normalize_proxy
 from bot.core import time_windows
-from bot.core._daily_time import DailyTime
 from bot.core.action import Risk
+from bot.core.daily_time import DailyTime
 from bot.core.i18n import UserError
 from bot.core.names import NodeName
 from bot.ledger.query import Scope

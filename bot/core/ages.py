@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from bot.core._clock_times import as_age
+from bot.core.clock_times import as_age
 from bot.core.i18n import Text
 
 _HOUR_S, _DAY_S = 3600, 86_400

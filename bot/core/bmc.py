@@ -7,10 +7,10 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import ClassVar, Self
 
-from bot.core._stored_sentences import POWER_UNCHANGED
 from bot.core.action import Step
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName
+from bot.core.stored_sentences import POWER_UNCHANGED
 
 WAKE_ON_LAN = ("pvenode", "wakeonlan")
 NOT_NEEDED = Text("No request was needed")

@@ -10,7 +10,7 @@ import tomlkit
 
 from bot.commands.policy import OPT_IN_ACTIONS
 from bot.demo.bmcs import SimulatedBmcs
-from bot.demo.cluster.handlers._unit_restart import RESTART_UNIT
+from bot.demo.cluster.handlers.unit_restart import RESTART_UNIT
 from bot.demo.cluster.model.state import QNETD
 from bot.demo.cluster.simulated import SimulatedCluster
 from bot.demo.nodes import SimulatedNodes

@@ -8,9 +8,9 @@ from bot.actions.run import build_action
 from bot.app.factories import base
 from bot.commands.help import marked_summary, with_help
 from bot.commands.usage import usage
-from bot.config._commands import CommandTable
+from bot.config.declared_commands import CommandTable
 from bot.core.i18n import Text
-from bot.demo.cluster.handlers._unit_restart import RESTART_UNIT
+from bot.demo.cluster.handlers.unit_restart import RESTART_UNIT
 from bot.demo.slack.people import Object
 
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from hashlib import sha256
 
-from bot.commands._read_log import LoggedRead, OutputDigest
-from bot.core._command_names import name_command
+from bot.commands.read_log import LoggedRead, OutputDigest
 from bot.core.action import Json
+from bot.core.command_names import name_command
 from bot.core.events import canonical
 
 _INTERPRETERS = frozenset({"sh", "bash", "perl"})

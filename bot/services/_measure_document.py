@@ -9,7 +9,7 @@ from types import UnionType
 from typing import Any, get_args, get_origin
 
 from bot.cluster.measures import NO_MEASURES, OpenMeasures
-from bot.cluster.operations._observation import Baseline
+from bot.cluster.operations.observation import Baseline
 from bot.core.introspect import field_types
 
 

@@ -14,7 +14,7 @@ from functools import partial, reduce
 from bot.approvals.repository import CorruptRequestError, RequestRepository, StoredMeasures
 from bot.approvals.request import BUSY, Progress, Request, State
 from bot.cluster.measures import NO_MEASURES, OpenMeasures, RecordDamage
-from bot.cluster.operations._observation import Baseline
+from bot.cluster.operations.observation import Baseline
 from bot.cluster.operations.outage.record import OUTAGE_KEY
 from bot.commands.processor import Cluster
 from bot.core.i18n import UserError
@@ -30,7 +30,7 @@ from bot.services._measures_from_runs import (
     combine,
     resolved_steps,
 )
-from bot.services.execution._background import find_locked_guests
+from bot.services.execution.background import find_locked_guests
 
 _ENDED = (State.SUCCEEDED, State.FAILED, State.ABORTED, State.RECONCILED)
 _MAX_UNSTORED_EVENTS = 500  # each load searches the audit events since the record was stored

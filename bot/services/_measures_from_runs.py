@@ -8,7 +8,7 @@ from operator import attrgetter
 from typing import Any, TypeVar
 
 from bot.actions.recover.scripts import ABANDON_NAME, DETACH_NAME, MOVE_NAME
-from bot.actions.return_node._failback import JOBS_KEY, LEFT_KEY, MOVING_KEY
+from bot.actions.return_node.failback import JOBS_KEY, LEFT_KEY, MOVING_KEY
 from bot.approvals.request import NEVER_RAN, Progress, Request, State, StepRun
 from bot.cluster.measures import (
     DisabledJob,

@@ -23,12 +23,12 @@ from bot.approvals.requirements import (
     describe_approvers,
     missing_approvals,
 )
-from bot.commands._read_log import LoggedRead, collecting_reads
-from bot.commands._rollout_schedule import require_free_window
 from bot.commands.phrases.answer import answer_line, answer_script_line
 from bot.commands.plan_format import package_changes
 from bot.commands.processor import CollectorHook, CommandProcessor
+from bot.commands.read_log import LoggedRead, collecting_reads
 from bot.commands.result import Proposal, Response
+from bot.commands.rollout.schedule import require_free_window
 from bot.commands.submission import Submission, build_request
 from bot.core import progress
 from bot.core.action import Json

@@ -13,12 +13,12 @@ from bot.approvals.repository import RequestRepository
 from bot.approvals.request import OPEN, Request, State
 from bot.approvals.requirements import describe_approvers
 from bot.commands import policy
-from bot.commands._rollout_schedule import describe_waits
 from bot.commands.parser import Command
 from bot.commands.plan_format import format_steps
 from bot.commands.policy import Rule
-from bot.commands.rollout_format import describe_downtime, describe_scope, guest_labels
-from bot.commands.rollout_status import STARTS, describe_activity, label_state, rollout_data, scheduled_start_us
+from bot.commands.rollout.format import describe_downtime, describe_scope, guest_labels
+from bot.commands.rollout.schedule import describe_waits
+from bot.commands.rollout.status import STARTS, describe_activity, label_state, rollout_data, scheduled_start_us
 from bot.core.action import Action, Cell, Finding, Json, NoFacts, Report, Severity, Subcommand, Table
 from bot.core.attachments import NavButton
 from bot.core.i18n import Text, UserError, verbatim

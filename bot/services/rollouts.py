@@ -19,10 +19,10 @@ from bot.approvals.integrity import integrity_error
 from bot.approvals.messages import OutboundMessage
 from bot.approvals.repository import BOT, ClusterBusyError, NewChild, RequestRepository, RequestUpdate, request_event
 from bot.approvals.request import Request, State, Transition, Trigger
-from bot.commands._rollout_schedule import HELD, describe_release, find_conflict, find_schedule, replaces
 from bot.commands.planner import describe_policy_change
 from bot.commands.processor import CommandProcessor
-from bot.commands.rollout_effects import concerns_failed_guest
+from bot.commands.rollout.effects import concerns_failed_guest
+from bot.commands.rollout.schedule import HELD, describe_release, find_conflict, find_schedule, replaces
 from bot.commands.verdicts import Halt, Ready, Skip, Wait
 from bot.core.events import EventType
 from bot.core.i18n import Text, UserError, join_texts

@@ -8,7 +8,7 @@ from typing import Any
 
 from bot.approvals.messages import InboundCommand, OutboundMessage
 from bot.commands import parser, policy
-from bot.commands.phrases._other_clusters import points_elsewhere
+from bot.commands.phrases.other_clusters import points_elsewhere
 from bot.commands.processor import CommandProcessor
 from bot.commands.result import Response
 from bot.core.action import Risk
@@ -16,7 +16,7 @@ from bot.core.i18n import Text, UserError
 from bot.core.identity import User
 from bot.core.names import ClusterName
 from bot.core.timeparse import format_timestamp
-from bot.services._overview.action import NAME as OVERVIEW
+from bot.services.overview.action import NAME as OVERVIEW
 
 # Reads that concern keys or accounts, that may hold secrets, or that only open a form.
 _PRIVATE = frozenset(

@@ -7,7 +7,7 @@ from dataclasses import replace
 import pytest
 from playwright.sync_api import expect
 
-from bot.app.factories._overview_posts import build_overview_posts
+from bot.app.factories.overview_posts import build_overview_posts
 from bot.approvals.messages import InboundCommand
 from bot.approvals.request import OPEN
 from bot.core.action import Severity

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from bot.app.factories._paced_reads import ask_paced
+from bot.app.factories.paced_reads import ask_paced
 from bot.cli.check import check_reads
 from bot.cluster.pveceph.osds import OsdStates
 from bot.commands.node_reads import list_node_reads

@@ -7,7 +7,7 @@ import pytest
 from bot.cli.init._copy_first import _DROP_IN, CopyFirstOffer
 from bot.cli.init._shells import AccessLog
 from bot.cluster.host.ssh_keys import parse_key
-from bot.connectors.ssh._key_copy import KeyLine, RootKeys
+from bot.connectors.ssh.key_copy import KeyLine, RootKeys
 from bot.core.i18n import UserError
 from tests.cli.test_key_copy import COPY, LOCAL, SHARED
 from tests.connectors.ssh.sshd import SSHD, running_sshd

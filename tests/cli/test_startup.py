@@ -10,9 +10,9 @@ from importlib import import_module
 import pytest
 
 from bot import actions
-from bot.app._loading import import_without, loading_code
 from bot.app.factories import base
 from bot.app.factories.configuration import list_action_names
+from bot.app.loading import import_without, loading_code
 from bot.cli.do import shell_account
 from bot.cli.init.template import render
 from bot.commands.help import with_help

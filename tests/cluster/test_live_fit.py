@@ -3,9 +3,9 @@
 import pytest
 
 from bot.cluster.host.hardware import Processor
-from bot.cluster.placement._live_fit import comparison_steps
 from bot.cluster.placement.facts import PlacementFacts
 from bot.cluster.placement.guest import Guest
+from bot.cluster.placement.live_fit import comparison_steps
 from bot.cluster.placement.model import ClusterModel
 from bot.cluster.placement.risks import find_risks
 from bot.cluster.pve.guest_needs import GuestNeeds

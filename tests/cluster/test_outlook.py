@@ -2,8 +2,8 @@
 
 import pytest
 
-from bot.cluster.impact._outlook import describe_outlook
-from bot.core._guest_label import guest_label
+from bot.cluster.impact.outlook import describe_outlook
+from bot.core.guest_label import guest_label
 
 
 @pytest.mark.parametrize(

@@ -2,7 +2,7 @@
 
 import pytest
 
-from bot.cluster.operations._sync_job import sync_job_step
+from bot.cluster.operations.sync_job import sync_job_step
 from bot.cluster.pve.replication import ReplicationJob
 from tests.support.script_sandbox import Sandbox
 

@@ -2,9 +2,9 @@
 
 from pathlib import Path
 
-from bot.cluster._failures.tasks import FailureFacts
-from bot.cluster.placement._failed_targets import find_failed_targets
+from bot.cluster.placement.failed_targets import find_failed_targets
 from bot.cluster.pve.task_history import TaskHistory
+from bot.cluster.task_failures.tasks import FailureFacts
 from bot.core.action import CommandResult, PerNode
 
 DATA = Path(__file__).parents[1] / "data" / "tasks"

@@ -6,7 +6,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from bot.cluster.pve._combined_reads import ask_combined
+from bot.cluster.pve.combined_reads import ask_combined
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.resources import Resources
 from bot.cluster.pve.tasks import BackupJobs, Tasks

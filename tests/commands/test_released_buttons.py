@@ -4,8 +4,10 @@ import json
 from pathlib import Path
 from pkgutil import resolve_name
 
+import pytest
+
 from bot.app.factories.base import all_actions
-from bot.commands._log_advice import logs_for_advice
+from bot.commands.log_advice import logs_for_advice
 from bot.commands.suggestions import button_of
 
 RELEASED = json.loads(Path(__file__).with_name("released_buttons.json").read_text())
@@ -35,6 +37,7 @@ def buttons(message, actions):
     return [line for line in (button_of(advice, actions, "status"), logs_for_advice(advice)) if line]
 
 
+@pytest.mark.filterwarnings("ignore::DeprecationWarning")  # the messages are listed under their released names
 def test_messages_keep_their_buttons():
     actions = all_actions()
     assert {name: buttons(resolve_name(name), actions) for name in RELEASED} == RELEASED

@@ -10,12 +10,13 @@ from bot.app.factories.base import _rule, all_actions, config_snapshot
 from bot.approvals.requirements import ANYONE, REQUESTER, ApproverQuota
 from bot.cli.init import config_file, template
 from bot.cluster.measures import MissedChange, NewerDisk, OpenMeasures, Origin, RecoveredGuest
-from bot.commands import _routine, policy
-from bot.commands._approval_summary import check_routine
+from bot.commands import policy
+from bot.commands.approval_summary import check_routine
 from bot.commands.examples import examples_of
 from bot.commands.help import with_help
 from bot.commands.parser import parse
 from bot.commands.planner import stale_reason
+from bot.commands.routine import is_routine, with_verdict
 from bot.config.loader import ConfigError
 from bot.core.action import Finding, Severity
 from bot.core.bmc import Power
@@ -184,7 +185,7 @@ def test_a_start_under_a_forced_quorum_needs_a_colleague():
 def test_a_start_whose_memory_is_not_checked_needs_a_colleague():
     plan = ask("guest start 101", PLAIN, ("/cluster/resources", '"type"', "")).plan
     assert "guest.memory-not-checked" in {finding.code for finding in plan.findings}
-    assert not _routine.is_routine(_routine.with_verdict(plan, parse(plan.line, all_actions()), None))
+    assert not is_routine(with_verdict(plan, parse(plan.line, all_actions()), None))
 
 
 def test_a_protected_vm_migrates_live():
@@ -211,13 +212,13 @@ def test_a_protected_vm_migrates_live():
 )
 def test_findings_decide(level, code, expected):
     plan = replace(propose(MIGRATE).plan, findings=(Finding(level, verbatim("").with_code(code)),))
-    assert _routine.is_routine(_routine.with_verdict(plan, parse(MIGRATE, all_actions()), None)) is expected
+    assert is_routine(with_verdict(plan, parse(MIGRATE, all_actions()), None)) is expected
 
 
 def test_every_step_must_be_a_live_migration():
     steps = (*propose(MIGRATE).plan.steps, *propose("guest shutdown 100").plan.steps)
     plan = replace(propose(MIGRATE).plan, steps=steps, findings=())
-    assert not _routine.is_routine(_routine.with_verdict(plan, parse(MIGRATE, all_actions()), None))
+    assert not is_routine(with_verdict(plan, parse(MIGRATE, all_actions()), None))
 
 
 def test_no_verdict_loosens_a_command_outside_the_list():

@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 from bot.actions import load_actions
 from bot.cluster.conf.files import LocalConf, SharedConf
 from bot.cluster.ha.commands import CrmCommands
-from bot.cluster.host._cluster_units import StrayFiles
+from bot.cluster.host.cluster_units import StrayFiles
 from bot.cluster.host.interfaces_file import ConfiguredPorts
 from bot.cluster.host.versions import PveVersion
 from bot.commands.node_reads import list_node_reads

@@ -26,7 +26,7 @@ from bot.cluster.corosync.service import CorosyncPackage, CorosyncUnit
 from bot.cluster.ha.log import FenceLog
 from bot.cluster.ha.package import HaPackage
 from bot.cluster.ha.status import Ha, Lrms
-from bot.cluster.health.pinned_host_keys import PinnedHostKeys
+from bot.cluster.health.nodes.pinned_host_keys import PinnedHostKeys
 from bot.cluster.host.addresses import Addresses
 from bot.cluster.host.boot_state import BootState
 from bot.cluster.host.candidates import Candidates

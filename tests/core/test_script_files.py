@@ -2,8 +2,8 @@
 
 import pytest
 
-from bot.core import _script_files
-from bot.core._script_files import load_script
+from bot.core import script_files
+from bot.core.script_files import load_script
 
 
 @pytest.mark.parametrize(
@@ -19,7 +19,7 @@ from bot.core._script_files import load_script
     ],
 )
 def test_comments_are_stripped_and_values_inserted_verbatim(monkeypatch, source, values, script):
-    monkeypatch.setattr(_script_files, "get_data", lambda *_: source.encode())
+    monkeypatch.setattr(script_files, "get_data", lambda *_: source.encode())
     assert load_script("bot.core", "example.sh", **values) == script
 
 

@@ -23,7 +23,7 @@ from collections import Counter
 from bot.approvals.messages import Interaction, InteractionType
 from bot.approvals.request import State
 from bot.approvals.requirements import REQUESTER
-from bot.commands._button_check import FOR_LATER
+from bot.commands.button_check import FOR_LATER
 from bot.commands.parser import parse
 from bot.core.action import Severity
 from bot.core.bmc import Power

@@ -1,6 +1,6 @@
 """What must be true of the cluster when the result of a change says OK."""
 
-from bot.actions.return_node._failback import JOBS_KEY, MOVING_KEY
+from bot.actions.return_node.failback import JOBS_KEY, MOVING_KEY
 from bot.demo.cluster.handlers import ha
 from bot.demo.cluster.handlers.processes import running_guests
 from bot.demo.cluster.handlers.replication import replication_jobs

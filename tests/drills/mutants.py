@@ -7,12 +7,12 @@ from unittest.mock import patch
 from bot.actions.guest import _copies
 from bot.actions.links import remove
 from bot.actions.power import on
-from bot.cluster import _overwrites
+from bot.cluster import overwrites
 from bot.cluster.changes import off_proof
 from bot.cluster.operations import ha_effects
 from bot.cluster.operations.maintenance import scripts
 from bot.cluster.operations.reboot.leftovers import Leftovers
-from bot.cluster.quorum import _outdated
+from bot.cluster.quorum import outdated
 from bot.services.execution import runner
 
 
@@ -48,12 +48,12 @@ def _without_last_link_check():
 
 
 def _without_early_start_check():
-    yield patch.object(_outdated, "_ends_wait", return_value=False)
+    yield patch.object(outdated, "_ends_wait", return_value=False)
 
 
 def _without_overwrite_question():
     """Warn of the loss, but ask nothing."""
-    yield patch.object(_overwrites, "_IS_SAVED", None)
+    yield patch.object(overwrites, "_IS_SAVED", None)
 
 
 def _without_doubt_about_copies():

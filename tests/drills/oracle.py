@@ -3,8 +3,8 @@
 from contextlib import contextmanager
 from enum import StrEnum
 
-from bot.actions.return_node._failback import LEFT_KEY
-from bot.cluster.operations._sync_job import SYNC_NAME
+from bot.actions.return_node.failback import LEFT_KEY
+from bot.cluster.operations.sync_job import SYNC_NAME
 from bot.commands.parser import parse
 from bot.core.action import Severity
 from bot.core.units import SECOND_US

@@ -7,7 +7,7 @@ import pytest
 
 from bot.actions.return_node import _failback_checks
 from bot.approvals.request import State
-from bot.cluster.changes import _boot_harm
+from bot.cluster.changes import boot_harm
 from bot.cluster.ha.balancer import LoadBalancer
 from tests.drills.clusters import HA_VARIANTS
 from tests.drills.drill import play
@@ -182,7 +182,7 @@ def test_rule_that_appears_after_the_approval_supersedes_the_request():
 @pytest.mark.parametrize(
     ("module", "check", "option", "harm"),
     [
-        (_boot_harm, "check_failback", "--keep-disks", "newest disk lost"),
+        (boot_harm, "check_failback", "--keep-disks", "newest disk lost"),
         (_failback_checks, "describe_arrivals", "--no-migrate", "unannounced move"),
     ],
 )

@@ -5,7 +5,7 @@ from unittest.mock import patch
 import pytest
 
 from bot.approvals.request import State
-from bot.cluster import _overwrites
+from bot.cluster import overwrites
 from bot.cluster.operations.reboot import gates
 from tests.drills.drill import play
 from tests.drills.mutants import remove_guard
@@ -72,9 +72,9 @@ def test_limit_excuses_what_nothing_could_have_shown(script, limit):
 
 def test_question_about_one_guest_does_not_excuse_the_loss_of_another():
     script = f"{HA_RECOVERY}; type recover pve02 --disable-replication; {RUN}; type return pve02; {RUN}"
-    with_loss = _overwrites.with_loss
+    with_loss = overwrites.with_loss
     with (
-        patch.object(_overwrites, "with_loss", lambda finding, disks: with_loss(finding, disks[:1])),
+        patch.object(overwrites, "with_loss", lambda finding, disks: with_loss(finding, disks[:1])),
         pytest.raises(DrillFailedError, match="newest disk lost"),
     ):
         play(script)

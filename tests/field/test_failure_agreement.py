@@ -13,7 +13,7 @@ from bot.cluster.packages.repositories import LISTS, REFRESH_OK, Repositories
 from bot.cluster.pve.task_history import TaskHistory
 from bot.commands.processor import Cluster
 from bot.core.action import Severity
-from bot.services._overview.slow_facts import read_hourly_facts
+from bot.services.overview.hourly_facts import read_hourly_facts
 from tests.cluster.backups.test_watch import poll
 from tests.field.test_failed_tasks import TaskSite, quotes, target_of
 from tests.support import backup_site

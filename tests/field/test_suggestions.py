@@ -91,7 +91,7 @@ DISARMS = re.compile(r"disarm HA|HA is disarmed|ha disarm", re.IGNORECASE)
 # Messages that may name such a command without disarming HA first, by module and a part of their text.
 HARMLESS = {
     # Two only mention it, and the third is for a cluster that already lacks quorum.
-    "bot/actions/corosync/_restore/checks.py": ("as under `pmxcfs -l`", "before you restart", "These files differ"),
+    "bot/actions/corosync/restore/_checks.py": ("as under `pmxcfs -l`", "before you restart", "These files differ"),
     "bot/actions/corosync/service/restart.py": ("/pve-cluster corosync stop",),  # which checks HA itself
     "bot/actions/reset/__init__.py": ("Separates a node",),  # these three only describe the action
     "bot/actions/updates/__init__.py": ("Simulates",),
@@ -99,7 +99,7 @@ HARMLESS = {
     "bot/cluster/changes/create/checks.py": ("On {node}:",),  # a standalone host
     "bot/cluster/changes/create/plan.py": ("Create cluster",),
     "bot/cluster/changes/join/report.py": ("Only while {node} is outside the cluster",),
-    "bot/cluster/quorum/_rival_check.py": ("stop corosync-qdevice` on {rivals}",),  # they already lack quorum
+    "bot/cluster/quorum/rival_check.py": ("stop corosync-qdevice` on {rivals}",),  # they already lack quorum
     "bot/commands/processor.py": ("On both {node}",),  # the node is ahead, so its clock steps back
     "bot/services/inbox_worker.py": ("Evacuate the node",),
 }

@@ -11,10 +11,10 @@ from bot.app.factories.approvals import with_snoozes
 from bot.commands.policy import Rule
 from bot.commands.processor import Cluster, CommandProcessor
 from bot.core.action import Risk
-from bot.services._overview.slow_facts import HourlyFacts, load_hourly_facts
 from bot.services.clock import now_us
+from bot.services.overview.hourly_facts import HourlyFacts, load_hourly_facts
 from bot.store import SqlLedger, SqlSnapshotRepository, SqlSnoozeRepository
-from bot.store.repositories._slow_facts import SqlHourlyFacts
+from bot.store.repositories.hourly_facts import SqlHourlyFacts
 from tests.field.test_failed_tasks import TaskSite, quotes
 from tests.field.test_failure_agreement import EVERYWHERE, FULL, Site, backup, twice, warnings
 from tests.services.monitoring.test_snooze_handler import ACTIONS, ALICE, BOB

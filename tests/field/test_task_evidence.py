@@ -7,20 +7,20 @@ from datetime import UTC
 import pytest
 
 from bot.actions.guest.reads import GuestState
-from bot.cluster._task_records.evidence import SCOPE_PREFIX, BackupStops, TaskUnits
 from bot.cluster.pve.guest_exits import GuestExits
 from bot.cluster.pve.guest_index import GuestEntry
 from bot.cluster.pve.task_history import TaskEntry, TaskHistory
 from bot.cluster.pve.task_log import TaskLogTail
 from bot.cluster.pve.task_names import log_command
+from bot.cluster.task_records.evidence import SCOPE_PREFIX, BackupStops, TaskUnits
 from bot.commands.planner import stale_reason
 from bot.commands.processor import Cluster
 from bot.core.action import CommandResult, RemoteCommand, Severity
 from bot.ledger.history import HistoryQuery
 from bot.ledger.query import AuditQuery
-from bot.services.audit._history_task_rows import table_report
-from bot.services.audit._history_tasks import read_tasks
 from bot.services.audit.history_filters import HistorySearch
+from bot.services.audit.history_task_rows import table_report
+from bot.services.audit.history_tasks import read_tasks
 from bot.services.audit.listing import DisplayContext
 from bot.services.sharing import is_shareable
 from tests.field.node import NOW

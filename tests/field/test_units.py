@@ -5,7 +5,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from bot.cluster.health.time_sync import TimeSync
+from bot.cluster.health.nodes.time_sync import TimeSync
 from bot.cluster.host.unit_faults import UnitFaults
 from bot.cluster.operations.rollout.soak import health_baseline
 from bot.cluster.pve.pools import ZfsPools

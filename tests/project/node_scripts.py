@@ -18,8 +18,8 @@ from bot.cli.init._node_login import _REPLACE_LINES, NodeLogin
 from bot.cli.init.bot_key import SURVEY
 from bot.cluster.changes.guards import build_guard
 from bot.cluster.ha.shutdown import _NO_WATCHDOG, require_policy
-from bot.cluster.host._bystanders import Bystanders
 from bot.cluster.host.apt import AptTrial
+from bot.cluster.host.bystanders import Bystanders
 from bot.cluster.host.reachability import Paths
 from bot.cluster.host.root_disk import RootInodes
 from bot.cluster.host.ssh_trust import SshTrust
@@ -29,11 +29,11 @@ from bot.cluster.operations.reboot.guests.steps import require_guests
 from bot.cluster.packages import next_boot
 from bot.cluster.pve.members import Members
 from bot.connectors.ssh import enrollment, step_unit
-from bot.connectors.ssh._key_copy import RootKeys, edit_argv
 from bot.connectors.ssh.admin import ROOT_SHELL, PeerSsh
 from bot.connectors.ssh.batch_protocol import batch_line
 from bot.connectors.ssh.command_line import build_command_line
 from bot.connectors.ssh.host_keys import HostKey
+from bot.connectors.ssh.key_copy import RootKeys, edit_argv
 from bot.connectors.ssh.prerequisites import PREREQUISITES_COMMAND
 from bot.core.action import CommandResult, RemoteCommand
 from bot.core.i18n import UserError
@@ -66,7 +66,7 @@ PERL = {
     "bot.cluster.host._kernel_log_scripts._PERL_SCRIPT",
     "bot.cluster.host.error_log._SCRIPT",
     "bot.cluster.host.unit_faults._SCRIPT",
-    "bot.cluster.pve._combined_reads._SCRIPT",
+    "bot.cluster.pve.combined_reads._SCRIPT",
     "bot.connectors.ssh.reader._TEMPLATE",
 }
 _MARKER = re.compile(r"@[A-Z_]+@")  # replaced when a plan is made

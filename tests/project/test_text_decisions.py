@@ -1,6 +1,6 @@
 """No decision depends on the wording of a message.
 
-Use a finding's code, a value, or `Text.is_from`. For text in stored data, see bot/core/_stored_sentences.py.
+Use a finding's code, a value, or `Text.is_from`. For text in stored data, see bot/core/stored_sentences.py.
 The scan follows a wording through the variables of one function, but not into another. Grouping equal texts is allowed.
 """
 
@@ -22,15 +22,15 @@ CONVERSIONS = {"lower", "upper", "casefold", "strip", "lstrip", "rstrip", "repla
 # By reason, the functions that may look at a wording, each with the number of places in which it does.
 ALLOWED = {
     "implements the matching": {
-        "core/_stored_sentences.py:matches": 1,
-        "core/_stored_sentences.py:occurs_in": 1,
-        "services/_overview/findings.py:is_standalone": 1,
-        "core/_stored_sentences.py:starts": 1,
+        "core/stored_sentences.py:matches": 1,
+        "core/stored_sentences.py:occurs_in": 1,
+        "services/overview/_findings.py:is_standalone": 1,
+        "core/stored_sentences.py:starts": 1,
         "core/i18n.py:__post_init__": 1,
         "core/i18n.py:is_from": 1,
     },
     "looks for a command, a name or the marks of a list or diff, never for prose": {
-        "commands/_log_advice.py:logs_for_advice": 1,
+        "commands/log_advice.py:logs_for_advice": 1,
         "commands/preliminary.py:preliminary": 1,
         "commands/suggestions.py:extract_command": 1,
         "slack/outbound/notices.py:_direct_reports": 1,
@@ -49,7 +49,7 @@ ALLOWED = {
         "slack/outbound/incidents.py:_without_repeats": 1,
         "slack/outbound/replies.py:_render_full": 1,
         "slack/outbound/replies.py:_render_finding": 2,
-        "slack/views/_next_step.py:without_repeats": 1,
+        "slack/views/next_step.py:without_repeats": 1,
         "slack/views/brief.py:render_brief": 2,
         "slack/views/request_summary.py:_render_group": 1,
         "slack/views/rollout_report.py:_causes": 3,

@@ -15,9 +15,9 @@ from bot.cluster.host.temporary_login import BriefLogins
 from bot.cluster.pve.guest_config import GuestFile
 from bot.cluster.pve.guest_needs import GuestConfigs
 from bot.cluster.pve.migration import MoveConditions
-from bot.commands._reader_masks import declared_masks
 from bot.commands.allowed_reads import list_allowed_reads
 from bot.commands.node_reads import list_node_reads
+from bot.commands.reader_masks import declared_masks
 from bot.core.action import CommandResult
 from bot.demo.cluster.simulated import SimulatedCluster, pve_new
 from bot.demo.cluster.workloads import sample_cluster

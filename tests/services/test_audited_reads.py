@@ -10,8 +10,8 @@ import pytest
 from sqlalchemy import select
 
 from bot import store
-from bot.app.factories._overview import build_overview
 from bot.app.factories.base import all_actions
+from bot.app.factories.overview import build_overview
 from bot.approvals.messages import InboundCommand
 from bot.cli.init import template
 from bot.commands.examples import examples_of

@@ -7,7 +7,7 @@ import pytest
 from bot.approvals.messages import InteractionType
 from bot.approvals.request import State
 from bot.commands.policy import Rule
-from bot.commands.rollout_status import describe_activity
+from bot.commands.rollout.status import describe_activity
 from bot.core.events import EventType
 from bot.core.i18n import UserError
 from bot.core.units import SECOND_US

@@ -9,8 +9,8 @@ from types import SimpleNamespace
 import pytest
 
 from bot import store
-from bot.app.factories._overview import build_overview
 from bot.app.factories.base import all_actions
+from bot.app.factories.overview import build_overview
 from bot.approvals.request import State
 from bot.cli.output import print_report
 from bot.cluster.packages.transaction import PendingUpgrade

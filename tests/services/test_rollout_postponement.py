@@ -15,7 +15,7 @@ from bot.cluster.changes.guards import build_guard
 from bot.cluster.ha import live_status
 from bot.cluster.operations.maintenance.steps import require_resources_at_rest
 from bot.cluster.pve.run_record import FILE_NAME
-from bot.commands.rollout_status import describe_activity, rollout_data
+from bot.commands.rollout.status import describe_activity, rollout_data
 from bot.core.action import NodeUnreachableError
 from bot.core.i18n import verbatim
 from bot.demo.cluster.guard import run_guard

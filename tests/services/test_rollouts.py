@@ -14,8 +14,8 @@ from bot.approvals.request import Progress, State
 from bot.approvals.requirements import ApproverQuota
 from bot.cluster.operations.reboot import phases
 from bot.cluster.packages.transaction import PackageChange
-from bot.commands import rollout_window
 from bot.commands.policy import Rule
+from bot.commands.rollout import window as rollout_window
 from bot.core import rollout, scope_check
 from bot.core.events import EventType
 from bot.core.i18n import UserError

@@ -7,12 +7,12 @@ from zoneinfo import ZoneInfo
 import pytest
 from babel.dates import format_datetime
 
-from bot.commands.rollout_window import pinned_line
+from bot.commands.rollout.window import pinned_line
 from bot.core.i18n import UserError
 from bot.core.timeparse import TIME_REPEATED
 from bot.core.units import SECOND_US
 from bot.slack.views.request_card import render_card
-from tests.commands.test_rollout_window import pin
+from tests.commands.rollout.test_window import pin
 from tests.demo.request_cards import blocks_text
 from tests.support.rollout_harness import FakeClock, RolloutHarness
 

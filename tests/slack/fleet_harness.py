@@ -5,8 +5,8 @@ from datetime import UTC
 
 from bot import store
 from bot.app.factories import base
-from bot.app.factories._overview_posts import build_daily_posts
 from bot.app.factories.approvals import Dependencies, build_approval_services
+from bot.app.factories.overview_posts import build_daily_posts
 from bot.config.schema import ClusterTable, WatchTable
 from bot.core.identity import Account
 from bot.core.timeparse import Calendar

@@ -16,8 +16,8 @@ from sqlalchemy import Engine
 
 from bot import store
 from bot.app.factories import signing
-from bot.app.factories._snoozes import build_snooze_handler
 from bot.app.factories.approvals import Dependencies, build_approval_services
+from bot.app.factories.snoozes import build_snooze_handler
 from bot.approvals.repository import RequestUpdate
 from bot.approvals.request import Request, State, Transition, Trigger
 from bot.commands.help import with_help

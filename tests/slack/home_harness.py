@@ -16,14 +16,14 @@ from bot.approvals.decisions import BreakGlassPolicy
 from bot.core.identity import Account
 from bot.core.names import ClusterName
 from bot.demo.cluster.simulated import SimulatedCluster
-from bot.services._overview.action import ACTION as OVERVIEW
-from bot.services._overview.service import OverviewService
 from bot.services.monitoring.health_monitor import HealthMonitor
+from bot.services.overview.action import ACTION as OVERVIEW
+from bot.services.overview.service import OverviewService
 from bot.slack.api.client import async_client
 from bot.slack.handlers.app_home import REFRESH_INTERVAL_US, HomePublisher, register_home_handler
 from bot.slack.views.home_data import HomeLoader
 from bot.store import SqlSnapshotRepository
-from bot.store.repositories._slow_facts import SqlHourlyFacts
+from bot.store.repositories.hourly_facts import SqlHourlyFacts
 from tests.demo.slack.helpers import sim, until
 from tests.slack.harness import SlackHarness
 from tests.support.simulated_nodes import SimulatedNodes

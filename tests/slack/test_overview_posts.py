@@ -6,10 +6,10 @@ from threading import Barrier
 
 import pytest
 
-from bot.app.factories._overview_posts import build_overview_posts
+from bot.app.factories.overview_posts import build_overview_posts
 from bot.approvals.messages import InboundCommand, InteractionType
 from bot.commands.policy import Rule
-from bot.core._daily_time import DailyTime
+from bot.core.daily_time import DailyTime
 from bot.core.i18n import verbatim
 from bot.core.units import MINUTE_US
 from bot.demo.slack.kit.lint import lint_blocks

@@ -11,13 +11,13 @@ from bot.cli.output import print_report
 from bot.commands.policy import OPT_IN_ACTIONS, Rule
 from bot.commands.processor import Cluster, CommandProcessor
 from bot.commands.result import Response
-from bot.config._commands import CommandTable
+from bot.config.declared_commands import CommandTable
 from bot.connectors.ssh import messages
 from bot.connectors.ssh.login import Login
 from bot.core.action import Severity
 from bot.core.names import ClusterName
 from bot.core.plan import Host
-from bot.demo.cluster.handlers._unit_restart import RESTART_UNIT
+from bot.demo.cluster.handlers.unit_restart import RESTART_UNIT
 from bot.services.clock import now_us
 from tests.support.builders import ALICE
 

@@ -7,13 +7,13 @@ from collections.abc import Iterator
 from bot.actions.certs import steps
 from bot.actions.certs.facts import Facts
 from bot.actions.certs.status import format_date
-from bot.cluster.certs import _faults
+from bot.cluster.certs import faults
 from bot.cluster.certs.facts import CUSTOM
 from bot.cluster.changes import guards
-from bot.core._script_files import load_script
 from bot.core.action import Finding, Severity, Step
 from bot.core.i18n import Text
 from bot.core.names import NodeName
+from bot.core.script_files import load_script
 from bot.core.step_ticket import NODE_STATE_DIR
 
 _PREFIX = f"{NODE_STATE_DIR}/certs-"
@@ -22,7 +22,7 @@ _TIMEOUT_S = 60
 
 
 def archive_steps(node: NodeName, facts: Facts) -> tuple[Step, ...]:
-    files = _faults.files_to_archive(facts.certificates.by_node[node])
+    files = faults.files_to_archive(facts.certificates.by_node[node])
     if not files:
         return ()
     paths = tuple(f"nodes/{node}/{file}" for file in files)
@@ -37,14 +37,14 @@ def warn_archived(node: NodeName, facts: Facts) -> Iterator[Finding]:
     certificates = facts.certificates.by_node.get(node)
     if certificates is None:
         return
-    if external := _faults.external_certificate(certificates):
+    if external := faults.external_certificate(certificates):
         until = format_date(external.not_after_us)
         yield Finding(
             Severity.WARNING,
             _EXTERNAL.format(node=node, issuer=external.issuer, until=until, archives=_PREFIX),
-            _faults.advise_installing(node, certificates),
+            faults.advise_installing(node, certificates),
         )
-    if fault := _faults.describe_fault(certificates, CUSTOM):
+    if fault := faults.describe_fault(certificates, CUSTOM):
         yield Finding(
             Severity.WARNING, _CUSTOM.format(node=node, fault=fault, archives=_PREFIX), _INSTALL_AGAIN.format(node=node)
         )
@@ -53,7 +53,7 @@ def warn_archived(node: NodeName, facts: Facts) -> Iterator[Finding]:
 def describe_archive(node: NodeName, facts: Facts) -> Text | None:
     """Return where the archived files go, or None if there are none."""
     certificates = facts.certificates.by_node.get(node)
-    files = _faults.files_to_archive(certificates) if certificates else ()
+    files = faults.files_to_archive(certificates) if certificates else ()
     return _KEPT.format(node=node, files=", ".join(files), archives=_PREFIX) if files else None
 
 

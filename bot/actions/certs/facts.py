@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from bot.cluster.certs import _faults
+from bot.cluster.certs import faults
 from bot.cluster.certs.ca import AuthorityDigest, AuthorityFiles
 from bot.cluster.certs.facts import CA, CUSTOM, NODE, Certificate, Certificates, ServedCertificate
 from bot.cluster.host.identity import Identity
@@ -74,7 +74,7 @@ class Facts:
     def fault(self, node: NodeName, file: str = NODE) -> Text | None:
         """Return why a certificate or its key is unusable, or None if it is usable or was not read."""
         certificates = self.certificates.by_node.get(node)
-        return _faults.describe_fault(certificates, file) if certificates else None
+        return faults.describe_fault(certificates, file) if certificates else None
 
     def fingerprint(self, node: NodeName, file: str = NODE) -> str:
         """Return the fingerprint of a certificate file, or "" if it is missing."""

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field, replace
 from bot.actions.certs import _archive, checks, messages, steps
 from bot.actions.certs.facts import Facts, current_votes
 from bot.actions.certs.status import format_date
-from bot.cluster.certs import _faults
+from bot.cluster.certs import faults
 from bot.cluster.certs.facts import CUSTOM, NODE
 from bot.core.action import Cell, Finding, Json, Report, Severity, Step, Table, Votes
 from bot.core.i18n import Text, suggest
@@ -42,7 +42,7 @@ def warn_custom_certificate(node: NodeName, facts: Facts) -> Iterator[Finding]:
     """Warn about a custom certificate, which pveproxy prefers and `pvecm updatecerts` never changes."""
     custom = facts.certificate(node, CUSTOM)
     if custom and not facts.fault(node, CUSTOM):
-        has_successor = _faults.advise_installing(node, facts.certificates.by_node[node]) is not None
+        has_successor = faults.advise_installing(node, facts.certificates.by_node[node]) is not None
         yield Finding(
             Severity.WARNING,
             CUSTOM_UNCHANGED.format(node=node, issuer=custom.issuer, until=format_date(custom.not_after_us)),

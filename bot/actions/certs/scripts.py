@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from bot.core._script_files import load_script
+from bot.core.script_files import load_script
 from bot.core.step_ticket import NODE_STATE_DIR
 
 CA_FILES = ("pve-root-ca.pem", "priv/pve-root-ca.key")

@@ -7,19 +7,19 @@ from dataclasses import dataclass, field
 from datetime import UTC, datetime
 
 from bot.actions.certs.messages import node_count
-from bot.cluster._failures.findings import describe_failures, select_persistent
-from bot.cluster._failures.tasks import FailureFacts
-from bot.cluster.certs import _faults
+from bot.cluster.certs import faults
 from bot.cluster.certs.acme import NodeAcme
 from bot.cluster.certs.checks import acme_queries, check_certificates, format_days
 from bot.cluster.certs.facts import Certificate, Certificates
-from bot.cluster.health import _failed_tasks
-from bot.cluster.health._renewals import explain_expiry, failed_orders
+from bot.cluster.health import failed_tasks
 from bot.cluster.health.coverage import not_checked
 from bot.cluster.health.headlines import lead_with_cause
-from bot.cluster.host._repair_advice import FIND_PMXCFS_REPAIR
+from bot.cluster.health.nodes.renewals import explain_expiry, failed_orders
+from bot.cluster.host.repair_advice import FIND_PMXCFS_REPAIR
 from bot.cluster.parsing.results import absent_hosts, no_answer_finding, worst_severity
 from bot.cluster.pve.members import Members
+from bot.cluster.task_failures.findings import describe_failures, select_persistent
+from bot.cluster.task_failures.tasks import FailureFacts
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, Json, NoArgs, PerNode, Report, Severity, Table
 from bot.core.i18n import Text, suggest, verbatim
 from bot.core.names import NodeName
@@ -81,7 +81,7 @@ def _check_certificates(facts: Facts) -> list[Finding]:
         *describe_failures(select_persistent(orders)),
     ]
     tasks = facts.failures.on([node for node, acme in facts.acme.by_node.items() if acme.plugin_of])
-    return [*_failed_tasks.without_restated(findings), *not_checked({_failed_tasks.TOPIC: (tasks.history, tasks.logs)})]
+    return [*failed_tasks.without_restated(findings), *not_checked({failed_tasks.TOPIC: (tasks.history, tasks.logs)})]
 
 
 def _list_unchecked_keys(by_node: Mapping[NodeName, Certificates]) -> tuple[tuple[Text, Text], ...]:
@@ -115,7 +115,7 @@ def _table(by_node: Mapping[NodeName, Certificates]) -> Table:
 
 
 def _is_served(certificate: Certificate, certs: Certificates) -> bool:
-    return certificate.file == _faults.loaded_file(certs) and not _faults.describe_fault(certs, certificate.file)
+    return certificate.file == faults.loaded_file(certs) and not faults.describe_fault(certs, certificate.file)
 
 
 def _fingerprints(by_node: Mapping[NodeName, Certificates]) -> Table:

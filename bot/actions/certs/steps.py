@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bot.actions.certs.facts import Facts
-from bot.cluster.certs import _faults
+from bot.cluster.certs import faults
 from bot.cluster.certs.facts import NODE
 from bot.cluster.changes import guards
 from bot.core.action import Step
@@ -34,7 +34,7 @@ def update(node: NodeName, facts: Facts) -> Step:
 
 def renew(node: NodeName, facts: Facts) -> Step:
     certificates = facts.certificates.by_node[node]
-    is_key_archived = _faults.NODE_KEY in _faults.files_to_archive(certificates)
+    is_key_archived = faults.NODE_KEY in faults.files_to_archive(certificates)
     has_new_key = is_key_archived or certificates.key_states.get(NODE) == "missing"
     title = (_RENEW_WITH_KEY if has_new_key else RENEW).format(node=node)
     argv = ("pvecm", "updatecerts", "--force")

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 
 from bot.actions.certs import checks, messages, steps
 from bot.actions.certs.facts import Facts, current_votes
-from bot.cluster.certs import _faults
+from bot.cluster.certs import faults
 from bot.cluster.certs.checks import check_expiry
 from bot.cluster.certs.facts import CUSTOM, NODE
 from bot.core.action import Finding, Json, Report, Severity, Step, Votes, blocker
@@ -49,7 +49,7 @@ def check(args: Args, facts: Facts) -> list[Finding]:
 
 def _check_creation(node: NodeName, facts: Facts) -> Iterator[Finding]:
     """Refuse if creating the missing certificate, or the reload after it, would fail on another file."""
-    files = _faults.files_to_archive(facts.certificates.by_node[node])
+    files = faults.files_to_archive(facts.certificates.by_node[node])
     if files:
         yield blocker(_NEEDS_RENEWAL.format(node=node, files=", ".join(files)), RENEW.format(node=node))
 

@@ -6,13 +6,13 @@ This package holds the subcommands' arguments, checks and reports. Parsing and s
 
 from __future__ import annotations
 
-from bot.actions.corosync import _restore, conf_change, edit, reload, service
+from bot.actions.corosync import conf_change, edit, reload, restore, service
 from bot.actions.corosync.conf_change import check
 from bot.cluster.changes.conf_outcome import SETTLE_S
 from bot.cluster.changes.conf_update import ConfUpdateFacts
 from bot.cluster.conf.lint import report
 from bot.cluster.corosync import show
-from bot.cluster.health import corosync_log
+from bot.cluster.health.corosync import log_report as corosync_log
 from bot.cluster.health.headlines import lead_with_cause
 from bot.core.action import Action, Change, NoArgs, Report, Subcommand
 from bot.core.i18n import Text
@@ -123,6 +123,6 @@ ACTION = Action(
     name="corosync",
     group="membership",
     summary=Text("corosync config, log and service"),
-    subcommands=(SHOW, LINT, LOG, SET, EDIT, REPLACE, RELOAD, *service.SUBCOMMANDS, _restore.RESTORE),
+    subcommands=(SHOW, LINT, LOG, SET, EDIT, REPLACE, RELOAD, *service.SUBCOMMANDS, restore.RESTORE),
     help=HELP,
 )

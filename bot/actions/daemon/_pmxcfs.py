@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from bot.actions.daemon._rejoin import DIAGNOSE, check_rejoin
 from bot.actions.daemon.facts import IS_PMXCFS, Facts
 from bot.cluster.fitness import AWAIT_RESET
-from bot.cluster.host._cluster_units import RRDCACHED
+from bot.cluster.host.cluster_units import RRDCACHED
 from bot.cluster.host.services import PMXCFS
 from bot.core.action import Finding, Severity, blocker
 from bot.core.i18n import Text

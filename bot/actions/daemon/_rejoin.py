@@ -9,21 +9,16 @@ from collections.abc import Collection, Iterator
 from dataclasses import replace
 
 from bot.actions.daemon.facts import Facts
-from bot.cluster.changes._boot_harm import warn_of_reversal
-from bot.cluster.changes._ha_overwrites import check_failback
-from bot.cluster.changes._recorded_harm import (
-    check_newer_disks,
-    check_outdated_quorum,
-    check_unseen_quorum,
-    refuse_loss,
-)
-from bot.cluster.host._cluster_units import LRM, QDEVICE, SCHEDULER
+from bot.cluster.changes.boot_harm import warn_of_reversal
+from bot.cluster.changes.ha_overwrites import check_failback
+from bot.cluster.changes.recorded_harm import check_newer_disks, check_outdated_quorum, check_unseen_quorum, refuse_loss
+from bot.cluster.host.cluster_units import LRM, QDEVICE, SCHEDULER
 from bot.cluster.host.services import CRM, PMXCFS
 from bot.cluster.pve.replication import ReplicationJob
-from bot.cluster.quorum._fingerprints import check_shared_copy
-from bot.cluster.quorum._outdated import check_record_read, refuse_outdated
-from bot.cluster.quorum._qnetd_choice import rivals_with
+from bot.cluster.quorum.fingerprints import check_shared_copy
+from bot.cluster.quorum.outdated import check_record_read, refuse_outdated
 from bot.cluster.quorum.qdevice_votes import is_suspended
+from bot.cluster.quorum.qnetd_choice import rivals_with
 from bot.cluster.quorum.quorumtool import QuorumView
 from bot.cluster.quorum.views import SPLIT_BRAIN, STOP_GUESTS
 from bot.core.action import Finding, Severity, blocker

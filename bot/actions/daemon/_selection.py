@@ -6,7 +6,7 @@ from dataclasses import dataclass, replace
 
 from bot.actions.daemon._rejoin import find_qdevice_obstacle
 from bot.actions.daemon.facts import Facts
-from bot.cluster.host._cluster_units import FIREWALL, LRM, NEEDS, QDEVICE, RRDCACHED, STARTABLE, WANTS, ClusterUnits
+from bot.cluster.host.cluster_units import FIREWALL, LRM, NEEDS, QDEVICE, RRDCACHED, STARTABLE, WANTS, ClusterUnits
 from bot.cluster.host.services import CRM, PMXCFS, WATCHDOG_MUX
 from bot.core.action import Finding, Severity, blocker
 from bot.core.i18n import Text

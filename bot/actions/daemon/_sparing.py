@@ -6,14 +6,14 @@ from collections.abc import Iterator
 
 from bot.actions.daemon.facts import Args, Facts
 from bot.cluster.changes.guards import build_guard, require_hostname
-from bot.cluster.host._bystanders import Bystander
+from bot.cluster.host.bystanders import Bystander
 from bot.cluster.host.daemon_probe import PORTS
 from bot.cluster.host.services import PMXCFS, PVESTATD
 from bot.cluster.host.shell_retry import RETRY_FOR
-from bot.core._script_files import load_script
 from bot.core.action import Finding, Severity, Step
 from bot.core.i18n import Text
 from bot.core.names import truncate
+from bot.core.script_files import load_script
 
 _SCRIPT = load_script(__name__, "spare.sh", RETRY_FOR=RETRY_FOR)
 

@@ -13,7 +13,7 @@ from bot.actions.daemon._start_report import check_not_started, find_errors, nam
 from bot.actions.daemon._start_step import start_units
 from bot.actions.daemon.facts import Facts, cluster_reads, unit_name
 from bot.actions.daemon.report import DISABLED, ENABLE
-from bot.cluster.host._cluster_units import FIREWALL, GUESTS, LRM, QDEVICE, RRDCACHED, SCHEDULER, STARTABLE
+from bot.cluster.host.cluster_units import FIREWALL, GUESTS, LRM, QDEVICE, RRDCACHED, SCHEDULER, STARTABLE
 from bot.cluster.host.services import COROSYNC, CRM, PMXCFS, RESTARTABLE
 from bot.cluster.quorum.votes import unchanged_votes
 from bot.core import overrides

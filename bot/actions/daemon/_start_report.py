@@ -9,10 +9,10 @@ from bot.actions.daemon._rejoin import DIAGNOSE, START_COROSYNC
 from bot.actions.daemon._selection import find_hung_pmxcfs, select_units
 from bot.actions.daemon.facts import Facts
 from bot.cluster.corosync.pmxcfs_log import match_pmxcfs_message
-from bot.cluster.host._cluster_units import GUESTS, LRM, QDEVICE
+from bot.cluster.host.cluster_units import GUESTS, LRM, QDEVICE
 from bot.cluster.host.services import PMXCFS
 from bot.cluster.operations.boot_check import with_split
-from bot.cluster.quorum._restore_offer import with_restore_offer
+from bot.cluster.quorum.restore_offer import with_restore_offer
 from bot.core.action import Finding, Report, Severity
 from bot.core.i18n import Text
 from bot.core.names import NodeName, truncate

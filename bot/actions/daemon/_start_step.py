@@ -8,15 +8,15 @@ from bot.actions.daemon._rejoin import REJOINING
 from bot.actions.daemon.facts import Facts
 from bot.actions.daemon.script import STAY_S
 from bot.cluster.changes import guards
-from bot.cluster.host._cluster_units import NEEDS, RRDCACHED
+from bot.cluster.host.cluster_units import NEEDS, RRDCACHED
 from bot.cluster.host.identity import CONF
 from bot.cluster.host.services import PMXCFS
 from bot.cluster.host.shutdown_jobs import WATCHDOG_MARKER
-from bot.core._script_files import load_script
 from bot.core.action import Step
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.preconditions import precondition
+from bot.core.script_files import load_script
 
 _START_S = 120  # systemd's own limit of 90 s does not cover the wait for another unit's job
 _START_COMMAND = "systemctl start --job-mode=ignore-requirements"

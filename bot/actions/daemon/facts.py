@@ -8,16 +8,16 @@ from functools import cached_property
 from typing import ClassVar, Self
 
 from bot.cluster.certs.facts import ServedCertificate
-from bot.cluster.changes._ha_overwrites import FailbackFacts
+from bot.cluster.changes.ha_overwrites import FailbackFacts
 from bot.cluster.conf.model import CorosyncConf
 from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
 from bot.cluster.ha.log import FenceLog
 from bot.cluster.ha.status import DISARMED, Ha, Lrms
 from bot.cluster.health.facts import LOOPBACK
 from bot.cluster.health.reads import NO_ANSWERS
-from bot.cluster.host._bystanders import Bystanders
-from bot.cluster.host._cluster_units import RRDCACHED, STARTABLE, ClusterUnits, StrayFiles
+from bot.cluster.host.bystanders import Bystanders
 from bot.cluster.host.clock import Clock
+from bot.cluster.host.cluster_units import RRDCACHED, STARTABLE, ClusterUnits, StrayFiles
 from bot.cluster.host.daemon_log import DaemonLog
 from bot.cluster.host.daemon_probe import PROBED, DaemonProbe, DaemonProcess
 from bot.cluster.host.identity import Identity
@@ -27,7 +27,7 @@ from bot.cluster.pve.members import Members
 from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.cluster.pve.replication import Replication
 from bot.cluster.pve.usage import ClusterUsage
-from bot.cluster.quorum._fingerprints import Fingerprints
+from bot.cluster.quorum.fingerprints import Fingerprints
 from bot.cluster.quorum.quorumtool import Quorum
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import NOT_QUERIED, ApprovedPreconditions, FollowupReads, PerNode

@@ -8,7 +8,7 @@ from typing import Any
 from bot.actions.daemon import _pmxcfs, _rejoin, _selection, _sparing, _start_report, _start_step, report, script
 from bot.actions.daemon.facts import IS_HA, Args, Facts
 from bot.cluster.changes.guards import build_guard, require_hostname
-from bot.cluster.host._cluster_units import RRDCACHED
+from bot.cluster.host.cluster_units import RRDCACHED
 from bot.cluster.host.services import HA_UNITS, PMXCFS, PVESTATD, RESTARTABLE, Service
 from bot.cluster.quorum.votes import unchanged_votes
 from bot.core import overrides

@@ -9,10 +9,11 @@ from dataclasses import dataclass, field, replace
 
 from bot.actions.diagnose import join, report
 from bot.cluster.changes.join.facts import Facts as JoinFacts
-from bot.cluster.health import backups, registry
+from bot.cluster.health import registry
 from bot.cluster.health.declaration import with_reads
 from bot.cluster.health.facts import Facts, NodeArgs, followup_facts
-from bot.cluster.health.power import power_followups
+from bot.cluster.health.guests import backups
+from bot.cluster.health.nodes.power import power_followups
 from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.pve.config_digest import ConfigDigest
 from bot.core.action import Action, Brief, NoArgs, PerNode, Report, Subcommand

@@ -8,16 +8,16 @@ from dataclasses import replace
 from bot.actions.expected import fence
 from bot.actions.expected.facts import Args, Facts
 from bot.cluster.changes import guards, off_proof
-from bot.cluster.changes._way_back import describe_forced_quorum, offer_next_node, warn_of_manual_boot
+from bot.cluster.changes.way_back import describe_forced_quorum, offer_next_node, warn_of_manual_boot
 from bot.cluster.ha.status import Ha
 from bot.cluster.ha.watchdog import armed_nodes
-from bot.cluster.host._repair_advice import START_PMXCFS_FIRST
+from bot.cluster.host.repair_advice import START_PMXCFS_FIRST
 from bot.cluster.node_verdict import NodeState
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.parsing.results import worst_severity
 from bot.cluster.quorum import qdevice_votes
-from bot.cluster.quorum._outdated import check_current, check_early_start
 from bot.cluster.quorum.forcing import advise_from_power
+from bot.cluster.quorum.outdated import check_current, check_early_start
 from bot.cluster.quorum.quorumtool import QuorumView
 from bot.cluster.quorum.views import SPLIT_BRAIN, check_views
 from bot.cluster.quorum.views_json import votes_to_json

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from functools import cached_property
 
-from bot.cluster.changes._way_back import describe_forced_quorum
+from bot.cluster.changes.way_back import describe_forced_quorum
 from bot.cluster.conf.model import CorosyncConf
 from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.pve.members import Members

@@ -10,7 +10,7 @@ from bot.actions.guest.reads import GuestBackupTasks, GuestProcess, GuestState
 from bot.cluster.ha.balancer import LoadBalancer
 from bot.cluster.ha.facts import service_id
 from bot.cluster.health import changes
-from bot.cluster.health.inquorate_guests import InquorateFacts
+from bot.cluster.health.guests.inquorate import InquorateFacts
 from bot.cluster.operations.reboot.guests import facts as guests
 from bot.cluster.operations.reboot.guests.status import seen_from
 from bot.cluster.operations.reboot.guests.steps import TOOLS
@@ -19,8 +19,8 @@ from bot.cluster.pve.guest_index import GuestEntry, GuestIndex
 from bot.cluster.pve.guest_selector import GuestList, GuestSelector, guest_type, resolve_guest
 from bot.cluster.pve.resources import Resource, Resources
 from bot.cluster.quorum.views import ClusterViews
-from bot.core._guest_label import guest_label
 from bot.core.action import NOT_QUERIED, FollowupReads, PerNode, followups_in
+from bot.core.guest_label import guest_label
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName, Number
 from bot.core.overrides import AcceptedRisks

@@ -8,12 +8,12 @@ from dataclasses import replace
 from bot.actions.guest import _force, binding, checks, outcome
 from bot.actions.guest.facts import Facts, PowerFacts, Selected, ShutdownArgs, ha_move_reads, select, state_reads
 from bot.actions.guest.reads import STOPPED
-from bot.cluster._failures.findings import describe_failures, select_persistent
 from bot.cluster.operations.evacuate.plan import RUN
 from bot.cluster.operations.reboot.guests import steps
 from bot.cluster.placement.checks import check_balancer
 from bot.cluster.pve import protected
 from bot.cluster.pve.task_operations import STOP
+from bot.cluster.task_failures.findings import describe_failures, select_persistent
 from bot.core.action import Finding, FollowupReads, Report, Severity, Step, Subcommand, blocker
 from bot.core.i18n import Text, suggest
 

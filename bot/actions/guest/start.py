@@ -19,13 +19,13 @@ from bot.actions.guest.facts import (
 from bot.actions.guest.reads import RUNNING
 from bot.cluster.ha.checks import check_service_errors
 from bot.cluster.ha.status import MAINTENANCE
-from bot.cluster.health._failed_tasks import tasks_of
+from bot.cluster.health.failed_tasks import tasks_of
 from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.operations.evacuate.plan import RUN
 from bot.cluster.operations.reboot.guests import steps
-from bot.cluster.placement._ha_moves import check_ha_moves
 from bot.cluster.placement.capacity import Intake
 from bot.cluster.placement.checks import check_balancer
+from bot.cluster.placement.ha_moves import check_ha_moves
 from bot.cluster.placement.messages import format_gib
 from bot.cluster.pve.guest_selector import GuestList
 from bot.cluster.pve.power_failures import explain_failures, failed_tasks, quote_failure

@@ -6,15 +6,15 @@ from collections.abc import Iterator
 from dataclasses import dataclass, fields
 
 from bot.actions.guests.facts import Facts, ListedGuest
-from bot.cluster._failures.tasks import FailureFacts
-from bot.cluster._task_records.evidence import TaskUnits
-from bot.cluster._task_records.interruptions import unit_reads
 from bot.cluster.health import facts as health
 from bot.cluster.health import registry
 from bot.cluster.health.declaration import with_reads
 from bot.cluster.host.guest_support import GuestSupport
 from bot.cluster.pve.task_history import TaskHistory
 from bot.cluster.recent_evidence.subjects import GuestEvidence, cluster_tasks
+from bot.cluster.task_failures.tasks import FailureFacts
+from bot.cluster.task_records.evidence import TaskUnits
+from bot.cluster.task_records.interruptions import unit_reads
 from bot.core.action import Finding, FollowupReads, Subject
 from bot.core.names import NodeName
 

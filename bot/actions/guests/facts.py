@@ -7,8 +7,6 @@ from dataclasses import KW_ONLY, dataclass, field, replace
 from functools import cached_property
 from typing import Self
 
-from bot.cluster._failures.tasks import FailureFacts
-from bot.cluster._task_records.evidence import TaskUnits
 from bot.cluster.backups.facts import BackupFacts
 from bot.cluster.backups.guest_files import BackupOptions, ChangeTimes
 from bot.cluster.backups.jobs import PoolMembers, VzdumpJobs
@@ -17,7 +15,7 @@ from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
 from bot.cluster.ha.config import HaResources, HaRules
 from bot.cluster.ha.status import Ha, Lrms
 from bot.cluster.health import facts as health
-from bot.cluster.health.inquorate_guests import InquorateFacts, InquorateGuests
+from bot.cluster.health.guests.inquorate import InquorateFacts, InquorateGuests
 from bot.cluster.health.listing import ListingFacts
 from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.host.guest_support import GuestSupport
@@ -35,6 +33,8 @@ from bot.cluster.pve.rrd_history import RrdHistory
 from bot.cluster.pve.storages import Storages
 from bot.cluster.pve.task_activity import RecentTasks
 from bot.cluster.pve.usage import ClusterUsage, GuestStatus
+from bot.cluster.task_failures.tasks import FailureFacts
+from bot.cluster.task_records.evidence import TaskUnits
 from bot.core.action import NOT_QUERIED, FollowupReads, PerNode, ProtectedGuests, followups_in
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName, truncate

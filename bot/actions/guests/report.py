@@ -13,17 +13,17 @@ from bot.actions.guests._selection import select_guests
 from bot.actions.guests._usage import SORT_COLUMNS, format_usage, rank_by_usage
 from bot.actions.guests.details import describe_guest, describe_state, guest_to_json, name_guest
 from bot.actions.guests.facts import UNKNOWN, Facts, GuestsArgs, ListedGuest
-from bot.cluster._failures.findings import describe_failures
-from bot.cluster.health import _failed_tasks, registry
+from bot.cluster.health import failed_tasks, registry
 from bot.cluster.health.coverage import REFUSED
-from bot.cluster.health.down_guests import find_down_guests
+from bot.cluster.health.guests.down import find_down_guests
+from bot.cluster.health.guests.locks import find_stale_locks
 from bot.cluster.health.host.container_volumes import find_damaged_containers
 from bot.cluster.health.host.kernel_log import covering_damage
 from bot.cluster.health.listing import MAX_ROWS, with_problems, with_table
-from bot.cluster.health.locks import find_stale_locks
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.pve.guest_index import GuestIndex
 from bot.cluster.pve.guest_selector import guest_type
+from bot.cluster.task_failures.findings import describe_failures
 from bot.cluster.usage_graph import graph_button, report_graph
 from bot.core.action import Cell, Finding, Json, PerNode, Report, Severity, Table
 from bot.core.evidence_links import resolve_links
@@ -46,7 +46,7 @@ def report(args: GuestsArgs, facts: Facts, _after: Facts) -> Report:
     guests = select_guests(args, everyone)
     if args.graph and len(guests) == 1:
         return report_graph(name_guest(guests[0]), details_line(guests[0], facts), facts.history)
-    problems = _failed_tasks.without_restated([*_find_problems(args, facts, guests)])
+    problems = failed_tasks.without_restated([*_find_problems(args, facts, guests)])
     if args.guest is not None and len(guests) == 1:
         return _report_guest(args, facts, guests[0], everyone, [*problems, *find_causes(guests[0], facts)])
     if not guests:
@@ -138,13 +138,13 @@ def _check_nodes(facts: Facts, nodes: set[str]) -> Iterator[Finding]:
 def _check_tasks(args: GuestsArgs, facts: Facts, guests: Sequence[ListedGuest]) -> Iterator[Finding]:
     listed = {(guest.source, guest.id) for guest in guests}
     failures = []
-    for failure in _failed_tasks.find_persistent(facts.health, facts.failures):
+    for failure in failed_tasks.find_persistent(facts.health, facts.failures):
         source = failure.node if failure.node in facts.base.standalone_hosts else facts.member
         if (source, failure.vmid) in listed:
             failures.append(failure)
     yield from describe_failures(failures)
     tasks = facts.failures.on({NodeName(guest.node) for guest in guests})
-    for finding in facts.check_reads(**{_failed_tasks.TOPIC: (tasks.history, tasks.logs)}):
+    for finding in facts.check_reads(**{failed_tasks.TOPIC: (tasks.history, tasks.logs)}):
         if args.guest is not None or finding.code != REFUSED.code:
             yield finding
 

@@ -13,8 +13,8 @@ from bot.cluster.ha.balancer import LoadBalancer
 from bot.cluster.ha.facts import followup_guests, service_id
 from bot.cluster.host.guest_support import GuestSupport
 from bot.cluster.host.hardware import Processor
-from bot.cluster.placement._ha_moves import check_ha_moves
 from bot.cluster.placement.checks import check_balancer
+from bot.cluster.placement.ha_moves import check_ha_moves
 from bot.cluster.placement.start_needs import check_start
 from bot.cluster.pve.resources import Resources
 from bot.core.action import Finding, FollowupReads

@@ -15,8 +15,8 @@ from bot.cluster.ha.facts import HaFacts, followup_guests, service_id
 from bot.cluster.ha.log import FenceLog
 from bot.cluster.ha.package import HaPackage
 from bot.cluster.ha.status import ERROR
-from bot.cluster.health import ha_migrations
 from bot.cluster.health.causes import fold
+from bot.cluster.health.ha import migrations as ha_migrations
 from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.host.candidates import Candidates
 from bot.cluster.host.guest_support import GuestSupport
@@ -24,9 +24,9 @@ from bot.cluster.host.hardware import Processor
 from bot.cluster.host.reachability import Paths
 from bot.cluster.host.services import Daemons
 from bot.cluster.links.state import LinkStats
-from bot.cluster.placement._newer_disks import DiskEvidence
 from bot.cluster.placement.facts import PlacementFacts
 from bot.cluster.placement.model import ClusterModel
+from bot.cluster.placement.newer_disks import DiskEvidence
 from bot.cluster.pve import power_failures
 from bot.cluster.pve.api_status import ApiStatus
 from bot.cluster.pve.guest_config import GuestFile

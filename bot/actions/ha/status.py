@@ -11,8 +11,8 @@ from bot.actions.ha.reporting import node_table, report_data, service_ids, servi
 from bot.cluster.ha.status import ERROR, Ha
 from bot.cluster.health.coverage import not_checked
 from bot.cluster.health.evidence import ORDER
-from bot.cluster.health.fencing import check_fence_logs
-from bot.cluster.health.ha_migrations import find_loops
+from bot.cluster.health.ha.fencing import check_fence_logs
+from bot.cluster.health.ha.migrations import find_loops
 from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.parsing.results import no_answer_finding
 from bot.cluster.pve.power_failures import explain_failures

@@ -7,11 +7,11 @@ from dataclasses import replace
 
 from bot.cluster.backups.facts import BackupFacts
 from bot.cluster.backups.latest import listing_age_note
-from bot.cluster.changes._return_offers import offer_return
+from bot.cluster.changes.return_offers import offer_return
 from bot.cluster.ha.checks import advise_config_move
 from bot.cluster.ha.recovery import expects_master
 from bot.cluster.ha.status import ERROR
-from bot.cluster.health.long_absence import advise_removal
+from bot.cluster.health.nodes.long_absence import advise_removal
 from bot.cluster.impact.absent_nodes import AbsentNodeFacts
 from bot.cluster.impact.old_volumes import report_old_volumes, warn_of_old_volumes
 from bot.cluster.impact.outage import Outage, RecoveredGuest
@@ -19,12 +19,12 @@ from bot.cluster.impact.reversal import warn_of_reversal
 from bot.cluster.impact.storage import check_manager
 from bot.cluster.impact.summary import severity, summarize
 from bot.cluster.impact.verdicts import GuestImpact, Verdict
-from bot.cluster.operations._replica_nodes import offer_replica_nodes
+from bot.cluster.operations.replica_nodes import offer_replica_nodes
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.placement.checks import note_unread_hardware, note_unread_options
 from bot.cluster.placement.guest import Guest
-from bot.cluster.quorum._rival_check import check_rivals
 from bot.cluster.quorum.checks import check_forced_quorum, check_margin
+from bot.cluster.quorum.rival_check import check_rivals
 from bot.core.action import NOT_QUERIED, Finding, Json, PerNode, Report, Severity, Subject, Table
 from bot.core.ages import format_age
 from bot.core.bmc import BmcState

@@ -11,11 +11,11 @@ from typing import ClassVar, NamedTuple, Self
 
 from bot.cluster.host.journal_entries import ENTRY_FUNCTIONS, SETTINGS
 from bot.cluster.host.unit_kinds import LOG_UNIT_PATTERN
-from bot.cluster.parsing._perl_read import perl_read
-from bot.core._script_files import load_script
+from bot.cluster.parsing.perl_read import perl_read
 from bot.core.action import CommandResult, ParseError
 from bot.core.masks import Masks
 from bot.core.redact import redact_log
+from bot.core.script_files import load_script
 
 _SCRIPT = load_script(__name__, "journal.pl", ENTRY_FUNCTIONS=ENTRY_FUNCTIONS)
 _ROW = re.compile(r"(\d{1,16}) (\d+)(?: (\S+) (\S+) >(.*))?")

@@ -26,7 +26,7 @@ from bot.cluster.operations.maintenance.impact import (
     suggest_evacuate,
 )
 from bot.cluster.pve import protected
-from bot.cluster.quorum._qnetd_choice import rival_power_reads
+from bot.cluster.quorum.qnetd_choice import rival_power_reads
 from bot.cluster.quorum.views import ClusterViews
 from bot.core import overrides
 from bot.core.action import (

@@ -9,7 +9,7 @@ from bot.cluster.fitness import Part
 from bot.cluster.operations.maintenance import checks, impact, messages, steps
 from bot.cluster.operations.maintenance.facts import Args, Facts
 from bot.cluster.operations.maintenance.impact import arriving_services, format_list, no_failback_note
-from bot.cluster.placement._ha_moves import check_arrivals
+from bot.cluster.placement.ha_moves import check_arrivals
 from bot.cluster.pve import protected
 from bot.core import overrides
 from bot.core.action import Finding, Json, Report, Severity, Step, blocker

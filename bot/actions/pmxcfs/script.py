@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bot.cluster.pve.pmxcfs_archives import DATABASE_ONLY, DIRECTORY, FILES_ONLY
-from bot.core._script_files import load_script
+from bot.core.script_files import load_script
 
 RESERVE_MIB = 128  # pmxcfs stops accepting writes once its disk is full
 DATABASE = "/var/lib/pve-cluster/config.db"

@@ -8,7 +8,7 @@ from dataclasses import replace
 from bot.actions.power import off, on, report
 from bot.actions.power.facts import Args, BootArgs, Facts, OffArgs, followup_facts, preconditions
 from bot.actions.power.status import STATUS, UNKNOWN_NODE
-from bot.cluster.ha._arrivals import forecast_arrivals
+from bot.cluster.ha.arrivals import forecast_arrivals
 from bot.cluster.operations.fencing import fence_step
 from bot.cluster.operations.ha_effects import with_ha_effects
 from bot.cluster.operations.reboot.args import MAX_MINUTES

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from bot.actions.power.facts import Args, Facts
-from bot.cluster.changes._way_back import warn_of_manual_boot
+from bot.cluster.changes.way_back import warn_of_manual_boot
 from bot.cluster.fitness import NodeFault, Part
 from bot.cluster.impact.outage import Outage, assess_outages
 from bot.cluster.impact.storage import check_manager
@@ -21,7 +21,7 @@ from bot.cluster.operations.fencing import (
 )
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.placement.messages import format_guests
-from bot.cluster.quorum._rival_check import check_rivals
+from bot.cluster.quorum.rival_check import check_rivals
 from bot.cluster.quorum.votes import as_votes
 from bot.core.action import Finding, Severity, Votes, blocker
 from bot.core.bmc import Power

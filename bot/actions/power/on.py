@@ -6,15 +6,15 @@ from collections.abc import Iterator
 
 from bot.actions.power.facts import BootArgs, Facts
 from bot.cluster.changes import guards
-from bot.cluster.changes._return_offers import offer_return
 from bot.cluster.changes.power import power_on_step
-from bot.cluster.ha._arrivals import is_deferred
+from bot.cluster.changes.return_offers import offer_return
+from bot.cluster.ha.arrivals import is_deferred
 from bot.cluster.impact.reversal import find_jobs_reversed_by_ha, find_reversed_jobs
 from bot.cluster.operations.boot_check import check_boot
 from bot.cluster.operations.fencing import check_bmc, find_witness
 from bot.cluster.operations.outage.record import Outage
 from bot.cluster.operations.reboot import boot
-from bot.cluster.placement._arrival_notes import describe_arrivals
+from bot.cluster.placement.arrival_notes import describe_arrivals
 from bot.cluster.pve.replication import ReplicationJob
 from bot.cluster.quorum.votes import as_votes, likely_votes_with, votes_with
 from bot.core.action import Finding, Severity, Step, Votes, blocker

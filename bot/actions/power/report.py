@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from bot.actions.power import on
 from bot.actions.power.facts import Args, Facts
-from bot.cluster.changes._return_offers import leads_to_return, offer_return
-from bot.cluster.changes._way_back import offer_next_node
+from bot.cluster.changes.return_offers import leads_to_return, offer_return
+from bot.cluster.changes.way_back import offer_next_node
 from bot.cluster.operations.boot_check import with_split
 from bot.cluster.operations.replication_jobs import CHECK_BOOT, RESUME
 from bot.cluster.pve.replication import ReplicationJob, format_job_ids

@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 
 from bot.actions.power import on
 from bot.actions.power.facts import Args, BootArgs, Facts, followup_facts
-from bot.cluster.changes._return_offers import offer_return
+from bot.cluster.changes.return_offers import offer_return
 from bot.cluster.ha.balancer import LoadBalancer
 from bot.cluster.node_verdict import NodeState, NodeVerdict
 from bot.cluster.quorum.views import UNREACHABLE

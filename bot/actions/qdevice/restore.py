@@ -9,7 +9,7 @@ from bot.actions.qdevice.common import conf_change_refusals
 from bot.cluster.changes import guards
 from bot.cluster.changes.conf_lock import ConfChange
 from bot.cluster.quorum import qdevice_checks, qdevice_votes
-from bot.cluster.quorum._outdated import check_current
+from bot.cluster.quorum.outdated import check_current
 from bot.cluster.quorum.views import ClusterViews
 from bot.cluster.quorum.votes import as_votes
 from bot.core import overrides

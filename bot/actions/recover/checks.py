@@ -9,11 +9,11 @@ from bot.actions.recover import notes
 from bot.actions.recover.args import Args
 from bot.actions.recover.facts import Facts
 from bot.actions.recover.recovery import Recovery
-from bot.cluster.changes._way_back import warn_of_manual_boot
 from bot.cluster.changes.off_proof import check_power
+from bot.cluster.changes.way_back import warn_of_manual_boot
 from bot.cluster.impact.storage import assess_ceph, check_manager
-from bot.cluster.operations._replica_nodes import offer_replica_nodes
 from bot.cluster.operations.fencing import check_bmc, check_protected, describe_ceph
+from bot.cluster.operations.replica_nodes import offer_replica_nodes
 from bot.cluster.placement.checks import check_memory
 from bot.cluster.placement.messages import format_guests
 from bot.cluster.pve.protected import UNPROTECT

@@ -8,13 +8,13 @@ from dataclasses import replace
 from bot.actions.recover.facts import TARGETS
 from bot.actions.recover.recovery import Move, Recovery
 from bot.actions.recover.scripts import ABANDONED, ORIGINAL
-from bot.cluster._overwrites import find_disk, with_loss
 from bot.cluster.backups.latest import latest_backup
-from bot.cluster.changes._ha_overwrites import warn_of_failback
+from bot.cluster.changes.ha_overwrites import warn_of_failback
 from bot.cluster.ha.recovery import HaOutcome
 from bot.cluster.impact.old_volumes import forecast_old_volumes, report_old_volumes, warn_of_old_volumes
 from bot.cluster.impact.outage import find_recovered
 from bot.cluster.measures import NewerDisk
+from bot.cluster.overwrites import find_disk, with_loss
 from bot.cluster.placement.checks import note_unread_hardware, note_unread_options
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.messages import DETAIL, format_guests

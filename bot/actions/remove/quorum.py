@@ -21,10 +21,10 @@ from bot.cluster.quorum.qdevice_votes import SUSPEND_LINES
 from bot.cluster.quorum.quorumtool import QuorumView
 from bot.cluster.quorum.views import format_by_value
 from bot.cluster.quorum.votes import as_votes, min_expected_votes, predict_expected, suggest_expected
-from bot.core._script_files import load_script
 from bot.core.action import Finding, Severity, Votes, blocker
 from bot.core.i18n import Text
 from bot.core.names import NodeName
+from bot.core.script_files import load_script
 
 SCRIPT_NAME = "delnode-and-expect"
 QDEVICE_SCRIPT_NAME = "delnode-suspend-and-expect"

@@ -11,11 +11,11 @@ from bot.cluster.changes.absence import PING
 from bot.cluster.conf.model import CorosyncConf
 from bot.cluster.pve.guest_config import NODES_DIR, LocalGuests
 from bot.cluster.pve.key_lists import HOSTS, LOGINS
-from bot.core._script_files import load_script
 from bot.core.action import NOT_YET
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.preconditions import precondition
+from bot.core.script_files import load_script
 from bot.core.step_ticket import NODE_STATE_DIR
 
 _LISTED = "cat {file} | grep -Eq '^[[:space:]]*name:[[:space:]]*{node}[[:space:]]*$'"

@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from bot.core._script_files import load_script
 from bot.core.names import NodeName
+from bot.core.script_files import load_script
 
 BACKUPS = "/var/lib/pve-cluster-bot/backup-"
 LOGIN_VERIFIED = "may log in again, and one did"

@@ -6,8 +6,8 @@ from collections.abc import Iterator, Sequence
 
 from bot.cluster.operations.reboot.boot import DEFAULT_WAIT_MINUTES
 from bot.cluster.operations.reboot.leftovers import Leftovers
-from bot.cluster.placement._live_fit import depends_on_processor
 from bot.cluster.placement.guest import Guest
+from bot.cluster.placement.live_fit import depends_on_processor
 from bot.cluster.placement.messages import format_guests
 from bot.core.action import Finding, Severity, Step
 from bot.core.i18n import Text

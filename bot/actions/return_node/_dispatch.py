@@ -7,7 +7,7 @@ from dataclasses import replace
 from typing import TypeVar
 
 from bot.actions.return_node import _failback_checks, _failback_plan, _failback_report
-from bot.actions.return_node._failback import RUNNING_KEY, Failback, is_failback
+from bot.actions.return_node.failback import RUNNING_KEY, Failback, is_failback
 from bot.actions.return_node.plan import Args
 from bot.actions.return_node.power import planned_nodes
 from bot.actions.return_node.while_off import ReturnFacts

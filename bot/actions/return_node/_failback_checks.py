@@ -7,17 +7,17 @@ from dataclasses import replace
 
 from bot.actions.return_node import _messages
 from bot.actions.return_node._after_boot import describe_comparison
-from bot.actions.return_node._failback import Failback, awaits_return
+from bot.actions.return_node.failback import Failback, awaits_return
 from bot.actions.return_node.plan import NONE_CAN_RETURN, NOT_LISTED
-from bot.cluster._overwrites import describe_overwrite
-from bot.cluster.changes._ha_overwrites import check_failback
-from bot.cluster.changes._return_offers import explain_stalled, explain_unkept
+from bot.cluster.changes.ha_overwrites import check_failback
+from bot.cluster.changes.return_offers import explain_stalled, explain_unkept
 from bot.cluster.ha.checks import advise_config_move
 from bot.cluster.operations.boot_check import check_boot
 from bot.cluster.operations.evacuate.checks import DOWNTIME
 from bot.cluster.operations.reboot import gates
 from bot.cluster.operations.reboot.leftovers import NO_QUORUM, OFFLINE, check_node, format_ids
-from bot.cluster.placement._arrival_notes import describe_arrivals, describe_downtime
+from bot.cluster.overwrites import describe_overwrite
+from bot.cluster.placement.arrival_notes import describe_arrivals, describe_downtime
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.messages import format_guests
 from bot.cluster.pve.replication import ReplicationJob, format_job_ids

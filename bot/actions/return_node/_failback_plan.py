@@ -7,17 +7,17 @@ from dataclasses import replace
 
 from bot.actions.return_node import _messages, power
 from bot.actions.return_node._after_boot import boot_wait
-from bot.actions.return_node._failback import JOBS_KEY, LEFT_KEY, MOVING_KEY, RUNNING_KEY, Failback
-from bot.cluster.operations._sync_job import sync_job_step
+from bot.actions.return_node.failback import JOBS_KEY, LEFT_KEY, MOVING_KEY, RUNNING_KEY, Failback
 from bot.cluster.operations.evacuate.plan import require_unlocked
 from bot.cluster.operations.outage.steps import ceph_active_step, is_hyperconverged
 from bot.cluster.operations.reboot import boot, gates
 from bot.cluster.operations.reboot.guests import steps as guest_steps
 from bot.cluster.operations.reboot.phases import in_phase
 from bot.cluster.operations.replication_jobs import stop_job_step
-from bot.cluster.placement._live_fit import comparison_steps, depends_on_processor
+from bot.cluster.operations.sync_job import sync_job_step
 from bot.cluster.placement.compatibility import machine_gap
 from bot.cluster.placement.guest import Guest
+from bot.cluster.placement.live_fit import comparison_steps, depends_on_processor
 from bot.cluster.pveceph.health import cluster_status
 from bot.cluster.quorum.votes import as_votes, likely_votes_with, votes_with
 from bot.core.action import Json, Step, Votes

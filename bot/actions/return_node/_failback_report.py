@@ -6,11 +6,10 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import Any
 
-from bot.actions.return_node._failback import JOBS_KEY, MOVING_KEY, RUNNING_KEY, Failback
 from bot.actions.return_node._failback_checks import describe_missing_disks
-from bot.cluster._overwrites import SAVE_FIRST
-from bot.cluster.changes._return_offers import explain_stalled, leads_to_return
-from bot.cluster.changes._way_back import offer_next_node
+from bot.actions.return_node.failback import JOBS_KEY, MOVING_KEY, RUNNING_KEY, Failback
+from bot.cluster.changes.return_offers import explain_stalled, leads_to_return
+from bot.cluster.changes.way_back import offer_next_node
 from bot.cluster.ha.checks import check_service_errors
 from bot.cluster.operations.reboot.leftovers import Leftovers, format_ids
 from bot.cluster.operations.reboot.report import (
@@ -21,6 +20,7 @@ from bot.cluster.operations.reboot.report import (
     check_back,
     check_ceph_daemons,
 )
+from bot.cluster.overwrites import SAVE_FIRST
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.messages import format_guests
 from bot.cluster.placement.risks import OLDER_QEMU, OTHER_CPU, find_risks

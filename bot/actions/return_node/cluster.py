@@ -21,7 +21,7 @@ from bot.cluster.operations.reboot.leftovers import format_ids
 from bot.cluster.operations.reboot.plan import BAD_MINUTES
 from bot.cluster.operations.reboot.report import RETRY, SETTLE_S
 from bot.cluster.pve.args import GuestIds, NodeNames
-from bot.cluster.pveceph._down_daemons import check_daemons_up
+from bot.cluster.pveceph.down_daemons import check_daemons_up
 from bot.cluster.pveceph.health import check_health
 from bot.cluster.quorum.checks import check_qdevice_after_boot
 from bot.core.action import Change, Finding, FollowupReads, Json, Report, Severity, Step, Subcommand, blocker

@@ -17,12 +17,12 @@ from bot.cluster.operations.reboot.facts import RECORD_KEY, Facts, followup_fact
 from bot.cluster.operations.reboot.leftovers import Leftovers, check_node, format_ids
 from bot.cluster.operations.reboot.phases import in_phase
 from bot.cluster.operations.reboot.plan import UNDO_RETURN, UNDO_SINGLE_NODE
-from bot.cluster.placement._arrival_notes import describe_arrivals
-from bot.cluster.placement._live_fit import comparison_steps
+from bot.cluster.placement.arrival_notes import describe_arrivals
+from bot.cluster.placement.live_fit import comparison_steps
 from bot.cluster.pve.args import GuestIds
 from bot.cluster.pve.run_record import RunRecord
 from bot.cluster.pve.storages import Storages
-from bot.cluster.pveceph._followups import with_retry
+from bot.cluster.pveceph.followups import with_retry
 from bot.cluster.pveceph.health import UNRESPONSIVE, check_health, cluster_status
 from bot.cluster.pveceph.steps import unset_noout, wait_for_daemons
 from bot.cluster.quorum.votes import likely_votes_with

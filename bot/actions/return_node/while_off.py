@@ -19,9 +19,9 @@ from bot.cluster.operations.reboot import boot, phases, record
 from bot.cluster.operations.reboot.facts import RECORD_KEY, START_ORDER_KEY, FactsWithoutUpdates
 from bot.cluster.operations.reboot.leftovers import Leftovers
 from bot.cluster.operations.reboot.phases import in_phase
-from bot.cluster.placement._volumes import IN_USE
 from bot.cluster.placement.checks import check_moves
 from bot.cluster.placement.risks import RUNS_DISABLED_JOB
+from bot.cluster.placement.volumes import IN_USE
 from bot.cluster.pve.recovery_state import RecoveryState
 from bot.cluster.pve.replication import ReplicationJob
 from bot.cluster.pve.run_record import RunRecord, record_path

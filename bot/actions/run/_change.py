@@ -18,7 +18,6 @@ from bot.cluster.host.clock import Clock
 from bot.cluster.pve.guest_index import GuestEntry, GuestIndex
 from bot.cluster.pve.guest_selector import GuestSelector, guest_type, resolve_guest
 from bot.cluster.quorum.quorumtool import Quorum
-from bot.core._guest_label import guest_label
 from bot.core.action import (
     NOT_QUERIED,
     AnySubcommand,
@@ -36,6 +35,7 @@ from bot.core.action import (
     blocker,
 )
 from bot.core.declared_command import DeclaredCommand, DeclaredParameter, fill_in
+from bot.core.guest_label import guest_label
 from bot.core.i18n import Text, UserError, verbatim
 
 _GUEST_KINDS = {"vm": {"qemu"}, "container": {"lxc"}, "any": {"qemu", "lxc"}}

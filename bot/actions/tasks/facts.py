@@ -5,23 +5,23 @@ from __future__ import annotations
 from dataclasses import dataclass, field, replace
 from typing import Self
 
-from bot.cluster._failures.tasks import FailuresInPeriod
 from bot.cluster.backups.guest_files import ChangeTimes
 from bot.cluster.backups.jobs import VzdumpJobs
 from bot.cluster.certs.facts import Certificates
-from bot.cluster.health import stuck_tasks
+from bot.cluster.health.guests import stuck_tasks
 from bot.cluster.host.services import Daemons, Services
 from bot.cluster.packages.repositories import Repositories
 from bot.cluster.parsing.results import select_nodes
-from bot.cluster.pve._migration_targets import MigrationTargets
 from bot.cluster.pve.guest_index import GuestIndex
 from bot.cluster.pve.guest_selector import GuestSelector, resolve_guest
 from bot.cluster.pve.guest_snapshots import UnfinishedSnapshots
 from bot.cluster.pve.members import Members
+from bot.cluster.pve.migration_targets import MigrationTargets
 from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.cluster.pve.task_activity import RunningBackups, TaskLogTimes
 from bot.cluster.pve.task_history import BACKUP, CONSOLE_TYPES, TaskEntry, TaskErrors, TaskHistory, TaskLogs
 from bot.cluster.pve.task_operations import CERTIFICATE, SERVICE
+from bot.cluster.task_failures.tasks import FailuresInPeriod
 from bot.core.action import NOT_QUERIED, FollowupReads, PerNode
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName, Number

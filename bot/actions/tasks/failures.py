@@ -1,15 +1,15 @@
-"""Group the failed tasks that repeat. `bot.cluster._failures` decides which are unresolved."""
+"""Group the failed tasks that repeat. `bot.cluster.task_failures` decides which are unresolved."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass, field
 
 from bot.actions.tasks.facts import Args, Facts, is_backup_job, recent_tasks, select_failures
-from bot.cluster._failures.tasks import FailureFacts, TaskFailure
 from bot.cluster.health import facts as health
-from bot.cluster.health._failed_tasks import is_obsolete
+from bot.cluster.health.failed_tasks import is_obsolete
 from bot.cluster.pve.task_excuses import Excuse
 from bot.cluster.pve.task_history import TaskEntry, TaskErrors
+from bot.cluster.task_failures.tasks import FailureFacts, TaskFailure
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 

@@ -16,10 +16,9 @@ from bot.actions.tasks.facts import (
     since_s,
 )
 from bot.actions.tasks.failures import Failure, find_failures, unattributed_backups
-from bot.cluster._failures.findings import FIX_REFRESH
+from bot.cluster.health.guests.locks import find_stale_locks
+from bot.cluster.health.guests.stuck_tasks import find_stuck_tasks
 from bot.cluster.health.headlines import lead_with_cause
-from bot.cluster.health.locks import find_stale_locks
-from bot.cluster.health.stuck_tasks import find_stuck_tasks
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.parsing.results import no_answer_finding
 from bot.cluster.pve.task_excuses import Excuse
@@ -27,6 +26,7 @@ from bot.cluster.pve.task_history import BACKUP, TaskEntry, TaskErrors
 from bot.cluster.pve.task_names import suggest_log
 from bot.cluster.pve.task_operations import BY_TYPE, REFRESH
 from bot.cluster.pve.usage import ClusterUsage
+from bot.cluster.task_failures.findings import FIX_REFRESH
 from bot.core.action import Finding, Json, Report, Severity, Subject, Table
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName

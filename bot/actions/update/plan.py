@@ -15,7 +15,7 @@ from bot.cluster.operations.rollout.args import Args as RebootRolloutArgs
 from bot.cluster.operations.rollout.command import with_rollout
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.packages.transaction import APPROVED_KEY
-from bot.cluster.quorum._rival_check import VOTE_CONTESTED
+from bot.cluster.quorum.rival_check import VOTE_CONTESTED
 from bot.core.action import Finding, Report, Severity, Subcommand, blocker
 from bot.core.i18n import Text
 from bot.core.introspect import format_command, format_line

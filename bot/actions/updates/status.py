@@ -8,10 +8,10 @@ from dataclasses import asdict, dataclass, replace
 from bot.cluster.health.coverage import not_checked
 from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.health.reads import NO_ANSWERS
-from bot.cluster.packages._loader_check import check_loader
 from bot.cluster.packages.checks import check_new_configs, check_packages, check_space, without_vendors
 from bot.cluster.packages.essentials import EssentialPackages, check_essentials
 from bot.cluster.packages.facts import PackageFacts
+from bot.cluster.packages.loader_check import check_loader
 from bot.cluster.packages.overview import UNKNOWN, describe_node, is_reboot_due, next_boot, next_request, pending_count
 from bot.cluster.packages.transaction import PackageChange
 from bot.cluster.parsing.results import worst_severity

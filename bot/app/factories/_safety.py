@@ -14,11 +14,11 @@ from bot import store
 from bot.approvals.repository import RequestRepository
 from bot.commands.parser import Command
 from bot.commands.processor import CommandProcessor
-from bot.commands.rollout_effects import load_schedule
+from bot.commands.rollout.effects import load_schedule
 from bot.core.action import Report
 from bot.core.names import ClusterName, NodeName
 from bot.services import recovery_note, rollout_note
-from bot.services._cluster_records import ClusterRecords
+from bot.services.cluster_records import ClusterRecords
 from bot.services.monitoring.open_runs import mark_open_runs
 from bot.services.outages import find_outage, find_power_offs
 from bot.services.task_dismissals import with_dismissals

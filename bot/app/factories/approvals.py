@@ -15,9 +15,9 @@ from sqlalchemy import Engine
 from bot import store
 from bot.app.factories import attachments, base, signing
 from bot.app.factories._safety import SafetyFactory
-from bot.app.factories._snoozes import build_snooze_handler
 from bot.app.factories.attachments import AttachmentBuilder
 from bot.app.factories.base import SHELL_TEAM, Connect, ShellDirectory
+from bot.app.factories.snoozes import build_snooze_handler
 from bot.app.verify_ledger import Verifier
 from bot.approvals.messages import InboundCommand
 from bot.approvals.request import Request
@@ -36,7 +36,6 @@ from bot.core.identity import Account, User
 from bot.core.names import ClusterName
 from bot.core.redact import redact
 from bot.services import requests_command, rollouts
-from bot.services._overview.action import ACTION as _OVERVIEW
 from bot.services.approval_service import ApprovalService, UserLookup
 from bot.services.audit.action import NAME as AUDIT
 from bot.services.audit.history_action import NAME as HISTORY
@@ -50,6 +49,7 @@ from bot.services.execution.step_monitor import StepMonitor
 from bot.services.inbox_worker import CommandHandler, HandledCommand
 from bot.services.monitoring.post_run import INTERVAL_S, DriftCheck, Reminders, ReminderSchedule
 from bot.services.monitoring.snoozes import ACK, SNOOZE
+from bot.services.overview.action import ACTION as _OVERVIEW
 from bot.services.periodic import InterruptibleSleep, ParallelTask, PeriodicTask
 from bot.services.request_timers import RequestTimers
 from bot.services.requests_command import CardPoster, RequestsHandler
@@ -59,7 +59,7 @@ from bot.slack.outbound.notices import RequestNotices
 from bot.slack.views.modals import fits_in_modal
 
 if TYPE_CHECKING:
-    from bot.services._overview.service import OverviewService
+    from bot.services.overview.service import OverviewService
     from bot.slack.api.directory import SlackDirectory
     from bot.slack.outbound.uploads import FileGenerator
 
@@ -165,9 +165,9 @@ def build_approval_services(
     origin: Dependencies | None = None,
 ) -> ApprovalServices:
     """Build the services without starting them."""
-    from bot.app.factories._overview import build_overview
-    from bot.app.factories._overview_posts import build_overview_posts
-    from bot.slack.api._awaited_approvers import AwaitedApprovers  # deferred for faster startup
+    from bot.app.factories.overview import build_overview
+    from bot.app.factories.overview_posts import build_overview_posts
+    from bot.slack.api.awaited_approvers import AwaitedApprovers  # deferred for faster startup
 
     dependencies = origin or Dependencies()
     clock, glass, language = dependencies.now_us, config.break_glass, config.slack.language
@@ -477,7 +477,7 @@ def _with_overview(processor: CommandProcessor, service: Callable[[], OverviewSe
 def _build_shell_overview(
     config: Config, engine: Engine, processor: CommandProcessor, requests: store.SqlRequestRepository
 ) -> OverviewService:
-    from bot.app.factories._overview import build_overview  # deferred for faster startup
+    from bot.app.factories.overview import build_overview  # deferred for faster startup
 
     return build_overview(config, engine, processor, requests)
 

@@ -13,18 +13,18 @@ from functools import cache, partial
 from pathlib import Path
 
 from bot.actions import load_actions, run
-from bot.app.factories._paced_reads import ask_paced
 from bot.app.factories.configuration import load_config as load_config  # noqa: PLC0414 - its public name
 from bot.app.factories.database import LedgerSession as LedgerSession  # noqa: PLC0414 - its public name
 from bot.app.factories.database import anchor_new_events as anchor_new_events  # noqa: PLC0414 - its public name
 from bot.app.factories.database import require_head as require_head  # noqa: PLC0414 - its public name
 from bot.app.factories.database import upgrade as upgrade  # noqa: PLC0414 - its public name
+from bot.app.factories.paced_reads import ask_paced
 from bot.app.factories.people import SHELL_TEAM as SHELL_TEAM  # noqa: PLC0414 - its public name
 from bot.app.factories.people import ShellDirectory as ShellDirectory  # noqa: PLC0414 - its public name
 from bot.app.factories.people import actors_by_person, short_account
 from bot.approvals.requirements import ApproverQuota
 from bot.cluster.host.dmi import Dmi
-from bot.cluster.pve._combined_reads import ask_combined
+from bot.cluster.pve.combined_reads import ask_combined
 from bot.commands.gather import ApiReader
 from bot.commands.help import with_help
 from bot.commands.node_reads import NodeRead, list_node_reads
@@ -63,7 +63,6 @@ from bot.core.identity import User
 from bot.core.names import ClusterName, NodeName
 from bot.ledger.config_events import FlatConfig, flatten
 from bot.services import requests_command
-from bot.services._overview.action import ACTION as OVERVIEW
 from bot.services.audit.action import ACTION as AUDIT
 from bot.services.audit.history_action import ACTION as HISTORY
 from bot.services.audit.permissions import ReadPermissions
@@ -71,6 +70,7 @@ from bot.services.audit.restrictions import ClusterAddress
 from bot.services.audit.service import AuditSettings
 from bot.services.clock import system_time_us
 from bot.services.monitoring import snooze_actions
+from bot.services.overview.action import ACTION as OVERVIEW
 from bot.slack.api.settings import Group, SlackSettings
 from bot.store.db.engine import sqlite_path
 

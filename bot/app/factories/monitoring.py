@@ -12,11 +12,11 @@ from bot import store
 from bot.app.factories import base
 from bot.app.factories._safety import SafetyFactory
 from bot.approvals.repository import RequestRepository
-from bot.cluster.pve._combined_reads import ask_combined
+from bot.cluster.pve.combined_reads import ask_combined
 from bot.commands.processor import Cluster
 from bot.config.loader import Config
 from bot.config.schema import ClusterTable, WatchTable
-from bot.connectors.ssh._heartbeat import ClusterHeartbeat
+from bot.connectors.ssh.heartbeat import ClusterHeartbeat
 from bot.connectors.ssh.nodes import SshNodes
 from bot.core.action import CommandResult, NodeUnreachableError, RemoteCommand
 from bot.core.i18n import Text, UserError

@@ -8,12 +8,12 @@ from dataclasses import dataclass, field
 
 from bot.cli.init._shells import AccessLog
 from bot.cli.init.prompts import Prompts, tell, warn
-from bot.connectors.ssh._key_copy import RootKeys
+from bot.connectors.ssh.key_copy import RootKeys
 from bot.connectors.ssh.nodes import SshNodes
-from bot.core._script_files import load_script
 from bot.core.action import CommandResult, RemoteCommand
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName
+from bot.core.script_files import load_script
 
 _DROP_IN = "/etc/ssh/sshd_config.d/local-keys-first.conf"
 _SCRIPT = load_script(__name__, "read_copy_first.sh", DROP_IN=_DROP_IN)

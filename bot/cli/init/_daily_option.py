@@ -8,7 +8,7 @@ import typer
 
 from bot.cli.output import language
 from bot.connectors.host_zone import first_zone, host_zone
-from bot.core._daily_time import DailyTime
+from bot.core.daily_time import DailyTime
 from bot.core.i18n import Text, UserError
 from bot.core.zones import explain_fixed_zone
 

@@ -15,7 +15,7 @@ from bot.cli.init._copy_first import CopyFirstOffer
 from bot.cli.init._shells import AccessLog, HostGroup
 from bot.cli.init.prompts import Prompts, tell, warn
 from bot.connectors.ssh import enrollment, key_restrictions
-from bot.connectors.ssh._key_copy import KeyLine, RootKeys, edit_argv, is_for_bot
+from bot.connectors.ssh.key_copy import KeyLine, RootKeys, edit_argv, is_for_bot
 from bot.connectors.ssh.login import Login
 from bot.connectors.ssh.nodes import SshNodes
 from bot.core.action import CommandResult, ParseError, RemoteCommand, Severity

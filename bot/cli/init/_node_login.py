@@ -11,13 +11,13 @@ from shlex import join
 
 from bot.cluster.host.ssh_keys import parse_key
 from bot.connectors.ssh import key_restrictions
-from bot.connectors.ssh._key_copy import is_for_bot
 from bot.connectors.ssh.admin import TIMEOUT_S, RootShell
+from bot.connectors.ssh.key_copy import is_for_bot
 from bot.connectors.ssh.login import Login
 from bot.connectors.ssh.reader import READER_PATH, sudoers_rule
 from bot.connectors.ssh.sudoers import parse_sudo_rules
-from bot.core._script_files import load_script
 from bot.core.i18n import Text, UserError
+from bot.core.script_files import load_script
 
 USER = "pvebot"
 _APT_TIMEOUT_S = 300

@@ -15,8 +15,8 @@ from bot.cli.init import config_file, files
 from bot.cli.init.audit_trail import record_setup_change
 from bot.cli.init.prompts import Prompts, tell, warn
 from bot.cli.init.settings_toml import is_from_init, set_value
-from bot.config._proxy import has_credentials
 from bot.config.loader import Config, ConfigError, resolve_token, slack_proxy
+from bot.config.proxy import has_credentials
 from bot.config.schema import GroupTable
 from bot.config.user_files import read_text
 from bot.core.i18n import Text, UserError

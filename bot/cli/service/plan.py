@@ -12,8 +12,8 @@ from pathlib import Path
 from bot.cli._slack_setup import PROXY_FILE, unsaved_proxy
 from bot.cli.service import layout
 from bot.cli.service.system import System
-from bot.config._proxy import has_credentials
 from bot.config.loader import Config, database_url, resolve_secret, secret_references
+from bot.config.proxy import has_credentials
 from bot.config.schema import REFERENCE
 from bot.core.i18n import Text, UserError
 from bot.store.db.engine import sqlite_path, sqlite_url

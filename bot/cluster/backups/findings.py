@@ -9,9 +9,9 @@ from bot.cluster.backups.latest import UNLISTED, Backup
 from bot.cluster.backups.status import BackupState, BackupStatusFacts, Failure, GuestBackups, StorageVerdict
 from bot.cluster.pve.remedies import Remedy, storage_remedy
 from bot.cluster.pve.task_names import short_name, suggest_log
-from bot.core._guest_label import guest_label
 from bot.core.action import Finding, Severity, Subject
 from bot.core.ages import format_age
+from bot.core.guest_label import guest_label
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 

@@ -7,11 +7,11 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
-from bot.core._script_files import load_script
 from bot.core.action import CommandResult, ParseError
 from bot.core.failure_cause import find_cause
 from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName
+from bot.core.script_files import load_script
 from bot.core.units import SECOND_US
 
 NAME = "backup-listing"

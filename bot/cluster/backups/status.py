@@ -9,7 +9,6 @@ from functools import cached_property
 from itertools import chain
 from typing import Any, ClassVar
 
-from bot.cluster._failures.tasks import FailureFacts, FailuresInPeriod, TaskFailure
 from bot.cluster.backups import facts as base
 from bot.cluster.backups.attempts import Attempt
 from bot.cluster.backups.facts import FIELD, INACTIVE, NOT_LISTED, BackupFacts, Location
@@ -21,6 +20,7 @@ from bot.cluster.parsing.results import select_nodes
 from bot.cluster.pve.guest_index import GuestEntry
 from bot.cluster.pve.storages import Storage
 from bot.cluster.pve.task_history import BACKUP, TaskEntry, TaskHistory, TaskLogs
+from bot.cluster.task_failures.tasks import FailureFacts, FailuresInPeriod, TaskFailure
 from bot.core.action import NOT_QUERIED, FollowupReads, PerNode, followups_in
 from bot.core.i18n import Text
 from bot.core.names import NodeName

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from bot.cluster.certs import _faults
+from bot.cluster.certs import faults
 from bot.cluster.certs.checks import CA_SIGNS_DAYS, format_days
 from bot.cluster.certs.facts import CA, Certificates
 from bot.core.action import Finding, blocker
@@ -20,9 +20,9 @@ def check_ca_valid(seen: Iterable[Certificates]) -> Iterator[Finding]:
 
 
 def check_ca_key(seen: Iterable[Certificates]) -> Iterator[Finding]:
-    fault = next(filter(None, map(_faults.describe_ca_key_fault, seen)), None)
+    fault = next(filter(None, map(faults.describe_ca_key_fault, seen)), None)
     if fault:
-        yield blocker(_faults.CA_KEY_UNUSABLE.format(fault=fault), RENEW_CA)
+        yield blocker(faults.CA_KEY_UNUSABLE.format(fault=fault), RENEW_CA)
 
 
 def check_ca_expiry(seen: Iterable[Certificates]) -> Iterator[Finding]:

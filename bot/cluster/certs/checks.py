@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
-from bot.cluster.certs import _faults
+from bot.cluster.certs import faults
 from bot.cluster.certs.acme import NodeAcme
 from bot.cluster.certs.ca import KEY
 from bot.cluster.certs.facts import CA, CUSTOM, NODE, Certificate, Certificates
@@ -75,7 +75,7 @@ def _check_node(node: NodeName, certs: Certificates, acme: PerNode[NodeAcme]) ->
 def _check_files(node: NodeName, certs: Certificates, *, is_ordered: bool) -> Iterator[Finding]:
     """Report the node's unusable certificates and keys, each with the command that replaces it."""
     for file in (CUSTOM, NODE):
-        fault = _faults.describe_fault(certs, file)
+        fault = faults.describe_fault(certs, file)
         if fault is None:
             continue
         command = f"certs renew --node {node}"
@@ -83,10 +83,10 @@ def _check_files(node: NodeName, certs: Certificates, *, is_ordered: bool) -> It
         if file == CUSTOM and is_ordered:
             command = f"certs acme order --node {node} --force"
             fix = _ORDER_AGAIN
-        if file != _faults.loaded_file(certs):
-            text = _faults.NODE_UNUSABLE if file == NODE else _faults.CUSTOM_IGNORED
+        if file != faults.loaded_file(certs):
+            text = faults.NODE_UNUSABLE if file == NODE else faults.CUSTOM_IGNORED
         elif file in certs.by_file or file in certs.unusable:
-            text = _faults.UNUSABLE
+            text = faults.UNUSABLE
         else:
             text = NONE_SERVED
             fix = NONE_SERVED_FIX
@@ -102,7 +102,7 @@ def _with_usable_fix(finding: Finding, node: NodeName, certs: Certificates, stat
     is_custom = finding.text.values.get("file") == CUSTOM
     is_unusable = "fault" in finding.text.values
     is_standalone = state is not None and not state.cluster
-    installation = None if is_custom else _faults.advise_installing(node, certs)
+    installation = None if is_custom else faults.advise_installing(node, certs)
     if state is not None and state.cluster and not state.quorate:
         fix = QUORUM_FIRST
     elif installation and not is_unusable:
@@ -114,14 +114,14 @@ def _with_usable_fix(finding: Finding, node: NodeName, certs: Certificates, stat
             return replace(finding, fix=_REPLACE_WITH_CA, command=_RENEW_CA)
         fix = CA_FIRST
     elif is_standalone:
-        fix = installation or (_STANDALONE_KEY_FIX if _faults.has_damaged_node_key(certs) else STANDALONE_FIX)
+        fix = installation or (_STANDALONE_KEY_FIX if faults.has_damaged_node_key(certs) else STANDALONE_FIX)
     else:
         return finding
     return replace(finding, fix=fix.format(node=node), command="")
 
 
 def _can_sign(certs: Certificates) -> bool:
-    return _faults.describe_fault(certs, CA) is None and certs.days_left(certs.by_file[CA]) >= CA_SIGNS_DAYS
+    return faults.describe_fault(certs, CA) is None and certs.days_left(certs.by_file[CA]) >= CA_SIGNS_DAYS
 
 
 def _check_standalone_ca(node: NodeName, certs: Certificates) -> Iterator[Finding]:
@@ -179,9 +179,9 @@ def _check_cas(by_node: Mapping[NodeName, Certificates], *, is_one_cluster: bool
     broken = next((certs.broken_ca for certs in by_node.values() if certs.broken_ca), "")
     if broken:
         yield Finding(Severity.BAD, CA_BROKEN.format(why=broken), CA_FIX, command=_RENEW_CA)
-    key_fault = next(filter(None, map(_faults.describe_ca_key_fault, by_node.values())), None)
+    key_fault = next(filter(None, map(faults.describe_ca_key_fault, by_node.values())), None)
     if key_fault:
-        yield Finding(Severity.BAD, _faults.CA_KEY_UNUSABLE.format(fault=key_fault), CA_MISSING_FIX, command=_RENEW_CA)
+        yield Finding(Severity.BAD, faults.CA_KEY_UNUSABLE.format(fault=key_fault), CA_MISSING_FIX, command=_RENEW_CA)
     missing = [node for node, certs in by_node.items() if CA not in certs.by_file and not certs.broken_ca]
     if missing:
         yield Finding(
@@ -260,7 +260,7 @@ _STANDALONE_FALL_BACK = Text(
 _MOVE_KEY = Text(
     "On {node}, move {path} aside, then run: pvecm updatecerts --force; systemctl reload-or-restart pveproxy"
 )
-_STANDALONE_KEY_FIX = _MOVE_KEY.format(path=f"/etc/pve/local/{_faults.NODE_KEY}")
+_STANDALONE_KEY_FIX = _MOVE_KEY.format(path=f"/etc/pve/local/{faults.NODE_KEY}")
 _STANDALONE_CA_KEY_FIX = _MOVE_KEY.format(path=KEY)
 _UNDER_A_DAY = Text("less than a day")
 DAY_COUNT = Text("{n} {n:day|days}")

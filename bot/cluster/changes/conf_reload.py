@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 from bot.cluster.changes.conf_swap import IN_FORCE, VERIFY_FUNCTIONS, WAIT_S
 from bot.cluster.ha.disarm_script import DISARM_FUNCTIONS, FREEZE, KEEP, MAX_HA_WAIT_S
-from bot.core._script_files import load_script
+from bot.core.script_files import load_script
 
 RELOAD_COMMAND = "corosync-cfgtool -R"
 TIMEOUT_S = MAX_HA_WAIT_S + WAIT_S + 60

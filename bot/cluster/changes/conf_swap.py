@@ -14,7 +14,7 @@ from hashlib import sha256
 from bot.cluster.changes.conf_lock import LOCK, STAGING_PATH
 from bot.cluster.ha.disarm_script import DISARM_FUNCTIONS, FREEZE, KEEP
 from bot.cluster.host.shell_retry import RETRY_FOR
-from bot.core._script_files import load_script
+from bot.core.script_files import load_script
 from bot.core.step_ticket import NODE_STATE_DIR
 
 IN_FORCE = "is in force"

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from bot.core._script_files import load_script
+from bot.core.script_files import load_script
 
 FREEZE, KEEP = "freeze", "-"
 DISARMED = "is still disarmed"

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from shlex import join
 
-from bot.cluster.parsing._perl_read import perl_read
-from bot.core._script_files import load_script
+from bot.cluster.parsing.perl_read import perl_read
+from bot.core.script_files import load_script
 
 ARGV = perl_read("ha-status", load_script(__name__, "live_status.pl"))
 COMMAND = join(ARGV)

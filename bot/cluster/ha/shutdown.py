@@ -26,11 +26,11 @@ from bot.cluster.ha.status import INACTIVE_STATES, LRM_FILE, Ha
 from bot.cluster.host.shutdown_jobs import LIST_JOBS, WATCHDOG_MARKER
 from bot.cluster.pve.guest_config import NODES_DIR
 from bot.cluster.pve.guest_needs import require_grep_output
-from bot.core._script_files import load_script
 from bot.core.action import CommandResult, Finding, ParseError, PerNode, blocker
 from bot.core.i18n import Text
 from bot.core.names import NodeName, truncate
 from bot.core.preconditions import precondition
+from bot.core.script_files import load_script
 
 DATACENTER_CFG = "/etc/pve/datacenter.cfg"
 _DEFAULT, _FREEZE = "conditional", "freeze"

@@ -1,1 +1,10 @@
-"""Health checks that span subsystems, and the ranking and grouping of their findings."""
+"""The health checks, and the selection, ranking and grouping of their findings.
+
+`registry` lists every check. Each declares its reads, its alerts, and what `status` and a rollout do with it
+(`declaration`, docs/development/health-checks.md). The checks are grouped by subject: `ceph`, `corosync`, `guests`,
+`ha`, `nodes`, `storage`, and `host` for the machine under Proxmox VE.
+
+`diagnose` runs them all. The other reports select: `overview` for `status` and the health watch, `changes` for the card
+of a change by each finding's `Subject`, `receivers` for the nodes that receive its guests, and `listing` for the
+reports that list guests, storages or jobs.
+"""

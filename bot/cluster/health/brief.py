@@ -8,8 +8,8 @@ from dataclasses import dataclass, field
 
 from bot.cluster.health.causes import CONSEQUENCES
 from bot.cluster.health.evidence import ceph_check_of, is_not_broken_yet, rank_findings, symptom_codes
-from bot.cluster.health.power import reading_of
-from bot.cluster.pveceph._harm import DATA_AT_RISK
+from bot.cluster.health.nodes.power import reading_of
+from bot.cluster.pveceph.harm import DATA_AT_RISK
 from bot.core.action import Finding, Report, Severity
 
 _OFFLINE = "node.offline"

@@ -7,7 +7,7 @@ from collections.abc import Set as AbstractSet
 from dataclasses import dataclass, field, replace
 
 from bot.cluster.health.evidence import ORDER, evidence_of, is_recurring, rank_findings, with_evidence, without_evidence
-from bot.cluster.host._repair_advice import START_PREFIX
+from bot.cluster.host.repair_advice import START_PREFIX
 from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text, join_texts
 

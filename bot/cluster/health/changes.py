@@ -6,29 +6,29 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 
-from bot.cluster._failures.findings import describe_failures
-from bot.cluster._failures.tasks import TaskFailure
 from bot.cluster.certs.facts import Certificates
 from bot.cluster.ha.log import FenceLog
 from bot.cluster.ha.watchdog import armed_nodes
-from bot.cluster.health import _failed_tasks, overview, registry
+from bot.cluster.health import failed_tasks, overview, registry
 from bot.cluster.health.causes import group_by_cause
 from bot.cluster.health.coverage import check_names
 from bot.cluster.health.declaration import InRollout, with_reads
-from bot.cluster.health.dpkg_status import DpkgStatus
 from bot.cluster.health.evidence import symptom_codes, without_evidence
 from bot.cluster.health.facts import Facts, quick_followups
+from bot.cluster.health.nodes.dpkg_status import DpkgStatus
 from bot.cluster.pve.node_dirs import NodeFolders
 from bot.cluster.pve.run_record import RunRecords
 from bot.cluster.pve.storages import Storages
 from bot.cluster.pve.task_operations import CERTIFICATE, DOWNLOAD, REFRESH
+from bot.cluster.task_failures.findings import describe_failures
+from bot.cluster.task_failures.tasks import TaskFailure
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, PerNode, Severity
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 
 _CHECKS = tuple(check for check in registry.CHECKS if check.is_on_cards)
 # Failed tasks are selected for a plan before they are grouped into findings.
-_STATE_CHECKS = tuple(check for check in _CHECKS if check is not _failed_tasks.CHECK)
+_STATE_CHECKS = tuple(check for check in _CHECKS if check is not failed_tasks.CHECK)
 _MAX_FAILURES = 5
 _IN_SOAK = tuple(check for check in overview.CHECKS if check.rollout is not InRollout.IGNORE or check.rollout_for)
 _UNSTABLE = frozenset({"link.congested", "link.token-timeouts"})
@@ -58,7 +58,7 @@ class CardFacts(Facts):
 
     @cached_property
     def _failures(self) -> list[TaskFailure]:
-        return _failed_tasks.find_persistent(self, _failed_tasks.tasks_of(self))
+        return failed_tasks.find_persistent(self, failed_tasks.tasks_of(self))
 
 
 @dataclass(frozen=True)
@@ -187,7 +187,7 @@ def _is_said(finding: Finding, own_findings: tuple[Finding, ...]) -> bool:
 
 def _not_checked(facts: CardFacts, needs: Dependencies) -> list[Finding]:
     """Name the topics that could not be read in one note, to keep the card short."""
-    topics = ["links", _failed_tasks.TOPIC, *(("storage", "pools", "replication") if needs.guests else ())]
+    topics = ["links", failed_tasks.TOPIC, *(("storage", "pools", "replication") if needs.guests else ())]
     reads, skipped = registry.reads_of(_CHECKS, facts), facts.health.unavailable
     unread = [topic for topic in topics if any(fact.errors.keys() - skipped for fact in reads[topic])]
     return [Finding(Severity.NOTE, NOT_CHECKED.format(topics=check_names(unread)))] if unread else []

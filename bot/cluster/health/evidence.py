@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from bot.cluster.host.services import Service
 from bot.cluster.parsing.journal import LogLine
-from bot.cluster.pveceph._harm import DATA_AT_RISK, HOUSEKEEPING, SERVICE_AT_RISK
+from bot.cluster.pveceph.harm import DATA_AT_RISK, HOUSEKEEPING, SERVICE_AT_RISK
 from bot.core.action import Finding, Severity
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName

@@ -23,11 +23,11 @@ from bot.cluster.ha.log import FenceLog
 from bot.cluster.ha.selection import HaScheduler
 from bot.cluster.ha.status import Ha, Lrms
 from bot.cluster.health.cause_facts import CauseFacts, cause_followups
-from bot.cluster.health.dpkg_status import DpkgStatus
-from bot.cluster.health.inquorate_guests import InquorateFacts
-from bot.cluster.health.long_absence import LongAbsenceFacts
-from bot.cluster.health.nodes import NodeHealth
-from bot.cluster.health.pinned_host_keys import PinnedHostKeys
+from bot.cluster.health.guests.inquorate import InquorateFacts
+from bot.cluster.health.nodes.basics import NodeHealth
+from bot.cluster.health.nodes.dpkg_status import DpkgStatus
+from bot.cluster.health.nodes.long_absence import LongAbsenceFacts
+from bot.cluster.health.nodes.pinned_host_keys import PinnedHostKeys
 from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.host.addresses import Addresses
 from bot.cluster.host.bonds import Bonds, LacpRates
@@ -54,7 +54,7 @@ from bot.cluster.pve.replication import Replication, ReplicationStates
 from bot.cluster.pve.run_record import RunRecords
 from bot.cluster.pve.storages import Storage, Storages
 from bot.cluster.pve.usage import ClusterUsage, StorageUsage
-from bot.cluster.pveceph._followups import Queries, retry_query, with_retry
+from bot.cluster.pveceph.followups import Queries, retry_query, with_retry
 from bot.cluster.pveceph.health import CephStatus
 from bot.cluster.quorum.qdevice import QdeviceDaemon
 from bot.cluster.quorum.quorumtool import Quorum

@@ -6,44 +6,32 @@ from collections.abc import Iterable
 from importlib import import_module
 from pkgutil import iter_modules
 
-from bot.cluster.health import (
-    _boot_loader,
-    _failed_tasks,
-    _guest_needs,
-    _interrupted_guests,
-    _open_measures,
-    backups,
-    ceph,
+from bot.cluster.health import declaration, failed_tasks, host, open_measures
+from bot.cluster.health.ceph import osds
+from bot.cluster.health.ceph import status as ceph
+from bot.cluster.health.ceph.causes import explain_down_daemons
+from bot.cluster.health.corosync import membership, network, quorum
+from bot.cluster.health.corosync import service as corosync
+from bot.cluster.health.facts import Facts
+from bot.cluster.health.guests import backups, copies, down, interrupted, locks, needs, paused, stuck_tasks
+from bot.cluster.health.ha import fencing
+from bot.cluster.health.ha import migrations as ha_migrations
+from bot.cluster.health.ha import services as ha_services
+from bot.cluster.health.nodes import (
+    boot_loader,
     certs,
-    corosync,
-    declaration,
-    down_guests,
     drained,
-    fencing,
     general,
-    guest_copies,
-    guests,
-    ha_migrations,
-    ha_services,
-    host,
     hung_daemons,
-    locks,
-    membership,
-    network,
-    osds,
     packages,
-    quorum,
-    replication,
     shutdown,
-    storage,
-    stuck_tasks,
     time_sync,
     units,
 )
-from bot.cluster.health._ceph_causes import explain_down_daemons
-from bot.cluster.health._repairs import offer_repairs
-from bot.cluster.health.facts import Facts
 from bot.cluster.health.reads import Reads
+from bot.cluster.health.repairs import offer_repairs
+from bot.cluster.health.storage import replication
+from bot.cluster.health.storage import status as storage
 from bot.core.action import Finding
 
 Check = declaration.Check
@@ -68,24 +56,24 @@ CHECKS = (
     drained.CHECK,
     fencing.CHECK,
     storage.CHECK,
-    guests.CHECK,
-    _guest_needs.CHECK,
-    down_guests.CHECK,
-    _interrupted_guests.CHECK,
-    guest_copies.CHECK,
+    paused.CHECK,
+    needs.CHECK,
+    down.CHECK,
+    interrupted.CHECK,
+    copies.CHECK,
     stuck_tasks.CHECK,
     locks.CHECK,
     ha_migrations.CHECK,
     replication.CHECK,
-    _open_measures.CHECK,
+    open_measures.CHECK,
     backups.CHECK,
     ceph.CHECK,
     osds.CHECK,
     packages.ESSENTIALS_CHECK,
     packages.INSTALLATIONS_CHECK,
-    _boot_loader.CHECK,
+    boot_loader.CHECK,
     packages.VERSIONS_CHECK,
-    _failed_tasks.CHECK,  # after ha_migrations, whose read of the task logs it extends
+    failed_tasks.CHECK,  # after ha_migrations, whose read of the task logs it extends
     general.LEFTOVERS_CHECK,
     corosync.LOG_CHECK,
 )
@@ -104,7 +92,7 @@ def all_except(*names: str) -> tuple[Check, ...]:
 
 
 def run(checks: Iterable[Check], facts: Facts) -> list[Finding]:
-    findings = _failed_tasks.without_restated([finding for check in checks for finding in check.run(facts)])
+    findings = failed_tasks.without_restated([finding for check in checks for finding in check.run(facts)])
     findings = shutdown.without_symptoms(shutdown.find_stopping(facts), findings)
     return units.merge_unit_faults(facts, offer_repairs(facts, explain_down_daemons(facts, findings)))
 

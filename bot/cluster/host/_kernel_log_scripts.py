@@ -3,8 +3,8 @@
 from functools import partial
 
 from bot.cluster.host import _kernel_messages as messages
-from bot.cluster.parsing._perl_read import perl_read
-from bot.core._script_files import load_script
+from bot.cluster.parsing.perl_read import perl_read
+from bot.core.script_files import load_script
 
 HOURS = 24
 MAX_KILLS = 20  # of VMs or by the host, and as many others

@@ -7,9 +7,9 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
-from bot.cluster.parsing._perl_read import perl_read
-from bot.core._script_files import load_script
+from bot.cluster.parsing.perl_read import perl_read
 from bot.core.action import CommandResult, ParseError
+from bot.core.script_files import load_script
 
 PORTS = {"pvedaemon": 85, "pveproxy": 8006, "spiceproxy": 3128}
 PROBED = (*PORTS, "pvescheduler")

@@ -8,11 +8,11 @@ from typing import ClassVar, Self
 
 from bot.cluster.host.journal_entries import ENTRY_FUNCTIONS, printable
 from bot.cluster.host.unit_kinds import LOG_UNIT_PATTERN
-from bot.cluster.parsing._perl_read import perl_read
-from bot.core._script_files import load_script
+from bot.cluster.parsing.perl_read import perl_read
 from bot.core.action import CommandResult, ParseError
 from bot.core.masks import Masks
 from bot.core.redact import redact_log
+from bot.core.script_files import load_script
 from bot.core.units import SECOND_US
 
 MAX_REPEATS = 100

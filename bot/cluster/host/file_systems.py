@@ -9,7 +9,7 @@ from enum import Enum, auto
 from typing import ClassVar, Self
 
 from bot.cluster.host.root_disk import FULL_INODES, FULL_KIB, RootDisk, RootInodes
-from bot.cluster.parsing._perl_read import perl_read
+from bot.cluster.parsing.perl_read import perl_read
 from bot.core.action import CommandResult, ParseError
 from bot.core.i18n import Text, join_texts
 from bot.core.masks import NO_SECRETS, Masks

@@ -13,11 +13,11 @@ from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
 from bot.cluster.host.hardware import Processor
-from bot.cluster.parsing._perl_read import perl_read
-from bot.core._script_files import load_script
+from bot.cluster.parsing.perl_read import perl_read
 from bot.core.action import CommandResult, ParseError
 from bot.core.i18n import Text
 from bot.core.masks import NO_SECRETS, Masks
+from bot.core.script_files import load_script
 
 _UNKNOWN = "unknown"
 _GUEST = re.compile(r"(?P<word>onboot|hook|emulated) (?P<vmid>[0-9]{1,9})(?P<when> now| next)?")

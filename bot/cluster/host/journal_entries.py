@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 
 from bot.cluster.host.unit_kinds import IDENTIFIERS, SPAWN_FAILED_ID
-from bot.core._script_files import load_script
+from bot.core.script_files import load_script
 
 SETTINGS = re.compile(r"(?:update VM \d+|starting new backup job): ")
 """The start of an entry that can quote a guest's notes."""

@@ -7,10 +7,10 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from typing import ClassVar, Self
 
-from bot.cluster.parsing._perl_read import perl_read
 from bot.cluster.parsing.journal import LogLine
-from bot.core._script_files import load_script
+from bot.cluster.parsing.perl_read import perl_read
 from bot.core.action import CommandResult, ParseError
+from bot.core.script_files import load_script
 from bot.core.step_ticket import unit_name
 from bot.core.units import MINUTE_US, SECOND_US
 

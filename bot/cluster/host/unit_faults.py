@@ -9,11 +9,11 @@ from dataclasses import dataclass, replace
 from typing import ClassVar, Self
 
 from bot.cluster.host.unit_kinds import SPAWN_FAILED_ID, UNIT_PATTERN
-from bot.cluster.parsing._perl_read import perl_read
 from bot.cluster.parsing.journal import LogLine, parse_journal
-from bot.core._script_files import load_script
+from bot.cluster.parsing.perl_read import perl_read
 from bot.core.action import CommandResult, ParseError
 from bot.core.masks import JOURNAL_JSON, Masks
+from bot.core.script_files import load_script
 from bot.core.units import SECOND_US
 
 _MAX_BOOT_S = 900  # a boot that hangs must not hide its cause for ever

@@ -6,12 +6,11 @@ from collections.abc import Collection, Hashable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 
-from bot.cluster._failures.findings import UNRESOLVED, quote_failures
 from bot.cluster.impact import replica_notes
 from bot.cluster.impact.facts import ImpactFacts
 from bot.cluster.impact.storage import CephImpact, StorageLoss, assess_ceph, find_storage_losses
 from bot.cluster.impact.storage_guests import find_serving_guests
-from bot.cluster.placement import _volumes, compatibility
+from bot.cluster.placement import compatibility
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.obstacles import host_obstacle, too_few_cpus
 from bot.cluster.placement.risks import (
@@ -24,8 +23,10 @@ from bot.cluster.placement.risks import (
     shuts_down,
 )
 from bot.cluster.placement.start_needs import start_doubt, start_obstacle
+from bot.cluster.placement.volumes import missing_content
 from bot.cluster.pve.guest_needs import Disk
 from bot.cluster.pve.replicas import Replica
+from bot.cluster.task_failures.findings import UNRESOLVED, quote_failures
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -353,7 +354,7 @@ class TargetFinder:
                 yield LOCAL_CDROM.format(volume=disk.volume, node=self.lost)
             elif "subvol" not in disk.volume:
                 # A start checks this too, except for subvolumes (QemuServer.pm: check_volume_storage_type; LXC.pm).
-                content = _volumes.missing_content(model, guest, disk)
+                content = missing_content(model, guest, disk)
                 if content:
                     yield _NO_CONTENT.format(volume=disk.volume, content=content)
         snippets = [volume for volume in guest.needs.snippets if Disk(volume).storage in failing]

@@ -14,8 +14,8 @@ from ipaddress import ip_address
 from typing import ClassVar, Self
 
 from bot.cluster.parsing.json_output import read_json
-from bot.core._script_files import load_script
 from bot.core.action import CommandResult, ParseError
+from bot.core.script_files import load_script
 from bot.core.step_ticket import NODE_STATE_DIR
 
 TABLE = UNIT = "pve-cluster-bot-link-test"

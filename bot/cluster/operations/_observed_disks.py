@@ -9,8 +9,8 @@ from itertools import chain
 
 from bot.cluster.ha.status import Lrms
 from bot.cluster.measures import NewerDisk, OpenMeasures, Origin, RecoveredGuest
-from bot.cluster.operations._observation import Baseline, Observation, WantedRead
-from bot.cluster.placement._newer_disks import DiskEvidence
+from bot.cluster.operations.observation import Baseline, Observation, WantedRead
+from bot.cluster.placement.newer_disks import DiskEvidence
 from bot.cluster.pve.datasets import ZfsDatasets
 from bot.cluster.pve.pools import ZfsPools
 from bot.cluster.pve.replicas import ReplicaSnapshots

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from bot.cluster.changes._boot_harm import check_boot
+from bot.cluster.changes.boot_harm import check_boot
 from bot.cluster.quorum.views import SPLIT_BRAIN, STOP_GUESTS, ClusterViews
 from bot.core.action import Finding, Report, Severity
 from bot.core.i18n import Text

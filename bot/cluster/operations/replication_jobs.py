@@ -6,15 +6,15 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import ClassVar
 
-from bot.cluster._overwrites import SAVE_FIRST, find_disk, with_loss
 from bot.cluster.changes import guards
-from bot.cluster.changes._ha_overwrites import warn_of_failback
+from bot.cluster.changes.ha_overwrites import warn_of_failback
 from bot.cluster.ha.balancer import LoadBalancer
 from bot.cluster.ha.checks import from_main_partition
 from bot.cluster.ha.facts import HaFacts, followup_guests
 from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.measures import NewerDisk
-from bot.cluster.placement._newer_disks import describe_recorded
+from bot.cluster.overwrites import SAVE_FIRST, find_disk, with_loss
+from bot.cluster.placement.newer_disks import describe_recorded
 from bot.cluster.pve.replication import JobIds, Replication, ReplicationJob, ReplicationStates, format_job_ids
 from bot.cluster.quorum.votes import unchanged_votes
 from bot.core import overrides

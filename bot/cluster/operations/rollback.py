@@ -6,7 +6,7 @@ from bot.cluster.ha.live_status import READ_HA
 from bot.cluster.operations.evacuate.scripts import LOCK_ATTEMPTS, SERVICE_STATE
 from bot.cluster.operations.reboot.guests.scripts import OWN_SCOPE
 from bot.cluster.pve.guest_state import IS_STOPPED
-from bot.core._script_files import load_script
+from bot.core.script_files import load_script
 
 ROLLBACK_NAME = "roll-back-guest"
 ROLLBACK_COMMAND = '"$tool" rollback "$id" "$name"'

@@ -9,17 +9,17 @@ from functools import cached_property
 from shlex import join, quote
 
 from bot.cluster.changes.guards import build_guard, require_hostname
-from bot.cluster.packages._loader_check import check_loader
 from bot.cluster.packages.boot_path import DKMS_TREE, ESP_LIST, GRUB_CFG, LIST_BOOT, LIST_DKMS, BootPath, DkmsModule
 from bot.cluster.packages.facts import BootFacts
+from bot.cluster.packages.loader_check import check_loader
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.packages.transaction import PackageChange
-from bot.core._script_files import load_script
 from bot.core.action import Finding, Severity, Step, blocker
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.overrides import BOOT, DKMS, AcceptedRisks, accepts
 from bot.core.preconditions import precondition
+from bot.core.script_files import load_script
 
 ESP_CHECK_NAME = "check-esps"
 _ESP_CHECK_S = 120

@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 
-from bot.cluster._overwrites import with_loss
-from bot.cluster.ha._arrivals import find_balanced
+from bot.cluster.ha.arrivals import find_balanced
 from bot.cluster.measures import NewerDisk
-from bot.cluster.placement import _volumes, compatibility, refusals, risks, start_needs
-from bot.cluster.placement._failed_targets import check_earlier_moves
-from bot.cluster.placement._ha_moves import warn_of_balanced_overwrites
+from bot.cluster.overwrites import with_loss
+from bot.cluster.placement import compatibility, refusals, risks, start_needs, volumes
 from bot.cluster.placement.capacity import Intake, Shortage
+from bot.cluster.placement.failed_targets import check_earlier_moves
 from bot.cluster.placement.guest import Guest
+from bot.cluster.placement.ha_moves import warn_of_balanced_overwrites
 from bot.cluster.placement.messages import DETAIL, format_gib, format_guests
 from bot.cluster.placement.model import ClusterModel
 from bot.cluster.placement.obstacles import host_obstacle, identity_obstacle, migration_obstacle
@@ -107,9 +107,9 @@ def _check_failures(model: ClusterModel, moves: Sequence[Move]) -> Iterator[Find
 def _check_borrowers(model: ClusterModel, guests: Sequence[Guest]) -> Iterator[Finding]:
     """Refuse to take a volume from another guest."""
     for guest in guests:
-        if borrowers := _volumes.describe_borrowers(model, guest):
-            text = _volumes.IN_USE.format(guests=DETAIL.format(guest=guest.label, why=borrowers))
-            yield replace(blocker(text, _volumes.FIXES[text.code]), subject=Subject(guests=(guest.id,)))
+        if borrowers := volumes.describe_borrowers(model, guest):
+            text = volumes.IN_USE.format(guests=DETAIL.format(guest=guest.label, why=borrowers))
+            yield replace(blocker(text, volumes.FIXES[text.code]), subject=Subject(guests=(guest.id,)))
 
 
 def _note_unread_disks(model: ClusterModel, moves: Sequence[Move]) -> Iterator[Finding]:
@@ -310,9 +310,9 @@ def check_return(
     if unfit:
         findings.append(Finding(Severity.WARNING, CANNOT_RETURN.format(guests=describe_obstacles(unfit))))
     for guest in away:
-        for text, detail in _volumes.volume_obstacles(model, guest):
+        for text, detail in volumes.volume_obstacles(model, guest):
             warning = text.format(guests=DETAIL.format(guest=guest.label, why=detail))
-            findings.append(Finding(Severity.WARNING, warning, _volumes.FIXES[text.code]))
+            findings.append(Finding(Severity.WARNING, warning, volumes.FIXES[text.code]))
     # A round trip has the same risks both ways, and the way out has named them.
     moves = [(guest, source, node) for guest in away for source in (via or {}).get(guest.id, (NodeName(guest.node),))]
     return [

@@ -6,8 +6,8 @@ from collections.abc import Iterator
 from functools import reduce
 from operator import or_
 
-from bot.cluster.host._ovs_bridges import VLAN_ZERO
 from bot.cluster.host.bridges import Bridges, format_vlans
+from bot.cluster.host.ovs_bridges import VLAN_ZERO
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.model import ClusterModel
 from bot.cluster.pve.guest_needs import Nic

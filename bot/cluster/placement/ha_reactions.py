@@ -5,14 +5,14 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 
-from bot.cluster.ha._arrivals import forecast_arrivals
+from bot.cluster.ha.arrivals import forecast_arrivals
 from bot.cluster.ha.facts import service_id
 from bot.cluster.ha.forecast import ForecastMove, GuestPlace, forecast_moves
 from bot.cluster.ha.requests import Boot, HaRequest, SetState, WaitForHa
 from bot.cluster.ha.status import RECOVERY
 from bot.cluster.placement import risks
-from bot.cluster.placement._ha_moves import refuse_overwrite
 from bot.cluster.placement.checks import check_moves
+from bot.cluster.placement.ha_moves import refuse_overwrite
 from bot.cluster.placement.model import ClusterModel
 from bot.cluster.pve.protected import check_migration
 from bot.core.action import Finding, Severity, Subject

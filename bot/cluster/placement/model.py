@@ -7,14 +7,14 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 
-from bot.cluster._overwrites import find_disk
 from bot.cluster.fitness import Fitness
 from bot.cluster.ha.selection import HaScheduler
 from bot.cluster.host.versions import PveVersion
 from bot.cluster.measures import NewerDisk
-from bot.cluster.placement._newer_disks import DiskEvidence, describe_recorded
+from bot.cluster.overwrites import find_disk
 from bot.cluster.placement.facts import PlacementFacts
 from bot.cluster.placement.guest import Guest
+from bot.cluster.placement.newer_disks import DiskEvidence, describe_recorded
 from bot.cluster.pve.guest_needs import Disk, GuestNeeds
 from bot.cluster.pve.migration import GuestConditions, MoveConditions
 from bot.cluster.pve.migration_settings import MigrationSettings

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator
 
-from bot.cluster.placement import _volumes, refusals
+from bot.cluster.placement import refusals, volumes
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.model import ClusterModel
 from bot.cluster.placement.start_needs import arrival_obstacle
@@ -42,9 +42,9 @@ def departure_obstacles(
     if conditions.mounts:
         yield refusals.MOUNTS, ", ".join(conditions.mounts)
     yield from _disk_obstacles(model, guest, base_volumes)
-    yield from _volumes.volume_obstacles(model, guest)
-    if borrowers := _volumes.describe_borrowers(model, guest):
-        yield _volumes.IN_USE, borrowers
+    yield from volumes.volume_obstacles(model, guest)
+    if borrowers := volumes.describe_borrowers(model, guest):
+        yield volumes.IN_USE, borrowers
 
 
 def _disk_obstacles(model: ClusterModel, guest: Guest, base_volumes: Collection[str]) -> Iterator[tuple[Text, str]]:

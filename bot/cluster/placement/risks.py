@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bot.cluster._overwrites import SAVE_FIRST
 from bot.cluster.host.hardware import Processor
+from bot.cluster.overwrites import SAVE_FIRST
 from bot.cluster.placement.compatibility import machine_gap, network_gaps
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.model import ClusterModel

@@ -9,10 +9,10 @@ from enum import StrEnum
 from ipaddress import IPv4Address, IPv6Address, ip_address
 from typing import Any, ClassVar, Self
 
-from bot.cluster.parsing._perl_read import perl_read
-from bot.core._script_files import load_script
+from bot.cluster.parsing.perl_read import perl_read
 from bot.core.action import CommandResult, ParseError
 from bot.core.masks import Masks
+from bot.core.script_files import load_script
 
 # Proxmox VE gives up on its own guest-ping after 3 s, and then skips a backup's freeze (qemu-server 9.2.6, Agent.pm).
 _LIMIT_S = 2

@@ -12,12 +12,12 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import ClassVar, Self
 
-from bot.cluster.parsing._perl_read import perl_read
 from bot.cluster.parsing.journal import LogLine
+from bot.cluster.parsing.perl_read import perl_read
 from bot.cluster.pve.task_excuses import Excuse, find_excuse, had_nothing_to_do
 from bot.cluster.pve.task_history import DIRECTORY, ROOT, TaskEntry, TaskHistory
-from bot.core._script_files import load_script
 from bot.core.action import CommandResult, ParseError
+from bot.core.script_files import load_script
 from bot.core.units import SECOND_US
 
 _Messages = dict[tuple[int, int], LogLine]  # by the time of the exit and the VMID

@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
-from bot.cluster.parsing._perl_read import perl_read
+from bot.cluster.parsing.perl_read import perl_read
 from bot.core.action import CommandResult, ParseError
 
 # These are Proxmox VE's own tests (qemu-server 9.2.6, Helpers.pm, vm_running_locally; pve-container, LXC.pm,

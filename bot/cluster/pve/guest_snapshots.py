@@ -8,16 +8,16 @@ from dataclasses import dataclass, field
 from typing import ClassVar, Self
 from urllib.parse import unquote
 
-from bot.cluster.parsing._perl_read import perl_read
+from bot.cluster.parsing.perl_read import perl_read
 from bot.cluster.pve.guest_config import NODES_DIR
 from bot.cluster.pve.guest_needs import Disk, parse_needs, require_grep_output
 from bot.cluster.pve.resources import LXC, QEMU
-from bot.core._script_files import load_script
 from bot.core.action import CommandResult, ParseError
 from bot.core.i18n import Text, UserError
 from bot.core.masks import Masks
 from bot.core.names import truncate
 from bot.core.redact import redact_log
+from bot.core.script_files import load_script
 
 _READ = perl_read("guest-snapshots", load_script(__name__, "guest_snapshots.pl"))
 _NAME = re.compile(r"[a-zA-Z][a-zA-Z0-9_-]{1,39}")  # `pve-snapshot-name` in JSONSchema.pm

@@ -11,11 +11,11 @@ from typing import Any, Protocol, Self
 from bot.cluster.parsing.json_output import read_json
 from bot.cluster.pve.guest_needs import Disk, GuestConfigs, parse_needs
 from bot.cluster.pve.resources import LXC, QEMU, Resources
-from bot.core._script_files import load_script
 from bot.core.action import READ_TIMEOUT_S, CommandResult, ParseError, PerNode, RemoteCommand
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName
 from bot.core.redact import redact_log
+from bot.core.script_files import load_script
 
 CONCURRENCY = 8
 BATCH_SIZE = 2 * CONCURRENCY

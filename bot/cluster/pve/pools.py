@@ -7,10 +7,10 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
-from bot.cluster.parsing._perl_read import perl_read
 from bot.cluster.parsing.journal import LogLine, parse_journal
-from bot.core._script_files import load_script
+from bot.cluster.parsing.perl_read import perl_read
 from bot.core.action import CommandResult, ParseError
+from bot.core.script_files import load_script
 
 _KSTAT = "/proc/spl/kstat/zfs"
 _STATE = re.compile(rf"{_KSTAT}/([^/]+)/state:(\w+)")

@@ -7,12 +7,12 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any, ClassVar, Self
 
-from bot.cluster.parsing._perl_read import perl_read
 from bot.cluster.parsing.json_output import read_json
-from bot.core._script_files import load_script
+from bot.cluster.parsing.perl_read import perl_read
 from bot.core.action import CommandResult, ParseError
 from bot.core.i18n import UserError
 from bot.core.names import NodeName
+from bot.core.script_files import load_script
 
 QEMU, LXC = "qemu", "lxc"
 _FROM_FILES = perl_read("cluster-resources", load_script(__name__, "resources.pl"))

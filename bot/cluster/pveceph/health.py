@@ -9,8 +9,8 @@ from typing import Any, ClassVar, Self
 
 from bot.cluster.parsing.json_output import read_json
 from bot.cluster.pve.ceph import CONF_ERROR
-from bot.cluster.pveceph._detail import RETRY_S, CephHealthDetail
-from bot.cluster.pveceph._harm import harm_rank
+from bot.cluster.pveceph.harm import harm_rank
+from bot.cluster.pveceph.health_detail import RETRY_S, CephHealthDetail
 from bot.core.action import CommandResult, Finding, Json, ParseError, PerNode, Severity, Subject
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import abbreviate

@@ -7,8 +7,8 @@ Planning, the wait before a reboot and the reboot's guard all run `MAY_STOP`, so
 from __future__ import annotations
 
 from bot.cluster.pveceph.health import HARMLESS_CHECKS
-from bot.core._script_files import load_script
 from bot.core.action import NOT_YET
+from bot.core.script_files import load_script
 
 # From pve-manager 9.2.11, PVE/Ceph/Services.pm.
 LOCK_PREFIX = "pve/ceph-bulk-restart/lock/"

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from typing import Self
 
 from bot.cluster.pveceph import scripts
-from bot.cluster.pveceph._down_daemons import DownDaemons
+from bot.cluster.pveceph.down_daemons import DownDaemons
 from bot.cluster.pveceph.health import CHECK_MONITORS, SEE_DETAIL, CephStatus, cluster_status
 from bot.core.action import (
     NOT_QUERIED,

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from bot.cluster.node_verdict import NodeState, NodeVerdict
 from bot.cluster.quorum import qdevice_votes
-from bot.cluster.quorum._outdated import check_current, find_own_recovery
+from bot.cluster.quorum.outdated import check_current, find_own_recovery
 from bot.cluster.quorum.qdevice import QdeviceDaemon
 from bot.cluster.quorum.quorumtool import QuorumView
 from bot.cluster.quorum.views import ClusterViews

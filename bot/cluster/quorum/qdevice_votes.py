@@ -14,9 +14,9 @@ from __future__ import annotations
 from dataclasses import replace
 
 from bot.cluster.conf.model import CorosyncConf
-from bot.cluster.quorum._outdated import check_current
-from bot.cluster.quorum._qnetd_choice import is_large_enough
+from bot.cluster.quorum.outdated import check_current
 from bot.cluster.quorum.qdevice import QdeviceDaemon
+from bot.cluster.quorum.qnetd_choice import is_large_enough
 from bot.cluster.quorum.quorumtool import QdeviceVotes, QuorumView
 from bot.cluster.quorum.views import ClusterViews
 from bot.cluster.quorum.votes import min_expected_votes, suggest_expected, votes_needed

@@ -11,7 +11,7 @@ from typing import Any
 from bot.cluster.conf.files import LocalConf
 from bot.cluster.conf.model import CorosyncConf, newest_conf
 from bot.cluster.fitness import Fitness
-from bot.cluster.host._repair_advice import FIND_PMXCFS_REPAIR, RESTART_IF_READ_ONLY
+from bot.cluster.host.repair_advice import FIND_PMXCFS_REPAIR, RESTART_IF_READ_ONLY
 from bot.cluster.measures import NO_MEASURES, ForcedQuorum, OpenMeasures
 from bot.cluster.node_verdict import OVER_API, NodeVerdict
 from bot.cluster.pve.api_status import ApiStatus

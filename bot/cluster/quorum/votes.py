@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass, replace
 
 from bot.cluster.conf.model import CorosyncConf
-from bot.cluster.quorum._qnetd_choice import is_large_enough, rivals_with, rivals_without
+from bot.cluster.quorum.qnetd_choice import is_large_enough, rivals_with, rivals_without
 from bot.cluster.quorum.quorumtool import QdeviceVotes, Quorum, QuorumView
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import PerNode, Votes

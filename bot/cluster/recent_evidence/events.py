@@ -7,13 +7,13 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from enum import StrEnum
 
-from bot.cluster._failures.tasks import TaskFailure, without_numbers
-from bot.cluster._task_records.attribution import TaskOrigin, TaskRecord, attribute_tasks
-from bot.cluster._task_records.descriptions import describe_actor, describe_task
 from bot.cluster.host.error_log import MAX_REPEATS, ErrorLine
 from bot.cluster.host.journal_entries import guest_pattern
 from bot.cluster.recent_evidence.facts import EvidenceFacts, operations_scope
 from bot.cluster.recent_evidence.subjects import EvidenceRequest
+from bot.cluster.task_failures.tasks import TaskFailure, without_numbers
+from bot.cluster.task_records.attribution import TaskOrigin, TaskRecord, attribute_tasks
+from bot.cluster.task_records.descriptions import describe_actor, describe_task
 from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName, truncate
 

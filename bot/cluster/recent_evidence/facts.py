@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Collection
 from dataclasses import dataclass, field, replace
 
-from bot.cluster._task_records import facts as task_facts
-from bot.cluster._task_records.facts import TaskFacts, TaskScope
 from bot.cluster.host.error_log import ErrorLog
 from bot.cluster.recent_evidence.subjects import EvidenceRequest
+from bot.cluster.task_records import facts as task_facts
+from bot.cluster.task_records.facts import TaskFacts, TaskScope
 from bot.core.action import NOT_QUERIED, FollowupReads, PerNode
 from bot.core.names import NodeName
 

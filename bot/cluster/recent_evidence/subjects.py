@@ -9,16 +9,16 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import ClassVar
 
-from bot.cluster._failures.storages import storage_pattern
-from bot.cluster._failures.tasks import DAY_S, FailureFacts, TaskFailure, guest_of, operation_of
-from bot.cluster._task_records.facts import TaskScope
-from bot.cluster.health._failed_tasks import find_current
 from bot.cluster.health.facts import Facts
+from bot.cluster.health.failed_tasks import find_current
 from bot.cluster.host.error_log import ERROR_WORDS, ErrorLine
 from bot.cluster.host.journal_entries import guest_pattern
 from bot.cluster.pve.task_excuses import had_nothing_to_do
 from bot.cluster.pve.task_history import TaskEntry
 from bot.cluster.pve.task_operations import HA_REQUESTS, MIGRATE, REBOOT, START, STOP
+from bot.cluster.task_failures.storages import storage_pattern
+from bot.cluster.task_failures.tasks import DAY_S, FailureFacts, TaskFailure, guest_of, operation_of
+from bot.cluster.task_records.facts import TaskScope
 from bot.core.action import Subject
 from bot.core.names import NodeName
 

@@ -6,7 +6,7 @@ from dataclasses import replace
 
 from bot.cluster.health.coverage import FAILED, REFUSED
 from bot.cluster.health.listing import format_bytes
-from bot.cluster.health.power import reading_of
+from bot.cluster.health.nodes.power import reading_of
 from bot.core.action import Report
 from bot.core.ages import format_age
 from bot.core.i18n import Text, join_texts

@@ -10,9 +10,9 @@ from bot.commands import parser, policy
 from bot.commands.gather import OutputDigest
 from bot.commands.phrases._claims import lead_with, lead_with_free_memory, lead_with_node
 from bot.commands.phrases._grammar import is_disruptive
-from bot.commands.phrases._other_clusters import Locator
 from bot.commands.phrases.lexicon import concepts_of, split_words
 from bot.commands.phrases.matcher import MAX_OFFERS, Interpretation, has_word_as_name, interpret
+from bot.commands.phrases.other_clusters import Locator
 from bot.commands.planner import DryRunReport
 from bot.commands.processor import WHICH_CLUSTER, CollectorHook, CommandProcessor
 from bot.commands.resolver import KnownNames

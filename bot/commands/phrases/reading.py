@@ -6,7 +6,7 @@ import re
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass, field, replace
 
-from bot.cluster.host._cluster_units import STARTABLE
+from bot.cluster.host.cluster_units import STARTABLE
 from bot.commands.aliases import fold
 from bot.commands.phrases._free_names import FreeName, find_snapshot, find_storage
 from bot.commands.phrases._word_names import may_name_guest

@@ -24,7 +24,7 @@ import structlog
 from bot.connectors.event_sinks.errors import SinkError
 from bot.core.i18n import Text
 from bot.ledger.formats import Record
-from bot.ledger.formats._shortening import excerpts
+from bot.ledger.formats.shortening import excerpts
 from bot.ledger.formats.syslog import format_syslog, frame_message
 
 _log = structlog.get_logger()

@@ -2,7 +2,7 @@
 
 A Perl supervisor gives each read its own pipes and is the only writer to the channel. It prints `GREETING`, then one
 frame as each read ends: `INDEX STATUS STARTED_MS STDOUT_BYTES STDERR_BYTES`, a newline, and that many bytes. Output is
-counted, never scanned, so it cannot forge a frame. See ARCHITECTURE.md.
+counted, never scanned, so it cannot forge a frame.
 """
 
 from __future__ import annotations

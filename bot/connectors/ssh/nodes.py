@@ -10,7 +10,6 @@ from contextlib import suppress
 from functools import partial
 
 from bot.connectors.ssh import messages
-from bot.connectors.ssh._heartbeat import ClusterHeartbeat, NodeHeartbeat
 from bot.connectors.ssh._login_limiter import LoginLimiter
 from bot.connectors.ssh._peer_progress import observe_peers
 from bot.connectors.ssh._pmxcfs_gate import SUSPECT_AFTER_S, PmxcfsGate
@@ -18,6 +17,7 @@ from bot.connectors.ssh._replacements import Replacements
 from bot.connectors.ssh.batch import PendingRead, unanswered
 from bot.connectors.ssh.batch_protocol import split_batches
 from bot.connectors.ssh.connection import Connect, connect_tcp
+from bot.connectors.ssh.heartbeat import ClusterHeartbeat, NodeHeartbeat
 from bot.connectors.ssh.jump import Router
 from bot.connectors.ssh.login import Login
 from bot.connectors.ssh.messages import unreachable_error

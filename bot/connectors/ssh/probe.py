@@ -7,9 +7,9 @@ from dataclasses import dataclass, replace
 from statistics import median
 
 from bot.connectors.ssh import messages
-from bot.connectors.ssh._key_copy import RootKeys
 from bot.connectors.ssh.command_line import SUDO
 from bot.connectors.ssh.connection import Connect, Handshake, close_transport, perform_handshake
+from bot.connectors.ssh.key_copy import RootKeys
 from bot.connectors.ssh.login import Login
 from bot.connectors.ssh.messages import unreachable_error
 from bot.connectors.ssh.prerequisites import PREREQUISITES_COMMAND, check_prerequisites

@@ -12,8 +12,8 @@ from typing import TYPE_CHECKING
 from bot.connectors.ssh import _supervisor
 from bot.connectors.ssh.command_line import KILL_AFTER_S, SUDO, wrap_with_timeout
 from bot.core import redact
-from bot.core._script_files import load_script
 from bot.core.action import RemoteCommand, replacement_of
+from bot.core.script_files import load_script
 
 if TYPE_CHECKING:
     from bot.commands.allowed_reads import AllowedRead

@@ -18,8 +18,8 @@ from bot.connectors.ssh.messages import unreachable_error
 from bot.connectors.ssh.reader import is_reader_refusal
 from bot.connectors.ssh.sudoers import is_sudo_refusal, strip_sudo_warnings
 from bot.connectors.ssh.transport import open_channels
-from bot.core._command_names import name_command
 from bot.core.action import MAX_OUTPUT_BYTES, CommandResult, NodeUnreachableError, RemoteCommand
+from bot.core.command_names import name_command
 from bot.core.errors import BotError
 from bot.core.names import truncate
 from bot.core.redact import redact_log

@@ -9,8 +9,8 @@ from __future__ import annotations
 import re
 import shlex
 
-from bot.core._script_files import load_script
 from bot.core.action import CommandResult, ParseError
+from bot.core.script_files import load_script
 from bot.core.step_ticket import NODE_STATE_DIR, StepStatus, StepTicket, unit_name
 
 SECRETS_DIR = "/run/pve-cluster-bot"

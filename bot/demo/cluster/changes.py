@@ -8,7 +8,6 @@ from functools import partial
 
 from bot.cluster.operations.outage.scripts import TRY_TO_START
 from bot.demo.cluster.handlers import (
-    _unit_restart,
     acme,
     ceph,
     certs,
@@ -22,6 +21,7 @@ from bot.demo.cluster.handlers import (
     qdevice,
     qnetd,
     remove,
+    unit_restart,
 )
 from bot.demo.cluster.handlers.corosync_tools import NO_CLUSTER, NO_CMAP
 from bot.demo.cluster.model import votes
@@ -55,8 +55,8 @@ SYSTEMCTL: Mapping[tuple[str, ...], Effect] = {
     ("stop", "corosync"): corosync_service.stop,
     ("enable", "--now", qnetd.QNETD): qnetd.switch_qnetd(on=True),
     ("disable", "--now", qnetd.QNETD): qnetd.switch_qnetd(on=False),
-    **{("restart", unit): partial(_unit_restart.restart, unit) for unit in _unit_restart.UNITS},
-    **{("is-active", unit): partial(_unit_restart.is_active, unit) for unit in _unit_restart.UNITS},
+    **{("restart", unit): partial(unit_restart.restart, unit) for unit in unit_restart.UNITS},
+    **{("is-active", unit): partial(unit_restart.is_active, unit) for unit in unit_restart.UNITS},
 }
 
 

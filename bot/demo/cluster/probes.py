@@ -9,7 +9,7 @@ from bot.cluster.backups.running import FOLLOW_NAME
 from bot.cluster.operations.evacuate.scripts import REPLICATION_NAME
 from bot.cluster.operations.outage.scripts import SHUTDOWN_DONE_NAME
 from bot.cluster.operations.reboot.guests.scripts import RUNNING_NAME
-from bot.demo.cluster.handlers import _guest_backup
+from bot.demo.cluster.handlers import guest_backup
 from bot.demo.cluster.handlers.guest_power import check_running, shutdown_result
 from bot.demo.cluster.host import HostContext
 from bot.demo.cluster.program import ProcessOutput
@@ -17,7 +17,7 @@ from bot.demo.cluster.program import ProcessOutput
 Probe = Callable[[HostContext, tuple[str, ...]], ProcessOutput]
 PROBES: Mapping[str, Probe] = {
     REPLICATION_NAME: lambda _host, _words: ProcessOutput(),  # replication takes no time
-    FOLLOW_NAME: _guest_backup.follow,
+    FOLLOW_NAME: guest_backup.follow,
     RUNNING_NAME: check_running,
     SHUTDOWN_DONE_NAME: shutdown_result,
 }

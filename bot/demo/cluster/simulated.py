@@ -11,13 +11,13 @@ from threading import RLock
 from uuid import uuid4
 
 from bot.cluster.operations.reboot import boot
-from bot.cluster.pve import _combined_reads
+from bot.cluster.pve import combined_reads
 from bot.core.step_ticket import PROBE_PREFIX
 from bot.demo.cluster import guard, persistence, probes, reads, tickets
 from bot.demo.cluster.changes import resolve_program
 from bot.demo.cluster.handlers import (
-    _guest_backup,
     corosync_tools,
+    guest_backup,
     guest_power,
     ha,
     packages,
@@ -25,15 +25,15 @@ from bot.demo.cluster.handlers import (
     qnetd,
     replication,
 )
-from bot.demo.cluster.handlers._ha_rounds import HaRounds
+from bot.demo.cluster.handlers.ha_rounds import HaRounds
 from bot.demo.cluster.handlers.reboot import DOWNTIME_S
 from bot.demo.cluster.host import HostContext
-from bot.demo.cluster.model._uptimes import note_arrivals
 from bot.demo.cluster.model.ca import CaRegistry
 from bot.demo.cluster.model.defects import DEMO, Defects
 from bot.demo.cluster.model.pmxcfs import note_last_writes
 from bot.demo.cluster.model.reboot import Reboot, RebootFault, RebootPhase
 from bot.demo.cluster.model.state import QNETD, ClusterState, Layout, Power, QnetdHostState, Service
+from bot.demo.cluster.model.uptimes import note_arrivals
 from bot.demo.cluster.model.votes import converge
 from bot.demo.cluster.persistence import SavedState
 from bot.demo.cluster.program import ProcessOutput, ProgramExitError, Stage
@@ -150,10 +150,10 @@ class SimulatedCluster:
         if argv[: len(PROBE_PREFIX)] == PROBE_PREFIX:
             probe = argv[len(PROBE_PREFIX) :]
             if self._now.backup_tasks:
-                self._change_if_different(lambda state: _guest_backup.stop_if_asked(state, probe))
+                self._change_if_different(lambda state: guest_backup.stop_if_asked(state, probe))
             return probes.answer(host, probe, partial(self._run_guard, node))
-        if argv[: len(_combined_reads.COMMAND)] == _combined_reads.COMMAND:
-            return self._read_api_paths(node, argv[len(_combined_reads.COMMAND) :])
+        if argv[: len(combined_reads.COMMAND)] == combined_reads.COMMAND:
+            return self._read_api_paths(node, argv[len(combined_reads.COMMAND) :])
         if node == QNETD:
             return tickets.answer(self._units[node], host.boot_id, argv, stdin) or qnetd.answer(host, argv)
         return (
@@ -184,7 +184,7 @@ class SimulatedCluster:
         self._advance_reboots(is_awaited=is_awaited)
         self._advance_ha()
         if self._now.backup_tasks:
-            self._change_if_different(lambda state: _guest_backup.advance(state, clock, self._pace))
+            self._change_if_different(lambda state: guest_backup.advance(state, clock, self._pace))
         if self._now.disks.copies:
             if clock // 60 != last_s // 60:
                 self._change_if_different(lambda state: replication.run_scheduler(state, clock))

@@ -7,10 +7,10 @@ from collections.abc import Mapping
 
 from bot.core.events import canonical
 from bot.core.names import truncate
-from bot.ledger.formats._shortening import show_command
 from bot.ledger.formats.product import NAME, VERSION
 from bot.ledger.formats.record import Record
 from bot.ledger.formats.severity import EventSeverity, event_severity, event_status
+from bot.ledger.formats.shortening import show_command
 
 MAX_MSG_LENGTH = 1023  # CEF's limit for `msg`
 _SEVERITIES: Mapping[EventSeverity, int] = {

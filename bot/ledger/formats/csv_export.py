@@ -11,9 +11,9 @@ from itertools import chain
 
 from bot.core.events import canonical
 from bot.core.i18n import replace_surrogates
-from bot.ledger.formats._command import detail_text, recorded_command
-from bot.ledger.formats._shortening import excerpts, show_command
 from bot.ledger.formats.record import Record
+from bot.ledger.formats.recorded_command import detail_text, recorded_command
+from bot.ledger.formats.shortening import excerpts, show_command
 
 COLUMNS = ("seq", "at", "kind", "actor", "cluster", "action", "request", "outcome", "detail", "hash", "name", "command")
 # Common spreadsheets treat a cell starting with one of these as a formula, even after spaces.

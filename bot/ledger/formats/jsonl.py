@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from bot.core.events import canonical
-from bot.ledger.formats._shortening import body_fields
 from bot.ledger.formats.record import Record
+from bot.ledger.formats.shortening import body_fields
 
 
 def format_jsonl(record: Record) -> str:

@@ -10,10 +10,10 @@ from enum import IntEnum
 
 from bot.core.action import Json
 from bot.core.events import EventType, canonical
-from bot.ledger.formats._shortening import body_fields
 from bot.ledger.formats.product import NAME, VERSION
 from bot.ledger.formats.record import Record
 from bot.ledger.formats.severity import event_severity, event_status
+from bot.ledger.formats.shortening import body_fields
 
 SCHEMA = "1.8.0"
 CATEGORY = 6

@@ -10,7 +10,7 @@ from bot.approvals.labels import ROLLOUT_STATE_LABELS, STATE_LABELS, is_done_wit
 from bot.approvals.repository import BOT
 from bot.approvals.request import State
 from bot.commands.plan_format import format_packages
-from bot.commands.rollout_format import format_scope, guest_labels
+from bot.commands.rollout.format import format_scope, guest_labels
 from bot.core.action import Cell, CodeBlock, Finding, Json, Report, Severity
 from bot.core.events import EventType
 from bot.core.i18n import Text, join_texts, verbatim

@@ -8,7 +8,7 @@ from dataclasses import replace
 
 from bot.approvals.labels import ROLLOUT_STATE_LABELS, STATE_LABELS, is_done_with_warning, state_icon, with_severity
 from bot.approvals.request import State
-from bot.commands.rollout_status import SCHEDULED_ICON, STARTS
+from bot.commands.rollout.status import SCHEDULED_ICON, STARTS
 from bot.core.action import Cell, Finding, Json, Report, Severity, Table
 from bot.core.attachments import NavButton
 from bot.core.i18n import Text, join_texts, per_language, verbatim

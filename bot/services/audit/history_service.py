@@ -20,9 +20,14 @@ from bot.core.names import ClusterName
 from bot.core.plan import Plan
 from bot.core.timeparse import format_iso_utc
 from bot.ledger.history import HistoryPage, HistoryQuery
-from bot.services.audit import _history_task_rows, history_rows
+from bot.services.audit import history_rows, history_task_rows
 from bot.services.audit._history_names import find_guest
-from bot.services.audit._history_tasks import (
+from bot.services.audit.args import ListArgs
+from bot.services.audit.export_plan import MAX_EVENTS, ExportFacts
+from bot.services.audit.export_service import ExportService, decode_query, encode_query, export_event
+from bot.services.audit.history_action import ACTION, NAME, NOTHING, Cursor, PageArgs, SearchArgs, Selector
+from bot.services.audit.history_filters import HistorySearch, resolve_search
+from bot.services.audit.history_tasks import (
     NO_TASKS,
     SHELL_HINT,
     read_tasks,
@@ -31,11 +36,6 @@ from bot.services.audit._history_tasks import (
     why_no_tasks,
     with_namesake_node,
 )
-from bot.services.audit.args import ListArgs
-from bot.services.audit.export_plan import MAX_EVENTS, ExportFacts
-from bot.services.audit.export_service import ExportService, decode_query, encode_query, export_event
-from bot.services.audit.history_action import ACTION, NAME, NOTHING, Cursor, PageArgs, SearchArgs, Selector
-from bot.services.audit.history_filters import HistorySearch, resolve_search
 from bot.services.audit.listing import NOTHING as NO_EVENTS
 from bot.services.audit.listing import DisplayContext
 from bot.services.audit.service import PAGE_SIZE, AuditService, KnownFilterValues
@@ -159,7 +159,7 @@ class HistoryService:
             raise UserError(NO_TASKS)
         page = read_tasks(clusters, query, PAGE_SIZE)
         reader = DisplayContext(self.audit.zone(who), {})
-        return _history_task_rows.slack_report(page, HistorySearch(query, spec["arguments"]), reader)
+        return history_task_rows.slack_report(page, HistorySearch(query, spec["arguments"]), reader)
 
     def _page(self, query: HistoryQuery, before: Cursor | None, limit: int, pages: int | None) -> HistoryPage:
         page = self.audit.records.history(query, before=before.position if before else None, limit=limit, pages=pages)

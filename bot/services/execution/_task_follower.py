@@ -12,7 +12,7 @@ from bot.approvals.request import Progress, Request, State, StepRun
 from bot.cluster.backups.running import STOP
 from bot.core.action import NOT_YET
 from bot.core.units import MINUTE_US, SECOND_US
-from bot.services.execution._background import UNFINISHED, find_tasks
+from bot.services.execution.background import UNFINISHED, find_tasks
 from bot.services.execution.step_monitor import StepMonitor
 
 _CHECK_FOR_US = 3 * MINUTE_US  # a storage can be slow to list right after a backup

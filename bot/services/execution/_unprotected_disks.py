@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from bot.approvals.repository import RequestRepository
 from bot.approvals.request import Progress, Request
-from bot.cluster.health._disk_protection import offer_protection, report_overwrite
+from bot.cluster.health.storage.disk_protection import offer_protection, report_overwrite
 from bot.commands.processor import CommandProcessor
 from bot.commands.suggestions import add_suggestions
 from bot.core.action import Finding, Report, Severity

@@ -25,7 +25,7 @@ from bot.approvals.repository import (
 from bot.approvals.request import Progress, Request, State, StepRun, Transition, Trigger
 from bot.approvals.timers import NOT_RUN, transition_for_missed_start
 from bot.cluster.backups.running import follows_task
-from bot.commands._button_check import FOR_LATER
+from bot.commands.button_check import FOR_LATER
 from bot.commands.planner import stale_reason
 from bot.commands.processor import CommandProcessor
 from bot.core import progress
@@ -36,10 +36,10 @@ from bot.core.i18n import Text, UserError
 from bot.core.time_windows import is_within
 from bot.core.units import SECOND_US
 from bot.services.approval_service import LookupFactory, UserDirectory
-from bot.services.execution._background import find_tasks, with_task_results
 from bot.services.execution._task_follower import TaskFollower
 from bot.services.execution._unprotected_disks import report_unprotected, with_disk_warning
 from bot.services.execution.authorization import approval_error
+from bot.services.execution.background import find_tasks, with_task_results
 from bot.services.execution.bmc_steps import BmcStep
 from bot.services.execution.children import OUTDATED_CODE, RETRY_US, ChildCheck, FreshPlans, scope_error
 from bot.services.execution.step_monitor import StepMonitor, UnreadableStatusError

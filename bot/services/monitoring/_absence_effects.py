@@ -8,8 +8,8 @@ from dataclasses import replace
 
 from bot.cluster.ha.checks import MASTER_OFFLINE
 from bot.cluster.health.host.previous_boot import UNCLEAN_RESTART
-from bot.cluster.health.nodes import PMXCFS_ERROR
-from bot.cluster.health.shutdown import SHUTDOWN
+from bot.cluster.health.nodes.basics import PMXCFS_ERROR
+from bot.cluster.health.nodes.shutdown import SHUTDOWN
 from bot.cluster.pveceph.health import CLOCK_SKEW, RESTART_EFFECTS
 from bot.core.action import Severity
 from bot.core.units import MINUTE_US, SECOND_US

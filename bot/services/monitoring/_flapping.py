@@ -8,14 +8,14 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 
-from bot.cluster.health._open_measures import RECOVERY
 from bot.cluster.health.host.previous_boot import UNCLEAN_RESTART
+from bot.cluster.health.open_measures import RECOVERY
 from bot.core.i18n import Text, join_texts
 from bot.core.timeparse import format_timestamp
 from bot.core.units import MINUTE_US
 from bot.services.monitoring._absence_effects import SETTLE_US, follows_from_absence, open_entries
-from bot.services.monitoring._outage_alert import follow_outage, merge_incidents
 from bot.services.monitoring.incidents import FailureSeries, Incident, IncidentEntry, MonitorState
+from bot.services.monitoring.outage_alert import follow_outage, merge_incidents
 from bot.services.monitoring.snapshot import (
     CEPH,
     MARGIN,

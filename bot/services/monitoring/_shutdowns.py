@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from bot.cluster.health.shutdown import SHUTDOWN, SHUTTING_DOWN
+from bot.cluster.health.nodes.shutdown import SHUTDOWN, SHUTTING_DOWN
 from bot.core.action import Severity, Subject
 from bot.core.i18n import Text
 from bot.core.names import NodeName

@@ -25,10 +25,8 @@ from bot.services.clock import host_clock
 from bot.services.monitoring import _early_polls, _orphaned_alerts, _sightings, snapshot
 from bot.services.monitoring._contact import Contact
 from bot.services.monitoring._flapping import follow_failures
-from bot.services.monitoring._network_alert import CHANNEL_PREFIX, Fleet, cluster_of, follow_recurrences, ledger_events
 from bot.services.monitoring._shutdowns import follow_shutdowns
 from bot.services.monitoring._snoozed_alerts import apply_snoozes
-from bot.services.monitoring._unstable_link import count_drops, is_unstable
 from bot.services.monitoring._witnesses import OVERDUE_US, Witnesses
 from bot.services.monitoring.incidents import (
     Incident,
@@ -37,6 +35,7 @@ from bot.services.monitoring.incidents import (
     transition_events,
     update_incidents,
 )
+from bot.services.monitoring.network_alert import CHANNEL_PREFIX, Fleet, cluster_of, follow_recurrences, ledger_events
 from bot.services.monitoring.node_impact import add_impacts
 from bot.services.monitoring.node_power import add_power
 from bot.services.monitoring.open_runs import find_open_runs, find_planned_outage, find_power_offs
@@ -45,6 +44,7 @@ from bot.services.monitoring.repository import MonitorLease, SnapshotRepository
 from bot.services.monitoring.run_effects import active_steps
 from bot.services.monitoring.snapshot import HealthIssue, HealthSnapshot
 from bot.services.monitoring.snoozes import Snooze, is_snoozed
+from bot.services.monitoring.unstable_link import count_drops, is_unstable
 from bot.services.periodic import JOB_FAILED
 
 log = structlog.get_logger()

@@ -8,8 +8,8 @@ from dataclasses import asdict, dataclass, field, replace
 from typing import Any
 
 from bot.approvals.repository import BOT
-from bot.cluster.health._open_measures import RECOVERY
 from bot.cluster.health.declaration import Resolution
+from bot.cluster.health.open_measures import RECOVERY
 from bot.core.action import Json, Severity
 from bot.core.events import Event, EventType
 from bot.core.i18n import Text, join_texts

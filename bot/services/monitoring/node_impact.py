@@ -7,11 +7,11 @@ from dataclasses import dataclass, replace
 
 import structlog
 
-from bot.cluster.health._open_measures import RECOVERY
 from bot.cluster.health.declaration import Resolution
-from bot.cluster.impact._outlook import group_by_outlook
+from bot.cluster.health.open_measures import RECOVERY
 from bot.cluster.impact.facts import ImpactFacts, followup_facts
 from bot.cluster.impact.outage import Outage, assess_outages
+from bot.cluster.impact.outlook import group_by_outlook
 from bot.cluster.impact.summary import summarize_failure
 from bot.cluster.packages.summaries import abbreviate
 from bot.commands import policy

@@ -8,13 +8,13 @@ from dataclasses import replace
 from bot.actions.diagnose.report import NO_NODE_ANSWERED, build_report
 from bot.approvals.repository import CorruptRequestError, RequestRepository
 from bot.approvals.request import BUSY, NEVER_RAN, Progress, Request, State
-from bot.cluster.health._past_outages import WAS_OFF, with_power_offs
-from bot.cluster.health.absence import POWERED_OFF
-from bot.cluster.health.drained import DRAINED
 from bot.cluster.health.evidence import ORDER, evidence_of, with_evidence, without_evidence
 from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.health.host.previous_boot import unclean_boot_of, with_power_cut, with_power_on
-from bot.cluster.health.power import can_power_on_all, reading_of, with_power
+from bot.cluster.health.nodes.absence import POWERED_OFF
+from bot.cluster.health.nodes.drained import DRAINED
+from bot.cluster.health.nodes.past_outages import WAS_OFF, with_power_offs
+from bot.cluster.health.nodes.power import can_power_on_all, reading_of, with_power
 from bot.cluster.parsing.results import worst_severity
 from bot.cluster.pve.run_record import record_path
 from bot.cluster.quorum.checks import OFFLINE, POWER

@@ -6,7 +6,7 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass, replace
 
 from bot.approvals.request import NEVER_RAN, Request, State
-from bot.cluster.health.power import reading_of
+from bot.cluster.health.nodes.power import reading_of
 from bot.cluster.operations.outage.record import OUTAGE_KEY
 from bot.core.action import Finding, Report, Severity
 from bot.core.i18n import Text, suggest

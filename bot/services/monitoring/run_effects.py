@@ -10,14 +10,14 @@ from itertools import zip_longest
 from bot.actions import links
 from bot.approvals.request import NEVER_RAN, Request
 from bot.cluster.ha import checks as ha_checks
-from bot.cluster.health.membership import WAITING_GUESTS
-from bot.cluster.health.nodes import PMXCFS_ERROR
+from bot.cluster.health.corosync.membership import WAITING_GUESTS
+from bot.cluster.health.nodes.basics import PMXCFS_ERROR
 from bot.cluster.operations.reboot import phases
 from bot.commands.parser import parse
-from bot.core._stored_sentences import REBOOT_PHASE, RECOVERY_PHASE
 from bot.core.action import Step
 from bot.core.bmc import powered_on
 from bot.core.plan import Plan
+from bot.core.stored_sentences import REBOOT_PHASE, RECOVERY_PHASE
 from bot.core.units import SECOND_US
 from bot.services.monitoring.snapshot import CEPH, MARGIN, OFF, QUORUM, HealthIssue, HealthSnapshot
 

@@ -13,24 +13,18 @@ from bot.actions import status
 from bot.actions.certs import status as certs
 from bot.actions.links import status as links
 from bot.approvals.request import BUSY, Request
-from bot.cluster.changes._return_offers import explain_unkept
+from bot.cluster.changes.return_offers import explain_unkept
 from bot.cluster.ha.status import Lrms
-from bot.cluster.health import (
-    absence,
-    backups,
-    ceph,
-    membership,
-    registry,
-    shutdown,
-)
-from bot.cluster.health import certs as certs_check
-from bot.cluster.health._open_measures import find_overwrites, find_protection
-from bot.cluster.health._power_loss import NO_POWER
+from bot.cluster.health import registry
+from bot.cluster.health.ceph import status as ceph
+from bot.cluster.health.corosync import membership
 from bot.cluster.health.declaration import EVERYWHERE, Alert, InStatus, Observed, with_reads
 from bot.cluster.health.evidence import impact_rank, without_evidence
 from bot.cluster.health.facts import quick_followups
-from bot.cluster.health.overview import OverviewFacts, check_overview
-from bot.cluster.health.power import (
+from bot.cluster.health.guests import backups
+from bot.cluster.health.nodes import absence, shutdown
+from bot.cluster.health.nodes import certs as certs_check
+from bot.cluster.health.nodes.power import (
     PowerReading,
     can_power_on_all,
     dated_headline,
@@ -39,19 +33,22 @@ from bot.cluster.health.power import (
     power_readings,
     reading_of,
 )
+from bot.cluster.health.nodes.power_loss import NO_POWER
+from bot.cluster.health.open_measures import find_overwrites, find_protection
+from bot.cluster.health.overview import OverviewFacts, check_overview
 from bot.cluster.health.reads import NO_ANSWERS, NO_READER, reader_finding
 from bot.cluster.host.previous_boot import PreviousBoot
 from bot.cluster.links import state
 from bot.cluster.pveceph import health as ceph_health
 from bot.cluster.quorum.views import ClusterViews
 from bot.cluster.quorum.votes import failure_tolerance
-from bot.commands._log_advice import logs_for_finding
-from bot.core._clock_times import with_clock_times
+from bot.commands.log_advice import logs_for_finding
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, NoArgs, PerNode, Severity, Subject
+from bot.core.clock_times import with_clock_times
 from bot.core.i18n import Text, join_texts, literal
 from bot.core.names import NodeName
 from bot.services.monitoring import open_runs
-from bot.services.monitoring._figures import Figures, build_figures, decode_figures
+from bot.services.monitoring.figures import Figures, build_figures, decode_figures
 from bot.services.monitoring.guest_faults import Fault, Faults, faults_of
 from bot.services.monitoring.planned_outage import is_planned_state
 

@@ -6,9 +6,9 @@ from bot.cluster.packages.summaries import abbreviate
 from bot.core.action import Severity
 from bot.core.i18n import Language, Text
 from bot.core.units import MINUTE_US
-from bot.services.monitoring._network_alert import cluster_of
-from bot.services.monitoring._unstable_link import UNSTABLE
 from bot.services.monitoring.incidents import Incident
+from bot.services.monitoring.network_alert import cluster_of
+from bot.services.monitoring.unstable_link import UNSTABLE
 from bot.slack.views import block_kit
 from bot.slack.views.block_kit import Block
 

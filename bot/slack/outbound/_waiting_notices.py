@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 
-from bot.approvals._waiting import waits_for_others
 from bot.approvals.labels import STATE_ICONS, STATE_LABELS
 from bot.approvals.messages import CARD_LINK_KEY, REVISION_KEY, OutboundMessage
 from bot.approvals.request import Request, State, Verdict
+from bot.approvals.waiting import waits_for_others
 from bot.core.action import Finding, Json, Severity
 from bot.core.i18n import Language, Text
 from bot.services.requests_command import PERSON

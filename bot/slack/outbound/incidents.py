@@ -9,35 +9,35 @@ from enum import IntEnum, auto
 from slack_sdk import WebClient
 from slack_sdk.errors import SlackApiError, SlackClientError
 
-from bot.cluster.changes._recorded_harm import MAX_JOBS
+from bot.cluster.changes.recorded_harm import MAX_JOBS
 from bot.cluster.ha.checks import AWAIT_FENCING
-from bot.cluster.health._open_measures import RECOVERY
 from bot.cluster.health.brief import is_data_risk
 from bot.cluster.health.host.previous_boot import UNCLEAN_RESTART
-from bot.cluster.health.power import START_NODE
-from bot.cluster.impact._outlook import describe_outlook
+from bot.cluster.health.nodes.power import START_NODE
+from bot.cluster.health.open_measures import RECOVERY
+from bot.cluster.impact.outlook import describe_outlook
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.pveceph.health import SEE_DETAIL
-from bot.core._stored_sentences import FENCING_ADVICE, POWER_ON_ADVICE
 from bot.core.action import Finding, Severity
 from bot.core.attachments import NavButton
 from bot.core.bmc import Power
 from bot.core.i18n import Language, Text, UserError
+from bot.core.stored_sentences import FENCING_ADVICE, POWER_ON_ADVICE
 from bot.core.units import SECOND_US
-from bot.services.monitoring._network_alert import is_network_alert
-from bot.services.monitoring._outage_alert import OUTAGE_KINDS, is_outage, topic_of
 from bot.services.monitoring.health_monitor import MessageNotEditableError
 from bot.services.monitoring.incidents import Incident, IncidentEntry, NodeImpact
+from bot.services.monitoring.network_alert import is_network_alert
+from bot.services.monitoring.outage_alert import OUTAGE_KINDS, is_outage, topic_of
 from bot.services.monitoring.snapshot import CEPH, MARGIN, OFF, QUORUM, HealthIssue, is_standalone_verdict
 from bot.services.monitoring.snoozes import ACK, SNOOZE, command_for
 from bot.slack.api.errors import BAD_BLOCKS, PermanentError, classify_error, parse_failure
 from bot.slack.outbound._network_alert import render_network_alert
 from bot.slack.outbound.delivery import with_link
 from bot.slack.views import block_kit
-from bot.slack.views._phone_height import estimate_height_px
 from bot.slack.views.block_kit import Block, Object
 from bot.slack.views.button_labels import clarify_buttons
 from bot.slack.views.notification import NOTIFICATION_MAX, shorten
+from bot.slack.views.phone_height import estimate_height_px
 
 LINES_MAX = 20
 DEAD_NODES_MAX = 3

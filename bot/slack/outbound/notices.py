@@ -13,7 +13,7 @@ from bot.approvals.request import Progress, Request, State, Verdict
 from bot.approvals.timers import TimerType
 from bot.cluster.health.headlines import states
 from bot.cluster.packages.checks import NEW_CONFIGS
-from bot.commands._rollout_schedule import HELD
+from bot.commands.rollout.schedule import HELD
 from bot.commands.suggestions import carry_reason_and_ticket
 from bot.core.action import Finding, Report, Severity
 from bot.core.i18n import Language, Text, join_texts
@@ -25,7 +25,7 @@ from bot.services.requests_command import PERSON
 from bot.slack.outbound._waiting_notices import WaitingNotices
 from bot.slack.outbound.replies import render_report, split_messages
 from bot.slack.views import block_kit
-from bot.slack.views._next_step import mark_main_button, without_repeats
+from bot.slack.views.next_step import mark_main_button, without_repeats
 from bot.slack.views.notification import shorten
 from bot.slack.views.request_summary import summarize_outcome
 from bot.slack.views.rollout_report import build_hold_report, build_report

@@ -9,7 +9,7 @@ from itertools import zip_longest
 from typing import NamedTuple
 
 from bot.commands.planner import NEEDS, DryRunReport
-from bot.commands.rollout_format import describe_downtime, guest_labels
+from bot.commands.rollout.format import describe_downtime, guest_labels
 from bot.core.action import Finding, Json, Severity
 from bot.core.i18n import Language, Text
 from bot.core.overrides import end_with_safe_way

@@ -9,7 +9,7 @@ from bot.approvals.request import NEVER_RAN, Progress, Request, StepRun
 from bot.cluster.operations.reboot.guests import scripts
 from bot.cluster.operations.reboot.record import without_write
 from bot.cluster.pveceph.shutdown import IO_PAUSE
-from bot.commands.rollout_format import list_guests
+from bot.commands.rollout.format import list_guests
 from bot.core.action import Step
 from bot.core.i18n import Text, join_texts
 from bot.core.rollout import GuestImpact

@@ -7,16 +7,16 @@ from itertools import chain
 from bot.approvals.messages import InteractionType
 from bot.approvals.outcomes import with_result
 from bot.commands.parser import SLASH
-from bot.commands.rollout_status import label_state
+from bot.commands.rollout.status import label_state
 from bot.core.action import Cell, Finding, Json, Report, Severity
 from bot.core.i18n import Language, Text, literal
 from bot.core.names import truncate
 from bot.core.timeparse import TIMESTAMP_PATTERN, Calendar
 from bot.core.units import SECOND_US
-from bot.services._overview.report import build_report
-from bot.services._overview.slow_facts import HourlyFacts
-from bot.services._overview.state import OverviewState
 from bot.services.monitoring.snapshot import STATUS
+from bot.services.overview.hourly_facts import HourlyFacts
+from bot.services.overview.report import build_report
+from bot.services.overview.state import OverviewState
 from bot.slack.views import block_kit
 from bot.slack.views.block_kit import Block
 from bot.slack.views.home_data import ActionableRequest, ClusterOverview, HomeData

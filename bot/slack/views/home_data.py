@@ -12,18 +12,18 @@ from bot.approvals.request import OPEN, Request, State
 from bot.commands import policy
 from bot.commands.parser import parse
 from bot.commands.processor import CommandProcessor
-from bot.commands.rollout_status import describe_activity
+from bot.commands.rollout.status import describe_activity
 from bot.core.action import Cell, Report
 from bot.core.i18n import Text, UserError
 from bot.core.identity import Account, User
 from bot.core.names import ClusterName
-from bot.services._overview.service import OverviewService
 from bot.services.approval_service import CurrentPolicyView
 from bot.services.audit.history_service import HistoryService
 from bot.services.audit.service import AuditService, RecentEvents
 from bot.services.monitoring.repository import SnapshotRepository
 from bot.services.monitoring.snapshot import CERTS, LINKS, STATUS, HealthSnapshot
 from bot.services.monitoring.snoozes import Snooze
+from bot.services.overview.service import OverviewService
 from bot.services.requests_command import find_own, is_listed
 
 DIAGNOSE = "diagnose"

@@ -6,17 +6,17 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from html import unescape
 
-from bot.approvals._waiting import waits_for_others, waits_for_requester
 from bot.approvals.labels import STATE_LABELS, with_severity
 from bot.approvals.messages import InteractionType
 from bot.approvals.outcomes import find_worst_finding, with_level
 from bot.approvals.repository import QueueEntry
 from bot.approvals.request import REVIEW_WAIVED, UNREVIEWED_MARKS, Progress, Request, State, StepRun, Verdict
 from bot.approvals.requirements import describe_approvers, missing_approvals
-from bot.commands._routine import is_routine
+from bot.approvals.waiting import waits_for_others, waits_for_requester
 from bot.commands.plan_format import without_ha_status_script
 from bot.commands.plan_summary import group_steps
-from bot.commands.rollout_status import is_scheduled, label_state
+from bot.commands.rollout.status import is_scheduled, label_state
+from bot.commands.routine import is_routine
 from bot.core.action import Cell, Finding, Severity
 from bot.core.i18n import Language, Text, join_texts
 from bot.core.identity import MembershipStatus, User

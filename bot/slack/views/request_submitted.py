@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from bot.approvals._waiting import waits_for_requester
 from bot.approvals.request import Request
+from bot.approvals.waiting import waits_for_requester
 from bot.core.action import Severity
 from bot.core.i18n import Language, Text
 from bot.slack.views import block_kit

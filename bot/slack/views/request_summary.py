@@ -9,12 +9,12 @@ from bot.approvals.outcomes import describe_outcome
 from bot.approvals.request import Request
 from bot.cluster.changes.conf_update import DIFF
 from bot.cluster.packages.summaries import abbreviate
-from bot.commands._routine import is_routine
-from bot.commands._whole_commands import format_calls, list_calls
 from bot.commands.plan_format import FEW_PACKAGES, format_packages, package_changes
 from bot.commands.plan_summary import StepGroup, describe_quorum, fold_findings, group_steps
-from bot.commands.rollout_format import describe_scope
+from bot.commands.rollout.format import describe_scope
+from bot.commands.routine import is_routine
 from bot.commands.step_commands import changed_files, is_scripted
+from bot.commands.whole_commands import format_calls, list_calls
 from bot.core.action import Cell, CodeBlock, Finding, Severity, Step
 from bot.core.i18n import Language, Text, per_language, verbatim
 from bot.core.plan import Plan

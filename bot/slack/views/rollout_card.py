@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from bot.approvals.request import Request, State
 from bot.approvals.rollout_outcomes import failed_soak, node_runs
-from bot.commands.rollout_format import (
+from bot.commands.rollout.format import (
     WINDOW,
     describe_downtime,
     describe_scope,
@@ -15,7 +15,7 @@ from bot.commands.rollout_format import (
     guest_labels,
     list_nodes,
 )
-from bot.commands.rollout_status import describe_activity
+from bot.commands.rollout.status import describe_activity
 from bot.core.action import Cell
 from bot.core.i18n import Language, Text
 from bot.core.plan import Plan

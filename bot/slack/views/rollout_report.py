@@ -20,15 +20,15 @@ from bot.approvals.rollout_outcomes import (
 )
 from bot.approvals.step_output import last_message
 from bot.cluster.operations.reboot.leftovers import OFFLINE
-from bot.commands._rollout_schedule import describe_release, release_line
-from bot.commands.rollout_format import list_nodes
-from bot.commands.rollout_status import label_state
+from bot.commands.rollout.format import list_nodes
+from bot.commands.rollout.schedule import describe_release, release_line
+from bot.commands.rollout.status import label_state
 from bot.commands.tokenizer import tokenize
-from bot.core._stored_sentences import NODE_NOT_BACK
 from bot.core.action import ROLLOUT_OPTIONS, Cell, Finding, Report, Severity
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.rollout import NodeScope, Scope
 from bot.core.run_result import find_worst, worst_level
+from bot.core.stored_sentences import NODE_NOT_BACK
 from bot.core.timeparse import format_iso_utc
 from bot.core.units import SECOND_US
 from bot.services.audit.history import format_elapsed

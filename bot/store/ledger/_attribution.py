@@ -8,7 +8,7 @@ from sqlalchemy import Connection, Engine, select
 
 from bot.core.events import EventType
 from bot.ledger.formats import Record
-from bot.ledger.formats._command import detail_text, plan_command, recorded_command
+from bot.ledger.formats.recorded_command import detail_text, plan_command, recorded_command
 from bot.ledger.query import ReadAccess
 from bot.store.db.engine import read_tx
 from bot.store.db.tables import audit_event, request

@@ -3,7 +3,7 @@
 from dataclasses import replace
 from functools import cache
 
-from bot.actions.corosync._restore import RESTORE
+from bot.actions.corosync.restore import RESTORE
 from bot.commands.gather import FactCollector
 from bot.core.names import NodeName
 from bot.demo.cluster.model.state import Service

@@ -13,8 +13,8 @@ from bot.cluster.corosync import show
 from bot.cluster.corosync.cmap import LoadedTotem, RunningConfig
 from bot.cluster.corosync.log import CorosyncLog
 from bot.cluster.corosync.log_messages import COROSYNC_MESSAGES
-from bot.cluster.health import corosync_log
-from bot.cluster.health.corosync_log import Args, LineCount
+from bot.cluster.health.corosync import log_report as corosync_log
+from bot.cluster.health.corosync.log_report import Args, LineCount
 from bot.cluster.parsing.journal import LogLine
 from bot.core.action import CommandResult, NoArgs, ParseError, PerNode, Report, Severity
 from bot.core.i18n import Text, UserError, verbatim

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from bot.actions.corosync._restore import RESTORE
+from bot.actions.corosync.restore import RESTORE
 from bot.actions.corosync.service import restart, start
 from bot.cluster.host.identity import CONF
 from bot.cluster.host.leftovers import KEY

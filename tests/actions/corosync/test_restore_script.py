@@ -4,10 +4,10 @@ import shutil
 
 import pytest
 
-from bot.actions.corosync._restore.steps import _SCRIPT, MARKER
+from bot.actions.corosync.restore.steps import _SCRIPT, MARKER
 from bot.cluster.host.identity import CONF
 from bot.cluster.host.leftovers import KEY
-from bot.cluster.quorum._fingerprints import Fingerprints, hash_text
+from bot.cluster.quorum.fingerprints import Fingerprints, hash_text
 from bot.core.step_ticket import NODE_STATE_DIR
 from tests.support.script_sandbox import Sandbox
 

@@ -7,7 +7,7 @@ import pytest
 
 from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
 from bot.cluster.host.shutdown_jobs import ShutdownJobs
-from bot.cluster.quorum._fingerprints import Fingerprints
+from bot.cluster.quorum.fingerprints import Fingerprints
 from bot.core.action import Severity
 from tests.actions.daemon.test_restart import stopped, swap
 from tests.actions.daemon.test_start import ALL, edited, journal

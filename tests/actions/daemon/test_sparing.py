@@ -2,7 +2,7 @@
 
 import pytest
 
-from bot.cluster.host._bystanders import Bystanders
+from bot.cluster.host.bystanders import Bystanders
 from tests.actions.daemon.test_start import edited, prints
 from tests.actions.patch_day.harness import PLAIN, codes
 

@@ -7,7 +7,7 @@ import pytest
 
 from bot.approvals.requirements import ANYONE, REQUESTER
 from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
-from bot.cluster.host._cluster_units import STARTABLE, ClusterUnits, StrayFiles
+from bot.cluster.host.cluster_units import STARTABLE, ClusterUnits, StrayFiles
 from bot.cluster.host.daemon_log import DaemonLog
 from bot.commands.parser import parse
 from bot.commands.policy import Rule, authorize, requirements_for

@@ -7,7 +7,7 @@ import pytest
 
 from bot.actions.diagnose.report import _headline
 from bot.cli.check import check_reads
-from bot.cluster.health import corosync
+from bot.cluster.health.corosync import service as corosync
 from bot.cluster.health.evidence import symptom_codes
 from bot.cluster.host.services import Daemons
 from bot.commands.gather import FactCollector

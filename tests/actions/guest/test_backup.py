@@ -13,7 +13,7 @@ from bot.approvals.request import Progress, State
 from bot.approvals.requirements import ApproverQuota
 from bot.cluster.backups.jobs import parse_arguments
 from bot.cluster.pve.tasks import BackupJobs
-from bot.commands._routine import is_routine
+from bot.commands.routine import is_routine
 from bot.core.action import CommandResult
 from bot.core.units import SECOND_US
 from bot.demo.cluster.model import pmxcfs

@@ -7,8 +7,8 @@ import pytest
 from bot.actions.guest import scripts
 from bot.cluster.ha.requests import SetState
 from bot.cluster.operations.ha_effects import _read_requests
-from bot.commands._routine import is_routine
 from bot.commands.planner import stale_reason
+from bot.commands.routine import is_routine
 from bot.commands.step_commands import main_commands
 from bot.core.action import Severity
 from bot.demo.cluster.handlers import ha

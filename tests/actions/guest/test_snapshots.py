@@ -7,7 +7,7 @@ import pytest
 from bot.cluster.pve.guest_snapshots import GuestSnapshots
 from bot.cluster.pve.resources import Resources
 from bot.cluster.pve.snapshot_support import VolumeSnapshots
-from bot.commands import _routine
+from bot.commands import routine
 from bot.commands.planner import stale_reason
 from bot.core.action import Severity
 from bot.core.plan import Risk
@@ -69,7 +69,7 @@ def findings(plan):
 
 
 def is_routine(plan):
-    return _routine.is_routine(_routine.with_verdict(plan, None, None))
+    return routine.is_routine(routine.with_verdict(plan, None, None))
 
 
 def staleness(day, proposal):

@@ -5,7 +5,7 @@ from dataclasses import replace
 
 import pytest
 
-from bot.cluster.packages._efi_boot import EfiBoot
+from bot.cluster.packages.efi_boot import EfiBoot
 from bot.core.action import Severity
 from bot.demo.cluster.model.packages import KERNEL_PACKAGE, NEW_KERNEL, OLD_KERNEL
 from tests.actions.patch_day.harness import PatchDay, codes

@@ -3,7 +3,7 @@
 import pytest
 
 from bot.cluster.corosync.log import CorosyncLog
-from bot.cluster.health.corosync_log import check_logs
+from bot.cluster.health.corosync.log_report import check_logs
 from bot.cluster.parsing.journal import LogLine
 
 START = "[MAIN  ] Corosync Cluster Engine 3.1.9 starting up"

@@ -8,9 +8,9 @@ import pytest
 
 from bot.actions import status
 from bot.cluster.health import registry
-from bot.cluster.health.backups import FactsWithBackups
 from bot.cluster.health.coverage import CHECKS as TOPICS
 from bot.cluster.health.facts import quick_followups
+from bot.cluster.health.guests.backups import FactsWithBackups
 from bot.cluster.packages.last_install import LastInstall
 from bot.cluster.pve.replication import ReplicationJob
 from bot.cluster.pve.usage import ClusterUsage

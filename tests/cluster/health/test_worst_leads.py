@@ -10,13 +10,13 @@ from bot.cluster.health import registry
 from bot.cluster.health.causes import RULES, group_by_cause
 from bot.cluster.health.evidence import is_not_broken_yet
 from bot.cluster.health.headlines import lead_with_cause
-from bot.cluster.pveceph._harm import DATA_AT_RISK, HOUSEKEEPING, SERVICE_AT_RISK
+from bot.cluster.pveceph.harm import DATA_AT_RISK, HOUSEKEEPING, SERVICE_AT_RISK
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import NOT_QUERIED, Brief, Finding, Report, Severity, Subject
 from bot.core.i18n import verbatim
 from bot.services.monitoring import snapshot
-from bot.services.monitoring._outage_alert import follow_outage
 from bot.services.monitoring.incidents import MonitorState, update_incidents
+from bot.services.monitoring.outage_alert import follow_outage
 from bot.slack.outbound.incidents import render_incident
 from bot.slack.views.brief import render_brief
 

@@ -4,8 +4,8 @@ from dataclasses import replace
 
 import pytest
 
-from bot.cluster.packages._efi_boot import EfiBoot
-from bot.cluster.packages._loader_check import check_loader
+from bot.cluster.packages.efi_boot import EfiBoot
+from bot.cluster.packages.loader_check import check_loader
 from bot.cluster.packages.transaction import PackageChange
 from bot.core.action import ParseError, PerNode, Severity
 from bot.core.i18n import verbatim

@@ -7,7 +7,7 @@ from uuid import UUID
 
 import pytest
 
-from bot.cluster.packages._efi_boot import EfiBoot
+from bot.cluster.packages.efi_boot import EfiBoot
 from bot.core.action import CommandResult
 from tests.support.script_sandbox import Sandbox
 

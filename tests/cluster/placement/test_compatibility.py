@@ -5,14 +5,14 @@ import re
 
 import pytest
 
-from bot.cluster.host._ovs_bridges import OvsBridges
 from bot.cluster.host.bridges import Bridges, format_vlans
 from bot.cluster.host.kernel_log import KernelLog
+from bot.cluster.host.ovs_bridges import OvsBridges
 from bot.cluster.impact.targets import NO_BRIDGE, Target
 from bot.cluster.packages.transaction import PendingUpgrade
 from bot.cluster.placement.risks import FAULTS_LOGGED
-from bot.cluster.pve._raw_options import RawOptions
 from bot.cluster.pve.machines import Machine, MachinePins, QemuPackages, RunningMachines
+from bot.cluster.pve.raw_options import RawOptions
 from bot.core.action import CommandResult, ParseError
 from tests.actions.evacuate.helpers import check, gather_facts
 from tests.actions.evacuate.test_checks import guest_targets

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from bot.cluster.placement._newer_disks import DiskEvidence
+from bot.cluster.placement.newer_disks import DiskEvidence
 from bot.cluster.pve.datasets import ZfsDatasets
 from bot.cluster.pve.replicas import ReplicaSnapshots
 from bot.cluster.pve.replication import ReplicationJob, ReplicationStates

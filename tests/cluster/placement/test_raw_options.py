@@ -3,7 +3,7 @@
 import pytest
 
 from bot.cluster.host.hardware import Processor
-from bot.cluster.pve._raw_options import RawOptions, _RawNeeds
+from bot.cluster.pve.raw_options import RawOptions, _RawNeeds
 from tests.actions.evacuate.test_checks import guest_targets
 from tests.actions.impact.site import CONTAINER, Site
 from tests.cluster.placement import test_reads

@@ -8,7 +8,7 @@ import pytest
 from bot.cluster.changes.guards import build_guard
 from bot.cluster.pve.ceph import Ceph
 from bot.cluster.pveceph import scripts, shutdown, steps
-from bot.cluster.pveceph._down_daemons import DownDaemons, check_daemons_up
+from bot.cluster.pveceph.down_daemons import DownDaemons, check_daemons_up
 from bot.cluster.pveceph.health import CephStatus
 from bot.cluster.pveceph.maps import CephOsdMap
 from bot.cluster.pveceph.shutdown import CephNode, Facts

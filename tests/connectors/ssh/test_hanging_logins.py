@@ -14,10 +14,10 @@ from bot.cluster.ha.status import Lrms
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.connectors.ssh import messages, persistent
-from bot.connectors.ssh._heartbeat import NodeHeartbeat
 from bot.connectors.ssh._login_limiter import LoginLimiter
 from bot.connectors.ssh._peer_progress import observe_peers
 from bot.connectors.ssh.batch import PendingRead
+from bot.connectors.ssh.heartbeat import NodeHeartbeat
 from bot.connectors.ssh.login import Login
 from bot.connectors.ssh.persistent import PersistentConnection
 from bot.core.action import CommandResult, NodeUnreachableError
@@ -176,7 +176,7 @@ def test_first_login_gets_its_configured_time(server):
 
 
 def test_long_login_timeout_does_not_delay_the_loss_of_a_frozen_node(server, monkeypatch):
-    monkeypatch.setattr("bot.connectors.ssh._heartbeat._PING_TIMEOUT_S", 0.05)
+    monkeypatch.setattr("bot.connectors.ssh.heartbeat._PING_TIMEOUT_S", 0.05)
     with ThreadPoolExecutor() as threads, closing(Node(server, auth_timeout_s=60)) as node:
         assert node.read() == "ok"
         node.is_frozen = True

@@ -10,7 +10,7 @@ from unittest.mock import Mock
 import pytest
 
 from bot.connectors.ssh import messages
-from bot.connectors.ssh._heartbeat import ClusterHeartbeat, NodeHeartbeat
+from bot.connectors.ssh.heartbeat import ClusterHeartbeat, NodeHeartbeat
 from bot.connectors.ssh.login import Login
 from bot.connectors.ssh.persistent import PersistentConnection
 from bot.core.action import RemoteCommand

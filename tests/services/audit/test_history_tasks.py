@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from bot.cluster._task_records.evidence import SCOPE_PREFIX, TaskMarkers
 from bot.cluster.pve.task_history import TaskHistory
+from bot.cluster.task_records.evidence import SCOPE_PREFIX, TaskMarkers
 from bot.commands.processor import Cluster
 from bot.core.action import CommandResult, NodeUnreachableError
 from bot.core.i18n import verbatim
@@ -16,9 +16,9 @@ from bot.core.step_ticket import unit_name
 from bot.core.units import SECOND_US
 from bot.ledger.history import HistoryQuery
 from bot.ledger.query import AuditQuery
-from bot.services.audit._history_task_rows import slack_report
-from bot.services.audit._history_tasks import read_tasks
 from bot.services.audit.history_filters import HistorySearch
+from bot.services.audit.history_task_rows import slack_report
+from bot.services.audit.history_tasks import read_tasks
 from bot.services.audit.listing import DisplayContext
 
 RECORDING = Path(__file__).parents[2] / "data/tasks/who-stopped.json"
@@ -145,7 +145,7 @@ def test_filters(nodes):
 @pytest.mark.parametrize("most_examined", [3, 150])
 def test_pages_lose_and_repeat_nothing(nodes, monkeypatch, most_examined):
     whole = actors(history(nodes, node="pve02"))
-    monkeypatch.setattr("bot.cluster._task_records.facts._MAX_EXAMINED", most_examined)
+    monkeypatch.setattr("bot.cluster.task_records.facts._MAX_EXAMINED", most_examined)
     report = history(nodes, node="pve02", limit=2)
     paged = actors(report)
     while older_s := report.data["proxmox_tasks"]["older_s"]:

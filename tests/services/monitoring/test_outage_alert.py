@@ -11,7 +11,6 @@ from bot.core.bmc import BmcEvent, BmcState, Power
 from bot.core.i18n import UserError, verbatim
 from bot.core.timeparse import format_timestamp
 from bot.core.units import MINUTE_US
-from bot.services.monitoring._outage_alert import follow_outage
 from bot.services.monitoring.incidents import (
     Incident,
     IncidentEntry,
@@ -21,6 +20,7 @@ from bot.services.monitoring.incidents import (
     transition_events,
     update_incidents,
 )
+from bot.services.monitoring.outage_alert import follow_outage
 from bot.slack.outbound.incidents import render_incident
 from tests.conftest import NOON_US
 from tests.demo.request_cards import blocks_text

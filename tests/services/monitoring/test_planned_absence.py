@@ -10,7 +10,7 @@ import pytest
 
 from bot.app.factories.approvals import with_local_handlers
 from bot.approvals.request import Trigger
-from bot.cluster.health import absence
+from bot.cluster.health.nodes import absence
 from bot.commands.gather import FactCollector
 from bot.connectors.ssh import messages
 from bot.core.action import PerNode, Severity

@@ -8,8 +8,8 @@ from bot.cluster.pve.task_activity import RecentTasks
 from bot.cluster.pve.task_history import DIRECTORY
 from bot.commands.processor import Cluster
 from bot.core.action import Severity
+from tests.cluster.health.storage.test_zfs_data_errors import recorded, tank
 from tests.cluster.health.test_registry import ZFS
-from tests.cluster.health.test_zfs_data_errors import recorded, tank
 from tests.field.node import NOW
 from tests.field.player import FieldNodes
 from tests.services.monitoring.test_health_monitor import PROD, MonitorHarness

@@ -9,8 +9,8 @@ from bot.approvals.messages import InteractionType
 from bot.approvals.repository import QueueEntry
 from bot.approvals.request import Progress, State
 from bot.cli.do import describe_stage, exit_code_of
-from bot.commands.rollout_format import describe_window, list_nodes
-from bot.commands.rollout_status import describe_activity, rollout_data
+from bot.commands.rollout.format import describe_window, list_nodes
+from bot.commands.rollout.status import describe_activity, rollout_data
 from bot.core.action import Finding, Severity
 from bot.core.i18n import verbatim
 from bot.core.rollout import GuestImpact

@@ -8,8 +8,8 @@ import pytest
 from bot.cluster.measures import OpenMeasures, Origin, PowerOff
 from bot.commands.processor import Cluster
 from bot.core.plan import Host
-from bot.services._cluster_records import ClusterRecords
 from bot.services.clock import now_us
+from bot.services.cluster_records import ClusterRecords
 from bot.store import SqlRequestRepository
 
 

@@ -6,8 +6,8 @@ from dataclasses import dataclass, field
 
 from bot.actions.certs.facts import Facts as CertificateFacts
 from bot.actions.certs.facts import current_votes
-from bot.cluster._failures.tasks import FailureFacts
 from bot.cluster.certs.acme import AcmeAccounts, AcmePlugins, NodeAcme
+from bot.cluster.task_failures.tasks import FailureFacts
 from bot.core.action import Json, PerNode, Votes
 from bot.core.names import NodeName
 

@@ -8,9 +8,9 @@ from dataclasses import dataclass
 from bot.actions.certs import messages
 from bot.actions.certs.acme.domain import format_domains
 from bot.actions.certs.status import format_date
-from bot.cluster.certs._faults import describe_fault
 from bot.cluster.certs.acme import STANDALONE, AcmeAccounts, AcmePlugins, NodeAcme
 from bot.cluster.certs.facts import CUSTOM, Certificates
+from bot.cluster.certs.faults import describe_fault
 from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.parsing.results import no_answer_finding
 from bot.core.action import Finding, Json, NoArgs, PerNode, Report, Severity, Table

@@ -12,11 +12,11 @@ from bot.actions.certs.acme.domain import format_domains
 from bot.actions.certs.acme.facts import Facts, acme_preconditions
 from bot.actions.certs.facts import current_votes
 from bot.actions.certs.status import format_date
-from bot.cluster._failures.findings import quote_failures
 from bot.cluster.certs.acme import DIGEST_COMMAND
 from bot.cluster.certs.facts import CUSTOM
 from bot.cluster.changes import guards
-from bot.cluster.health._renewals import REPAIR_FIRST, failed_orders
+from bot.cluster.health.nodes.renewals import REPAIR_FIRST, failed_orders
+from bot.cluster.task_failures.findings import quote_failures
 from bot.core.action import Finding, Json, Report, Severity, Step, Votes, blocker
 from bot.core.i18n import Text, suggest
 from bot.core.names import NodeName

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from bot.actions.corosync.service import restart, start, stop
-from bot.actions.corosync.service._replication import StartArgs
+from bot.actions.corosync.service.replication import StartArgs
 from bot.cluster.operations.corosync_service.facts import Args, Facts, RestartArgs
-from bot.cluster.quorum._qnetd_choice import rival_power_reads
+from bot.cluster.quorum.qnetd_choice import rival_power_reads
 from bot.core.action import Change, Subcommand, change_from_module
 from bot.core.i18n import Text
 

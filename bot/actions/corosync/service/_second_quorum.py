@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bot.cluster.changes._recorded_harm import check_outdated_quorum, check_unseen_quorum
 from bot.cluster.changes.absence import address_probes
+from bot.cluster.changes.recorded_harm import check_outdated_quorum, check_unseen_quorum
 from bot.cluster.operations.corosync_service.facts import Args, Facts
-from bot.cluster.quorum._outdated import check_early_start
 from bot.cluster.quorum.forced import can_gain_quorum
+from bot.cluster.quorum.outdated import check_early_start
 from bot.core.action import Finding, FollowupReads, blocker
 from bot.core.i18n import Text
 

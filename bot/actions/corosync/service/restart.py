@@ -13,8 +13,8 @@ from bot.cluster.ha.watchdog import check_left_disarmed
 from bot.cluster.operations.corosync_service import checks, messages
 from bot.cluster.operations.corosync_service.facts import Facts, RestartArgs
 from bot.cluster.operations.corosync_service.guards import before_restart
-from bot.cluster.quorum._rival_check import require_no_rivals
 from bot.cluster.quorum.quorumtool import QuorumView
+from bot.cluster.quorum.rival_check import require_no_rivals
 from bot.cluster.quorum.votes import as_votes
 from bot.core.action import Finding, Json, Report, Severity, Step, Votes, blocker
 from bot.core.i18n import Text

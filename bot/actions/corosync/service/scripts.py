@@ -9,7 +9,7 @@ from bot.cluster.changes.guards import STATUS_FUNCTIONS
 from bot.cluster.ha.disarm_script import DISARM_FUNCTIONS, FREEZE, KEEP, MAX_HA_WAIT_S, WAIT_ARMED_FUNCTIONS
 from bot.cluster.host.identity import CONF
 from bot.cluster.host.shell_retry import RETRY_FOR
-from bot.core._script_files import load_script
+from bot.core.script_files import load_script
 
 RESTARTED_MARKER, STARTED_MARKER = "is back in the ring", "corosync runs"
 RESTART_COMMAND, START_COMMAND = "systemctl restart corosync", "systemctl start corosync"

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from bot.actions.corosync.service import _replication, _second_quorum, scripts
+from bot.actions.corosync.service import _second_quorum, replication, scripts
 from bot.actions.corosync.service.table import node_table, report_data
-from bot.cluster.changes._return_offers import offer_return
+from bot.cluster.changes.return_offers import offer_return
 from bot.cluster.conf.files import config_version
 from bot.cluster.conf.lint.engine import lint
 from bot.cluster.conf.model import CorosyncConf
@@ -18,11 +18,11 @@ from bot.cluster.operations.corosync_service.checks import LINT_ERROR
 from bot.cluster.operations.corosync_service.facts import Args, Facts
 from bot.cluster.operations.corosync_service.guards import before_start
 from bot.cluster.quorum import qdevice_votes
-from bot.cluster.quorum._fingerprints import Fingerprints
-from bot.cluster.quorum._qnetd_choice import rivals_with
-from bot.cluster.quorum._restore_offer import RESTORE, restore_command, with_restore_offer
-from bot.cluster.quorum._rival_check import advise_on_rivals
+from bot.cluster.quorum.fingerprints import Fingerprints
+from bot.cluster.quorum.qnetd_choice import rivals_with
 from bot.cluster.quorum.quorumtool import QuorumView
+from bot.cluster.quorum.restore_offer import RESTORE, restore_command, with_restore_offer
+from bot.cluster.quorum.rival_check import advise_on_rivals
 from bot.cluster.quorum.votes import (
     as_votes,
     count_tolerated_failures,
@@ -43,7 +43,7 @@ _DEFAULT_QNETD_PORT = 5403  # corosync-qdevice(8)
 
 
 def followup_reads(args: Args, facts: Facts) -> FollowupReads:
-    reads = {**_second_quorum.followup_reads(args, facts), **_replication.followup_reads(args, facts)}
+    reads = {**_second_quorum.followup_reads(args, facts), **replication.followup_reads(args, facts)}
     if facts.views.measures.missed:  # a silent node that has power may be waiting for this vote
         reads["rival_power"] = facts.views.bmc_reads()
     port = _qnetd_port(facts)
@@ -168,10 +168,10 @@ def check(args: Args, facts: Facts) -> list[Finding]:
         *checks.require_conf_facts(node, facts.change),
         *checks.check_no_pending_change(facts),
         *_second_quorum.check(args, facts),
-        *_replication.check(args, facts),
+        *replication.check(args, facts),
         *_notes(args, facts),
     ]
-    if isinstance(args, _replication.StartArgs):
+    if isinstance(args, replication.StartArgs):
         return overrides.with_offer(findings, "corosync start", args)
     return findings
 

@@ -19,9 +19,9 @@ from bot.cluster.operations.corosync_service import checks, messages
 from bot.cluster.operations.corosync_service.facts import Args, Facts
 from bot.cluster.operations.corosync_service.guards import before_stop
 from bot.cluster.operations.replication_jobs import CHECK_BOOT
-from bot.cluster.quorum._outdated import advise_way_back, find_own_recovery
-from bot.cluster.quorum._rival_check import require_no_rivals
+from bot.cluster.quorum.outdated import advise_way_back, find_own_recovery
 from bot.cluster.quorum.quorumtool import QuorumView
+from bot.cluster.quorum.rival_check import require_no_rivals
 from bot.cluster.quorum.votes import as_votes, votes_without
 from bot.core.action import Finding, Json, Report, Severity, Step, Votes, blocker
 from bot.core.i18n import Text

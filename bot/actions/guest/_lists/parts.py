@@ -10,9 +10,9 @@ from typing import Any
 
 from bot.actions.guest.facts import Args, Facts, Selected, select
 from bot.cluster.pve.guest_selector import GuestList, GuestSelector
-from bot.core._keyed_reads import KEY_MARK, answers_for
 from bot.core.action import AnySubcommand, ApprovedPreconditions, Change, Finding, FollowupReads, Json, Step
 from bot.core.i18n import UserError
+from bot.core.keyed_reads import KEY_MARK, answers_for
 
 LIST_KEY = "guest_list"  # the precondition that holds each guest's own, in the order of the steps
 STEP_COUNT_KEY = "step_count"

@@ -11,8 +11,8 @@ from bot.actions.guest._lists.parts import STEP_COUNT_KEY, GuestPart, approved_g
 from bot.actions.guest._lists.request import ListRequest
 from bot.actions.guest.facts import Facts
 from bot.cluster.pve.guest_selector import guest_type
-from bot.core._guest_label import guest_label
 from bot.core.action import Finding, Json, Report, Severity
+from bot.core.guest_label import guest_label
 from bot.core.i18n import Text, suggest
 from bot.core.introspect import format_line
 

@@ -1,4 +1,4 @@
-"""The checks of `guest backup`. Each warning but one, which `commands/_routine.py` lists, needs a second person."""
+"""The checks of `guest backup`. Each warning but one, which `commands/routine.py` lists, needs a second person."""
 
 from __future__ import annotations
 

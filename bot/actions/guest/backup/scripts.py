@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from bot.cluster.operations.reboot.guests.scripts import OWN_SCOPE
 from bot.cluster.pve.task_history import DIRECTORY
-from bot.core._script_files import load_script
+from bot.core.script_files import load_script
 
 START_NAME, ARCHIVES_NAME = "start-backup", "guest-archives"
 MARKER = "manual backup by pve-cluster-bot"

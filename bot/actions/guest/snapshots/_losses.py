@@ -8,9 +8,9 @@ from bot.actions.guest.snapshots.facts import GuestWithSnapshots
 from bot.cluster.backups.facts import BackupFacts
 from bot.cluster.backups.latest import latest_backup
 from bot.cluster.pve.guest_snapshots import Snapshot
-from bot.core._guest_label import guest_label
 from bot.core.action import Finding, Severity
 from bot.core.ages import format_age
+from bot.core.guest_label import guest_label
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import truncate
 

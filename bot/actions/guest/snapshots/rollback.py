@@ -18,14 +18,14 @@ from bot.cluster.backups import facts as backups
 from bot.cluster.backups.facts import BackupFacts
 from bot.cluster.changes.guards import require_output
 from bot.cluster.ha.status import ERROR
-from bot.cluster.operations._sync_job import sync_job_step
 from bot.cluster.operations.evacuate import refusals
 from bot.cluster.operations.evacuate.plan import replication_wait
 from bot.cluster.operations.maintenance.impact import format_list
 from bot.cluster.operations.reboot.guests import steps
 from bot.cluster.operations.rollback import ROLLBACK_COMMAND, ROLLBACK_NAME, rollback_argv
-from bot.cluster.placement._ha_moves import check_ha_moves
+from bot.cluster.operations.sync_job import sync_job_step
 from bot.cluster.placement.checks import check_balancer
+from bot.cluster.placement.ha_moves import check_ha_moves
 from bot.cluster.pve import protected
 from bot.cluster.pve.guest_snapshots import Snapshot
 from bot.cluster.pve.replication import ReplicationJob

@@ -7,8 +7,8 @@ from typing import Any
 
 from bot.cluster.changes.create.facts import Args, Facts, link_addresses, planned_links
 from bot.cluster.host import name_repair
-from bot.cluster.host._repair_advice import START_PMXCFS_FIRST
 from bot.cluster.host.leftovers import KEY
+from bot.cluster.host.repair_advice import START_PMXCFS_FIRST
 from bot.cluster.links import preflight
 from bot.cluster.links.args import host_to_enroll, links_from_args
 from bot.cluster.quorum.views import format_by_value

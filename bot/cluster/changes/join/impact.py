@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from bot.cluster.certs import _faults
+from bot.cluster.certs import faults
 from bot.cluster.certs.facts import CUSTOM
 from bot.cluster.changes.conf_update import OFFLINE_NODE_OUTDATED
 from bot.cluster.changes.join.state import JoinState, votes_after_join
@@ -65,7 +65,7 @@ def _warn_lost_certificate(joining: JoinState) -> Iterator[Finding]:
     certificates = joining.facts.certificates.by_node.get(joining.new_node)
     if certificates is None:
         return
-    for custom in filter(None, (certificates.by_file.get(CUSTOM), _faults.external_certificate(certificates))):
+    for custom in filter(None, (certificates.by_file.get(CUSTOM), faults.external_certificate(certificates))):
         values = {"node": joining.new_node, "file": custom.file, "issuer": custom.issuer}
         yield Finding(Severity.WARNING, _CERTIFICATE_LOST.format(**values), _KEEP_CERTIFICATE)
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from bot.cluster.certs import ca_checks
-from bot.cluster.host._repair_advice import START_PMXCFS_FIRST
+from bot.cluster.host.repair_advice import START_PMXCFS_FIRST
 from bot.cluster.links import preflight
 from bot.core.action import Finding, PerNode, blocker
 from bot.core.i18n import Text

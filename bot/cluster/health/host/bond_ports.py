@@ -9,13 +9,13 @@ from typing import ClassVar, Self
 
 from bot.cluster.health.declaration import InRollout, declare_per_node
 from bot.cluster.health.facts import Facts, failed_pairs, link_interfaces
-from bot.cluster.health.nodes import STARTUP_S
+from bot.cluster.health.nodes.basics import STARTUP_S
 from bot.cluster.packages.sections import build_read, match_line, split_sections
-from bot.cluster.parsing._perl_read import perl_read
-from bot.core._script_files import load_script
+from bot.cluster.parsing.perl_read import perl_read
 from bot.core.action import CommandResult, Finding, Severity
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
+from bot.core.script_files import load_script
 
 _PROC = "/proc/net/bonding"
 # Prints "BOND auto|manual linux|ovs PORT…" for each bond in the configuration.

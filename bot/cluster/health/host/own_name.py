@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bot.cluster._node_faults import RENAMED, FaultEvidence
 from bot.cluster.health.declaration import Alert, InRollout, InStatus, Topic, declare
 from bot.cluster.health.facts import Facts
+from bot.cluster.node_faults import RENAMED, FaultEvidence
 from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text
 

@@ -21,7 +21,7 @@ from bot.cluster.corosync.loaded_conf import (
 from bot.cluster.host.leftovers import KEY
 from bot.cluster.operations.corosync_service import messages
 from bot.cluster.operations.corosync_service.facts import Facts
-from bot.cluster.quorum._restore_offer import with_restore_offer
+from bot.cluster.quorum.restore_offer import with_restore_offer
 from bot.cluster.quorum.views import errors_by_node
 from bot.core.action import Finding, ParseError, PerNode, Severity, blocker
 from bot.core.i18n import Text, verbatim

@@ -6,8 +6,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from functools import cached_property
 
-from bot.cluster.changes._ha_overwrites import FailbackFacts
 from bot.cluster.changes.conf_lock import ConfChange
+from bot.cluster.changes.ha_overwrites import FailbackFacts
 from bot.cluster.conf.files import ConfCopies, LocalConf, SharedConf
 from bot.cluster.conf.model import CorosyncConf
 from bot.cluster.corosync.cmap import LoadedTotem
@@ -26,7 +26,7 @@ from bot.cluster.pve.members import Members
 from bot.cluster.pve.replication import Replication
 from bot.cluster.pve.usage import ClusterUsage
 from bot.cluster.pve.writable import Writable
-from bot.cluster.quorum._fingerprints import Fingerprints
+from bot.cluster.quorum.fingerprints import Fingerprints
 from bot.cluster.quorum.quorumtool import Quorum, QuorumView
 from bot.cluster.quorum.views import ClusterViews
 from bot.cluster.quorum.votes import votes_left, weakest_peer_view

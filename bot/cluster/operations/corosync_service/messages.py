@@ -1,6 +1,6 @@
 """Messages shared by `corosync start`, `stop` and `restart`: fixes, fact names and column titles."""
 
-from bot.cluster.host._repair_advice import RESTART_IF_READ_ONLY
+from bot.cluster.host.repair_advice import RESTART_IF_READ_ONLY
 from bot.core.i18n import Text, suggest
 from bot.core.names import NodeName
 

@@ -14,8 +14,8 @@ from bot.cluster.operations.evacuate.messages import format_gib, format_guests, 
 from bot.cluster.operations.evacuate.obstacles import affinity_group, guest_obstacles, would_fail_back
 from bot.cluster.operations.evacuate.placement import MAX_GUESTS, Placement, place_guests
 from bot.cluster.operations.maintenance.impact import format_list
-from bot.cluster.placement import _volumes, risks
 from bot.cluster.placement import checks as fit
+from bot.cluster.placement import risks, volumes
 from bot.cluster.placement.messages import DETAIL as DETAIL  # noqa: PLC0414
 from bot.cluster.placement.transfer import UNKNOWN_SIZE_H, copied_disks, has_replica, unsized_disks
 from bot.cluster.pve import protected
@@ -389,7 +389,7 @@ WHICH_RULES = Text("the HA rules")
 WHICH_STORAGES = Text("the storage config")
 WHICH_JOBS = Text("the replication jobs")
 FIXES = {
-    **_volumes.FIXES,
+    **volumes.FIXES,
     protected.RESTART.code: protected.UNPROTECT,
     refusals.HIBERNATED.code: Text("Resume the VM with qm start {id}, or leave it on {node} with --keep"),
     refusals.CDROM_IN_SNAPSHOT.code: Text(

@@ -20,10 +20,10 @@ from bot.cluster.host.clock import Clock
 from bot.cluster.host.versions import PveVersion
 from bot.cluster.operations import failed_moves
 from bot.cluster.placement import facts as placement
-from bot.cluster.placement._newer_disks import DiskEvidence
 from bot.cluster.placement.facts import PlacementFacts
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.model import ClusterModel
+from bot.cluster.placement.newer_disks import DiskEvidence
 from bot.cluster.pve.args import GuestIds, NodeNames
 from bot.cluster.pve.guest_needs import Disk
 from bot.cluster.pve.members import Members

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from bot.cluster.ha.live_status import READ_HA
-from bot.core._script_files import load_script
 from bot.core.action import NOT_YET
+from bot.core.script_files import load_script
 
 POLL_INTERVAL_S = 2
 _HA_POLL_INTERVAL_S = 0.5

@@ -16,10 +16,10 @@ from bot.cluster.host.versions import PveVersion
 from bot.cluster.operations import failed_moves
 from bot.cluster.operations.maintenance import failback
 from bot.cluster.placement import facts as placement
-from bot.cluster.placement._newer_disks import DiskEvidence
 from bot.cluster.placement.facts import PlacementFacts
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.model import ClusterModel
+from bot.cluster.placement.newer_disks import DiskEvidence
 from bot.cluster.pve.migration import GuestConditions, MoveConditions
 from bot.cluster.pve.migration_settings import MigrationSettings
 from bot.cluster.pve.replication import Replication
@@ -27,7 +27,7 @@ from bot.cluster.pve.resources import Resource, Resources
 from bot.cluster.pve.storages import Storages
 from bot.cluster.pve.task_history import TaskHistory
 from bot.cluster.pveceph import shutdown
-from bot.cluster.pveceph._down_daemons import DownDaemons, down_daemon_reads
+from bot.cluster.pveceph.down_daemons import DownDaemons, down_daemon_reads
 from bot.cluster.pveceph.health import CephStatus
 from bot.core.action import NOT_QUERIED, ApprovedPreconditions, Finding, FollowupReads, PerNode
 from bot.core.names import NodeName, Number

@@ -10,8 +10,8 @@ from bot.cluster.ha.facts import service_id
 from bot.cluster.ha.relocation import would_relocate
 from bot.cluster.ha.status import ERROR, Ha
 from bot.cluster.operations.maintenance.facts import Facts
-from bot.cluster.placement import _volumes, refusals
 from bot.cluster.placement import checks as fit
+from bot.cluster.placement import refusals, volumes
 from bot.cluster.placement.capacity import Intake
 from bot.cluster.placement.guest import Guest, is_seen_running
 from bot.cluster.placement.messages import format_gib
@@ -19,7 +19,7 @@ from bot.cluster.placement.obstacles import departure_obstacles
 from bot.cluster.pve.migration import GuestConditions
 from bot.cluster.pve.resources import QEMU, Resource
 from bot.cluster.pveceph import shutdown
-from bot.cluster.quorum._rival_check import check_rivals
+from bot.cluster.quorum.rival_check import check_rivals
 from bot.cluster.quorum.votes import as_votes, votes_without
 from bot.core.action import Finding, Severity
 from bot.core.i18n import Text
@@ -34,7 +34,7 @@ _SAID_ELSEWHERE = frozenset(
         refusals.MOUNTS,
         refusals.PRECONDITIONS_UNKNOWN,
         refusals.STATE_UNKNOWN,
-        _volumes.IN_USE,
+        volumes.IN_USE,
     )
 )
 

@@ -6,8 +6,8 @@ from collections.abc import Sequence
 
 from bot.cluster.ha.live_status import READ_HA
 from bot.cluster.operations.evacuate.scripts import NOT_STARTED_YET
-from bot.core._script_files import load_script
 from bot.core.action import NOT_YET
+from bot.core.script_files import load_script
 
 DONE_MARKER, ERROR_MARKER = "HA has done it", "HA gave up on"
 IN, OUT, SETTLED = "in", "out", "settled"

@@ -17,7 +17,7 @@ from bot.cluster.pve.onboot import OnBoot, Startup
 from bot.cluster.pve.resources import Resource, Resources
 from bot.cluster.pve.storages import Storages
 from bot.cluster.pve.tasks import Tasks
-from bot.cluster.pveceph._down_daemons import DownDaemons, down_daemon_reads
+from bot.cluster.pveceph.down_daemons import DownDaemons, down_daemon_reads
 from bot.cluster.pveceph.health import CephStatus, cluster_status
 from bot.core.action import (
     NOT_QUERIED,

@@ -8,8 +8,8 @@ from dataclasses import asdict, dataclass, field
 from itertools import groupby
 from typing import Any, Self
 
-from bot.core._guest_label import guest_label
 from bot.core.action import Json
+from bot.core.guest_label import guest_label
 from bot.core.names import NodeName
 
 OUTAGE_KEY = "outage"

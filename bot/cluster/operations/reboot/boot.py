@@ -20,11 +20,11 @@ from bot.cluster.operations.reboot import gates
 from bot.cluster.operations.reboot.gates import Facts
 from bot.cluster.pve.guest_config import NODES_DIR
 from bot.cluster.pve.writable import Writable
-from bot.core._script_files import load_script
 from bot.core.action import NOT_YET, Step
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.preconditions import describe, precondition, with_descriptions
+from bot.core.script_files import load_script
 from bot.core.step_ticket import NODE_STATE_DIR, unit_name
 
 ARM_NAME, WAIT_NAME = "arm-reboot", "wait-boot"

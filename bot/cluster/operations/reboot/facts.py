@@ -20,8 +20,8 @@ from bot.cluster.packages.repositories import SourceOrigins, Subscription
 from bot.cluster.packages.space import PackageSpace, UpgradeSize
 from bot.cluster.packages.transaction import PendingUpgrade
 from bot.cluster.parsing.results import exclude_nodes
-from bot.cluster.placement._newer_disks import DiskEvidence
 from bot.cluster.placement.facts import PlacementFacts
+from bot.cluster.placement.newer_disks import DiskEvidence
 from bot.cluster.pve.config_digest import ConfigDigest
 from bot.cluster.pve.migration import MoveConditions
 from bot.cluster.pve.migration_settings import MigrationSettings
@@ -32,9 +32,9 @@ from bot.cluster.pve.run_record import RunRecord, RunRecords
 from bot.cluster.pve.storages import Storages
 from bot.cluster.pve.task_history import TaskHistory
 from bot.cluster.pveceph import shutdown as ceph
-from bot.cluster.pveceph._down_daemons import DownDaemons, down_daemon_reads
+from bot.cluster.pveceph.down_daemons import DownDaemons, down_daemon_reads
 from bot.cluster.pveceph.health import CephStatus
-from bot.cluster.quorum._qnetd_choice import rival_power_reads
+from bot.cluster.quorum.qnetd_choice import rival_power_reads
 from bot.core.action import NOT_QUERIED, ApprovedPreconditions, FollowupReads, PerNode, ProtectedGuests, followups_in
 from bot.core.bmc import Bmcs
 from bot.core.introspect import project

@@ -29,8 +29,8 @@ from bot.cluster.operations.maintenance.impact import LOSES_QUORUM, format_list
 from bot.cluster.pve.guests import Guests
 from bot.cluster.pve.resources import Resources
 from bot.cluster.pve.tasks import HARMLESS_TYPES, TRANSFER_TYPES, BackupJobs, Tasks
-from bot.cluster.quorum._rival_check import require_no_rivals
 from bot.cluster.quorum.quorumtool import QuorumView
+from bot.cluster.quorum.rival_check import require_no_rivals
 from bot.cluster.quorum.votes import as_votes, predict_reload, votes_without
 from bot.core.action import (
     NOT_QUERIED,

@@ -23,7 +23,7 @@ from bot.cluster.operations.reboot.leftovers import (
 )
 from bot.cluster.packages.overview import describe_node, is_reboot_due, next_boot, next_request, pending_count
 from bot.cluster.pve.run_record import RunRecord
-from bot.cluster.pveceph._down_daemons import check_daemons_up
+from bot.cluster.pveceph.down_daemons import check_daemons_up
 from bot.cluster.quorum.checks import check_qdevice_after_boot
 from bot.core.action import Finding, Json, Report, Severity, Table
 from bot.core.i18n import Text, UserError, suggest

@@ -11,7 +11,7 @@ from bot.cluster.operations.reboot.plan import NodeChange
 from bot.cluster.operations.rollout import survey
 from bot.cluster.operations.rollout.args import Args
 from bot.cluster.operations.rollout.plan import Rollout, RunCheck, selected_nodes
-from bot.cluster.quorum._qnetd_choice import rival_power_reads
+from bot.cluster.quorum.qnetd_choice import rival_power_reads
 from bot.core.action import AnySubcommand, Change, Subcommand
 from bot.core.i18n import Text
 

@@ -14,7 +14,7 @@ from bot.cluster.operations.reboot.guests import drain
 from bot.cluster.operations.reboot.plan import NodeRun
 from bot.cluster.packages import checks as packages
 from bot.cluster.placement import checks as placement
-from bot.cluster.placement._failed_targets import FAILED_BEFORE
+from bot.cluster.placement.failed_targets import FAILED_BEFORE
 from bot.cluster.placement.risks import OLDER_TARGET
 from bot.cluster.pveceph import shutdown as ceph
 from bot.core.action import Finding

@@ -20,7 +20,7 @@ from bot.cluster.pve.migration import GuestConditions, MoveConditions
 from bot.cluster.pve.migration_settings import MigrationSettings
 from bot.cluster.pve.onboot import OnBoot, Startup
 from bot.cluster.pve.resources import Resource, Resources
-from bot.cluster.pveceph._down_daemons import down_daemon_reads
+from bot.cluster.pveceph.down_daemons import down_daemon_reads
 from bot.cluster.pveceph.health import cluster_status
 from bot.cluster.pveceph.shutdown import CephNode
 from bot.core.action import FollowupReads, PerNode, followups_in

@@ -9,7 +9,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from zoneinfo import ZoneInfo
 
-from bot.cluster.health.general import MAX_CLOCK_SKEW_US
+from bot.cluster.health.nodes.general import MAX_CLOCK_SKEW_US
 from bot.cluster.host.clock import Clock
 from bot.cluster.operations.reboot.facts import Facts
 from bot.cluster.operations.rollout.obstacles import HOST_CLOCK, NODE_CLOCK, UNREAD

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from bot.actions.corosync._restore.steps import MARKER
-from bot.cluster.quorum._fingerprints import Fingerprints, hash_text
+from bot.actions.corosync.restore.steps import MARKER
+from bot.cluster.quorum.fingerprints import Fingerprints, hash_text
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.model.state import ClusterState, Service
 from bot.demo.cluster.output import files

@@ -7,7 +7,7 @@ from bot.cluster.certs.facts import CUSTOM
 from bot.demo.cluster.handlers.etc_pve import ROOT
 from bot.demo.cluster.host import Argv, Files, HostContext, ReadHandler
 from bot.demo.cluster.model import pmxcfs
-from bot.demo.cluster.model._cert_files import repair
+from bot.demo.cluster.model.cert_files import repair
 from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.program import PACE, Invocation, ProcessOutput, Program, ProgramExitError, Scripts, single_stage
 

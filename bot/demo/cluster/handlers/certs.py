@@ -12,7 +12,7 @@ from bot.cluster.pve.node_dirs import NodeFiles
 from bot.demo.cluster.handlers import etc_pve
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.model import pmxcfs
-from bot.demo.cluster.model._cert_files import KEY_OF, damage, fault_of, repair
+from bot.demo.cluster.model.cert_files import KEY_OF, damage, fault_of, repair
 from bot.demo.cluster.model.pve import IssuedCert
 from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.program import PACE, Invocation, ProcessOutput, Program, ProgramExitError, Scripts, single_stage

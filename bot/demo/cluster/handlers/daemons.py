@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from bot.cluster.host._bystanders import Bystanders
-from bot.cluster.host._cluster_units import STARTABLE, StrayFiles
+from bot.cluster.host.bystanders import Bystanders
+from bot.cluster.host.cluster_units import STARTABLE, StrayFiles
 from bot.cluster.host.daemon_log import DaemonLog
 from bot.cluster.host.daemon_probe import PORTS, PROBED, DaemonProbe
 from bot.cluster.host.services import PMXCFS

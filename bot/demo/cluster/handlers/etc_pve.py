@@ -7,7 +7,7 @@ from functools import partial
 
 from bot.cluster.certs.facts import CA, CUSTOM, NODE
 from bot.demo.cluster.host import Files, HostContext, ReadHandler
-from bot.demo.cluster.model._cert_files import KEY_OF, fault_of
+from bot.demo.cluster.model.cert_files import KEY_OF, fault_of
 from bot.demo.cluster.model.pve import IssuedCert
 from bot.demo.cluster.output import files
 

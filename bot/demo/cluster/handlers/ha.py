@@ -19,8 +19,8 @@ from bot.demo.cluster.handlers.etc_pve import ROOT
 from bot.demo.cluster.handlers.replication import migrate_disk
 from bot.demo.cluster.host import Argv, Files, HostContext, ReadHandler
 from bot.demo.cluster.model import pmxcfs
-from bot.demo.cluster.model._ha_rules import HaPlacement
 from bot.demo.cluster.model.guest_starts import run_start_task
+from bot.demo.cluster.model.ha_rules import HaPlacement
 from bot.demo.cluster.model.pve import HaManagerState
 from bot.demo.cluster.model.state import ClusterState, Service
 from bot.demo.cluster.output.files import guests, journal_entry

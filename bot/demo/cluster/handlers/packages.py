@@ -6,8 +6,8 @@ from dataclasses import replace
 from typing import Any
 
 from bot.cluster.packages import dpkg, scripts
-from bot.cluster.packages._efi_boot import EfiBoot
 from bot.cluster.packages.boot_path import DKMS_TREE, LIST_BOOT, LIST_DKMS, BootPath
+from bot.cluster.packages.efi_boot import EfiBoot
 from bot.cluster.packages.kernels import NEEDS_REBOOT, Kernels
 from bot.cluster.packages.last_install import REBOOT_MARKER, LastInstall
 from bot.cluster.packages.next_boot import ESP_CHECK_NAME

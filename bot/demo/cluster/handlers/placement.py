@@ -7,9 +7,9 @@ import re
 from bot.cluster.ha.balancer import LoadBalancer
 from bot.cluster.host.guest_support import GuestSupport
 from bot.cluster.host.hardware import Interfaces, Processor
-from bot.cluster.pve._raw_options import RawOptions
 from bot.cluster.pve.firewall import FirewalledGuests
 from bot.cluster.pve.machines import QemuPackages
+from bot.cluster.pve.raw_options import RawOptions
 from bot.cluster.pve.resources import QEMU
 from bot.demo.cluster.handlers.disk import FOLDERS, NODES
 from bot.demo.cluster.handlers.packages import installed_versions

@@ -6,7 +6,7 @@ import re
 from dataclasses import replace
 from functools import lru_cache
 
-from bot.cluster.operations._sync_job import SYNC_NAME
+from bot.cluster.operations.sync_job import SYNC_NAME
 from bot.cluster.parsing.section_config import parse_sections
 from bot.cluster.pve.replication import ReplicationJob
 from bot.core.names import NodeName

@@ -5,10 +5,10 @@ from __future__ import annotations
 import json
 from collections.abc import Iterator
 
-from bot.cluster._task_records.evidence import SCOPE_PREFIX, TaskUnits
 from bot.cluster.pve.task_activity import RecentTasks
 from bot.cluster.pve.task_history import DIRECTORY, ROOT, TaskHistory
 from bot.cluster.pve.task_log import TaskLogTail
+from bot.cluster.task_records.evidence import SCOPE_PREFIX, TaskUnits
 from bot.demo.cluster.handlers import ha
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.program import ProcessOutput

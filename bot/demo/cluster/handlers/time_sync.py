@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from bot.cluster.health.time_sync import TimeSync
+from bot.cluster.health.nodes.time_sync import TimeSync
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.model.state import Service
 from bot.demo.cluster.program import ProcessOutput

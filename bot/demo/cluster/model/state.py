@@ -6,7 +6,7 @@ from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from functools import cached_property
 
-from bot.demo.cluster.model._backup_task import VzdumpTask
+from bot.demo.cluster.model.backup_task import VzdumpTask
 from bot.demo.cluster.model.conf import SimulatedConf
 from bot.demo.cluster.model.disks import Disks
 from bot.demo.cluster.model.layout import MANAGEMENT, Layout

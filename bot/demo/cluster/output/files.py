@@ -8,10 +8,10 @@ from collections.abc import Iterator, Mapping, Sequence
 from urllib.parse import quote
 
 from bot.cluster.links.failover_test import MARKER
-from bot.demo.cluster.model._uptimes import uptime_s
 from bot.demo.cluster.model.conf import SimulatedConf
 from bot.demo.cluster.model.guests import HOST_MEMORY_USED, MEMORY, NODE_CPUS, NODE_MEMORY
 from bot.demo.cluster.model.state import DOWN_MS, ClusterState, Service
+from bot.demo.cluster.model.uptimes import uptime_s
 from bot.demo.cluster.output.cmap import COEFFICIENT_MS
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
-from bot.cluster.certs import _faults, ca_checks
+from bot.cluster.certs import ca_checks, faults
 from bot.cluster.changes.create import checks as create_checks
 from bot.cluster.changes.join import impact, messages
 from bot.cluster.links import preflight
@@ -167,7 +167,7 @@ TOPICS = (
             messages.SECOND_FACTOR,
             messages.NO_CERTIFICATE,
             ca_checks.CA_BROKEN,
-            _faults.CA_KEY_UNUSABLE,
+            faults.CA_KEY_UNUSABLE,
             ca_checks.CA_EXPIRING,
             ca_checks.CA_EXPIRED,
             messages.COPIES_DIFFER,

@@ -19,7 +19,7 @@ from bot.cluster.operations.reboot.args import Args
 from bot.cluster.operations.reboot.guests import steps
 from bot.cluster.operations.reboot.guests.facts import Facts
 from bot.cluster.operations.reboot.guests.status import seen_from
-from bot.cluster.placement import _volumes
+from bot.cluster.placement import volumes
 from bot.cluster.placement.checks import UNCHECKED_CODES, check_return
 from bot.cluster.placement.obstacles import migration_obstacle
 from bot.cluster.placement.start_needs import arrival_obstacle
@@ -48,7 +48,7 @@ _PREVENT_SHUTDOWN = frozenset(
     )
 )
 # The fixes that `evacuate` gives for these do not mention its --keep.
-_SHARED_FIXES = _PREVENT_SHUTDOWN.union(_volumes.FIXES) | {
+_SHARED_FIXES = _PREVENT_SHUTDOWN.union(volumes.FIXES) | {
     text.code
     for text in (
         refusals.PRECONDITIONS_UNKNOWN,

@@ -19,8 +19,8 @@ from bot.cluster.pve.guest_needs import GuestConfigs
 from bot.cluster.pve.onboot import OnBoot, Startup
 from bot.cluster.pve.resources import Resource, Resources
 from bot.cluster.pve.writable import Writable
-from bot.core._fallback_reads import FallbackReads
 from bot.core.action import NOT_QUERIED, ApprovedPreconditions, FollowupReads, PerNode, followups_in
+from bot.core.fallback_reads import FallbackReads
 from bot.core.introspect import project
 from bot.core.names import NodeName
 

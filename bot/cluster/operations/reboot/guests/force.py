@@ -8,7 +8,7 @@ from __future__ import annotations
 from bot.cluster.ha.live_status import READ_HA
 from bot.cluster.operations.evacuate.scripts import SERVICE_STATE, START_TIMEOUT_S
 from bot.cluster.pve.guest_state import GUEST_PID, GUEST_STATUS, IS_STOPPED, QUICK_POLL_S
-from bot.core._script_files import load_script
+from bot.core.script_files import load_script
 
 STOP_NAME, RESET_NAME = "force-guest-off", "reset-vm"
 STOP_COMMAND, RESET_COMMAND = '"$tool" stop "$id"', 'qm reset "$id"'

@@ -24,8 +24,8 @@ from bot.cluster.operations.reboot.guests import steps
 from bot.cluster.operations.reboot.guests.drain import Drain
 from bot.cluster.operations.reboot.guests.facts import Facts
 from bot.cluster.operations.reboot.guests.status import seen_from
-from bot.cluster.placement._ha_moves import check_arrivals
 from bot.cluster.placement.checks import check_return
+from bot.cluster.placement.ha_moves import check_arrivals
 from bot.cluster.placement.risks import OLDER_TARGET
 from bot.cluster.pve import protected
 from bot.cluster.pve.resources import LXC, QEMU, Resource

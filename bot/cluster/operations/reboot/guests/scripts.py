@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from bot.cluster._task_records.evidence import SCOPE_PREFIX
 from bot.cluster.ha.live_status import READ_HA
 from bot.cluster.operations.evacuate.scripts import (
     LOCATE_GUEST,
@@ -12,6 +11,7 @@ from bot.cluster.operations.evacuate.scripts import (
     START_TIMEOUT_S,
 )
 from bot.cluster.pve.guest_state import GUEST_STATUS, HAS_CONFIGS, IS_STOPPED, QUICK_POLL_S
+from bot.cluster.task_records.evidence import SCOPE_PREFIX
 from bot.core.action import NOT_YET
 
 SHUTDOWN_NAME, HA_SHUTDOWN_NAME, START_NAME = "shut-down-guest", "shut-down-ha-guest", "start-guest"

@@ -13,8 +13,8 @@ from bot.cluster.operations.reboot.guests import scripts
 from bot.cluster.operations.reboot.guests.facts import Facts
 from bot.cluster.pve.onboot import Startup
 from bot.cluster.pve.resources import LXC, QEMU, Resource
-from bot.core._guest_label import guest_label
 from bot.core.action import Step
+from bot.core.guest_label import guest_label
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.preconditions import precondition

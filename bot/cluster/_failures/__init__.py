@@ -1,1 +1,0 @@
-"""Failed tasks that no later success has resolved."""

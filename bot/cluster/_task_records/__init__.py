@@ -1,1 +1,0 @@
-"""Who did what according to Proxmox's task lists, for `history`."""

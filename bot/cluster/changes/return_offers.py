@@ -1,0 +1,121 @@
+"""The `return NODE` buttons of reports about a node that awaits its return."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from bot.cluster.changes.ha_overwrites import warn_of_failback
+from bot.cluster.changes.way_back import can_return, next_to_return
+from bot.cluster.ha.arrivals import is_deferred
+from bot.cluster.ha.selection import HaScheduler
+from bot.cluster.measures import DisabledJob
+from bot.cluster.pve.replication import Replication, ReplicationJob
+from bot.cluster.quorum.views import ClusterViews
+from bot.core.action import Finding, Severity, Subject
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+
+
+def leads_to_return(node: NodeName, views: ClusterViews) -> bool:
+    """Return whether the node awaits its return, and is a quorate member or can be booted."""
+    if views.possible_majority:
+        return False
+    if node in views.ring:
+        return views.ring[node].quorate and _has_work(node, views)
+    return can_return(node, views)
+
+
+def _has_work(node: NodeName, views: ClusterViews) -> bool:
+    """Return whether a job can resume or a guest can migrate. Both need the guest, on a member."""
+    if any(host in views.ring for host in _find_hosts(node, views).values()):
+        return True
+    return any(views.ring.keys() >= set(job.ends) for job in _find_other_jobs(node, views))
+
+
+def _find_other_jobs(node: NodeName, views: ClusterViews) -> list[DisabledJob]:
+    """Return the jobs that wait for the node although their guests are back, or never left."""
+    hosts = _find_hosts(node, views)
+    jobs = [job for job in views.measures.disabled_jobs if job.protects == node]
+    return [job for job in jobs if job.has_guest and job.guest not in hosts]
+
+
+def _find_hosts(node: NodeName, views: ClusterViews) -> dict[int, NodeName]:
+    """Return the present node of each guest that was recovered from this one."""
+    hosts = {entry.guest: entry.target for entry in views.measures.recovered_from(node)}
+    return hosts | {disk.guest: disk.home for disk in views.measures.disks_on(node)}
+
+
+def explain_stalled(node: NodeName, views: ClusterViews) -> Iterator[Finding]:
+    """Warn of what `return` cannot finish, with the step that can."""
+    hosts = _find_hosts(node, views)
+    for host in sorted(set(hosts.values()).difference(views.ring)):
+        guests = ", ".join(str(vmid) for vmid in sorted(hosts) if hosts[vmid] == host)
+        yield Finding(Severity.WARNING, _HOST_ABSENT.format(host=host, guests=guests), command=f"impact {host}")
+    for job in _find_other_jobs(node, views):
+        if absent := [end for end in job.ends if end != node and end not in views.ring]:
+            yield Finding(Severity.WARNING, _END_ABSENT.format(job=job.id, node=absent[0]), command="status")
+    if jobs := [job.id for job in views.measures.disabled_jobs if job.protects == node and not job.has_guest]:
+        yield Finding(Severity.WARNING, _NO_GUEST.format(jobs=", ".join(jobs)), _RESTORE_OR_DELETE.format(job=jobs[0]))
+
+
+def find_predecessor(node: NodeName, views: ClusterViews) -> NodeName | None:
+    """Return the node that comes back before this one. Under a forced quorum, they boot one at a time."""
+    first = next_to_return(views) if views.forced and node not in views.ring else None
+    return None if first == node else first
+
+
+def offer_return(
+    node: NodeName, views: ClusterViews, ha: HaScheduler | None = None, replication: Replication | None = None
+) -> Iterator[Finding]:
+    """Yield a note with a button for each form of `return` that has something to do."""
+    if not leads_to_return(node, views):
+        return
+    is_member = node in views.ring
+    subject = Subject((node,))
+    text = (_FINISH if is_member else _BOOT).format(node=node)
+    has_newer_disks = bool(views.measures.disks_on(node))
+    caution = OVERWRITES.format(node=node) if has_newer_disks else None
+    yield Finding(Severity.NOTE, text, caution, command=f"return {node}", subject=subject)
+    if ha and (obstacles := explain_unkept(node, views, ha, replication)):
+        yield from obstacles
+    elif has_newer_disks and (not is_member or guests_without_newer_disks(node, views)):
+        yield Finding(Severity.NOTE, _KEEP_DISKS, command=f"return {node} --keep-disks", subject=subject)
+
+
+def explain_unkept(
+    node: NodeName, views: ClusterViews, ha: HaScheduler, replication: Replication | None = None
+) -> list[Finding]:
+    """Return the warnings about HA for which `return --keep-disks` is refused, each with the command that ends it."""
+    is_quorate = views.best is not None and views.best.quorate
+    if not is_quorate or is_deferred(ha, node):
+        return []
+    pending = _find_pending_jobs(node, ha, replication) if replication and not views.online(node) else []
+    return warn_of_failback(node, views, pending, ha)
+
+
+def _find_pending_jobs(node: NodeName, ha: HaScheduler, replication: Replication) -> list[ReplicationJob]:
+    """Return the jobs of the guests that HA has yet to recover from the node. The record still lacks their disks."""
+    sids = {sid for sid, (host, _) in ha.status.services.items() if host == node}
+    return [job for job in replication.jobs if sids & {f"vm:{job.guest}", f"ct:{job.guest}"}]
+
+
+def guests_without_newer_disks(node: NodeName, views: ClusterViews) -> list[int]:
+    """Return the recovered guests that can go back to the node without overwriting anything."""
+    with_disks = {disk.guest for disk in views.measures.disks_on(node)}
+    reachable = {entry.guest for entry in views.measures.recovered_from(node) if entry.target in views.ring}
+    return sorted(reachable - with_disks)
+
+
+OVERWRITES = Text("Resuming replication overwrites the last writes on {node}, which the recovered guests lack")
+_BOOT = Text("{node} is off. Once it is repaired, it can be returned to service", code="remedy.return")
+_FINISH = Text("The recovery from {node} is not finished").with_code(_BOOT.code)
+_KEEP_DISKS = Text("To save that data first, return the node without replication", code="remedy.return-keep-disks")
+_HOST_ABSENT = Text(
+    "These recovered guests are on {host}, which is no longer a responding member: {guests}", code="return.host-absent"
+)
+_END_ABSENT = Text("Job {job} cannot resume until {node} is back", code="return.job-end-absent")
+_NO_GUEST = Text("The guests of these disabled jobs no longer exist: {jobs}", code="return.job-without-guest")
+_RESTORE_OR_DELETE = Text(
+    "Restore each missing guest under its ID, or delete its job on a node, which keeps the disks: "
+    "`pvesr delete {job} --force`"
+)

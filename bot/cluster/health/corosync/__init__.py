@@ -1,0 +1,1 @@
+"""Checks of corosync: membership, quorum, links and the service itself."""

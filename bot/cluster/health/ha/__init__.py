@@ -1,0 +1,1 @@
+"""Checks of the HA manager: its services, fencing, migrations and recoveries."""

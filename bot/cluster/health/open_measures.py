@@ -1,0 +1,195 @@
+"""Health check for what a recovery has left open. Other checks report a fenced node and a forced quorum."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
+
+from bot.cluster.changes.return_offers import (
+    OVERWRITES,
+    explain_stalled,
+    explain_unkept,
+    find_predecessor,
+    guests_without_newer_disks,
+    leads_to_return,
+)
+from bot.cluster.health.declaration import (
+    EVERYWHERE,
+    NODE,
+    Alert,
+    InRollout,
+    InStatus,
+    Observed,
+    Resolution,
+    Topic,
+    declare,
+)
+from bot.cluster.health.facts import Facts
+from bot.cluster.health.storage.disk_protection import OVERWRITTEN, offer_protection, report_overwrite
+from bot.cluster.packages.summaries import abbreviate
+from bot.core.action import Finding, Severity, Subject
+from bot.core.guest_label import guest_label
+from bot.core.i18n import Text, join_texts
+from bot.core.names import NodeName
+
+RECOVERY = "recovery"
+
+
+def _check(facts: Facts) -> Iterator[Finding]:
+    measures = facts.views.measures
+    if measures.damage and measures.damage.is_settled:
+        yield Finding(Severity.NOTE, _REBUILT.format(damage=measures.damage.describe()))
+    elif measures.damage:
+        yield Finding(Severity.WARNING, _UNREAD.format(why=measures.unread), _CHECK_BY_HAND)
+    elif measures.unread:
+        yield Finding(Severity.NOTE, _UNREAD.format(why=measures.unread))
+    yield from find_overwrites(facts).values()
+    nodes = {disk.node for disk in measures.newer_disks}
+    nodes.update(entry.source for entry in measures.recovered)
+    nodes.update(NodeName(job.protects) for job in measures.disabled_jobs if job.protects)
+    for node in sorted(nodes):
+        warning = _check_replication(facts, node)
+        if warning:
+            yield warning
+        if node in facts.views.ring:
+            yield from _note_guests(facts, node, has_warning=warning is not None)
+
+
+def find_overwrites(facts: Facts) -> dict[str, Finding]:
+    measures = facts.views.measures
+    nodes = sorted({disk.node for disk in measures.overwritten})
+    return {node: finding for node in nodes if (finding := report_overwrite(measures, node))}
+
+
+def find_protection(facts: Facts, node: NodeName) -> Finding | None:
+    """Return the offer to disable the jobs that endanger the node's newer disks, if a member can do that now."""
+    is_writable = any(members.quorate for members in facts.members.by_node.values())
+    return offer_protection(facts.views.measures, node) if is_writable else None
+
+
+def _describe_end(parts: Mapping[str, str], _guests: Sequence[int], observed: Observed) -> Resolution | None:
+    loss = observed.overwritten.get(parts["node"])
+    return Resolution(loss, is_healthy=False) if loss else None
+
+
+def _check_replication(facts: Facts, node: NodeName) -> Finding | None:
+    """Warn of the jobs that a recovery has interrupted. A disabled job that keeps no newer disks is in neither list."""
+    views = facts.views
+    disabled = views.measures.jobs_protecting(node)
+    unsynced = [job for disk in views.measures.disks_on(node) for job in disk.due_jobs]
+    jobs = disabled or unsynced
+    if not jobs:
+        return None
+    text = (_DISABLED if disabled else _UNSYNCED).format(
+        node=node, guests=_name_guests(facts, _guests_of(jobs)), jobs=abbreviate(jobs), n=len(jobs)
+    )
+    warning = Finding(Severity.WARNING, text, subject=Subject((node,), _guests_of([*disabled, *unsynced])))
+    if node not in views.ids:
+        return replace(warning, command="replication")
+    return _with_next_step(warning, facts, node)
+
+
+def _with_next_step(warning: Finding, facts: Facts, node: NodeName) -> Finding:
+    views = facts.views
+    ha_move = next(iter(explain_unkept(node, views, facts.scheduler, facts.replication.any)), None)
+    if ha_move and ha_move.fix:  # `return --keep-disks` would be refused
+        return replace(warning, fix=join_texts((ha_move.text, ha_move.fix), ". "), command=ha_move.command)
+    protection = find_protection(facts, node)
+    if not leads_to_return(node, views) or find_predecessor(node, views):
+        if protection:
+            return replace(warning, fix=protection.fix, command=protection.command)
+        # Otherwise, the finding about a missing node or the quorum has the next step.
+        return replace(
+            warning, fix=next((finding.fix for finding in explain_stalled(node, views) if finding.fix), None)
+        )
+    has_newer_disks = bool(views.measures.disks_on(node))
+    if node in views.ring:
+        advice = [OVERWRITES, _FINISH] if has_newer_disks else [_FINISH]
+        if protection and protection.fix:
+            advice.insert(1, protection.fix)
+        fix = join_texts((part.format(node=node) for part in advice), ". ")
+        return replace(warning, fix=fix, command=f"return {node}")
+    if has_newer_disks:  # the finding about the node offers the plain `return`
+        return replace(warning, fix=_KEEP_DISKS.format(node=node), command=f"return {node} --keep-disks")
+    return warning
+
+
+def _note_guests(facts: Facts, node: NodeName, *, has_warning: bool) -> Iterator[Finding]:
+    views = facts.views
+    command = f"return {node}"
+    guests = sorted(entry.guest for entry in views.measures.recovered_from(node))
+    fix = _MOVE_OR_LEAVE
+    if has_warning and views.measures.disks_on(node):
+        command += " --keep-disks"
+        guests = guests_without_newer_disks(node, views)
+        fix = _MOVE_ONLY_THESE
+    if guests:
+        text = _AWAY.format(node=node, guests=_name_guests(facts, guests))
+        note = Finding(Severity.NOTE, text, subject=Subject((node,), tuple(guests)))
+        is_offered = leads_to_return(node, views) and not explain_unkept(
+            node, views, facts.scheduler, facts.replication.any
+        )
+        yield replace(note, fix=fix.format(node=node), command=command) if is_offered else note
+
+
+def _guests_of(jobs: Sequence[str]) -> tuple[int, ...]:
+    return tuple(sorted({int(job.partition("-")[0]) for job in jobs}))
+
+
+def _name_guests(facts: Facts, vmids: Sequence[int]) -> str:
+    guests = facts.cluster_usage.guests
+    return abbreviate([guest_label(vmid, guests[vmid].name) if vmid in guests else str(vmid) for vmid in vmids])
+
+
+_DISABLED = Text(
+    "Replication of {guests} is still disabled after the recovery from {node} ({n:job|jobs} {jobs})",
+    code="recovery.replication-disabled",
+)
+_UNSYNCED = Text(
+    "Replication of {guests} has not synced since the recovery from {node} ({n:job|jobs} {jobs})",
+    code="recovery.replication-unsynced",
+)
+_AWAY = Text("Guests recovered from {node} are still on other nodes: {guests}", code="recovery.guests-away")
+_UNREAD = Text("Unfinished recoveries were not checked: {why}", code="recovery.not-checked")
+_REBUILT = Text("{damage}. It has been rebuilt from the requests and the nodes", code="recovery.record-rebuilt")
+_CHECK_BY_HAND = Text(
+    "Until all nodes have rejoined or been removed, check for recovered guests yourself before you boot a node or force quorum"
+)
+_LOSS_REMAINS = Text("The newer disks on {node} were overwritten")
+_FINISH = Text("To sync and move the guests back: {suggestion}").suggest("return {node}")
+_KEEP_DISKS = Text("`return` overwrites the last writes on {node}, unless you add `--keep-disks`")
+_MOVE_OR_LEAVE = Text("To move them back: {suggestion}. To leave them there, add `--no-migrate`").suggest(
+    "return {node}"
+)
+_MOVE_ONLY_THESE = Text("To move only these back: {suggestion}").suggest("return {node} --keep-disks")
+
+CHECK = declare(
+    RECOVERY,
+    _check,
+    Topic(
+        RECOVERY,
+        Text("unfinished recoveries"),
+        lambda facts: (facts.replication,),
+        # A failed read on a node never ends an entry of the record.
+        unknown=lambda facts: [EVERYWHERE] if facts.views.measures.unread else [],
+    ),
+    status=InStatus.ALL,
+    rollout=InRollout.IGNORE,  # the placement model refuses the migrations that would overwrite newer disks
+    without_alert=(_AWAY.code, _UNREAD.code, _REBUILT.code),
+    alerts=(
+        Alert(
+            RECOVERY,
+            {NODE: (_DISABLED, _UNSYNCED)},
+            outlasts_node=True,
+            resolved=Text("No replication job is waiting for the return of {node}"),
+            outcome=_describe_end,
+        ),
+        Alert(
+            "overwritten",
+            {NODE: (OVERWRITTEN,)},
+            outlasts_node=True,
+            resolved=_LOSS_REMAINS,
+            outcome=lambda parts, _guests, _observed: Resolution(_LOSS_REMAINS.format(**parts), is_healthy=False),
+        ),
+    ),
+)

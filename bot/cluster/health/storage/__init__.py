@@ -1,0 +1,1 @@
+"""Checks of storages, their pools, and replication between them."""

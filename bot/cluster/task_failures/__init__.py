@@ -1,0 +1,5 @@
+"""Failed tasks that no later success has resolved.
+
+`tasks`, `backups`, the health checks and the alerts all ask here. In `bot.cluster`, `pve.task_excuses` recognizes
+slips, `health.failed_tasks` gives each failure its subject, and `placement.failed_targets` derives the nodes to avoid.
+"""

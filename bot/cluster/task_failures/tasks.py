@@ -1,0 +1,417 @@
+"""Decide whether a failed task is unresolved. `tasks`, `backups`, the health checks, alerts and plans all ask here.
+
+A type that the table of operations does not list is resolved by its own success.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Iterable, Iterator
+from dataclasses import dataclass, field, replace
+from functools import cached_property
+
+from bot.cluster.backups.attempts import Attempt
+from bot.cluster.backups.jobs import VzdumpJobs
+from bot.cluster.packages.repositories import Repositories
+from bot.cluster.parsing.results import select_nodes
+from bot.cluster.pve import task_operations
+from bot.cluster.pve.migration_targets import MigrationTargets
+from bot.cluster.pve.task_excuses import Excuse, find_excuse
+from bot.cluster.pve.task_history import BACKUP, CONSOLE_TYPES, TaskEntry, TaskErrors, TaskHistory, TaskLogs
+from bot.cluster.pve.task_operations import (
+    CREATE,
+    DESTROY,
+    DOWNLOAD,
+    MIGRATE,
+    REBOOT,
+    REFRESH,
+    RESUME,
+    START,
+    STOP,
+)
+from bot.cluster.task_failures import _backup_runs
+from bot.core.action import NOT_QUERIED, FactGroup, FollowupReads, PerNode, followups_in
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+
+DAY_S = 86_400
+_REPORTED_S = 7 * DAY_S
+_COUNTED_S = 15 * DAY_S  # two runs of a weekly job
+_CLOCK_SKEW_S = 5
+_MAX_LOGS, _MAX_BACKUP_LOGS = 40, 30  # per node
+
+_SAME_GOAL = {task_operations.SHUTDOWN: STOP, task_operations.RESET: REBOOT, task_operations.RESTORE: CREATE}
+# The other operations whose success shows that the goal was reached. HA's tasks only file a request.
+_ALSO_RESOLVED_BY = {
+    STOP: (START, REBOOT),
+    REBOOT: (START,),
+    RESUME: (START,),
+    "hastart": (START,),
+    "hastop": (STOP,),
+    "hamigrate": (MIGRATE,),
+}
+_GUEST_ID = re.compile(r"([1-9][0-9]{2,8})(?:-\w+>.*)?")  # a disk that changes its owner has 100-scsi0>101-scsi1
+
+
+def operation_of(task: TaskEntry) -> str:
+    """Return a name that the types with the same goal share."""
+    if task.type in task_operations.HA_REQUESTS:
+        return task.type
+    operation = task_operations.BY_TYPE.get(task.type, task.type)
+    return _SAME_GOAL.get(operation, operation)
+
+
+def guest_of(task: TaskEntry) -> int | None:
+    match = _GUEST_ID.fullmatch(task.id)
+    return int(match[1]) if match and not task.type.startswith("ceph") else None  # an OSD has a number too
+
+
+class _Successes:
+    """The last success of each operation. A guest's counts on any node."""
+
+    def __init__(self, tasks: Iterable[TaskEntry]) -> None:
+        self._last: dict[tuple[str, object], tuple[int, str]] = {}
+        for task in sorted(tasks, key=_order):
+            if not (task.is_running or task.has_failed):
+                self._last[operation_of(task), _object_of(task)] = _order(task)
+
+    def resolve(self, task: TaskEntry) -> bool:
+        """Return whether a later success resolves the task. A backup needs more: the same guests and storage."""
+        operation = operation_of(task)
+        return self._follow(task, (operation, *_ALSO_RESOLVED_BY.get(operation, ())), _object_of(task))
+
+    def replace_guest(self, task: TaskEntry, vmid: int | None) -> bool:
+        """Return whether the guest was destroyed, created or restored after the task."""
+        return self._follow(task, (CREATE, DESTROY), vmid)
+
+    def _follow(self, task: TaskEntry, goals: Iterable[str], object_: object) -> bool:
+        return any(self._last.get((goal, object_), (0, "")) > _order(task) for goal in goals)
+
+
+def _object_of(task: TaskEntry) -> object:
+    # A download is named after its file, so its repetition without a typing error has another ID.
+    return guest_of(task) or (task.node, "" if task.type == DOWNLOAD else task.id)
+
+
+def _order(task: TaskEntry) -> tuple[int, str]:
+    return task.started_s, task.upid
+
+
+@dataclass(frozen=True)
+class TaskFailure:
+    """A failed task. A backup job gives one for each guest that failed.
+
+    Attributes:
+        error: Its status and the cause in its log, masked.
+        storage: The storage concerned, or "".
+        target: The node that a migration failed to reach, or "" if that is unknown.
+        is_of_start: Whether the guest failed to start, be it on the target of a migration.
+        earlier: The UPIDs of the unresolved attempts before it.
+        is_scheduled: Whether it may be a run of a backup job.
+        excuse: Why it is no fault, if it is none.
+        dismissal: Who dismissed it and why, if anyone did.
+    """
+
+    task: TaskEntry
+    error: str
+    age_s: int
+    vmid: int | None = None
+    storage: str = ""
+    is_storage_shared: bool = False
+    target: str = ""
+    is_of_start: bool = False
+    earlier: tuple[str, ...] = ()
+    is_scheduled: bool = False
+    excuse: Excuse | None = None
+    dismissal: Text | None = None
+
+    @property
+    def key(self) -> str:
+        return f"{self.task.upid}{self.vmid or ''}"
+
+    @property
+    def node(self) -> NodeName:
+        return NodeName(self.task.node)
+
+    @property
+    def operation(self) -> str:
+        return operation_of(self.task)
+
+
+@dataclass(frozen=True)
+class FailureFacts(FactGroup):
+    """The nodes' tasks, and the answers to `followup_reads`."""
+
+    history: PerNode[TaskHistory] = field(default_factory=lambda: PerNode({}, {}))
+    logs: PerNode[TaskLogs] = NOT_QUERIED
+    targets: PerNode[MigrationTargets] = NOT_QUERIED
+    job_files: PerNode[VzdumpJobs] = NOT_QUERIED
+    repositories: PerNode[Repositories] = NOT_QUERIED
+
+    def on(self, nodes: Collection[NodeName]) -> FailureFacts:
+        """Keep some nodes. Hosts that share no cluster have unrelated VMIDs."""
+        return replace(self, history=select_nodes(self.history, nodes), logs=select_nodes(self.logs, nodes))
+
+    def followup_reads(self) -> FollowupReads:
+        """Request the logs and the other evidence, for a field named `failures`."""
+        reads = {
+            "logs": self.log_reads(),
+            "targets": self.target_reads(),
+            "job_files": self.job_reads(),
+            "repositories": self.repository_reads(),
+        }
+        return followups_in("failures", reads)
+
+    def job_reads(self) -> dict[NodeName, tuple[str, ...]]:
+        return {NodeName(task.node): VzdumpJobs.ARGV for task in self._failed if task.type == BACKUP}
+
+    def repository_reads(self) -> dict[NodeName, tuple[str, ...]]:
+        refreshes = (task for task in self._failed if operation_of(task) == REFRESH)
+        return {NodeName(task.node): Repositories.ARGV for task in refreshes if not self._successes.resolve(task)}
+
+    def log_reads(self) -> dict[NodeName, tuple[str, ...]]:
+        return {node: TaskLogs.argv(tasks) for node, tasks in self.wanted_logs().items() if tasks}
+
+    def target_reads(self) -> dict[NodeName, tuple[str, ...]]:
+        """Ask for the target of each migration that failed before it started the guest there."""
+        wanted: dict[NodeName, list[TaskEntry]] = {}
+        for task in self._failed:
+            if operation_of(task) == MIGRATE and task.node in self.history.by_node and not self._start_on_target(task):
+                wanted.setdefault(NodeName(task.node), []).append(task)
+        return {node: MigrationTargets.argv(tasks[:_MAX_LOGS]) for node, tasks in wanted.items()}
+
+    def wanted_logs(self) -> dict[NodeName, list[TaskEntry]]:
+        """Select the failures, each kind's latest first, and the backups that may resolve one.
+
+        Of many later backups, the newest are read, and those that follow a failure most closely.
+        """
+        failed_backups = [task for task in self._failed if task.type == BACKUP]
+        wanted = {}
+        for node in self.history.by_node:
+            failed = [task for task in self._failed if task.node == node]
+            latest: dict[tuple[str, str], TaskEntry] = {}
+            for task in failed:
+                latest.setdefault((task.type, task.id), task)
+            tasks = [*dict.fromkeys((*latest.values(), *failed))][:_MAX_LOGS]
+            delays_s = {}
+            for task in self.finished if failed_backups else ():
+                if task.node == node and task.type == BACKUP and (delay_s := _delay_s(task, failed_backups)):
+                    delays_s[task] = delay_s
+            closest = sorted(delays_s, key=delays_s.__getitem__)
+            wanted[node] = [*dict.fromkeys((*tasks, *[*delays_s][:_MAX_BACKUP_LOGS], *closest[:_MAX_BACKUP_LOGS]))]
+        return wanted
+
+    @cached_property
+    def unresolved(self) -> list[TaskFailure]:
+        """The latest unresolved fault of each operation in the last week, newest first, unless it was dismissed."""
+        series: dict[object, list[TaskFailure]] = {}
+        for failure in self.all_failures:
+            if not (failure.excuse or self.is_resolved(failure)):
+                key = failure.operation, failure.vmid or _object_of(failure.task), failure.storage
+                series.setdefault(key, []).append(failure)
+        return [
+            replace(last, earlier=tuple(failure.task.upid for failure in earlier if _repeats(last, failure)))
+            for last, *earlier in series.values()
+            if last.age_s <= self._reported_s and not last.dismissal
+        ]
+
+    @cached_property
+    def failures(self) -> list[TaskFailure]:
+        """The faults of existing guests that nobody has dismissed, resolved or not, newest first."""
+        faults = (failure for failure in self.all_failures if not (failure.excuse or failure.dismissal))
+        return [failure for failure in faults if not self._successes.replace_guest(failure.task, failure.vmid)]
+
+    @cached_property
+    def all_failures(self) -> list[TaskFailure]:
+        """Every failure, newest first. The start on a migration's target is part of the migration."""
+        parts = set(self.starts_on_targets.values())
+        failures: list[TaskFailure] = []
+        for task in self._failed:
+            if task not in parts:
+                failures += map(self._judge, self._interpret(task, self.starts_on_targets.get(task)))
+        return failures
+
+    @cached_property
+    def starts_on_targets(self) -> dict[TaskEntry, TaskEntry | None]:
+        """By failed migration."""
+        return {task: self._start_on_target(task) for task in self._failed if operation_of(task) == MIGRATE}
+
+    @cached_property
+    def finished(self) -> list[TaskEntry]:
+        """The recent tasks of all nodes, newest first."""
+        since_s = self._now_s - max(_COUNTED_S, self._reported_s)
+        tasks = []
+        for history in self.history.by_node.values():
+            tasks += [task for task in history.tasks if task.ended_s and task.ended_s >= since_s]
+        return sorted(filter(self._is_counted, tasks), key=_order, reverse=True)
+
+    def is_resolved(self, failure: TaskFailure) -> bool:
+        """Return whether the task has succeeded since, or its goal was reached in another way."""
+        task = failure.task
+        if self._successes.replace_guest(task, failure.vmid):
+            return True
+        if task.type == BACKUP:
+            return self._is_backed_up(failure, failure.vmid) if failure.vmid else not self.awaited_storages(failure)
+        if task.type == "vzmigrate" and self.has_arrived(failure, failure.target):
+            return True  # a container that fails to start after its migration stays on the target
+        return self._successes.resolve(task) or (failure.operation == REFRESH and self._is_refreshed(failure))
+
+    def awaited_storages(self, failure: TaskFailure) -> set[str]:
+        """Return the storages on which a backup must succeed to resolve a task that failed as a whole."""
+        on_node = (
+            attempt for attempt in self._backups_by_node[failure.node] if attempt.task not in self._excused_tasks
+        )
+        later = [attempt for attempt in on_node if _order(attempt.task) > _order(failure.task)]
+        return _backup_runs.find_awaited_storages(self._backups[failure.task], later, self._job_storages(failure) or ())
+
+    @cached_property
+    def backups_by_guest(self) -> dict[int, list[Attempt]]:
+        """The backups on any node that are known to concern each guest, newest first."""
+        by_guest: dict[int, list[Attempt]] = {}
+        for attempt in self._backups.values():
+            for vmid in {*attempt.errors, *attempt.finished}:
+                by_guest.setdefault(vmid, []).append(attempt)
+        return by_guest
+
+    def has_arrived(self, failure: TaskFailure, node: str) -> bool:
+        """Return whether the guest has since started on the node or, after a failed migration, migrated away from it."""
+        for task in self._by_guest[failure.vmid]:
+            is_later_success = task.started_s > (failure.task.ended_s or 0) and not task.has_failed
+            if is_later_success and task.node == node and operation_of(task) in {START, failure.operation}:
+                return True
+        return False
+
+    @property
+    def _reported_s(self) -> int:
+        return _REPORTED_S
+
+    def _is_counted(self, task: TaskEntry) -> bool:
+        return task.type not in CONSOLE_TYPES  # a console often ends with an error
+
+    @cached_property
+    def _by_guest(self) -> dict[int | None, list[TaskEntry]]:
+        tasks: dict[int | None, list[TaskEntry]] = {}
+        for task in self.finished:
+            tasks.setdefault(guest_of(task), []).append(task)
+        return tasks
+
+    @cached_property
+    def _now_s(self) -> int:
+        return max((history.asked_at_s for history in self.history.by_node.values()), default=0)
+
+    @cached_property
+    def _failed(self) -> list[TaskEntry]:
+        return [task for task in self.finished if task.has_failed]
+
+    @cached_property
+    def _successes(self) -> _Successes:
+        return _Successes(self.finished)
+
+    @cached_property
+    def _backups(self) -> dict[TaskEntry, Attempt]:
+        return {task: Attempt.of(task, self._log_of(task)) for task in self.finished if task.type == BACKUP}
+
+    @cached_property
+    def _backups_by_node(self) -> dict[str, list[Attempt]]:
+        by_node: dict[str, list[Attempt]] = {}
+        for task, attempt in self._backups.items():
+            by_node.setdefault(task.node, []).append(attempt)
+        return by_node
+
+    def _job_storages(self, failure: TaskFailure) -> set[str] | None:
+        files = self.job_files.by_node.get(failure.node)
+        return None if files is None else _backup_runs.job_storages(files.jobs, failure.node, failure.vmid)
+
+    def _log_of(self, task: TaskEntry) -> TaskErrors:
+        return self.logs.by_node.get(NodeName(task.node), TaskLogs()).by_upid.get(task.upid, TaskErrors())
+
+    def _start_on_target(self, migration: TaskEntry) -> TaskEntry | None:
+        for task in self._by_guest[guest_of(migration)]:
+            is_during = migration.started_s - _CLOCK_SKEW_S <= task.started_s <= (migration.ended_s or 0)
+            if is_during and task.node != migration.node and operation_of(task) == START:
+                return task
+        return None
+
+    def _logged_target(self, migration: TaskEntry, log: TaskErrors) -> str:
+        if log.remote_node or "can't migrate" in log.cause:  # the source refuses, whatever the target
+            return log.remote_node
+        targets = self.targets.by_node.get(NodeName(migration.node), MigrationTargets())
+        return targets.by_upid.get(migration.upid, "")
+
+    def _interpret(self, task: TaskEntry, start: TaskEntry | None) -> Iterator[TaskFailure]:
+        log = self._log_of(task)
+        age_s = max(0, self._now_s - (task.ended_s or 0))
+        failure = TaskFailure(
+            task, log.after_status(task.status), age_s, guest_of(task), is_of_start=operation_of(task) == START
+        )
+        if failure.operation == MIGRATE:
+            failure = replace(failure, target=start.node if start else self._logged_target(task, log))
+            if start and start.has_failed:
+                failure = replace(failure, error=self._log_of(start).after_status(start.status), is_of_start=True)
+        if not log.failed_backups:
+            yield failure
+        for vmid, error in log.failed_backups.items():
+            yield replace(failure, vmid=vmid, error=error)
+
+    def _judge(self, failure: TaskFailure) -> TaskFailure:
+        task = failure.task
+        if attempt := self._backups.get(task):
+            storages = self._job_storages(failure)
+            is_scheduled = _backup_runs.is_scheduled(attempt, self._log_of(task), storages)
+            failure = replace(failure, storage=attempt.storage_among(storages or ()) or "", is_scheduled=is_scheduled)
+        excuse = find_excuse(task, failure.error, is_scheduled=failure.is_scheduled)
+        return replace(failure, excuse=excuse, dismissal=self._dismissals.get(failure.key))
+
+    @cached_property
+    def _excused_tasks(self) -> set[TaskEntry]:
+        return {failure.task for failure in self.all_failures if failure.excuse}
+
+    @cached_property
+    def _dismissals(self) -> dict[str, Text]:
+        return {key: note for history in self.history.by_node.values() for key, note in history.dismissals.items()}
+
+    def _is_backed_up(self, failure: TaskFailure, vmid: int) -> bool:
+        later = (
+            attempt for attempt in self.backups_by_guest.get(vmid, ()) if _order(attempt.task) > _order(failure.task)
+        )
+        storages = self._job_storages(failure) or ()
+        return _backup_runs.is_guest_backed_up(self._backups[failure.task], vmid, later, storages)
+
+    def _is_refreshed(self, failure: TaskFailure) -> bool:
+        """Return whether apt has succeeded without a task, as in `updates refresh` or a shell."""
+        repositories = self.repositories.by_node.get(failure.node)
+        if repositories is None or repositories.error or repositories.refresh_error:
+            return False
+        return any(source.refreshed_s > (failure.task.ended_s or 0) for source in repositories.sources)
+
+
+@dataclass(frozen=True)
+class FailuresInPeriod(FailureFacts):
+    """The same rule, for a report that looks further back or includes consoles."""
+
+    period_s: int = _REPORTED_S
+    has_consoles: bool = False
+
+    @property
+    def _reported_s(self) -> int:
+        return self.period_s
+
+    def _is_counted(self, task: TaskEntry) -> bool:
+        return self.has_consoles or super()._is_counted(task)
+
+
+def _delay_s(task: TaskEntry, failed_backups: Iterable[TaskEntry]) -> int:
+    """Return how soon the backup followed a failed one that it may have repeated, or 0. Those are newest first."""
+    for failed in failed_backups:
+        if task.started_s > failed.started_s and (task.id == failed.id or not (task.id and failed.id)):
+            return task.started_s - failed.started_s
+    return 0
+
+
+def without_numbers(error: str) -> str:
+    return re.sub(r"\d+", "", error)
+
+
+def _repeats(last: TaskFailure, earlier: TaskFailure) -> bool:
+    """Different errors that are days apart are separate slips."""
+    return earlier.age_s - last.age_s <= 2 * DAY_S or without_numbers(earlier.error) == without_numbers(last.error)

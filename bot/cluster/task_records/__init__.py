@@ -1,0 +1,5 @@
+"""Who did what according to Proxmox's task lists, for `history`.
+
+The journal's systemd unit and the task's log decide who started a task, and whether something keeps interrupting a
+guest.
+"""

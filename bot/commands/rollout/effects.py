@@ -1,0 +1,238 @@
+"""Decide whether a change halts an approved rollout, and say on its card what it does to the cluster's rollouts."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+from typing import Any
+
+from bot.approvals.repository import RequestRepository
+from bot.approvals.request import Request, State
+from bot.approvals.requirements import ApprovalRequirements
+from bot.approvals.rollout_outcomes import first_start_us, node_runs
+from bot.cluster.operations.rollout.failed_guests import RUNNING_KEY, FailedGuestFacts, has_failed_since
+from bot.cluster.placement.guest import Guest
+from bot.cluster.placement.model import ClusterModel
+from bot.cluster.placement.obstacles import migration_obstacle
+from bot.cluster.placement.transfer import copied_disks
+from bot.cluster.pve.guest_selector import guest_type
+from bot.commands.gather import FactCollector
+from bot.commands.rollout.format import list_nodes
+from bot.commands.rollout.schedule import find_schedule, find_skipped_nodes
+from bot.commands.routine import is_routine
+from bot.core.action import Finding, Severity
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+from bot.core.plan import Plan
+from bot.core.rollout import NodeScope, Scope
+from bot.core.timeparse import format_timestamp
+from bot.core.units import SECOND_US
+
+# Under any policy, these are no sign of an incident, and change nothing that was approved.
+_WITHOUT_EFFECT = frozenset({("updates", "refresh"), ("pmxcfs", "backup"), ("guest", "backup")})
+_GUEST_ACTION = "guest"
+_PLACING_VERBS = frozenset({"start", "migrate"})
+
+
+@dataclass(frozen=True)
+class _Rollout:
+    """An approved rollout, with one child for each node that it has reached."""
+
+    parent: Request
+    scope: Scope
+    children: Sequence[Request]
+
+    @property
+    def begun_us(self) -> int | None:
+        return first_start_us(self.children)
+
+    @property
+    def remaining(self) -> Sequence[NodeScope]:
+        started = [child for child in self.children if child.state is not State.APPROVED]
+        return self.scope.nodes[len(started) :]
+
+    def has_seen_running(self, vmid: int) -> bool:
+        recorded = (child.plan.preconditions.get(RUNNING_KEY) for child in self.children)
+        return any(isinstance(vmids, list) and vmid in vmids for vmids in recorded)
+
+
+@dataclass(frozen=True)
+class RolloutSchedule:
+    """A cluster's approved rollouts at `now_us`, without those that are held."""
+
+    rollouts: Sequence[_Rollout] = ()
+    now_us: int = 0
+
+
+def load_schedule(requests: RequestRepository, cluster: str) -> RolloutSchedule:
+    rollouts = []
+    for parent in find_schedule(requests, cluster):
+        children = node_runs(requests.children(parent.id))
+        is_held = not children and requests.find_holding_rollout(parent)
+        if parent.plan.scope and not is_held and not parent.stop_by:
+            rollouts.append(_Rollout(parent, parent.plan.scope, children))
+    return RolloutSchedule(rollouts, requests.clock_us())
+
+
+def may_change_node_plans(plan: Plan) -> bool:
+    return (plan.action, plan.verb) not in _WITHOUT_EFFECT
+
+
+def halts_rollout(request: Request) -> bool:
+    """Return whether the request halts a rollout that has begun. After any other, the scope check decides."""
+    if not may_change_node_plans(request.plan):
+        return False
+    return not is_routine(request.plan) or concerns_failed_guest(request)
+
+
+def concerns_failed_guest(request: Request) -> bool:
+    """Return whether its card named a guest that failed during a rollout, or it failed to start or move one itself."""
+    plan = request.plan
+    return _names_failed_guest(plan) or (request.state is State.FAILED and is_routine(plan) and _places_guests(plan))
+
+
+def describe_new_halt(approved: Plan, now: Plan) -> Text | None:
+    """Return why a routine plan must not run, if it would now halt a rollout and its card did not say so."""
+    return _NOW_HALTS if _names_failed_guest(now) and not _names_failed_guest(approved) else None
+
+
+def with_rollout_effects(
+    plan: Plan, requirements: ApprovalRequirements, schedule: RolloutSchedule, facts: Any, collector: FactCollector
+) -> Plan:
+    """Put the findings about rollouts first. The plan must have its routine verdict."""
+    latest_start_us = schedule.now_us + (requirements.approve_within_s + requirements.execute_within_s) * SECOND_US
+    findings: list[Finding] = []
+    for rollout in schedule.rollouts:
+        if plan.scope:
+            findings += _describe_skips(plan.scope, rollout)
+        elif may_change_node_plans(plan):
+            findings += _describe_effect(plan, rollout, latest_start_us, facts, collector)
+    return replace(plan, findings=(*findings, *plan.findings))
+
+
+def _describe_skips(scope: Scope, other: _Rollout) -> Iterator[Finding]:
+    values = {"id": other.parent.id, "words": other.parent.plan.summary}
+    if other.scope.start_us <= scope.start_us:
+        text, nodes = _SKIPS, find_skipped_nodes(other.scope, scope)
+    else:
+        text, nodes = _OTHER_SKIPS, find_skipped_nodes(scope, other.scope)
+    if nodes:
+        yield Finding(Severity.NOTE, text.format(**values, nodes=list_nodes(nodes)))
+
+
+def _describe_effect(
+    plan: Plan, rollout: _Rollout, latest_start_us: int, facts: Any, collector: FactCollector
+) -> list[Finding]:
+    has_begun = rollout.begun_us is not None
+    if has_begun and rollout.remaining and not is_routine(plan):
+        nodes = list_nodes([work.node for work in rollout.remaining])
+        return [Finding(Severity.WARNING, _HALTS.format(id=rollout.parent.id, nodes=nodes))]
+    if plan.action == _GUEST_ACTION and (failures := [*_check_failed_guests(plan, rollout, facts, collector)]):
+        return failures
+    findings = [*_check_scope(plan, rollout, facts.model)] if _places_guests(plan) else []
+    if not has_begun and not is_routine(plan) and rollout.scope.start_us <= latest_start_us:
+        text = _HALTS_IF_LATE.format(id=rollout.parent.id, moment=format_timestamp(rollout.scope.start_us))
+        findings.append(Finding(Severity.NOTE, text))
+    if has_begun and rollout.remaining and not findings:
+        findings.append(Finding(Severity.NOTE, _CONTINUES.format(id=rollout.parent.id)))
+    return findings
+
+
+def _check_failed_guests(plan: Plan, rollout: _Rollout, facts: Any, collector: FactCollector) -> Iterator[Finding]:
+    if rollout.begun_us is None:
+        return
+    evidence = collector.gather_more(FailedGuestFacts, facts, lambda _fact, _node: True, lambda _facts: {})
+    for stored in _list_guests(plan):
+        for vmid in (stored["vmid"], *map(int, stored.get("moves_along", ()))):
+            guest = facts.model.guest(vmid)
+            # The guest's own node gave this status. The one that the cluster publishes can be 10 s old.
+            status = stored["guest_status"] if vmid == stored["vmid"] else ""
+            has_failed = guest and has_failed_since(
+                rollout.begun_us, guest, evidence, status=status, was_running=rollout.has_seen_running(vmid)
+            )
+            if has_failed is not False:
+                text = _GUEST_FAILED if has_failed else _GUEST_UNCHECKED
+                yield Finding(
+                    Severity.WARNING, text.format(id=rollout.parent.id, guest=_label(guest) if guest else vmid)
+                )
+
+
+def _check_scope(plan: Plan, rollout: _Rollout, model: ClusterModel) -> Iterator[Finding]:
+    """Name the guests that will run on a node that is yet to be drained, and whose move was not approved."""
+    drained = {work.node for work in rollout.remaining if work.drains}
+    for stored in _list_guests(plan):
+        node = stored.get("target") or stored["guest_node"]
+        guest = model.guest(stored["vmid"])
+        will_run = plan.verb == "start" or (guest is not None and guest.runs)
+        if guest and will_run and node in drained and (why := _find_excess(rollout.scope, model, guest, node)):
+            text = _EXCEEDS_SCOPE.format(id=rollout.parent.id, guest=_label(guest), node=node, why=why)
+            yield Finding(Severity.WARNING, text)
+
+
+def _find_excess(scope: Scope, model: ClusterModel, guest: Guest, node: NodeName) -> Text | None:
+    if guest.id in scope.guests.shutdown:
+        return None
+    targets = [target for target in scope.targets if target != node]
+    # A guest that has just migrated can go back, and the model describes it on its present node.
+    if guest.node == node and all(migration_obstacle(model, guest, target) for target in targets):
+        return _CANNOT_MIGRATE
+    if guest_type(guest.kind) == "CT" and guest.id not in scope.guests.restarted:
+        return _RESTART
+    is_copied = any(copied_disks(model, guest, target) for target in targets if target != guest.node)
+    return _COPY if is_copied and guest.id not in scope.guests.copied else None
+
+
+def _list_guests(plan: Plan) -> list[Any]:
+    """Return the preconditions of each guest of a `guest` command."""
+    listed = plan.preconditions.get("guest_list")
+    return listed if isinstance(listed, list) else [plan.preconditions]
+
+
+def _places_guests(plan: Plan) -> bool:
+    return plan.action == _GUEST_ACTION and plan.verb in _PLACING_VERBS
+
+
+def _names_failed_guest(plan: Plan) -> bool:
+    return any(finding.code in {_GUEST_FAILED.code, _GUEST_UNCHECKED.code} for finding in plan.findings)
+
+
+def _label(guest: Guest) -> str:
+    return f"{guest_type(guest.kind)} {guest.label}"
+
+
+_HALTS = Text(
+    "This change halts rollout {id}. Its remaining nodes will need a new request and approval: {nodes}",
+    code="rollout.halted-by-change",
+)
+_HALTS_IF_LATE = Text(
+    "Rollout {id} may start from {moment}. If this change runs after that rollout has begun, it halts it",
+    code="rollout.halted-by-late-change",
+)
+_GUEST_FAILED = Text(
+    "This change halts rollout {id}: {guest} has failed since that rollout began, perhaps because of it",
+    code="rollout.guest-failed",
+)
+_GUEST_UNCHECKED = Text(
+    "This change halts rollout {id}: the bot cannot check whether {guest} has failed since that rollout began",
+    code="rollout.guest-not-checked",
+)
+_EXCEEDS_SCOPE = Text(
+    "Rollout {id} will halt at {node} if {guest} is running there by then: {why}", code="rollout.exceeds-scope"
+)
+_CANNOT_MIGRATE = Text("it cannot migrate, and shutting it down was not approved")
+_RESTART = Text("restarting this container was not approved")
+_COPY = Text("copying its local disks was not approved")
+_CONTINUES = Text(
+    "Rollout {id} continues after this change, provided that its remaining nodes stay within the approved scope",
+    code="rollout.continues",
+)
+_SKIPS = Text(
+    "This rollout will skip {nodes} if rollout {id} ({words}) has done its work there first", code="rollout.will-skip"
+)
+_OTHER_SKIPS = Text(
+    "The later rollout {id} ({words}) will skip {nodes} if this one has done its work there", code="rollout.other-skips"
+)
+_NOW_HALTS = Text(
+    "This change would now halt a rollout, during which its guest may have failed. Submit the request again",
+    code="rollout.now-halted-by-change",
+)

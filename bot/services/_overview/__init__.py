@@ -1,1 +1,0 @@
-"""`overview`: all clusters on one screen."""

@@ -1,0 +1,166 @@
+"""What is too costly for every poll: pending updates, due reboots, failed tasks, interruptions and a dead node's guests."""
+
+from __future__ import annotations
+
+import json
+from dataclasses import asdict, dataclass, field, replace
+from typing import Protocol
+
+from bot.cluster.health import failed_tasks
+from bot.cluster.health.declaration import with_reads
+from bot.cluster.health.guests import interrupted as interrupted_guests
+from bot.cluster.packages.facts import PackageFacts, subscription_reads
+from bot.cluster.packages.overview import is_reboot_due, pending_count
+from bot.cluster.packages.repositories import Subscription
+from bot.cluster.packages.space import PackageSpace, UpgradeSize
+from bot.commands.gather import FactCollector
+from bot.core.action import NOT_QUERIED, PerNode, Severity
+from bot.core.names import NodeName
+from bot.core.units import MINUTE_US
+from bot.services.monitoring import snapshot
+from bot.services.monitoring.figures import Figures
+from bot.services.overview._down_guests import DownGuests, read_down_guests
+
+_INTERVAL_US = 60 * MINUTE_US
+STALE_US = _INTERVAL_US + 10 * MINUTE_US
+_CHANGES_PACKAGES = frozenset({"update", "updates", "reboot", "return", "power", "run"})
+
+
+class HourlyFactRepository(Protocol):
+    """Storage that the replicas and the shell share."""
+
+    def load(self) -> dict[str, tuple[int, str]]:
+        """Return the time and text of each cluster's facts."""
+
+    def claim(self, cluster: str, last_us: int) -> bool:
+        """Take the lease, unless it is held or the stored facts are no longer those of `last_us`."""
+
+    def store(self, cluster: str, at_us: int, text: str) -> None:
+        """Store the facts and release the lease."""
+
+    def find_last_runs(self, since_us: int) -> list[tuple[str, str, int]]:
+        """Return each cluster and action with the time at which its last run ended, or a task was dismissed."""
+
+
+@dataclass(frozen=True)
+class HourlyFacts:
+    """One cluster's, by the nodes that were asked. None means unknown.
+
+    Attributes:
+        failures: The number of findings of the `failed-tasks` check.
+        tasks_read: The nodes on which that check ran.
+        guest_names: As in `Figures`. These remain while the cluster is unreachable.
+        is_superseded: Whether the bot has since run a change that affects them.
+        interruptions: The sentence about each guest that keeps being stopped or restarted, by VMID and language.
+    """
+
+    at_us: int = 0
+    updates: dict[str, int | None] = field(default_factory=dict)
+    reboots: dict[str, bool | None] = field(default_factory=dict)
+    failures: int = 0
+    tasks_read: tuple[str, ...] = ()
+    guest_names: str = ""
+    is_superseded: bool = False
+    down: DownGuests = field(default_factory=DownGuests)
+    interruptions: dict[str, dict[str, str]] = field(default_factory=dict)
+
+    def is_older_than(self, age_us: int, now_us: int) -> bool:
+        return not self.at_us or not -MINUTE_US <= now_us - self.at_us < age_us
+
+    def is_due(self, figures: Figures, now_us: int) -> bool:
+        """Return whether to read again. A node that was absent at the last read does not wait for the hour."""
+        has_new_node = not figures.responding <= self.updates.keys()
+        is_outdated = self.is_superseded or self.is_older_than(_INTERVAL_US, now_us)
+        return bool(figures.responding) and (is_outdated or has_new_node)
+
+    def lags_behind(self, figures: Figures) -> bool:
+        """Return whether a node has left, or the guests have changed while one is dead."""
+        has_moved = bool(figures.responding) and not self.down.is_current(figures)
+        return has_moved or self.without_absent_nodes(figures) != self
+
+    def without_absent_nodes(self, figures: Figures) -> HourlyFacts:
+        """Forget the nodes that do not respond, so that their return makes a read due."""
+        return replace(
+            self,
+            updates={node: count for node, count in self.updates.items() if node in figures.responding},
+            reboots={node: is_due for node, is_due in self.reboots.items() if node in figures.responding},
+        )
+
+    def encode(self) -> str:
+        return json.dumps(asdict(self))
+
+
+def load_hourly_facts(repository: HourlyFactRepository, now_us: int) -> dict[str, HourlyFacts]:
+    by_cluster = {cluster: _decode(*row) for cluster, row in repository.load().items()}
+    for cluster, action, ended_us in repository.find_last_runs(now_us - STALE_US):
+        facts = by_cluster.get(cluster)
+        # Any change may be the successful repeat of a failed task.
+        if facts and facts.at_us < ended_us <= now_us and (action in _CHANGES_PACKAGES or facts.failures):
+            by_cluster[cluster] = replace(facts, is_superseded=True)
+    return by_cluster
+
+
+def _decode(at_us: int, text: str) -> HourlyFacts:
+    try:
+        document = json.loads(text)
+        down = DownGuests(**document.get("down", {}))
+        return HourlyFacts(**{**document, "at_us": at_us, "tasks_read": tuple(document["tasks_read"]), "down": down})
+    except (ValueError, TypeError, KeyError):  # they cover no node, so they are read again
+        return HourlyFacts(at_us)
+
+
+@dataclass(frozen=True, kw_only=True)
+class _PackageFacts(PackageFacts):
+    """Without the costly reads that only an installation needs."""
+
+    subscription: PerNode[Subscription] = NOT_QUERIED
+    package_space: PerNode[PackageSpace] = NOT_QUERIED
+    upgrade_size: PerNode[UpgradeSize] = NOT_QUERIED
+
+
+@dataclass(frozen=True)
+@with_reads((failed_tasks.CHECK, interrupted_guests.CHECK))
+class _TaskFacts(snapshot.Facts):
+    """With the health facts, which tell whether the subject of a failure has been repaired."""
+
+
+def read_hourly_facts(collector: FactCollector, figures: Figures, at_us: int) -> HourlyFacts:
+    collector = _on_responding(collector, figures)
+    packages = collector.gather(_PackageFacts, subscription_reads)
+    health = collector.gather(_TaskFacts, snapshot.followup_reads)
+    return HourlyFacts(
+        at_us,
+        updates={node: pending_count(packages, NodeName(node)) for node in figures.responding},
+        reboots={node: is_reboot_due(packages, NodeName(node)) for node in figures.responding},
+        failures=len(list(failed_tasks.CHECK.run(health))),
+        tasks_read=tuple(map(str, failed_tasks.tasks_of(health).history.by_node)),
+        guest_names=figures.guest_names,
+        down=read_down_guests(collector, figures),
+        interruptions=_describe_interruptions(health),
+    )
+
+
+def _describe_interruptions(health: _TaskFacts) -> dict[str, dict[str, str]]:
+    sentences = {}
+    for finding in interrupted_guests.CHECK.run(health):
+        if finding.level is Severity.WARNING:
+            sentences[str(finding.subject.guests[0])] = {
+                "en": finding.text.render("en"),
+                "fr": finding.text.render("fr"),
+            }
+    return sentences
+
+
+def catch_up(last: HourlyFacts, collector: FactCollector, figures: Figures) -> HourlyFacts:
+    """Bring facts that lag behind `figures` up to date, without the costly reads."""
+    remaining = last.without_absent_nodes(figures)
+    if not figures.responding or last.down.is_current(figures):
+        return remaining
+    return replace(remaining, down=read_down_guests(_on_responding(collector, figures), figures))
+
+
+def _on_responding(collector: FactCollector, figures: Figures) -> FactCollector:
+    """Ask only the nodes that responded to the poll which gave `figures`."""
+    nodes = tuple(node for node in collector.nodes.names if node in figures.responding)
+    # A partial view must not update the record of open measures.
+    return replace(collector, on=nodes, load_measures=None, bmcs=None)

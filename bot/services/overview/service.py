@@ -1,0 +1,228 @@
+"""Collect what `overview` shows: from the database where that is current, and otherwise from the nodes."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass
+from functools import cache, partial
+from typing import TYPE_CHECKING
+
+import structlog
+
+from bot.approvals.request import OPEN, State
+from bot.commands import policy
+from bot.commands.parser import Command, parse
+from bot.commands.processor import CommandProcessor
+from bot.commands.read_log import LoggedRead, collecting_reads, log_read
+from bot.core.action import Report
+from bot.core.i18n import Text, UserError
+from bot.core.identity import User
+from bot.core.names import ClusterName
+from bot.core.units import MINUTE_US
+from bot.services.monitoring.figures import Figures
+from bot.services.monitoring.snapshot import OFF, HealthSnapshot
+from bot.services.overview.action import NAME
+from bot.services.overview.hourly_facts import (
+    HourlyFactRepository,
+    HourlyFacts,
+    catch_up,
+    load_hourly_facts,
+    read_hourly_facts,
+)
+from bot.services.overview.report import build_report
+from bot.services.overview.state import OverviewState
+from bot.services.requests_command import is_listed
+
+if TYPE_CHECKING:
+    from bot.services.monitoring.health_monitor import HealthMonitor
+
+_logger = structlog.get_logger()
+_MAX_PARALLEL_READS = 32
+_MAX_REQUESTS = 1000
+_UNWATCHED_INTERVAL_US = 2 * MINUTE_US  # that of the Home tab
+
+Permissions = Callable[[str, ClusterName], bool]
+"""Return whether the reader may run a command line on a cluster."""
+
+
+@dataclass(frozen=True)
+class OverviewService:
+    """Serves the command, the Home tab and the posts.
+
+    Attributes:
+        monitor: Reads a cluster on demand, and has the stored snapshots, requests and snoozes. It sends no alert.
+        watched: The interval of each watched cluster, in microseconds.
+    """
+
+    processor: CommandProcessor
+    monitor: HealthMonitor
+    hourly_facts: HourlyFactRepository
+    watched: Mapping[ClusterName, int]
+
+    def answer(self, command: Command, who: User, _channel: str | None) -> Report:
+        """Raise `UserError` if the user may not read the named cluster, or any."""
+        names = self._readable(who)
+        if command.cluster:
+            names = [self.processor.cluster_for(command.cluster, None).name]
+            policy.authorize(who, command, command.cluster, self.processor.rules)
+        if not names:
+            raise UserError(_NONE_READABLE)
+        snapshots = self.monitor.snapshots.last()
+        unread = [name for name in names if name not in self.watched or self._is_stale(name, snapshots.get(name))]
+        with ThreadPoolExecutor(_MAX_PARALLEL_READS, NAME) as pool:
+            for name, (snapshot, reads) in zip(unread, pool.map(self._read_now, unread), strict=True):
+                for _, read in reads:
+                    log_read(read, name)
+                if snapshot:
+                    snapshots[name] = snapshot
+        states = self._load_states(names, snapshots, self.permissions_of(who))
+        return build_report(states, with_nodes=bool(command.cluster), is_kept=False)
+
+    def stored_report(
+        self,
+        names: Iterable[ClusterName],
+        may_run: Permissions,
+        *,
+        with_nodes: bool = False,
+        shown_requests: Collection[str] = (),
+    ) -> Report:
+        """Contact no node, and state times instead of ages. Repeat none of `shown_requests`, unless it is a fault."""
+        allowed = [name for name in names if may_run(NAME, name)]
+        states = self._load_states(allowed, self.monitor.snapshots.last(), may_run, shown_requests)
+        return build_report(states, with_nodes=with_nodes, is_kept=True)
+
+    def _readable(self, who: User) -> list[ClusterName]:
+        return list(filter(partial(self.permissions_of(who), NAME), self.processor.clusters))
+
+    def permissions_of(self, who: User) -> Permissions:
+        return self._permissions(lambda command, name: policy.is_authorized(who, command, name, self.processor.rules))
+
+    def permissions_in(self, channel: str) -> Permissions:
+        """Keep what only some groups may read to the cluster's own channels, as with any shared report."""
+        rules = self.processor.rules
+
+        def is_allowed(command: Command, name: ClusterName) -> bool:
+            for action in policy.governing_actions(command):
+                if not policy.is_enabled(action, policy.risk_of(command), name, rules):
+                    return False
+            groups = policy.requester_groups(command.action.name, command.verb.name, name, rules)
+            return not groups or channel in self.processor.clusters[name].channels
+
+        return self._permissions(is_allowed)
+
+    def _permissions(self, is_allowed: Callable[[Command, ClusterName], bool]) -> Permissions:
+        parse_once = cache(partial(parse, actions=self.processor.actions))
+
+        def may_run(line: str, name: ClusterName) -> bool:
+            try:
+                command = parse_once(line)
+            except UserError:  # another release stored the suggestion
+                return False
+            return not (self.processor.is_read_only and command.verb.change) and is_allowed(command, name)
+
+        return may_run
+
+    def known_guests(self, name: ClusterName) -> dict[int, str]:
+        """Return the names by VMID as last seen, without contacting a node."""
+        snapshot = self.monitor.snapshots.last().get(name)
+        if snapshot and snapshot.figures.responding:
+            lines = snapshot.figures.guest_names
+        else:
+            lines = self._load_hourly_facts().get(name, HourlyFacts()).guest_names
+        rows = (line.partition(" ") for line in lines.split("\n") if line)
+        return {int(vmid): guest for vmid, _, guest in rows}
+
+    def list_due_refreshes(self) -> dict[str, Callable[[], None]]:
+        """Return a job for each watched cluster whose hourly facts are due, or lag behind its last poll."""
+        jobs: dict[str, Callable[[], None]] = {}
+        snapshots = self.monitor.snapshots.last()
+        hourly_facts = self._load_hourly_facts()
+        for name in self.watched.keys() & snapshots.keys():
+            figures = snapshots[name].figures
+            last = hourly_facts.get(name, HourlyFacts())
+            is_due = last.is_due(figures, self.monitor.now_us()) or last.lags_behind(figures)
+            if is_due and not self._is_stale(name, snapshots[name]):
+                jobs[name] = partial(self._refresh, name, figures)
+        return jobs
+
+    def refresh_hourly_facts(self, name: ClusterName) -> None:
+        """Read them if they are due and no other process is reading them."""
+        if snapshot := self.monitor.snapshots.last().get(name):
+            self._refresh(name, snapshot.figures)
+
+    def _refresh(self, name: ClusterName, figures: Figures) -> None:
+        last = self._load_hourly_facts().get(name, HourlyFacts())
+        at_us = self.monitor.now_us()
+        is_due = last.is_due(figures, at_us)
+        if not (is_due or last.lags_behind(figures)) or not self.hourly_facts.claim(name, last.at_us):
+            return
+        collector = self.monitor.clusters[name].background_collector()
+        facts = read_hourly_facts(collector, figures, at_us) if is_due else catch_up(last, collector, figures)
+        self.hourly_facts.store(name, facts.at_us, facts.encode())
+
+    def _load_hourly_facts(self) -> dict[str, HourlyFacts]:
+        return load_hourly_facts(self.hourly_facts, self.monitor.now_us())
+
+    def _read_now(self, name: ClusterName) -> tuple[HealthSnapshot | None, list[LoggedRead]]:
+        snapshot = None
+        with collecting_reads() as reads:
+            try:
+                # A stored snapshot would postpone the watch's next poll.
+                snapshot = self.monitor.read_now(name, is_stored=name not in self.watched)
+                self._refresh(name, snapshot.figures)
+            except Exception:  # one cluster must not hide the others
+                _logger.exception("cluster not read for the overview", cluster=name)
+        return snapshot, reads
+
+    def _is_stale(self, name: ClusterName, snapshot: HealthSnapshot | None) -> bool:
+        """Allow for one missed poll and a slow one."""
+        limit_us = 2 * self.watched.get(name, _UNWATCHED_INTERVAL_US) + MINUTE_US
+        return snapshot is None or not -MINUTE_US <= self.monitor.now_us() - snapshot.at_us <= limit_us
+
+    def _load_states(
+        self,
+        names: Sequence[ClusterName],
+        snapshots: Mapping[str, HealthSnapshot],
+        may_run: Permissions,
+        shown_requests: Collection[str] = (),
+    ) -> list[OverviewState]:
+        hourly_facts = self._load_hourly_facts()
+        requests = list(filter(is_listed, self.monitor.requests.find(OPEN, limit=_MAX_REQUESTS)))
+        requests = [
+            request for request in requests if request.id not in shown_requests or request.state is State.INDETERMINATE
+        ]
+        offline_since = self._load_offline_times(names, snapshots)
+        states = []
+        for name in names:
+            snapshot = snapshots.get(name)
+            state = OverviewState(
+                name=name,
+                now_us=self.monitor.now_us(),
+                permissions=may_run,
+                snapshot=snapshot,
+                is_watched=name in self.watched,
+                is_stale=self._is_stale(name, snapshot),
+                hourly=hourly_facts.get(name, HourlyFacts()),
+                requests=[request for request in requests if request.cluster == name],
+                snoozes=self.monitor.snoozes(name),
+                offline_since=offline_since.get(name, {}),
+            )
+            states.append(state)
+        return states
+
+    def _load_offline_times(
+        self, names: Sequence[ClusterName], snapshots: Mapping[str, HealthSnapshot]
+    ) -> dict[str, dict[str, int]]:
+        """Return by cluster and issue since when the watch has seen a node offline."""
+        watched = [name for name in names if name in self.watched and name in snapshots]
+        affected = [name for name in watched if any(issue.kind == OFF for issue in snapshots[name].troubles)]
+        memories = self.monitor.snapshots.states() if affected else {}
+        times: dict[str, dict[str, int]] = {}
+        for name in memories.keys() & affected:
+            entries = [entry for incident in memories[name].incidents for entry in incident.lines]
+            times[name] = {entry.trouble.about: entry.since_us for entry in entries if entry.over_us is None}
+        return times
+
+
+_NONE_READABLE = Text("The policy does not let you read any cluster. Ask the bot's administrator.")
