@@ -87,9 +87,10 @@ lint: setup
 	$(BIN)/ruff check .
 	$(BIN)/ruff format --check .
 
-static: lint ## run ruff, mypy and the import contracts
+static: lint ## run ruff, mypy, the import contracts and the check of private names
 	$(BIN)/mypy
 	$(BIN)/lint-imports
+	$(BIN)/python -m scripts.private_names
 
 .venv/.uv-$(UV_VERSION):
 	PYTHON=$(PYTHON) scripts/make-venv
