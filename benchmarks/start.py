@@ -22,7 +22,7 @@ from bot.demo.sshd import LOOPBACK
 
 # What `serve` imports, in its order and in its way.
 _IMPORTS = """import bot.cli
-from bot.app.loading import import_deferring, loading_code
+from bot.app.{loading} import import_deferring, loading_code
 with loading_code():
     import_deferring("paramiko", "invoke")
     import bot.cli.serve, bot.app.factories.base, bot.slack.handlers.commands"""
@@ -37,7 +37,11 @@ def run() -> Iterator[Figure]:
     with exported() as release:
         for option in ("--version", "--help"):
             yield _compare(option, dict.fromkeys((_ROOT, release), ("-m", "bot", option)), _HELP_LIMIT)
-        yield _compare("imports", dict.fromkeys((_ROOT, release), ("-c", _IMPORTS)), LIMIT_RATIO)
+        imports = {
+            _ROOT: ("-c", _IMPORTS.format(loading="loading")),
+            release: ("-c", _IMPORTS.format(loading="_loading")),
+        }
+        yield _compare("imports", imports, LIMIT_RATIO)
         yield from _shell_commands(release)
 
 

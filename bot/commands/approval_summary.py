@@ -21,7 +21,7 @@ class ClusterPolicy:
     rules: Sequence[policy.Rule] = ()
     cluster: ClusterName | None = None
 
-    def matching(self, action: str, subcommand: str) -> list[policy.Rule]:
+    def _matching(self, action: str, subcommand: str) -> list[policy.Rule]:
         if action in _WITHOUT_CLUSTER:
             return policy.matching_rules(action, subcommand, None, [_everywhere(rule) for rule in self.rules])
         rules = self.rules
@@ -32,7 +32,7 @@ class ClusterPolicy:
         return policy.matching_rules(action, subcommand, self.cluster, rules)
 
     def confirms_alone(self, action: str, subcommand: str, *, is_routine: bool = False) -> bool:
-        quotas = policy.approver_quotas(action, subcommand, self.matching(action, subcommand), is_routine=is_routine)
+        quotas = policy.approver_quotas(action, subcommand, self._matching(action, subcommand), is_routine=is_routine)
         return quotas == (ApproverQuota(REQUESTER),)
 
 
@@ -47,7 +47,7 @@ def check_routine(rules: Sequence[policy.Rule], clusters: Iterable[str]) -> Iter
         alone = []
         overridden = []
         for name in sorted(_routine_commands.COMMANDS):
-            if not any(rule.self_confirm_routine for rule in applied.matching(*name)):
+            if not any(rule.self_confirm_routine for rule in applied._matching(*name)):
                 continue
             if applied.confirms_alone(*name, is_routine=True):
                 alone.append(" ".join(name))

@@ -56,7 +56,7 @@ class KnownNames:
     def is_node(self, word: str) -> bool:
         return any(self.node(word, cluster) for cluster in self.hosts)
 
-    def namesake(self, word: str) -> str | None:
+    def _namesake(self, word: str) -> str | None:
         """Return the cluster that has both this name and a node of this name, as `init` sets up a standalone host."""
         cluster = self.cluster(word)
         return cluster if cluster and _match(word, self.hosts[ClusterName(cluster)]) else None
@@ -248,7 +248,7 @@ def _take_leading_clusters(
         following = "".join(rest[1:2]).lower()
         precedes_target = following in _WHOLE_CLUSTER or known.is_node(following) or _FINDING_CODE.fullmatch(following)
         is_prefix = precedes_target or parser.longest_match(rest[1:], subcommands)
-        if known.namesake(rest[0]) and not is_prefix and _starts_with_node(action, action.subcommands[0]):
+        if known._namesake(rest[0]) and not is_prefix and _starts_with_node(action, action.subcommands[0]):
             return tokens, []
         return [name, *rest[1:]], [cluster]
     return tokens, []
@@ -265,7 +265,7 @@ def _find_namesakes(
 ) -> list[str]:
     """Return the cluster of a node that bears its name, unless the default cluster has such a node too."""
     word = next((argument.value or "" for argument in arguments if not argument.option), "")
-    cluster = known.namesake(word)
+    cluster = known._namesake(word)
     return [cluster] if cluster and _starts_with_node(action, subcommand) and not known.node(word, None) else []
 
 
@@ -319,7 +319,7 @@ def _take_cluster_words(arguments: list[_Argument], subcommand: AnySubcommand, k
         is_value = at < len(parameters) and parameters[at].kind in {ClusterName, str}
         # In `guests pve01`, the word would stand for a guest.
         is_misplaced = (
-            at < len(parameters) and parameters[at].kind not in {NodeName, NodeNames} and known.namesake(word)
+            at < len(parameters) and parameters[at].kind not in {NodeName, NodeNames} and known._namesake(word)
         )
         is_node = takes_node and known.is_node(word) and not (is_misplaced and subcommand.change is None)
         is_value |= spare < 1 or _follows_reason(argument, arguments) or is_node

@@ -28,7 +28,7 @@ def redact_log(text: str) -> str:
 
     Pass one whole message. Nothing marks the end of a guest's notes, so all text that follows them is masked too.
     """
-    for secret in SECRETS:
+    for secret in SECRET_PATTERNS:
         text = secret.sub(_mask, text)
     return text
 
@@ -215,4 +215,4 @@ _WITHHELD_SETTINGS = tuple(
     )
 )
 # The reader has these too. Settings come first, because another mask could hide the words that identify one.
-SECRETS = _WITHHELD_SETTINGS + _CERTAIN_SECRETS + _LIKELY_SECRETS
+SECRET_PATTERNS = _WITHHELD_SETTINGS + _CERTAIN_SECRETS + _LIKELY_SECRETS

@@ -5,10 +5,10 @@ import pytest
 from bot.app.factories.base import node_reader
 from bot.cluster.host.kernel_log import KernelLog
 from bot.services.monitoring.snapshot import issue_keys
+from tests.cluster.health.host.test_kernel_log import BAD, EXT4, SDA, WARNING, faults, findings, kernel, read
 from tests.field.journal import logging
 from tests.field.node import NOW
 from tests.field.states import advice, finding_text, healthy
-from tests.field.test_kernel_log import BAD, EXT4, SDA, WARNING, faults, findings, kernel, read
 from tests.field.test_replaced_reads import write
 from tests.support.recorded_host import answering
 

@@ -4,8 +4,8 @@ import pytest
 
 from bot.cluster.pve.guest_exits import GuestExits
 from tests.actions.patch_day.test_failed_starts import CLEAR, in_error
+from tests.cluster.health.guests.test_down import recording, stopped
 from tests.field.states import finding_text, healthy
-from tests.field.test_down_guests import recording, stopped
 from tests.services.test_overview import Fleet
 from tests.support.in_process import run
 

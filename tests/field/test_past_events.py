@@ -6,11 +6,11 @@ from bot.cluster.host.previous_boot import PreviousBoot
 from bot.cluster.pve.guest_exits import GuestExits
 from bot.core.action import Severity
 from bot.services.monitoring.snapshot import issue_keys
+from tests.cluster.health.guests.test_down import KILLED_AT, guest_codes, oom_killed, stopped
+from tests.cluster.health.host.test_previous_boot import ORDINARY, RESTART
 from tests.field.journal import logging
 from tests.field.node import NOW
 from tests.field.states import NODES, advice, finding_text, healthy
-from tests.field.test_down_guests import KILLED_AT, guest_codes, oom_killed, stopped
-from tests.field.test_previous_boot import ORDINARY, RESTART
 from tests.field.test_replaced_reads import task, write
 
 WAS_OFF = "node.was-off"

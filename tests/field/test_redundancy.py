@@ -10,8 +10,8 @@ from bot.cluster.pve.ceph import Ceph
 from bot.cluster.pveceph.health import CephStatus
 from bot.cluster.pveceph.osds import OsdStates
 from bot.core.action import Severity
+from tests.cluster.health.corosync.test_link_causes import INTERFACES, bridged, interface
 from tests.field.states import advice, finding_text, healthy, pve03_off
-from tests.field.test_link_causes import INTERFACES, bridged, interface
 from tests.support.recorded_host import answering
 
 BAD, WARNING = Severity.BAD, Severity.WARNING

@@ -23,9 +23,9 @@ from bot.services.audit.history_task_rows import table_report
 from bot.services.audit.history_tasks import read_tasks
 from bot.services.audit.listing import DisplayContext
 from bot.services.sharing import is_shareable
+from tests.cluster.health.guests.test_down import stopped
 from tests.field.node import NOW
 from tests.field.states import finding_text
-from tests.field.test_down_guests import stopped
 from tests.field.test_failed_tasks import TaskSite
 from tests.field.test_tasks_and_locks import DATA, DAY_S, HOUR_S, Site
 from tests.support import backup_site

@@ -11,7 +11,7 @@ from bot.actions.daemon._rejoin import DIAGNOSE, check_rejoin
 from bot.actions.daemon._selection import find_hung_pmxcfs, select_units
 from bot.actions.daemon._start_report import check_not_started, find_errors, name_units, report_start
 from bot.actions.daemon._start_step import start_units
-from bot.actions.daemon.facts import Facts, cluster_reads, unit_name
+from bot.actions.daemon.facts import Facts, cluster_reads, normalize_unit
 from bot.actions.daemon.report import DISABLED, ENABLE
 from bot.cluster.host.cluster_units import FIREWALL, GUESTS, LRM, QDEVICE, RRDCACHED, SCHEDULER, STARTABLE
 from bot.cluster.host.services import COROSYNC, CRM, PMXCFS, RESTARTABLE
@@ -29,7 +29,7 @@ class _UnitName(str):
     SHOWN: ClassVar = "UNIT"
 
     def __new__(cls, word: str) -> Self:
-        unit = unit_name(word)
+        unit = normalize_unit(word)
         if unit not in STARTABLE:
             text = {COROSYNC: _IS_COROSYNC, GUESTS: _IS_GUESTS}.get(unit, _UNKNOWN)
             raise UserError(text.format(unit=truncate(unit), known=", ".join(STARTABLE)))

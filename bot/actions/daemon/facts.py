@@ -37,7 +37,7 @@ from bot.core.names import NodeName, truncate
 from bot.core.overrides import AcceptedRisks
 
 
-def unit_name(word: str) -> str:
+def normalize_unit(word: str) -> str:
     unit = word.lower().removesuffix(".service")
     return PMXCFS if unit == "pmxcfs" else unit
 
@@ -48,7 +48,7 @@ class DaemonName(str):
     SHOWN: ClassVar = "|".join((*RESTARTABLE, PMXCFS))
 
     def __new__(cls, word: str) -> Self:
-        unit = unit_name(word)
+        unit = normalize_unit(word)
         if unit not in STARTABLE:
             text = IS_COROSYNC if unit == COROSYNC else UNKNOWN
             raise UserError(text.format(unit=truncate(unit), known=", ".join((*RESTARTABLE, PMXCFS))))

@@ -79,7 +79,7 @@ def followup_reads(args: Args, facts: Facts) -> FollowupReads:
     mounted = {node: members for node, members in facts.members.by_node.items() if members.mounted}
     readers = sorted(mounted, key=lambda node: not mounted[node].quorate)[:1]
     backups = stuck_tasks.backup_reads(facts.history.by_node)
-    tasks = select_failures(args, facts)
+    tasks = failures_in_period(args, facts)
     of_guests = {failure.node for failure in tasks.all_failures if failure.vmid or failure.task.type == BACKUP}
     of_services = {failure.node for failure in tasks.unresolved if failure.operation == SERVICE}
     of_certificates = {failure.node for failure in tasks.unresolved if failure.operation == CERTIFICATE}
@@ -104,7 +104,7 @@ def followup_reads(args: Args, facts: Facts) -> FollowupReads:
     }
 
 
-def select_failures(args: Args, facts: Facts) -> FailuresInPeriod:
+def failures_in_period(args: Args, facts: Facts) -> FailuresInPeriod:
     return FailuresInPeriod(
         PerNode({**facts.peer_history.by_node, **facts.history.by_node}, {}),
         facts.logs,

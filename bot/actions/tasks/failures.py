@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from bot.actions.tasks.facts import Args, Facts, is_backup_job, recent_tasks, select_failures
+from bot.actions.tasks.facts import Args, Facts, failures_in_period, is_backup_job, recent_tasks
 from bot.cluster.health import facts as health
 from bot.cluster.health.failed_tasks import is_obsolete
 from bot.cluster.pve.task_excuses import Excuse
@@ -96,7 +96,7 @@ def _judge_tasks(args: Args, facts: Facts, vmid: int | None) -> dict[TaskEntry, 
         services=facts.services,
         daemons=facts.daemons,
     )
-    tasks = select_failures(args, facts)
+    tasks = failures_in_period(args, facts)
     by_task: dict[TaskEntry, dict[_Verdict, list[TaskFailure]]] = {}
     for failure in tasks.all_failures:
         if vmid not in {None, failure.vmid}:
@@ -120,6 +120,6 @@ def _judge(failure: TaskFailure, subjects: health.Facts, tasks: FailureFacts) ->
 
 def unattributed_backups(args: Args, facts: Facts) -> list[NodeName]:
     """Return the nodes with an unresolved backup of several guests whose log does not say which failed."""
-    unresolved = select_failures(args, facts).unresolved
+    unresolved = failures_in_period(args, facts).unresolved
     unattributed = [failure for failure in unresolved if is_backup_job(failure.task) and failure.vmid is None]
     return [node for node in facts.history.by_node if any(failure.node == node for failure in unattributed)]

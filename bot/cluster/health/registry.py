@@ -52,7 +52,7 @@ CHECKS = (
     hung_daemons.CHECK,
     units.CHECK,
     general.HOST_KEYS_CHECK,
-    ha_services.HA_CHECK,
+    ha_services.CHECK,
     drained.CHECK,
     fencing.CHECK,
     storage.CHECK,

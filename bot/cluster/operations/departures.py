@@ -22,7 +22,7 @@ _MAX_UNOBSERVED_S = 600  # between the last list of guests and a node's failure
 
 def wanted_departure_reads(measures: OpenMeasures, baseline: Baseline, seen: Observation) -> Iterator[WantedRead]:
     if departures := Departures.find(measures, baseline, seen):
-        yield from departures.wanted_reads()
+        yield from departures._wanted_reads()
     else:
         yield from ((Lrms, reader) for reader in seen.informed_readers(measures))
 
@@ -117,7 +117,7 @@ class Departures:
         changes = (change for change in self.measures.missed if source_id not in change.informed_ids)
         return any(change.source == source and vmid in change.guests for change in changes)
 
-    def wanted_reads(self) -> Iterator[WantedRead]:
+    def _wanted_reads(self) -> Iterator[WantedRead]:
         """Ask for nothing while all nodes are present, or those that have been absent have no guests."""
         if set(self._absent) - self.baseline.absent_since_s.keys() and not self.seen.read(FenceLog).by_node:
             # The baseline may be missing or old, but the log of HA's master names the guests that it has recovered.

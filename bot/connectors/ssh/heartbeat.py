@@ -78,12 +78,12 @@ class NodeHeartbeat:
         self._silence = None
         return _PING_EVERY_S
 
-    def lost_at_us(self) -> int | None:
+    def _lost_at_us(self) -> int | None:
         """Return from when the node counts as lost unless it answers, or None if it has answered."""
         silence = self._current_silence()
         return silence.lost_at_us if silence else None
 
-    def reason_to_give_up(self, waited_s: float) -> NodeUnreachableError | None:
+    def _reason_to_give_up(self, waited_s: float) -> NodeUnreachableError | None:
         """Return the error for a read that has waited this long, if the node is lost."""
         silence = self._current_silence()
         if silence is None or self._monotonic() - silence.since < self._lost_after_s:
@@ -130,7 +130,7 @@ class ClusterHeartbeat:
     def silences(self) -> dict[NodeName, int]:
         """Return the nodes that owe an answer, each with the time from which it counts as lost."""
         self._start()
-        times = {node: heartbeat.lost_at_us() for node, heartbeat in self._nodes.items()}
+        times = {node: heartbeat._lost_at_us() for node, heartbeat in self._nodes.items()}
         return {node: at_us for node, at_us in times.items() if at_us is not None}
 
     def ask(self, calls: Sequence[RemoteCommand]) -> list[Answer]:
@@ -141,7 +141,7 @@ class ClusterHeartbeat:
 
     def _await_answer(self, node: NodeName, answer: Future[Answer], started: float) -> Answer:
         while node in self._nodes and not answer.done():
-            if error := self._nodes[node].reason_to_give_up(time.monotonic() - started):
+            if error := self._nodes[node]._reason_to_give_up(time.monotonic() - started):
                 return error
             wait([answer], _RECHECK_S)
         return answer.result()

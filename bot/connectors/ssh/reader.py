@@ -101,7 +101,7 @@ def _with_replacements(reads: Iterable[AllowedRead]) -> Iterator[AllowedRead]:
 
 def _secret_patterns() -> Iterator[str]:
     """Yield the patterns of `redact` in Perl's syntax, except the one for bytes that Python could not decode."""
-    for secret in redact.SECRETS:
+    for secret in redact.SECRET_PATTERNS:
         if r"\udc80" not in secret.pattern:
             yield secret.pattern.replace("(?(quote)", "(?(<quote>)").replace("(?(blank)", "(?(<blank>)")
 

@@ -76,9 +76,9 @@ class HourlyFacts:
     def lags_behind(self, figures: Figures) -> bool:
         """Return whether a node has left, or the guests have changed while one is dead."""
         has_moved = bool(figures.responding) and not self.down.is_current(figures)
-        return has_moved or self.without_absent_nodes(figures) != self
+        return has_moved or self._without_absent_nodes(figures) != self
 
-    def without_absent_nodes(self, figures: Figures) -> HourlyFacts:
+    def _without_absent_nodes(self, figures: Figures) -> HourlyFacts:
         """Forget the nodes that do not respond, so that their return makes a read due."""
         return replace(
             self,
@@ -153,7 +153,7 @@ def _describe_interruptions(health: _TaskFacts) -> dict[str, dict[str, str]]:
 
 def catch_up(last: HourlyFacts, collector: FactCollector, figures: Figures) -> HourlyFacts:
     """Bring facts that lag behind `figures` up to date, without the costly reads."""
-    remaining = last.without_absent_nodes(figures)
+    remaining = last._without_absent_nodes(figures)
     if not figures.responding or last.down.is_current(figures):
         return remaining
     return replace(remaining, down=read_down_guests(_on_responding(collector, figures), figures))

@@ -148,7 +148,7 @@ def test_paused_connection_is_resumed_if_logins_are_refused(server, noticed_by):
         node.sockets[0].shutdown(socket.SHUT_RDWR)
         node.is_off = True
         node.heartbeat.beat()
-        assert node.heartbeat.lost_at_us() is not None, "the heartbeat did not resume"
+        assert node.heartbeat._lost_at_us() is not None, "the heartbeat did not resume"
 
 
 def test_paused_connection_is_closed_after_a_new_login(server):
@@ -166,10 +166,10 @@ def test_first_login_gets_its_configured_time(server):
         beat = threads.submit(node.heartbeat.beat)
         until(lambda: node.sockets and node.sockets[0].held.partition(b"\n")[2])
         node.second = 25
-        assert node.heartbeat.reason_to_give_up(25) is None
+        assert node.heartbeat._reason_to_give_up(25) is None
         node.sockets[0].resume()
         until(node.count_lookups)
-        assert (node.heartbeat.reason_to_give_up(25), node.heartbeat.lost_at_us()) == (None, None)
+        assert (node.heartbeat._reason_to_give_up(25), node.heartbeat._lost_at_us()) == (None, None)
         (node.folder / "hangs").unlink()
         beat.result()
         assert node.connection.logins == 1
@@ -184,7 +184,7 @@ def test_long_login_timeout_does_not_delay_the_loss_of_a_frozen_node(server, mon
         threads.submit(until, lambda: node.heartbeat.beat() and len(node.sockets) == 2)
         until(lambda: len(node.sockets) == 2)
         node.second = 20
-        reason = node.heartbeat.reason_to_give_up(0)
+        reason = node.heartbeat._reason_to_give_up(0)
         node.sockets[1].shutdown(socket.SHUT_RDWR)
         assert reason.text.code == messages.TIMED_OUT.code
 

@@ -34,17 +34,17 @@ class Node:
 def test_node_is_lost_after_20_s(error):
     node = Node()
     node.run_until(18, error)
-    assert node.heartbeat.reason_to_give_up(0) is None
+    assert node.heartbeat._reason_to_give_up(0) is None
     node.run_until(20, error)
-    assert node.heartbeat.lost_at_us() == 20 * SECOND_US
-    assert node.heartbeat.reason_to_give_up(0).text.code == error.code
+    assert node.heartbeat._lost_at_us() == 20 * SECOND_US
+    assert node.heartbeat._reason_to_give_up(0).text.code == error.code
 
 
 def test_answer_ends_the_silence():
     node = Node()
     node.run_until(10, messages.REFUSED)
     node.run_until(12)
-    assert node.heartbeat.lost_at_us() is None
+    assert node.heartbeat._lost_at_us() is None
 
 
 def test_read_is_abandoned_while_the_beat_still_waits():
@@ -64,16 +64,16 @@ def test_node_that_stays_dead_is_tried_rarely_and_any_login_shows_its_return():
     node = Node()
     node.run_until(70, messages.REFUSED)
     assert node.heartbeat.beat() == 30
-    assert node.heartbeat.reason_to_give_up(0) is None
-    assert node.heartbeat.reason_to_give_up(2)
+    assert node.heartbeat._reason_to_give_up(0) is None
+    assert node.heartbeat._reason_to_give_up(2)
     node.connection.logins += 1
-    assert node.heartbeat.reason_to_give_up(2) is None
+    assert node.heartbeat._reason_to_give_up(2) is None
 
 
 def test_refused_login_is_not_repeated():
     node = Node()
     node.run_until(600, messages.LOGIN_REFUSED)
-    assert (node.connection.ping.call_count, node.heartbeat.lost_at_us()) == (1, None)
+    assert (node.connection.ping.call_count, node.heartbeat._lost_at_us()) == (1, None)
     node.connection.logins += 1
     node.run_until(604)
     assert node.connection.ping.call_count == 2

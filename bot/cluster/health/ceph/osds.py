@@ -10,7 +10,7 @@ from typing import Any
 from bot.cluster.health.ceph.margin import MARGIN_READS
 from bot.cluster.health.declaration import EVERYWHERE, Alert, InRollout, InStatus, Read, Topic, declare
 from bot.cluster.health.facts import Facts
-from bot.cluster.health.nodes.basics import STARTUP_S
+from bot.cluster.health.nodes.node_health import STARTUP_S
 from bot.cluster.host.unit_faults import UnitFaults
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.pve.ceph import Ceph

@@ -10,7 +10,7 @@ from bot.cluster.changes.way_back import describe_forced_quorum
 from bot.cluster.health.declaration import NODE, Alert, InRollout, InStatus, Topic, declare, without_ha_view
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.guests.inquorate import WAITING, WITHOUT_QUORUM
-from bot.cluster.health.guests.quorum_loss import with_guest_state
+from bot.cluster.health.guests.quorum_effects import with_guest_state
 from bot.cluster.health.nodes.power_loss import NO_POWER, check_power_loss
 from bot.cluster.health.reads import NO_READER
 from bot.cluster.health.resolutions import describe_node, describe_quorum

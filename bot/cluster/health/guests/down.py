@@ -8,7 +8,7 @@ from bot.cluster.health.declaration import NODE, Alert, InRollout, InStatus, Rea
 from bot.cluster.health.evidence import log_evidence, with_evidence
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.guests._restarted import DIED_EARLIER, RESTARTED_BY_HA, find_restarted_guests
-from bot.cluster.health.nodes.basics import STARTUP_S
+from bot.cluster.health.nodes.node_health import STARTUP_S
 from bot.cluster.host.kernel_log import KernelLog, OomKill
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.parsing.journal import LogLine

@@ -25,8 +25,8 @@ from bot.cluster.health.evidence import with_evidence
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.guests.copies import stray_copies
 from bot.cluster.health.ha.recovery import STUCK, check_moved_configs
-from bot.cluster.health.nodes.basics import ENABLE, STARTUP_S
 from bot.cluster.health.nodes.drained import is_in_run_maintenance
+from bot.cluster.health.nodes.node_health import ENABLE, STARTUP_S
 from bot.cluster.health.resolutions import describe_ha_services
 from bot.cluster.host.services import CRM, WATCHDOG_MUX
 from bot.cluster.packages.summaries import abbreviate
@@ -206,7 +206,7 @@ NEEDS_PVE_9 = Text(
 )
 
 
-HA_CHECK = declare(
+CHECK = declare(
     "ha",
     check_ha,
     Topic(

@@ -9,7 +9,7 @@ from typing import ClassVar, Self
 
 from bot.cluster.health.declaration import InRollout, declare_per_node
 from bot.cluster.health.facts import Facts, failed_pairs, link_interfaces
-from bot.cluster.health.nodes.basics import STARTUP_S
+from bot.cluster.health.nodes.node_health import STARTUP_S
 from bot.cluster.packages.sections import build_read, match_line, split_sections
 from bot.cluster.parsing.perl_read import perl_read
 from bot.core.action import CommandResult, Finding, Severity

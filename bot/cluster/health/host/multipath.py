@@ -12,7 +12,7 @@ from typing import ClassVar, Self
 from bot.cluster.health.declaration import InRollout, declare_per_node
 from bot.cluster.health.evidence import with_evidence
 from bot.cluster.health.facts import Facts
-from bot.cluster.health.nodes.basics import STARTUP_S
+from bot.cluster.health.nodes.node_health import STARTUP_S
 from bot.cluster.host.kernel_log import scsi_disk_name
 from bot.cluster.packages.sections import build_read, match_line, split_sections
 from bot.cluster.packages.summaries import abbreviate

@@ -1,4 +1,4 @@
-"""Declare the checks of every node: name resolution, clock skew, daemons, host keys and leftovers of removed nodes."""
+"""Check name resolution, clock skew, host keys and leftovers of removed nodes, and declare `node_health`'s check."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from bot.cluster.health.declaration import (
 from bot.cluster.health.evidence import with_evidence
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.ha.services import check_ha
-from bot.cluster.health.nodes import basics as node_checks
+from bot.cluster.health.nodes import node_health
 from bot.cluster.health.nodes.pinned_host_keys import STALE, stale_keys
 from bot.cluster.health.nodes.pmxcfs import hosts_fix
 from bot.cluster.health.nodes.stuck_sync import SYNC_STUCK, check_sync
@@ -190,12 +190,12 @@ NODES_CHECK = declare(
     _node_topic("pmxcfs", Text("pmxcfs log")),
     status=InStatus.ALL,
     rollout=InRollout.HALT,
-    rollout_for=dict.fromkeys((node_checks.METRICS_STALE.code, node_checks.METRICS_MISSING.code), InRollout.WAIT),
+    rollout_for=dict.fromkeys((node_health.METRICS_STALE.code, node_health.METRICS_MISSING.code), InRollout.WAIT),
     is_on_cards=True,
     alerts=(
         Alert(
             "pmxcfs",
-            {NODE: (node_checks.WRITE_FAILED, node_checks.PMXCFS_ERROR)},
+            {NODE: (node_health.WRITE_FAILED, node_health.PMXCFS_ERROR)},
             topic="pmxcfs",
             resolved=Text("The recent log of pmxcfs on {node} shows no unresolved error"),
         ),
@@ -207,21 +207,21 @@ NODES_CHECK = declare(
         ),
         Alert(
             "daemons",
-            {("node", "unit"): (node_checks.DAEMON_DOWN,)},
+            {("node", "unit"): (node_health.DAEMON_DOWN,)},
             topic="daemons",
             explained_by=lambda parts: ["ha-master"] if parts[1] == CRM else [],
             resolved=Text("{unit} on {node} is no longer reported as stopped"),
         ),
         Alert(
             "metrics",
-            {NODE: (node_checks.METRICS_STALE, node_checks.METRICS_MISSING)},
+            {NODE: (node_health.METRICS_STALE, node_health.METRICS_MISSING)},
             topic="metrics",
             explained_by=node_fault_keys,
             resolved=Text("pvestatd on {node} publishes its status"),
         ),
         Alert(
             "disk",
-            {NODE: (node_checks.DISK_LOW,)},
+            {NODE: (node_health.DISK_LOW,)},
             topic="disk",
             worse="disk-full",
             near_limit=_margins.disks_near_low,
@@ -229,14 +229,14 @@ NODES_CHECK = declare(
         ),
         Alert(
             "disk-full",
-            {NODE: (node_checks.DISK_FULL,)},
+            {NODE: (node_health.DISK_FULL,)},
             topic="disk",
             near_limit=_margins.disks_near_full,
             resolved=Text("The root disk of {node} is no longer full"),
         ),
         Alert(
             "inodes",
-            {NODE: (node_checks.INODES_LOW,)},
+            {NODE: (node_health.INODES_LOW,)},
             topic="inodes",
             worse="inodes-full",
             near_limit=_margins.inodes_near_low,
@@ -244,7 +244,7 @@ NODES_CHECK = declare(
         ),
         Alert(
             "inodes-full",
-            {NODE: (node_checks.INODES_FULL,)},
+            {NODE: (node_health.INODES_FULL,)},
             topic="inodes",
             near_limit=_margins.inodes_near_full,
             resolved=Text("The root disk of {node} has free inodes again"),

@@ -8,10 +8,10 @@ import pytest
 from bot.cluster.host.addresses import Addresses
 from bot.cluster.pve.networks import ConfiguredNetworks
 from bot.core.action import CommandResult
+from tests.cluster.health.ceph.test_reports import reporting
+from tests.cluster.health.nodes.test_units import alerts
 from tests.commands.test_shared_reads import Nodes
 from tests.field.states import NODES, finding_text, healthy
-from tests.field.test_ceph_reports import reporting
-from tests.field.test_units import alerts
 from tests.support.broken_nodes import state_after
 from tests.support.in_process import run
 from tests.support.recorded_host import recorded

@@ -8,10 +8,10 @@ import pytest
 from bot.cluster.host.file_systems import FileSystems
 from bot.cluster.host.unit_faults import UnitFaults
 from bot.core.action import CommandResult, Severity
+from tests.cluster.health.ceph.test_reports import reporting
+from tests.cluster.health.nodes.test_units import alerts, with_failed
 from tests.commands.test_shared_reads import Nodes, rewriting
 from tests.field.states import advice, finding_text, healthy
-from tests.field.test_ceph_reports import reporting
-from tests.field.test_units import alerts, with_failed
 from tests.support.broken_nodes import state_after
 from tests.support.in_process import run
 from tests.support.recorded_host import recorded
