@@ -67,6 +67,11 @@ def stub_tool(node: str, tool: str, script: str) -> Scenario:
     return lambda lab: temporary_change(lab, node, put, f"rm -f {path}")
 
 
+def stub_ha_status(node: str, script: str) -> Scenario:
+    """Run `script` in place of live_status.pl, with which steps and guards read HA's state."""
+    return stub_tool(node, "perl", f'case $2 in "# ha-status"*) {script}; exit ;; esac\nexec /usr/bin/perl "$@"')
+
+
 CONF = "/etc/corosync/corosync.conf"
 # Fake the identity read rather than the file, which pmxcfs would restore.
 HEAD_STANDALONE = f'[ "$*" = "${{*%{CONF}}}" ] || exec /usr/bin/head -v -c 900000 /proc/sys/kernel/hostname /etc/corosync/none\nexec /usr/bin/head "$@"'

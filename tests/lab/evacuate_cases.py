@@ -9,7 +9,7 @@ from functools import partial
 from bot.actions.evacuate.report import CAN_RETURN, HA_MAY_STILL_MOVE, LOCKED, NONE_MOVED, SOME_MOVED, UNCHANGED
 from bot.approvals.request import State
 from tests.lab import faults, pve_files
-from tests.lab.certs_cases import stub_tool
+from tests.lab.certs_cases import stub_ha_status, stub_tool
 from tests.lab.corosync_cases import without_corosync
 from tests.lab.lab import Lab
 from tests.lab.maintenance_cases import protected_container
@@ -237,7 +237,7 @@ def snapshot(lab: Lab) -> AbstractContextManager[object]:
 REFUSES = stub_tool(
     NODE, "ha-manager", f"""[ "$1" != migrate ] || {{ echo refused >&2; exit 2; }}\n{REAL} ha-manager "$@" """
 )
-GIVES_UP = stub_tool(NODE, "ha-manager", "echo 'service vm:100 (pve01, error)'")
+GIVES_UP = stub_ha_status(NODE, "echo 'service vm:100 (pve01, error)'")
 
 # In the order of the plans' steps.
 FAILURES: Mapping[int, StepFailure] = {

@@ -7,7 +7,7 @@ from contextlib import AbstractContextManager, ExitStack, contextmanager
 
 from bot.actions.maintenance import enter, leave
 from bot.approvals.request import State
-from tests.lab.certs_cases import stub_tool
+from tests.lab.certs_cases import stub_ha_status, stub_tool
 from tests.lab.corosync_cases import without_corosync
 from tests.lab.create_cases import temporary_change
 from tests.lab.lab import Lab
@@ -200,6 +200,7 @@ def ended_manually(lab: Lab) -> Iterator[None]:
     yield
 
 
+HA_UNREADABLE = stub_ha_status(FIRST, "echo broken >&2; exit 1")
 SHORT = "--minutes 1"
 ENTER_FAILURES: Mapping[int, Mapping[str, StepFailure]] = {
     0: {
@@ -214,12 +215,12 @@ ENTER_FAILURES: Mapping[int, Mapping[str, StepFailure]] = {
             stays=True,
         ),
     },
-    1: {"HA says nothing more": StepFailure(ha_fails("status"), tells=(enter.HA_CONTINUES,), stays=True)},
+    1: {"HA says nothing more": StepFailure(HA_UNREADABLE, tells=(enter.HA_CONTINUES,), stays=True)},
 }
 LEAVE_FAILURES: Mapping[int, Mapping[str, StepFailure]] = {
     0: {
         "ha-manager fails": StepFailure(ha_fails("crm-command"), tells=(leave.NOT_LEFT, leave.LEAVE_NOT_REQUESTED)),
         "somebody else ended it": StepFailure(ended_manually, State.ABORTED),
     },
-    1: {"HA says nothing more": StepFailure(ha_fails("status"), stays=True)},
+    1: {"HA says nothing more": StepFailure(HA_UNREADABLE, stays=True)},
 }
