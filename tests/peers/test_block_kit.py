@@ -92,6 +92,7 @@ _OF_SLACKBLOCKS: dict[str, Callable[[Object], Any]] = {
     "header": lambda block: slackblocks.HeaderBlock(_plain(block["text"])),
     "actions": lambda block: slackblocks.ActionsBlock([_button_of_slackblocks(one) for one in block["elements"]]),
     "context": lambda block: slackblocks.ContextBlock([_plain(one) for one in block["elements"]]),
+    "divider": lambda _block: slackblocks.DividerBlock(),
     "input": _input_of_slackblocks,
     "rich_text": _rich_of_slackblocks,
     "table": lambda block: slackblocks.TableBlock(
@@ -103,6 +104,7 @@ _OF_BLOCKKIT: dict[str, Callable[[Object], Any]] = {
     "header": lambda block: blockkit.Header(_text(block["text"])),
     "actions": lambda block: blockkit.Actions([_button_of_blockkit(one) for one in block["elements"]]),
     "context": lambda block: blockkit.Context([_text(one) for one in block["elements"]]),
+    "divider": lambda _block: blockkit.Divider(),
     "input": _input_of_blockkit,
     "rich_text": _rich_of_blockkit,
     "table": lambda block: Table(
