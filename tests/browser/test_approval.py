@@ -99,7 +99,12 @@ def test_a_request_is_reviewed_and_denied_by_keyboard_alone(
     hers.keyboard.type("Somebody is on the way")
     move_focus(hers, "Tab", hers.locator("#modal footer button.primary"))
     hers.keyboard.press("Enter")
-    card = pending_card.page.locator("#messages > li", has_text="Somebody is on the way").first
+    expect_denied_card(pending_card.page, "Somebody is on the way")
+
+
+def expect_denied_card(page: Page, reason: str) -> None:
+    """Wait for the card itself. The reply in its thread also has the reason, and may arrive first."""
+    card = page.locator("#messages > li:not(.reply)", has_text="— denied").filter(has_text=reason)
     expect(card).to_be_visible(timeout=RUN_MS)
 
 
@@ -118,7 +123,7 @@ def test_denial_prompts_for_reason_and_card_shows_it(page: Page, pending_card: L
     page.get_by_role("button", name="Deny").last.click()
     page.locator("#modal textarea").fill("pve02 still blinks")
     page.locator("#modal footer button.primary").click()
-    expect(page.locator("#messages > li", has_text="pve02 still blinks").first).to_be_visible(timeout=RUN_MS)
+    expect_denied_card(page, "pve02 still blinks")
 
 
 def test_closing_form_changes_nothing(page: Page, pending_card: Locator) -> None:

@@ -12,8 +12,9 @@ from tests.browser import gallery
 from tests.browser.conftest import Picture, Windows, post
 
 TALL = {"width": 1180, "height": 2600}  # in which the longest is seen without scrolling
+# `{{guestname}}` is not an unfilled placeholder of the bot: vzdump fills it in, in the notes of a backup.
 FLAWS = """drawn => [drawn, ...drawn.querySelectorAll("*")].flatMap(one => [
-  /^\\[\\w+\\]$|{\\w+}/.test(one.textContent) && `${one.textContent} is not drawn`,
+  /^\\[\\w+\\]$|{\\w+}/.test(one.textContent.replaceAll("{{guestname}}", "")) && `${one.textContent} is not drawn`,
   one.scrollWidth > one.clientWidth + 1 && one.matches("li, .body, .block") && `${one.className} is too wide`,
 ]).filter(Boolean)"""
 

@@ -5,27 +5,30 @@ from playwright.sync_api import expect
 from bot.core.action import Report, Severity
 from bot.core.i18n import verbatim
 from bot.slack.outbound.replies import render_report
-from tests.browser.conftest import post, withdraw
+from tests.browser.conftest import post
 from tests.browser.test_gallery import layout_problems
+from tests.demo.demo_process import running_demo
 
 PHONE = {"width": 390, "height": 844}
 
 
-def test_report_and_change_from_the_home_tab(demo, windows, picture):
-    page = windows(demo.about["page"], viewport=PHONE)
-    page.get_by_role("button", name="App Home").click()
-    page.locator('#messages .home [value="diagnose --cluster pve-prod"]').first.click()
-    modal = page.locator("#modal")
-    expect(modal).to_contain_text("/pve-cluster diagnose --cluster pve-prod", timeout=60_000)
-    assert layout_problems(modal) == []
-    picture(page, "home-answer")
+def test_report_and_change_from_the_home_tab(windows, picture, tmp_path):
+    """Use a fresh demo: the advice depends on pve04's history, and an open modal would cover other tests' pages."""
+    with running_demo(tmp_path) as demo:
+        page = windows(demo.about["page"], viewport=PHONE)
+        page.get_by_role("button", name="App Home").click()
+        page.locator('#messages .home [value="diagnose --cluster pve-prod"]').first.click()
+        modal = page.locator("#modal")
+        expect(modal).to_contain_text("/pve-cluster diagnose --cluster pve-prod", timeout=60_000)
+        assert layout_problems(modal) == []
+        picture(page, "home-answer")
 
-    modal.locator('[value^="power on pve04"]').first.click()
-    expect(modal).to_contain_text("#ops", timeout=60_000)
-    picture(page, "home-change")
-    modal.get_by_role("button", name="Close").click()
-    expect(modal).to_contain_text("/pve-cluster diagnose --cluster pve-prod")
-    withdraw(demo)
+        modal.locator('[value^="power on pve04"]').first.click()
+        expect(modal).to_contain_text("#ops", timeout=60_000)
+        picture(page, "home-change")
+        modal.get_by_role("button", name="Close").click()
+        expect(modal).to_contain_text("/pve-cluster diagnose --cluster pve-prod")
+        page.close()
 
 
 def test_long_labels_are_shortened_and_their_commands_stay_readable(slack, windows, picture):
