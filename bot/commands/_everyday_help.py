@@ -59,7 +59,7 @@ _SECTIONS = (
     (
         Text("Request a change"),
         {
-            "guest": Text("power, move, snapshot, backup"),
+            "guest": Text("stop, move, snapshot, backup"),
             "update": Text("patch one node or all"),
             "reboot": Text("drain and reboot a node"),
             "recover": Text("rescue a dead node's guests"),

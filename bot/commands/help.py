@@ -156,7 +156,7 @@ _HINTS: Mapping[str, Text] = {
     "requests": Text("open requests"),
     "history audit": Text("past changes"),
     "guests": Text("find a guest"),
-    "guest": Text("power, move, snapshot, backup"),
+    "guest": Text("stop, move, snapshot, backup"),
     "storage ceph": Text("space and health"),
     "backups replication": Text("last runs"),
     "ha": Text("high availability"),
