@@ -103,7 +103,8 @@ class RequestNotices:
     def _build_report(
         self, request: Request, report: Report, to: str, language: Language
     ) -> tuple[OutboundMessage, ...]:
-        report = carry_reason_and_ticket(without_repeats(report), request.plan.action, request.reason, request.ticket)
+        report = without_repeats(report, language)
+        report = carry_reason_and_ticket(report, request.plan.action, request.reason, request.ticket)
         blocks = mark_main_button(render_report(report, language, request.cluster))
         first, *rest = (block_kit.build_message(to, part, self.now_us()) for part in split_messages(blocks, language))
         return (_notify_of_worst(first, report, language), *rest)

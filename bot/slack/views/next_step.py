@@ -6,16 +6,15 @@ from dataclasses import replace
 
 from bot.commands.parser import SLASH
 from bot.core.action import Report
+from bot.core.i18n import Language
 from bot.slack.views.block_kit import COMMAND_ACTION_ID, Block
 from bot.slack.views.button_labels import label_shows
 
 
-def without_repeats(report: Report) -> Report:
+def without_repeats(report: Report, language: Language) -> Report:
     """Remove the next steps that only spell out a button."""
     commands = (*report.commands, *(finding.command for finding in report.findings))
-    on_buttons = {
-        f"{SLASH} {command}" for command in commands if label_shows(command, "en") and label_shows(command, "fr")
-    }
+    on_buttons = {f"{SLASH} {command}" for command in commands if label_shows(command, language)}
     return replace(report, next=tuple(step for step in report.next if step.render("en") not in on_buttons))
 
 

@@ -57,6 +57,15 @@ def test_result_keeps_a_long_next_step():
     assert str(message.payload["blocks"]).count(f"/pve-cluster {RESTART}") == 1
 
 
+@pytest.mark.parametrize(("language", "times_written"), [("en", 0), ("fr", 1)])
+def test_result_writes_a_next_step_only_if_the_readers_label_is_long(language, times_written):
+    command = "remove pve04 --cleanup"  # its label has 27 characters in English, and 31 in French
+    finding = Finding(Severity.NOTE, verbatim("left").with_code("test.left"), command=command)
+    report = Report(Severity.GOOD, HEADLINE, findings=(finding,), next=(verbatim(f"/pve-cluster {command}"),))
+    (message,) = RequestNotices(lambda: 1, language).tell(make_request(), report)
+    assert str(message.payload["blocks"]).count(f"/pve-cluster {command}") == times_written
+
+
 def test_limit_applies_to_the_label_in_the_readers_language():
     command = "corosync start --node pv1"
     assert visible_labels(render_commands(command)) == [f"Run: {command}"]
