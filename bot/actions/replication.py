@@ -31,6 +31,7 @@ from bot.core.action import (
     Subcommand,
 )
 from bot.core.ages import format_age
+from bot.core.guest_label import given_name
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName, truncate
 from bot.core.redact import redact_log
@@ -173,7 +174,7 @@ def _headline(rows: Sequence[_Row]) -> Text:
 def _format_row(row: _Row) -> tuple[Cell, ...]:
     unsynced = _BEFORE_RECOVERY if row.is_recovered else NEVER
     last: Cell = "?" if row.runs is None else unsynced if row.age_s is None else format_age(row.age_s)
-    label = f"{row.job.id} {truncate(row.name, 20)}".rstrip()
+    label = f"{row.job.id} {truncate(given_name(row.job.guest, row.name), 20)}".rstrip()
     return label, _STATES[row.state], last, f"{row.source or '?'} → {row.job.target}", truncate(row.job.schedule, 20)
 
 

@@ -12,6 +12,7 @@ from bot.cluster.measures import OpenMeasures
 from bot.cluster.packages.summaries import abbreviate
 from bot.commands.parser import Command
 from bot.core.action import Finding, Json, Report, Severity, Subject
+from bot.core.guest_label import guest_label
 from bot.core.i18n import Text, UserError
 from bot.core.names import ClusterName, NodeName
 from bot.core.units import SECOND_US
@@ -49,7 +50,7 @@ def _moved_off(node: str, measures: OpenMeasures, since_us: int) -> set[int]:
 
 
 def _describe(node: str, guests: Sequence[Mapping[str, Any]]) -> Finding:
-    labels = [f"{guest['id']} {guest['name']}".strip() + f" → {guest['node']}" for guest in guests]
+    labels = [f"{guest_label(guest['id'], guest['name'])} → {guest['node']}" for guest in guests]
     return Finding(
         Severity.NOTE,
         _STOPPED.format(node=node, guests=abbreviate(labels, 10)),

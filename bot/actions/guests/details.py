@@ -12,6 +12,7 @@ from bot.cluster.pve.guest_needs import Disk, GuestNeeds
 from bot.cluster.pve.guest_selector import guest_type
 from bot.cluster.pve.replication import ReplicationJob
 from bot.core.action import Cell, Json, Report, Severity
+from bot.core.guest_label import guest_label
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import truncate
 
@@ -52,7 +53,7 @@ def _minor_labels(guest: ListedGuest, settings: Sequence[tuple[Text, Cell]]) -> 
 
 
 def name_guest(guest: ListedGuest) -> str:
-    return f"{guest_type(guest.kind)} {guest.id} {truncate(guest.name)}".rstrip()
+    return f"{guest_type(guest.kind)} {guest_label(guest.id, truncate(guest.name))}"
 
 
 def describe_state(guest: ListedGuest, facts: Facts) -> Text:

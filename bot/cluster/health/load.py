@@ -10,6 +10,7 @@ from bot.cluster.health.listing import format_bytes
 from bot.cluster.host.pressure import RESOURCES, GuestIo, Pressure
 from bot.cluster.pve.published_load import GuestLoad, PublishedLoad
 from bot.core.action import Cell, Finding, Json, PerNode, Report, Severity, Subject, Table
+from bot.core.guest_label import guest_label
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName, truncate
 
@@ -189,7 +190,7 @@ def _guest_table(load: Load) -> Iterator[Table]:
 
 
 def _name(guest: GuestLoad) -> str:
-    return f"{guest.vmid} {truncate(guest.name)}".strip()
+    return guest_label(guest.vmid, truncate(guest.name))
 
 
 def _format_cpus(guest: GuestLoad) -> Text:

@@ -7,6 +7,7 @@ from collections.abc import Iterable, Sequence
 from difflib import get_close_matches
 from typing import ClassVar, Protocol, Self, TypeVar
 
+from bot.core.guest_label import guest_label
 from bot.core.i18n import Text, UserError
 from bot.core.names import truncate
 
@@ -113,7 +114,7 @@ def _find_similar(word: str, guests: Sequence[G]) -> list[G]:
 
 def _list(guests: Sequence[NamedGuest]) -> str:
     lines = [
-        f"• {guest.id} {truncate(guest.name)} ({guest_type(guest.kind)}, {guest.node})"
+        f"• {guest_label(guest.id, truncate(guest.name))} ({guest_type(guest.kind)}, {guest.node})"
         for guest in guests[:_MAX_LISTED]
     ]
     return "\n".join(lines if len(guests) <= _MAX_LISTED else [*lines, f"(+{len(guests) - _MAX_LISTED})"])

@@ -22,6 +22,7 @@ from bot.cluster.pveceph import shutdown
 from bot.cluster.quorum.rival_check import check_rivals
 from bot.cluster.quorum.votes import as_votes, votes_without
 from bot.core.action import Finding, Severity
+from bot.core.guest_label import given_name
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.overrides import SPACE
@@ -345,7 +346,7 @@ def format_list(what: tuple[str, ...] | list[str]) -> str:
 
 
 def format_guest(guest: Resource) -> str:
-    return f"{service_id(guest)} {guest.name}".rstrip()
+    return f"{service_id(guest)} {given_name(guest.id, guest.name)}".rstrip()
 
 
 NO_SERVICES = Text("The cluster has no HA resources, so maintenance migrates nothing", code="maintenance.no-services")
