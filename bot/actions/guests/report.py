@@ -27,6 +27,7 @@ from bot.cluster.task_failures.findings import describe_failures
 from bot.cluster.usage_graph import graph_button, report_graph
 from bot.core.action import Cell, Finding, Json, PerNode, Report, Severity, Table
 from bot.core.evidence_links import resolve_links
+from bot.core.guest_label import guest_label
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName, truncate
 
@@ -222,7 +223,7 @@ def _headline(guests: Sequence[ListedGuest]) -> Text:
 
 
 def _label(guest: ListedGuest) -> str:
-    return f"{guest_type(guest.kind)} {guest.id} {truncate(guest.name, 30)}".rstrip()
+    return f"{guest_type(guest.kind)} {guest_label(guest.id, truncate(guest.name, 30))}"
 
 
 def _row(guest: ListedGuest, facts: Facts) -> tuple[Cell, ...]:

@@ -110,8 +110,10 @@ def test_bad_selection_names_the_cause(words, expected):
     ("config", "setting", "name", "label"),
     [("pve03/qemu-server/100", "name", "VM 100", "VM 100"), ("pve02/lxc/202", "hostname", "CT202", "CT 202")],
 )
-def test_details_name_a_guest_with_a_default_name_once(config, setting, name, label):
-    result = ask(f"guests {label.split()[1]}", {GuestIndex: index_lines((config, f"{setting}: {name}"))})
+def test_guest_with_a_default_name_is_named_once(config, setting, name, label):
+    answers = {GuestIndex: index_lines((config, f"{setting}: {name}"))}
+    assert label in first_cells(ask("guests", answers))
+    result = ask(f"guests {label.split()[1]}", answers)
     assert result.report.headline.render("en").startswith(f"{label} on ")
     assert [guest["name"] for guest in guests_of(result).values()] == [name]
 
