@@ -183,7 +183,8 @@ def _forced_quorum(bed: Testbed) -> None:
     assert read_quorum(survivor)["Quorate"] == "No", f"{survivor} has quorum alone"
     bed.team.wait_until_allowed("expected 1")
     bed.team.change("expected 1")
-    survivor.run("mkdir /etc/pve/acceptance; rmdir /etc/pve/acceptance")
+    # If a write was under way as quorum ended, pmxcfs takes six seconds to reconnect to corosync.
+    survivor.wait_for("mkdir /etc/pve/acceptance && rmdir /etc/pve/acceptance", 10)
     for members, node in enumerate(lost, 2):  # together, the two could form a second quorum
         node.power_on()
         node.wait_for_login()
