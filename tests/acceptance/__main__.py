@@ -65,7 +65,7 @@ def _parse_arguments(argv: list[str]) -> argparse.Namespace:
     parser.add_argument("inventory", type=Path)
     parser.add_argument("scenarios", nargs="*", default=names, help=f"default: {' '.join(names)}")
     parser.add_argument("--output", type=Path, default=Path("dist/acceptance"), help="gets a folder for each run")
-    arguments = parser.parse_args(argv)
+    arguments = parser.parse_intermixed_args(argv)
     for name in arguments.scenarios:
         if name not in names:
             parser.error(f"unknown scenario {name}. Choose from: {' '.join(names)}")
