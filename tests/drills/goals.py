@@ -106,7 +106,9 @@ class Goals:
         return not self.site.hosts_of(vmid) and ha_agrees
 
     def _guest_migrate(self, vmid, planned):
-        return self.site.hosts_of(vmid) == [self.node or planned.get("target")] or vmid not in self.before
+        """A guest whose config was taken from under it does not run on its own node, and migrates offline."""
+        target = self.node or planned.get("target")
+        return self.site.hosts_of(vmid) == [target] or planned["guest_node"] not in self.before.get(vmid, ())
 
     def _guest_unlock(self, vmid, planned):
         """A button offers this after a backup has lost its node."""

@@ -67,14 +67,18 @@ class History:
         self.homes = homes
 
     def follow_writes(self, state):
-        """Return the VMID and node of each guest that runs on a disk without its earlier writes."""
+        """Return the VMID and node of each guest that runs on a disk without its earlier writes.
+
+        The writes of a guest whose config was moved away do not count: whoever moved it has accepted the replica.
+        """
         outdated = []
         for copy in state.disks.copies:
             if copy.node not in self.site.hosts_of(copy.vmid):
                 continue
             if not copy.writes.issuperset(self._writes.get(copy.vmid, ())):
                 outdated.append((copy.vmid, copy.node))
-            self._writes[copy.vmid] = copy.writes
+            if copy.node == self.homes.get(copy.vmid):
+                self._writes[copy.vmid] = copy.writes
         return outdated
 
     def stranded_disks(self):
