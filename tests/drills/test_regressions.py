@@ -318,3 +318,30 @@ def test_keeping_disks_waits_for_a_recovery_that_ha_may_undo(option):
     go_on(drill, f"wait 180; type status; press {ignore}; {RUN}; type status; press {keep}; {RUN}")
     assert {keep, ignore} <= drill.oracle.pressed
     assert (drill.request.state, drill.site.state.disks.overwritten) == (State.SUCCEEDED, ())
+
+
+def test_guest_of_a_removed_node_is_recovered_as_the_alert_advises():
+    drill = play("5 bmcs; console pve01 pvecm delnode pve02; watch")
+    assert "reset pve02" not in drill.buttons
+    drill.play("type status")
+    assert "/pve-cluster recover pve02" in drill.shown
+    go_on(drill, f"unplug pve02; type recover pve02; {RUN}")
+    assert drill.site.is_serving(200)
+
+
+def test_alert_leads_to_reset_once_the_removed_node_runs_no_guest():
+    drill = play("5 bmcs; split pve02; take 200 pve01; console pve01 pvecm delnode pve02; reconnect; watch")
+    assert "reset pve02" not in drill.buttons
+    go_on(drill, "unplug pve02; boot pve02; wait 60; watch; press diagnose; press reset pve02")
+    assert drill.request.plan.action == "reset"
+
+
+def test_guest_that_was_taken_from_a_silent_node_migrates_offline():
+    drill = play(f"5 bmcs; split pve02; take 200 pve01; type guest migrate 200 pve05; {RUN}")
+    assert drill.request.state is State.SUCCEEDED
+    assert drill.site.hosts_of(200) == ["pve02"]
+
+
+def test_guest_that_was_taken_by_hand_starts_from_its_replica():
+    drill = play(f"3 replication; split pve02; take 200 pve01; reconnect; type guest start 200; {RUN}")
+    assert drill.site.hosts_of(200) == ["pve01"]

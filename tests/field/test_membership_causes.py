@@ -32,10 +32,22 @@ def test_a_removed_node_and_the_guest_that_runs_twice_come_first(line):
     result = with_copies(removed_and_back()).run(line)
     assert result.alarms == ["node.removed-returned", "quorum.no-margin"]
     cause = result.findings[0]
-    assert (cause.command, cause.subject.nodes, cause.subject.guests) == ("reset pve03", ("pve03",), (105, 200))
+    assert (cause.command, cause.subject.nodes, cause.subject.guests) == ("", ("pve03",), (105, 200))
     assert "105 (pve02)" in finding_text(cause).splitlines()[0]
-    assert "qm stop 105; pct stop 200" in advice(cause)
+    assert "qm stop 105; pct stop 200. Then make it standalone: /pve-cluster reset pve03" in advice(cause)
     assert "config.toml" not in result.text
+
+
+@pytest.mark.parametrize("state_there", ["running", "stopped"])
+@pytest.mark.parametrize("in_cluster", [{200: ("pve03", "lxc", "stopped")}, {}], ids=["listed", "abandoned"])
+def test_only_copy_on_a_removed_node_is_not_killed(in_cluster, state_there):
+    state = removed_and_back()
+    state.with_guests({105: ("pve02", "qemu", "running"), **in_cluster}, REST)
+    state.with_guests({105: ("pve03", "qemu", "running"), 200: ("pve03", "lxc", state_there)}, ["pve03"])
+    cause = state.run().findings[0]
+    assert "qm stop 105. These guests are on no other node: 200." in advice(cause)
+    assert "reset" not in advice(cause)
+    assert not cause.command
 
 
 def test_reset_is_offered_and_planned_once_the_removed_node_runs_no_guest():

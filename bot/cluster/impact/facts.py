@@ -155,7 +155,7 @@ def followup_facts(facts: ImpactFacts, node: NodeName | None = None) -> Followup
     return {
         **followup_guests(None, facts),
         # Other nodes' guests may use a storage that fails with this one.
-        **placement.followup_facts(views, live=False),
+        **placement.followup_facts(views, live=False, removed=None if node in views.ids else node),
         **facts.placement.log_reads(),
         "index": {views.lowest_node: GuestIndex.ARGV},
         **_followup_replicas(facts, has_failed=has_failed),

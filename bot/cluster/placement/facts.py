@@ -99,11 +99,17 @@ class PlacementFacts(FactGroup):
 
 
 def followup_facts(
-    views: ClusterViews, *, guests_of: NodeName | None = None, moves: bool = True, live: bool = True
+    views: ClusterViews,
+    *,
+    guests_of: NodeName | None = None,
+    moves: bool = True,
+    live: bool = True,
+    removed: NodeName | None = None,
 ) -> FollowupReads:
     """Request the guests of one node or of all. Each member reads its own, and one also those of absent nodes.
 
     `moves`: whether a guest may go to another node. `live`: whether a VM may do so while it runs.
+    `removed`: a further node, which may have left its guests behind when it was removed from the cluster.
     """
     ring = views.ring
     if not ring:
@@ -112,6 +118,8 @@ def followup_facts(
     folders: dict[NodeName, list[NodeName]] = {}
     for node in (guests_of,) if guests_of else views.ids:
         folders.setdefault(node if node in ring else first, []).append(node)
+    if removed:
+        folders.setdefault(first, []).append(removed)
     reads = {
         "configs": {reader: GuestConfigs.argv(*nodes) for reader, nodes in folders.items()},
         "processors": dict.fromkeys(ring, Processor.ARGV),
