@@ -10,8 +10,8 @@ from tests.acceptance.testbed import Stage, Testbed
 from tests.acceptance.vms import create_vm
 from tests.demo.request_cards import until
 
-_VM = 99950
-_CT = 99951
+_VM = 99960  # no other scenario may add to its history
+_CT = 99961
 _USER = "acceptance-dana@pve"
 _TOKEN = f"{_USER}!script"
 _ROOT = "root@pam"
