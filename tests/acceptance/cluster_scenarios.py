@@ -146,8 +146,10 @@ def _acme(bed: Testbed) -> None:
 
 
 def _expect_pebble_certificate(node: Node) -> str:
-    served = node.run("openssl s_client -connect localhost:8006 | openssl x509 -text")
-    assert served == node.run(f"openssl x509 -text -in {pebble.CERTIFICATE}"), f"{node} serves another certificate"
+    """Wait, because pveproxy's old workers still answer for some seconds after a reload."""
+    served = node.run(f"openssl x509 -text -in {pebble.CERTIFICATE}")
+    read_served = "openssl s_client -connect localhost:8006 | openssl x509"
+    node.wait_for(f'test "$({read_served})" = "$(openssl x509 -in {pebble.CERTIFICATE})"', 10)
     assert "Pebble" in served, "the certificate is not from Pebble"
     assert f"DNS:{pebble.DOMAIN}" in served, f"the certificate is not for {pebble.DOMAIN}"
     return served
