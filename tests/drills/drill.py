@@ -244,7 +244,10 @@ class Drill:
     def _judge_refused_button(self, line, source):
         findings = self.answer.report.findings if self.answer.report else ()
         why = next((finding.code for finding in findings if finding.blocks), "") or self.answer.refusal.render("en")
-        if source.startswith("the result") and _works_later(line, source, why):
+        awaits_host = why == "return.nothing-to-do" and any(
+            finding.code == "return.host-absent" for finding in findings
+        )
+        if source.startswith("the result") and (awaits_host or _works_later(line, source, why)):
             limit = Limit.LATER_BUTTON
         elif why == "recover.node-answers" and line.split()[1] in self.site.hidden:
             limit = Limit.UNPROBED
