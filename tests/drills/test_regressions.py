@@ -345,3 +345,20 @@ def test_guest_that_was_taken_from_a_silent_node_migrates_offline():
 def test_guest_that_was_taken_by_hand_starts_from_its_replica():
     drill = play(f"3 replication; split pve02; take 200 pve01; reconnect; type guest start 200; {RUN}")
     assert drill.site.hosts_of(200) == ["pve01"]
+
+
+def test_alert_withdraws_power_on_once_the_cluster_is_off():
+    drill = play("4 replication bmcs; unplug pve04; watch")
+    assert "power on pve04" in drill.fresh
+    go_on(drill, f"type poweroff --all; {RUN}; watch")
+    assert "impact pve04" in drill.fresh
+    assert "power on pve04" not in drill.fresh
+
+
+def test_retry_of_return_works_once_the_host_of_its_guests_is_back():
+    keep = "return pve02 --keep-disks"
+    recovery = f"freeze pve02; type recover pve02 --fence --disable-replication; {RUN}; wait 180"
+    drill = play(f"4 ha replication bmcs; {recovery}; type {keep}; approve; run 7+ die pve01; press {keep}")
+    assert blockers(drill) == ["return.nothing-to-do"]
+    go_on(drill, f"repair pve01; boot pve01; wait 30; press {keep}")
+    assert not drill.answer.blocked

@@ -41,7 +41,9 @@ def _update_entry(line: IncidentEntry, current: HealthSnapshot) -> IncidentEntry
     node, shown = line.trouble.subjects[0], line.power
     issue = next((issue for issue in current.troubles if issue.kind in SILENT_KINDS and issue.subjects == [node]), None)
     reading = current.power.get(node)
-    if issue is None or (reading is None and shown is None):
+    if issue is None:  # the node is back, or no member could confirm that a boot is still safe
+        return _withdraw_boot(line)
+    if reading is None and shown is None:
         return line
     if reading is None:  # the node responds, but is not back in the cluster
         return _restate(line, issue, issue.fix, None)
@@ -61,7 +63,7 @@ def _update_entry(line: IncidentEntry, current: HealthSnapshot) -> IncidentEntry
 
 
 def _withdraw_boot(line: IncidentEntry) -> IncidentEntry:
-    """Keep the last reading of a BMC that has stopped responding, but no button that needs it."""
+    """Keep the BMC's last reading, but no button that this poll could not confirm."""
     if line.trouble.command.startswith(("power on ", "return ")):
         return replace(line, trouble=replace(line.trouble, command=""))
     return line
