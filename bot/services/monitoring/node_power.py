@@ -43,10 +43,8 @@ def _update_entry(line: IncidentEntry, current: HealthSnapshot) -> IncidentEntry
     reading = current.power.get(node)
     if issue is None:  # the node is back, or no member could confirm that a boot is still safe
         return _withdraw_boot(line)
-    if reading is None and shown is None:
-        return line
-    if reading is None:  # the node responds, but is not back in the cluster
-        return _restate(line, issue, issue.fix, None)
+    if reading is None:  # without a BMC, or the node responds but is not back in the cluster
+        return line if shown is None else _restate(line, issue, issue.fix, None)
     may_withdraw = reading.state is not None and line.trouble.command.startswith(_BOOT_COMMANDS)
     has_new_offer = issue.command != line.trouble.command and (may_withdraw or issue.command.startswith(_BOOT_COMMANDS))
     if shown and not has_new_offer and not _is_news(reading, shown, current.at_us):
