@@ -284,15 +284,16 @@ class Drill:
         request = self.request
         if request is None or request.state is not State.PENDING:
             return
+        approver = ALICE if _needs_only_requester(request) else BOB
         if not self.is_self_confirmed and warns_of_running_copy(request.plan, self.site):
             self._log("  declined: the guest still runs")
-            self.deployment.act(InteractionType.DENY, request.id)
+            self.deployment.act(InteractionType.DENY, request.id, approver)
             return
         question = request.plan.statement
         if question and not is_true(question, self.site):
             self.statistics["statements", "declined"] += 1
             self._log(f"  declined: {question.render('en')}")
-            self.deployment.act(InteractionType.DENY, request.id)
+            self.deployment.act(InteractionType.DENY, request.id, approver)
             return
         if question:
             self.statistics["statements", "made"] += 1
@@ -300,7 +301,6 @@ class Drill:
         vote = Interaction(
             InteractionType.APPROVE, request.id, "modal", request.plan_hash, request.plan.confirm, statement
         )
-        approver = ALICE if _needs_only_requester(request) else BOB
         self.deployment.bot.approvals.handle(vote, approver.account)
 
     def _run(self, faults):
