@@ -362,3 +362,23 @@ def test_retry_of_return_works_once_the_host_of_its_guests_is_back():
     assert blockers(drill) == ["return.nothing-to-do"]
     go_on(drill, f"repair pve01; boot pve01; wait 30; press {keep}")
     assert not drill.answer.blocked
+
+
+@pytest.mark.parametrize(("fault", "button"), [("wait 10", "status"), ("unplug pve03", "recover pve03")])
+def test_refusal_for_a_guest_of_a_removed_node_has_a_button_that_works(fault, button):
+    drill = play(f"3 bmcs routine stopped; console pve01 pvecm delnode pve03; {fault}; type guest start 300")
+    assert list(drill.fresh) == [button]
+    drill.play(f"press {button}")
+    assert not drill.answer.blocked
+
+
+def test_details_offer_no_change_on_a_member_that_the_bot_cannot_reach():
+    drill = play("3; type guests 200")
+    assert "guest reboot 200" in drill.fresh
+    go_on(drill, "hide pve02; type guests 200")
+    assert not [line for line in drill.fresh if line.startswith("guest ")]
+
+
+def test_requester_declines_a_start_beside_a_running_copy():
+    drill = play("3; watch; split pve02; wait 300; take 200 pve01; watch; type guest start 200; approve")
+    assert drill.request.state in {State.DENIED, State.CANCELLED}

@@ -55,7 +55,7 @@ def check_node(guest: Selected) -> list[Finding]:
 def _refuse_outsider(guest: Selected) -> Finding:
     node = guest.node
     if not guest.views.verdict(node).lacks_quorum:
-        return offer(blocker(NODE_OFFLINE.format(guest=guest.label, node=node)), f"impact {node}")
+        return offer(blocker(NODE_OFFLINE.format(guest=guest.label, node=node)), _next_command(guest))
     guests = guest.facts.inquorate.assess(guest.views).get(node)
     state = guests.state_of(guest.id) if guests else ""
     text = {RUNNING: _RUNS_OUTSIDE, STOPPED: _STOPPED_OUTSIDE}.get(state, _NODE_OUTSIDE)
@@ -63,6 +63,15 @@ def _refuse_outsider(guest: Selected) -> Finding:
         text = _WAITS_OUTSIDE
     fix = _REJOIN.format(advice=warn_of_forcing(node, guests))
     return blocker(text.format(guest=guest.label, node=node).with_code(NODE_OFFLINE.code), fix)
+
+
+def _next_command(guest: Selected) -> str:
+    """Return the way on. `impact` covers only the nodes in corosync.conf."""
+    views = guest.views
+    if guest.node in views.removed_nodes:
+        return "status"
+    is_removed = bool(views.ids) and guest.node not in views.ids
+    return f"recover {guest.node}" if is_removed else f"impact {guest.node}"
 
 
 def _describe_node(guest: Selected) -> list[Finding]:

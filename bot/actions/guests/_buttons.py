@@ -55,8 +55,9 @@ def _can_change(guest: ListedGuest, facts: Facts) -> bool:
     manager = facts.ha.by_node.get(guest.source)
     if guest.ha_state not in {"", "ignored"} and manager and manager.disarm:
         return False
-    best = facts.base.views.best
-    return best is not None and best.quorate and not facts.is_offline(guest.node)
+    views = facts.base.views
+    is_quorate = views.best is not None and views.best.quorate
+    return is_quorate and guest.node in views.ring and not facts.is_offline(guest.node)
 
 
 def _fitting_subcommands(guest: ListedGuest, facts: Facts) -> Iterator[str]:
