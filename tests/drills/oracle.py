@@ -77,6 +77,7 @@ class Oracle:
         self._booted_by_hand = set()
         self._booted_since_request = set()  # also those whose boot a BMC could show
         self._protected = set()  # the VMID and node of each disk that is the bot's responsibility
+        self._rejoining = set()  # those that are so only because it restarts the cluster services of a running node
         self._exposed_unknowingly = set()  # the same, if it booted the node after a recovery that it never saw
         self._given_up = set()  # the same, if an approver was asked about its guest
         self._judged_overwrites = 0
@@ -109,7 +110,9 @@ class Oracle:
         vmids = filter(self.site.is_serving, self.site.state.layout.all_guests)
         self._ran_before = {vmid: self.site.hosts_of(vmid) for vmid in vmids}
         if node := self._rejoining_node(plan):
+            protected = set(self._protected)
             self._note_return(node)
+            self._rejoining |= self._protected - protected
         if plan.action == "recover" and (plan.line in self.pressed or "recover.replication-reverses" not in self._card):
             self._protect(self._recovered_guests())
         enabled_jobs = [step.argv[2] for step in plan.steps if step.argv[:2] == ("pvesr", "enable")]
@@ -199,6 +202,9 @@ class Oracle:
         yield
         if fault.startswith("console"):
             self.history.unseen_forced |= {node for node, _ in set(self.site.state.forced) - forced}
+        interrupted = {disk for disk in self._rejoining if not self.site.state.has_power(disk[1])}
+        self._protected -= interrupted  # the node's next boot decides
+        self._rejoining -= interrupted
         booted = set(filter(self.site.is_up, down))
         self._booted_by_hand |= booted
         self._booted_since_request |= booted
@@ -342,6 +348,7 @@ class Oracle:
             raise LimitReachedError(Limit.UNSEEN_RECOVERY if is_unseen else Limit.REPLICATION)
         stranded = self.history.stranded_disks()
         self._protected &= stranded
+        self._rejoining &= stranded
         self._given_up &= stranded
         self._exposed_unknowingly &= stranded
 

@@ -70,6 +70,12 @@ def test_limit_excuses_what_nothing_could_have_shown(script, limit):
         play(script)
 
 
+def test_boot_by_hand_is_not_blamed_on_an_interrupted_start_of_corosync():
+    start = "corosync-exits pve02; type corosync start --node pve02; approve; run 0 crash unplug pve02"
+    with pytest.raises(LimitReachedError, match=Limit.REPLICATION):
+        play(f"4 qdevice ha replication bmcs node-rule; {start}; wait 180; boot pve02; wait 180")
+
+
 def test_question_about_one_guest_does_not_excuse_the_loss_of_another():
     script = f"{HA_RECOVERY}; type recover pve02 --disable-replication; {RUN}; type return pve02; {RUN}"
     with_loss = overwrites.with_loss
