@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 
 from bot.actions.guests.facts import Facts, ListedGuest
 from bot.cluster.backups.facts import BackupFacts
+from bot.cluster.fitness import Part
 from bot.cluster.pve.snapshot_support import find_unsupported_volumes
 from bot.cluster.pve.task_history import BACKUP
 from bot.cluster.pve.usage import FAILED_STATES
@@ -50,12 +51,14 @@ def change_buttons(
 def _can_change(guest: ListedGuest, facts: Facts) -> bool:
     if guest.is_template or guest.ha_state not in _SETTLED_HA_STATES.get(guest.state, ()):
         return False
+    views = facts.base.views
+    if views.fitness.without(Part.SYNC).source_fault(guest.node, by_ha=False):
+        return False
     if guest.node in facts.base.standalone_hosts:
         return True
     manager = facts.ha.by_node.get(guest.source)
     if guest.ha_state not in {"", "ignored"} and manager and manager.disarm:
         return False
-    views = facts.base.views
     is_quorate = views.best is not None and views.best.quorate
     return is_quorate and guest.node in views.ring and not facts.is_offline(guest.node)
 
