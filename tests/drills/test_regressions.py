@@ -382,3 +382,18 @@ def test_details_offer_no_change_on_a_member_that_the_bot_cannot_reach():
 def test_requester_declines_a_start_beside_a_running_copy():
     drill = play("3; watch; split pve02; wait 300; take 200 pve01; watch; type guest start 200; approve")
     assert drill.request.state in {State.DENIED, State.CANCELLED}
+
+
+def test_details_offer_no_change_on_a_node_without_pmxcfs():
+    drill = play("3; pmxcfs-exits pve02; type guests 200")
+    assert "guests 200 --graph" in drill.fresh
+    assert not [line for line in drill.fresh if line.startswith("guest ")]
+
+
+def test_hidden_side_may_keep_quorum_while_expected_votes_are_lowered():
+    """Three members of four expect three votes, so two of them have quorum."""
+    drill = play(f"4 ha replication bmcs; unplug pve02 pve04 pve03; type expected 1; {RUN}; wait 180")
+    go_on(drill, f"type recover pve02 --disable-replication; {RUN}; boot pve04; type return pve02; {RUN}")
+    go_on(drill, f"split pve01 pve02; type power off pve02; {RUN}")
+    assert drill.site.state.is_quorate("pve02")
+    assert drill.request.plan.statement

@@ -38,6 +38,17 @@ def can_gain_quorum(nodes: Iterable[NodeName], conf: CorosyncConf) -> bool:
     return votes > 0 and votes + _device_votes(conf) >= _majority(conf)
 
 
+def can_keep_quorum(nodes: Iterable[NodeName], minority: QuorumView, conf: CorosyncConf) -> bool:
+    """Return whether the nodes have as many votes as the side without quorum needs, if it expects too few.
+
+    Both sides of a split keep the expected votes that they had together.
+    """
+    if minority.quorate or not admits_minority(minority, conf):
+        return False
+    votes = sum(conf.nodes[node].votes for node in nodes if node in conf.nodes)
+    return votes + _device_votes(conf) >= minority.needed
+
+
 def configured_votes(conf: CorosyncConf) -> int:
     """Return the votes of the nodes and the QDevice."""
     return conf.votes + _device_votes(conf)
