@@ -397,3 +397,10 @@ def test_hidden_side_may_keep_quorum_while_expected_votes_are_lowered():
     go_on(drill, f"split pve01 pve02; type power off pve02; {RUN}")
     assert drill.site.state.is_quorate("pve02")
     assert drill.request.plan.statement
+
+
+def test_boot_is_unchecked_beside_a_hidden_side_with_lowered_votes():
+    lowered = "unplug pve02 pve03 pve04; console pve01 pvecm expected 1; boot pve04; wait 60; boot pve02; wait 60"
+    drill = play(f"4 bmcs; {lowered}; split pve01 pve02; type power on pve03")
+    assert drill.site.state.is_quorate("pve02")
+    assert "power.boot-unchecked" in blockers(drill)

@@ -24,7 +24,7 @@ from bot.cluster.changes.recorded_harm import (
 from bot.cluster.fitness import Part
 from bot.cluster.ha.selection import HaScheduler
 from bot.cluster.pve.replication import ReplicationJob, format_job_ids
-from bot.cluster.quorum.forced import can_gain_quorum
+from bot.cluster.quorum.forced import can_gain_quorum, could_be_quorate
 from bot.cluster.quorum.outdated import check_early_start
 from bot.cluster.quorum.qdevice_votes import advise_device_first
 from bot.cluster.quorum.views import ClusterViews
@@ -145,7 +145,7 @@ def _why_unchecked(node: NodeName, views: ClusterViews, unread: Text | None) -> 
         has_no_cluster = all(views.is_unjoined(other) for other in others)
         return None if has_no_cluster or _is_first_to_return(node, views) else _NO_MEMBER
     unseen = [other for other in views.unknown_nodes if other != node and not views.verdict(other).is_off]
-    if views.file and can_gain_quorum(unseen, views.file):
+    if views.file and could_be_quorate(unseen, views.best, views.file):
         return _MINORITY.format(nodes=", ".join(unseen))
     return unread or views.measures.unread
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 
 from bot.cluster.conf.model import CorosyncConf
 from bot.cluster.quorum.quorumtool import QuorumView
@@ -38,15 +38,17 @@ def can_gain_quorum(nodes: Iterable[NodeName], conf: CorosyncConf) -> bool:
     return votes > 0 and votes + _device_votes(conf) >= _majority(conf)
 
 
-def can_keep_quorum(nodes: Iterable[NodeName], minority: QuorumView, conf: CorosyncConf) -> bool:
-    """Return whether the nodes have as many votes as the side without quorum needs, if it expects too few.
+def could_be_quorate(unseen: Collection[NodeName], seen: QuorumView | None, conf: CorosyncConf) -> bool:
+    """Return whether the unseen nodes have a majority, or as many votes as a visible side without quorum needs.
 
-    Both sides of a split keep the expected votes that they had together.
+    Both sides of a split keep the expected votes that they had together, also if those were lowered.
     """
-    if minority.quorate or not admits_minority(minority, conf):
+    if can_gain_quorum(unseen, conf):
+        return True
+    if seen is None or seen.quorate or not admits_minority(seen, conf):
         return False
-    votes = sum(conf.nodes[node].votes for node in nodes if node in conf.nodes)
-    return votes + _device_votes(conf) >= minority.needed
+    votes = sum(conf.nodes[node].votes for node in unseen if node in conf.nodes)
+    return votes > 0 and votes + _device_votes(conf) >= seen.needed
 
 
 def configured_votes(conf: CorosyncConf) -> int:

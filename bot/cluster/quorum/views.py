@@ -17,7 +17,7 @@ from bot.cluster.node_verdict import OVER_API, NodeVerdict
 from bot.cluster.pve.api_status import ApiStatus
 from bot.cluster.pve.members import Members
 from bot.cluster.quorum._reinstalled import describe_new_host_key, describe_standalone
-from bot.cluster.quorum.forced import can_gain_quorum, can_keep_quorum, holds_majority, is_lowered
+from bot.cluster.quorum.forced import could_be_quorate, holds_majority, is_lowered
 from bot.cluster.quorum.quorumtool import QdeviceVotes, Quorum, QuorumView
 from bot.core.action import NOT_QUERIED, Finding, ParseError, PerNode, Severity, Subject
 from bot.core.bmc import BmcState
@@ -129,9 +129,7 @@ class ClusterViews:
         unseen = tuple(filter(self._is_unobserved, self.missing())) if self.best in self.forced else self.unknown_nodes
         # These options of votequorum(5) grant quorum without a majority.
         needs_majority = {"2Node", "LastManStanding", "AutoTieBreaker"}.isdisjoint(self.best.flags)
-        if unseen and (not needs_majority or can_gain_quorum(unseen, self.file)):
-            return unseen
-        if unseen and can_keep_quorum(unseen, self.best, self.file):
+        if unseen and (not needs_majority or could_be_quorate(unseen, self.best, self.file)):
             return unseen
         return tuple(self.unseen_forced)
 
