@@ -331,6 +331,7 @@ def test_guest_of_a_removed_node_is_recovered_as_the_alert_advises():
 
 def test_alert_leads_to_reset_once_the_removed_node_runs_no_guest():
     drill = play("5 bmcs; split pve02; take 200 pve01; console pve01 pvecm delnode pve02; reconnect; watch")
+    drill.play("type status")
     assert "reset pve02" not in drill.buttons
     go_on(drill, "unplug pve02; boot pve02; wait 60; watch; press diagnose; press reset pve02")
     assert drill.request.plan.action == "reset"

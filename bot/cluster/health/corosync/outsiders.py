@@ -46,7 +46,8 @@ def _advise(node: NodeName, running: dict[int, str], unmoved: list[int]) -> Text
     if not (running or unmoved):
         return RESET.format(node=node)
     if not unmoved:
-        return STOP_AND_RESET.format(node=node, commands=_stop_commands(running))
+        advice = STOP_AND_RESET.suggest("reset {node}", has_button=False)  # refused until the guests are stopped
+        return advice.format(node=node, commands=_stop_commands(running))
     recover = _RECOVER_GUESTS.format(node=node, guests=abbreviate([str(vmid) for vmid in unmoved], _MAX_COMMANDS))
     copies = {vmid: kind for vmid, kind in running.items() if vmid not in unmoved}
     if not copies:
@@ -67,7 +68,7 @@ RESET = Text("Make it standalone: {suggestion}. Or power it off until it is rein
 STOP_AND_RESET = Text(
     "Stop the guests on {node} now, without a shutdown that would write to their disks: {commands}. Then make it "
     "standalone: {suggestion}. Or cut its power until it is reinstalled"
-).suggest("reset {node}", has_button=False)
+).suggest("reset {node}")
 _STOP_MOVED = Text(
     "Stop the guests that other nodes have taken over, on {node} and without a shutdown that would write to their "
     "disks: {commands}"
