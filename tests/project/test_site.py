@@ -38,8 +38,9 @@ def test_nothing_is_loaded_from_elsewhere(site: dict[str, str]) -> None:
 
 
 def test_no_list_is_left_as_text(site: dict[str, str]) -> None:
-    """Unlike GitHub, the site needs an empty line before a list."""
-    assert [name for name, page in site.items() if re.search(r"^(?:- |\d\. )", page, re.MULTILINE)] == []
+    """Unlike GitHub, the site needs an empty line before a list. A quoted card numbers its steps as text."""
+    prose = {name: re.sub(r"<pre>.*?</pre>", "", page, flags=re.DOTALL) for name, page in site.items()}
+    assert [name for name, page in prose.items() if re.search(r"^(?:- |\d\. )", page, re.MULTILINE)] == []
 
 
 def test_every_subcommand_is_rendered_with_its_options(site: dict[str, str]) -> None:
