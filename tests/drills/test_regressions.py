@@ -329,6 +329,20 @@ def test_guest_of_a_removed_node_is_recovered_as_the_alert_advises():
     assert drill.site.is_serving(200)
 
 
+@pytest.mark.parametrize("cluster", ["5 bmcs", "3 bmcs replication"])
+@pytest.mark.parametrize("options", ["", "--guests 999", "--abandon 200"])
+def test_recovery_of_a_removed_node_suggests_no_command_that_refuses_the_node(cluster, options):
+    drill = play(f"{cluster}; unplug pve02; console pve01 pvecm delnode pve02; type recover pve02 {options}")
+    shown = drill.shown
+    if not drill.answer.blocked:
+        assert "no guest or replication job can return" in str(drill.request.plan.undo)
+        go_on(drill, RUN)
+        assert drill.request.state is State.SUCCEEDED
+    for refused in ("return pve02", "impact pve02"):
+        assert refused not in shown + drill.shown
+        assert refused not in drill.buttons
+
+
 def test_alert_leads_to_reset_once_the_removed_node_runs_no_guest():
     drill = play("5 bmcs; split pve02; take 200 pve01; console pve01 pvecm delnode pve02; reconnect; watch")
     drill.play("type status")

@@ -89,7 +89,8 @@ def _describe_abandoned(recovery: Recovery) -> Iterator[Finding]:
     yield Finding(Severity.WARNING, ABANDONS.format(guests=_details(backups)), configs_kept(recovery))
     if with_copy:
         text = _ABANDONS_COPY.format(guests=format_guests(with_copy))
-        yield Finding(Severity.WARNING, text, _SEE_IMPACT.format(node=recovery.node))
+        fix = _SEE_IMPACT.format(node=recovery.node) if recovery.absence.is_listed else None
+        yield Finding(Severity.WARNING, text, fix)
     yield Finding(Severity.WARNING, ID_IS_FREE, PROTECT_BACKUPS)
 
 
@@ -235,7 +236,8 @@ def _describe_managed(recovery: Recovery) -> Iterator[Finding]:
 
     for obstacle, guests in by_obstacle.items():
         if obstacle is None:
-            yield Finding(Severity.NOTE, LEFT_TO_HA.format(guests=format_guests(guests)), command=f"impact {node}")
+            command = recovery.impact_command("ha status")
+            yield Finding(Severity.NOTE, LEFT_TO_HA.format(guests=format_guests(guests)), command=command)
         else:
             why, fix = _HA_OBSTACLES[obstacle]
             text = _NOT_BY_HA.format(guests=format_guests(guests), why=why)

@@ -183,6 +183,8 @@ def votes(args: Args, facts: Facts) -> tuple[Votes, Votes]:
 
 def undo(args: Args, _facts: Facts) -> Text:
     recovery = Recovery(args, _facts)
+    if not recovery.absence.is_listed:
+        return _undo_for_removed_node(recovery)
     has_replicas = any(recovery.reversed_jobs(move) for move in recovery.moves)
     disables_jobs = any(not job.is_being_removed for job in recovery.jobs_to_stop)
     parts = (
@@ -195,6 +197,13 @@ def undo(args: Args, _facts: Facts) -> Text:
     if args.fence and has_replicas:  # the card shows only the first line
         return join_texts((_UNDO_OVERWRITES.format(node=args.node), details), "\n")
     return details
+
+
+def _undo_for_removed_node(recovery: Recovery) -> Text:
+    sentences = [_NO_RETURN.format(node=recovery.node)]
+    if recovery.abandoned:
+        sentences.append(_UNDO_ABANDON.format(suffix=scripts.ABANDONED))
+    return join_texts(sentences, ". ")
 
 
 def attestation(args: Args, _facts: Facts) -> Text | None:
@@ -222,6 +231,7 @@ _UNDO_REPLICATED = Text(
 _UNDO_DISABLE = Text("`return {node}` resumes replication, which overwrites the newer data there")
 _UNDO_ABANDON = Text("While an abandoned guest's ID is free, rename its ID.conf{suffix} back to ID.conf")
 _UNDO_OVERWRITES = Text("Run `return {node}`. A migration back, also by HA, overwrites the newer data there")
+_NO_RETURN = Text("{node} has been removed from the cluster, so no guest or replication job can return to it")
 _START_ON = Text("Start {guest} on {target}")
 _MOVE_TO = Text("Move {guest} to {target}")
 _UNDO_DELETE = Text("Create the jobs again")

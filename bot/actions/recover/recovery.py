@@ -86,6 +86,11 @@ class Recovery:
         """The guests and templates that are still on the node."""
         return self.facts.guests_on(self.node)
 
+    def impact_command(self, otherwise: str) -> str:
+        """Return `impact NODE`, unless the node has been removed: `impact` covers only the nodes in corosync.conf."""
+        is_removed = bool(self.facts.views.ids) and not self.absence.is_listed
+        return otherwise if is_removed else f"impact {self.node}"
+
     def entry(self, guest: Guest) -> GuestEntry:
         index = self.facts.index.any or GuestIndex()
         return index.by_id.get(guest.id) or GuestEntry(guest.id, guest.kind, guest.node)

@@ -30,7 +30,7 @@ def report(args: Args, _before: Facts, after: Facts) -> Report:
     outcomes = _outcomes(recovery)
     is_read = after.resources.by_node and after.progress.by_node and after.replication.by_node
     if not (is_read and (outcomes or after.approved.get(TO_STOP))):
-        return Report(Severity.UNKNOWN, UNKNOWN.format(node=args.node), commands=(f"impact {args.node}",))
+        return Report(Severity.UNKNOWN, UNKNOWN.format(node=args.node), commands=(recovery.impact_command("guests"),))
     is_done = _DONE.issuperset(outcomes.values()) and not any(job.will_run for job in _jobs_to_stop(recovery))
     is_back = bool(recovery.absence.seen_by or checks.signs_of_life(recovery))
     findings = [*_failed_starts(recovery), *(_describe_return(recovery) if is_back else ())]
