@@ -9,6 +9,7 @@ from functools import cached_property
 
 from bot.cluster.fitness import Fitness
 from bot.cluster.ha.selection import HaScheduler
+from bot.cluster.host.guest_support import explain_missing_kvm
 from bot.cluster.host.versions import PveVersion
 from bot.cluster.measures import NewerDisk
 from bot.cluster.overwrites import find_disk
@@ -62,6 +63,16 @@ class ClusterModel:
                 return self._reported_guest(node, reported.by_id[vmid])
         resource = self.resources.guests.get(vmid)
         return self._guest(resource.node, GuestConditions(vmid, resource.kind, is_asked=False)) if resource else None
+
+    @cached_property
+    def missing_kvm(self) -> Mapping[NodeName, Text]:
+        """The nodes that are known to have no KVM, with the reason."""
+        support, processors = self.facts.support.by_node, self.facts.processors.by_node
+        reasons = {}
+        for node in {*support, *processors}:
+            if why := explain_missing_kvm(support.get(node), processors.get(node)):
+                reasons[node] = why
+        return reasons
 
     def guest_of(self, sid: str) -> Guest | None:
         """Return the guest behind an HA service ID."""

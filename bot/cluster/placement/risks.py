@@ -49,9 +49,8 @@ def find_risks(
 
 def _unmet_need(model: ClusterModel, guest: Guest, target: NodeName) -> Text | None:
     """Return what the target may lack for the guest, unless that rules the move out."""
-    if arrival_obstacle(model, guest, target):
-        return None
-    return start_obstacle(model, guest, target, is_live=guest.migrates_live) or start_doubt(model, guest, target)
+    need = start_obstacle(model, guest, target, is_live=guest.migrates_live) or start_doubt(model, guest, target)
+    return need if need and not arrival_obstacle(model, guest, target) else None
 
 
 def _host_risks(model: ClusterModel, guest: Guest, source: NodeName, target: NodeName) -> Iterator[tuple[Text, str]]:

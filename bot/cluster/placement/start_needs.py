@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
 
-from bot.cluster.host.guest_support import PathGap, explain_missing_kvm
+from bot.cluster.host.guest_support import PathGap
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.model import ClusterModel
 from bot.cluster.pve.resources import QEMU
@@ -20,10 +20,9 @@ def start_obstacle(model: ClusterModel, guest: Guest, node: NodeName, *, is_live
     support = model.facts.support.by_node.get(node)
     if support is None:
         return None
-    if guest.kind == QEMU and support.needs_kvm(guest.id, is_live=is_live) and (why := _missing_kvm(model, node)):
-        return _NO_KVM.format(target=node, why=why)
-    missing = support.missing_paths(guest.id)
-    if missing and guest.id not in support.hooked:
+    if node in model.missing_kvm and guest.kind == QEMU and support.needs_kvm(guest.id, is_live=is_live):
+        return _NO_KVM.format(target=node, why=model.missing_kvm[node])
+    if guest.id in support.gaps and guest.id not in support.hooked and (missing := support.missing_paths(guest.id)):
         return _ON_NODE.format(target=node, paths=describe_paths(missing))
     return None
 
@@ -41,8 +40,8 @@ def start_doubt(model: ClusterModel, guest: Guest, node: NodeName) -> Text | Non
     """Return why the guest may fail to start on `node`, where that is not certain."""
     support = model.facts.support.by_node.get(node)
     if support is None:  # so whether the VM has `kvm: 0` is unknown
-        why = _missing_kvm(model, node) if guest.kind == QEMU else None
-        is_known_elsewhere = any(not _missing_kvm(model, other) for other in model.facts.processors.by_node)
+        why = model.missing_kvm.get(node) if guest.kind == QEMU else None
+        is_known_elsewhere = any(other not in model.missing_kvm for other in model.facts.processors.by_node)
         return _NO_KVM.format(target=node, why=why) if why and is_known_elsewhere else None
     gaps = support.gaps.get(guest.id, ())
     if not gaps:
@@ -90,11 +89,6 @@ def describe_paths(gaps: Sequence[PathGap]) -> Text:
 
 def _fix_for(obstacle: Text) -> Text:
     return ENABLE_KVM if obstacle.is_from(_NO_KVM) else PROVIDE_PATH
-
-
-def _missing_kvm(model: ClusterModel, node: NodeName) -> Text | None:
-    facts = model.facts
-    return explain_missing_kvm(facts.support.by_node.get(node), facts.processors.by_node.get(node))
 
 
 _NO_KVM = Text("{target}: no hardware virtualization (KVM), because {why}")
