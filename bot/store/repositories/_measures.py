@@ -34,10 +34,11 @@ def load(connection: Connection, cluster: str, at_us: int) -> StoredMeasures:
 
 def find_claims(connection: Connection, cluster: str, after_seq: int, last_seq: int) -> list[tuple[int, str, str]]:
     started = [] if after_seq else connection.execute(_STARTED, {"cluster": cluster}).all()
-    events = [event for event in connection.execute(_CLAIMS, {"after": after_seq}) if event.cluster == cluster]
-    logged = {event.request_id for event in events}
+    events = connection.execute(_CLAIMS, {"after": after_seq}).all()
+    claims = [(seq, id_, action) for seq, id_, action, claimed_in in events if claimed_in == cluster]
+    logged = {id_ for _, id_, _ in claims}
     pruned = [(1, id_, plan.partition('"')[0]) for id_, plan in started if id_ not in logged]
-    return pruned + sorted((event.seq, event.request_id, event.action) for event in events if event.seq <= last_seq)
+    return pruned + sorted((seq, id_, action) for seq, id_, action in claims if seq <= last_seq)
 
 
 def find_clusters(connection: Connection) -> list[str]:
