@@ -16,6 +16,7 @@ from bot import store
 from bot.core.action import Json
 from bot.core.events import canonical, chain_hash
 from bot.store.db.engine import write_tx
+from bot.store.db.postgres import allow_long_write
 from tests.store.postgres import running_postgres
 
 DATABASES = ("SQLite", "PostgreSQL")
@@ -38,6 +39,7 @@ class Log:
     @contextmanager
     def bulk_load(self) -> Iterator[Connection]:
         with write_tx(self.engine) as connection, _without_triggers(connection):
+            allow_long_write(connection)
             yield connection
         if self.database == "PostgreSQL":  # autovacuum would otherwise do this during a measurement
             with psycopg.connect(self.url, autocommit=True) as admin:
