@@ -31,6 +31,7 @@ def _live_migration(bed: Testbed) -> None:
 
     bed.add_shared_storage()  # the other VMs may be on Ceph
     vm = create_vm(home, _SHARED_VM, SHARED_STORAGE)
+    bed.team.wait_until_allowed(f"guest migrate {vm.vmid} {other}")  # pvestatd has yet to report the VM
     bed.team.change(f"guest migrate {vm.vmid} {other}")
     _expect_vm_on(bed, vm, other)
     violations = list(check_vm(vm, bed.nodes))

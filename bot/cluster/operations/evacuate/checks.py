@@ -404,7 +404,9 @@ FIXES = {
     refusals.FAILED.code: Text("Fix the cause first, which for io-error is often a full storage: {suggestion}").suggest(
         "diagnose"
     ),
-    refusals.STATE_UNKNOWN.code: Text("On the node: {log_command}").suggest_log("systemctl status pvestatd"),
+    refusals.STATE_UNKNOWN.code: Text(
+        "A new guest has no status for about 10 seconds. If the status stays unknown, on the node: {log_command}"
+    ).suggest_log("systemctl status pvestatd"),
     refusals.DEVICES.code: Text(
         "Remove the devices, use resource mappings, or stop the guest and exclude it with --keep"
     ),
