@@ -51,6 +51,7 @@ def followup_reads(args: Args, facts: Facts) -> FollowupReads:
     return {
         "bmc": facts.views.bmc_reads(),
         **impact.followup_facts(facts, args.node),
+        **impact.retry_ceph(facts),
         **backups.followup_facts(facts.backups),
         **facts.absent_node_reads(),
         "task_logs": {node: TaskLogs.argv(tasks) for node, tasks in failed_tasks(facts.history, vmids).items()},

@@ -64,6 +64,7 @@ def followup_facts(args: Args, facts: Facts) -> FollowupReads:
     reader = absence.executor
     return {
         **impact.followup_facts(facts, args.node),
+        **impact.retry_ceph(facts),
         **address_probes(absence.ring, absence.addresses),
         **(backups.followup_facts(facts.backups) if _needs_listings(args, facts) else {}),
         **followups_in("power", facts.power.followups(args.node, facts, switches=args.fence and not facts.approved)),

@@ -30,8 +30,10 @@ from bot.cluster.pve.resources import Resources
 from bot.cluster.pve.storages import Storages
 from bot.cluster.pve.tasks import Tasks
 from bot.cluster.pveceph.crush import CephCrushMap
+from bot.cluster.pveceph.followups import retry_query
 from bot.cluster.pveceph.health import CephStatus
-from bot.cluster.pveceph.maps import CephOsdMap, CephPlacementGroups, CephQuorum
+from bot.cluster.pveceph.health_detail import PATIENT
+from bot.cluster.pveceph.maps import CEPH_CLIENT, CephOsdMap, CephPlacementGroups, CephQuorum
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import NOT_QUERIED, FactGroup, FollowupReads, PerNode
 from bot.core.bmc import BmcState
@@ -61,6 +63,7 @@ class ImpactFacts(HaFacts, FactGroup):
     replication_states: PerNode[ReplicationStates] = field(default=NOT_QUERIED, kw_only=True)
     tasks: PerNode[Tasks] = field(default=NOT_QUERIED, kw_only=True)
     ceph_crush: PerNode[CephCrushMap] = field(default=NOT_QUERIED, kw_only=True)
+    ceph_retry: PerNode[CephStatus] = field(default=NOT_QUERIED, kw_only=True)
     volumes: PerNode[LocalVolumes] = field(default=NOT_QUERIED, kw_only=True)
     # The collector judges the targets' fitness from these.
     daemons: PerNode[Daemons] = field(default=NO_ANSWERS, kw_only=True)
@@ -191,6 +194,19 @@ def _followup_ceph(facts: ImpactFacts) -> FollowupReads:
     copies = {"ceph_groups": CephPlacementGroups.ARGV} if has_manager else {"ceph_crush": CephCrushMap.ARGV}
     reads = {"ceph_daemons": Ceph.ARGV, "ceph_osds": CephOsdMap.ARGV, **copies}
     return {name: {node: argv} for name, argv in reads.items()} if node else {}
+
+
+def retry_ceph(facts: ImpactFacts) -> FollowupReads:
+    """Read Ceph with a longer limit if `ceph status` was slow on every node. A dead Ceph costs that time, so alerts skip it."""
+    retry = retry_query(facts.ceph_status)
+    if not retry:
+        return {}
+    reads = {"ceph_retry": retry, "ceph_daemons": dict.fromkeys(retry, Ceph.ARGV)}
+    # Whether a manager can list the placement groups is not known yet.
+    maps = {"ceph_osds": CephOsdMap.ARGV, "ceph_groups": CephPlacementGroups.ARGV, "ceph_crush": CephCrushMap.ARGV}
+    for name, argv in maps.items():
+        reads[name] = dict.fromkeys(retry, (*PATIENT, "ceph", *argv[len(CEPH_CLIENT) :]))
+    return reads
 
 
 NO_MEMBER = Text("No cluster member responded")

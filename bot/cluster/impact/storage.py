@@ -11,6 +11,7 @@ from bot.cluster.pve.ceph import Ceph
 from bot.cluster.pve.storages import Storage
 from bot.cluster.pveceph.copies import count_copies, estimate_copies
 from bot.cluster.pveceph.crush import CephCrushMap
+from bot.cluster.pveceph.followups import with_retry
 from bot.cluster.pveceph.health import CephStatus, cluster_status, describe_status
 from bot.cluster.pveceph.maps import CephOsdMap, CephPlacementGroups, CephQuorum
 from bot.core.action import NOT_QUERIED, FactGroup, Finding, FollowupReads, PerNode, Severity, Subject
@@ -108,7 +109,7 @@ class CephReads(FactGroup):
 
 def assess_ceph(facts: ImpactFacts, lost: NodeName) -> CephImpact | None:
     """Return None if no node runs Ceph."""
-    status = cluster_status(facts.ceph_status)
+    status = cluster_status(with_retry(facts.ceph_status, facts.ceph_retry))
     if status is not None:
         return _assess_loss(facts, status, (lost,))
     # Every read of an offline node fails, so only the error of a member can hide a running Ceph.
@@ -137,7 +138,7 @@ def _assess_loss(facts: ImpactFacts | CephReads, status: CephStatus, lost: Colle
     runs_manager = any(name.startswith("mgr.") for name in lost_daemons)
     impact = CephImpact(
         monitors=status.monitors,
-        monitors_left=_count_monitors_left(facts.ceph_quorum, lost_daemons),
+        monitors_left=_count_monitors_left(facts.ceph_quorum, status, lost_daemons),
         osds=tuple(lost_osds),
         cephfs_pools=tuple(pool.name for pool in osd_map.pools.values() if pool.is_cephfs),
         has_mds="mds" in surviving_types,
@@ -156,17 +157,15 @@ def _surviving_daemon_types(daemons: Ceph, lost_daemons: Collection[str]) -> set
     return types
 
 
-def _count_monitors_left(quorums: PerNode[CephQuorum], lost_daemons: Collection[str]) -> int:
+def _count_monitors_left(quorums: PerNode[CephQuorum], status: CephStatus, lost_daemons: Collection[str]) -> int:
     """Count only monitors that are in quorum now: one that is down already cannot help."""
-    for quorum in quorums.by_node.values():
-        if quorum.names:
-            return sum(f"mon.{name}" not in lost_daemons for name in quorum.names)
-    return 0
+    names = next((quorum.names for quorum in quorums.by_node.values() if quorum.names), status.details.quorum)
+    return sum(f"mon.{name}" not in lost_daemons for name in names)
 
 
 def _why_unread(facts: ImpactFacts | CephReads, status: CephStatus) -> Text:
     for read in (facts.ceph_daemons, facts.ceph_osds, facts.ceph_groups, facts.ceph_crush):
-        if read.errors:
+        if status.health and read.errors:
             return next(iter(read.errors.values()))
     return describe_status(status)
 
@@ -259,7 +258,7 @@ def _pools_of(storage: Storage, ceph: CephImpact) -> tuple[str, ...]:
 
 def _ceph_loss(id_: str, storage: Storage, ceph: CephImpact) -> StorageLoss | None:
     if ceph.unknown:
-        return StorageLoss(CEPH_UNKNOWN.format(storage=id_), is_unknown=True)
+        return StorageLoss(_WITH_CAUSE.format(loss=CEPH_UNKNOWN.format(storage=id_), why=ceph.unknown), is_unknown=True)
     pools = _pools_of(storage, ceph)
     # A blocked pool comes first, because no other cause can mean that data is lost.
     blocked = [pool for pool in pools if pool in ceph.blocked_pools]
@@ -279,6 +278,7 @@ def _ceph_loss(id_: str, storage: Storage, ceph: CephImpact) -> StorageLoss | No
 
 SERVED = Text("storage {storage} is served by {node}")
 CEPH_UNKNOWN = Text("storage {storage} is on Ceph, which could not be checked")
+_WITH_CAUSE = Text("{loss} ({why})")
 BELOW_MIN_SIZE = Text("storage {storage} is blocked: Ceph pool {pool} is below min_size")
 NO_MONITOR_QUORUM = Text("storage {storage} is blocked: the Ceph monitors have no quorum")
 NO_MDS = Text("storage {storage} is blocked: no Ceph metadata server is left")

@@ -1,11 +1,12 @@
 """`impact` and `recover` when the only Ceph manager is on the lost node, on recordings of Ceph 18.2."""
 
 import re
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, fields
 
 import pytest
 
 from bot.cluster.pve.storages import Storages
+from bot.cluster.pveceph.health import NO_RESPONSE
 from bot.cluster.pveceph.maps import CephPlacementGroups
 from bot.core.action import CommandResult, Severity
 from bot.demo.cluster.program import ProcessOutput
@@ -78,3 +79,32 @@ def test_pool_is_unknown_if_the_maps_cannot_show_that_it_is_available(edit):
 def test_state_of_a_placement_group_outweighs_its_acting_set(state, is_unknown):
     (storage,) = site("new-manager", (GROUPS, '"state":"active+', f'"state":"{state}+')).outage()["storages"]
     assert (storage["unknown"], storage["data_lost"]) == (is_unknown, False)
+
+
+@dataclass
+class SlowCephSite(CephSite):
+    """The client needs `client_s` to answer, as on a busy node."""
+
+    client_s: int = 0
+
+    def _answer(self, call):
+        limit = re.search(r"timeout -k 1 (\d+) ceph", " ".join(call.argv))
+        if limit and int(limit[1]) < self.client_s:
+            return CommandResult(call.node, NO_RESPONSE if "ceph-status" in call.argv else 124, "")
+        return super()._answer(call)
+
+
+def slow_site(client_s):
+    lost = site()
+    return SlowCephSite(**{name.name: getattr(lost, name.name) for name in fields(lost)}, client_s=client_s)
+
+
+def test_slow_ceph_is_asked_again():
+    slow = slow_site(10)
+    assert run(slow, "recover new03").plan.preconditions == run(site(), "recover new03").plan.preconditions
+    assert slow.outage()["ceph"] == site().outage()["ceph"]
+
+
+def test_refusal_says_why_ceph_was_not_checked():
+    texts = [finding.text.render("en") for finding in run(slow_site(60), "recover new03").findings]
+    assert any("Ceph, which could not be checked (Not responding)" in text for text in texts), texts
