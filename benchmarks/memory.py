@@ -56,11 +56,13 @@ def _measure_mb(tree: Path, database: Path) -> dict[str, float]:
         ):
             try:
                 until(lambda: bool(READY.search(log.read_text())), _GIVE_UP_S)
-                started_mb = _idle_mb(bot.pid)
+                sizes_mb = {"after the start": _idle_mb(bot.pid)}
+                sizes_mb["at the start's peak"] = _status_mb(bot.pid, "VmHWM")
                 for count, line in enumerate(COMMANDS, start=1):
                     slack.run(slack.acts.slash("U0ALICE", "C0OPS", line, wait_s=0))
                     until(lambda count=count: _answered(cluster.folder) == count, _GIVE_UP_S)
-                return {"after the start": started_mb, f"after {len(COMMANDS)} commands": _idle_mb(bot.pid)}
+                sizes_mb[f"after {len(COMMANDS)} commands"] = _idle_mb(bot.pid)
+                return sizes_mb
             finally:
                 bot.terminate()
 
@@ -77,7 +79,7 @@ def _idle_mb(pid: int) -> float:
         time.sleep(SETTLED_S)
         if _cpu_s(pid) - before_s < _IDLE_CORES * SETTLED_S:
             break
-    return _resident_kb(pid) / 1024
+    return _status_mb(pid, "VmRSS")
 
 
 def _cpu_s(pid: int) -> float:
@@ -85,10 +87,10 @@ def _cpu_s(pid: int) -> float:
     return (int(user) + int(system)) / os.sysconf("SC_CLK_TCK")
 
 
-def _resident_kb(pid: int) -> int:
-    match = re.search(r"VmRSS:\s+(\d+) kB", Path(f"/proc/{pid}/status").read_text(encoding="ascii"))
+def _status_mb(pid: int, field: str) -> float:
+    match = re.search(rf"{field}:\s+(\d+) kB", Path(f"/proc/{pid}/status").read_text(encoding="ascii"))
     assert match is not None
-    return int(match[1])
+    return int(match[1]) / 1024
 
 
 def _config(cluster: Cluster, slack: LocalSlack) -> Path:
