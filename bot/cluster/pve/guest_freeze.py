@@ -1,0 +1,156 @@
+"""What the log of a snapshot or backup says about freezing and thawing its guest. The task ends OK either way.
+
+The wordings are those of qemu-server 8.4.10 and 9.2.6 (QemuConfig.pm, QemuServer/Agent.pm, VZDump/QemuServer.pm) and
+pve-container 6.1.10 (LXC/Config.pm, LXC/Command.pm). Version 8 logs an agent's silence, but not its refusals.
+"""
+
+from __future__ import annotations
+
+import re
+import shlex
+from collections.abc import Iterator
+from dataclasses import dataclass
+from typing import Self
+
+from bot.cluster.pve.guest_index import GuestEntry
+from bot.cluster.pve.guest_selector import guest_type
+from bot.cluster.pve.resources import LXC
+from bot.core.action import Finding, Severity, Subject
+from bot.core.failure_cause import is_labelled, message_lines, shorten, without_label
+from bot.core.guest_label import guest_label
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+
+FREEZE_LINES = (
+    "freez|thaw|Agent is not running|command socket|^command failed: |^snapshot create failed|^ERROR: "
+    "|^INFO: (Starting Backup of VM|starting backup via|started backup task)"
+)
+"""For `grep -E` or Perl: the lines of a log that `FreezeLog.parse` needs."""
+
+_BACKUP_START = re.compile(r"Starting Backup of VM (\d+) ")
+_TASK_FAILURE = re.compile(r"snapshot create failed|ERROR: Backup of VM \d+ failed|TASK ERROR")
+_SKIP = r"skipping guest(?: filesystem freeze -|-agent 'fs-freeze',) "
+# Version 9 logs "disabled" for every VM without the agent option.
+_DISABLED = re.compile(_SKIP + "(?:disabled|agent not configured) in VM options")
+_ALREADY_FROZEN = re.compile(_SKIP + "already frozen")
+_FREEZE_ERROR = re.compile(
+    _SKIP + r"|(?i:QEMU Guest Agent is not running)|unable to freeze guest fs|querying status after freezing"
+    r"|guest-fsfreeze-freeze problems|VM \d+ \w+ command 'guest-fsfreeze-freeze' failed|fsfreeze '.*' failed"
+)
+_THAW_ERROR = re.compile(
+    r"guest-fsfreeze-thaw problems|VM \d+ \w+ command 'guest-fsfreeze-thaw' failed|(?:Agent error: )?unable to thaw"
+    r"|fsthaw '.*' failed"
+    # LXC's errors do not name the command. A container's failed freeze fails the task, and is logged after that.
+    r"|command failed: |(?:failed to|short) [a-z ]+ command socket"
+)
+_MOUNT_POINT = re.compile(r"fsthaw '(/proc/\d+/root/.*)' failed")
+# The VM is off, its agent never freezes, or the mount point was not frozen.
+_NOTHING_TO_THAW = re.compile(r"VM \d+ not running|has been disabled|has not been found|^fsthaw .* Invalid argument$")
+# Windows has thawed by itself, before the copy was made (QEMU, qga/vss-win32/requester.cpp).
+_THAWED_EARLY = "fsfreeze is limited up to"
+_HOOK_FAILED = "fsfreeze hook"
+
+
+@dataclass(frozen=True)
+class FreezeLog:
+    """The lines of a task's log that report each case.
+
+    Attributes:
+        disabled: The VM's options ask for no freeze.
+        freeze_error: The freeze was skipped for another reason, or failed.
+        thaw_errors: The thaw failed, or the VM was frozen before the task, which then does not thaw it.
+    """
+
+    disabled: str = ""
+    freeze_error: str = ""
+    thaw_errors: tuple[str, ...] = ()
+
+    @classmethod
+    def parse(cls, log: str, vmid: int) -> Self:
+        """Read a snapshot's log, or the part of vzdump's that is about `vmid`."""
+        disabled = freeze_error = previous = ""
+        thaw_errors = []
+        for line in _lines_about(log, vmid):
+            message = shorten(without_label(line))
+            # vzdump logs an agent's refusal without naming the command.
+            is_refused_thaw = (
+                is_labelled(line) and message.startswith("Agent error") and "'fs-thaw' command" in previous
+            )
+            if _DISABLED.match(message):
+                disabled = message
+            elif _THAWED_EARLY in message:
+                freeze_error = freeze_error or message
+            elif is_refused_thaw or _THAW_ERROR.match(message) or _ALREADY_FROZEN.match(message):
+                was_never_frozen = _HOOK_FAILED in freeze_error and _HOOK_FAILED in message
+                if not (was_never_frozen or _NOTHING_TO_THAW.search(message)):
+                    thaw_errors.append(message)
+            elif _FREEZE_ERROR.match(message):
+                freeze_error = freeze_error or message
+            previous = line
+        return cls(disabled, freeze_error, tuple(thaw_errors))
+
+
+def _lines_about(log: str, vmid: int) -> Iterator[str]:
+    is_about_guest = True
+    for line in message_lines(log):
+        if start := _BACKUP_START.match(line):
+            is_about_guest = int(start[1]) == vmid
+        elif _TASK_FAILURE.match(line):
+            is_about_guest = False
+        elif is_about_guest:
+            yield line
+
+
+def check_freeze(log: str, guest: GuestEntry, *, has_copy: bool = True) -> list[Finding]:
+    """Return the worst first: a Problem for a failed thaw, a warning for a failed freeze, a note for a disabled one.
+
+    Without `has_copy`, the task made no snapshot or backup, so only the thaw matters.
+    """
+    logged = FreezeLog.parse(log, guest.id)
+    findings = [describe_failed_thaw(guest, line) for line in logged.thaw_errors]
+    if has_copy and logged.freeze_error:
+        text = _NOT_FROZEN.format(guest=_label(guest), line=logged.freeze_error)
+        fix = None if guest.kind == LXC else _CHECK_AGENT
+        findings.append(Finding(Severity.WARNING, text, fix, subject=_subject(guest)))
+    elif has_copy and logged.disabled:
+        text = _FREEZE_DISABLED.format(guest=_label(guest), line=logged.disabled)
+        findings.append(Finding(Severity.NOTE, text, subject=_subject(guest)))
+    return findings
+
+
+def describe_failed_thaw(guest: GuestEntry, line: str) -> Finding:
+    text = _NOT_THAWED.format(guest=_label(guest), line=line)
+    return Finding(Severity.BAD, text, _advise_thaw(guest, line), subject=_subject(guest))
+
+
+def _advise_thaw(guest: GuestEntry, line: str) -> Text:
+    if guest.kind != LXC:
+        return _THAW_VM.format(node=guest.node, vmid=guest.id)
+    if mount_point := _MOUNT_POINT.match(line):
+        return _THAW_CONTAINER.format(node=guest.node, command=f"fsfreeze --unfreeze {shlex.quote(mount_point[1])}")
+    return _THAW_CONTAINER.format(node=guest.node, command=f"lxc-unfreeze -n {guest.id}")
+
+
+def _label(guest: GuestEntry) -> str:
+    return f"{guest_type(guest.kind)} {guest_label(guest.id, guest.name)}"
+
+
+def _subject(guest: GuestEntry) -> Subject:
+    return Subject((NodeName(guest.node),), (guest.id,))
+
+
+_NOT_THAWED = Text("{guest} was not thawed, and may be unable to write: “{line}”", code="guest.thaw-failed")
+_NOT_FROZEN = Text(
+    "{guest} was not frozen, so this copy is only crash-consistent, as after a power cut: “{line}”",
+    code="guest.freeze-failed",
+)
+_FREEZE_DISABLED = Text(
+    "{guest} is not set up for a freeze by the guest agent, so this copy is only crash-consistent: “{line}”",
+    code="guest.freeze-disabled",
+)
+_CHECK_AGENT = Text("For a consistent copy, check the QEMU guest agent inside the VM, then make another")
+_THAW_VM = Text(
+    "On {node}, run `qm guest cmd {vmid} fsfreeze-thaw`. If the guest agent does not answer, restart it from the "
+    "VM's console and repeat that. As a last resort: {suggestion}"
+).suggest("guest reboot {vmid} --force", has_button=False)
+_THAW_CONTAINER = Text("On {node}, run `{command}`")
