@@ -5,7 +5,7 @@
 ## Exit codes: 0 printed; otherwise no node has the guest, or its file is unreadable.
 ## Source: pve-guest-common 6.0.2, AbstractConfig.pm (__snapshot_copy_config, __snapshot_apply_config).
 my $shown = qr/^(?:lock|parent|snaptime|snapstate|vmstate|vmstatestorage|agent|memory|cores|sockets|name|hostname
-    |rootfs|(?:mp|ide|sata|scsi|virtio|efidisk|tpmstate)\d+)$/x;
+    |rootfs|(?:mp|ide|sata|scsi|virtio|efidisk|tpmstate)\d+@MORE_KEYS@)$/x;
 my $not_reverted = qr/^(?:lock|parent|snaptime|snapstate|vmstate|vmgenid|meta|running.*|unused\d+)$/;
 my ($path) = grep -e, map { ("/etc/pve/nodes/$_/qemu-server/$ARGV[1].conf", "/etc/pve/nodes/$_/lxc/$ARGV[1].conf") }
     names_in("/etc/pve/nodes");

@@ -23,12 +23,12 @@ from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.output.files import guest_config, guests
 from bot.demo.cluster.program import Invocation, ProcessOutput, Program, Scripts, single_stage
 
-_SHOWN = re.compile(r"[\[#]|(lock|parent|snaptime|vmstate|memory|cores|name|hostname|rootfs|scsi0):")
-_LIST_CONFIG, _LIST_DATASETS = GuestSnapshots.argv(0)[:-1], VolumeSnapshots.argv(())
+_SHOWN = re.compile(r"(?!(args|cipassword|sshkeys|startup|tags):).")
+_LIST_DATASETS = VolumeSnapshots.argv(())
 
 
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
-    if argv[:-1] == _LIST_CONFIG:
+    if argv[:-1] in {GuestSnapshots.COMMAND, GuestSnapshots.REPLACEMENT_COMMAND}:
         return _list_snapshots(host, int(argv[-1]))
     if argv[: len(_LIST_DATASETS)] == _LIST_DATASETS:
         return ProcessOutput("".join(_list_dataset(host, dataset) for dataset in argv[len(_LIST_DATASETS) :]))
