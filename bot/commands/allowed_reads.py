@@ -29,6 +29,7 @@ from bot.cluster.operations.outage import facts as outage_facts
 from bot.cluster.pve import migration
 from bot.cluster.pve.guest_addresses import GuestAddresses
 from bot.cluster.pve.guest_config import GuestFile
+from bot.cluster.pve.guest_freeze import FreezeLogs
 from bot.cluster.pve.guest_index import GuestEntry
 from bot.cluster.pve.guest_needs import GuestConfigs
 from bot.cluster.pve.guest_snapshots import GuestSnapshots
@@ -132,7 +133,7 @@ def _guest_reads() -> Iterator[AllowedRead]:
     yield AllowedRead(GuestConfigs, GuestConfigs.argv(), repeated=(_NODE_FOLDER,))
     yield _ending_in(BackupListings, BackupListings.argv(_SAMPLE, "local"), _NODE, _STORAGE)
     yield AllowedRead(GuestArchives, GuestArchives.COMMAND, (_NODE, _STORAGE), (_NUMBER,))
-    for by_task in (TaskLogs, TaskLogTimes, RunningBackups, MigrationTargets, TaskMarkers, BackupStops):
+    for by_task in (TaskLogs, TaskLogTimes, RunningBackups, MigrationTargets, TaskMarkers, BackupStops, FreezeLogs):
         yield AllowedRead(by_task, by_task.argv(()), repeated=(_TASK_LOG,))
     yield AllowedRead(TaskLogTail, TaskLogTail.COMMAND, (_TASK_LOG,))
     yield AllowedRead(TaskUnits, TaskUnits.argv(()), repeated=(TaskUnits.ARGUMENT,))

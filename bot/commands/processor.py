@@ -29,6 +29,7 @@ from bot.commands._everyday_help import everyday_help
 from bot.commands._receiver_health import with_receiver_health
 from bot.commands._recent_evidence import with_evidence
 from bot.commands._reinstalled_nodes import explain_reinstalled, find_suspects
+from bot.commands._snapshot_conflicts import with_snapshot_conflicts
 from bot.commands._way_out import add_way_out, find_silent_subject, point_to_impact
 from bot.commands.approval_summary import ClusterPolicy
 from bot.commands.button_check import ButtonCheck
@@ -447,6 +448,7 @@ class CommandProcessor:
             return replace(base, report=planner.blocked_report(command, plan.findings), blocked=True)
         if cluster:
             plan = with_backup_overlap(plan, partial(self.schedule_of, cluster))
+            plan = with_snapshot_conflicts(plan, partial(self.schedule_of, cluster))
         plan = self._judge_routine(plan, command, facts)
         requirements = self._plan_requirements(plan, command)
         if observation and cluster:
@@ -526,6 +528,7 @@ class CommandProcessor:
         plan = self._build_plan(command, _Observation(cluster, collector, facts), approved.line, requirements, findings)
         if routine.is_routine(approved):
             plan = with_backup_overlap(plan, partial(self.schedule_of, cluster.name))
+            plan = with_snapshot_conflicts(plan, partial(self.schedule_of, cluster.name))
             plan = routine.with_verdict(plan, command, facts)
             plan = with_rollout_effects(plan, requirements, self.schedule_of(cluster.name), facts, collector)
         return ReplanResult(facts, plan)

@@ -388,6 +388,7 @@ class Report:
         deferred: The JSON description of a private report that follows in Slack. That report is never stored.
         evidence_request: The guest, node or storage whose recent evidence the processor adds. It is not shown or stored.
         code_first: Whether `code` follows the headline, before any button.
+        is_final: Whether this result of a change cannot improve, so that the bot does not wait for `Change.settle_s`.
     """
 
     level: Severity
@@ -411,6 +412,7 @@ class Report:
     deferred: str = field(default="", kw_only=True)
     evidence_request: _EvidenceRequest | None = field(default=None, kw_only=True, compare=False, repr=False)
     code_first: bool = field(default=False, kw_only=True)
+    is_final: bool = field(default=False, kw_only=True, compare=False, repr=False)
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -76,6 +76,7 @@ PINS = (
     Pin("cluster/packages/check_esps.sh", "next_boot:_CHECK_ESPS", "67c8c260a2c0"),
     Pin("cluster/pve/guest_snapshots.pl", "guest_snapshots:_READ", "22fedf8f8184"),
     Pin("cluster/pve/guest_addresses.pl", "guest_addresses:_COMMAND", "5fd3f4429f93"),
+    Pin("cluster/pve/guest_freeze_status.pl", "guest_addresses:_WITH_FREEZE_STATUS", "9209825d292c"),
     Pin("cluster/pve/guest_exits.sh", "guest_exits:_SCRIPT", "84e4d15f424b"),
     Pin("cluster/pve/guest_exits.pl", "guest_exits:_PERL", "4cad709f4ad1"),
     Pin("cluster/pve/move_conditions.sh", "migration:SCRIPT", "f9e054ac4f91"),

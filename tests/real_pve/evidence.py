@@ -282,6 +282,7 @@ EVIDENCE = {
     "TaskLogs": TASK_FILES,
     "MigrationTargets": TASK_FILES,
     "TaskLogTail": TASK_FILES,
+    "FreezeLogs": qemu_server("src/PVE/QemuServer/Agent.pm"),
     "BackupStops": pve_manager("PVE/VZDump.pm"),
     "TaskMarkers": TASK_FILES,
     "TaskUnits": TASK_FILES,

@@ -6,11 +6,12 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from bot.actions.guests.facts import UNKNOWN, Facts, ListedGuest
-from bot.cluster.backups.facts import Location
+from bot.cluster.backups.facts import BackupFacts, Location
 from bot.cluster.backups.latest import latest_backup, listing_age_s
 from bot.cluster.health.reads import is_reader_error
 from bot.cluster.pve.guest_addresses import AddressGap
 from bot.cluster.pve.guest_snapshots import Snapshot
+from bot.cluster.pve.task_history import BACKUP
 from bot.core.action import Cell, Finding, Json, Severity
 from bot.core.ages import format_age
 from bot.core.i18n import Text, join_texts, verbatim
@@ -18,6 +19,7 @@ from bot.core.names import NodeName
 
 _MAX_ADDRESSES, _MAX_SNAPSHOTS = 4, 3
 _MAX_ADDRESSES_IN_ALL = 100  # a guest can report any number
+_MAX_LISTING_AGE_S = 330  # after 5 minutes, the cache gives a listing only if the next one takes too long
 
 
 @dataclass(frozen=True)
@@ -73,8 +75,9 @@ def describe_last_backup(guest: ListedGuest, facts: Facts) -> Detail:
     if latest.corrupt:
         text = _CORRUPT.format(vmid=guest.id, storage=latest.corrupt.storage)
         findings.append(Finding(Severity.WARNING, text, _SEE_BACKUPS.format(vmid=guest.id)))
-    data = {"last_backup": None, "last_backup_unknown": latest.unknown is not None}
-    value = _UNKNOWN if latest.unknown else _NO_BACKUP
+    is_unknown = latest.unknown is not None or _is_listing_outdated(guest, facts, backups)
+    data = {"last_backup": None, "last_backup_unknown": is_unknown}
+    value = _UNKNOWN if is_unknown else _NO_BACKUP
     if backup := latest.backup:
         age_s = max(0, backups.now_s - backup.at_s)
         data["last_backup"] = {
@@ -83,11 +86,18 @@ def describe_last_backup(guest: ListedGuest, facts: Facts) -> Detail:
             "storage": backup.storage,
             "node": backup.node or None,
         }
-        template = _BACKUP_OR_NEWER if latest.unknown else _BACKUP
+        template = _BACKUP_OR_NEWER if is_unknown else _BACKUP
         value = template.format(age=format_age(age_s), storage=str(Location(backup.storage, backup.node)))
     if cached_minutes := listing_age_s(backups) // 60:
         value = _CACHED.format(value=value, n=cached_minutes)
     return Detail(_LAST_BACKUP, value, data, tuple(findings))
+
+
+def _is_listing_outdated(guest: ListedGuest, facts: Facts, backups: BackupFacts) -> bool:
+    age_s = listing_age_s(backups)
+    ends_s = (task.ended_s for task in facts.tasks_of(guest) if task.type == BACKUP and task.ended_s)
+    has_backup_since = age_s > 0 and max(ends_s, default=0) >= backups.now_s - age_s
+    return has_backup_since or age_s > _MAX_LISTING_AGE_S
 
 
 def describe_snapshots(guest: ListedGuest, facts: Facts, *, show_all: bool) -> Detail:

@@ -6,6 +6,7 @@ from functools import partial
 
 from bot.actions.guests import facts as listing
 from bot.actions.guests._causes import cause_reads
+from bot.actions.guests._frozen import freeze_reads
 from bot.actions.guests._selection import select_guests
 from bot.actions.guests.facts import UNKNOWN, Facts, GuestsArgs, ListedGuest
 from bot.cluster.backups import facts as backups
@@ -60,9 +61,10 @@ def _reads_for_guest(args: GuestsArgs, facts: Facts) -> FollowupReads:
         readers = [reader for reader in dict.fromkeys((node, guest.source, *peers)) if reader in facts.members.by_node]
         return {"history": dict.fromkeys(readers[:2], RrdHistory.argv("vm", str(guest.id)))}
     backup_reads = backups.followup_facts(facts.backups_of(guest.source))
-    return {
+    reads = {
         **cause_reads(guest, facts),
         "addresses": {node: GuestAddresses.argv(guest.id)} if _can_ask_for_addresses(guest, facts) else {},
         "guest_snapshots": {guest.source: GuestSnapshots.argv(guest.id)},
         "listings": PromptReads(backup_reads.get(f"{backups.FIELD}.listings", {}), _LISTING_WAIT_S),
     }
+    return StagedReads(reads, then=partial(freeze_reads, guest))

@@ -23,6 +23,7 @@ from bot.cluster.host.kernel_log import KernelLog
 from bot.cluster.parsing.results import select_nodes
 from bot.cluster.pve.guest_addresses import GuestAddresses
 from bot.cluster.pve.guest_exits import GuestExits
+from bot.cluster.pve.guest_freeze import FreezeLogs
 from bot.cluster.pve.guest_index import GuestEntry, GuestIndex
 from bot.cluster.pve.guest_needs import GuestConfigs
 from bot.cluster.pve.guest_processes import GuestProcesses
@@ -32,6 +33,7 @@ from bot.cluster.pve.replication import Replication
 from bot.cluster.pve.rrd_history import RrdHistory
 from bot.cluster.pve.storages import Storages
 from bot.cluster.pve.task_activity import RecentTasks
+from bot.cluster.pve.task_history import BACKUP, TaskEntry, TaskHistory
 from bot.cluster.pve.usage import ClusterUsage, GuestStatus
 from bot.cluster.task_failures.tasks import FailureFacts
 from bot.cluster.task_records.evidence import TaskUnits
@@ -40,6 +42,7 @@ from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName, truncate
 
 UNKNOWN = "unknown"
+_SAVING = "save-vm"  # QEMU's state during a snapshot
 _BAD_STATE = Text("“{word}” is not a state. Use running or stopped")
 _BAD_SORT = Text("Cannot sort by “{word}”. Use cpu or memory")
 _GRAPH_NEEDS_GUEST = Text("--graph needs a guest: /pve-cluster guests GUEST --graph")
@@ -156,6 +159,7 @@ class Facts(ListingFacts):
     history: PerNode[RrdHistory] = field(default=NOT_QUERIED, kw_only=True)
     inquorate: InquorateFacts = field(default_factory=InquorateFacts, kw_only=True)
     support: PerNode[GuestSupport] = field(default=NOT_QUERIED, kw_only=True)
+    freeze_logs: PerNode[FreezeLogs] = field(default=NOT_QUERIED, kw_only=True)
     task_units: PerNode[TaskUnits] = field(default=NOT_QUERIED, kw_only=True)
 
     @cached_property
@@ -206,7 +210,7 @@ class Facts(ListingFacts):
             place, label = status or configs[vmid], config or usage.guests[vmid]
             inquorate = self.inquorate_guests.get(place.node)
             process_state = inquorate.state_of(vmid) if inquorate else ""
-            yield ListedGuest(
+            guest = ListedGuest(
                 vmid,
                 place.kind,
                 place.node,
@@ -219,6 +223,20 @@ class Facts(ListingFacts):
                 pools.get(vmid, ""),
                 self._ha_state(source, f"{guest_type(place.kind).lower()}:{vmid}"),
             )
+            yield replace(guest, state="running") if self._has_resumed(guest) else guest
+
+    def tasks_of(self, guest: ListedGuest) -> list[TaskEntry]:
+        """Return the guest's tasks on its node and the backups of several guests there, newest first."""
+        history = self.failures.history.by_node.get(NodeName(guest.node), TaskHistory())
+        return [task for task in history.tasks if task.vmid == guest.id or (task.type == BACKUP and not task.id)]
+
+    def _has_resumed(self, guest: ListedGuest) -> bool:
+        # The published state outlasts a snapshot by up to 10 s. Only one that went wrong can leave the VM in it.
+        if guest.state != _SAVING or guest.config is None or guest.lock:
+            return False
+        last = next((task for task in self.tasks_of(guest) if task.type == "qmsnapshot"), None)
+        is_unfinished = guest.id in self.snapshots.by_node.get(guest.source, UnfinishedSnapshots()).by_id
+        return not (is_unfinished or (last and last.has_failed))
 
     def _ha_state(self, source: NodeName, sid: str) -> str | None:
         resources, manager = self.resources.by_node.get(source), self.ha.by_node.get(source)

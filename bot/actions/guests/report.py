@@ -9,6 +9,7 @@ from typing import TypeVar
 
 from bot.actions.guests._buttons import change_buttons, details_line
 from bot.actions.guests._causes import find_causes, request_evidence
+from bot.actions.guests._frozen import check_frozen
 from bot.actions.guests._selection import select_guests
 from bot.actions.guests._usage import SORT_COLUMNS, format_usage, rank_by_usage
 from bot.actions.guests.details import describe_guest, describe_state, guest_to_json, name_guest
@@ -49,7 +50,10 @@ def report(args: GuestsArgs, facts: Facts, _after: Facts) -> Report:
         return report_graph(name_guest(guests[0]), details_line(guests[0], facts), facts.history)
     problems = failed_tasks.without_restated([*_find_problems(args, facts, guests)])
     if args.guest is not None and len(guests) == 1:
-        return _report_guest(args, facts, guests[0], everyone, [*problems, *find_causes(guests[0], facts)])
+        guest = guests[0]
+        return _report_guest(
+            args, facts, guest, everyone, [*check_frozen(guest, facts), *problems, *find_causes(guest, facts)]
+        )
     if not guests:
         hints = tuple(_list_choices(args, everyone))
         return with_problems(

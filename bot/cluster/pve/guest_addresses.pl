@@ -42,5 +42,5 @@ syswrite $agent, qq({"execute": "guest-sync", "arguments": {"id": $id}}\n);
 1 until next_line() =~ /"return": ?$id\b/;
 syswrite $agent, qq({"execute": "guest-network-get-interfaces"}\n);
 my $reply = next_line();
-alarm 0;
+@ON_REFUSAL@alarm 0;
 finish("agent", $reply);

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Iterable
 from dataclasses import dataclass
 from enum import StrEnum
@@ -17,7 +18,10 @@ from bot.core.script_files import load_script
 # Proxmox VE gives up on its own guest-ping after 3 s, and then skips a backup's freeze (qemu-server 9.2.6, Agent.pm).
 _LIMIT_S = 2
 _SCRIPT = load_script(__name__, "guest_addresses.pl", LIMIT_S=_LIMIT_S, MAX_BYTES=512 << 10)
-_COMMAND = perl_read("guest-addresses", _SCRIPT)
+_COMMAND = perl_read("guest-addresses", _SCRIPT, ON_REFUSAL="")
+_WITH_FREEZE_STATUS = perl_read("guest-addresses", _SCRIPT, ON_REFUSAL=load_script(__name__, "guest_freeze_status.pl"))
+# The refusals of a frozen qemu-ga 7.2 and 10.0. Under an older reader, the bot has nothing else to go by.
+_FROZEN = re.compile("frozen|the command is not allowed")
 
 
 class AddressGap(StrEnum):
@@ -37,6 +41,8 @@ class AddressGap(StrEnum):
 class GuestAddresses:
     """Read it on the guest's node. IPv4 comes first; loopback and IPv6 link-local addresses are left out."""
 
+    COMMAND: ClassVar[tuple[str, ...]] = _COMMAND
+    REPLACEMENT_COMMAND: ClassVar[tuple[str, ...]] = _WITH_FREEZE_STATUS
     MASKS: ClassVar[Masks] = Masks(hidden=(r'"ifalias" ?: ?"\K(?:[^"\\\n]|\\.)+',))
 
     addresses: tuple[str, ...] = ()
@@ -60,7 +66,7 @@ class GuestAddresses:
             if source == "container":
                 return cls(_usable(_list_addresses(reply, "addr_info", "local")))
             if "error" in reply:
-                return cls(gap=AddressGap.FROZEN if "frozen" in reply["error"]["desc"] else AddressGap.REFUSED)
+                return cls(gap=AddressGap.FROZEN if _FROZEN.search(reply["error"]["desc"]) else AddressGap.REFUSED)
             return cls(_usable(_list_addresses(reply["return"], "ip-addresses", "ip-address")))
         except (ValueError, KeyError, TypeError, AttributeError, RecursionError):
             return cls(gap=AddressGap.INVALID)

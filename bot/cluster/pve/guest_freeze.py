@@ -8,17 +8,20 @@ from __future__ import annotations
 
 import re
 import shlex
-from collections.abc import Iterator
-from dataclasses import dataclass
-from typing import Self
+from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import dataclass, field
+from typing import ClassVar, Self
 
 from bot.cluster.pve.guest_index import GuestEntry
+from bot.cluster.pve.guest_needs import require_grep_output
 from bot.cluster.pve.guest_selector import guest_type
 from bot.cluster.pve.resources import LXC
-from bot.core.action import Finding, Severity, Subject
+from bot.cluster.pve.task_history import BACKUP, DIRECTORY, TaskEntry
+from bot.core.action import CommandResult, Finding, ParseError, Severity, Subject
 from bot.core.failure_cause import is_labelled, message_lines, shorten, without_label
 from bot.core.guest_label import guest_label
 from bot.core.i18n import Text
+from bot.core.masks import Masks
 from bot.core.names import NodeName
 
 FREEZE_LINES = (
@@ -26,7 +29,10 @@ FREEZE_LINES = (
     "|^INFO: (Starting Backup of VM|starting backup via|started backup task)"
 )
 """For `grep -E` or Perl: the lines of a log that `FreezeLog.parse` needs."""
+SNAPSHOT_LOG_KEY = "snapshot_log"
+"""Where the report of `guest snapshot` finds a guest's log, among its approved preconditions."""
 
+_LOG_LINE = re.compile(rf"{DIRECTORY}/[0-9A-Fa-f]/(UPID:(?:[^:\s]*:){{7}}):(.*)")
 _BACKUP_START = re.compile(r"Starting Backup of VM (\d+) ")
 _TASK_FAILURE = re.compile(r"snapshot create failed|ERROR: Backup of VM \d+ failed|TASK ERROR")
 _SKIP = r"skipping guest(?: filesystem freeze -|-agent 'fs-freeze',) "
@@ -48,6 +54,7 @@ _MOUNT_POINT = re.compile(r"fsthaw '(/proc/\d+/root/.*)' failed")
 _NOTHING_TO_THAW = re.compile(r"VM \d+ not running|has been disabled|has not been found|^fsthaw .* Invalid argument$")
 # Windows has thawed by itself, before the copy was made (QEMU, qga/vss-win32/requester.cpp).
 _THAWED_EARLY = "fsfreeze is limited up to"
+_SAVES_RAM = "saving VM state and RAM"
 _HOOK_FAILED = "fsfreeze hook"
 
 
@@ -90,6 +97,40 @@ class FreezeLog:
         return cls(disabled, freeze_error, tuple(thaw_errors))
 
 
+@dataclass(frozen=True)
+class FreezeLogs:
+    """The `FREEZE_LINES` of some tasks, by UPID."""
+
+    MAX_BYTES: ClassVar[int] = 16 << 20
+    # A job's notes, or those that a hook script sets, can mention a freeze.
+    MASKS: ClassVar[Masks] = Masks(
+        hidden=(r"(?:starting new backup job|update VM \d+): \K.+",), free_text=(r"^[^:\n]*(?::[^:\n]*){7}::\K.+",)
+    )
+
+    by_upid: Mapping[str, list[str]] = field(default_factory=dict)
+
+    @staticmethod
+    def argv(tasks: Iterable[TaskEntry]) -> tuple[str, ...]:
+        return ("grep", "-aHE", f"{FREEZE_LINES}|^{_SAVES_RAM}", *(task.log_path for task in tasks))
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        require_grep_output(output)
+        by_upid: dict[str, list[str]] = {}
+        for number, line in enumerate(filter(None, output.stdout.split("\n")), 1):
+            if not (match := _LOG_LINE.fullmatch(line)):
+                raise ParseError(f"line {number}: {line[:80]!r}")
+            by_upid.setdefault(match[1], []).append(match[2])
+        return cls(by_upid)
+
+    def of(self, task: TaskEntry, vmid: int) -> FreezeLog | None:
+        """Return None for a backup of other guests, and for a snapshot with RAM, which needs no freeze."""
+        log = "\n".join(self.by_upid.get(task.upid, ()))
+        if _SAVES_RAM in log or (task.type == BACKUP and str(vmid) not in _BACKUP_START.findall(log)):
+            return None
+        return FreezeLog.parse(log, vmid)
+
+
 def _lines_about(log: str, vmid: int) -> Iterator[str]:
     is_about_guest = True
     for line in message_lines(log):
@@ -123,6 +164,10 @@ def describe_failed_thaw(guest: GuestEntry, line: str) -> Finding:
     return Finding(Severity.BAD, text, _advise_thaw(guest, line), subject=_subject(guest))
 
 
+def describe_frozen_vm(guest: GuestEntry) -> Finding:
+    return Finding(Severity.BAD, _FROZEN.format(guest=_label(guest)), _advise_thaw(guest, ""), subject=_subject(guest))
+
+
 def _advise_thaw(guest: GuestEntry, line: str) -> Text:
     if guest.kind != LXC:
         return _THAW_VM.format(node=guest.node, vmid=guest.id)
@@ -140,6 +185,7 @@ def _subject(guest: GuestEntry) -> Subject:
 
 
 _NOT_THAWED = Text("{guest} was not thawed, and may be unable to write: “{line}”", code="guest.thaw-failed")
+_FROZEN = Text("{guest} cannot write: its guest agent has frozen its file systems", code="guest.frozen")
 _NOT_FROZEN = Text(
     "{guest} was not frozen, so this copy is only crash-consistent, as after a power cut: “{line}”",
     code="guest.freeze-failed",

@@ -58,10 +58,11 @@ class _Rollout:
 
 @dataclass(frozen=True)
 class RolloutSchedule:
-    """A cluster's approved rollouts at `now_us`, without those that are held."""
+    """A cluster's approved rollouts at `now_us`, without those that are held, and its other approved changes."""
 
     rollouts: Sequence[_Rollout] = ()
     now_us: int = 0
+    waiting_changes: Sequence[Request] = ()
 
 
 def load_schedule(requests: RequestRepository, cluster: str) -> RolloutSchedule:
@@ -71,7 +72,9 @@ def load_schedule(requests: RequestRepository, cluster: str) -> RolloutSchedule:
         is_held = not children and requests.find_holding_rollout(parent)
         if parent.plan.scope and not is_held and not parent.stop_by:
             rollouts.append(_Rollout(parent, parent.plan.scope, children))
-    return RolloutSchedule(rollouts, requests.clock_us())
+    approved = requests.find((State.APPROVED,), cluster=cluster)
+    changes = [request for request in approved if not (request.is_rollout or request.parent_id)]
+    return RolloutSchedule(rollouts, requests.clock_us(), changes)
 
 
 def may_change_node_plans(plan: Plan) -> bool:

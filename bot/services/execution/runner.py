@@ -33,9 +33,11 @@ from bot.core.action import NodeUnreachableError, Report, Severity
 from bot.core.bmc import powered_on
 from bot.core.errors import BotError
 from bot.core.i18n import Text, UserError
+from bot.core.plan import Plan
 from bot.core.time_windows import is_within
 from bot.core.units import SECOND_US
 from bot.services.approval_service import LookupFactory, UserDirectory
+from bot.services.execution._snapshot_logs import with_snapshot_logs
 from bot.services.execution._task_follower import TaskFollower
 from bot.services.execution._unprotected_disks import report_unprotected, with_disk_warning
 from bot.services.execution.authorization import approval_error
@@ -319,8 +321,9 @@ class Runner:
             return self._postpone(request, ended)
         if ended.progress is Progress.NEVER and ended.number == 0:  # nothing ran, so there is nothing to report
             return self._record_result(request, ended, None)
+        steps = tuple(replace(run, said=ended.said) if run.number == ended.number else run for run in request.steps)
         return self._end_with_failure_report(
-            request, ended.number, before, partial(self._record_result, request, ended)
+            replace(request, steps=steps), ended.number, before, partial(self._record_result, request, ended)
         )
 
     def _is_too_late(self, request: Request, number: int) -> bool:
@@ -505,7 +508,7 @@ class Runner:
 
     def _query_failure_report(self, request: Request, number: int, before: Any) -> Report | None:
         try:
-            return self.workflow.failure_report(request.plan, before, number)
+            return self.workflow.failure_report(_plan_for_report(request), before, number)
         except UserError as reason:
             return Report(Severity.UNKNOWN, LEFT_UNSEEN.format(why=reason.text))
 
@@ -538,7 +541,7 @@ class Runner:
 
     def _report(self, request: Request, before: Any) -> Report:
         try:
-            return self.workflow.final_report(request.plan, before)
+            return self.workflow.final_report(_plan_for_report(request), before)
         except UserError as reason:
             return Report(Severity.UNKNOWN, NOT_SEEN.format(why=reason.text))
 
@@ -601,9 +604,9 @@ def _supersede_update(current: Request, why: Text) -> RequestUpdate | None:
 def poll_until_good(
     look: Callable[[], Report], limit_s: float, sleep: Callable[[float], object], now_us: Clock = lambda: 0
 ) -> Report:
-    """Return the first good report, or the last one within `limit_s`. A cluster takes a moment to settle."""
+    """Return the first good or final report, or the last one within `limit_s`. A cluster takes a moment to settle."""
     for report in _poll(look, limit_s, sleep, now_us):
-        if report.level is Severity.GOOD:
+        if report.level is Severity.GOOD or report.is_final:
             break
     return report
 
@@ -633,6 +636,10 @@ def _poll(query: Callable[[], T], limit_s: float, sleep: Callable[[float], objec
         yield query()
         if is_last:
             return
+
+
+def _plan_for_report(request: Request) -> Plan:
+    return with_snapshot_logs(request.plan, [run.said for run in request.steps])
 
 
 def _choose_end(stale: Text) -> Callable[[Request, Text], Transition]:

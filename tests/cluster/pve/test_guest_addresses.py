@@ -1,6 +1,8 @@
 """A guest's addresses, from recordings, and the script against an agent's socket."""
 
+import fcntl
 import json
+import re
 import shutil
 import socket
 import subprocess
@@ -52,7 +54,8 @@ def test_failed_read_is_an_error():
 class Vm:
     """The sockets of a running VM, in a temporary directory."""
 
-    def __init__(self, folder):
+    def __init__(self, folder, command):
+        self.command = command
         self.folder = folder
         self.sockets = []
         self.received = []
@@ -66,11 +69,13 @@ class Vm:
         return listener
 
     def read(self):
-        argv = [word.replace("/run/qemu-server", str(self.folder)) for word in GuestAddresses.argv(100)]
+        argv = [
+            re.sub("/run/qemu-server|/var/lock/pve-manager", str(self.folder), word) for word in (*self.command, "100")
+        ]
         result = subprocess.run(argv, capture_output=True, text=True, check=True, timeout=30)
         return GuestAddresses.parse(CommandResult("pve01", 0, result.stdout))
 
-    def read_with_agent(self, reply):
+    def read_with_agent(self, reply, status=b"thawed"):
         """Serve one client. With None, the agent hangs."""
         listener = self.listen("qga")
 
@@ -81,6 +86,8 @@ class Vm:
                     if reply is not None and "arguments" in command:
                         client.sendall(b'\xff{"return": 0}\n{"return": {}}\n')  # left over from an earlier client
                         client.sendall(b'{"return": %d}\n' % command["arguments"]["id"])
+                    elif command["execute"] == "guest-fsfreeze-status":
+                        client.sendall(b'{"return": "%s"}\n' % status)
                     elif reply is not None:
                         client.sendall(reply)
 
@@ -91,10 +98,10 @@ class Vm:
         return result
 
 
-@pytest.fixture
-def vm():
+@pytest.fixture(params=["COMMAND", "REPLACEMENT_COMMAND"])
+def vm(request):
     with tempfile.TemporaryDirectory() as folder:  # a socket's path has at most 107 bytes
-        running = Vm(Path(folder))
+        running = Vm(Path(folder), getattr(GuestAddresses, request.param))
         running.listen("qmp")
         yield running
         for each in running.sockets:
@@ -131,3 +138,23 @@ def test_script_tells_a_missing_agent_from_a_stopped_vm(vm):
     assert vm.read().gap is AddressGap.NO_AGENT
     vm.sockets[0].close()
     assert vm.read().gap is AddressGap.STOPPED
+
+
+@needs_perl
+@pytest.mark.parametrize(
+    ("vm", "status", "is_replicating", "gap"),
+    [
+        ("COMMAND", b"frozen", False, AddressGap.FROZEN),
+        ("REPLACEMENT_COMMAND", b"frozen", False, AddressGap.FROZEN),
+        ("REPLACEMENT_COMMAND", b"frozen", True, AddressGap.BUSY),
+        ("REPLACEMENT_COMMAND", b"thawed", False, AddressGap.REFUSED),
+    ],
+    indirect=["vm"],
+)
+def test_refusal_of_agent_10(vm, status, is_replicating, gap):
+    reason = b"Command guest-network-get-interfaces has been disabled: the command is not allowed"
+    with (vm.folder / "pve-migrate-100").open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX if is_replicating else fcntl.LOCK_UN)
+        assert (
+            vm.read_with_agent(b'{"error": {"class": "CommandNotFound", "desc": "%s"}}\n' % reason, status).gap is gap
+        )

@@ -63,6 +63,7 @@ OUTPUTS = {
     "Kernels": "@grub\nGRUB_DEFAULT=0 # §\n",
     "CephStatus": '{"summary":{"message":"Module influx has failed: password=§"}}',
     "SshTrust": "nas 255|proxy --password §\n",
+    "FreezeLogs": f"{UPID}:ERROR: hook --password § failed\n{BACKUP}",
     "RunningBackups": BACKUP,
     "TaskLogs": f"{UPID}-INFO: PBS_PASSWORD=§\n{BACKUP}",
     "TaskLogTail": "==> log <==\nPBS_PASSWORD=§\nupdate VM 100: -description a\n\n§\nTASK ERROR: tool --password §\n",

@@ -9,6 +9,7 @@ from typing import Any
 from bot.actions.guest import checks
 from bot.actions.guest._lists.parts import STEP_COUNT_KEY, GuestPart, approved_guests, as_argument, format_labels, split
 from bot.actions.guest._lists.request import ListRequest
+from bot.actions.guest._side_effects import is_done, with_side_effects
 from bot.actions.guest.facts import Facts
 from bot.cluster.pve.guest_selector import guest_type
 from bot.core.action import Finding, Json, Report, Severity
@@ -24,23 +25,29 @@ def report(kind: type[ListRequest], args: Any, before: Facts, after: Facts, fail
     missing = _missing_guests(parts, after)
     findings = [Finding(Severity.WARNING, _NOT_FOUND.format(guests=", ".join(missing)))] if missing else []
     done, left, untouched = [], [], []
+    side_effects: list[Finding] = []
     rows: list[Json] = []
     for part in parts:
         result = part.subcommand.report(part.args, before, part.facts)
-        rows.append({**result.data, "done": result.level is Severity.GOOD})
-        if result.level is Severity.GOOD:
+        rows.append({**result.data, "done": is_done(result)})
+        if is_done(result):
+            side_effects += result.findings if result.is_final else ()
             done.append(part)
             continue
         left.append(part)
         if part.facts.approved not in attempted and _can_repeat(part):
             untouched.append(part)
+        elif result.summary:  # a side effect has become its headline
+            findings.append(Finding(Severity.WARNING, result.summary.with_code("guest.not-done")))
+            side_effects += result.findings
         else:
             findings += [Finding(Severity.WARNING, result.headline.with_code("guest.not-done")), *result.findings]
 
     data: dict[str, Json] = {"guests": rows}
     done_text = kind.DONE.format(guests=_describe_done(done))
     if not (left or missing):
-        return Report(Severity.GOOD if failed_step is None else Severity.WARNING, done_text, data=data)
+        level = Severity.GOOD if failed_step is None else Severity.WARNING
+        return with_side_effects(Report(level, done_text, data=data, is_final=True), side_effects)
     if done:
         findings.append(Finding(Severity.NOTE, done_text.with_code("guest.list-done")))
     level = Severity.BAD if failed_step is None else Severity.WARNING
@@ -48,7 +55,8 @@ def report(kind: type[ListRequest], args: Any, before: Facts, after: Facts, fail
         level = Severity.UNKNOWN
     names = ", ".join([*(part.guest.label for part in left), *missing])
     headline = _LEFT.format(done=len(done), total=len(parts) + len(missing), guests=names)
-    return Report(level, headline, findings=tuple(findings), next=tuple(_ways_on(args, left, untouched)), data=data)
+    ways_on = tuple(_ways_on(args, left, untouched))
+    return with_side_effects(Report(level, headline, findings=tuple(findings), next=ways_on, data=data), side_effects)
 
 
 def _attempted_guests(facts: Facts, failed_step: int | None) -> list[dict[str, Any]]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
@@ -18,11 +19,19 @@ from bot.cluster.pve.guest_needs import Disk
 from bot.cluster.pve.resources import LXC, QEMU
 from bot.cluster.pve.snapshot_support import SnapshotMethod, snapshot_method
 from bot.cluster.pve.storages import Storage
-from bot.core.action import Finding, Severity, blocker
+from bot.core.action import Finding, Severity, Subject, blocker
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
 _DEVICE_STATE_BYTES = 500 << 20
+_FUSE_ON = re.compile(r"(?:^|,)fuse=(?:1|on|yes|true)\b", re.IGNORECASE)
+_AGENT_ON = re.compile(r"(?:^|,)(?:enabled=)?(?:1|on|yes|true)\b", re.IGNORECASE)
+_FREEZE_OFF = re.compile(r"(?:freeze-fs(?:-on-backup)?|guest-fsfreeze)=(?:0|off|no|false)\b", re.IGNORECASE)
+_OBEYS_FREEZE_OPTION = (
+    9,
+    1,
+    5,
+)  # before this qemu-server, only backups do (its changelog, and QemuConfig.pm in 8.4.10)
 _SNAPSHOT_REFUSALS = (refusals.SNAPSHOTS, refusals.CDROM_IN_SNAPSHOT)
 
 
@@ -36,6 +45,23 @@ def describe_pause(subject: GuestWithSnapshots, *, saves_ram: bool) -> Iterator[
         yield Finding(Severity.WARNING, _SAVES_RAM.format(guest=guest.label))
     elif not volumes:
         yield Finding(Severity.NOTE, (_FREEZES if guest.entry.kind == LXC else _PAUSES).format(guest=guest.label))
+
+
+def check_freeze_risks(subject: GuestWithSnapshots, *, saves_ram: bool) -> Iterator[Finding]:
+    guest = subject.guest
+    options = subject.listed.current.options
+    if saves_ram or not subject.runs:
+        return
+    if _FUSE_ON.search(options.get("features", "")):  # pve-container 6.1.10, LXC/Config.pm: $features_desc
+        yield Finding(Severity.WARNING, _FUSE.format(guest=guest.label), _STOP_FIRST)
+    agent = options.get("agent", "")
+    if not _AGENT_ON.search(agent):
+        return
+    packages = subject.facts.placement.qemu.by_node.get(guest.node)
+    if not _FREEZE_OFF.search(agent):
+        yield Finding(Severity.NOTE, _AGENT_FREEZES.format(guest=guest.label))
+    elif packages is None or packages.server < _OBEYS_FREEZE_OPTION:
+        yield Finding(Severity.WARNING, _IGNORES_OPTION.format(guest=guest.label), _STOP_FIRST)
 
 
 def check_space(subject: GuestWithSnapshots, *, saves_ram: bool) -> Iterator[Finding]:
@@ -121,7 +147,9 @@ def check_migration(subject: GuestWithSnapshots) -> Iterator[Finding]:
     for runs, text in ((False, _NO_MIGRATION), (True, _NO_LIVE_MIGRATION)):
         volumes = _held_volumes(model, with_snapshot, runs=runs)
         if volumes and not _held_volumes(model, placed, runs=runs):
-            yield Finding(Severity.WARNING, text.format(guest=guest.label, volumes=volumes))
+            yield Finding(
+                Severity.WARNING, text.format(guest=guest.label, volumes=volumes), subject=Subject(guests=(guest.id,))
+            )
             return
 
 
@@ -145,6 +173,16 @@ def check_health(subject: GuestWithSnapshots, findings: Sequence[Finding]) -> li
 
 _PAUSES = Text("{guest} pauses for a moment while the snapshot is taken", code="guest.snapshot-pause")
 _FREEZES = Text("{guest} is frozen for a moment while the snapshot is taken", code="guest.snapshot-freeze")
+_AGENT_FREEZES = Text(
+    "The guest agent freezes the file systems of {guest} meanwhile", code="guest.snapshot-agent-freeze"
+)
+_FUSE = Text("{guest} may use FUSE (fuse=1), so the snapshot's freeze can deadlock it", code="guest.snapshot-fuse")
+_IGNORES_OPTION = Text(
+    "{guest} has freeze-fs-on-backup=0, but before qemu-server 9.1.5 a snapshot freezes it anyway. "
+    "A freeze that hangs can block the VM for an hour",
+    code="guest.snapshot-ignores-freeze-option",
+)
+_STOP_FIRST = Text("To avoid the freeze, shut the guest down first")
 _SAVES_RAM = Text(
     "{guest} runs slower while its RAM is saved, and pauses at the end. A busy VM can pause for minutes",
     code="guest.snapshot-ram",

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import UTC
 from itertools import count
 from typing import Any
@@ -11,6 +11,7 @@ from typing import Any
 from bot.actions.guest import binding, checks, outcome
 from bot.actions.guest._lists.parts import LIST_KEY
 from bot.actions.guest._lists.request import ListRequest
+from bot.actions.guest._side_effects import with_side_effects
 from bot.actions.guest.facts import Args, Facts, Selected
 from bot.actions.guest.snapshots import _effects
 from bot.actions.guest.snapshots.facts import (
@@ -22,12 +23,15 @@ from bot.actions.guest.snapshots.facts import (
     warn_of_copies,
 )
 from bot.cluster.operations.evacuate.plan import RUN
+from bot.cluster.placement import facts as placement
+from bot.cluster.pve.guest_freeze import SNAPSHOT_LOG_KEY, check_freeze
 from bot.cluster.pve.guest_selector import GuestList
 from bot.cluster.pve.guest_snapshots import SnapshotName
+from bot.cluster.pve.machines import QemuPackages
 from bot.cluster.pve.resources import LXC
 from bot.cluster.pve.snapshot_support import SnapshotMethod, find_unsupported_volumes
 from bot.cluster.pve.usage import FAILED_STATES
-from bot.core.action import Finding, Json, Report, Severity, Step, Subcommand, blocker
+from bot.core.action import Finding, FollowupReads, Json, Report, Severity, Step, Subcommand, blocker, followups_in
 from bot.core.i18n import Text, join_texts, suggest
 from bot.core.names import truncate
 from bot.core.timeparse import local_time
@@ -59,6 +63,14 @@ class _Args(Args):
     guest: GuestList
     name: _NewName | None = None
     ram: bool = field(default=False, kw_only=True)
+
+
+def _reads(args: _Args, facts: Facts) -> FollowupReads:
+    reads = snapshot_reads(args, facts)
+    guest = GuestWithSnapshots.select(args, facts).guest
+    if facts.approved or not reads or guest.entry.kind == LXC:
+        return reads
+    return {**reads, **followups_in(placement.FIELD, {"qemu": {guest.node: QemuPackages.ARGV}})}
 
 
 def _planned(subject: GuestWithSnapshots) -> dict[str, Any]:
@@ -101,6 +113,7 @@ def _check(args: _Args, facts: Facts) -> list[Finding]:
     saves_ram = args.ram and subject.runs
     findings = [
         *_effects.describe_pause(subject, saves_ram=saves_ram),
+        *_effects.check_freeze_risks(subject, saves_ram=saves_ram),
         *_effects.check_space(subject, saves_ram=saves_ram),
         *_effects.check_migration(subject),
         *warn_of_copies(subject),
@@ -170,12 +183,16 @@ def _delete_command(args: _Args, facts: Facts) -> Text:
     return suggest(f"{subject.guest.command('delsnapshot')} {_choose_name(args, subject)}", has_button=False)
 
 
-def _report(args: _Args, _before: Facts, after: Facts) -> Report:
+def _report(args: _Args, _before: Facts, after: Facts, failed_step: int | None = None) -> Report:
     subject = GuestWithSnapshots.select(args, after)
     name = _choose_name(args, subject)
     snapshot = subject.listed.find(name)
     is_done = snapshot is not None and not snapshot.state
-    return subject.conclude(name, _DONE, is_done=is_done, failure=_INCOMPLETE if snapshot else _NOT_TAKEN)
+    report = subject.conclude(name, _DONE, is_done=is_done, failure=_INCOMPLETE if snapshot else _NOT_TAKEN)
+    log = str(after.approved.get(SNAPSHOT_LOG_KEY, ""))
+    findings = check_freeze(log, subject.guest.entry, has_copy=report.level is not Severity.BAD)
+    report = replace(report, is_final=report.level is Severity.GOOD)
+    return with_side_effects(report if failed_step is None else as_failure(report), findings)
 
 
 _SUMMARY = Text("Take snapshot {name} of {guest} on {node}")
@@ -203,7 +220,7 @@ _SUBCOMMAND = Subcommand(
     summary=Text("Take a snapshot of a guest"),
     args=_Args,
     facts=SnapshotFacts,
-    followup_reads=snapshot_reads,
+    followup_reads=_reads,
     report=_report,
     change=outcome.guest_change(
         summary=_summarize,
@@ -211,7 +228,7 @@ _SUBCOMMAND = Subcommand(
         plan=_plan,
         preconditions=_preconditions,
         undo=lambda args, facts: RUN.format(line=_delete_command(args, facts)),
-        failure_report=lambda args, before, after, _number: as_failure(_report(args, before, after)),
+        failure_report=_report,
     ),
 )
 

@@ -18,7 +18,7 @@ _BUSY = range(900, 960)
 
 
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
-    if argv[:-1] == GuestAddresses.argv(0)[:-1]:
+    if argv[:-1] in {GuestAddresses.COMMAND, GuestAddresses.REPLACEMENT_COMMAND}:
         return ProcessOutput(_addresses(host, int(argv[-1])) + "\n")
     if argv[:-2] == RrdHistory.argv("vm", "")[:-2]:
         return ProcessOutput(_history(host, *argv[-2:]))

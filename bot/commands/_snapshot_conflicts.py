@@ -1,0 +1,86 @@
+"""Warn if `guest snapshot` would keep an approved rollout or change from migrating the guest."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from dataclasses import replace
+from typing import Any
+
+from bot.cluster.operations.evacuate import scripts
+from bot.cluster.operations.reboot.facts import RECORD_KEY
+from bot.cluster.pve.guest_selector import guest_type
+from bot.cluster.pve.run_record import RunRecord
+from bot.commands.rollout.effects import RolloutSchedule
+from bot.core.action import Finding, Severity, Step
+from bot.core.guest_label import guest_label
+from bot.core.i18n import Text
+from bot.core.plan import Plan
+from bot.core.timeparse import format_timestamp
+
+_NO_MIGRATION, _NO_LIVE_MIGRATION = "guest.snapshot-pins-guest", "guest.snapshot-no-live-migration"
+
+
+def with_snapshot_conflicts(plan: Plan, load_schedule: Callable[[], RolloutSchedule]) -> Plan:
+    """Call this before the routine verdict, which the warnings decide."""
+    if (plan.action, plan.verb) != ("guest", "snapshot"):
+        return plan
+    schedule = load_schedule()
+    guests: Any = plan.preconditions.get("guest_list", [plan.preconditions])
+    findings: list[Finding] = []
+    for guest in guests:
+        codes = {finding.code for finding in plan.findings if guest["vmid"] in finding.subject.guests}
+        runs = guest["guest_status"] != "stopped"
+        if _NO_MIGRATION in codes or (runs and _NO_LIVE_MIGRATION in codes):
+            findings += _find_conflicts(guest, schedule, runs=runs)
+    return replace(plan, findings=(*findings, *plan.findings))
+
+
+def _find_conflicts(guest: dict[str, Any], schedule: RolloutSchedule, *, runs: bool) -> Iterator[Finding]:
+    vmid = guest["vmid"]
+    node = guest["guest_node"]
+    label = f"{guest_type(guest['guest_type'])} {guest_label(vmid, guest['guest_name'])}"
+    for rollout in schedule.rollouts:
+        is_drained = any(work.node == node and work.drains for work in rollout.remaining)
+        if runs and is_drained and vmid not in rollout.scope.guests.shutdown:
+            moment = format_timestamp(rollout.begun_us or rollout.scope.start_us)
+            text = _BREAKS_ROLLOUT.format(id=rollout.parent.id, moment=moment, node=node, guest=label)
+            yield Finding(Severity.WARNING, text, _AVOID)
+    for request in schedule.waiting_changes:
+        if _migrates(request.plan, vmid, runs=runs):
+            text = _BREAKS_CHANGE.format(id=request.id, words=request.plan.summary, guest=label)
+            yield Finding(Severity.WARNING, text, _AVOID)
+
+
+def _migrates(plan: Plan, vmid: int, *, runs: bool) -> bool:
+    """Look at the preconditions too: no step names the guests that HA moves of its own accord."""
+    stored: Any = plan.preconditions
+    moved = [*stored.get("guests_to_return", ())]
+    for step in plan.steps:
+        moved += _migrated_by(step)
+    for guest in stored.get("guest_list", [stored]):
+        moved += guest.get("moves_along", ())
+    if RECORD_KEY in stored and plan.action != "return":  # whose record is that of an earlier run
+        moved += RunRecord.from_json(stored["node"], stored[RECORD_KEY]).moved
+    if plan.action == "maintenance" and runs:
+        moved += stored["services" if plan.verb == "enter" else "back"]
+    return any(name in moved for name in (vmid, str(vmid), f"vm:{vmid}", f"ct:{vmid}"))
+
+
+def _migrated_by(step: Step) -> list[str]:
+    match step.argv:
+        case ("qm" | "pct", "migrate", vmid, *_) | ("sh", "-c", _, scripts.RETRY_NAME, _, vmid, *_):
+            return [vmid]
+        case ("sh", "-c", _, scripts.NAME, _, *services):
+            return services
+    return []
+
+
+_BREAKS_ROLLOUT = Text(
+    "This snapshot would halt rollout {id} (from {moment}), which has to migrate {guest} off {node}",
+    code="guest.snapshot-breaks-rollout",
+)
+_BREAKS_CHANGE = Text(
+    "This snapshot would block the approved request {id} ({words}), which has to migrate {guest}",
+    code="guest.snapshot-breaks-request",
+)
+_AVOID = Text("Take the snapshot afterwards, or make a backup instead")
