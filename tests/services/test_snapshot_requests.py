@@ -90,6 +90,10 @@ def test_failed_snapshot_still_reports_the_failed_thaw(team, monkeypatch, guests
     assert FREEZE not in [finding.code for finding in reports[-1].findings]
 
 
+def approve(team, line):
+    return confirm(team, line) if line.startswith("guest") else team.approved(line)
+
+
 def conflicts(team, guests):
     plan = team.get(team.submit(f"guest snapshot {guests}")).plan
     found = [
@@ -112,14 +116,14 @@ def conflicts(team, guests):
     ],
 )
 def test_snapshot_names_the_approved_work_that_it_breaks(team, line, code, unaffected):
-    id_ = team.approved(line)
+    id_ = approve(team, line)
     assert conflicts(team, f"{unaffected},db") == [(code, id_)]
 
 
 @pytest.mark.parametrize("line", ["maintenance enter pve02", "reboot pve02", "guest migrate db pve03"])
 def test_migration_by_ha_counts_too(team, line):
     team.run_to_end(team.approved("ha add 160"))
-    id_ = team.approved(line)
+    id_ = approve(team, line)
     assert conflicts(team, "db") == [(REQUEST, id_)]
 
 

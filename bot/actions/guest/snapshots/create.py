@@ -25,6 +25,7 @@ from bot.actions.guest.snapshots.facts import (
 from bot.cluster.operations.evacuate.plan import RUN
 from bot.cluster.placement import facts as placement
 from bot.cluster.pve.guest_freeze import SNAPSHOT_LOG_KEY, check_freeze
+from bot.cluster.pve.guest_needs import GuestConfigs
 from bot.cluster.pve.guest_selector import GuestList
 from bot.cluster.pve.guest_snapshots import SnapshotName
 from bot.cluster.pve.machines import QemuPackages
@@ -70,7 +71,9 @@ def _reads(args: _Args, facts: Facts) -> FollowupReads:
     guest = GuestWithSnapshots.select(args, facts).guest
     if facts.approved or not reads or guest.entry.kind == LXC:
         return reads
-    return {**reads, **followups_in(placement.FIELD, {"qemu": {guest.node: QemuPackages.ARGV}})}
+    # The placement's own reads leave out a standalone host's configurations, which --ram needs.
+    of_vm = {"qemu": {guest.node: QemuPackages.ARGV}, "configs": {guest.node: GuestConfigs.argv(guest.node)}}
+    return {**followups_in(placement.FIELD, of_vm), **reads}
 
 
 def _planned(subject: GuestWithSnapshots) -> dict[str, Any]:
