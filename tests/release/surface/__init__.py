@@ -13,7 +13,7 @@ from pathlib import Path
 
 DATA = Path(__file__).parent / "data"
 ROOT = Path(__file__).parents[3]
-RELEASES = ("", "-5407db70", "-07097cab", "-22e6e395", "-5efb9eb9", "-1cdcae78", "-f881f0bd", "-ee224043")
+RELEASES = ("", "-5407db70", "-07097cab", "-22e6e395", "-5efb9eb9", "-1cdcae78", "-f881f0bd", "-ee224043", "-87566e28")
 
 Entries = Iterator[tuple[str, Iterable[str]]]
 """Pairs of a subject and its names, such as a command and its flags. A subject may occur more than once."""

@@ -31,7 +31,7 @@ from bot.demo.slack.server import LocalSlack
 from bot.services.clock import now_us
 from bot.slack.handlers import buttons as handlers_buttons
 from bot.slack.handlers import conf_editor
-from bot.slack.views import block_kit, checkpoints, command_form, dry_run
+from bot.slack.views import answer_modal, block_kit, checkpoints, command_form, dry_run
 from bot.slack.views import modals as views_modals
 from bot.slack.views.wizard import inputs, pages
 from bot.slack.views.wizard.draft import Page
@@ -65,6 +65,11 @@ WORKLOAD_READS = (
     "impact",
     "impact new03",
     "replication disable 133-0 --dry-run",
+    "guests --sort cpu",
+    "guest snapshot 133 before --dry-run",
+    "guest backup 131 --dry-run",
+    "guest shutdown 131 --force --dry-run",
+    "guest reboot 131 --force --dry-run",
 )
 # Keys that are data rather than field names: hosts, guests, link numbers and addresses.
 DATA_KEY = re.compile(r"(pve|new)\d+|(vm|ct):\d+|[\d./]+")
@@ -271,7 +276,7 @@ def _slack_ids(listeners: dict[str, list]) -> Entries:
     candidates = {
         "action": buttons,
         "view": [*modals, *wizard, conf_editor.CALLBACK_ID, command_form.CALLBACK_ID],
-        "view_closed": wizard,
+        "view_closed": [*wizard, answer_modal.CALLBACK_ID],
         "event": ["app_home_opened"],
     }
     for kind, ids in candidates.items():

@@ -1,0 +1,51 @@
+"""The background runs, snapshot plans, dismissals and installed reader of 0.9.0 stay usable."""
+
+import gzip
+import json
+
+import pytest
+
+from bot.app.factories.base import node_reader
+from bot.connectors.ssh.reader import sudoers_rule
+from tests.release import test_upgrade as upgrade
+from tests.release.test_upgrade import server
+from tests.release.test_upgrade_fencing import read_names
+from tests.release.test_upgrade_outage import expected
+
+__all__ = ["server"]
+pytestmark = pytest.mark.integration
+RELEASE = upgrade.FIXTURE / "87566e28"
+
+
+@pytest.fixture(params=upgrade.DIALECTS)
+def site(request, tmp_path):
+    with upgrade.upgraded(request, RELEASE, tmp_path, cooldown=False, updating=True, fencing=True) as deployment:
+        with (tmp_path / "config.toml").open("a") as config:
+            config.write(expected(tmp_path)["policy"])
+        yield deployment
+
+
+def test_background_backup_finishes_and_pending_rollback_runs_only_as_approved(site):
+    released = expected(site.folder)
+    ids = released["requests"]
+    site.cli("audit", "verify", "--pubkey", released["checkpoint"]["public_key"])
+    with site.serving():
+        backup = upgrade.wait_for_end(site, ids["running"])
+        assert backup.state == "succeeded", backup.why
+        upgrade.approve_unless_ended(site, ids["pending"], typed="100")
+        rollback = upgrade.wait_for_end(site, ids["pending"])
+    upgrade.assert_ran_only_as_approved(site, backup, rollback)
+    assert released["events"].items() <= {(event["event_id"], event["kind"]) for event in site.events()}
+
+
+def test_failed_task_stays_dismissed(site):
+    (failure,) = json.loads(site.shell("do", "--json", "--", "tasks", "--all").stdout)["data"]["failed"]
+    assert failure["dismissed"]
+
+
+def test_released_reads_keep_their_names():
+    reader = json.loads(gzip.decompress((RELEASE / "reader.json.gz").read_bytes()))
+    released = read_names(reader["program"])
+    assert len(released) > 100
+    assert released - read_names(node_reader().program) == set()
+    assert sudoers_rule("pvebot") == reader["sudoers"]
