@@ -33,6 +33,7 @@ from bot.cluster.pve.guest_freeze import FreezeLogs
 from bot.cluster.pve.guest_index import GuestEntry
 from bot.cluster.pve.guest_needs import GuestConfigs
 from bot.cluster.pve.guest_snapshots import GuestSnapshots
+from bot.cluster.pve.guest_volumes import GuestVolumes
 from bot.cluster.pve.migration_settings import MigrationSettings
 from bot.cluster.pve.migration_targets import MigrationTargets
 from bot.cluster.pve.recovery_state import RecoveryState
@@ -123,6 +124,7 @@ def _guest_reads() -> Iterator[AllowedRead]:
     for by_id in (guest_reads.GuestProcess, guest_reads.GuestBackupTasks, GuestFile, GuestSnapshots):
         yield _ending_in(by_id, by_id.argv(100), _NUMBER)
     yield _ending_in(GuestAddresses, GuestAddresses.argv(100), _NUMBER)
+    yield AllowedRead(GuestVolumes, GuestVolumes.COMMAND, (_NUMBER, r"[A-Za-z][\w-]{1,39}"))
     yield _ending_in(RrdHistory, RrdHistory.argv("node", _SAMPLE), "vm|node", _NODE)
     for by_node in (migration.MoveConditions, MigrationSettings, RecoveryState):
         yield _ending_in(by_node, by_node.argv(_SAMPLE), _NODE)

@@ -85,6 +85,7 @@ EVENTS: Mapping[str, Text] = {
     "packages": Text("the pending packages are different"),
     "ring_id": Text("a node has joined or left the cluster"),
     "reverted_options": Text("the guest's settings were edited"),
+    "start_repairs": Text("what the guest lacks for its start has changed"),
     "rollback_step": Text("the guest's replication has changed"),
     "snapshot_time": Text("the snapshot was replaced by another with the same name"),
     "run_record": Text("the work to do or undo on the node is different"),

@@ -23,6 +23,7 @@ UNCHECKED = "unchecked"  # a node boots although no member can tell whether that
 OUTDATED = "outdated"  # nodes gain quorum although they have missed a recovery or a forced quorum
 BROKEN_NODE = "broken-node"  # a member goes down with its guests, because a fault keeps it from being drained
 NEWER_CONFIG = "newer-config"  # a restore replaces a corosync.conf that has a higher version
+NO_START = "no-start"  # a guest cannot start with the settings that a rollback restores
 RISKS = (
     MEMORY,
     SPACE,
@@ -36,6 +37,7 @@ RISKS = (
     OUTDATED,
     BROKEN_NODE,
     NEWER_CONFIG,
+    NO_START,
 )
 
 

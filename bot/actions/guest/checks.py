@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
+from bot.actions.guest._start_volumes import check_volumes
 from bot.actions.guest.facts import BACKUP_LOCK, HIBERNATED_LOCK, Selected
 from bot.actions.guest.reads import RUNNING, STOPPED
 from bot.cluster.backups.running import check_running_backup
@@ -90,6 +91,9 @@ def check_lock(guest: Selected) -> Iterator[Finding]:
         yield blocker(BACKUP_RUNNING.format(guest=guest.label, node=guest.node), WAIT_FOR_TASK)
     elif lock == BACKUP_LOCK and tasks:
         yield offer(blocker(STALE_LOCK.format(guest=guest.label)), guest.command("unlock"))
+    elif lock == "rollback":
+        fix = _REPEAT_ROLLBACK.format(node=guest.node, tool=guest.tool, vmid=str(guest.id))
+        yield blocker(LOCKED.format(guest=guest.label, lock=lock), fix)
     elif lock:
         yield blocker(LOCKED.format(guest=guest.label, lock=lock), SEE_TASKS)
 
@@ -149,6 +153,7 @@ def boot_warnings(guest: Selected) -> list[Finding]:
             findings.append(Finding(Severity.WARNING, MAY_NOT_START.format(guest=guest.label, why=why)))
     if placed:
         findings += check_start(model, placed, guest.label)
+    findings += check_volumes(guest)
     storages = placed.storages if placed else ()
     needs = Dependencies(guest.node, guests=(guest.id,), storages=storages, targets=(guest.node,))
     return [*findings, *check_dependencies(guest.facts.health, needs, said=findings)]
@@ -176,6 +181,10 @@ WAIT_FOR_TASK = Text("Wait for the task to finish. See {suggestion}").suggest("t
 SEE_TASKS = Text("Check {suggestion}. If the task has failed, clean up and unlock the guest in Proxmox VE").suggest(
     "tasks"
 )
+_REPEAT_ROLLBACK = Text(
+    "If {suggestion} shows that the rollback has ended, run `{tool} unlock {vmid}` on {node}. Then request the rollback "
+    "again, before you start the guest or delete a snapshot"
+).suggest("tasks {vmid}")
 FAILED = Text("{guest} has halted with an error ({status})", code="guest.halted")
 PAUSED = Text("{guest} is paused ({status})", code="guest.paused")
 RESUME = Text("Resume it in Proxmox VE, or on {node}: qm resume {id}")

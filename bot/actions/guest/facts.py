@@ -17,6 +17,7 @@ from bot.cluster.operations.reboot.guests.steps import TOOLS
 from bot.cluster.placement import facts as placement
 from bot.cluster.pve.guest_index import GuestEntry, GuestIndex
 from bot.cluster.pve.guest_selector import GuestList, GuestSelector, guest_type, resolve_guest
+from bot.cluster.pve.guest_volumes import GuestVolumes
 from bot.cluster.pve.resources import Resource, Resources
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import NOT_QUERIED, FollowupReads, PerNode, followups_in
@@ -73,6 +74,7 @@ class Facts(guests.Facts):
     processes: PerNode[GuestProcess] = NOT_QUERIED
     backup_tasks: PerNode[GuestBackupTasks] = NOT_QUERIED
     inquorate: InquorateFacts = field(default_factory=InquorateFacts)
+    volumes: PerNode[GuestVolumes] = NOT_QUERIED
 
     @cached_property
     def entries(self) -> tuple[GuestEntry, ...]:
@@ -141,6 +143,10 @@ class Selected:
     @property
     def state(self) -> GuestState | None:
         return self.facts.states.by_node.get(self.node)
+
+    @property
+    def volumes(self) -> GuestVolumes:
+        return self.facts.volumes.by_node.get(self.node) or GuestVolumes()
 
     @property
     def status(self) -> str:
@@ -212,6 +218,7 @@ def boot_reads(args: Args, facts: Facts) -> FollowupReads:
     return {
         **reads,
         "resources": {guest.node: Resources.ARGV},
+        "volumes": {guest.node: GuestVolumes.argv(guest.id)},
         **placement.followup_facts(guest.views, guests_of=guest.node, moves=False),
         **followups_in("health", changes.followup_facts(facts.health)),
     }

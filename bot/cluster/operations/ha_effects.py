@@ -110,8 +110,9 @@ def _read_script(name: str, arguments: Sequence[str]) -> Iterator[HaRequest]:
             yield from _release(sid, "stopped")
         case force.RESET_NAME, (vmid, *_, "started"):
             yield from _release(f"vm:{vmid}", "started")
-        case rollback.ROLLBACK_NAME, (_, _, _, _, _, _, sid, *_):
-            yield from (SetState(sid, "stopped"), WaitForHa((sid,)), SetState(sid, "started"))
+        case rollback.ROLLBACK_NAME, (_, _, _, _, after, _, sid, *_):
+            final_state = "started" if after == "running" else "stopped"
+            yield from (SetState(sid, "stopped"), WaitForHa((sid,)), SetState(sid, final_state))
         case power.HA_START_NAME, sids:
             yield from (SetState(sid, "started") for sid in sids)
         case power.STARTED_NAME, sids:

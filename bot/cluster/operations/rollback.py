@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+from shlex import join
+
 from bot.cluster.ha.live_status import READ_HA
 from bot.cluster.operations.evacuate.scripts import LOCK_ATTEMPTS, SERVICE_STATE
 from bot.cluster.operations.reboot.guests.scripts import OWN_SCOPE
 from bot.cluster.pve.guest_state import IS_STOPPED
+from bot.cluster.pve.guest_volumes import NEARLY_FULL, GuestVolumes, VolumeKind, VolumeState, fault_pattern
 from bot.core.script_files import load_script
 
 ROLLBACK_NAME = "roll-back-guest"
@@ -18,6 +21,8 @@ _SCRIPT = load_script(
     READ_HA=READ_HA,
     OWN_SCOPE=OWN_SCOPE,
     COMMAND=ROLLBACK_COMMAND,
+    READ_VOLUMES=join(GuestVolumes.COMMAND),
+    FATAL_FAULTS=fault_pattern("${name}", VolumeKind.DISK, set(VolumeState) - NEARLY_FULL),
     LOCK_ATTEMPTS=LOCK_ATTEMPTS,
     LOCK_WAIT_S=35,
     OTHER_LOCK_WAIT_S=900,
@@ -28,11 +33,19 @@ _LOCK_FILES = {"qm": "/run/lock/qemu-server/lock-{vmid}.conf", "pct": "/run/lock
 
 
 def rollback_argv(
-    tool: str, vmid: int, snapshot: str, *, runs: bool, has_ram: bool, sid: str = "", requested_state: str = ""
+    tool: str,
+    vmid: int,
+    snapshot: str,
+    *,
+    runs: bool,
+    has_ram: bool,
+    sid: str = "",
+    requested_state: str = "",
+    can_start: bool = True,
 ) -> tuple[str, ...]:
     """Build the command. Give `sid` and its `requested_state` if HA has to stop the guest or take it over."""
     before = "running" if runs else "stopped"
-    after = "running" if has_ram else before
+    after = "running" if can_start and (runs or has_ram) else "stopped"
     words = [tool, str(vmid), snapshot, before, after, _LOCK_FILES[tool].format(vmid=vmid)]
     if sid:
         words += [sid, requested_state, "ram"] if has_ram else [sid, requested_state]

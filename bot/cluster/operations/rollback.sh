@@ -66,10 +66,18 @@ fi
 
 last_task() { grep -s -m 1 "rollback:$id:" /var/log/pve/tasks/active | cut -d' ' -f1; }
 earlier_task=$(last_task) generation=$(option vmgenid) attempt=1
+## Minutes may have passed since the guard. On a pool that has filled meanwhile, the rollback would delete the disk.
+check_disks() {
+  volumes=$(@READ_VOLUMES@ "$id" "$name") || fail "cannot check the disks of guest $id. It was not rolled back"
+  fault=$(printf '%s\n' "$volumes" | grep -E -m 1 "@FATAL_FAULTS@" | cut -f3,5 | tr '\t' ' ')
+  [ -z "$fault" ] || fail "guest $id was not rolled back, because a disk has a new fault: $fault"
+}
 ## A replication job holds the migration lock. The rollback gives up on it after 10 s, before it has done anything.
-until @OWN_SCOPE@ @COMMAND@ >"$log" 2>&1; do
-  cat "$log"
+until check_disks && @OWN_SCOPE@ @COMMAND@ >"$log" 2>&1; do
   ## The new generation ID is written once the disks are rolled back, and before the VM starts from its saved RAM.
+  ## Proxmox VE tries that start even if the plan knows that it must fail.
+  [ "$after" = running ] || [ "$(option vmgenid)" = "$generation" ] || break
+  cat "$log"
   [ "$(option vmgenid)" = "$generation" ] ||
     fail "the disks of guest $id are rolled back, but its RAM was not loaded: $(grep . "$log" | tail -n 1)"
   grep -q "can't lock file '[^']*/pve-migrate-" "$log" || attempt=@LOCK_ATTEMPTS@

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
+from dataclasses import replace
 
 from bot.cluster.host.guest_support import PathGap
 from bot.cluster.placement.guest import Guest
@@ -55,11 +56,18 @@ def check_start(model: ClusterModel, guest: Guest, label: str) -> Iterator[Findi
     node = NodeName(guest.node)
     subject = Subject((node,), (guest.id,))
     if obstacle := start_obstacle(model, guest, node):
-        text = _CANNOT_START.format(guest=label, why=obstacle)
-        yield Finding(Severity.BAD, text, _fix_for(obstacle), blocks=True, subject=subject)
+        yield replace(refuse_start(label, obstacle, _fix_for(obstacle)), subject=subject)
     elif doubt := start_doubt(model, guest, node):
-        yield Finding(Severity.WARNING, _MAY_NOT_START.format(guest=label, why=doubt), subject=subject)
+        yield replace(doubt_start(label, doubt), subject=subject)
     yield from note_unread(model, [node])
+
+
+def refuse_start(label: str, why: Text, fix: Text | None = None) -> Finding:
+    return Finding(Severity.BAD, _CANNOT_START.format(guest=label, why=why), fix, blocks=True)
+
+
+def doubt_start(label: str, why: Text) -> Finding:
+    return Finding(Severity.WARNING, _MAY_NOT_START.format(guest=label, why=why))
 
 
 def refuse_arrivals(model: ClusterModel, guest: Guest, targets: Collection[NodeName]) -> Iterator[Finding]:

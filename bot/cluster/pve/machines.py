@@ -47,7 +47,7 @@ class Machine(NamedTuple):
         return f"{self.major}.{self.minor}" + (f"+pve{self.revision}" if self.revision else "")
 
 
-def _parse_machine(text: str) -> Machine | None:
+def parse_machine(text: str) -> Machine | None:
     match = _VERSIONED.search(text)
     return Machine(int(match[1]), int(match[2]), int(match[3] or 0)) if match else None
 
@@ -121,7 +121,7 @@ class MachinePins:
                 ended.add(vmid)
             elif match[2] == "ostype:":
                 windows.add(vmid)
-            elif machine := _parse_machine(match[3]):
+            elif machine := parse_machine(match[3]):
                 pins[vmid] = max(machine, pins.get(vmid, machine))
         return cls(pins, frozenset(windows))
 
@@ -157,7 +157,7 @@ class RunningMachines:
         known, revisions = {}, {}
         for pid in vms.keys() & types.keys():
             (vmid, owner), (name, revision) = vms[pid], types[pid]
-            if machine := _parse_machine(name):
+            if machine := parse_machine(name):
                 known[vmid] = machine
             elif owner in programs:
                 known[vmid] = Machine(*programs[owner], revision)

@@ -16,7 +16,7 @@ from bot.core.keyed_reads import KEY_MARK, answers_for
 
 LIST_KEY = "guest_list"  # the precondition that holds each guest's own, in the order of the steps
 STEP_COUNT_KEY = "step_count"
-_PER_GUEST_FIELDS = ("states", "processes", "backup_tasks", "task_logs", "snapshots")
+_PER_GUEST_FIELDS = ("states", "processes", "backup_tasks", "task_logs", "snapshots", "volumes")
 
 
 @dataclass(frozen=True)

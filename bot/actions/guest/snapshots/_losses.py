@@ -7,15 +7,16 @@ from collections.abc import Iterator
 from bot.actions.guest.snapshots.facts import GuestWithSnapshots
 from bot.cluster.backups.facts import BackupFacts
 from bot.cluster.backups.latest import latest_backup
+from bot.cluster.health.listing import format_bytes
 from bot.cluster.pve.guest_snapshots import Snapshot
 from bot.core.action import Finding, Severity
 from bot.core.ages import format_age
 from bot.core.guest_label import guest_label
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import truncate
+from bot.core.redact import redact_log
 
-_WITH_VALUES = frozenset({"cores", "hostname", "memory", "name", "sockets"})
-_MAX_VALUE = 40
+_MAX_VALUE = 60
 
 
 def describe_losses(subject: GuestWithSnapshots, snapshot: Snapshot, backups: BackupFacts) -> Iterator[Finding]:
@@ -23,13 +24,23 @@ def describe_losses(subject: GuestWithSnapshots, snapshot: Snapshot, backups: Ba
     lost = _LOST.format(guest=label, time=subject.describe_time(snapshot))
     yield Finding(Severity.WARNING, lost, _describe_backup(subject, snapshot, backups))
     yield from _describe_settings(subject, snapshot)
-    if subject.runs:
-        yield Finding(Severity.WARNING, (_RESUMES if snapshot.has_ram else _BOOTS).format(guest=label))
-    elif snapshot.has_ram:
-        yield Finding(Severity.WARNING, _STARTS.format(guest=label))
     if users := _find_other_users(subject, snapshot):
         yield Finding(Severity.WARNING, _SHARED.format(guests=", ".join(users)))
     yield from subject.quote_description(snapshot)
+
+
+def describe_downtime(subject: GuestWithSnapshots, snapshot: Snapshot, *, will_run: bool) -> Iterator[Finding]:
+    label = subject.guest.label
+    if subject.runs and will_run:
+        yield Finding(Severity.WARNING, (_RESUMES if snapshot.has_ram else _BOOTS).format(guest=label))
+    elif subject.runs:
+        yield Finding(Severity.WARNING, _STAYS_DOWN.format(guest=label))
+    elif will_run:
+        yield Finding(Severity.WARNING, _STARTS.format(guest=label))
+    # `rbd snap rollback` visits every object of the image (pve-storage 9.1.7, RBDPlugin.pm).
+    on_ceph = [disk for disk in snapshot.settings.disks if subject.facts.model.storage_of(disk).type == "rbd"]
+    if size := sum(disk.size for disk in on_ceph if disk.holds_data):
+        yield Finding(Severity.WARNING, _SLOW_ON_CEPH.format(size=format_bytes(size)))
 
 
 def _describe_backup(subject: GuestWithSnapshots, snapshot: Snapshot, backups: BackupFacts) -> Text:
@@ -45,10 +56,8 @@ def _describe_backup(subject: GuestWithSnapshots, snapshot: Snapshot, backups: B
 
 def _describe_settings(subject: GuestWithSnapshots, snapshot: Snapshot) -> Iterator[Finding]:
     current = subject.listed.current
-    changes = []
-    for key in snapshot.changed:
-        now, saved = (truncate(each.options.get(key, ""), _MAX_VALUE) for each in (current, snapshot.settings))
-        changes.append(verbatim(f"{key} ({now} → {saved})" if key in _WITH_VALUES and now and saved else key))
+    saved = snapshot.settings.options
+    changes = [_describe_change(key, current.options.get(key, ""), saved.get(key, "")) for key in snapshot.changed]
     if changes:
         yield Finding(Severity.WARNING, _REVERTS.format(options=join_texts(changes, ", ")))
     saved_volumes = {disk.volume for disk in snapshot.settings.disks}
@@ -57,6 +66,19 @@ def _describe_settings(subject: GuestWithSnapshots, snapshot: Snapshot) -> Itera
     state = subject.guest.state
     if state and state.pending:
         yield Finding(Severity.WARNING, _DROPS_PENDING.format(options=", ".join(state.pending)))
+
+
+def _describe_change(key: str, now: str, saved: str) -> Text:
+    """Name an option with its two values. Those that may hold secrets never leave the node, and are empty here."""
+    if now == saved:
+        return verbatim(key)
+    return _CHANGE.format(key=key, now=_describe_difference(now, saved), saved=_describe_difference(saved, now))
+
+
+def _describe_difference(value: str, other: str) -> Text:
+    """Keep only the properties that `other` lacks, such as a disk's size."""
+    properties = [part for part in redact_log(value).split(",") if part not in other.split(",")]
+    return verbatim(truncate(",".join(properties), _MAX_VALUE)) if any(properties) else _UNSET
 
 
 def _find_other_users(subject: GuestWithSnapshots, snapshot: Snapshot) -> list[str]:
@@ -84,3 +106,13 @@ _RESUMES = Text(
     code="guest.rollback-ram-downtime",
 )
 _STARTS = Text("The snapshot has RAM, so the rollback starts {guest}, which is stopped", code="guest.rollback-starts")
+_STAYS_DOWN = Text(
+    "{guest} is stopped at once, without a shutdown, and stays down until someone repairs and starts it",
+    code="guest.rollback-stays-down",
+)
+_SLOW_ON_CEPH = Text(
+    "Ceph rolls back all {size} of the disks while the guest is down. That takes minutes, or hours for large disks",
+    code="guest.rollback-slow",
+)
+_CHANGE = Text("{key} ({now} → {saved})")
+_UNSET = Text("not set")

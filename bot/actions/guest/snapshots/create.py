@@ -13,7 +13,7 @@ from bot.actions.guest._lists.parts import LIST_KEY
 from bot.actions.guest._lists.request import ListRequest
 from bot.actions.guest._side_effects import with_side_effects
 from bot.actions.guest.facts import Args, Facts, Selected
-from bot.actions.guest.snapshots import _effects
+from bot.actions.guest.snapshots import _effects, _storage
 from bot.actions.guest.snapshots.facts import (
     GuestWithSnapshots,
     SnapshotFacts,
@@ -108,6 +108,7 @@ def _check(args: _Args, facts: Facts) -> list[Finding]:
     refused = check_guest(subject) or [
         *_check_name(_choose_name(args, subject), subject),
         *_check_volumes(subject),
+        *_storage.check_snapshot(subject),
         *(_check_ram(subject) if args.ram else ()),
         *(checks.check_responsive(guest) if guest.status in FAILED_STATES else ()),
     ]

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 
 from bot.actions.guest import binding, checks, outcome
 from bot.actions.guest.facts import Facts
+from bot.actions.guest.snapshots import _storage
 from bot.actions.guest.snapshots._effects import check_health
 from bot.actions.guest.snapshots.facts import (
     GuestWithSnapshots,
@@ -20,6 +21,7 @@ from bot.actions.guest.snapshots.facts import (
     warn_of_copies,
     with_dataset_reads,
 )
+from bot.cluster.health.failed_tasks import tasks_of
 from bot.cluster.pve.guest_snapshots import Snapshot
 from bot.cluster.pve.snapshot_support import REPLICATION_PREFIX, SnapshotMethod, local_dataset
 from bot.core.action import Finding, Report, Severity, Step, Subcommand, blocker
@@ -37,10 +39,19 @@ _OVERDUE_S = 3600
 def _check(args: SnapshotArgs, facts: Facts) -> list[Finding]:
     subject = GuestWithSnapshots.select(args, facts)
     snapshot = subject.find(args.snapshot)
-    refused = check_guest(subject) or check_exists(subject, args.snapshot) or [*_check_replication(subject, snapshot)]
+    refused = (
+        checks.check_node(subject.guest)
+        or _storage.check_missing(subject, args.snapshot, current_too=True)
+        or check_guest(subject)
+        or check_exists(subject, args.snapshot)
+        or [*_check_replication(subject, snapshot)]
+    )
     if refused:
         return refused
-    findings = [*_describe(subject, snapshot), *warn_of_copies(subject)]
+    findings = [*_storage.check_deletion(subject, snapshot)]
+    if any(finding.blocks for finding in findings):
+        return findings
+    findings += [*_describe(subject, snapshot), *warn_of_copies(subject)]
     return [*findings, *check_health(subject, findings)]
 
 
@@ -58,11 +69,22 @@ def _check_replication(subject: GuestWithSnapshots, snapshot: Snapshot) -> Itera
 def _describe(subject: GuestWithSnapshots, snapshot: Snapshot) -> Iterator[Finding]:
     label = subject.guest.label
     yield Finding(Severity.WARNING, _LOST.format(guest=label, time=subject.describe_time(snapshot)))
+    if _has_failed_rollback(subject):
+        yield Finding(Severity.WARNING, _AFTER_FAILED_ROLLBACK.format(guest=label))
     yield from subject.quote_description(snapshot)
     if subject.runs and (volumes := subject.volumes_with(SnapshotMethod.INTERNAL_QCOW2, snapshot)):
         yield Finding(Severity.WARNING, _BLOCKS.format(guest=label, volumes=", ".join(volumes)))
     if volumes := subject.volumes_with(SnapshotMethod.VOLUME_CHAIN, snapshot):
         yield Finding(Severity.NOTE, _MERGES.format(volumes=", ".join(volumes)))
+
+
+def _has_failed_rollback(subject: GuestWithSnapshots) -> bool:
+    """Ask the task history, because someone may have cleared the lock."""
+    tasks = tasks_of(subject.facts.health).on([subject.guest.node])
+    for failure in tasks.failures:
+        if (failure.vmid, failure.operation) == (subject.guest.id, "rollback"):
+            return not tasks.is_resolved(failure)
+    return False
 
 
 def _plan(args: SnapshotArgs, facts: Facts) -> tuple[Step, ...]:
@@ -72,7 +94,9 @@ def _plan(args: SnapshotArgs, facts: Facts) -> tuple[Step, ...]:
         guest.node,
         _summarize(args, facts),
         ("sh", "-c", _SCRIPT, SCRIPT_NAME, guest.tool, str(guest.id), args.snapshot),
-        binding.guard(guest, require_snapshot(subject.find(args.snapshot))),
+        binding.guard(
+            guest, require_snapshot(subject.find(args.snapshot)), _storage.require_for_deletion(subject, args.snapshot)
+        ),
         timeout_s=_OVERDUE_S,
         key_commands=(_COMMAND,),
         kill_on_timeout=False,
@@ -100,6 +124,10 @@ _NO_UNDO = Text("A deleted snapshot cannot be restored")
 _LOST = Text(
     "{guest} can no longer be rolled back to its state of {time}. Its current data is not affected",
     code="guest.deletes-snapshot",
+)
+_AFTER_FAILED_ROLLBACK = Text(
+    "The last rollback of {guest} failed. If it stopped halfway, this snapshot may be the only intact copy of the disks",
+    code="guest.delsnapshot-after-failed-rollback",
 )
 _BLOCKS = Text(
     "{guest} is blocked while QEMU removes the snapshot from {volumes}. For a large qcow2 image, that can take minutes",

@@ -10,11 +10,25 @@ from bot.actions.guest import _copies, binding, checks, outcome, start
 from bot.actions.guest.facts import Args, Facts, PowerFacts, Selected, select, start_reads
 from bot.actions.guest.reads import STOPPED
 from bot.cluster.operations.evacuate import refusals
+from bot.cluster.placement import facts as placement
 from bot.cluster.pve.guest_snapshots import GuestSnapshots, Snapshot, SnapshotName
+from bot.cluster.pve.guest_volumes import GuestVolumes
+from bot.cluster.pve.machines import MachinePins, RunningMachines
 from bot.cluster.pve.replication import ReplicationJob
 from bot.cluster.pve.snapshot_support import SnapshotMethod, VolumeSnapshots, local_dataset, snapshot_method
 from bot.cluster.pve.storages import Storages
-from bot.core.action import NOT_QUERIED, Finding, FollowupReads, Json, PerNode, Report, RequestOrigin, Severity, blocker
+from bot.core.action import (
+    NOT_QUERIED,
+    Finding,
+    FollowupReads,
+    Json,
+    PerNode,
+    Report,
+    RequestOrigin,
+    Severity,
+    blocker,
+    followups_in,
+)
 from bot.core.ages import format_age
 from bot.core.bmc import BmcState
 from bot.core.i18n import Text, join_texts
@@ -109,7 +123,14 @@ def snapshot_reads(args: Args, facts: Facts) -> FollowupReads:
     if not guest.is_reachable:
         return {}
     reads = {**start_reads(args, facts), "snapshots": {guest.node: GuestSnapshots.argv(guest.id)}}
-    return reads if facts.approved else {**reads, "power_states": _copies.bmc_reads(guest)}
+    if isinstance(args, SnapshotArgs):
+        reads["volumes"] = {guest.node: GuestVolumes.argv(guest.id, args.snapshot)}
+    if facts.approved:
+        return reads
+    if any(storage.has_snapshot_chains for storage in GuestWithSnapshots(guest).storages.by_id.values()):
+        machines = {"machines": {guest.node: RunningMachines.ARGV}, "pins": {guest.node: MachinePins.ARGV}}
+        reads |= followups_in(placement.FIELD, machines)
+    return {**reads, "power_states": _copies.bmc_reads(guest)}
 
 
 def with_dataset_reads(args: SnapshotArgs, reads: FollowupReads) -> FollowupReads:

@@ -4,20 +4,24 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
+from functools import cached_property
 from shlex import join
 from typing import cast
 
 from bot.actions.guest import binding, checks, outcome
+from bot.actions.guest._start_volumes import format_commands
 from bot.actions.guest.facts import Facts, ha_move_reads
 from bot.actions.guest.reads import RUNNING, STOPPED
+from bot.actions.guest.snapshots import _last_backup, _storage
 from bot.actions.guest.snapshots import facts as shared
 from bot.actions.guest.snapshots._effects import check_health
-from bot.actions.guest.snapshots._losses import describe_losses
+from bot.actions.guest.snapshots._losses import describe_downtime, describe_losses
+from bot.actions.guest.snapshots._startable import SnapshotStart, start_check_reads
 from bot.actions.guest.snapshots.facts import GuestWithSnapshots, SnapshotArgs, SnapshotFacts
-from bot.cluster.backups import facts as backups
 from bot.cluster.backups.facts import BackupFacts
 from bot.cluster.changes.guards import require_output
 from bot.cluster.ha.status import ERROR
+from bot.cluster.health.ceph.storages import CephStorageFacts
 from bot.cluster.operations.evacuate import refusals
 from bot.cluster.operations.evacuate.plan import replication_wait
 from bot.cluster.operations.maintenance.impact import format_list
@@ -26,21 +30,22 @@ from bot.cluster.operations.rollback import ROLLBACK_COMMAND, ROLLBACK_NAME, rol
 from bot.cluster.operations.sync_job import sync_job_step
 from bot.cluster.placement.checks import check_balancer
 from bot.cluster.placement.ha_moves import check_ha_moves
+from bot.cluster.placement.start_needs import refuse_start
 from bot.cluster.pve import protected
 from bot.cluster.pve.guest_snapshots import Snapshot
 from bot.cluster.pve.replication import ReplicationJob
 from bot.cluster.pve.resources import LXC
 from bot.cluster.pve.snapshot_support import REPLICATION_PREFIX, VolumeSnapshots, find_newer_blockers
 from bot.core import overrides
-from bot.core.action import Finding, FollowupReads, Json, Report, Severity, Step, Subcommand, blocker
+from bot.core.action import Finding, FollowupReads, Json, Report, Severity, Step, Subcommand, blocker, followups_in
 from bot.core.evidence_links import guest_report, link_evidence
-from bot.core.i18n import Text
+from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 from bot.core.overrides import AcceptedRisks
 
 _OVERDUE_S = 1800
 _START_S = 600
-_ROLLBACK_LOCK = "rollback"
+_REPAIRS_KEY = "start_repairs"
 _STEP_KEY = "rollback_step"
 
 
@@ -52,6 +57,7 @@ class _Args(SnapshotArgs):
 @dataclass(frozen=True, kw_only=True)
 class _Facts(SnapshotFacts):
     backups: BackupFacts = field(default_factory=BackupFacts)
+    ceph_storages: CephStorageFacts = field(default_factory=CephStorageFacts)
 
 
 @dataclass(frozen=True)
@@ -65,8 +71,21 @@ class _Rollback:
         return cls(subject, subject.find(args.snapshot))
 
     @property
-    def will_run(self) -> bool:
+    def facts(self) -> _Facts:
+        return cast("_Facts", self.subject.facts)
+
+    @cached_property
+    def start(self) -> SnapshotStart:
+        return SnapshotStart(self.subject, self.snapshot)
+
+    @property
+    def stops_or_starts(self) -> bool:
         return self.subject.runs or self.snapshot.has_ram
+
+    @property
+    def will_run(self) -> bool:
+        """A start that must fail is not tried: HA would relocate the guest, or put it into `error`."""
+        return self.stops_or_starts and not self.start.obstacles
 
     @property
     def requested_state(self) -> str:
@@ -91,9 +110,15 @@ def _followup_reads(args: _Args, facts: Facts) -> FollowupReads:
     reads = shared.snapshot_reads(args, facts)
     if facts.approved or not reads:
         return reads
-    reads = {**reads, **ha_move_reads(guest), **facts.disk_evidence.followup_reads(guest.views)}
-    if not facts.placement.rechecked:  # only the card needs the backups, and listing them is slow
-        reads = {**reads, **backups.followup_facts(cast("_Facts", guest.facts).backups)}
+    rollback_facts = cast("_Facts", guest.facts)
+    reads = {
+        **reads,
+        **start_check_reads(guest),
+        **ha_move_reads(guest),
+        **facts.disk_evidence.followup_reads(guest.views),
+        **_last_backup.followup_reads(rollback_facts.backups, facts.placement.rechecked),
+        **followups_in("ceph_storages", rollback_facts.ceph_storages.followups()),
+    }
     return shared.with_dataset_reads(args, reads)
 
 
@@ -101,21 +126,57 @@ def _check(args: _Args, facts: Facts) -> list[Finding]:
     rollback = _Rollback.select(args, facts)
     subject, guest = rollback.subject, rollback.subject.guest
     refused = (
-        shared.check_guest(subject)
+        checks.check_node(guest)
+        or _storage.check_missing(subject, args.snapshot)
+        or shared.check_guest(subject)
         or [*protected.check_shutdown(facts.protected, [guest.id] if subject.runs else [])]
         or shared.check_exists(subject, args.snapshot)
         or [*_check_snapshot(rollback)]
         or [*_check_ha(rollback)]
+        or [*_last_backup.check(rollback.facts.backups, guest.id, facts.placement.rechecked)]
     )
     if refused:
         return refused
+    risks = [
+        *_storage.check_rollback(subject, rollback.snapshot, rollback.facts.ceph_storages),
+        *_check_start(rollback),
+    ]
+    if any(risk.blocks for risk in overrides.apply(risks, args.accept)):
+        return overrides.with_offer(risks, "guest rollback", args)
     findings = [
-        *describe_losses(subject, rollback.snapshot, cast("_Facts", guest.facts).backups),
+        *risks,
+        *describe_losses(subject, rollback.snapshot, rollback.facts.backups),
+        *describe_downtime(subject, rollback.snapshot, will_run=rollback.will_run),
+        *(rollback.start.warn() if rollback.will_run else ()),
         *_describe_replication(rollback),
-        *_describe_ha(args, rollback),
+        *_describe_ha(rollback),
         *shared.warn_of_copies(subject),
     ]
-    return [*findings, *check_health(subject, findings)]
+    return overrides.with_offer([*findings, *check_health(subject, findings)], "guest rollback", args)
+
+
+def _check_start(rollback: _Rollback) -> Iterator[Finding]:
+    obstacles = rollback.start.obstacles
+    if not obstacles:
+        return
+    reasons = join_texts((obstacle.why for obstacle in obstacles), "; ")
+    fix = next((obstacle.fix for obstacle in obstacles if obstacle.fix and not obstacle.command), None)
+    refusal = refuse_start(
+        rollback.subject.guest.label, _WITH_SNAPSHOT.format(name=rollback.snapshot.name, why=reasons), fix
+    )
+    yield replace(refusal, override=overrides.NO_START)
+    yield from _describe_repairs(rollback, _list_repairs(rollback))
+
+
+def _list_repairs(rollback: _Rollback) -> list[str]:
+    return [*dict.fromkeys(obstacle.command for obstacle in rollback.start.obstacles if obstacle.command)]
+
+
+def _describe_repairs(rollback: _Rollback, commands: list[str]) -> Iterator[Finding]:
+    if commands:
+        yield Finding(
+            Severity.WARNING, _REPAIR.format(node=rollback.subject.guest.node, commands=format_commands(commands))
+        )
 
 
 def _check_snapshot(rollback: _Rollback) -> Iterator[Finding]:
@@ -134,7 +195,7 @@ def _check_snapshot(rollback: _Rollback) -> Iterator[Finding]:
     elif lacking := [
         name for name in subject.datasets(snapshot) if snapshot.name not in listed.by_dataset.get(name, ())
     ]:
-        yield blocker(_MISSING_ON_ZFS.format(**values, datasets=", ".join(lacking)))
+        yield blocker(_storage.SNAPSHOT_MISSING.format(**values, datasets=", ".join(lacking)))
 
 
 def _check_ha(rollback: _Rollback) -> Iterator[Finding]:
@@ -143,23 +204,23 @@ def _check_ha(rollback: _Rollback) -> Iterator[Finding]:
     is_left_alone = guest.ha_state == ERROR or rollback.requested_state in {"stopped", "disabled"}
     if rollback.subject.runs:
         yield from checks.check_ha(guest, "started")
-    elif rollback.will_run or not is_left_alone:
+    elif rollback.stops_or_starts or not is_left_alone:
         yield from checks.check_ha(guest, *(["stopped", "disabled"] if is_left_alone else []))
 
 
-def _describe_ha(args: _Args, rollback: _Rollback) -> list[Finding]:
+def _describe_ha(rollback: _Rollback) -> list[Finding]:
     guest, model = rollback.subject.guest, rollback.subject.facts.model
     if guest.ha_state == ERROR:
         fix = checks.CLEAR_ERROR.format(node=guest.node, sid=guest.sid)
         warning = Finding(Severity.WARNING, _STAYS_IN_ERROR.format(guest=guest.label), fix)
         return [link_evidence(warning, guest_report(guest.id))]
     if not rollback.will_run:
-        return []
+        return [*checks.warn_of_rearming(guest, will_run=False)] if rollback.stops_or_starts else []
     findings = [*checks.warn_of_rearming(guest, will_run=True), *check_balancer(model)]
     if guest.is_ha:
         online = [node for node in guest.views.ids if guest.views.online(node)]
         findings += [Finding(Severity.NOTE, _BY_HA), *check_ha_moves(model, [guest.id], online)]
-    return overrides.with_offer(findings, "guest rollback", args)
+    return findings
 
 
 def _describe_replication(rollback: _Rollback) -> Iterator[Finding]:
@@ -179,7 +240,7 @@ def _plan(args: _Args, facts: Facts) -> tuple[Step, ...]:
     if jobs:
         target = NodeName(jobs[0].target_from(guest.node))
         planned.append(replication_wait(guest.node, guest.id, guest.label, target, _OVERDUE_S))
-    planned.append(_rollback_step(rollback))
+    planned.append(_rollback_step(args, rollback))
     if rollback.will_run:  # these report why the guest did not start
         by_ha = steps.ha_start_wait(guest.node, [guest.sid], _START_S)
         planned.append(by_ha if guest.is_ha else steps.start_step(guest.resource, guest.facts, _START_S))
@@ -189,7 +250,7 @@ def _plan(args: _Args, facts: Facts) -> tuple[Step, ...]:
     return tuple(planned)
 
 
-def _rollback_step(rollback: _Rollback) -> Step:
+def _rollback_step(args: _Args, rollback: _Rollback) -> Step:
     subject, snapshot, guest = rollback.subject, rollback.snapshot, rollback.subject.guest
     argv = rollback_argv(
         guest.tool,
@@ -197,15 +258,18 @@ def _rollback_step(rollback: _Rollback) -> Step:
         snapshot.name,
         runs=subject.runs,
         has_ram=snapshot.has_ram,
-        sid=guest.sid if guest.is_ha and rollback.will_run else "",
+        sid=guest.sid if guest.is_ha and rollback.stops_or_starts else "",
         requested_state=rollback.requested_state,
+        can_start=not rollback.start.obstacles,
     )
+    accepts_space = overrides.accepts(args.accept, overrides.SPACE)
+    has_room = _storage.require_for_rollback(subject, snapshot.name, accepts_space=accepts_space)
     is_newest = [_require_newest(dataset, snapshot.name) for dataset in subject.datasets(snapshot)]
     return Step(
         guest.node,
         _STEP.format(guest=guest.label, name=snapshot.name),
         argv,
-        binding.guard(guest, shared.require_snapshot(snapshot), *is_newest),
+        binding.guard(guest, shared.require_snapshot(snapshot), *is_newest, has_room),
         timeout_s=_OVERDUE_S,
         key_commands=(ROLLBACK_COMMAND,),
         kill_on_timeout=False,
@@ -222,7 +286,10 @@ def _preconditions(args: _Args, facts: Facts) -> dict[str, Json]:
     rollback = _Rollback.select(args, facts)
     state = rollback.subject.guest.state
     number = next(number for number, step in enumerate(_plan(args, facts)) if ROLLBACK_NAME in step.argv)
+    repairs: dict[str, Json] = {_REPAIRS_KEY: [*_list_repairs(rollback)]} if rollback.start.obstacles else {}
     return shared.preconditions(args, facts) | {
+        **repairs,
+        **_last_backup.preconditions(rollback.facts.backups, rollback.subject.guest.id, facts.placement.rechecked),
         "reverted_options": [*rollback.snapshot.changed],
         "guest_pid": state.pid if state else None,
         "told": rollback.requested_state,
@@ -241,13 +308,26 @@ def _report(args: _Args, before: Facts, after: Facts) -> Report:
     approved = after.approved or _preconditions(args, before)
     ran = approved.get("guest_status") != STOPPED
     has_old_process = ran and guest.state is not None and guest.state.pid == approved.get("guest_pid")
-    if guest.entry.lock == _ROLLBACK_LOCK:
-        return subject.conclude(args.snapshot, _RUNS, is_done=False, failure=_HALF_DONE)
+    if guest.entry.lock == _storage.ROLLBACK_LOCK:
+        return _report_half_done(rollback)
     if has_old_process or subject.listed.current.options.get("parent") != args.snapshot:
         return subject.conclude(args.snapshot, _RUNS, is_done=False, failure=_NOT_DONE)
+    if _REPAIRS_KEY in approved and guest.status != RUNNING:
+        result = subject.conclude(args.snapshot, _NEEDS_REPAIR, is_done=True)
+        repairs = _describe_repairs(rollback, cast("list[str]", approved[_REPAIRS_KEY]))
+        return shared.as_failure(replace(result, findings=tuple(repairs)))
     if ran or rollback.snapshot.has_ram:
         return subject.conclude(args.snapshot, _RUNS, is_done=guest.status == RUNNING, failure=_NOT_RUNNING)
     return subject.conclude(args.snapshot, _STOPPED, is_done=True)
+
+
+def _report_half_done(rollback: _Rollback) -> Report:
+    subject = rollback.subject
+    name = rollback.snapshot.name
+    if missing := _storage.check_missing(subject, name):
+        result = subject.conclude(name, _RUNS, is_done=False, failure=_LOST_DISK)
+        return replace(result, findings=tuple(replace(finding, blocks=False) for finding in missing))
+    return subject.conclude(name, _RUNS, is_done=False, failure=_HALF_DONE)
 
 
 def _failure_report(args: _Args, before: Facts, after: Facts, number: int) -> Report:
@@ -257,10 +337,11 @@ def _failure_report(args: _Args, before: Facts, after: Facts, number: int) -> Re
     may_be_done = number > step or (number == step and rollback.snapshot.has_ram)
     if number > step:
         result = _report(args, before, after)
+    elif subject.guest.entry.lock == _storage.ROLLBACK_LOCK:
+        result = _report_half_done(rollback)
     else:  # the facts cannot tell: the snapshot may have been the parent before, and a failed step restarts the guest
         failure = _MAY_BE_DONE if may_be_done else _FAILED
-        is_half_done = subject.guest.entry.lock == _ROLLBACK_LOCK
-        result = subject.conclude(args.snapshot, _RUNS, is_done=False, failure=_HALF_DONE if is_half_done else failure)
+        result = subject.conclude(args.snapshot, _RUNS, is_done=False, failure=failure)
     findings = [*_describe_ha_leftovers(rollback), *result.findings]
     if may_be_done and subject.replication_jobs:
         findings.append(checks.offer(Finding(Severity.WARNING, _REPLICA_STALE), "replication"))
@@ -292,6 +373,10 @@ _HALF_DONE = Text(
     "The rollback of {guest} to {name} did not finish, so only some of its disks may be rolled back. "
     "Repeat the rollback before you start the guest"
 )
+_LOST_DISK = Text("The rollback of {guest} to {name} failed after Proxmox VE had deleted a disk")
+_NEEDS_REPAIR = Text("{guest} is rolled back to {name}, and stays stopped because it could not start")
+_WITH_SNAPSHOT = Text("With the settings of snapshot {name}, {why}")
+_REPAIR = Text("After the rollback, run on {node}: {commands}. Then start the guest", code="guest.rollback-repair")
 _NO_UNDO = Text("A rollback cannot be undone")
 _INCOMPLETE = Text(
     "Snapshot {name} of {guest} is incomplete, and cannot be rolled back to", code="guest.snapshot-incomplete"
@@ -302,7 +387,6 @@ _NOT_NEWEST = Text(
 )
 _KEEPS_NEWER = Text("The bot deletes no snapshot to make a rollback possible. Delete them first, or restore a backup")
 _WHICH_ZFS = Text("the ZFS snapshots")
-_MISSING_ON_ZFS = Text("Snapshot {name} of {guest} no longer exists on {datasets}", code="guest.snapshot-missing")
 _IS_NEWEST = Text("the snapshot is the newest on its ZFS volumes")
 _BY_HA = Text("HA keeps the guest stopped during the rollback, and runs it afterwards", code="guest.rollback-by-ha")
 _STAYS_IN_ERROR = Text("{guest} stays stopped, in HA's error state", code="guest.stays-in-ha-error")

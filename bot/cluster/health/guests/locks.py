@@ -183,8 +183,8 @@ _FIXES = {
     ),
     "migrate": Text("Make sure that no other node runs the guest, then run `{tool} unlock {vmid}` on {node}"),
     "rollback": Text(
-        "The guest's disks may be partly rolled back. On {node}, run `{tool} unlock {vmid}`, and repeat the rollback "
-        "before you start the guest"
+        "A disk may be partly rolled back or missing, so do not start the guest or delete a snapshot. On {node}, run "
+        "`{tool} unlock {vmid}`. Then request the rollback from the bot, which checks the disks and shows any repair"
     ),
     "mounted": Text("Once nobody needs its files, run `pct unmount {vmid}` on {node}"),
 }

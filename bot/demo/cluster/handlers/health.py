@@ -18,7 +18,8 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
         case ZfsErrors.ARGV:
             return ProcessOutput("all pools are healthy\n" if _zfs_pools(host).stdout else "")
         case ThinPools.ARGV:
-            return ProcessOutput("  pve:data:twi-aotz--:12.50:1.20\n")
+            state = "twi-aotzD-:100.00" if host.node in host.now.full_pools else "twi-aotz--:12.50"
+            return ProcessOutput(f"  pve:data:{state}:1.20\n")
         case StorageLog.ARGV:
             return ProcessOutput()
     return None

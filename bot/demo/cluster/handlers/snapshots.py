@@ -10,6 +10,7 @@ from bot.actions.guest.snapshots import create, delete
 from bot.cluster.operations.rollback import ROLLBACK_NAME
 from bot.cluster.pve.guest_config import NODES_DIR
 from bot.cluster.pve.guest_snapshots import GuestSnapshots
+from bot.cluster.pve.guest_volumes import CURRENT, GuestVolumes
 from bot.cluster.pve.replicas import ReplicaSnapshots
 from bot.cluster.pve.snapshot_support import VolumeSnapshots
 from bot.demo.cluster.handlers import ha_manager, replicas
@@ -24,12 +25,15 @@ from bot.demo.cluster.output.files import guest_config, guests
 from bot.demo.cluster.program import Invocation, ProcessOutput, Program, Scripts, single_stage
 
 _SHOWN = re.compile(r"(?!(args|cipassword|sshkeys|startup|tags):).")
+_POOL_FULL = "Cannot create new thin volume, free space in thin pool pve/data reached threshold.\n"
 _LIST_DATASETS = VolumeSnapshots.argv(())
 
 
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
     if argv[:-1] in {GuestSnapshots.COMMAND, GuestSnapshots.REPLACEMENT_COMMAND}:
         return _list_snapshots(host, int(argv[-1]))
+    if argv[:-2] == GuestVolumes.COMMAND:
+        return _test_volumes(host, int(argv[-2]), argv[-1])
     if argv[: len(_LIST_DATASETS)] == _LIST_DATASETS:
         return ProcessOutput("".join(_list_dataset(host, dataset) for dataset in argv[len(_LIST_DATASETS) :]))
     return None
@@ -43,6 +47,21 @@ def _list_snapshots(host: HostContext, vmid: int) -> ProcessOutput:
     return ProcessOutput("", f"cannot read the configuration of guest {vmid}\n", 2)
 
 
+def _test_volumes(host: HostContext, vmid: int, snapshot: str) -> ProcessOutput:
+    volume = host.now.layout.guest(vmid).volume
+    states = ["missing"] if volume in host.now.missing_volumes else []
+    if _is_on_full_pool(host.now, host.node, vmid):
+        states.append("data-full")
+    lines = []
+    for section in dict.fromkeys((CURRENT, snapshot)):
+        lines += [f"{section}\tdisk\t{state}\tscsi0\t{volume}\tpve/{volume.partition(':')[2]}\n" for state in states]
+    return ProcessOutput("".join((*lines, "end\n")))
+
+
+def _is_on_full_pool(state: ClusterState, node: str, vmid: int) -> bool:
+    return node in state.full_pools and state.layout.guest(vmid).storage == "local-lvm"
+
+
 def _list_dataset(host: HostContext, dataset: str) -> str:
     snapshots = host.now.pve_of(host.node).snapshots
     taken = [f"{dataset}@{each.name}\n" for each in snapshots if f"-{each.vmid}-disk-" in dataset]
@@ -52,8 +71,10 @@ def _list_dataset(host: HostContext, dataset: str) -> str:
 
 
 def _guard_commands(host: HostContext) -> list[Argv]:
-    volumes = {host.now.layout.guest(each.vmid).volume for each in host.now.pve_of(host.node).snapshots}
-    return [VolumeSnapshots.argv([volume.replace(":", "/")]) for volume in sorted(volumes) if volume]
+    snapshots = host.now.pve_of(host.node).snapshots
+    volumes = {host.now.layout.guest(each.vmid).volume for each in snapshots}
+    datasets = [VolumeSnapshots.argv([volume.replace(":", "/")]) for volume in sorted(volumes) if volume]
+    return [*datasets, *(GuestVolumes.argv(each.vmid, each.name) for each in snapshots)]
 
 
 def _with_parent(state: ClusterState, node: str, vmid: int, name: str) -> tuple[GuestSnapshot, ...]:
@@ -90,6 +111,12 @@ def _roll_back(invocation: Invocation) -> Program:
 
     def effect(state: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
         pve = state.pve_of(node)
+        if _is_on_full_pool(state, node, vmid):
+            state = replace(state, missing_volumes=state.missing_volumes | {state.layout.guest(vmid).volume})
+            state = pmxcfs.write(
+                state, node, locks=(*pve.locks, (vmid, "rollback")), power=pve.power_with({vmid: False})
+            )
+            return ProcessOutput("", _POOL_FULL, 1), state
         reboots = dict(pve.reboots) | {vmid: dict(pve.reboots).get(vmid, 0) + 1}
         state = pmxcfs.write(
             state,
@@ -106,7 +133,7 @@ def _roll_back(invocation: Invocation) -> Program:
     if not by_ha:
         return Program(stages)
     stop, start = (ha_manager.ha_manager(("set", by_ha[0], "--state", wanted)) for wanted in ("stopped", "started"))
-    return Program((*stop.stages, *stages, *start.stages))
+    return Program((*stop.stages, *stages, *(start.stages if after == "running" else ())))
 
 
 SCRIPTS: Scripts = {

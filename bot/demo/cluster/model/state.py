@@ -170,6 +170,8 @@ class ClusterState:
     early_starts: tuple[tuple[int, str], ...] = ()
     hung_pmxcfs: frozenset[str] = frozenset()
     lost_certificates: frozenset[str] = frozenset()
+    full_pools: frozenset[str] = field(default=frozenset(), kw_only=True)  # nodes
+    missing_volumes: frozenset[str] = field(default=frozenset(), kw_only=True)
     backup_tasks: tuple[VzdumpTask, ...] = field(default=(), kw_only=True)
 
     def packages_of(self, node: str) -> NodePackages:

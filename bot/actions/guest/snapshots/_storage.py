@@ -1,0 +1,275 @@
+"""Whether the storages can finish a snapshot, a rollback or a deletion.
+
+Proxmox VE works through the disks one by one. After a failed rollback or deletion, it undoes nothing and leaves the
+guest locked. Each plugin's volume_snapshot_rollback (pve-storage 9.1.7) fails in its own way:
+
+- LVM-thin and volume chains delete the disk, then create it from the snapshot. If that fails, so does every repeat.
+- Ceph RBD and qcow2 images overwrite the disk, which takes space. A repeat completes the work.
+- Btrfs swaps in a new subvolume, and ZFS rolls back in one transaction. Each disk is either old or new.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator
+from pathlib import PurePosixPath
+from shlex import join, quote
+
+from bot.actions.guest._start_volumes import describe_fault, format_commands, refuse_missing
+from bot.actions.guest.snapshots.facts import GuestWithSnapshots
+from bot.cluster.health.ceph.storages import CephStorageFacts
+from bot.cluster.health.evidence import ceph_check_of
+from bot.cluster.health.reads import is_reader_error
+from bot.cluster.health.storage.status import FREE, GROW_METADATA, INSPECT_THIN, METADATA_FULL_PERCENT, pool_name
+from bot.cluster.operations.evacuate import refusals
+from bot.cluster.placement.compatibility import needed_machine
+from bot.cluster.pve.guest_snapshots import Snapshot
+from bot.cluster.pve.guest_volumes import (
+    CURRENT,
+    NEARLY_FULL,
+    GuestVolumes,
+    VolumeFault,
+    VolumeKind,
+    VolumeState,
+    fault_pattern,
+)
+from bot.cluster.pve.machines import Machine
+from bot.cluster.pve.pools import ThinPools
+from bot.cluster.pve.snapshot_support import SnapshotMethod
+from bot.cluster.pve.storages import Storage
+from bot.core.action import Finding, Severity, blocker
+from bot.core.i18n import Text, join_texts
+from bot.core.overrides import SPACE, UNCHECKED
+from bot.core.preconditions import precondition
+
+_UNUSABLE = (VolumeState.NO_STORAGE, VolumeState.UNKNOWN)
+_CHAINS_SINCE = Machine(10, 0)  # qemu-server 9.2.6, QemuServer.pm: qemu_volume_snapshot, qemu_volume_snapshot_delete
+_CEPH_OVERRIDES = {"POOL_FULL": SPACE, "OSD_FULL": SPACE, "OSDMAP_FLAGS": UNCHECKED, "PG_AVAILABILITY": UNCHECKED}
+ROLLBACK_LOCK = "rollback"
+
+
+def check_missing(subject: GuestWithSnapshots, name: str, *, current_too: bool = False) -> list[Finding]:
+    """Refuse while a disk of the snapshot is gone. This precedes the lock's refusal, as unlocking does not repair it."""
+    guest = subject.guest
+    if guest.entry.lock not in {"", ROLLBACK_LOCK}:  # a restore, for example, is still creating the disks
+        return []
+    missing = guest.volumes.find(name, VolumeKind.DISK, VolumeState.MISSING)
+    if missing:
+        return [refuse_missing(guest, missing, _describe_repair(subject, name, missing))]
+    missing = guest.volumes.find(CURRENT, VolumeKind.DISK, VolumeState.MISSING)
+    return [refuse_missing(guest, missing)] if missing and current_too else []
+
+
+def _describe_repair(subject: GuestWithSnapshots, name: str, missing: list[VolumeFault]) -> Text | None:
+    guest = subject.guest
+    lost = {fault.volume for fault in guest.volumes.find(name, VolumeKind.DISK, VolumeState.NO_SNAPSHOT)}
+    if name == CURRENT or any(fault.volume in lost for fault in missing):
+        return None
+    commands = [_recreation_command(subject, fault) for fault in missing]
+    if not all(commands):
+        return _RECREATE_BY_HAND.format(name=name)
+    if guest.entry.lock == ROLLBACK_LOCK:
+        commands.append(f"{guest.tool} unlock {guest.id}")
+    sentences = [_ONLY_COPY.format(name=name)]
+    for fault in _find_shortages(subject, name):
+        sentences += _describe_shortage(subject, fault)
+    sentences.append(_RECREATE.format(node=guest.node, commands=format_commands(commands)))
+    return join_texts(sentences, ". ")
+
+
+def _recreation_command(subject: GuestWithSnapshots, fault: VolumeFault) -> str:
+    """Return what the failed rollback had left to do for the disk, or "". It fails if the disk exists by then."""
+    storage = _storage_of(subject, fault)
+    place = PurePosixPath(fault.place)
+    if storage.type == "lvmthin":
+        return join(("lvcreate", "-kn", "-n", place.name, "-s", f"{place.parent}/snap_{place.name}_{fault.section}"))
+    if storage.has_snapshot_chains and place.is_absolute():
+        create = ("qemu-img", "create", "-f", "qcow2", "-F", "qcow2", "-b", f"snap-{fault.section}-{place.name}")
+        return f"test ! -e {quote(fault.place)} && {join((*create, fault.place))}"
+    return ""
+
+
+def check_snapshot(subject: GuestWithSnapshots) -> Iterator[Finding]:
+    """Refuse only what is certain to fail: a failed snapshot loses nothing."""
+    yield from check_missing(subject, CURRENT)
+    for fault in _find_shortages(subject, CURRENT):
+        if fault.state not in NEARLY_FULL:
+            why, fix = _describe_shortage(subject, fault)
+            yield blocker(_NO_NEW_SNAPSHOT.format(why=why), fix)
+    yield from _check_machine(subject)
+
+
+def check_rollback(subject: GuestWithSnapshots, snapshot: Snapshot, ceph: CephStorageFacts) -> Iterator[Finding]:
+    yield from _check_usable(subject, snapshot, _CHOOSE_ANOTHER)
+    for fault in _find_shortages(subject, snapshot.name):
+        storage = _storage_of(subject, fault)
+        why, fix = _describe_shortage(subject, fault)
+        deletes_first = storage.type in {"lvm", "lvmthin"} or storage.has_snapshot_chains
+        text = _LOSES_DISK if deletes_first else _STOPS_HALFWAY
+        override = SPACE if fault.state in NEARLY_FULL else ""
+        yield blocker(text.format(why=why), _KEEP.format(fix=fix, name=snapshot.name), override=override)
+    yield from _check_ceph(subject, snapshot, ceph)
+
+
+def _check_ceph(subject: GuestWithSnapshots, snapshot: Snapshot, ceph: CephStorageFacts) -> Iterator[Finding]:
+    for storage_id in sorted({disk.storage for disk in snapshot.settings.disks}):
+        storage = subject.storages.by_id.get(storage_id) or Storage("")
+        for problem in ceph.problems_of(storage):
+            if risk := _CEPH_OVERRIDES.get(ceph_check_of(problem)):
+                override = "" if ceph.blocks_writes(storage) else risk
+                yield blocker(_STOPS_HALFWAY.format(why=problem.text), problem.fix, override=override)
+                break
+
+
+def check_deletion(subject: GuestWithSnapshots, snapshot: Snapshot) -> Iterator[Finding]:
+    """Allow the deletion on a full storage, for which it is the remedy. Only a volume chain first copies data."""
+    guest = subject.guest
+    force = _FORCE.format(node=guest.node, tool=guest.tool, vmid=str(guest.id), name=snapshot.name)
+    yield from _check_usable(subject, snapshot, force)
+    for fault in _find_shortages(subject, snapshot.name):
+        cannot_merge = fault.state is VolumeState.LOW_SPACE and _storage_of(subject, fault).has_snapshot_chains
+        if cannot_merge or fault.state is VolumeState.POOL_FAILED:
+            why, fix = _describe_shortage(subject, fault)
+            yield blocker(_NO_DELETION.format(why=why), fix)
+    yield from _check_machine(subject, snapshot)
+
+
+def _check_usable(subject: GuestWithSnapshots, snapshot: Snapshot, fix_without_snapshot: Text) -> Iterator[Finding]:
+    guest = subject.guest
+    error = subject.facts.volumes.errors.get(guest.node)
+    if error and is_reader_error(error):  # the read-only login makes only dry runs
+        yield Finding(Severity.WARNING, _NOT_CHECKED.format(why=error))
+    elif error:
+        yield blocker(refusals.NOT_KNOWN.format(node=guest.node, what=_WHICH_VOLUMES, why=error))
+    if unusable := guest.volumes.find(snapshot.name, VolumeKind.DISK, *_UNUSABLE):
+        yield blocker(_UNAVAILABLE.format(node=guest.node, why=describe_fault(unusable[0])), _SEE_STORAGE)
+    if lacking := guest.volumes.find(snapshot.name, VolumeKind.DISK, VolumeState.NO_SNAPSHOT):
+        volumes = ", ".join(fault.volume for fault in lacking)
+        text = SNAPSHOT_MISSING.format(name=snapshot.name, guest=guest.label, datasets=volumes)
+        yield blocker(text, fix_without_snapshot)
+
+
+def _check_machine(subject: GuestWithSnapshots, snapshot: Snapshot | None = None) -> Iterator[Finding]:
+    attached = set(subject.volumes_with(SnapshotMethod.VOLUME_CHAIN))
+    chains = attached.intersection(subject.volumes_with(SnapshotMethod.VOLUME_CHAIN, snapshot))
+    placed = subject.facts.model.guest(subject.guest.id)
+    if not (chains and placed and subject.runs):
+        return
+    machine, _ = needed_machine(subject.facts.model, placed, is_live=True)
+    if machine and machine < _CHAINS_SINCE:
+        yield blocker(_OLD_MACHINE.format(guest=subject.guest.label, machine=str(machine)), _STOP_OR_UPGRADE)
+
+
+def _find_shortages(subject: GuestWithSnapshots, section: str) -> Collection[VolumeFault]:
+    """Return one fault for each storage that lacks room."""
+    faults = subject.guest.volumes.find(section, VolumeKind.DISK, *_SHORTAGES)
+    return {fault.storage: fault for fault in (*_find_full_pools(subject, section), *faults)}.values()
+
+
+def _find_full_pools(subject: GuestWithSnapshots, section: str) -> Iterator[VolumeFault]:
+    """Yield what the health checks have seen, which also holds if the volumes could not be read."""
+    pools = subject.facts.health.thin_pools.by_node.get(subject.guest.node) or ThinPools()
+    settings = subject.listed.current if section == CURRENT else subject.find(section).settings
+    for disk in settings.disks:
+        pool = pools.by_name.get(pool_name(subject.facts.model.storage_of(disk)))
+        if pool is None:
+            continue
+        if pool.health in {"F", "M"}:
+            state = VolumeState.POOL_FAILED
+        elif pool.health == "D" or pool.data_percent >= 100:
+            state = VolumeState.DATA_FULL
+        elif pool.metadata_percent >= METADATA_FULL_PERCENT:
+            state = VolumeState.LOW_METADATA
+        else:
+            continue
+        yield VolumeFault(section, VolumeKind.DISK, state, disk.key, disk.volume)
+
+
+def _describe_shortage(subject: GuestWithSnapshots, fault: VolumeFault) -> tuple[Text, Text]:
+    storage = _storage_of(subject, fault)
+    why, fix = _SHORTAGES[fault.state]
+    values = {"storage": fault.storage, "node": subject.guest.node, "pool": pool_name(storage)}
+    return why.format(**values), fix.format(**values) if storage.type == "lvmthin" else FREE
+
+
+def _storage_of(subject: GuestWithSnapshots, fault: VolumeFault) -> Storage:
+    return subject.storages.by_id.get(fault.storage) or Storage("dir")
+
+
+def require_for_rollback(subject: GuestWithSnapshots, name: str, *, accepts_space: bool) -> str:
+    states = set(VolumeState) - NEARLY_FULL if accepts_space else set(VolumeState)
+    return _require_no_fault(subject, name, _CAN_ROLL_BACK, fault_pattern(name, VolumeKind.DISK, states))
+
+
+def require_for_deletion(subject: GuestWithSnapshots, name: str) -> str:
+    states = (*_UNUSABLE, VolumeState.MISSING, VolumeState.NO_SNAPSHOT, VolumeState.POOL_FAILED)
+    current = fault_pattern(CURRENT, VolumeKind.DISK, [VolumeState.MISSING])
+    return _require_no_fault(subject, name, _HAS_DISKS, f"{current}|{fault_pattern(name, VolumeKind.DISK, states)}")
+
+
+def _require_no_fault(subject: GuestWithSnapshots, name: str, words: Text, pattern: str) -> str:
+    return precondition(
+        words,
+        f"volumes=$({join(GuestVolumes.argv(subject.guest.id, name))})",
+        f"""faults=$(printf '%s\\n' "$volumes" | grep -E {quote(pattern)} | cut -f3,5 | sort -u | tr '\\t\\n' '  ')""",
+        'is "faults of the disks" "${faults:-none}" none',
+    )
+
+
+_EXTEND = Text(
+    "Delete unneeded snapshots or disks or, if vgs shows free space on {node}: `lvextend -l +50%FREE {pool}`"
+)
+_SHORTAGES = {
+    VolumeState.DATA_FULL: (Text("Thin pool {pool} ({storage}) on {node} is full"), _EXTEND),
+    VolumeState.METADATA_FULL: (
+        Text("The metadata of thin pool {pool} on {node} is too full for a new volume"),
+        GROW_METADATA,
+    ),
+    VolumeState.OVER_THRESHOLD: (
+        Text("Thin pool {pool} on {node} has reached its thin_pool_autoextend_threshold, so LVM refuses new volumes"),
+        Text(
+            "Delete unneeded snapshots or disks or, if vgs shows free space on {node}: `lvextend --use-policies {pool}`"
+        ),
+    ),
+    VolumeState.POOL_FAILED: (
+        Text("Thin pool {pool} on {node} has failed, is read-only or needs a check"),
+        INSPECT_THIN,
+    ),
+    VolumeState.NO_ROOM: (
+        Text("{storage} wipes removed volumes, and has no room for a new disk beside the old one"),
+        FREE,
+    ),
+    VolumeState.LOW_SPACE: (Text("{storage} on {node} is almost full"), _EXTEND),
+    VolumeState.LOW_METADATA: (Text("The metadata of thin pool {pool} on {node} is almost full"), GROW_METADATA),
+}
+_LOSES_DISK = Text(
+    "{why}. A rollback deletes each disk before it creates the new one, so the guest could be left without its disk",
+    code="guest.pool-full",
+)
+_STOPS_HALFWAY = Text(
+    "{why}. The rollback could stop halfway, and leave the guest locked and down", code="guest.rollback-cannot-write"
+)
+_NO_NEW_SNAPSHOT = Text("{why}. The snapshot would fail", code="guest.snapshot-pool-full")
+_NO_DELETION = Text("{why}. The deletion could fail, and leave the guest locked", code="guest.delsnapshot-cannot-write")
+_KEEP = Text("{fix}. Keep snapshot {name}")
+_ONLY_COPY = Text("Keep snapshot {name}: it may be the only copy")
+_RECREATE = Text(
+    "To recreate the disk from it, run on {node}: {commands}. Then repeat the rollback before you start the guest"
+)
+_RECREATE_BY_HAND = Text(
+    "Keep snapshot {name}: it may be the only copy. Proxmox VE cannot roll back until the disk is recreated from it on "
+    "the storage"
+)
+_WHICH_VOLUMES = Text("the guest's volumes")
+_NOT_CHECKED = Text("Not checked: the guest's volumes and the room for them. {why}", code="guest.volumes-not-checked")
+_UNAVAILABLE = Text("A disk of the snapshot is unavailable on {node}: {why}", code="guest.volume-unavailable")
+_SEE_STORAGE = Text("See {suggestion}").suggest("storage")
+SNAPSHOT_MISSING = Text("Snapshot {name} of {guest} no longer exists on {datasets}", code="guest.snapshot-missing")
+_CHOOSE_ANOTHER = Text("Choose another snapshot, or restore a backup")
+_FORCE = Text("To delete what is left of it, run on {node}: `{tool} delsnapshot {vmid} {name} --force`")
+_OLD_MACHINE = Text(
+    "{guest} runs with machine version {machine}, but snapshots in a volume chain need 10.0 while the VM runs",
+    code="guest.machine-too-old",
+)
+_STOP_OR_UPGRADE = Text("Shut the VM down first, or raise its machine version and restart it")
+_CAN_ROLL_BACK = Text("its disks and their snapshots exist, with room for the rollback")
+_HAS_DISKS = Text("none of its disks is missing")

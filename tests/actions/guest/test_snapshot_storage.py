@@ -1,0 +1,142 @@
+"""What the storages rule out for a snapshot, a rollback and a deletion, in the plan and in the guard."""
+
+from dataclasses import replace
+from functools import partial
+
+import pytest
+
+from bot.cluster.pve.guest_volumes import GuestVolumes
+from bot.cluster.pve.machines import RunningMachines
+from bot.cluster.pve.pools import ThinPools
+from bot.core.action import Severity
+from bot.demo.cluster.model import pmxcfs
+from tests.actions.guest import rollback_cases as cases
+from tests.actions.guest.rollback_cases import DELETE, ROLLBACK, SNAPSHOT
+from tests.actions.guest.storage_node import COPY, DISK, FULL, Setup, StorageNode, lvs
+from tests.actions.guest.test_snapshots import cluster, edit_answers, findings, snapshots
+from tests.actions.patch_day.harness import rendered
+
+RECREATE = f"`lvcreate -kn -n {DISK} -s pve/{COPY}`"
+
+
+@pytest.fixture
+def node(tmp_path, monkeypatch):
+    return partial(StorageNode, tmp_path, monkeypatch)
+
+
+@pytest.mark.parametrize(
+    ("code", "line", "setup"), [(code, *case) for code, listed in cases.REFUSALS.items() for case in listed]
+)
+def test_refusals(node, code, line, setup):
+    assert node(setup).blockers(line) == [code]
+
+
+@pytest.mark.parametrize(
+    ("line", "setup"),
+    [
+        *((ROLLBACK, setup) for setup in (cases.QCOW2, cases.CHAIN, cases.SAN, cases.BTRFS, cases.RBD)),
+        (ROLLBACK, Setup(programs=lvs(data=97, metadata=90))),
+        (ROLLBACK, Setup(programs=lvs(data=70) | cases.THRESHOLD)),
+        (ROLLBACK, Setup(f"local-lvm:base-9-disk-0/{DISK}", saved="ide2: local-lvm:vm-100-cloudinit,media=cdrom")),
+        (ROLLBACK, Setup(now="scsi1: local-lvm:vm-100-disk-1")),
+        (ROLLBACK, replace(cases.QCOW2, now=f"scsi1: local-lvm:{DISK}", programs=cases.LISTS_FIRST | FULL)),
+        (f"{ROLLBACK} --accept space", Setup(programs=lvs(data=99.5))),
+        (DELETE, Setup(programs=FULL)),
+        (DELETE, Setup(now="unused0: local-lvm:vm-100-disk-7\nide2: local:iso/gone.iso,media=cdrom")),
+        ("guest start 100", Setup(programs={"lvs": "exit 5"}, runs=False)),
+    ],
+)
+def test_the_plan_and_the_guard_allow(node, line, setup):
+    day = node(setup)
+    assert day.run_step(day.plan(line).steps[0]), day.output
+
+
+@pytest.mark.parametrize(
+    ("line", "programs", "fault"),
+    [
+        (ROLLBACK, FULL, "data-full"),
+        (f"{ROLLBACK} --accept space", FULL, "data-full"),
+        (ROLLBACK, lvs(data=99.5), "low-space"),
+        (ROLLBACK, lvs(metadata=100), "metadata-full"),
+        (ROLLBACK, lvs(DISK), "no-snapshot"),
+        (DELETE, lvs(COPY), "missing"),
+        (DELETE, {"lvs": "exit 5"}, "unknown"),
+    ],
+)
+def test_the_guard_notices_a_later_fault(node, line, programs, fault):
+    day = node(Setup())
+    step = day.plan(line).steps[0]
+    day.install(programs)
+    assert not day.run_step(step)
+    assert f"{fault} local-lvm:{DISK}" in day.output
+
+
+def test_the_guard_notices_a_later_zfs_snapshot():
+    day = cluster("guest snapshot dns first")
+    step = day.plan("guest rollback dns first").steps[0]
+    day.run("guest snapshot dns second")
+    assert not day.run_step(step)
+    assert "newest ZFS snapshot" in day.output
+
+
+@pytest.mark.parametrize("line", [ROLLBACK, DELETE])
+def test_unread_volumes_are_refused(monkeypatch, line):
+    day = cluster("guest snapshot web first")
+    edit_answers(monkeypatch, GuestVolumes.argv(100, "first"), "end", "")
+    assert len(day.blockers(line)) == 1
+
+
+def test_a_pool_that_the_health_checks_find_full_counts(monkeypatch):
+    day = cluster("guest snapshot web,dns first")
+    edit_answers(monkeypatch, ThinPools.ARGV, "twi-aotz--:12.50", "twi-aotzD-:100.00")
+    assert day.blockers(ROLLBACK) == ["guest.pool-full"]
+    assert day.plan("guest rollback dns first")
+
+
+@pytest.mark.parametrize("in_ha", [False, True])
+def test_after_a_lost_disk_only_the_repair_is_offered(in_ha):
+    day = cluster("guest snapshot web first", *(["ha add 100"] if in_ha else []))
+    plan = day.plan(ROLLBACK)
+    day.change(full_pools=frozenset({"pve01"}))
+    assert not day.run_step(replace(plan.steps[0], guard=":"))
+
+    report = rendered(day.processor.failure_report(plan, None, 0))
+    fix = findings(report)["guest.volume-missing"].fix.render("en")
+    assert fix.index("lvextend") < fix.index(RECREATE) < fix.index("`qm unlock 100`")
+    assert not any(finding.command for finding in report.findings)
+    assert day.blockers(DELETE) == ["guest.volume-missing"]
+
+    day.cluster.change(lambda state: pmxcfs.write(state, "pve01", locks=()))
+    day.change(full_pools=frozenset())
+    for line in (DELETE, ROLLBACK, "guest start 100"):
+        assert day.blockers(line) == ["guest.volume-missing"]
+    assert snapshots(day) == [(100, "first")]
+
+    day.change(missing_volumes=frozenset())
+    assert day.run(ROLLBACK).level is Severity.GOOD
+
+
+def test_no_disk_is_recreated_from_a_snapshot_that_is_gone_too(node):
+    refusal = node(Setup(programs=lvs("other"))).findings(ROLLBACK)["guest.volume-missing"]
+    assert "lvcreate" not in refusal.fix.render("en")
+
+
+@pytest.mark.parametrize("line", [SNAPSHOT, DELETE])
+@pytest.mark.parametrize(
+    ("version", "runs", "is_refused"), [("8.1", True, True), ("10.0", True, False), ("8.1", False, False)]
+)
+def test_a_chain_needs_machine_version_10_while_the_vm_runs(node, monkeypatch, line, version, runs, is_refused):
+    edit_answers(monkeypatch, RunningMachines.ARGV, "", f"vm 100 7 0\n/proc/7/cmdline:type=pc-q35-{version}+pve0\n")
+    assert ("guest.machine-too-old" in node(replace(cases.CHAIN, runs=runs)).findings(line)) is is_refused
+
+
+@pytest.mark.parametrize(
+    ("setup", "code"),
+    [
+        (Setup(), "guest.deletes-snapshot"),
+        (cases.QCOW2, "guest.delsnapshot-blocks"),
+        (cases.CHAIN, "guest.snapshot-merges"),
+    ],
+)
+def test_the_warnings_of_a_deletion(node, setup, code):
+    assert code in findings(node(setup).plan(DELETE))
