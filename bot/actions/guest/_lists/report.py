@@ -37,11 +37,12 @@ def report(kind: type[ListRequest], args: Any, before: Facts, after: Facts, fail
         left.append(part)
         if part.facts.approved not in attempted and _can_repeat(part):
             untouched.append(part)
-        elif result.summary:  # a side effect has become its headline
-            findings.append(Finding(Severity.WARNING, result.summary.with_code("guest.not-done")))
+            continue
+        findings.append(Finding(Severity.WARNING, (result.summary or result.headline).with_code("guest.not-done")))
+        if result.summary:  # a side effect has become its headline
             side_effects += result.findings
         else:
-            findings += [Finding(Severity.WARNING, result.headline.with_code("guest.not-done")), *result.findings]
+            findings += result.findings
 
     data: dict[str, Json] = {"guests": rows}
     done_text = kind.DONE.format(guests=_describe_done(done))
