@@ -25,13 +25,28 @@ HA_STOP = "ha-manager crm-command stop vm:100 0"
 
 
 def run(
-    tmp_path, rollback, *, runs=True, planned=None, has_ram=False, ha="", after_stop="stopped", flock=":", sleep=":"
+    tmp_path,
+    rollback,
+    *,
+    runs=True,
+    planned=None,
+    has_ram=False,
+    ha="",
+    after_stop="stopped",
+    flock=":",
+    sleep=":",
+    can_start=True,
 ):
-    files = {"/var/log/pve/tasks/active": "", "/ha": f"{ha}\n", "/etc/pve/ha/manager_status": '{"vm:100":{}}'}
+    files = {
+        "/faults": "",
+        "/var/log/pve/tasks/active": "",
+        "/ha": f"{ha}\n",
+        "/etc/pve/ha/manager_status": '{"vm:100":{}}',
+    }
     programs = {
         "qm": f"case $1 in start) {VM_STARTS} ;; rollback) {rollback} ;; esac",
         "ha-manager": HA_MANAGER.format(after_stop=after_stop),
-        "perl": 'echo "service vm:100 (pve01, $(cat ha))"',
+        "perl": 'case $3 in guest-volumes) cat faults ;; *) echo "service vm:100 (pve01, $(cat ha))" ;; esac',
         "flock": flock,
         "pgrep": "exit 1",
         "sleep": sleep,
@@ -40,7 +55,9 @@ def run(
     sandbox.path("/bin/seq").symlink_to(shutil.which("seq"))
     add_vm(tmp_path, 100, runs=runs, config="name: web\nvmgenid: old\n\n[first]\nlock: backup\n")
     by_ha = {"sid": "vm:100", "requested_state": ha} if ha else {}
-    argv = rollback_argv("qm", 100, "first", runs=runs if planned is None else planned, has_ram=has_ram, **by_ha)
+    argv = rollback_argv(
+        "qm", 100, "first", runs=runs if planned is None else planned, has_ram=has_ram, can_start=can_start, **by_ha
+    )
     result = sandbox.run([str(tmp_path / CONF) if word.startswith("/run/lock/") else word for word in argv])
     return result, [call for call in sandbox.calls if call.startswith(("qm ", "ha-manager "))]
 
@@ -110,3 +127,17 @@ def test_ha_gets_the_guest_back_once_a_backup_that_came_between_has_ended(tmp_pa
 def test_a_lock_since_the_guard_stops_the_step_before_ha_is_asked(tmp_path):
     result, calls = run(tmp_path, SUCCEEDS, ha="started", flock=f"sed -i '1i lock: backup' {CONF}")
     assert (result.exit, calls) == (1, [])
+
+
+def test_a_pool_that_has_filled_since_the_guard_keeps_the_disk(tmp_path):
+    fill = r"printf 'first\tdisk\tdata-full\tscsi0\tlocal-lvm:vm-100-disk-0\tpve/vm-100-disk-0\n' >faults"
+    result, calls = run(tmp_path, SUCCEEDS, ha="started", flock=fill)
+    assert (result.exit, calls) == (1, [HA_STOP, ha_set("started")])
+    assert "data-full local-lvm:vm-100-disk-0" in result.stderr
+
+
+@pytest.mark.parametrize("has_ram", [False, True])
+def test_ha_does_not_start_a_guest_that_cannot_start(tmp_path, has_ram):
+    rollback = f"{SUCCEEDS}; sed -i s/old/new/ {CONF}; exit {255 if has_ram else 0}"
+    result, calls = run(tmp_path, rollback, ha="started", has_ram=has_ram, can_start=False)
+    assert (result.exit, calls[-2:]) == (0, [ROLLBACK, ha_set("stopped")])

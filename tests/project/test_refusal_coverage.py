@@ -70,6 +70,7 @@ TABLES = {
         IN_BACKUP,
         CANNOT_RUN,
         ("guest.cannot-start",),  # beside CANNOT_RUN
+        ("guest.volume-missing",),  # in tests/actions/guest/rollback_cases.py
     ),
     "join": (join_cases.CASES,),
     "links add remove priority": (links_cases.REFUSALS, links_cases.TESTED_SEPARATELY),

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from bot.actions.guest._start_volumes import check_volumes
 from bot.actions.guest.facts import BACKUP_LOCK, HIBERNATED_LOCK, Selected
 from bot.actions.guest.reads import RUNNING, STOPPED
 from bot.cluster.backups.running import check_running_backup
@@ -17,6 +16,7 @@ from bot.cluster.operations.evacuate import refusals
 from bot.cluster.operations.evacuate.checks import COMMAND, STATUS, WAIT, WHERE_SERVICES, WHICH_SERVICES
 from bot.cluster.placement.obstacles import host_obstacle
 from bot.cluster.placement.start_needs import check_start
+from bot.cluster.placement.start_volumes import check_volumes
 from bot.cluster.pve.usage import FAILED_STATES
 from bot.core.action import Finding, Severity, blocker
 from bot.core.evidence_links import guest_report, link_evidence
@@ -153,7 +153,7 @@ def boot_warnings(guest: Selected) -> list[Finding]:
             findings.append(Finding(Severity.WARNING, MAY_NOT_START.format(guest=guest.label, why=why)))
     if placed:
         findings += check_start(model, placed, guest.label)
-    findings += check_volumes(guest)
+    findings += check_volumes(guest.volumes, guest.resource, guest.label)
     storages = placed.storages if placed else ()
     needs = Dependencies(guest.node, guests=(guest.id,), storages=storages, targets=(guest.node,))
     return [*findings, *check_dependencies(guest.facts.health, needs, said=findings)]

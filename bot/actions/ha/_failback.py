@@ -16,6 +16,8 @@ from bot.cluster.host.hardware import Processor
 from bot.cluster.placement.checks import check_balancer
 from bot.cluster.placement.ha_moves import check_ha_moves
 from bot.cluster.placement.start_needs import check_start
+from bot.cluster.placement.start_volumes import check_volumes
+from bot.cluster.pve.guest_volumes import GuestVolumes
 from bot.cluster.pve.resources import Resources
 from bot.core.action import Finding, FollowupReads
 
@@ -41,7 +43,12 @@ def start_reads(args: AddArgs | SetArgs, facts: Facts) -> FollowupReads:
     if args.state not in {None, "started"} or not isinstance(facts, MoveFacts):
         return {}
     ring = facts.views.ring
-    return {"support": dict.fromkeys(ring, GuestSupport.ARGV), "processors": dict.fromkeys(ring, Processor.ARGV)}
+    owner = (facts.owners or {}).get(args.sid.id)
+    return {
+        "support": dict.fromkeys(ring, GuestSupport.ARGV),
+        "processors": dict.fromkeys(ring, Processor.ARGV),
+        "volumes": {node: GuestVolumes.argv(args.sid.id) for node in ring if node == owner},
+    }
 
 
 def check_resource(args: AddArgs | SetArgs, facts: Facts) -> Iterator[Finding]:
@@ -60,6 +67,8 @@ def _check_start(args: AddArgs | SetArgs, facts: Facts) -> Iterator[Finding]:
     guest = facts.model.guest(args.sid.id)
     if guest and (not guest.runs or guest.id in facts.failed_guests):
         yield from check_start(facts.model, guest, facts.full_sid(args.sid))
+        if guest.resource and isinstance(facts, MoveFacts) and facts.volumes.any:
+            yield from check_volumes(facts.volumes.any, guest.resource, facts.full_sid(args.sid))
 
 
 def _check_owner(args: AddArgs | SetArgs, facts: Facts) -> Iterator[Finding]:

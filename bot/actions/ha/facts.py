@@ -31,6 +31,7 @@ from bot.cluster.pve import power_failures
 from bot.cluster.pve.api_status import ApiStatus
 from bot.cluster.pve.guest_config import GuestFile
 from bot.cluster.pve.guest_processes import GuestProcesses
+from bot.cluster.pve.guest_volumes import GuestVolumes
 from bot.cluster.pve.key_lists import KeyLists
 from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.cluster.pve.resources import Resource, Resources
@@ -178,6 +179,7 @@ class MoveFacts(Facts):
     balancer: PerNode[LoadBalancer] = NOT_QUERIED
     support: PerNode[GuestSupport] = NOT_QUERIED
     processors: PerNode[Processor] = NOT_QUERIED
+    volumes: PerNode[GuestVolumes] = NOT_QUERIED
 
     @cached_property
     def model(self) -> ClusterModel:

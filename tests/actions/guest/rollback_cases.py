@@ -43,7 +43,7 @@ REFUSALS = {
     ],
     "guest.volume-missing": [
         *((line, LOST_DISK) for line in (ROLLBACK, DELETE, SNAPSHOT, "guest reboot 100")),
-        ("guest start 100", replace(LOST_DISK, runs=False)),
+        *((line, replace(LOST_DISK, runs=False)) for line in ("guest start 100", "ha add 100")),
         (DELETE, Setup(now="scsi1: file=local-lvm:vm-100-disk-1,size=1G")),
         (DELETE, Setup(saved="efidisk0: local-lvm:vm-100-disk-1")),
         (DELETE, replace(CHAIN, files=CHAIN.files[1:])),

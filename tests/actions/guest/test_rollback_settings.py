@@ -19,6 +19,7 @@ ISO = "ide2: local:iso/my install.iso,media=cdrom"
 EJECT = "qm set 100 --ide2 none,media=cdrom"
 HOOK = "hookscript: local:snippets/hook.sh"
 NO_KVM = {"processors": (("pve01", "vendor_id\t: GenuineIntel\ncpu family\t: 6\nmodel\t\t: 1\nflags\t\t: fpu\n"),)}
+SINGLE_HOST = {"nodes": ("pve01",), "standalone": True}
 ACCEPTED = f"{ROLLBACK} --accept no-start"
 
 
@@ -41,6 +42,9 @@ def node(tmp_path, monkeypatch):
         (Setup(saved="machine: pc-q35-99.0", now="machine: q35"), "qm set 100 --machine q35"),
         (Setup(saved="vmstate: local-lvm:vm-100-state-first"), None),
         (Setup(layout=NO_KVM), None),
+        (Setup(layout=NO_KVM | SINGLE_HOST), None),
+        (Setup(saved=ISO, layout=SINGLE_HOST), EJECT),
+        (Setup(saved="net0: virtio,bridge=old", layout=SINGLE_HOST), "qm set 100 --delete net0"),
     ],
 )
 def test_a_snapshot_that_cannot_start_is_refused_with_its_repair(node, setup, repair):
@@ -106,6 +110,7 @@ def test_reverted_settings_show_what_differs_but_no_secret(node):
     [
         (Setup(), set()),
         (RBD, {"guest.rollback-slow"}),
+        (replace(RBD, layout=SINGLE_HOST), {"guest.rollback-slow"}),
         (Setup(now="scsi1: local-lvm:vm-100-disk-1"), {"guest.rollback-detaches", "guest.rollback-reverts"}),
         (Setup(saved="memory: 900000"), {"guest.low-memory", "guest.rollback-reverts"}),
     ],

@@ -8,13 +8,17 @@ import pytest
 from bot.cluster.pve.guest_volumes import GuestVolumes
 from bot.cluster.pve.machines import RunningMachines
 from bot.cluster.pve.pools import ThinPools
-from bot.core.action import Severity
+from bot.cluster.pveceph.health import CephStatus
+from bot.cluster.pveceph.health_detail import CephHealthDetail
+from bot.core.action import CommandResult, Severity
+from bot.demo.cluster.handlers import tasks
 from bot.demo.cluster.model import pmxcfs
 from tests.actions.guest import rollback_cases as cases
 from tests.actions.guest.rollback_cases import DELETE, ROLLBACK, SNAPSHOT
 from tests.actions.guest.storage_node import COPY, DISK, FULL, Setup, StorageNode, lvs
 from tests.actions.guest.test_snapshots import cluster, edit_answers, findings, snapshots
-from tests.actions.patch_day.harness import rendered
+from tests.actions.patch_day.harness import NODES, rendered
+from tests.cluster.health.ceph.test_reports import STATUS, recorded
 
 RECREATE = f"`lvcreate -kn -n {DISK} -s pve/{COPY}`"
 
@@ -140,3 +144,26 @@ def test_a_chain_needs_machine_version_10_while_the_vm_runs(node, monkeypatch, l
 )
 def test_the_warnings_of_a_deletion(node, setup, code):
     assert code in findings(node(setup).plan(DELETE))
+
+
+@pytest.mark.parametrize(("pool", "is_refused"), [("vms", True), ("other", False)])
+def test_a_full_ceph_pool_rules_out_a_rollback_but_not_a_deletion(node, monkeypatch, pool, is_refused):
+    status = CephStatus.parse(CommandResult("pve01", 0, recorded("vms-pool-full")[STATUS].stdout))
+    lines = f"HEALTH_WARN\n[WRN] POOL_FULL: 1 pool(s) full\n    pool '{pool}' is full (running out of quota)"
+    detail = CephHealthDetail.parse(CommandResult("pve01", 0, lines))
+    monkeypatch.setattr(CephStatus, "parse", lambda _: status)
+    monkeypatch.setattr(CephHealthDetail, "parse", lambda _: detail)
+    day = node(replace(cases.RBD, layout={"ceph": NODES}))
+    assert day.ask(f"{ROLLBACK} --accept space").blocked is is_refused
+    assert day.plan(DELETE)
+
+
+@pytest.mark.parametrize(("statuses", "warns"), [(["rbd error"], True), (["rbd error", "OK"], False)])
+def test_a_deletion_warns_after_a_failed_rollback(monkeypatch, statuses, warns):
+    def rollbacks(host, flag):
+        for at_s, status in enumerate(statuses if host.node == "pve01" else (), int(host.clock) - 600):
+            yield f"{tasks._upid('pve01', 5000, at_s, 'qmrollback', '100')}{flag} {at_s:08X} {status}\n"
+
+    monkeypatch.setattr(tasks, "_starts", rollbacks)
+    plan = cluster("guest snapshot web first").plan(DELETE)
+    assert ("guest.delsnapshot-after-failed-rollback" in findings(plan)) is warns

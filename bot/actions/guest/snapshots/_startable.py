@@ -8,7 +8,6 @@ from functools import cached_property
 from shlex import join
 
 from bot.actions.guest import start
-from bot.actions.guest._start_volumes import ABSENT, describe_fault, may_be_provided, removal_command
 from bot.actions.guest.facts import Selected
 from bot.actions.guest.snapshots.facts import GuestWithSnapshots
 from bot.cluster.host.guest_support import GuestSupport, PathGap
@@ -22,6 +21,7 @@ from bot.cluster.placement.model import ClusterModel
 from bot.cluster.placement.obstacles import host_obstacle
 from bot.cluster.placement.risks import missing_bridges
 from bot.cluster.placement.start_needs import ENABLE_KVM, PROVIDE_PATH, doubt_start, note_unread, start_obstacle
+from bot.cluster.placement.start_volumes import ABSENT, describe_fault, may_be_provided, removal_command
 from bot.cluster.pve.guest_needs import GuestConfigs, parse_needs
 from bot.cluster.pve.guest_snapshots import Snapshot
 from bot.cluster.pve.guest_volumes import VolumeKind, VolumeState
@@ -110,7 +110,7 @@ class SnapshotStart:
             elif not may_be_provided(guest.volumes, fault):
                 is_snippet = fault.key in {"hookscript", "cicustom"}
                 restore = self._restore_command([fault.key]) if is_snippet else ""
-                yield StartObstacle(describe_fault(fault), restore or removal_command(guest, fault.key))
+                yield StartObstacle(describe_fault(fault), restore or removal_command(guest.resource, fault.key))
         for fault in guest.volumes.find(self.snapshot.name, VolumeKind.PATH, VolumeState.MISSING):
             if not may_be_provided(guest.volumes, fault):
                 yield StartObstacle(describe_fault(fault), self._restore_command([fault.key]), PROVIDE_PATH)

@@ -14,7 +14,6 @@ from collections.abc import Collection, Iterator
 from pathlib import PurePosixPath
 from shlex import join, quote
 
-from bot.actions.guest._start_volumes import describe_fault, format_commands, refuse_missing
 from bot.actions.guest.snapshots.facts import GuestWithSnapshots
 from bot.cluster.health.ceph.storages import CephStorageFacts
 from bot.cluster.health.evidence import ceph_check_of
@@ -22,6 +21,7 @@ from bot.cluster.health.reads import is_reader_error
 from bot.cluster.health.storage.status import FREE, GROW_METADATA, INSPECT_THIN, METADATA_FULL_PERCENT, pool_name
 from bot.cluster.operations.evacuate import refusals
 from bot.cluster.placement.compatibility import needed_machine
+from bot.cluster.placement.start_volumes import describe_fault, format_commands, refuse_missing
 from bot.cluster.pve.guest_snapshots import Snapshot
 from bot.cluster.pve.guest_volumes import (
     CURRENT,
@@ -54,9 +54,9 @@ def check_missing(subject: GuestWithSnapshots, name: str, *, current_too: bool =
         return []
     missing = guest.volumes.find(name, VolumeKind.DISK, VolumeState.MISSING)
     if missing:
-        return [refuse_missing(guest, missing, _describe_repair(subject, name, missing))]
+        return [refuse_missing(guest.label, guest.node, missing, _describe_repair(subject, name, missing))]
     missing = guest.volumes.find(CURRENT, VolumeKind.DISK, VolumeState.MISSING)
-    return [refuse_missing(guest, missing)] if missing and current_too else []
+    return [refuse_missing(guest.label, guest.node, missing)] if missing and current_too else []
 
 
 def _describe_repair(subject: GuestWithSnapshots, name: str, missing: list[VolumeFault]) -> Text | None:

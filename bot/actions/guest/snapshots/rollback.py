@@ -9,7 +9,6 @@ from shlex import join
 from typing import cast
 
 from bot.actions.guest import binding, checks, outcome
-from bot.actions.guest._start_volumes import format_commands
 from bot.actions.guest.facts import Facts, ha_move_reads
 from bot.actions.guest.reads import RUNNING, STOPPED
 from bot.actions.guest.snapshots import _last_backup, _storage
@@ -31,6 +30,7 @@ from bot.cluster.operations.sync_job import sync_job_step
 from bot.cluster.placement.checks import check_balancer
 from bot.cluster.placement.ha_moves import check_ha_moves
 from bot.cluster.placement.start_needs import refuse_start
+from bot.cluster.placement.start_volumes import format_commands
 from bot.cluster.pve import protected
 from bot.cluster.pve.guest_snapshots import Snapshot
 from bot.cluster.pve.replication import ReplicationJob

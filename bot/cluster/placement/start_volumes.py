@@ -7,31 +7,30 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from bot.actions.guest.facts import Selected
 from bot.cluster.placement.start_needs import doubt_start, refuse_start
 from bot.cluster.pve.guest_volumes import CURRENT, GuestVolumes, VolumeFault, VolumeKind, VolumeState
+from bot.cluster.pve.resources import LXC, Resource
 from bot.core.action import Finding, blocker
-from bot.core.i18n import Text, join_texts, verbatim
+from bot.core.i18n import Text, verbatim
 
 ABSENT = (VolumeState.MISSING, VolumeState.NO_STORAGE)
 
 
-def check_volumes(guest: Selected) -> Iterator[Finding]:
+def check_volumes(volumes: GuestVolumes, guest: Resource, label: str) -> Iterator[Finding]:
     """Refuse a start or reboot that must fail. A storage that does not answer is left to the health checks."""
-    volumes = guest.volumes
     disks = volumes.find(CURRENT, VolumeKind.DISK, VolumeState.MISSING)
     if disks and CURRENT in volumes.hooked:
-        yield doubt_start(guest.label, describe_fault(disks[0]))
+        yield doubt_start(label, describe_fault(disks[0]))
     elif disks:
-        yield refuse_missing(guest, disks)
+        yield refuse_missing(label, guest.node, disks)
     for fault in volumes.find(CURRENT, VolumeKind.FILE, *ABSENT):
         if may_be_provided(volumes, fault):
-            yield doubt_start(guest.label, describe_fault(fault))
+            yield doubt_start(label, describe_fault(fault))
         elif fault.key == "vmstate":
-            yield refuse_start(guest.label, describe_fault(fault))
+            yield refuse_start(label, describe_fault(fault))
         else:
             fix = _PROVIDE.format(node=guest.node, commands=format_commands([removal_command(guest, fault.key)]))
-            yield refuse_start(guest.label, describe_fault(fault), fix)
+            yield refuse_start(label, describe_fault(fault), fix)
 
 
 def may_be_provided(volumes: GuestVolumes, fault: VolumeFault) -> bool:
@@ -41,9 +40,9 @@ def may_be_provided(volumes: GuestVolumes, fault: VolumeFault) -> bool:
     return all(other.key != "hookscript" for other in volumes.find(fault.section, VolumeKind.FILE))
 
 
-def refuse_missing(guest: Selected, faults: Iterable[VolumeFault], fix: Text | None = None) -> Finding:
+def refuse_missing(label: str, node: str, faults: Iterable[VolumeFault], fix: Text | None = None) -> Finding:
     volumes = sorted({fault.volume for fault in faults})
-    text = _MISSING.format(guest=guest.label, node=guest.node, n=len(volumes), volumes=", ".join(volumes))
+    text = _MISSING.format(guest=label, node=node, n=len(volumes), volumes=", ".join(volumes))
     return blocker(text, fix or _FIND_DATA)
 
 
@@ -51,18 +50,18 @@ def describe_fault(fault: VolumeFault) -> Text:
     return _FAULTS[fault.state].format(path=fault.volume, key=fault.key)
 
 
-def removal_command(guest: Selected, key: str) -> str:
+def removal_command(guest: Resource, key: str) -> str:
     """Return the command that empties a CD drive, or deletes another option that holds no data."""
     if key.startswith(("ide", "sata", "scsi")):
         return f"qm set {guest.id} --{key} none,media=cdrom"
-    return f"{guest.tool} set {guest.id} --delete {key}"
+    tool = "pct" if guest.kind == LXC else "qm"
+    return f"{tool} set {guest.id} --delete {key}"
 
 
 def format_commands(commands: Iterable[str]) -> Text:
-    return join_texts((_CODE.format(code=verbatim(command)) for command in commands), ", ")
+    return verbatim(", ".join(f"`{command}`" for command in commands))
 
 
-_CODE = Text("`{code}`")
 _FAULTS = {
     VolumeState.MISSING: Text("{path} ({key}) does not exist"),
     VolumeState.NO_STORAGE: Text("{path} ({key}) is on a storage that is removed, disabled or not for such content"),
