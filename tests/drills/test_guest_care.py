@@ -1,5 +1,6 @@
 """Forced stops, snapshots, rollbacks and backups through the real runner, and the harm that the oracle sees in them."""
 
+from dataclasses import replace
 from unittest.mock import patch
 
 import pytest
@@ -95,3 +96,15 @@ def test_the_routine_promise_covers_snapshots(before, command, breaches):
     promise = RoutinePromise(site)
     site.inject(f"console pve02 sh -c - {command}")
     assert promise.find_breaches() == breaches
+
+
+def test_a_pool_that_fills_after_the_approval_supersedes_the_rollback():
+    drill = play("3")
+    layout = drill.site.state.layout
+    guests = tuple(replace(guest, storage="local-lvm") for guest in layout.guests)
+    drill.site.cluster.change(lambda state: replace(state, layout=replace(layout, guests=guests)))
+    for event in ("type guest snapshot 200 first", "approve", "run", "type guest rollback 200 first", "approve"):
+        drill.play(event)
+    drill.site.cluster.change(lambda state: replace(state, full_pools=frozenset({"pve02"})))
+    drill.play("run")
+    assert (drill.request.state, drill.site.state.missing_volumes) == (State.SUPERSEDED, frozenset())

@@ -45,6 +45,11 @@ def change_buttons(
         buttons = [NavButton(_LABELS[name], f"guest {name} {word}", has_form=name == "migrate") for name in names]
         if not guest.lock:
             buttons += (*_backup_buttons(guest, word, facts), *_snapshot_buttons(guest, word, facts))
+    codes = {finding.code for finding in findings}
+    if "guest.volume-missing" in codes:  # the rollback shows the repair
+        buttons = [button for button in buttons if button.line.startswith("guest rollback")]
+    elif "guest.cannot-start" in codes:
+        buttons = [button for button in buttons if not button.line.startswith("guest start")]
     return tuple(button for button in buttons if button.line not in offered)
 
 

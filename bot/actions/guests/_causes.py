@@ -3,13 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass, fields
+from dataclasses import dataclass, fields, replace
 
+from bot.actions.guests.details import name_guest
 from bot.actions.guests.facts import Facts, ListedGuest
 from bot.cluster.health import facts as health
 from bot.cluster.health import registry
 from bot.cluster.health.declaration import with_reads
 from bot.cluster.host.guest_support import GuestSupport
+from bot.cluster.placement.start_volumes import check_volumes
+from bot.cluster.pve.guest_volumes import GuestVolumes
+from bot.cluster.pve.resources import Resource
 from bot.cluster.pve.task_history import TaskHistory
 from bot.cluster.recent_evidence.subjects import GuestEvidence, cluster_tasks
 from bot.cluster.task_failures.tasks import FailureFacts
@@ -29,7 +33,10 @@ class _HealthFacts(health.Facts):
 
 def cause_reads(guest: ListedGuest, facts: Facts) -> FollowupReads:
     is_answering = guest.node in facts.members.by_node
+    # Under another lock, as of a restore, the disks may not exist yet.
+    awaits_start = guest.state == "stopped" and guest.lock in {"", "rollback"} and not guest.is_template
     return {
+        "guest_volumes": {NodeName(guest.node): GuestVolumes.argv(guest.id)} if is_answering and awaits_start else {},
         "support": {NodeName(guest.node): GuestSupport.ARGV} if is_answering else {},
         "task_units": unit_reads(_tasks_of(guest, facts).history),
     }
@@ -43,6 +50,11 @@ def find_causes(guest: ListedGuest, facts: Facts) -> Iterator[Finding]:
     for finding in registry.run(_CHECKS, _HealthFacts(**reads)):
         if guest.id in finding.subject.guests:
             yield finding
+    for node, volumes in facts.guest_volumes.by_node.items():
+        resource = Resource(guest.id, guest.kind, node, guest.name, guest.state, memory=0)
+        for finding in check_volumes(volumes, resource, name_guest(guest)):
+            if finding.blocks:
+                yield replace(finding, blocks=False, subject=Subject((node,), (guest.id,)))
 
 
 def request_evidence(guest: ListedGuest, facts: Facts) -> GuestEvidence:

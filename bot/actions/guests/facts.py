@@ -29,6 +29,7 @@ from bot.cluster.pve.guest_needs import GuestConfigs
 from bot.cluster.pve.guest_processes import GuestProcesses
 from bot.cluster.pve.guest_selector import GuestSelector, guest_type
 from bot.cluster.pve.guest_snapshots import GuestSnapshots, UnfinishedSnapshots
+from bot.cluster.pve.guest_volumes import GuestVolumes
 from bot.cluster.pve.replication import Replication
 from bot.cluster.pve.rrd_history import RrdHistory
 from bot.cluster.pve.storages import Storages
@@ -155,6 +156,7 @@ class Facts(ListingFacts):
     backup_options: PerNode[BackupOptions] = field(default=NOT_QUERIED, kw_only=True)
     listings: PerNode[BackupListings] = field(default=NOT_QUERIED, kw_only=True)
     addresses: PerNode[GuestAddresses] = field(default=NOT_QUERIED, kw_only=True)
+    guest_volumes: PerNode[GuestVolumes] = field(default=NOT_QUERIED, kw_only=True)
     guest_snapshots: PerNode[GuestSnapshots] = field(default=NOT_QUERIED, kw_only=True)
     history: PerNode[RrdHistory] = field(default=NOT_QUERIED, kw_only=True)
     inquorate: InquorateFacts = field(default_factory=InquorateFacts, kw_only=True)

@@ -105,7 +105,8 @@ def test_after_a_lost_disk_only_the_repair_is_offered(in_ha):
     assert not day.run_step(replace(plan.steps[0], guard=":"))
 
     report = rendered(day.processor.failure_report(plan, None, 0))
-    fix = findings(report)["guest.volume-missing"].fix.render("en")
+    assert (report.level, report.findings[0].code) == (Severity.BAD, "guest.volume-missing")
+    fix = report.findings[0].fix.render("en")
     assert fix.index("lvextend") < fix.index(RECREATE) < fix.index("`qm unlock 100`")
     assert not any(finding.command for finding in report.findings)
     assert day.blockers(DELETE) == ["guest.volume-missing"]
@@ -115,6 +116,9 @@ def test_after_a_lost_disk_only_the_repair_is_offered(in_ha):
     for line in (DELETE, ROLLBACK, "guest start 100"):
         assert day.blockers(line) == ["guest.volume-missing"]
     assert snapshots(day) == [(100, "first")]
+    details = rendered(day.ask("guests 100").report)
+    assert findings(details)["guest.volume-missing"].level is Severity.BAD
+    assert [button.line.split()[1] for button in details.buttons if button.line.startswith("guest ")] == ["rollback"]
 
     day.change(missing_volumes=frozenset())
     assert day.run(ROLLBACK).level is Severity.GOOD

@@ -168,4 +168,4 @@ class SnapshotStart:
 
 
 _NO_BRIDGE = Text("{node} has no bridge {bridge} ({key})")
-_MACHINE = Text("its machine version {why}")
+_MACHINE = Text("Its machine version {why}")

@@ -71,7 +71,8 @@ def _describe_repair(subject: GuestWithSnapshots, name: str, missing: list[Volum
         commands.append(f"{guest.tool} unlock {guest.id}")
     sentences = [_ONLY_COPY.format(name=name)]
     for fault in _find_shortages(subject, name):
-        sentences += _describe_shortage(subject, fault)
+        why, fix = _describe_shortage(subject, fault)
+        sentences += [why, _FIRST.format(fix=fix)]
     sentences.append(_RECREATE.format(node=guest.node, commands=format_commands(commands)))
     return join_texts(sentences, ". ")
 
@@ -250,10 +251,11 @@ _STOPS_HALFWAY = Text(
 )
 _NO_NEW_SNAPSHOT = Text("{why}. The snapshot would fail", code="guest.snapshot-pool-full")
 _NO_DELETION = Text("{why}. The deletion could fail, and leave the guest locked", code="guest.delsnapshot-cannot-write")
+_FIRST = Text("Fix that first. {fix}")
 _KEEP = Text("{fix}. Keep snapshot {name}")
 _ONLY_COPY = Text("Keep snapshot {name}: it may be the only copy")
 _RECREATE = Text(
-    "To recreate the disk from it, run on {node}: {commands}. Then repeat the rollback before you start the guest"
+    "To recreate the disk from the snapshot, run on {node}: {commands}. Then repeat the rollback before you start the guest"
 )
 _RECREATE_BY_HAND = Text(
     "Keep snapshot {name}: it may be the only copy. Proxmox VE cannot roll back until the disk is recreated from it on "

@@ -29,7 +29,6 @@ from bot.cluster.operations.rollback import ROLLBACK_COMMAND, ROLLBACK_NAME, rol
 from bot.cluster.operations.sync_job import sync_job_step
 from bot.cluster.placement.checks import check_balancer
 from bot.cluster.placement.ha_moves import check_ha_moves
-from bot.cluster.placement.start_needs import refuse_start
 from bot.cluster.placement.start_volumes import format_commands
 from bot.cluster.pve import protected
 from bot.cluster.pve.guest_snapshots import Snapshot
@@ -161,10 +160,8 @@ def _check_start(rollback: _Rollback) -> Iterator[Finding]:
         return
     reasons = join_texts((obstacle.why for obstacle in obstacles), "; ")
     fix = next((obstacle.fix for obstacle in obstacles if obstacle.fix and not obstacle.command), None)
-    refusal = refuse_start(
-        rollback.subject.guest.label, _WITH_SNAPSHOT.format(name=rollback.snapshot.name, why=reasons), fix
-    )
-    yield replace(refusal, override=overrides.NO_START)
+    text = _CANNOT_START.format(guest=rollback.subject.guest.label, name=rollback.snapshot.name, why=reasons)
+    yield blocker(text, fix, override=overrides.NO_START)
     yield from _describe_repairs(rollback, _list_repairs(rollback))
 
 
@@ -315,7 +312,7 @@ def _report(args: _Args, before: Facts, after: Facts) -> Report:
     if _REPAIRS_KEY in approved and guest.status != RUNNING:
         result = subject.conclude(args.snapshot, _NEEDS_REPAIR, is_done=True)
         repairs = _describe_repairs(rollback, cast("list[str]", approved[_REPAIRS_KEY]))
-        return shared.as_failure(replace(result, findings=tuple(repairs)))
+        return shared.as_failure(replace(result, findings=tuple(repairs), is_final=result.level is Severity.GOOD))
     if ran or rollback.snapshot.has_ram:
         return subject.conclude(args.snapshot, _RUNS, is_done=guest.status == RUNNING, failure=_NOT_RUNNING)
     return subject.conclude(args.snapshot, _STOPPED, is_done=True)
@@ -345,6 +342,8 @@ def _failure_report(args: _Args, before: Facts, after: Facts, number: int) -> Re
     findings = [*_describe_ha_leftovers(rollback), *result.findings]
     if may_be_done and subject.replication_jobs:
         findings.append(checks.offer(Finding(Severity.WARNING, _REPLICA_STALE), "replication"))
+    if lost_disks := [finding for finding in findings if finding.level is Severity.BAD]:  # worse than the step's error
+        return replace(result, findings=(*lost_disks, *(finding for finding in findings if finding not in lost_disks)))
     return shared.as_failure(replace(result, findings=tuple(findings)))
 
 
@@ -374,8 +373,8 @@ _HALF_DONE = Text(
     "Repeat the rollback before you start the guest"
 )
 _LOST_DISK = Text("The rollback of {guest} to {name} failed after Proxmox VE had deleted a disk")
-_NEEDS_REPAIR = Text("{guest} is rolled back to {name}, and stays stopped because it could not start")
-_WITH_SNAPSHOT = Text("With the settings of snapshot {name}, {why}")
+_NEEDS_REPAIR = Text("{guest} is rolled back to {name}, and stays stopped because it cannot start yet")
+_CANNOT_START = Text("{guest} cannot start with the settings of snapshot {name}. {why}").with_code("guest.cannot-start")
 _REPAIR = Text("After the rollback, run on {node}: {commands}. Then start the guest", code="guest.rollback-repair")
 _NO_UNDO = Text("A rollback cannot be undone")
 _INCOMPLETE = Text(

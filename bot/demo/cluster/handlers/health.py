@@ -17,7 +17,7 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
             return _zfs_pools(host)
         case ZfsErrors.ARGV:
             return ProcessOutput("all pools are healthy\n" if _zfs_pools(host).stdout else "")
-        case ThinPools.ARGV:
+        case ("lvs", *_) if argv == ThinPools.ARGV[-len(argv) :]:  # without its time limit
             state = "twi-aotzD-:100.00" if host.node in host.now.full_pools else "twi-aotz--:12.50"
             return ProcessOutput(f"  pve:data:{state}:1.20\n")
         case StorageLog.ARGV:
