@@ -39,6 +39,7 @@ from bot.core.i18n import Text, UserError
 from bot.core.identity import MembershipStatus, User, check_membership
 from bot.core.plan import hash_plan
 from bot.core.rollout import Scope
+from bot.core.step_ticket import BACKGROUND_WAIT_NAME
 from bot.core.time_windows import is_within, windows_open_between
 from bot.core.timeparse import format_timestamp
 from bot.core.units import SECOND_US
@@ -87,19 +88,30 @@ class Decision:
 
 
 def decide(
-    request: Request, act: Interaction, who: User, at_us: int, glass: BreakGlassPolicy, lead_us: int = 0
+    request: Request,
+    act: Interaction,
+    who: User,
+    at_us: int,
+    glass: BreakGlassPolicy,
+    lead_us: int = 0,
+    *,
+    may_request: Callable[[User], bool] = lambda _user: False,
 ) -> Decision:
     """Return the effect of an interaction, or raise `UserError` if the user may not perform it.
 
     `at_us` must be the database time, read while the request is locked. `lead_us` is its lead over the host's clock.
+    `may_request` returns whether the current policy lets a user request the same change.
     """
-    if not (who.is_member or _is_own_cli_cancel(request, act, who)):
+    stops_routine = act.deed is InteractionType.STOP and _may_stop_routine(request, who, may_request)
+    if not (who.is_member or stops_routine or _is_own_cli_cancel(request, act, who)):
         raise UserError(NOT_A_MEMBER[who.standing].format(name=who.name))
     if act.deed is not InteractionType.CANCEL:  # a requester may cancel even after losing access
         require_visible(request, who)
     if act.plan_hash and act.plan_hash != request.plan_hash:
         raise UserError(PLAN_MISMATCH)
     require_short(act.typed, act.statement, act.reason)
+    if act.deed is InteractionType.STOP and not stops_routine:
+        _require_may_stop(request, who)
     decision = _HANDLERS[act.deed](request, act, who, at_us, glass)
     if act.deed is InteractionType.APPROVE:
         _require_hours(request, at_us - lead_us)
@@ -115,6 +127,23 @@ def _is_own_cli_cancel(request: Request, interaction: Interaction, user: User) -
     """Return whether a CLI user is cancelling their own request, which needs no Slack identity."""
     is_own = user.standing is MembershipStatus.OPERATOR and _is_requester(request, user)
     return is_own and interaction.deed is InteractionType.CANCEL
+
+
+def _may_stop_routine(request: Request, user: User, may_request: Callable[[User], bool]) -> bool:
+    """Return whether the change needs no second person, and the user could request it, in Slack or in the shell."""
+    if not request.requirements.needs_only_requester:
+        return False
+    if user.is_member and _is_requester(request, user):  # even if the groups cannot be read
+        return True
+    is_known = user.is_member or user.standing is MembershipStatus.OPERATOR
+    return is_known and check_membership(may_request, user)
+
+
+def _require_may_stop(request: Request, user: User) -> None:
+    if request.requirements.needs_only_requester:
+        raise UserError(_STOP_FORBIDDEN)
+    if not _is_requester(request, user):
+        _require_eligible(request, user)
 
 
 def require_visible(request: Request, user: User) -> None:
@@ -202,8 +231,6 @@ def _cancel(request: Request, interaction: Interaction, user: User, at_us: int, 
 
 
 def _stop(request: Request, interaction: Interaction, user: User, at_us: int, _glass: BreakGlassPolicy) -> Decision:
-    if not _is_requester(request, user):
-        _require_eligible(request, user)
     if request.state is State.APPROVED:
         return Decision(STOPPED, moved=_final_transition(Trigger.STOP, STOPPED_BY, user, interaction))
     if request.state is State.ACTIVE:  # the repository passes this on to the open child
@@ -211,6 +238,8 @@ def _stop(request: Request, interaction: Interaction, user: User, at_us: int, _g
         return Decision(reply, fields={"stop_by": request.stop_by or user.name})
     if request.state is not State.RUNNING:
         raise UserError(_too_late_message(request))
+    if request.may_have_begun and any(step.argv[3:4] == (BACKGROUND_WAIT_NAME,) for step in request.plan.steps):
+        return Decision(_STOPPING_BACKUP, fields={"stop_by": request.stop_by or user.name})
     if request.stops_at_once:
         return Decision(STOPPING_NOW, fields={"stop_by": user.name})
     if not any(step.progress is Progress.TODO for step in request.steps):
@@ -450,3 +479,8 @@ _REMINDED = Text("Reminder sent")
 _REMINDED_RECENTLY = Text("The approvers were reminded recently. You can remind them again from {moment}")
 _REMIND_FORBIDDEN = Text("Only the requester and the approvers can send a reminder")
 _NOBODY_TO_REMIND = Text("There is nobody to remind: this request needs only its requester's confirmation")
+_STOP_FORBIDDEN = Text("Only people who may request this change can stop it", code="request.stop-forbidden")
+_STOPPING_BACKUP = Text(
+    "The bot is stopping the backup task. Completed backups are kept, and the other guests are not backed up.",
+    code="request.stopping-backup",
+)

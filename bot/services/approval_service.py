@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
+from functools import partial
 from typing import Protocol
 
 from bot.approvals.decisions import (
@@ -216,7 +217,9 @@ class ApprovalService:
                 replies.append(why := describe_policy_change(requirements))
                 return _supersede_update(current, interaction, who, why)
             current = _under_current_policy(current, requester, requirements, who)
-            decision = decide(current, interaction, who, at_us, glass, lead_us)
+            decision = decide(
+                current, interaction, who, at_us, glass, lead_us, may_request=partial(may_request, self.rules, current)
+            )
             if decision.vote is not None:
                 _require_first_approval(current, interaction, who)
                 _require_known(current, decision.vote.verdict, voters)
@@ -284,6 +287,11 @@ def describe_missing(requests: RequestRepository, id_: str, otherwise: Text) -> 
     """Return the reply for an unknown request: that a restore may have lost it, if there was one."""
     at_us, shown = requests.restored_us(), truncate(id_)
     return otherwise.format(id=shown) if at_us is None else _LOST.format(id=shown, time=format_timestamp(at_us))
+
+
+def may_request(rules: PolicySource, request: Request, user: User) -> bool:
+    """Return whether the user could make this request now. Nobody can if its command or cluster is gone."""
+    return rules.current_requirements(request.plan) is not None and rules.may_ask(user, request.plan)
 
 
 def requester_error(request: Request, asker: User, rules: PolicySource) -> Text | None:

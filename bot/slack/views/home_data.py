@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
+from functools import partial
 
 from bot.approvals.decisions import BreakGlassPolicy, decide
 from bot.approvals.messages import Interaction, InteractionType
@@ -17,7 +18,7 @@ from bot.core.action import Cell, Report
 from bot.core.i18n import Text, UserError
 from bot.core.identity import Account, User
 from bot.core.names import ClusterName
-from bot.services.approval_service import CurrentPolicyView
+from bot.services.approval_service import CurrentPolicyView, PolicySource, may_request
 from bot.services.audit.history_service import HistoryService
 from bot.services.audit.service import AuditService, RecentEvents
 from bot.services.monitoring.repository import SnapshotRepository
@@ -189,7 +190,7 @@ class HomeLoader:
         return frozenset(
             interaction_type
             for interaction_type in InteractionType
-            if _is_allowed(today, interaction_type, who, at_us, glass)
+            if _is_allowed(today, interaction_type, who, at_us, glass, self.workflow)
         )
 
     def _may_run(self, who: User, line: str, cluster: ClusterName | None = None) -> bool:
@@ -197,12 +198,17 @@ class HomeLoader:
 
 
 def _is_allowed(
-    request: Request, interaction_type: InteractionType, who: User, at_us: int, glass: BreakGlassPolicy
+    request: Request,
+    interaction_type: InteractionType,
+    who: User,
+    at_us: int,
+    glass: BreakGlassPolicy,
+    rules: PolicySource,
 ) -> bool:
     """Return whether the interaction would be accepted with valid inputs. A real one is checked again."""
     act = Interaction(interaction_type, request.id, "button", request.plan_hash, request.plan.confirm, "…", "…")
     try:
-        decide(request, act, who, at_us, glass)
+        decide(request, act, who, at_us, glass, may_request=partial(may_request, rules, request))
     except UserError:
         return False
     return True
