@@ -146,6 +146,40 @@ class PowerOff:
 
 
 @dataclass(frozen=True)
+class TemporaryHaState:
+    """An HA resource whose requested state a step has changed for a while, and may not have restored.
+
+    Attributes:
+        node: The step's node, and the guest's once that has been read.
+        states: The requested states that the step can have left. Any other ends the entry.
+        should_run: Whether the request wanted the guest to run in the end.
+        snapshot: That of a rollback which has not succeeded yet.
+        is_half_rolled_back: Whether that rollback may have changed only some disks. It outlasts the guest's lock.
+        held_by: The running or unresolved request that may still change the state.
+        state: The one of `states` that was last observed, or "".
+        status: The guest's status, or "" unless the last observation has read both that and `lock`.
+    """
+
+    origin: Origin
+    sid: str
+    node: NodeName
+    states: tuple[str, ...]
+    should_run: bool = False
+    snapshot: str = ""
+    is_half_rolled_back: bool = False
+    held_by: str = ""
+    is_step_running: bool = False
+    state: str = ""
+    name: str = ""
+    status: str = ""
+    lock: str = ""
+
+    @property
+    def guest(self) -> int:
+        return int(self.sid.partition(":")[2])
+
+
+@dataclass(frozen=True)
 class RecordDamage:
     """The stored record was found damaged. It is settled once all nodes have been seen in one quorum."""
 
@@ -186,6 +220,11 @@ class OpenMeasures:
     back_from_power_off: tuple[NodeName, ...] = field(default=(), compare=False)
     last_guests: Mapping[str, tuple[int, ...] | None] = field(default_factory=dict, compare=False)
     backups: Mapping[tuple[str, int], str] = field(default_factory=dict, kw_only=True)
+    ha_states: tuple[TemporaryHaState, ...] = field(default=(), kw_only=True)
+
+    def ha_state_of(self, vmid: int) -> TemporaryHaState | None:
+        """Return the guest's entry, if it was seen in a state that a step has left."""
+        return next((entry for entry in self.ha_states if entry.guest == vmid and entry.state), None)
 
     def without_power_off(self, node: str) -> Self:
         """End the node's planned power-off, so that its next absence counts as a failure."""

@@ -19,6 +19,7 @@ from bot.cluster.operations.outage.record import OUTAGE_KEY
 from bot.commands.processor import Cluster
 from bot.core.i18n import UserError
 from bot.core.units import SECOND_US
+from bot.services._ha_states_from_runs import HA_ACTIONS, apply_ha_steps
 from bot.services._measure_document import Document, decode, encode
 from bot.services._measures_from_runs import (
     IN_DOUBT,
@@ -35,6 +36,7 @@ from bot.services.execution.background import find_locked_guests
 _ENDED = (State.SUCCEEDED, State.FAILED, State.ABORTED, State.RECONCILED)
 _MAX_UNSTORED_EVENTS = 500  # each load searches the audit events since the record was stored
 _POWER_REQUESTS_PER_NODE = 6
+_RECENT_CLAIMS = 20  # how far a new or rebuilt record looks back for HA states, which people also change
 _LONG_OVER_US = 30 * 86_400 * SECOND_US
 
 
@@ -106,13 +108,20 @@ def load_record(requests: RequestRepository, cluster: str) -> MeasureRecord:
 
 def _apply_claims(record: MeasureRecord, after_seq: int, *, is_first: bool) -> None:
     stored = record.stored
-    for seq, request_id, action in record.requests.find_claims(stored.cluster, after_seq, stored.head_seq):
-        if action not in {*OPENING_ACTIONS, "remove"} and not _may_end_entry(record, is_first=is_first):
+    claims = record.requests.find_claims(stored.cluster, after_seq, stored.head_seq)
+    recent = {request_id for _, request_id, _ in claims[-_RECENT_CLAIMS:]}
+    for seq, request_id, action in claims:
+        may_change_ha = action in HA_ACTIONS and (request_id in recent or not is_first)
+        may_open_entry = may_change_ha or action in {*OPENING_ACTIONS, "remove"}
+        if not may_open_entry and not _may_end_entry(record, is_first=is_first):
             continue
         request = get_readable(record.requests, request_id)
         if request is None:
             continue
         record.document = _apply_request(record.document, request)
+        if may_change_ha:
+            measures = apply_ha_steps(record.measures, request, {} if is_first else record.baseline.unmanaged)
+            record.document = replace(record.document, measures=measures)
         if is_first:
             measures = apply_failback(apply_membership(record.measures, request), request)
             measures = _without_old_outages(measures, stored.at_us)
@@ -200,5 +209,6 @@ def _without_old_outages(measures: OpenMeasures, now_us: int) -> OpenMeasures:
         missed=tuple(entry for entry in measures.missed if entry.origin.at_us > since_us),
         fences=tuple(entry for entry in measures.fences if entry.origin.at_us > since_us),
         newer_disks=tuple(disks),
+        ha_states=tuple(entry for entry in measures.ha_states if entry.origin.at_us > since_us),
         recovered=tuple(entry for entry in measures.recovered if entry.origin.at_us > since_us),
     )

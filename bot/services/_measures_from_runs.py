@@ -69,6 +69,7 @@ def combine(earlier: OpenMeasures, later: OpenMeasures) -> OpenMeasures:
         faults=_merge(earlier.faults, later.faults, "node"),
         power_offs=_merge(earlier.power_offs, later.power_offs, "node"),
         overwritten=_merge(earlier.overwritten, later.overwritten, "guest", "node"),
+        ha_states=_merge(earlier.ha_states, later.ha_states, "sid"),
     )
 
 

@@ -7,6 +7,7 @@ run [N FAULT]           the bot runs what is approved; the fault strikes after N
 run N+ FAULT            it strikes within the next step: during a wait, or before the result is stored
 crash [FAULT]           a fault too: the bot is killed, and restarts a minute after the other fault
 lose-step, lose-result  faults too: the bot loses the next step's node, before or after the step runs there
+half-step               like lose-step, but the step has set its temporary HA state, if it has one
 resolve                 the approver states truthfully whether a lost step ran
 move VMID NODE          an administrator recovers a guest by hand, if its node is off
 take VMID NODE          an administrator takes a node outside the quorum for dead, and moves a guest's config from it
@@ -184,7 +185,7 @@ class Drill:
         self.statistics["faults by kind", fault.split()[0]] += 1
         self.statistics["faults by timing", timing] += 1
         self.fresh = {}
-        if fault in {"lose-step", "lose-result"}:
+        if fault in {"lose-step", "lose-result", "half-step"}:
             self.site.ssh.next_loss = fault
         elif site_fault := fault.removeprefix("crash").strip():
             with self.oracle.during_fault(site_fault):

@@ -188,13 +188,26 @@ class _Ssh(Nodes):
         loss = self.next_loss
         self.next_loss = None
         self.has_last_step_run = False
-        if loss == "lose-step":
+        if loss == "half-step":
+            self._set_temporary_ha_state(ticket)
+        if loss in {"lose-step", "half-step"}:
             self._site.hidden.add(ticket.node)
         error = super().start(ticket)
         self.has_last_step_run = interpret_status(self.trace(ticket), self.boot_id(ticket.node)).exit == 0
         if loss == "lose-result":
             self._site.hidden.add(ticket.node)
         return error
+
+    def _set_temporary_ha_state(self, ticket):
+        """The simulator's scripts are atomic, so this does what the real ones do first."""
+        match ticket.argv[3:]:
+            case ("force-guest-off" | "shut-down-ha-guest", *_, sid) if sid != "none":
+                state = "ignored"
+            case ("roll-back-guest", _, _, _, _, _, _, sid, *options):
+                state = "ignored" if "ram" in options else "stopped"
+            case _:
+                return
+        self._site.inject(f"console {ticket.node} ha-manager set {sid} --state {state}")
 
     def send(self, call, stdin=b"", _key=""):
         result = super().send(call, stdin) if self._site.is_reachable(call.node) else self._errors[call.node]

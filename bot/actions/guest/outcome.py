@@ -10,6 +10,7 @@ from typing import Any
 from bot.actions.guest.checks import check_lock, offer
 from bot.actions.guest.facts import Args, Facts, Selected, select
 from bot.actions.guest.reads import STOPPED
+from bot.cluster.health.ha.unrestored import describe_unrestored
 from bot.cluster.operations.evacuate.checks import COMMAND
 from bot.cluster.quorum.votes import as_votes
 from bot.core.action import Change, Finding, Json, Report, Severity, Votes
@@ -39,7 +40,7 @@ def conclude(guest: Selected, success: Text, *, is_done: bool, failure: Text | N
     if guest.state is None:
         return Report(Severity.UNKNOWN, UNKNOWN.format(**values), next=(COMMAND.format(line="diagnose"),), data=data)
     if is_done:
-        return Report(Severity.GOOD, success.format(**values), data=data)
+        return Report(Severity.GOOD, success.format(**values), findings=tuple(_check_ha_state(guest)), data=data)
     headline = failure.format(**values) if failure else CURRENT_STATE.format(**values, status=guest.status)
     return Report(Severity.BAD, headline, findings=tuple(_leftovers(guest)), data=data)
 
@@ -51,6 +52,13 @@ def failure_report(args: Args, _before: Facts, after: Facts, _number: int) -> Re
 
 guest_change = partial(Change[Any, Facts], votes=predict_votes, settle_s=SETTLE_S, failure_report=failure_report)
 """`Change`, with what the subcommands of `guest` have in common."""
+
+
+def _check_ha_state(guest: Selected) -> Iterator[Finding]:
+    """Lead on to the HA state that an earlier request has left, as after a repeated rollback."""
+    if entry := guest.views.measures.ha_state_of(guest.id):
+        current = replace(entry, status=guest.status, lock=guest.entry.lock)  # the published status lags
+        yield describe_unrestored(current, guest.views, takes_commands=guest.facts.ha_facts.accepts_commands)
 
 
 def _leftovers(guest: Selected) -> Iterator[Finding]:

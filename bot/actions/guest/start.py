@@ -20,6 +20,7 @@ from bot.actions.guest.reads import RUNNING
 from bot.cluster.ha.checks import check_service_errors
 from bot.cluster.ha.status import MAINTENANCE
 from bot.cluster.health.failed_tasks import tasks_of
+from bot.cluster.health.ha.unrestored import warn_of_half_rollback
 from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.operations.evacuate.plan import RUN
 from bot.cluster.operations.reboot.guests import steps
@@ -117,6 +118,7 @@ def check_no_copy(guest: Selected) -> Iterator[Finding]:
 def _describe(guest: Selected) -> Iterator[Finding]:
     facts, values = guest.facts, {"guest": guest.label, "node": guest.node}
     yield from _copies.check_unread_nodes(guest, facts.power_states if isinstance(facts, _StartFacts) else NOT_QUERIED)
+    yield from warn_of_half_rollback(guest.views, guest.id)
     if guest.is_ha:
         yield Finding(Severity.NOTE, BY_HA.format(guest=guest.label))
     yield from checks.warn_of_rearming(guest, will_run=True)

@@ -22,10 +22,12 @@ from bot.actions.ha.facts import Facts, SetArgs
 from bot.actions.ha.reporting import build_report, state_outcome
 from bot.cluster.ha import checks
 from bot.cluster.ha.status import ERROR
+from bot.cluster.health.ha.unrestored import warn_of_half_rollback
 from bot.cluster.pve.power_failures import explain_failures
 from bot.cluster.pve.task_history import TaskHistory
 from bot.core import overrides
 from bot.core.action import Finding, FollowupReads, Report, Severity, Step, blocker
+from bot.core.evidence_links import guest_report, link_evidence
 from bot.core.i18n import Text
 
 
@@ -63,6 +65,7 @@ def describe_impact(args: SetArgs, facts: Facts) -> Iterator[Finding]:
     guest = facts.guest(args.sid)  # an ignored service is not in manager_status
     node = status[0] if status else guest.node if guest else "?"
     if args.state == "started":
+        yield from warn_of_half_rollback(facts.views, args.sid.id)
         if node not in facts.views.missing():
             yield Finding(Severity.NOTE, STARTS.format(sid=sid, node=node))
         yield from warn_watchdog_armed(node, facts) if status or guest else ()
@@ -79,10 +82,18 @@ def _check_backup(args: SetArgs, facts: Facts) -> Iterator[Finding]:
         yield from facts.check_backup(args.sid)
 
 
+def _check_rollback_lock(args: SetArgs, facts: Facts) -> Iterator[Finding]:
+    file = facts.file.any
+    if args.state == "started" and file and file.lock == "rollback":
+        refusal = blocker(_LOCKED_BY_ROLLBACK.format(sid=facts.full_sid(args.sid)))
+        yield link_evidence(refusal, guest_report(args.sid.id))
+
+
 def check(args: SetArgs, facts: Facts) -> list[Finding]:
     if bad := check_prerequisites(facts, (facts.resources, checks.GUESTS_LABEL)) or [
         *check_managed(args, facts),
         *_check_backup(args, facts),
+        *_check_rollback_lock(args, facts),
     ]:
         return bad
     config, status, sid = facts.service_config(args.sid), facts.service_status(args.sid), facts.full_sid(args.sid)
@@ -91,7 +102,8 @@ def check(args: SetArgs, facts: Facts) -> list[Finding]:
         if blockers := [finding for finding in findings if finding.blocks]:
             return blockers
         return [*_check_moves(args, facts), *findings, *describe_impact(args, facts)]
-    if config and config.state == args.state:
+    # Requesting the state that an interrupted step has left makes it a person's choice, which ends the open measure.
+    if config and config.state == args.state and not facts.views.measures.ha_state_of(args.sid.id):
         return [blocker(STATE_UNCHANGED.format(sid=sid, state=config.state))]
     if args.state != "ignored" and (bad := [*facts.require_master(), *check_protected(args.sid, args.state, facts)]):
         return bad
@@ -110,3 +122,7 @@ def report(args: SetArgs, _before: Facts, after: Facts) -> Report:
 
 SUMMARY = Text("Set HA resource {sid} to {state} on {cluster}")
 SET = Text("Request state {state} for {sid}")
+_LOCKED_BY_ROLLBACK = Text(
+    "{sid} is locked by an unfinished rollback. HA cannot start it, and its disks may be partly rolled back",
+    code="ha.locked-by-rollback",
+)

@@ -13,6 +13,7 @@ from bot.cluster.health.coverage import not_checked
 from bot.cluster.health.evidence import ORDER
 from bot.cluster.health.ha.fencing import check_fence_logs
 from bot.cluster.health.ha.migrations import find_loops
+from bot.cluster.health.ha.unrestored import check_unrestored
 from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.parsing.results import no_answer_finding
 from bot.cluster.pve.power_failures import explain_failures
@@ -38,6 +39,7 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
     findings = (
         *_check_quorum(facts),
         *facts.health,
+        *check_unrestored(facts.views, takes_commands=facts.accepts_commands),
         *_check_tasks(facts),
         *facts.waiting_commands,
         *check_fence_logs(facts.fence_logs),
@@ -100,8 +102,10 @@ def _check_tasks(facts: Facts) -> Iterator[Finding]:
 
 
 def _check_services(facts: Facts) -> Iterator[Finding]:
+    unrestored = {entry.sid for entry in facts.views.measures.ha_states if entry.state}
     for sid, config in (facts.resource_config.by_sid if facts.resource_config else {}).items():
-        if config.state == "disabled" and not (facts.state and facts.state.display_state(sid) == ERROR):
+        is_reported = sid in unrestored or (facts.state and facts.state.display_state(sid) == ERROR)
+        if config.state == "disabled" and not is_reported:
             yield Finding(Severity.WARNING, IS_DISABLED.format(sid=sid), command=f"ha set {sid} --state started")
         if _has_no_guest(sid, facts):
             yield Finding(Severity.WARNING, NO_GUEST.format(sid=sid), command=f"ha remove {sid}")

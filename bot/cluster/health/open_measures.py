@@ -1,4 +1,4 @@
-"""Health check for what a recovery has left open. Other checks report a fenced node and a forced quorum."""
+"""Health check for what a recovery has left open. Other checks report fences, forced quorums and HA states."""
 
 from __future__ import annotations
 

@@ -39,6 +39,7 @@ class Baseline:
         cleared_jobs: The unsynced jobs for which ZFS has shown no newer disks, so that it is not asked on every poll.
         observed_s: When `guests` was last confirmed. It lags by a few minutes, so that few commands have to store it.
         last_guests: See `OpenMeasures.last_guests`.
+        unmanaged: The state of each ignored or disabled HA resource, for which a later step is not to blame.
     """
 
     guests: Mapping[str, tuple[int, ...]] = field(default_factory=dict)
@@ -47,6 +48,7 @@ class Baseline:
     cleared_jobs: tuple[str, ...] = ()
     observed_s: int = 0
     last_guests: Mapping[str, tuple[int, ...] | None] = field(default_factory=dict)
+    unmanaged: Mapping[str, str] = field(default_factory=dict, kw_only=True)
 
 
 @dataclass(frozen=True)

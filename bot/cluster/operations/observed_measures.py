@@ -23,6 +23,7 @@ from bot.cluster.measures import (
     RecoveredGuest,
 )
 from bot.cluster.operations._observed_disks import is_erased, wanted_disk_reads, with_unrecorded_disks
+from bot.cluster.operations._observed_ha_states import wanted_ha_reads, with_ha_states
 from bot.cluster.operations.departures import Departures, wanted_departure_reads
 from bot.cluster.operations.observation import CLOCK_MARGIN_S, Baseline, Observation, WantedRead
 from bot.cluster.pve.node_metrics import NodeMetrics
@@ -47,6 +48,7 @@ def find_missing_reads(measures: OpenMeasures, baseline: Baseline, seen: Observa
     wanted = _reads_for_entries(measures, seen) if measures != NO_MEASURES else []
     wanted.extend(wanted_departure_reads(measures, baseline, seen))
     wanted.extend(wanted_disk_reads(measures, baseline, seen))
+    wanted.extend(wanted_ha_reads(measures, seen))
     missing = []
     for fact, node in dict.fromkeys(wanted):
         if node not in seen.read(fact).by_node and node not in seen.read(fact).errors:
@@ -98,6 +100,7 @@ def apply_observation(measures: OpenMeasures, baseline: Baseline, seen: Observat
             measures, forced=(), missed=(), newer_disks=(), recovered=(), disabled_jobs=(), overwritten=()
         )
         baseline = Baseline()
+    measures, baseline = with_ha_states(measures, baseline, seen)
     return with_power_states(_follow_damage(measures, seen), seen), baseline
 
 

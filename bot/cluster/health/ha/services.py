@@ -12,6 +12,7 @@ from bot.cluster.ha.config import HaResources
 from bot.cluster.ha.status import Ha, Lrms
 from bot.cluster.health.corosync.membership import node_fault_keys
 from bot.cluster.health.declaration import (
+    EVERYWHERE,
     NODE,
     Alert,
     InRollout,
@@ -25,6 +26,7 @@ from bot.cluster.health.evidence import with_evidence
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.guests.copies import stray_copies
 from bot.cluster.health.ha.recovery import STUCK, check_moved_configs
+from bot.cluster.health.ha.unrestored import NOT_RESTORED, check_unrestored
 from bot.cluster.health.nodes.drained import is_in_run_maintenance
 from bot.cluster.health.nodes.node_health import ENABLE, STARTUP_S
 from bot.cluster.health.resolutions import describe_ha_services
@@ -56,6 +58,7 @@ def _check_ha(facts: Facts) -> Iterator[Finding]:
     states, resources = mounted(facts.ha), mounted(facts.resources)
     ha = next((ha for node, ha in states.by_node.items() if node in views.ring), None)
     if ha is None:
+        yield from check_unrestored(views, takes_commands=False)
         return
     yield from check_moved_configs(facts, ha)
     yield from check_commands(
@@ -74,6 +77,7 @@ def _check_ha(facts: Facts) -> Iterator[Finding]:
             yield _with_lrm_age(finding, ha, lrms.with_clocks(facts.clocks)) if lrms else finding
     no_master = checks.master_problem(views, states, facts.lrm, facts.clocks, resources=resources)
     takes_commands = views.best is not None and views.best.quorate and no_master is None
+    yield from check_unrestored(views, takes_commands=takes_commands)
     if ha.disarm:
         disarmed = Finding(Severity.WARNING, DISARMED.format(state=ha.disarm))
         yield checks.suggest_arming(disarmed, views, ha) if takes_commands and not strays else disarmed
@@ -225,7 +229,8 @@ CHECK = declare(
             *(checks.LRM_STALE, checks.STANDBY_STALE, _AWAITING_START, _WITHOUT_LRM),
             *(checks.MASTER_STALE, checks.MASTER_MISSING, checks.MASTER_OFFLINE, checks.MASTER_STARTING),
         )
-    },
+    }
+    | {NOT_RESTORED.code: InRollout.IGNORE},
     is_on_cards=True,
     on_card=OnCard(for_guests=(checks.IN_ERROR.code,)),
     alerts=(
@@ -260,6 +265,13 @@ CHECK = declare(
             is_severe=True,
             resolved=Text("{sid} is no longer in error state"),
             outcome=describe_ha_services,
+        ),
+        Alert(
+            "ha-state",
+            {("sid",): (NOT_RESTORED,)},
+            unknown=lambda facts: [EVERYWHERE] if facts.views.measures.unread else [],
+            is_cluster_wide=True,
+            resolved=Text("The HA state of {sid} no longer needs to be restored"),
         ),
         Alert(
             "ha-start",

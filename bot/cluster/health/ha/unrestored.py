@@ -1,0 +1,102 @@
+"""Report the HA states that an interrupted step has left behind, from the record of open measures."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from bot.cluster.ha.config import IGNORED
+from bot.cluster.measures import TemporaryHaState
+from bot.cluster.quorum.views import ClusterViews
+from bot.core.action import Finding, Severity, Subject
+from bot.core.evidence_links import guest_report, link_evidence
+from bot.core.guest_label import guest_label
+from bot.core.i18n import Text, suggest
+
+
+def check_unrestored(views: ClusterViews, *, takes_commands: bool) -> Iterator[Finding]:
+    for entry in views.measures.ha_states:
+        if entry.state:
+            yield describe_unrestored(entry, views, takes_commands=takes_commands)
+
+
+def describe_unrestored(entry: TemporaryHaState, views: ClusterViews, *, takes_commands: bool) -> Finding:
+    """Give the next step towards the state that the request wanted. `takes_commands` means that HA has a master."""
+    text = NOT_RESTORED.format(
+        sid=entry.sid,
+        guest=_label(entry),
+        state=entry.state,
+        id=entry.origin.request,
+        effect=_UNPROTECTED if entry.state == IGNORED else _KEPT_OFF,
+    )
+    finding = Finding(Severity.WARNING, text, subject=Subject(guests=(entry.guest,)))
+    is_standalone = views.is_unjoined(entry.node)
+    if entry.held_by:
+        advice = _AWAIT_REQUEST if entry.is_step_running else _RESOLVE_FIRST
+        return replace(finding, fix=advice.format(id=entry.held_by), command=f"requests {entry.held_by}")
+    if not is_standalone and not views.online(entry.node):
+        advice = _AWAIT_NODE.format(node=entry.node)
+    elif entry.lock == "rollback":
+        advice = _REPAIR_FIRST
+    elif entry.lock:
+        advice = _AWAIT_UNLOCK.format(lock=entry.lock)
+    elif not entry.status:
+        advice = _STATUS_UNKNOWN
+    elif is_standalone or takes_commands:
+        return _with_repair(finding, entry, is_standalone=is_standalone)
+    else:
+        advice = _AWAIT_MASTER
+    return link_evidence(replace(finding, fix=advice), guest_report(entry.guest, entry.node if is_standalone else ""))
+
+
+def _with_repair(finding: Finding, entry: TemporaryHaState, *, is_standalone: bool) -> Finding:
+    """Never stop a guest that runs, and never start one that its request was to shut down."""
+    is_stopped = entry.status == "stopped"
+    state = "stopped" if is_stopped and not entry.should_run else "started"
+    restore = f"ha set {entry.sid} --state {state}"
+    if entry.is_half_rolled_back and is_stopped:
+        repeat = f"guest rollback {entry.guest} {entry.snapshot}"
+        fix = _REPEAT.format(repeat=suggest(repeat), restore=suggest(restore, has_button=False))
+        return replace(finding, fix=fix, command=repeat)
+    if is_standalone:  # `ha set` needs a cluster
+        return replace(finding, fix=_RESTORE_BY_HAND.format(node=entry.node, sid=entry.sid, state=state))
+    advice = _START if is_stopped and entry.should_run else _HAND_BACK
+    return replace(finding, fix=advice.format(restore=suggest(restore)), command=restore)
+
+
+def warn_of_half_rollback(views: ClusterViews, vmid: int) -> Iterator[Finding]:
+    """Warn before a start. The lock that showed the danger is gone by then."""
+    entry = views.measures.ha_state_of(vmid)
+    if entry and entry.is_half_rolled_back:
+        text = _HALF_ROLLED_BACK.format(guest=_label(entry), name=entry.snapshot)
+        yield Finding(Severity.WARNING, text)
+
+
+def _label(entry: TemporaryHaState) -> str:
+    kind = entry.sid.partition(":")[0].upper()
+    return f"{kind} {guest_label(entry.guest, entry.name)}"
+
+
+NOT_RESTORED = Text(
+    "Request {id} did not finish, and left {guest} in HA state {state}. {effect}", code="ha.service-not-restored"
+)
+_UNPROTECTED = Text("HA does not restart or recover the guest")
+_KEPT_OFF = Text("HA keeps the guest off")
+_AWAIT_REQUEST = Text("Request {id} is working on the guest")
+_RESOLVE_FIRST = Text("The outcome of request {id} is unknown. Resolve it first: {suggestion}").suggest("requests {id}")
+_AWAIT_NODE = Text("Bring {node} back or recover its guests before you restore the state")
+_AWAIT_UNLOCK = Text("Restore the state once the guest is no longer locked ({lock})")
+_AWAIT_MASTER = Text("Restore the state once HA has quorum and a master")
+_STATUS_UNKNOWN = Text("Check the guest's status and lock before you restore the state")
+_REPAIR_FIRST = Text("Do not start the guest until its rollback has been repaired and repeated")
+_REPEAT = Text(
+    "Its disks may be partly rolled back, so repeat the rollback: {repeat}. If you have done that by hand: {restore}"
+)
+_RESTORE_BY_HAND = Text("On {node}, run `ha-manager set {sid} --state {state}`")
+_START = Text("To have HA start the guest again: {restore}")
+_HAND_BACK = Text("To hand the guest back to HA as it is: {restore}")
+_HALF_ROLLED_BACK = Text(
+    "The rollback of {guest} to {name} did not finish. Unless it was repeated by hand, the disks may be partly "
+    "rolled back",
+    code="guest.half-rolled-back",
+)

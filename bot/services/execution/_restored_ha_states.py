@@ -1,0 +1,31 @@
+"""See at once whether a failed step has restored its HA state, so that a person's later change is not blamed on it."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from bot.approvals.request import Request, State
+from bot.cluster.conf.model import CorosyncConf
+from bot.cluster.pve.members import Members
+from bot.cluster.quorum.quorumtool import Quorum
+from bot.commands.processor import CommandProcessor
+from bot.core.action import PerNode
+from bot.core.names import ClusterName
+from bot.services._ha_states_from_runs import HA_ACTIONS
+
+
+@dataclass(frozen=True)
+class _Membership:
+    """Gathering these facts updates the record of open measures."""
+
+    quorum: PerNode[Quorum]
+    members: PerNode[Members]
+    conf: PerNode[CorosyncConf]
+
+
+def observe_ha_states(processor: CommandProcessor, request: Request) -> None:
+    if request.state is not State.FAILED or request.plan.action not in HA_ACTIONS:
+        return
+    cluster = processor.clusters.get(ClusterName(request.cluster))
+    if cluster and cluster.load_measures and cluster.load_measures().measures.ha_states:
+        cluster.background_collector().gather(_Membership)
