@@ -70,12 +70,12 @@ def _read_step(request: Request, run: StepRun) -> TemporaryHaState | None:
             return TemporaryHaState(origin, sid, step.on, ("disabled", IGNORED))
         case ("sh", "-c", _, force.RESET_NAME, vmid, *_, "started"):
             return TemporaryHaState(origin, f"vm:{vmid}", step.on, ("disabled", IGNORED), should_run=True)
-        case ("sh", "-c", _, name, _, _, snapshot, before, _, _, sid, *options) if name == ROLLBACK_NAME and sid:
-            ran = before == "running"
-            states = ["stopped"] if ran else []
+        case ("sh", "-c", _, name, _, _, snapshot, before, after, _, sid, *options) if name == ROLLBACK_NAME and sid:
+            restarts = before == after == "running"  # with `--accept no-start`, `stopped` is the goal
+            states = ["stopped"] if restarts else []
             if "ram" in options:
                 states.append(IGNORED)
-            return TemporaryHaState(origin, sid, step.on, tuple(states), should_run=ran, snapshot=snapshot)
+            return TemporaryHaState(origin, sid, step.on, tuple(states), should_run=restarts, snapshot=snapshot)
     return None
 
 

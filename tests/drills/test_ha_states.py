@@ -8,7 +8,6 @@ import pytest
 from bot.approvals.messages import InteractionType
 from bot.approvals.request import Progress, State, StepRun
 from bot.cluster.measures import NO_MEASURES
-from bot.cluster.operations.reboot.guests import force
 from bot.demo.cluster import changes
 from bot.demo.cluster.handlers import ha_manager
 from bot.demo.cluster.model import pmxcfs
@@ -99,13 +98,21 @@ def test_clearing_an_error_is_covered():
     assert "ha.service-disabled" not in {finding.code for finding in drill.answer.report.findings}
 
 
-@pytest.mark.parametrize(("new_state", "sids"), [("started", ["vm:202"]), (force.NONE, [])])
-def test_a_reset_counts_only_if_it_cancels_a_stop_by_ha(new_state, sids):
+@pytest.mark.parametrize(
+    ("command", "states"),
+    [
+        ("reset-vm 202 1 none started", ["disabled", "ignored"]),
+        ("reset-vm 202 1 none none", []),
+        ("roll-back-guest qm 202 before running stopped - vm:202 started", []),
+        ("roll-back-guest qm 202 before stopped running - vm:202 stopped ram", ["ignored"]),
+    ],
+)
+def test_only_a_steps_temporary_states_count(command, states):
     plan = make_plan()
-    reset = replace(plan.steps[0], argv=("sh", "-c", force.RESET, force.RESET_NAME, "202", "1", force.NONE, new_state))
-    request = make_request(state=State.FAILED, made=replace(plan, steps=(reset,)))
+    step = replace(plan.steps[0], argv=("sh", "-c", ":", *command.split()))
+    request = make_request(state=State.FAILED, made=replace(plan, steps=(step,)))
     killed = replace(request, steps=(StepRun(0, Progress.FAILED),))
-    assert [entry.sid for entry in apply_ha_steps(NO_MEASURES, killed, {}).ha_states] == sids
+    assert [state for entry in apply_ha_steps(NO_MEASURES, killed, {}).ha_states for state in entry.states] == states
 
 
 @pytest.mark.parametrize(

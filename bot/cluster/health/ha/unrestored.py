@@ -68,8 +68,7 @@ def warn_of_half_rollback(views: ClusterViews, vmid: int) -> Iterator[Finding]:
     """Warn before a start. The lock that showed the danger is gone by then."""
     entry = views.measures.ha_state_of(vmid)
     if entry and entry.is_half_rolled_back:
-        text = _HALF_ROLLED_BACK.format(guest=_label(entry), name=entry.snapshot)
-        yield Finding(Severity.WARNING, text)
+        yield Finding(Severity.WARNING, _HALF_ROLLED_BACK.format(guest=_label(entry), name=entry.snapshot))
 
 
 def _label(entry: TemporaryHaState) -> str:

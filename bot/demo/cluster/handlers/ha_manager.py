@@ -114,12 +114,13 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
 
 
 def _file(host: HostContext, wanted: int) -> list[str]:
-    return [
+    lines = [
         f"file {NODES_DIR}/{node}/{FOLDERS[kind]}/{id_}.conf\n{'scsi0' if kind == 'qemu' else 'rootfs'}: {volume},size=32G\n"
         for id_, node, kind, _ in guests(host.now, host.node)
         if id_ == wanted
         for volume in (host.now.layout.guest(id_).volume or f"nfs:{id_}/disk-0.raw",)
     ]
+    return lines + [f"lock: {lock}\n" for vmid, lock in host.now.pve_of(host.node).locks if vmid == wanted]
 
 
 HANDLER = ReadHandler(_answer)
