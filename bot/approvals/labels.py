@@ -21,9 +21,18 @@ def is_done_with_warning(state: State, result: RunResult | None) -> bool:
 
 def state_icon(state: State, result: RunResult | None) -> str:
     """Return the icon of a request. A success is green only if its report is."""
+    if result and result.is_unverified:
+        return "❓"
     return "⚠️" if is_done_with_warning(state, result) else STATE_ICONS[state]
 
 
+def state_label(state: State, result: RunResult | None, *, is_rollout: bool = False) -> Text:
+    if result and result.is_unverified:
+        return _RESULT_UNKNOWN
+    return (ROLLOUT_STATE_LABELS if is_rollout else STATE_LABELS)[state]
+
+
+_RESULT_UNKNOWN = Text("result unknown")
 WITH_SEVERITY = Text("{level} · {said}")
 SEVERITY_LABELS: Mapping[Severity, Text] = {
     Severity.GOOD: Text("OK"),

@@ -78,6 +78,9 @@ def transition_for_tasks(request: Request, report: Report) -> Transition:
     if request.stop_by and report.level in {Severity.BAD, Severity.UNKNOWN}:
         why = _TASKS_STOPPED.format(name=request.stop_by, what=report.headline)
         return with_failure_report(Transition(Trigger.ABORT, why), report)
+    if report.level is Severity.UNKNOWN and (result := summarize_report(report)):
+        # Not `Trigger.LOSE`, which would lock the cluster: no step is in doubt.
+        return Transition(Trigger.FAIL, report.headline, result=replace(result, is_unverified=True))
     return transition_for_report(report)
 
 

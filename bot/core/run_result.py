@@ -6,7 +6,7 @@ The state alone does not give them: a run that succeeded can report a danger. Th
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any
 
 from bot.core.action import Finding, Json, Report, Severity
@@ -21,14 +21,19 @@ _MAX_LENGTH = 400
 
 @dataclass(frozen=True)
 class RunResult:
-    """A report's level, and its worst finding unless all are notes."""
+    """A report's level, and its worst finding unless all are notes.
+
+    `is_unverified` marks a run whose tasks are not known to have failed, but whose result could not be read.
+    """
 
     level: Severity
     finding: Finding | None = None
+    is_unverified: bool = field(default=False, kw_only=True)
 
     def to_json(self) -> Json:
+        mark: dict[str, Json] = {"unverified": True} if self.is_unverified else {}
         if self.finding is None:
-            return {"level": str(self.level), "finding": None}
+            return {"level": str(self.level), "finding": None, **mark}
         text = self.finding.text
         finding: Json = {
             "level": str(self.finding.level),
@@ -36,7 +41,7 @@ class RunResult:
             "en": text.render("en"),
             "fr": text.render("fr"),
         }
-        return {"level": str(self.level), "finding": finding}
+        return {"level": str(self.level), "finding": finding, **mark}
 
 
 def read_result(detail: Mapping[str, Any]) -> RunResult | None:
@@ -44,10 +49,11 @@ def read_result(detail: Mapping[str, Any]) -> RunResult | None:
     try:
         stored = detail[RESULT_KEY]
         level, finding = Severity(stored["level"]), stored["finding"]
+        is_unverified = stored.get("unverified") is True
         if finding is None:
-            return RunResult(level)
+            return RunResult(level, is_unverified=is_unverified)
         text = literal(finding["en"], finding["fr"]).with_code(finding["code"])
-        return RunResult(level, Finding(Severity(finding["level"]), text))
+        return RunResult(level, Finding(Severity(finding["level"]), text), is_unverified=is_unverified)
     except (ValueError, TypeError, LookupError, AttributeError):
         return None
 

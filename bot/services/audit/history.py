@@ -6,7 +6,7 @@ import shlex
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 
-from bot.approvals.labels import ROLLOUT_STATE_LABELS, STATE_LABELS, is_done_with_warning, with_severity
+from bot.approvals.labels import STATE_LABELS, is_done_with_warning, state_label, with_severity
 from bot.approvals.repository import BOT
 from bot.approvals.request import State
 from bot.commands.plan_format import format_packages
@@ -79,11 +79,10 @@ def _summary_fields(history: Sequence[Entry], plan: Plan | None, reader: Display
     )
     pairs += [(BEGUN, span)]
     ended = next((entry.outcome for entry in reversed(history) if entry.outcome in STATE_LABELS), None)
-    labels = ROLLOUT_STATE_LABELS if plan and plan.scope else STATE_LABELS
     if not ended:
         return pairs
     result = next(filter(None, (read_result(entry.detail) for entry in reversed(history))), None)
-    label = labels[State(ended)]
+    label = state_label(State(ended), result, is_rollout=bool(plan and plan.scope))
     lines = [with_severity(Severity.WARNING, label) if is_done_with_warning(State(ended), result) else label]
     if result and result.finding:
         lines.append(with_severity(result.finding.level, result.finding.text))

@@ -6,7 +6,12 @@ import re
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import replace
 
-from bot.approvals.labels import ROLLOUT_STATE_LABELS, STATE_LABELS, is_done_with_warning, state_icon, with_severity
+from bot.approvals.labels import (
+    is_done_with_warning,
+    state_icon,
+    state_label,
+    with_severity,
+)
 from bot.approvals.request import State
 from bot.commands.rollout.status import SCHEDULED_ICON, STARTS
 from bot.core.action import Cell, Finding, Json, Report, Severity, Table
@@ -195,7 +200,7 @@ def _outcome(row: HistoryRow) -> Text:
     if row.outcome in _INCIDENT_LABELS:
         return _INCIDENT_LABELS[row.outcome]
     state = State(row.outcome)
-    label = (ROLLOUT_STATE_LABELS if row.is_rollout else STATE_LABELS)[state]
+    label = state_label(state, row.result, is_rollout=row.is_rollout)
     if finding := row.result and row.result.finding:
         worst = with_severity(finding.level, finding.text)
         return join_texts((label, per_language(lambda language: _shorten(worst.render(language)))), ". ")

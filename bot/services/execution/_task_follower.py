@@ -12,6 +12,7 @@ from bot.approvals.request import Progress, Request, State, StepRun
 from bot.cluster.backups.running import STOP
 from bot.core.action import NOT_YET
 from bot.core.units import MINUTE_US, SECOND_US
+from bot.services._measure_record import load_record
 from bot.services.execution.background import UNFINISHED, find_tasks
 from bot.services.execution.step_monitor import StepMonitor
 
@@ -60,11 +61,16 @@ class TaskFollower:
             return self._update(request, number, RequestUpdate(step=ended))
         if exit_ == NOT_YET and output != request.steps[number].said:  # a Stop ends one guest's backup at a time
             self.stopping_us.pop(request.id, None)
-        if self._gives_up(request, number):
+        if self._gives_up(request, number) or (exit_ is None and self._has_node_failed(request, number)):
             return self._update(request, number, RequestUpdate(step=replace(run, progress=Progress.FAILED)))
         if output != request.steps[number].said:
             return self._update(request, number, RequestUpdate(heard=(number, output)))
         return request
+
+    def _has_node_failed(self, request: Request, number: int) -> bool:
+        """Return whether guests were recovered from the task's node during this run. Silence alone proves nothing."""
+        recovered = load_record(self.requests, request.cluster).measures.recovered_from(request.plan.steps[number].on)
+        return any(entry.origin.at_us >= (request.steps[0].started_us or 0) for entry in recovered)
 
     def _gives_up(self, request: Request, number: int) -> bool:
         """Return whether the wait has timed out, or a Stop has had no effect, as on a node that is down."""

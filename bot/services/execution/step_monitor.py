@@ -39,6 +39,7 @@ _PAUSE_SHARE = 1 / 60
 _POLL_GROWTH = 1.2  # a step's end is then noticed within a fifth of its run time
 _ROUTINE_FAILURES = 2  # polls that may fail without comment, for example while sshd restarts
 PROBE_OUTPUT_MAX = 4_000  # characters
+_TASK_OUTPUT_MAX = 32_000  # several lines for each guest of a backup; a request keeps little more
 PROGRESS: Mapping[StepOutcome, Progress] = {
     StepOutcome.SUCCEEDED: Progress.DONE,
     StepOutcome.FAILED: Progress.FAILED,
@@ -217,7 +218,7 @@ class StepMonitor:
         except NodeUnreachableError as reason:
             return None, AWAY.format(node=ticket.node, why=reason.text).render(self.language)
         output = self.sanitize(request, f"{result.stderr.rstrip()}\n{result.stdout}".strip())
-        return None if result.exit in _INTERRUPTED else result.exit, tail(output, PROBE_OUTPUT_MAX)
+        return None if result.exit in _INTERRUPTED else result.exit, tail(output, _TASK_OUTPUT_MAX)
 
     def wait_out_absence(self, request: Request, number: int, check_stop: StopCheck) -> bool:
         """Wait until the result of a step that takes its node away can be read. Return False on a timeout.

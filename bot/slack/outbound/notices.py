@@ -6,7 +6,7 @@ import re
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 
-from bot.approvals.labels import STATE_LABELS, is_done_with_warning, with_severity
+from bot.approvals.labels import is_done_with_warning, state_label, with_severity
 from bot.approvals.messages import CARD_LINK_KEY, OutboundMessage
 from bot.approvals.outcomes import find_worst_finding
 from bot.approvals.request import Progress, Request, State, Verdict
@@ -261,7 +261,7 @@ def _user_ids(places: Sequence[str]) -> list[str]:
 def _build_notice(request: Request, worst: Finding | None) -> Finding:
     level = LEVELS.get(request.state, Severity.WARNING)
     if request.result:
-        level = worst_level(level, request.result.level)
+        level = Severity.UNKNOWN if request.result.is_unverified else worst_level(level, request.result.level)
     return Finding(level, _describe_outcome(request, worst).with_code("request.state-changed"))
 
 
@@ -272,7 +272,11 @@ def _describe_outcome(request: Request, worst: Finding | None) -> Text:
     why = WHY.format(why=join_texts(lines, "\n")) if lines else Text("")
     locked = CLUSTER_LOCKED.format(cluster=request.cluster) if request.state is State.INDETERMINATE else Text("")
     return OUTCOME.format(
-        id=request.id, words=request.plan.summary, state=STATE_LABELS[request.state], why=why, locked=locked
+        id=request.id,
+        words=request.plan.summary,
+        state=state_label(request.state, request.result),
+        why=why,
+        locked=locked,
     )
 
 
