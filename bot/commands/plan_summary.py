@@ -102,6 +102,8 @@ def _merge(group: list[Finding], language: Language) -> list[Finding]:
     first = group[0]
     if first.code in _NEVER_MERGED or first.question:
         return group
+    if first.code.startswith("guest.backup-"):  # these already list their guests, and each job's settings matter
+        return group
     text = _columns([finding.text for finding in group], language)
     fix = _columns([finding.fix for finding in group if finding.fix], language)
     varying = {column for column in (*text, *fix) if len(column) > 1}

@@ -115,8 +115,17 @@ def stale_reason(approved: Plan, now: Plan) -> Text | None:
     if _untitled_steps(approved) != _untitled_steps(now):
         return STEPS_CHANGED
     moves = describe_new_moves(approved.findings, now.findings)
-    lapse = describe_lapse(approved, now) or describe_new_halt(approved, now)
+    lapse = describe_lapse(approved, now) or describe_new_halt(approved, now) or _describe_new_loss(approved, now)
     return lapse or (_MOVES_OTHER_GUESTS.format(finding=moves) if moves else None)
+
+
+def _describe_new_loss(approved: Plan, now: Plan) -> Text | None:
+    """Return why a backup must not run, if it now costs older backups of which its card said nothing."""
+    shown = {finding.code for finding in approved.findings}
+    if "guest.backup-needs-second-person" in shown:
+        return None
+    unseen = {"guest.backup-drops-early", "guest.backup-needs-second-person"} - shown
+    return _DISPLACES_MORE if any(finding.code in unseen for finding in now.findings) else None
 
 
 def _is_unanswered(finding: Finding, approved: Plan) -> bool:
@@ -216,6 +225,7 @@ READ_ONLY_SETUP = Text(
     code="policy.read-only",
 )
 POLICY_CHANGED = Text("The policy or the cluster's config has changed since the request was made. Submit it again.")
+_DISPLACES_MORE = Text("The backup may now displace an older one that its card did not name. Submit the request again")
 _NEEDS_STATEMENT = Text(
     "The bot can no longer verify a condition itself, so the approver has to. Submit the request again"
 )

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import shlex
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from functools import cached_property
@@ -16,6 +17,7 @@ from bot.core.action import CommandResult, ParseError
 from bot.core.units import SECOND_US
 
 JOBS_FILE, CRON_FILE, USERS_FILE = "/etc/pve/jobs.cfg", "/etc/pve/vzdump.cron", "/etc/pve/user.cfg"
+EXCLUDE_PATH = "exclude-path"
 
 
 @dataclass(frozen=True)
@@ -29,6 +31,7 @@ class VzdumpJob:
         cron_schedule: Its schedule in vzdump.cron, or "" if that does not tell when it runs.
         has_unknown_guests: Whether it is a line of vzdump.cron that may back up any guest, such as a script.
         options: All its settings, as in the file.
+        excluded_paths: The patterns of the files that it leaves out of containers.
     """
 
     id: str
@@ -45,6 +48,7 @@ class VzdumpJob:
     cron_schedule: str | None = None
     has_unknown_guests: bool = False
     options: Mapping[str, str] = field(default_factory=dict, compare=False, kw_only=True)
+    excluded_paths: tuple[str, ...] = field(default=(), compare=False, kw_only=True)
 
     @cached_property
     def max_interval_s(self) -> int | None:
@@ -100,6 +104,7 @@ def _parse_job(entry: ConfigSection, file: str) -> VzdumpJob:
         has_dumpdir="dumpdir" in entry.keys,
         file=file,
         options=entry.keys,
+        excluded_paths=tuple(value for key, value in entry.pairs if key == EXCLUDE_PATH),
     )
 
 
@@ -109,7 +114,8 @@ def _vmids(text: str) -> frozenset[int]:
 
 def _parse_cron_job(line: cron.CronLine) -> VzdumpJob:
     keys = {**parse_arguments(line.arguments or ()), "schedule": line.display_schedule}
-    job = _parse_job(ConfigSection("vzdump", f"vzdump.cron:{line.number}", line.number, keys), CRON_FILE)
+    pairs = tuple(_split_arguments(line.arguments or ())[0])
+    job = _parse_job(ConfigSection("vzdump", f"vzdump.cron:{line.number}", line.number, keys, pairs=pairs), CRON_FILE)
     return replace(
         job,
         is_enabled=line.is_enabled,
@@ -120,17 +126,37 @@ def _parse_cron_job(line: cron.CronLine) -> VzdumpJob:
 
 def parse_arguments(words: Iterable[str]) -> dict[str, str]:
     """Parse vzdump's arguments. An option without a value is a flag, and other words are VMIDs."""
-    options: dict[str, str] = {}
+    pairs, vmids = _split_arguments(words)
+    options = dict(pairs)
+    if vmids:
+        options["vmid"] = " ".join([options.get("vmid", ""), *vmids])
+    return options
+
+
+def _split_arguments(words: Iterable[str]) -> tuple[list[tuple[str, str]], list[str]]:
+    """Return the options, which may repeat, and the other words."""
+    pairs, others = [], []
     waiting = ""
     for word in words:
         if word.startswith("-"):
             name, equals, value = word.lstrip("-").partition("=")
-            options[name], waiting = (value, "") if equals else ("1", name)
+            pairs.append((name, value if equals else "1"))
+            waiting = "" if equals else name
         elif waiting:
-            options[waiting], waiting = word, ""
+            pairs[-1] = (waiting, word)
+            waiting = ""
         else:
-            options["vmid"] = f"{options.get('vmid', '')} {word}"
-    return options
+            others.append(word)
+    return pairs, others
+
+
+def parse_command(command: str) -> VzdumpJob:
+    """Parse the command line that a backup task logs."""
+    try:
+        words = shlex.split(command)
+    except ValueError:  # a newline in an option cuts it short
+        words = command.split()
+    return _parse_job(ConfigSection("vzdump", "", keys=parse_arguments(words[1:])), "")
 
 
 @dataclass(frozen=True)

@@ -19,12 +19,16 @@ _ABSENT = "No such file or directory"
 
 @dataclass(frozen=True)
 class ConfigSection:
-    """One section, starting at `line`. A key without a value is stored as "1"."""
+    """One section, starting at `line`. A key without a value is stored as "1".
+
+    `keys` has the last value of each key. `pairs` has all, because an array repeats its key.
+    """
 
     type: str
     id: str
     line: int = 0
     keys: Mapping[str, str] = field(default_factory=dict)
+    pairs: tuple[tuple[str, str], ...] = field(default=(), kw_only=True, compare=False, repr=False)
 
     def get_list(self, key: str) -> tuple[str, ...]:
         """Split a value at commas, semicolons and spaces."""
@@ -56,7 +60,8 @@ def parse_sections(text: str) -> tuple[ConfigSection, ...]:
             sections.append(ConfigSection(head[1], head[2], number))
         elif sections and (key := _KEY.fullmatch(line)):
             last = sections[-1]
-            sections[-1] = ConfigSection(last.type, last.id, last.line, {**last.keys, key[1]: key[2] or "1"})
+            pairs = (*last.pairs, (key[1], key[2] or "1"))
+            sections[-1] = ConfigSection(last.type, last.id, last.line, dict(pairs), pairs=pairs)
         else:
             raise ParseError(f"line {number}: {line[:200]!r}")
     return tuple(sections)

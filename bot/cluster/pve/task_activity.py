@@ -48,6 +48,7 @@ class RunningBackup:
     storage: str = ""
     vmid: int | None = None
     kind: str = ""
+    command: str = field(default="", kw_only=True, compare=False)
 
 
 @dataclass(frozen=True)
@@ -67,8 +68,9 @@ class RunningBackups:
         for upid, message in (match.groups() for match in _match_lines(_BACKUP_LINE, output)):
             if guest := re.match(r"Starting Backup of VM (\d{1,9}) \((\w+)\)", message):
                 backups[upid] = replace(backups.get(upid, RunningBackup()), vmid=int(guest[1]), kind=guest[2])
-            elif storage := re.search(r" --storage ([\w.-]+)", re.sub(r"'[^']*'", "", message)):
-                backups[upid] = RunningBackup(storage[1])
+            else:
+                storage = re.search(r" --storage ([\w.-]+)", re.sub(r"'[^']*'", "", message))
+                backups[upid] = RunningBackup(storage[1] if storage else "", command=message.partition(": ")[2])
         return cls(backups)
 
 

@@ -12,6 +12,7 @@ from bot.approvals.messages import InteractionType
 from bot.approvals.request import Progress, State
 from bot.approvals.requirements import ApproverQuota
 from bot.cluster.backups.jobs import parse_arguments
+from bot.cluster.measures import Origin, RecoveredGuest
 from bot.cluster.pve.tasks import BackupJobs
 from bot.commands.routine import is_routine
 from bot.core.action import CommandResult
@@ -20,6 +21,7 @@ from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.guests import NFS, GuestSpec
 from bot.demo.cluster.model.state import ClusterState, Layout, Power
 from bot.demo.cluster.workloads import with_shared_disks
+from bot.services._measure_record import load_record
 from bot.slack.views.request_card import render_card
 from bot.store import SqlLedger
 from tests.demo.request_cards import blocks_text
@@ -198,7 +200,9 @@ def test_command_overrides_vzdump_conf_and_takes_the_jobs_settings(site):
     expected = {"mode": "snapshot", "remove": "0", "prune-backups": "keep-all=1", "lockwait": "0", "script": ""}
     assert options.items() >= {**expected, "storage": NFS, "compress": "gzip"}.items()
     assert {"guest.backup-job-retention", "guest.backup-no-hook"} <= {finding.code for finding in plan.findings}
-    assert is_routine(plan)  # also for a protected VM
+    assert (warnings(plan), is_routine(plan)) == (["guest.backup-stop-mode"], False)
+    site.write("jobs.cfg", job("all 1", "mode snapshot", f"storage {NFS}"))
+    assert is_routine(site.plan("guest backup 100"))  # also for a protected VM
 
 
 def test_refusals(site):
@@ -270,3 +274,83 @@ def test_retention_displaces_older_backups_now_or_after_the_next_job(retention, 
     counts = parse_retention({"prune-backups": retention})
     times_s = [day * DAY_S for day in (1, 2, 3)]
     assert find_displaced(times_s, 3 * DAY_S + 60, 4 * DAY_S, counts, 0) == {day * DAY_S for day in displaced}
+
+
+def test_listing_that_times_out_is_shown_as_unknown(site):
+    id_ = site.start("guest backup 100")
+    site.answers[scripts.ARCHIVES_NAME] = (1, "timeout")
+    request = site.run_to_end(id_)
+    card = blocks_text(render_card(request, site.clock(), "en").blocks)
+    assert (request.result.level, request.result.is_unverified) == ("unknown", True)
+    assert "result unknown" in card
+    assert "failed" not in card
+    assert "0 of 1" not in card
+    assert SqlLedger(site.engine, site.clock).verify().is_intact
+
+
+def edit_log(site, edit):
+    probe = site.nodes.probe
+
+    def edited(*arguments):
+        result = probe(*arguments)
+        return replace(result, stdout=edit(result.stdout))
+
+    site.nodes.probe = edited
+
+
+@pytest.mark.parametrize(
+    ("removed", "later_s", "flags", "state"),
+    [
+        ("", 0, "", State.SUCCEEDED),  # its notes were edited
+        ("", 5, "m", State.FAILED),
+        ("Finished", 5, "m", State.FAILED),
+        ("archive", 5, "m", State.SUCCEEDED),  # as 0.9.0 follows a task
+        ("archive", -5, "m", State.FAILED),
+    ],
+)
+def test_only_the_tasks_own_archive_counts(site, removed, later_s, flags, state):
+    id_ = site.start("guest backup 100")
+    edit_log(site, lambda log: log.replace(removed, ""))
+    at_s = site.cluster.situation.backup_tasks[0].started_s + later_s
+    site.answers[scripts.ARCHIVES_NAME] = (0, f"offset 0\n100 qemu {at_s} 99 {flags}.\n")
+    assert site.run_to_end(id_).state is state
+
+
+SKIPPED = "INFO: skipping guest filesystem freeze - agent configured but not running?"
+NOT_THAWED = "ERROR: VM 100 qga command 'guest-fsfreeze-thaw' failed - got timeout"
+
+
+@pytest.mark.parametrize(
+    ("line", "is_listed", "level", "words"),
+    [
+        (SKIPPED, True, "warning", "VM 100 web was not frozen"),
+        (SKIPPED, False, "unknown", "VM 100 web was not frozen"),
+        (NOT_THAWED, True, "bad", "VM 100 web was not thawed"),
+        (NOT_THAWED, False, "bad", "VM 100 web was not thawed"),
+    ],
+)
+def test_failed_freeze_or_thaw_is_in_the_result(site, line, is_listed, level, words):
+    id_ = site.start("guest backup 101,100")
+    others = "INFO: Starting Backup of VM 101 (qemu)\n" + "INFO: issuing guest-agent 'fs-freeze' command\n" * 200
+    edit_log(site, lambda log: f"INFO: Starting Backup of VM 100 (qemu)\n{line}\n{others}{log}")
+    if not is_listed:
+        site.answers[scripts.ARCHIVES_NAME] = (1, "timeout")
+    request = site.run_to_end(id_)
+    assert request.result.level == level
+    assert words in blocks_text(render_card(request, site.clock(), "en").blocks)
+
+
+def test_backup_ends_once_its_nodes_guests_are_recovered(site):
+    id_ = site.start("guest backup 101")
+    site.cluster.power("pve01", Power.OFF)
+    site.tick(600)
+    site.cluster.change(lambda state: pmxcfs.write(state, "pve02", homes=((101, "pve02"),)))
+    record = load_record(site.bot.requests, site.cluster_name)
+    for age_s in (DAY_S, 60):  # an earlier failure of the node says nothing about this task
+        site.tick(600)
+        site.tick(600)
+        assert site.get(id_).state is State.RUNNING
+        recovery = RecoveredGuest(Origin(site.clock() - age_s * SECOND_US), 101, "pve01", "pve02")
+        record.store(replace(record.measures, recovered=(recovery,)))
+    request = site.run_to_end(id_, most=5)
+    assert (request.result.is_unverified, request.result.finding.code) == (True, "guest.backup-node-lost")

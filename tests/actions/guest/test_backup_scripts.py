@@ -12,6 +12,7 @@ import pytest
 from bot.actions.guest.backup import scripts
 from bot.actions.guest.backup.reads import BackupArchive, GuestArchives
 from bot.cluster.backups.running import FOLLOW_NAME, STOP, find_upid
+from bot.cluster.pve.guest_freeze import FreezeLog
 from bot.core.action import NOT_YET, ParseError
 from tests.support.script_sandbox import Sandbox
 
@@ -95,6 +96,34 @@ def test_follow_reports_progress_and_outcome(tmp_path, log, started, code, outpu
     sandbox, argv = add_task(tmp_path, log, started=started)
     result = sandbox.run(argv)
     assert (result.exit, output in result.stdout) == (code, True), result
+
+
+@pytest.mark.parametrize(
+    "archive",
+    [
+        "vzdump archive '/mnt/2020_01_01-00_00_00/dump/vzdump-qemu-100-2027_01_02-19_53_21.vma.zst'",
+        "Proxmox Backup Server archive 'vm/100/2027-01-02T17:53:21Z'",
+    ],
+)
+def test_follow_names_the_time_of_each_archive(tmp_path, archive):
+    log = f"INFO: creating {archive}\nINFO: Finished Backup of VM 100 (00:00:05)\n"
+    log += "INFO: Starting Backup of VM 101 (qemu)\nINFO: Finished Backup of VM 101 (00:00:05)\nTASK OK\n"
+    sandbox, argv = add_task(tmp_path, log)
+    output = sandbox.run(("sh", "-c", f"export TZ=EET-2\n{argv[2]}", *argv[3:])).stdout
+    assert "VM 100 (00:00:05), archive 1798912401\n" in output
+    assert "VM 101 (00:00:05)\n" in output
+
+
+def test_follow_keeps_a_failed_freeze_and_thaw_among_many_errors(tmp_path):
+    freeze = "unable to freeze guest fs - child process has failed to execute fsfreeze hook: exit status 1"
+    thaw = "VM 100 qga command 'guest-fsfreeze-thaw' failed - got timeout"
+    log = f"INFO: Starting Backup of VM 100 (qemu)\nERROR: {freeze}\nERROR: {thaw}\n" + "ERROR: other\n" * 5000
+    sandbox, argv = add_task(tmp_path, log + "TASK OK\n", started=STARTED)
+    assert thaw in sandbox.run(argv).stdout  # while it runs
+    sandbox.path("/proc/5300/stat").unlink()
+    output = sandbox.run(argv).stdout
+    assert FreezeLog.parse(output, 100) == FreezeLog(freeze_error=freeze, thaw_errors=(thaw,))
+    assert len(output) < 1000
 
 
 @pytest.fixture

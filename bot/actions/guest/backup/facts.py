@@ -4,28 +4,36 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping
-from dataclasses import dataclass, field
-from functools import cached_property
-from typing import Any, ClassVar, Self
+from dataclasses import dataclass, field, replace
+from functools import cached_property, partial
+from typing import Any, ClassVar, Self, cast
 
 from bot.actions.guest import facts as guest_facts
 from bot.actions.guest import unlock
 from bot.actions.guest._lists import parts
 from bot.actions.guest.backup.reads import GuestArchives, VzdumpDefaults
 from bot.actions.guest.facts import Selected
+from bot.actions.guest.reads import STOPPED
 from bot.cluster.backups.guest_files import BackupOptions
-from bot.cluster.backups.jobs import PoolMembers, VzdumpJob, VzdumpJobs
+from bot.cluster.backups.jobs import PoolMembers, VzdumpJob, VzdumpJobs, parse_command
+from bot.cluster.host.file_systems import FileSystems
+from bot.cluster.host.mounts import Mounts
 from bot.cluster.pve.guest_index import GuestEntry
 from bot.cluster.pve.guest_needs import Disk, GuestConfigs
 from bot.cluster.pve.guest_selector import GuestList
+from bot.cluster.pve.guest_snapshots import GuestSnapshots
 from bot.cluster.pve.node_metrics import NodeMetrics
-from bot.cluster.pve.storages import Storage
-from bot.cluster.pve.task_activity import RecentTasks
+from bot.cluster.pve.resources import LXC
+from bot.cluster.pve.snapshot_support import SnapshotMethod, snapshot_method
+from bot.cluster.pve.storages import Storage, Storages
+from bot.cluster.pve.task_activity import RecentTasks, RunningBackups
+from bot.cluster.pve.task_history import BACKUP
 from bot.cluster.pve.tasks import BackupJobs
 from bot.cluster.pve.usage import StorageUsage
 from bot.core.action import NOT_QUERIED, FollowupReads, PerNode
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName, truncate
+from bot.core.staged_reads import StagedReads
 
 STORAGE_KEY = "backup_storage"
 _BYTES_PER_S = 50 << 20  # about half of what a gigabit link carries
@@ -60,6 +68,13 @@ class Facts(guest_facts.Facts):
     activity: PerNode[RecentTasks] = NOT_QUERIED
     schedule: PerNode[BackupJobs] = NOT_QUERIED
     archives: PerNode[GuestArchives] = NOT_QUERIED
+    snapshots: PerNode[GuestSnapshots] = NOT_QUERIED  # for its current settings
+    mounts: PerNode[Mounts] = NOT_QUERIED
+    file_systems: PerNode[FileSystems] = NOT_QUERIED
+    # The backups that other nodes are writing, and what gives their size.
+    running: PerNode[RunningBackups] = NOT_QUERIED
+    running_configs: PerNode[GuestConfigs] = NOT_QUERIED
+    running_archives: PerNode[GuestArchives] = NOT_QUERIED
 
 
 @dataclass(frozen=True)
@@ -86,8 +101,24 @@ class NodeBackup:
         return sorted((job for job in jobs if job.node in {"", self.node}), key=lambda job: not job.is_enabled)
 
     def jobs_of(self, guest: GuestEntry) -> list[VzdumpJob]:
-        pool = self.facts.pools.by_node.get(self.node, PoolMembers()).by_id.get(guest.id, "")
-        return [job for job in self.jobs if job.selects(guest.id, pool)]
+        return [job for job in self.jobs if self._selects(job, guest)]
+
+    def _selects(self, job: VzdumpJob, guest: GuestEntry) -> bool:
+        return job.selects(guest.id, self.facts.pools.by_node.get(self.node, PoolMembers()).by_id.get(guest.id, ""))
+
+    def current_jobs(self, guest: Selected) -> list[VzdumpJob]:
+        """Return the guest's enabled jobs or, if it has none, its disabled ones."""
+        return _prefer_enabled(self.jobs_of(guest.entry))
+
+    def jobs_on_storage(self, guest: Selected) -> list[VzdumpJob]:
+        return _prefer_enabled([job for job in self.jobs_of(guest.entry) if self.storage_of(job) == self.storage_id])
+
+    def mode_of(self, job: VzdumpJob) -> str:
+        return job.options.get("mode") or self.defaults.get("mode", "snapshot")
+
+    def starts_in_s(self, job: VzdumpJob) -> int | None:
+        schedule = self.facts.schedule.by_node.get(self.node)
+        return next((due.starts_in_s for due in (schedule.jobs if schedule else ()) if due.id == job.id), None)
 
     def storage_of(self, job: VzdumpJob) -> str:
         """Return the job's storage, or "" if it writes to a plain directory (VZDump.pm: new)."""
@@ -100,12 +131,15 @@ class NodeBackup:
 
     def job_for(self, guest: Selected) -> VzdumpJob | None:
         """Return the guest's job on the chosen storage."""
-        return next((job for job in self.jobs_of(guest.entry) if self.storage_of(job) == self.storage_id), None)
+        return next(iter(self.jobs_on_storage(guest)), None)
+
+    @property
+    def storages(self) -> Storages:
+        return self.facts.storages.by_node.get(self.node, Storages())
 
     @cached_property
     def usable_storages(self) -> dict[str, Storage]:
-        config = self.facts.storages.by_node.get(self.node)
-        return {id_: storage for id_, storage in config.by_id.items() if self._is_usable(storage)} if config else {}
+        return {id_: storage for id_, storage in self.storages.by_id.items() if self._is_usable(storage)}
 
     def _is_usable(self, storage: Storage) -> bool:
         content = storage.options.get("content", "backup" if storage.type in {"pbs", "cephfs"} else "")
@@ -122,6 +156,17 @@ class NodeBackup:
         return min(common, key=lambda id_: id_ not in self.usable_storages, default="")
 
     @property
+    def is_on_server(self) -> bool:
+        """Whether the storage is a Proxmox Backup Server."""
+        storage = self.usable_storages.get(self.storage_id)
+        return storage is not None and storage.type == "pbs"
+
+    @property
+    def is_shared(self) -> bool:
+        storage = self.usable_storages.get(self.storage_id)
+        return storage is not None and storage.is_shared
+
+    @property
     def archives(self) -> GuestArchives | None:
         return self.facts.archives.by_node.get(self.node)
 
@@ -131,7 +176,8 @@ class NodeBackup:
         return metrics.usage.active_storages(self.node) if metrics and metrics.usage else None
 
     def excluded_disks(self, guest: Selected) -> tuple[str, ...]:
-        return self.facts.options.by_node.get(self.node, BackupOptions()).excluded_disks.get(guest.id, ())
+        options = self.facts.options.by_node.get(self.node) or self.facts.options.any or BackupOptions()
+        return options.excluded_disks.get(guest.id, ())
 
     def disks(self, guest: Selected) -> list[Disk]:
         """Return the volumes that the backup includes."""
@@ -147,6 +193,35 @@ class NodeBackup:
         """A cautious estimate."""
         return _OVERHEAD_S + sum(map(self.disk_size, self.guests)) // _BYTES_PER_S
 
+    def suspends(self, guest: Selected) -> bool:
+        """Return whether vzdump may fall back to suspend mode (pve-container 6.1.10, VZDump/LXC.pm: prepare)."""
+        if guest.entry.kind != LXC or guest.status == STOPPED:
+            return False
+        methods = {snapshot_method(disk, self.storages) for disk in self.disks(guest)}
+        return not methods or not methods.isdisjoint({SnapshotMethod.NONE, SnapshotMethod.UNKNOWN})
+
+    def find_running(self) -> list[NodeBackup]:
+        """Return what running tasks, whoever started them, have yet to write to the same shared storage."""
+        if not self.is_shared:
+            return []
+        args = replace(self.args, storage=_BackupStorage(self.storage_id))
+        facts = replace(self.facts, configs=self.facts.running_configs, archives=self.facts.running_archives)
+        backups = []
+        for node, tasks in facts.running.by_node.items():
+            other = NodeBackup(node, (), args, facts)
+            for task in tasks.by_upid.values():
+                job = parse_command(task.command)
+                # vzdump goes through its guests in the order of their VMIDs.
+                waiting = (entry for entry in self.facts.entries if entry.node == node and entry.id >= (task.vmid or 0))
+                guests = tuple(Selected(entry, facts) for entry in waiting if self._selects(job, entry))
+                if guests and other.storage_of(job) == self.storage_id:
+                    backups.append(replace(other, guests=guests))
+        return backups
+
+
+def _prefer_enabled(jobs: list[VzdumpJob]) -> list[VzdumpJob]:
+    return [job for job in jobs if job.is_enabled] or jobs
+
 
 def plan_backups(args: Args, facts: Facts) -> list[NodeBackup]:
     by_node: dict[NodeName, list[Selected]] = {}
@@ -157,9 +232,23 @@ def plan_backups(args: Args, facts: Facts) -> list[NodeBackup]:
     return [NodeBackup(node, tuple(guests), args, facts) for node, guests in by_node.items()]
 
 
+def guest_settings(guest: Selected) -> Mapping[str, str] | None:
+    listed = cast("Facts", guest.facts).snapshots.by_node.get(guest.node)
+    return listed.current.options if listed else None
+
+
+def _guest_reads(args: guest_facts.Args, facts: guest_facts.Facts) -> FollowupReads:
+    guest = guest_facts.select(args, facts)
+    reads = unlock.SUBCOMMAND.followup_reads(args, facts)
+    if facts.approved or not guest.is_reachable:
+        return reads
+    return {**reads, "snapshots": {guest.node: GuestSnapshots.argv(guest.id)}}
+
+
 def followup_reads(args: Args, facts: Facts) -> FollowupReads:
-    """Read each guest as `unlock` does, and ask each node for what concerns its task."""
-    reads: dict[str, Any] = dict(parts.followup_reads(unlock.SUBCOMMAND, args, facts))
+    """Read each guest with its settings, and ask each node for what concerns its task."""
+    for_one_guest = replace(unlock.SUBCOMMAND, followup_reads=_guest_reads)
+    reads: dict[str, Any] = dict(parts.followup_reads(for_one_guest, args, facts))
     for backup in plan_backups(args, facts):
         node = backup.node
         if not backup.guests[0].is_reachable:
@@ -171,9 +260,32 @@ def followup_reads(args: Args, facts: Facts) -> FollowupReads:
             wanted |= {"configs": GuestConfigs.argv(node), "options": BackupOptions.ARGV, "activity": RecentTasks.ARGV}
             if any(job.is_enabled for job in backup.jobs):
                 wanted["schedule"] = BackupJobs.ARGV
+            if any(guest.entry.kind == LXC for guest in backup.guests):
+                wanted |= {"mounts": Mounts.ARGV, "file_systems": FileSystems.ARGV}
+            if backup.is_shared:
+                reads.setdefault("activity", {}).update(dict.fromkeys(backup.guests[0].views.ring, RecentTasks.ARGV))
         for name, argv in wanted.items():
             reads.setdefault(name, {})[node] = argv
-    return reads
+    return StagedReads(reads, partial(_running_task_reads, args))
+
+
+def _running_task_reads(args: Args, facts: Facts) -> FollowupReads:
+    logs = {}
+    for node, activity in facts.activity.by_node.items():
+        if tasks := [task for task in activity.running if task.type == BACKUP]:
+            logs[node] = RunningBackups.argv(tasks)
+    return StagedReads({"running": logs}, partial(_running_size_reads, args)) if logs else {}
+
+
+def _running_size_reads(args: Args, facts: Facts) -> FollowupReads:
+    configs, archives = {}, {}
+    for backup in plan_backups(args, facts):
+        for other in backup.find_running():
+            configs[other.node] = GuestConfigs.argv(other.node)
+            archives[other.node] = GuestArchives.argv(
+                other.node, other.storage_id, (guest.id for guest in other.guests)
+            )
+    return {"running_configs": configs, "running_archives": archives}
 
 
 _INVALID_STORAGE = Text("“{word}” is not a storage ID")

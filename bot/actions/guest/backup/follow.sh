@@ -38,13 +38,14 @@ if [ "$wanted" = stop ]; then
 fi
 if is_running; then
   guest=$(sed -n 's/^INFO: Starting Backup of VM \([0-9]*\).*/\1/p' "$log" | tail -n 1)
-  echo "${guest:+$guest: }$(tail -n 1 "$log" | sed 's/^INFO: *//' | cut -c 1-160)"
+  ## A backup can go on for hours after a failed thaw.
+  thaw=$(grep -aE -m 1 '^ERROR: .*fsfreeze-thaw.* timeout' "$log" | cut -c 1-120)
+  echo "${thaw:+$thaw; }${guest:+$guest: }$(tail -n 1 "$log" | sed 's/^INFO: *//' | cut -c 1-160)"
   exit 75
 fi
 ## vzdump's parent process writes the last line.
 tail -n 1 "$log" | grep -aq '^TASK ' || sleep 1
-grep -aE '^(INFO: Finished Backup of VM|ERROR: Backup of VM|TASK) ' "$log" |
-  sed "s/command '\([^ ']*\).*' failed/command '\1' failed/" | cut -c 1-200
+perl -e '@SUMMARY@' "$log"
 tail -n 1 "$log" | grep -aqE '^TASK (OK|WARNINGS)' && exit 0
 tail -n 1 "$log" | grep -aq '^TASK ' || echo "ERROR: the task ended without a result"
 exit 1

@@ -37,12 +37,12 @@ def find_displaced(
     """Return the backups that pruning keeps without the new one but not with it, now or after the job's next run."""
     displaced: set[int] = set()
     for later in ((), *([(next_job_s,)] if next_job_s else ())):
-        without = _find_kept({*times_s, *later}, retention, utc_offset_s)
-        displaced |= without - _find_kept({*times_s, *later, new_s}, retention, utc_offset_s)
+        without = find_kept({*times_s, *later}, retention, utc_offset_s)
+        displaced |= without - find_kept({*times_s, *later, new_s}, retention, utc_offset_s)
     return displaced.intersection(times_s)
 
 
-def _find_kept(times_s: set[int], retention: Mapping[str, int], utc_offset_s: int) -> set[int]:
+def find_kept(times_s: set[int], retention: Mapping[str, int], utc_offset_s: int) -> set[int]:
     if not retention:
         return times_s
     kept: set[int] = set()

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from bot.cluster.operations.reboot.guests.scripts import OWN_SCOPE
+from bot.cluster.pve.guest_freeze import FREEZE_LINES
 from bot.cluster.pve.task_history import DIRECTORY
 from bot.core.script_files import load_script
 
@@ -13,5 +14,8 @@ START_S = 150  # activating a Proxmox Backup Server or a network mount can be sl
 
 START_COMMAND = 'vzdump "$@"'
 START = load_script(__name__, "start.sh", TASKS_DIR=DIRECTORY, MARKER=MARKER, OWN_SCOPE=OWN_SCOPE, START_S=START_S)
-FOLLOW = load_script(__name__, "follow.sh", TASKS_DIR=DIRECTORY, RUN_DIR="/run/pve-cluster-bot", KILL_AFTER_S=60)
+_SUMMARY = load_script(__name__, "summary.pl", FREEZE_LINES=FREEZE_LINES)
+FOLLOW = load_script(
+    __name__, "follow.sh", TASKS_DIR=DIRECTORY, RUN_DIR="/run/pve-cluster-bot", KILL_AFTER_S=60, SUMMARY=_SUMMARY
+)
 ARCHIVES = load_script(__name__, "archives.pl", MARKER=MARKER)

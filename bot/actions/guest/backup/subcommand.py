@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-
 from bot.actions.guest import binding, outcome
 from bot.actions.guest._lists.parts import LIST_KEY, split
 from bot.actions.guest.backup import checks, report, scripts
+from bot.actions.guest.backup._job_settings import choose_excluded_paths, choose_options
 from bot.actions.guest.backup.facts import STORAGE_KEY, Args, Facts, NodeBackup, followup_reads, plan_backups
+from bot.cluster.backups.jobs import EXCLUDE_PATH
 from bot.cluster.backups.running import FOLLOW_NAME
 from bot.core.action import Change, Json, Step, Subcommand, Votes
 from bot.core.i18n import Text, join_texts
@@ -25,25 +25,15 @@ _SAFE_OPTIONS = {
     "script": "",
     "notes-template": f"{{{{guestname}}}}, {scripts.MARKER}",
 }
-_JOB_OPTIONS = ("compress", "bwlimit", "ionice", "performance", "fleecing", "pigz", "zstd", "pbs-change-detection-mode")
-
-
-def _job_options(backup: NodeBackup) -> Iterator[tuple[str, str]]:
-    """Yield the settings on which the guests' jobs agree. vzdump's own default is not to compress."""
-    jobs = [job for job in map(backup.job_for, backup.guests) if job]
-    for key in _JOB_OPTIONS:
-        values = {job.options.get(key, "") for job in jobs}
-        if len(values) == 1 and (value := values.pop()):
-            yield key, value
-        elif key == "compress" and key not in backup.defaults:
-            yield key, "zstd"
 
 
 def _start_step(backup: NodeBackup) -> Step:
-    options = {"storage": backup.storage_id, **_SAFE_OPTIONS, **dict(_job_options(backup))}
+    options = {"storage": backup.storage_id, **_SAFE_OPTIONS, **choose_options(backup)}
     words = [str(guest.id) for guest in backup.guests]
     for key, value in options.items():
         words += [f"--{key}", value]
+    for path in choose_excluded_paths(backup):
+        words += [f"--{EXCLUDE_PATH}", path]
     first, *others = backup.guests
     return Step(
         backup.node,

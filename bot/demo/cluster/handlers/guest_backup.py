@@ -80,7 +80,8 @@ def follow(host: HostContext, words: tuple[str, ...]) -> ProcessOutput:
         return ProcessOutput(f"ERROR: {_POWER_LOST}\n", exit=1)
     if task.is_running:
         return ProcessOutput(f"{task.current}: {task.percent % 100}%\n", exit=NOT_YET)
-    log = "".join(f"INFO: Finished Backup of VM {vmid} (00:00:{_GUEST_S})\n" for vmid in task.finished)
+    ending = f"(00:00:{_GUEST_S}), archive {task.started_s}"
+    log = "".join(f"INFO: Finished Backup of VM {vmid} {ending}\n" for vmid in task.finished)
     if task.error == _POWER_LOST:
         return ProcessOutput(f"{log}ERROR: {task.error}\n", exit=1)
     if task.error:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from collections.abc import Iterator
 
-from bot.cluster.pve.task_activity import RecentTasks
+from bot.cluster.pve.task_activity import RecentTasks, RunningBackups
 from bot.cluster.pve.task_history import DIRECTORY, ROOT, TaskHistory
 from bot.cluster.pve.task_log import TaskLogTail
 from bot.cluster.task_records.evidence import SCOPE_PREFIX, TaskUnits
@@ -77,6 +77,16 @@ def _log(host: HostContext, path: str) -> ProcessOutput:
     return ProcessOutput(text)
 
 
+def _running_backup(host: HostContext, path: str) -> ProcessOutput:
+    for task in host.now.backup_tasks:
+        if task.node == host.node and task.is_running and task.current:
+            command = f"vzdump {' '.join(map(str, task.vmids))} --storage {task.storage}"
+            guest = f"VM {task.current} ({host.now.layout.guest(task.current).kind})"
+            lines = (f"starting new backup job: {command}", f"Starting Backup of {guest}")
+            return ProcessOutput("".join(f"{path}:INFO: {line}\n" for line in lines))
+    return ProcessOutput(exit=1)
+
+
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
     if argv in {TaskHistory.ARGV, RecentTasks.ARGV}:
         return _history(host, with_index=argv == TaskHistory.ARGV)
@@ -85,7 +95,7 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
     if argv[:-1] == TaskLogTail.COMMAND:
         return _log(host, argv[-1])
     if argv[:2] == ("grep", "-aHE") and argv[-1].startswith(DIRECTORY):
-        return ProcessOutput(exit=1)
+        return _running_backup(host, argv[-1]) if argv[:3] == RunningBackups.argv(()) else ProcessOutput(exit=1)
     if argv[: len(TaskUnits.argv(()))] == TaskUnits.argv(()):
         return ProcessOutput("".join(_journal(host, argv[len(TaskUnits.argv(())) :])))
     return None

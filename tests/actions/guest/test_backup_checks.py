@@ -1,0 +1,370 @@
+"""What the card of `guest backup` says of job settings, guests, space and retention, and who must approve it."""
+
+import json
+from dataclasses import replace
+
+import pytest
+
+from bot.actions.guest.backup import scripts
+from bot.actions.guest.backup.reads import VzdumpDefaults
+from bot.approvals.messages import InteractionType
+from bot.approvals.request import Progress, State
+from bot.cluster.backups.guest_files import BackupOptions
+from bot.cluster.backups.jobs import parse_arguments
+from bot.cluster.host.mounts import Mounts
+from bot.cluster.pve.guest_snapshots import GuestSnapshots
+from bot.cluster.pve.task_activity import RunningBackups
+from bot.cluster.pve.tasks import BackupJobs
+from bot.commands.routine import is_routine
+from bot.core.timeparse import format_timestamp
+from bot.core.units import SECOND_US
+from bot.demo.cluster.model import pmxcfs
+from bot.demo.cluster.model.guests import NFS, GuestSpec
+from bot.demo.cluster.model.state import Power
+from bot.demo.cluster.output import files
+from bot.slack.views.dry_run import render_dry_run
+from bot.slack.views.request_card import render_card
+from tests.actions.guest.test_backup import DAY_S, RULE, Site, job, warnings
+from tests.demo.request_cards import blocks_text
+from tests.support.builders import ALICE
+
+pytestmark = pytest.mark.integration
+
+ON_NFS = f"storage {NFS}"
+FLEECING = "enabled=1,storage=local-lvm"
+THIN_ROOT = "rootfs: local-lvm:vm-102-disk-0,size=8G"
+VZDUMP_CONF = VzdumpDefaults.ARGV[-1]
+HOUR_S = 3600
+WITHOUT_APPROVALS = (replace(RULE, approvals=(), self_confirm_routine=False),)
+
+
+@pytest.fixture
+def site(engine):
+    harness = Site(engine)
+    yield harness
+    harness.cluster.close()
+
+
+@pytest.fixture
+def configs(monkeypatch):
+    """Lines to set in the guests' configuration files, by VMID."""
+    added, original = {}, GuestSpec.config.fget
+
+    def config(guest):
+        return tuple({line.partition(":")[0]: line for line in (*original(guest), *added.get(guest.id, ()))}.values())
+
+    monkeypatch.setattr(GuestSpec, "config", property(config))
+    return added
+
+
+def text_of(plan, code):
+    return "\n".join(finding.text.render("en") for finding in plan.findings if finding.code == f"guest.backup-{code}")
+
+
+def options_of(plan):
+    return parse_arguments(plan.steps[0].argv[4:])
+
+
+def assert_objections(plan, *codes):
+    assert (warnings(plan), is_routine(plan)) == ([f"guest.backup-{code}" for code in codes], not codes)
+
+
+def add_storage(site, section):
+    site.write("storage.cfg", dict(site.cluster.situation.pve_of("pve01").files)["storage.cfg"] + f"\n{section}\n")
+
+
+def add_guests(site, *guests):
+    layout = site.cluster.situation.layout
+    site.change(layout=replace(layout, guests=(*layout.guests, *guests)))
+
+
+def edit_usage(monkeypatch, storage, total_gib, used_gib):
+    original = files.node_metrics
+
+    def rrd(*arguments):
+        lines = []
+        for line in original(*arguments).splitlines():
+            if f"/{storage}:" not in line:
+                lines.append(line)
+            elif total_gib is not None:
+                lines.append(f"{line.rsplit(':', 2)[0]}:{total_gib << 30}:{used_gib << 30}")
+        return "\n".join([*lines, ""])
+
+    monkeypatch.setattr(files, "node_metrics", rrd)
+
+
+@pytest.mark.parametrize("words", ["100", "100 --storage local", "100,101"])
+def test_safeguards_survive_another_storage_and_another_job(site, words):
+    kept = {"bwlimit": "5000", "ionice": "8", "fleecing": FLEECING, "performance": "max-workers=2"}
+    careful = job("vmid 100", ON_NFS, *(f"{key} {value}" for key, value in kept.items()), "script /root/hook")
+    site.write("jobs.cfg", careful + job("vmid 101", ON_NFS, name="other"))
+    plan = site.plan(f"guest backup {words}")
+    assert options_of(plan).items() >= kept.items()
+    assert "/root/hook" in text_of(plan, "no-hook")
+    assert not text_of(plan, "differs-from-job")
+    assert_objections(plan)
+
+
+def test_settings_that_give_way_are_named(site):
+    site.answers[VZDUMP_CONF] = (0, "bwlimit: 100\n")
+    settings = ("bwlimit 5000", "mailto ops", "protected 1", "mode suspend")
+    site.write("jobs.cfg", job("vmid 100", ON_NFS, *settings) + job("vmid 101", ON_NFS, name="other"))
+    assert options_of(site.plan("guest backup 100")).items() >= {"bwlimit": "5000", "mailto": "ops"}.items()
+    plan = site.plan("guest backup 100,101")
+    assert options_of(plan).keys().isdisjoint({"bwlimit", "mailto"})
+    assert text_of(plan, "differs-from-job").endswith(", ".join(settings))
+
+
+@pytest.mark.parametrize("file", ["jobs.cfg", "vzdump.cron"])
+def test_every_excluded_path_is_passed_on(site, file):
+    jobs = {
+        "jobs.cfg": job("vmid 102", ON_NFS, "exclude-path /a b", "exclude-path /c"),
+        "vzdump.cron": f"0 2 * * * root vzdump 102 --{ON_NFS} --exclude-path '/a b' --exclude-path /c\n",
+    }
+    site.write("jobs.cfg", "")
+    site.write(file, jobs[file])
+    plan = site.plan(f"guest backup 100,102 --{ON_NFS}")
+    assert plan.steps[0].argv[-4:] == ("--exclude-path", "/a b", "--exclude-path", "/c")
+    assert "/a b, /c" in text_of(plan, "excludes-paths")
+
+
+def test_one_containers_exclusion_costs_no_other_its_files(site, configs):
+    add_guests(site, GuestSpec(104, "lxc", "files", "pve01", storage="local-lvm"))
+    configs[102] = [THIN_ROOT.replace("8G", "80G")]
+    site.write("jobs.cfg", job("vmid 102", ON_NFS, "exclude-path /srv") + job("vmid 104", ON_NFS, name="other"))
+    assert_objections(site.plan("guest backup 102"))
+    plan = site.plan("guest backup 102,104")
+    assert "exclude-path" not in options_of(plan)
+    assert "exclude-path /srv" in text_of(plan, "differs-from-job")
+    assert_objections(plan, "crowds-storage")  # its last archive no longer tells its size
+
+
+def test_settings_that_the_reader_masks_are_not_taken_for_defaults(site):
+    site.write("jobs.cfg", job("all 1", ON_NFS, "mode ***", "prune-backups ***"))
+    plan = site.plan("guest backup 100")
+    assert text_of(plan, "job-hidden")
+    assert not text_of(plan, "kept")
+
+
+def test_stop_mode_concerns_only_running_guests(site):
+    site.write("jobs.cfg", job("all 1", ON_NFS, "mode stop"))
+    assert_objections(site.plan("guest backup 100 --storage local"), "stop-mode")
+    assert_objections(site.plan("guest backup 103"))
+    site.write("jobs.cfg", job("vmid 100", ON_NFS) + job("vmid 100", ON_NFS, "mode stop", "enabled 0", name="old"))
+    assert_objections(site.plan("guest backup 100"))
+    site.answers[VZDUMP_CONF] = (0, "mode: stop\n")
+    for vmid in (100, 101):
+        assert_objections(site.plan(f"guest backup {vmid} --{ON_NFS}"), "stop-mode")
+
+
+@pytest.mark.parametrize(
+    ("vmid", "lines", "codes"),
+    [
+        (102, [THIN_ROOT, "features: nesting=1,fuse=1"], ["fuse"]),
+        (102, ["features: fuse=1"], ["fuse", "suspends"]),
+        (102, [THIN_ROOT, "features: fuse=0,nesting=1"], []),
+        (104, ["features: fuse=1", "hookscript: local:snippets/gpu.sh"], []),
+        (103, ["hookscript: local:snippets/gpu.sh"], ["runs-hook"]),
+        (103, ["hostpci0: mapping=gpu"], ["claims-pci"]),
+        (103, ["hostpci0: 01:00", "template: 1"], []),
+        (100, ["hostpci0: 01:00", "hookscript: local:snippets/gpu.sh"], []),
+    ],
+)
+def test_guests_that_a_backup_can_harm(site, configs, vmid, lines, codes):
+    add_guests(site, GuestSpec(104, "lxc", "off", "pve01", runs=False, storage=NFS))
+    configs[vmid] = lines
+    plan = site.plan(f"guest backup 101,{vmid}")
+    assert_objections(plan, *codes)
+    assert bool(text_of(plan, "freezes")) == (THIN_ROOT in lines)
+
+
+def test_disks_that_are_left_out_are_named(site, configs):
+    configs[100] = ["scsi1: local-lvm:vm-100-disk-1,backup=0,size=1G"]
+    configs[101] = ["scsi0: local-lvm:vm-101-disk-0,backup=0,size=1G"]
+    plan = site.plan("guest backup 100,101")
+    assert "scsi1" in text_of(plan, "excludes-disks")
+    assert warnings(plan) == ["guest.backup-without-disks"]
+
+
+@pytest.mark.parametrize(
+    ("read", "code"),
+    [(GuestSnapshots.COMMAND[2], "settings-unknown"), (BackupJobs.ARGV[2], "schedule-unknown")],
+    ids=len,
+)
+def test_failed_read_is_not_routine(site, read, code):
+    site.answers[read] = (1, "timeout")
+    assert_objections(site.plan("guest backup 100"), code)
+
+
+@pytest.mark.parametrize(
+    ("file_system", "tmpdir", "size", "place", "codes"),
+    [
+        ("ext4", "", "8G", "to vault", []),
+        ("ext4", "", "70G", "to vault", ["crowds-storage"]),
+        ("zfs", "", "8G", "pve01:/var/tmp", []),
+        ("zfs", "", "70G", "pve01:/var/tmp", ["crowds-tmpdir"]),
+        ("zfs", "/vault/tmp", "70G", "pve01:/vault/tmp", ["crowds-storage"]),
+        ("ext4", "/root/tmp", "70G", "pve01:/root/tmp", ["crowds-tmpdir"]),
+        ("ext4", "/scratch", "8G", "pve01:/scratch", ["tmpdir-unknown"]),
+    ],
+)
+def test_temporary_copy_counts_where_it_is_written(site, configs, *, file_system, tmpdir, size, place, codes):
+    add_storage(site, "dir: vault\n\tpath /vault\n\tcontent backup")
+    site.answers[Mounts.ARGV[-1]] = (0, f"ext4 /\n{file_system} /vault\nxfs /scratch\n")
+    configs[102] = [f"rootfs: {NFS}:102/vm-102-disk-0.raw,size={size}"]
+    site.write("jobs.cfg", job("all 1", "storage vault", *([f"tmpdir {tmpdir}"] if tmpdir else [])))
+    plan = site.plan("guest backup 102")
+    assert options_of(plan).get("tmpdir", "") == tmpdir
+    assert text_of(plan, "temporary-copy").endswith(place)
+    assert_objections(plan, "suspends", *codes)
+
+
+@pytest.mark.parametrize(("total_gib", "code"), [(100, "crowds-fleecing"), (None, "space-unknown")])
+def test_fleecing_needs_space(site, monkeypatch, total_gib, code):
+    edit_usage(monkeypatch, "local-lvm", total_gib, 95)
+    site.write("jobs.cfg", job("all 1", ON_NFS, f"fleecing {FLEECING}"))
+    assert_objections(site.plan("guest backup 100"), code)
+
+
+def test_running_backups_reserve_their_space(site):
+    site.write("jobs.cfg", "")
+    site.start(f"guest backup 100 --{ON_NFS}")
+    assert_objections(site.plan(f"guest backup 300 --{ON_NFS}"))
+    site.start(f"guest backup 200 --{ON_NFS}")
+    assert_objections(site.plan(f"guest backup 300 --{ON_NFS}"), "crowds-storage")
+    assert_objections(site.plan("guest backup 300 --storage local"))
+    site.answers[RunningBackups.argv(())[2]] = (2, "Input/output error")
+    assert_objections(site.plan(f"guest backup 300 --{ON_NFS}"), "running-unknown")
+
+
+def test_scheduled_backup_reserves_space_for_its_remaining_guests(site):
+    site.write("jobs.cfg", "")
+    site.change(tasks=(("pve01", "vzdump", ""),))
+    prefix = "/var/log/pve/tasks/8/UPID:pve01:000014B4:00060A6B:6B37B5A8:vzdump::root@pam::INFO:"
+    for storage, current, codes in ((NFS, 100, ["crowds-storage"]), (NFS, 103, []), ("local", 100, [])):
+        log = f"{prefix} starting new backup job: vzdump --all 1 --storage {storage}\n"
+        site.answers[RunningBackups.argv(())[2]] = (0, f"{log}{prefix} Starting Backup of VM {current} (qemu)\n")
+        assert_objections(site.plan(f"guest backup 300 --{ON_NFS}"), *codes)
+
+
+def list_backups(site, retention, backups):
+    """Give VM 100 backups such as `10 1m`, by their age in hours at noon. The job runs at 02:00."""
+    site.clock.advance((12 * HOUR_S - site.clock() // SECOND_US) % DAY_S)
+    now_s = site.clock() // SECOND_US
+    site.write("jobs.cfg", job("all 1", ON_NFS, f"prune-backups {retention}"))
+    due = [{"id": "nightly", "schedule": "02:00", "next-run": now_s + 14 * HOUR_S}]
+    site.answers[BackupJobs.ARGV[2]] = (0, json.dumps(due))
+    listing = "offset 0\n"
+    for word in backups.split():
+        hours = word.rstrip("pm")
+        listing += f"100 qemu {now_s - int(hours) * HOUR_S} 99 {word.removeprefix(hours)}.\n"
+    site.answers[scripts.ARCHIVES_NAME] = (0, listing)
+    return now_s
+
+
+@pytest.mark.parametrize(
+    ("retention", "backups", "named_h", "is_further"),
+    [
+        ("keep-daily=7", "58 34 10", 10, False),
+        ("keep-daily=7", "58 34 10p", None, False),
+        ("keep-daily=7", "58 34 10 1m", 1, False),
+        ("keep-daily=7", "58 24m 10", 10, True),
+        ("keep-last=3", "58 34 10", 34, False),  # the job drops the oldest anyway
+        ("keep-last=3", "58 34 10 1m", 10, True),
+        ("keep-last=3", "58 34 10 2m 1m", 10, True),
+        ("keep-last=3", "34 24m 10", 24, False),
+        ("keep-last=4", "58 34 24m 10", 34, True),
+        ("keep-last=5", "58 34 24m 10", 58, False),
+        ("keep-last=5", "58 34 10 1m", 58, False),
+        ("keep-last=9", "58 34 10 1m", None, False),
+        ("keep-all=1", "58 34 10 1m", None, False),
+    ],
+)
+def test_displaced_backup_is_named(site, retention, backups, named_h, is_further):
+    now_s = list_backups(site, retention, backups)
+    plan = site.plan("guest backup 100")
+    assert_objections(plan, *["displaces"] * is_further)
+    named = text_of(plan, "displaces" if is_further else "drops-early").partition(" from ")[2]
+    assert named == (format_timestamp((now_s - named_h * HOUR_S) * SECOND_US) if named_h else "")
+    site.restart(WITHOUT_APPROVALS)
+    assert site.ask("guest backup 100").proposal.requirements.needs_only_requester != is_further
+
+
+@pytest.mark.parametrize("before", ["10", "58 34 10"])
+def test_further_displacement_since_the_card_needs_a_new_request(site, before):
+    site.restart(WITHOUT_APPROVALS)
+    list_backups(site, "keep-last=3", before)
+    id_ = site.submit("guest backup 100")
+    list_backups(site, "keep-last=3", f"{before} 1m")
+    site.act(InteractionType.APPROVE, id_, ALICE)
+    site.tick()
+    assert site.get(id_).state is State.SUPERSEDED
+    list_backups(site, "keep-last=3", "58 34 10 1m")
+    site.start("guest backup 100")  # approved by Bob
+
+
+def test_unknown_displacement_needs_a_second_person(site):
+    site.restart(WITHOUT_APPROVALS)
+    add_storage(site, "pbs: pbs\n\tserver backup\n\tdatastore main")
+    for listing, codes in (
+        ((0, "offset 0\n100 qemu 1000 99 .\n"), []),
+        ((0, "offset 0\n100 qemu 1000 99 .\n100 qemu 2000 99 m.\n"), ["guest.backup-may-displace"]),
+        ((1, "timeout"), ["guest.backup-not-listed"]),
+    ):
+        site.answers[scripts.ARCHIVES_NAME] = listing
+        proposal = site.ask("guest backup 100 --storage pbs").proposal
+        assert (warnings(proposal.plan), proposal.requirements.needs_only_requester) == (codes, not codes)
+
+
+def test_server_without_a_size_names_the_missing_privilege(site, monkeypatch):
+    add_storage(site, "pbs: pbs\n\tserver backup\n\tdatastore main")
+    edit_usage(monkeypatch, "pbs", 0, 0)
+    plan = site.plan("guest backup 100 --storage pbs")
+    assert_objections(plan, "space-unknown")
+    assert "Datastore.Audit" in plan.findings[0].fix.render("en")
+
+
+def test_longest_list_keeps_every_note_on_its_card_and_dry_run(site):
+    vmids = range(400, 430)
+    add_guests(site, *(GuestSpec(id_, "lxc", f"app-{id_}", f"pve0{id_ % 3 + 1}", storage="local-lvm") for id_ in vmids))
+    settings = ("script /root/hook", "exclude-path /srv", "protected 1", "prune-backups keep-last=2")
+    site.write("jobs.cfg", job("all 1", ON_NFS, *settings))
+    line = f"guest backup {','.join(map(str, vmids))}"
+    request = site.get(site.submit(line))
+    card = render_card(request, site.clock(), "en").blocks
+    dry_run = [part.block for part in render_dry_run(site.ask(f"{line} --dry-run").report, "id", "", "en").blocks]
+    assert text_of(request.plan, "drops-early").count(" from ") == len(vmids)
+    for shown in map(blocks_text, (card, dry_run)):
+        assert "Change Protection" in shown
+        for finding in request.plan.findings:
+            assert finding.code.startswith("policy.") or finding.text.render("en") in shown
+
+
+def test_refusals_for_unknown_settings_and_an_inactive_storage(site, monkeypatch):
+    for read in (VZDUMP_CONF, "^pool:", "/etc/pve/vzdump.cron", BackupOptions.ARGV[3]):
+        site.answers = {read: (2, "Input/output error")}
+        assert site.blockers("guest backup 100") == ["evacuate.read-failed"]
+    edit_usage(monkeypatch, NFS, None, 0)
+    site.answers = {scripts.ARCHIVES_NAME: (1, "storage is not online")}
+    assert site.blockers("guest backup 100") == ["guest.backup-storage-inactive"]
+
+
+def lock(site, vmid):
+    site.cluster.change(lambda state: pmxcfs.write(state, "pve01", locks=((vmid, "migrate"),)))
+
+
+def test_refusals_for_the_guests_state(site):
+    lock(site, 101)
+    assert site.blockers("guest backup 100,101") == ["guest.locked"]
+    site.cluster.power("pve03", Power.OFF)
+    site.tick(60)
+    assert site.blockers("guest backup 300") == ["guest.node-offline"]
+    site.answers["guest-state"] = (0, "status: running\nqmpstatus: io-error\n")
+    assert site.blockers("guest backup 100") == ["guest.halted"]
+
+
+@pytest.mark.parametrize("vmid", [100, 101])
+def test_guard_covers_every_listed_guest(site, vmid):
+    site.nodes.before_step = lambda _ticket: lock(site, vmid)
+    request = site.run_to_end(site.confirm("guest backup 100,101"))
+    assert (request.steps[0].progress, site.cluster.situation.backup_tasks) == (Progress.REFUSED, ())
