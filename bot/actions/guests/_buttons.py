@@ -33,9 +33,10 @@ def change_buttons(
     guest: ListedGuest, everyone: Sequence[ListedGuest], facts: Facts, findings: Sequence[Finding]
 ) -> tuple[NavButton, ...]:
     has_second_copy = any(finding.code.startswith("guest.runs-") for finding in findings)
+    is_frozen = any(finding.code in {"guest.frozen", "guest.thaw-failed"} for finding in findings)
     is_id_shared = sum(other.id == guest.id for other in everyone) > 1  # on standalone hosts
     word = guest.name.lower() if is_id_shared else str(guest.id)
-    if has_second_copy or not word or not _can_change(guest, facts):
+    if has_second_copy or is_frozen or not word or not _can_change(guest, facts):
         return ()
     offered = {finding.command for finding in findings}
     if guest.state in _HALTED_STATES:

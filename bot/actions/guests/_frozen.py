@@ -99,7 +99,7 @@ def _find_failed_thaw(guest: ListedGuest, facts: Facts) -> tuple[TaskEntry | Non
 
 
 _MAY_BE_THAWED = Text(
-    "A snapshot or backup did not thaw {guest}, and the bot cannot tell whether it is still frozen: “{line}”",
+    "A snapshot or backup did not thaw {guest}. If it is still frozen, run `{command}` on {node}. Log: “{line}”",
     code="guest.may-be-frozen",
 )
 _NOT_CHECKED = Text(

@@ -160,20 +160,27 @@ def check_freeze(log: str, guest: GuestEntry, *, has_copy: bool = True) -> list[
 
 
 def describe_failed_thaw(guest: GuestEntry, line: str) -> Finding:
-    text = _NOT_THAWED.format(guest=_label(guest), line=line)
-    return Finding(Severity.BAD, text, _advise_thaw(guest, line), subject=_subject(guest))
+    return _with_remedy(_NOT_THAWED.format(line=line), guest, line)
 
 
 def describe_frozen_vm(guest: GuestEntry) -> Finding:
-    return Finding(Severity.BAD, _FROZEN.format(guest=_label(guest)), _advise_thaw(guest, ""), subject=_subject(guest))
+    return _with_remedy(_FROZEN, guest, "")
 
 
-def _advise_thaw(guest: GuestEntry, line: str) -> Text:
+def _with_remedy(text: Text, guest: GuestEntry, line: str) -> Finding:
+    """Put the command into the text, because a request's card and the shell do not show a result's fixes."""
+    command = _thaw_command(guest, line)
+    text = text.format(guest=_label(guest), node=guest.node, command=command)
+    fix = None if guest.kind == LXC else _REVIVE_AGENT.format(command=command, vmid=guest.id)
+    return Finding(Severity.BAD, text, fix, subject=_subject(guest))
+
+
+def _thaw_command(guest: GuestEntry, line: str) -> str:
     if guest.kind != LXC:
-        return _THAW_VM.format(node=guest.node, vmid=guest.id)
+        return f"qm guest cmd {guest.id} fsfreeze-thaw"
     if mount_point := _MOUNT_POINT.match(line):
-        return _THAW_CONTAINER.format(node=guest.node, command=f"fsfreeze --unfreeze {shlex.quote(mount_point[1])}")
-    return _THAW_CONTAINER.format(node=guest.node, command=f"lxc-unfreeze -n {guest.id}")
+        return f"fsfreeze --unfreeze {shlex.quote(mount_point[1])}"
+    return f"lxc-unfreeze -n {guest.id}"
 
 
 def _label(guest: GuestEntry) -> str:
@@ -184,8 +191,13 @@ def _subject(guest: GuestEntry) -> Subject:
     return Subject((NodeName(guest.node),), (guest.id,))
 
 
-_NOT_THAWED = Text("{guest} was not thawed, and may be unable to write: “{line}”", code="guest.thaw-failed")
-_FROZEN = Text("{guest} cannot write: its guest agent has frozen its file systems", code="guest.frozen")
+_NOT_THAWED = Text(
+    "{guest} was not thawed, and may be unable to write. On {node}, run `{command}`. Log: “{line}”",
+    code="guest.thaw-failed",
+)
+_FROZEN = Text(
+    "{guest} cannot write: its guest agent has frozen its file systems. On {node}, run `{command}`", code="guest.frozen"
+)
 _NOT_FROZEN = Text(
     "{guest} was not frozen, so this copy is only crash-consistent, as after a power cut: “{line}”",
     code="guest.freeze-failed",
@@ -195,8 +207,7 @@ _FREEZE_DISABLED = Text(
     code="guest.freeze-disabled",
 )
 _CHECK_AGENT = Text("For a consistent copy, check the QEMU guest agent inside the VM, then make another")
-_THAW_VM = Text(
-    "On {node}, run `qm guest cmd {vmid} fsfreeze-thaw`. If the guest agent does not answer, restart it from the "
-    "VM's console and repeat that. As a last resort: {suggestion}"
+_REVIVE_AGENT = Text(
+    "If the guest agent does not answer, restart it from the VM's console and repeat `{command}`. "
+    "As a last resort: {suggestion}"
 ).suggest("guest reboot {vmid} --force", has_button=False)
-_THAW_CONTAINER = Text("On {node}, run `{command}`")

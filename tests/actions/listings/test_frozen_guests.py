@@ -72,6 +72,8 @@ def test_agent_and_logs_tell_whether_a_vm_was_left_frozen(agent, tasks, codes):
     assert freeze_codes(result) == codes
     assert (result.report.level is Severity.BAD) is (codes in ([THAW], [FROZEN]))
     assert ("qm guest cmd 131 fsfreeze-thaw" in result.text) is bool(codes)
+    can_reboot = any("guest reboot" in button.line for button in result.report.buttons)
+    assert can_reboot is (result.report.level is not Severity.BAD)
 
 
 @pytest.mark.parametrize(

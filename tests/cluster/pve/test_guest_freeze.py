@@ -76,4 +76,4 @@ def test_whole_and_filtered_log_give_the_same_findings(log, codes):
 def test_failed_thaw_quotes_the_line_and_has_a_remedy(guest, line, remedy):
     (finding,) = check_freeze(line, guest, has_copy=False)
     assert line in finding.text.render("en")
-    assert remedy in finding.fix.render("en")
+    assert remedy in finding.text.render("en")
