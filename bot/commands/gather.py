@@ -688,6 +688,8 @@ def _call(kind: Any, node: NodeName, argv: tuple[str, ...]) -> RemoteCommand:
     max_bytes = getattr(kind, "MAX_BYTES", MAX_OUTPUT_BYTES)
     replacement = replacement_of(kind, argv)
     earlier = getattr(kind, "EARLIER_REPLACEMENTS", ()) if replacement else ()
+    if hasattr(kind, "REPLACEMENT_COMMAND"):
+        earlier = tuple((*command, *argv[len(kind.COMMAND) :]) for command in earlier)
     return RemoteCommand(node, argv, max_bytes=max_bytes, replacement=replacement, earlier_replacements=earlier)
 
 

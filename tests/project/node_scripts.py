@@ -11,6 +11,7 @@ from pkgutil import walk_packages
 
 import bot
 from bot.actions.daemon import _start_step
+from bot.actions.guest.reads import GuestProcess
 from bot.actions.recover import scripts as recover_scripts
 from bot.actions.remove import scripts as remove_scripts
 from bot.cli.init import _copy_first
@@ -67,6 +68,7 @@ PERL = {
     "bot.cluster.host.error_log._SCRIPT",
     "bot.cluster.host.unit_faults._SCRIPT",
     "bot.cluster.pve.combined_reads._SCRIPT",
+    "bot.cluster.pve.guest_snapshots._SCRIPT",
     "bot.connectors.ssh.reader._TEMPLATE",
 }
 _MARKER = re.compile(r"@[A-Z_]+@")  # replaced when a plan is made
@@ -146,6 +148,7 @@ def rare_scripts():
     for argv in (
         AptTrial.argv("install", "corosync-qnetd"),
         Bystanders.argv("pvestatd"),
+        GuestProcess.REPLACEMENT_COMMAND,
         Paths.argv(()),
         RootInodes.REPLACEMENT_ARGV,
         SshTrust.argv({}),

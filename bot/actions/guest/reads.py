@@ -33,6 +33,7 @@ class GuestState:
 
     COMMAND: ClassVar[tuple[str, ...]] = ("sh", "-c", scripts.STATE, scripts.STATE_NAME)
     REPLACEMENT_COMMAND: ClassVar[tuple[str, ...]] = ("sh", "-c", scripts.QUICK_STATE, scripts.STATE_NAME)
+    EARLIER_REPLACEMENTS: ClassVar = (("sh", "-c", scripts.QUICK_STATE_0_9, scripts.STATE_NAME),)
 
     status: str
     pid: int = 0
@@ -64,11 +65,14 @@ class GuestState:
 class GuestProcess:
     """Whether a guest runs on a node, wherever its configuration is."""
 
+    COMMAND: ClassVar[tuple[str, ...]] = ("sh", "-c", scripts.PROCESS, scripts.PROCESS_NAME)
+    REPLACEMENT_COMMAND: ClassVar[tuple[str, ...]] = ("sh", "-c", scripts.PROCESS_OR_SCOPE, scripts.PROCESS_NAME)
+
     is_running: bool
 
     @staticmethod
     def argv(vmid: int) -> tuple[str, ...]:
-        return ("sh", "-c", scripts.PROCESS, scripts.PROCESS_NAME, str(vmid))
+        return (*GuestProcess.COMMAND, str(vmid))
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from bot.cluster.operations.reboot.guests.force import LAST_RESET
 from bot.cluster.operations.reboot.guests.scripts import OWN_SCOPE
 from bot.cluster.pve.guest_state import GUEST_PID, GUEST_STATUS, IS_STOPPED, QUICK_POLL_S
+from bot.core.script_files import load_script
 
 STATE_NAME, PROCESS_NAME, BACKUPS_NAME = "guest-state", "guest-process", "guest-backups"
 REBOOT_NAME, UNLOCK_NAME = "reboot-guest", "unlock-guest"
@@ -22,14 +23,17 @@ tool=$1 id=$2 file=$3
 status=$("$tool" status "$id" --verbose)
 printf '%s\n' "$status" | grep -E '^(status|qmpstatus|pid):'
 {_PENDING}"""
+QUICK_STATE_0_9 = load_script(__name__, "state_0_9.sh")
 QUICK_STATE = f"""set -eu
 id=$2 file=$3
 {GUEST_STATUS}
 {GUEST_PID}
 {LAST_RESET}
-is_stopped "$id" || guest_pid "$id" | sed 's/^/pid: /'
-printf 'status: '
-guest_status "$id"
+if is_stopped "$id"; then echo 'status: stopped'; else
+  {{ reported pid || guest_pid "$id"; }} | sed 's/^/pid: /'
+  printf 'status: '
+  reported qmpstatus || reported status || guest_status "$id"
+fi
 [ -n "${{qmp_status-unasked}}" ] || echo 'monitor: silent'
 last_reset "$id" | sed 's/^/reset: /'
 {_PENDING}"""
@@ -40,6 +44,13 @@ id=$1
 vm() { read -r pid <"/run/qemu-server/$id.pid" && grep -qzx "$id" "/proc/$pid/cmdline"; } 2>/dev/null
 if vm || grep -qs '^populated 1' "/sys/fs/cgroup/lxc/$id/cgroup.events"; then echo running; else echo absent; fi
 """
+# Also finds a VM without its PID file, by its scope (qemu-server 9.2.6, QemuServer.pm: vm_start_nolock). Helpers such
+# as swtpm share that scope, but only QEMU has the option -id.
+PROCESS_OR_SCOPE = f"""pids=$(grep -s . "/sys/fs/cgroup/qemu.slice/$1.scope/cgroup.procs")
+for pid in $pids; do
+  if grep -qszx -e -id "/proc/$pid/cmdline"; then echo running; exit; fi
+done
+{PROCESS}"""
 
 # Prints the UPID of each live backup task that may cover guest $1. vzdump backs up only its own node's guests, and a
 # task for several has no ID. A task is live if its PID and start time match a process (pve-common 9.2.1,
@@ -67,7 +78,8 @@ REBOOT = f"""set -eu
 tool=$1 id=$2 wait_s=$3 restart_s=$4
 {IS_STOPPED}
 {GUEST_PID}
-old=$(guest_pid "$id")
+old=
+is_stopped "$id" || old=$(guest_pid "$id")
 [ -n "$old" ] || {{ echo "guest $id is not running" >&2; exit 1; }}
 {OWN_SCOPE} {REBOOT_COMMAND}
 deadline=$(($(date +%s) + restart_s))

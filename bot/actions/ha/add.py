@@ -24,6 +24,7 @@ from bot.actions.ha.steps import DEFAULT_STATE
 from bot.cluster.ha import checks
 from bot.cluster.ha.facts import service_id
 from bot.cluster.ha.status import ERROR
+from bot.cluster.pve.guest_needs import GuestNeeds
 from bot.core import overrides
 from bot.core.action import Finding, Report, Severity, Step, blocker
 from bot.core.i18n import Text
@@ -81,8 +82,24 @@ def _recovery_warnings(args: AddArgs, facts: Facts) -> Iterator[Finding]:
         yield Finding(Severity.WARNING, LOCAL_DISKS.format(sid=sid, storages=", ".join(local), node=guest.node))
     if file.devices:
         yield Finding(Severity.WARNING, DEVICES.format(sid=sid, devices=", ".join(file.devices), node=guest.node))
+    yield from _warn_of_local_files(sid, guest.node, file.needs, shared)
+    elsewhere = {storage for node, storage in resources.rooms if node != guest.node}
+    if confined := sorted({disk.storage for disk in file.needs.disks} & (shared - elsewhere)):
+        yield Finding(Severity.WARNING, _CONFINED.format(sid=sid, storages=", ".join(confined), node=guest.node))
     if file.lock:
         yield Finding(Severity.WARNING, LOCKED.format(sid=sid, lock=file.lock))
+
+
+def _warn_of_local_files(sid: str, node: str, needs: GuestNeeds, shared_storages: set[str]) -> Iterator[Finding]:
+    local = [disk for disk in needs.disks if not disk.is_shared and disk.storage not in shared_storages]
+    inserted = [disk.volume for disk in local if disk.is_cdrom and (disk.is_attached or not disk.in_snapshot)]
+    in_snapshots = [disk.volume for disk in local if disk.in_snapshot and not disk.is_attached]
+    if needs.mounts:
+        yield Finding(Severity.WARNING, _MOUNTS.format(sid=sid, node=node, names=", ".join(needs.mounts)))
+    if inserted:
+        yield Finding(Severity.WARNING, _CDROM.format(sid=sid, node=node, names=", ".join(inserted)))
+    if in_snapshots:
+        yield Finding(Severity.WARNING, _IN_SNAPSHOTS.format(sid=sid, node=node, names=", ".join(in_snapshots)))
 
 
 def check(args: AddArgs, facts: Facts) -> list[Finding]:
@@ -139,6 +156,22 @@ LOCAL_DISKS = Text(
 DEVICES = Text(
     "{sid} uses devices of {node} ({devices}). HA can only start it on nodes with the same devices",
     code="ha.local-devices",
+)
+_MOUNTS = Text(
+    "{sid} mounts paths of {node}: {names}. HA cannot migrate it, and can recover it only on nodes with the same paths",
+    code="ha.local-mounts",
+)
+_CDROM = Text(
+    "{sid} uses a CD that is local to {node}: {names}. Until it is ejected, HA cannot migrate the VM and may fail to recover it",
+    code="ha.local-cdrom",
+)
+_IN_SNAPSHOTS = Text(
+    "Snapshots of {sid} refer to volumes that are local to {node}: {names}. HA may be unable to migrate it",
+    code="ha.local-snapshot-volumes",
+)
+_CONFINED = Text(
+    "{sid} has volumes on {storages}, which only {node} may use. HA may be unable to migrate or recover it",
+    code="ha.storage-on-one-node",
 )
 LOCKED = Text("{sid} is locked ({lock}). HA waits until it is unlocked", code="ha.guest-locked")
 TOO_FEW = Text("HA needs at least 3 nodes for reliable quorum; this cluster has {count}", code="ha.too-few-nodes")

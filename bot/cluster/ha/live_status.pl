@@ -4,7 +4,7 @@
 ##
 ## Arguments: none
 ## Output: "quorum OK", "master NODE (STATE)", "fencing STATE", "lrm NODE (STATE)" and "service SID (NODE, STATE)".
-## Exit codes: 0 printed; otherwise /etc/pve is not mounted, or a file is unreadable.
+## Exit codes: 0 printed; otherwise /etc/pve is not mounted, or a file is unreadable or in an unknown format.
 ##
 my $decoder = eval { require JSON::XS; JSON::XS->new } || do { require JSON::PP; JSON::PP->new };
 sub text {
@@ -19,8 +19,13 @@ sub json {
         || do { select undef, undef, undef, 0.1; $decoder->decode(text($_[0]) || "{}") };
 }
 sub health { my $age = time - $_[0]; $age > 30 ? "old timestamp - dead?" : $age < -2 ? "detected time drift!" : "active" }
-my %homes = (text(".vmlist") || die "/etc/pve is not mounted\n") =~ /"(\d+)": *\{ *"node": *"([^"]+)"/g;
+my $vmlist = text(".vmlist") || die "/etc/pve is not mounted\n";
+my %homes = $vmlist =~ /"(\d+)"\s*:\s*\{[^{}]*"node"\s*:\s*"([^"]+)"/g;
+## Without guests, the file has only its version.
+%homes or $vmlist =~ /^\s*\{\s*("version"\s*:\s*\d+)?[\s,]*("ids"\s*:\s*\{\s*\})?\s*\}\s*$/ or die ".vmlist has an unknown format\n";
 my ($manager, %wanted) = json("ha/manager_status");
+die "manager_status has an unknown format\n"
+    if !$manager->{service_status} && grep { ref eq "HASH" && grep /^(vm|ct):/, keys %$_ } values %$manager;
 for (split /\n\s*\n/, text("ha/resources.cfg")) {
     my ($kind, $id) = /^(vm|ct):\s*(\d+)\s*$/m or next;
     $wanted{"$kind:$id"} = /^\s+state\s+(?!enabled)(\w+)/m ? $1 : "started";

@@ -3,13 +3,17 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
+from itertools import takewhile
 from typing import ClassVar, Self
 
+from bot.cluster.pve import guest_needs
+from bot.cluster.pve.guest_needs import HARDWARE_KEYS, GuestNeeds, parse_needs
+from bot.cluster.pve.resources import LXC, QEMU
 from bot.core.action import CommandResult, ParseError
 
-NODES_DIR = "/etc/pve/nodes"
+NODES_DIR = guest_needs.NODES_DIR
 _FILE = re.compile(rf"{NODES_DIR}/([^/]+)/(qemu-server|lxc)/(\d{{1,9}})\.conf")
 _ABSENT = ("No such file or directory", "Transport endpoint is not connected")
 
@@ -22,7 +26,14 @@ for file in {NODES_DIR}/*/qemu-server/"$1".conf {NODES_DIR}/*/lxc/"$1".conf; do
   sed '/^\\[/,$d' "$file" | grep -E '^({_KEYS}):' || true
 done
 """
-_DEVICE = re.compile(r"(hostpci|usb|dev)\d+")
+# Also reads snapshots, and every kind of device that a migration checks.
+_FULL_SCRIPT = f"""set -eu
+for file in {NODES_DIR}/*/qemu-server/"$1".conf {NODES_DIR}/*/lxc/"$1".conf; do
+  [ -e "$file" ] || continue
+  echo "file $file"
+  grep -E '^(\\[|(lock|template|{HARDWARE_KEYS}):)' "$file" || true
+done
+"""
 
 
 @dataclass(frozen=True)
@@ -69,22 +80,27 @@ class GuestFile:
 
     Attributes:
         exists: False if no node has this guest.
-        storages: The storages of its disks, excluding CD-ROMs.
-        devices: The host devices that it uses.
+        storages: The storages of its attached disks, excluding CD-ROMs and the cloud-init image.
+        devices: The host devices that it uses, including mapped ones and the disks that a VM has passed through.
         lock: The lock type, or "".
         is_template: Whether it is a template, which never runs.
+        needs: All of its volumes and devices. The other settings are not read.
     """
+
+    COMMAND: ClassVar[tuple[str, ...]] = ("sh", "-c", SCRIPT, "guest-file")
+    REPLACEMENT_COMMAND: ClassVar[tuple[str, ...]] = ("sh", "-c", _FULL_SCRIPT, "guest-file")
 
     exists: bool = False
     storages: tuple[str, ...] = ()
     devices: tuple[str, ...] = ()
     lock: str = ""
     is_template: bool = False
+    needs: GuestNeeds = field(default_factory=GuestNeeds, kw_only=True, compare=False)
 
     @staticmethod
     def argv(id_: int) -> tuple[str, ...]:
         """Build the command, which can run on any member."""
-        return ("sh", "-c", SCRIPT, "guest-file", str(id_))
+        return (*GuestFile.COMMAND, str(id_))
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
@@ -95,23 +111,20 @@ class GuestFile:
             return cls()
         if not lines[0].startswith(f"file {NODES_DIR}/"):
             raise ParseError(f"line 1: {lines[0][:80]!r}")
-        pairs = [_parse_line(number, line) for number, line in enumerate(lines[1:], 2)]
-        words, values = {"lock", "template"}, dict(pairs)
-        disks = (value for key, value in pairs if key not in words and not _DEVICE.fullmatch(key))
-        storages = {storage for value in disks if (storage := _storage_id(value))}
-        devices = tuple(key for key, value in pairs if _DEVICE.fullmatch(key) and "spice" not in value)
-        is_template = values.get("template") == "1"
-        return cls(True, tuple(sorted(storages)), devices, values.get("lock", ""), is_template)
+        header, *settings = lines
+        for number, line in enumerate(settings, 2):
+            if ":" not in line and not line.startswith("["):
+                raise ParseError(f"line {number}: {line[:80]!r}")
+        kind = LXC if header.split("/")[-2] == LXC else QEMU
+        needs = parse_needs(kind, settings)
+        current = [*takewhile(lambda line: not line.startswith("["), settings)]
+        disks = (disk for disk in needs.disks if disk.is_attached and not (disk.is_cdrom or disk.is_cloudinit))
+        storages = tuple(sorted({disk.storage for disk in disks}))
+        devices = (*needs.devices, *needs.live_devices, *needs.mappings, *_container_devices(current))
+        is_template = any(line.replace(" ", "") == "template:1" for line in current)
+        return cls(True, storages, devices, needs.lock, is_template, needs=needs)
 
 
-def _parse_line(number: int, line: str) -> tuple[str, str]:
-    key, colon, value = line.partition(":")
-    if not colon:
-        raise ParseError(f"line {number}: {line[:80]!r}")
-    return key, value.strip()
-
-
-def _storage_id(value: str) -> str:
-    """Return the storage of a disk such as `local-lvm:vm-101-disk-0`; "" for a CD-ROM, empty drive or host path."""
-    volume, _, options = value.partition(",")
-    return "" if "media=cdrom" in options or volume.startswith("/") else volume.partition(":")[0].replace("none", "")
+def _container_devices(lines: Sequence[str]) -> list[str]:
+    """Return the options that pass through a device which not every node has."""
+    return [line.partition(":")[0] for line in lines if parse_needs(LXC, [line]).wants]

@@ -9,17 +9,18 @@ from functools import cached_property, partial
 from typing import ClassVar, Self
 
 from bot.cluster.host.bridges import vlan_range
-from bot.cluster.pve.guest_config import NODES_DIR
 from bot.cluster.pve.resources import LXC, QEMU
 from bot.core.action import CommandResult, ParseError
 from bot.core.lazy import LazyValues
 from bot.core.names import NodeName
 
+NODES_DIR = "/etc/pve/nodes"
 _VOLUME_KEYS = "rootfs|vmstate|(mp|ide|sata|scsi|virtio|efidisk|tpmstate|unused)[0-9]+"
 _DEVICE_KEYS = "ivshmem|amd-sev|intel-tdx|(hostpci|usb|virtiofs|serial|parallel|dev)[0-9]+"
+HARDWARE_KEYS = f"{_VOLUME_KEYS}|{_DEVICE_KEYS}"
 # Nothing else: a guest's file may hold passwords.
 _OTHER_KEYS = "lock|memory|hugepages|cpu|cores|sockets|meta|boot|bootdisk|hookscript|cicustom|(net|ipconfig)[0-9]+"
-_PATTERN = rf"^(\[|({_OTHER_KEYS}|{_VOLUME_KEYS}|{_DEVICE_KEYS}):)"
+_PATTERN = rf"^(\[|({_OTHER_KEYS}|{HARDWARE_KEYS}):)"
 _LINE = re.compile(rf"{NODES_DIR}/[^/]+/(qemu-server|lxc)/(\d{{1,9}})\.conf:(.*)")
 _VOLUME_KEY, _DEVICE_KEY = re.compile(_VOLUME_KEYS), re.compile(_DEVICE_KEYS)
 _MAPPING_TYPES = {"hostpci": "pci", "usb": "usb", "virtiofs": "directory"}

@@ -23,9 +23,7 @@ _SCRIPT = (
 _LINE = re.compile(r"(qemu|lxc) (\d{1,9})( incoming)?")
 
 # The same in one process, however many guests run.
-_PERL = perl_read(
-    "guest-processes",
-    r"""
+_BY_PID_FILE = r"""
 for my $name (names_in("/run/qemu-server")) {
     my ($id) = $name =~ /^([1-9]\d*)[.]pid$/ or next;
     my ($pid) = map /^\s*(\d+)\s*$/, file_lines("/run/qemu-server/$name") or next;
@@ -36,8 +34,18 @@ for my $name (names_in("/run/qemu-server")) {
 }
 my @sockets = file_lines("/proc/net/unix") or die "/proc/net/unix: $!\n";
 for (@sockets) { print "lxc", $1 if m{ [@]/var/lib/lxc/(\d+)/command$} }
-""",
-)
+"""
+# Also finds a VM without its PID file, by its scope. Of the processes there, only QEMU has the option -id.
+_BY_SCOPE = r"""
+for my $scope (names_in("/sys/fs/cgroup/qemu.slice")) {
+    my ($id) = $scope =~ /^([1-9]\d*)[.]scope$/ or next;
+    next if -s "/run/qemu-server/$id.pid";
+    my @pids = file_lines("/sys/fs/cgroup/qemu.slice/$scope/cgroup.procs");
+    my $arguments = join "\n", map file_lines("/proc/$_/cmdline"), @pids;
+    print "qemu", $id, $arguments =~ /\0-incoming\0/ ? "incoming" : () if $arguments =~ /\0-id\0/;
+}
+"""
+_PERL = perl_read("guest-processes", _BY_PID_FILE + _BY_SCOPE)
 
 
 @dataclass(frozen=True)
@@ -51,6 +59,7 @@ class GuestProcesses:
 
     ARGV: ClassVar[tuple[str, ...]] = ("sh", "-c", _SCRIPT, "guest-processes")
     REPLACEMENT_ARGV: ClassVar[tuple[str, ...]] = _PERL
+    EARLIER_REPLACEMENTS: ClassVar = (perl_read("guest-processes", _BY_PID_FILE),)
 
     kinds: Mapping[int, str] = field(default_factory=dict)
     incoming: frozenset[int] = frozenset()

@@ -225,7 +225,7 @@ def _local_disk(row: Mapping[str, Any]) -> Disk:
 
     Cloud-init images and saved states migrate despite snapshots (qemu-server 9.2.6, QemuMigrate.pm).
     """
-    is_cloudinit = bool(re.search(r"vm-\d+-cloudinit", str(row["volid"])))
+    is_cloudinit = Disk(str(row["volid"])).is_cloudinit
     is_cdrom = bool(int(row.get("cdrom") or 0)) and not is_cloudinit
     snapshots = tuple(sorted(row.get("referenced_in_snapshot") or ()))
     return Disk(

@@ -16,6 +16,7 @@ from bot.core.script_files import load_script
 
 QEMU, LXC = "qemu", "lxc"
 _FROM_FILES = perl_read("cluster-resources", load_script(__name__, "resources.pl"))
+_FROM_FILES_0_9 = perl_read("cluster-resources", load_script(__name__, "resources_0_9.pl"))
 
 
 @dataclass(frozen=True)
@@ -75,6 +76,7 @@ class Resources:
 
     ARGV: ClassVar[tuple[str, ...]] = ("pvesh", "get", "/cluster/resources", "--output-format", "json")
     REPLACEMENT_ARGV: ClassVar[tuple[str, ...]] = _FROM_FILES
+    EARLIER_REPLACEMENTS: ClassVar[tuple[tuple[str, ...], ...]] = (_FROM_FILES_0_9,)
     MAX_BYTES: ClassVar[int] = 8 << 20
 
     guests: Mapping[int, Resource] = field(default_factory=dict)

@@ -136,9 +136,12 @@ def parse_guests(vmlist: str, rrd: str) -> dict[int, GuestStatus]:
     """Return every listed guest with its newest status."""
     published = {int(row[0]): row[1:] for row in sorted(_GUEST.findall(rrd), key=lambda row: int(row[5]))}
     try:
+        listed = read_json(vmlist, ".vmlist")
+        # Without guests, the file has only its version.
+        entries = listed["ids"] if listed.keys() - {"version"} else {}
         return {
             int(id_): _parse_guest(str(guest["node"]), str(guest.get("type", "")), published.get(int(id_)))
-            for id_, guest in read_json(vmlist, ".vmlist").get("ids", {}).items()
+            for id_, guest in entries.items()
         }
     except (KeyError, TypeError, AttributeError, ValueError) as error:
         raise ParseError(f".vmlist is not a list of guests: {error}") from error

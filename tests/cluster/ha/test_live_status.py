@@ -34,6 +34,30 @@ def lines(root, files, **options):
     return done.stdout.splitlines()
 
 
+@pytest.mark.parametrize(
+    "files",
+    [
+        {".vmlist": {"version": 3, "guests": [{"vmid": 100, "node": "pve02"}]}},
+        {".vmlist": VMLIST, "ha/manager_status": {"resources": {"vm:100": {"state": "started"}}}},
+    ],
+)
+def test_an_unknown_format_is_reported(tmp_path, files):
+    done = run(tmp_path, files)
+    assert done.returncode != 0
+    assert "unknown format" in done.stderr
+
+
+@pytest.mark.parametrize(
+    ("vmlist", "shown"),
+    [
+        (json.dumps({"ids": {"100": {"type": "qemu", "node": "pve02"}}}, indent=1), "pve02, queued"),
+        ('{\n"version": 1\n}\n', "---, not found"),
+    ],
+)
+def test_a_reformatted_or_empty_guest_list_is_understood(tmp_path, vmlist, shown):
+    assert lines(tmp_path, {".vmlist": vmlist, "ha/resources.cfg": "vm: 100\n"})[-1] == f"service vm:100 ({shown})"
+
+
 @pytest.mark.parametrize("state", ["healthy", "ha-maintenance", "crm-stopped", "node-off-recovered"])
 def test_states_match_the_recorded_ha_manager(tmp_path, state):
     last = {record.argv: record for record in sorted(records(state), key=lambda r: r.at) if record.node == "pve01"}

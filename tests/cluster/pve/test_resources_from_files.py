@@ -8,8 +8,8 @@ import pytest
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.resources import Resources
 from bot.cluster.pve.storages import Storages
-from bot.cluster.pve.usage import ClusterUsage
-from bot.core.action import CommandResult
+from bot.cluster.pve.usage import ClusterUsage, parse_guests
+from bot.core.action import CommandResult, ParseError
 from tests.real_pve.replay import records
 from tests.support.guest_files import under
 
@@ -61,6 +61,44 @@ def test_storages_follow_their_options(tmp_path):
     shared = {key for key, room in rooms.items() if room.is_shared}
     assert shared == {("pve01", "nas"), ("pve03", "nas"), ("pve02", "san")}
     assert {storage for _, storage in rooms.keys() - shared} == {"local"}
+
+
+def test_the_layout_of_the_json_files_does_not_matter(tmp_path):
+    usual = read_files(tmp_path, "healthy")
+    compact = {name: re.sub(r"\s", "", (tmp_path / "etc/pve" / name).read_text()) for name in (".vmlist", ".members")}
+    assert read_files(tmp_path, "healthy", **compact) == usual
+
+
+def test_a_host_without_guests_needs_no_api(tmp_path):
+    files = {".vmlist": '{\n"version": 1\n}\n', ".rrd": "pve2-storage/pve01/local:1798000000:100:10\n\0"}
+    assert parse(read_files(tmp_path, "healthy", **files)).guests == {}
+
+
+@pytest.mark.parametrize(
+    ("name", "old", "new"),
+    [
+        (".vmlist", '"ids"', '"guests"'),
+        (".vmlist", '"node"', '"host"'),
+        (".vmlist", '"qemu"', '"vm"'),
+        (".vmlist", "(?s),.*", "}"),
+        (".vmlist", "[{}]", ""),
+        (".members", '"nodelist"', '"nodes"'),
+        (".members", '"online"', '"up"'),
+        (".rrd", "pve-vm-9.0", "pve-vm-10.0"),
+        (".rrd", "/100:", "/100:0:"),
+        ("storage.cfg", r"(?m)^(\w+): (.*)", r"[\1.\2]"),
+    ],
+)
+def test_the_api_answers_if_a_format_has_changed(tmp_path, name, old, new):
+    read_files(tmp_path, "healthy")
+    changed = re.sub(old, new, (tmp_path / "etc/pve" / name).read_text())
+    assert read_files(tmp_path, "healthy", **{name: changed}).split() == [*Resources.ARGV]
+
+
+def test_a_guest_list_under_a_new_key_is_not_taken_for_empty():
+    assert parse_guests('{"version": 1}', "") == {}
+    with pytest.raises(ParseError):
+        parse_guests('{"version": 1, "guests": {"100": {"node": "pve01"}}}', "")
 
 
 def test_a_standalone_host_lists_itself(tmp_path):

@@ -38,8 +38,13 @@ _PROBE = load_script(
 )
 
 REPLICATION_NAME, RETRY_NAME = "replication-idle", "migrate-replicated"
+# A guest counts as gone only if it has no configuration file either, in case the format of .vmlist changes.
 LOCATE_GUEST = r"""locate() {
-  list=$(cat /etc/pve/.vmlist) && printf '%s\n' "$list" | sed -n "s/^\"$id\": *{ *\"node\": *\"\([^\"]*\)\".*/\1/p"
+  list=$(cat /etc/pve/.vmlist) || return
+  printf '%s\n' "$list" | sed -n "s/^\"$id\": *{ *\"node\": *\"\([^\"]*\)\".*/\1/p" | grep . && return
+  for config in /etc/pve/nodes/*/qemu-server/"$id.conf" /etc/pve/nodes/*/lxc/"$id.conf"; do
+    if [ -e "$config" ]; then config=${config%/*/*}; echo "${config##*/}"; return; fi
+  done
 }"""
 # A migration replicates the last changes itself (qemu-server 9.2.6, QemuMigrate.pm: handle_replication), but needs
 # the lock that a running job holds. Only a running job has a pid (pve-manager 9.2.11, API2/Replication.pm).
