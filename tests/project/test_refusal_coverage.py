@@ -1,4 +1,4 @@
-"""Every refusal of a subcommand with a lab table has exactly one case in it. These tests need no lab."""
+"""Every refusal of a subcommand with a table of cases has exactly one case in it. These tests need no lab."""
 
 from dataclasses import replace
 
@@ -7,6 +7,7 @@ import pytest
 from bot.commands.result import Response
 from bot.core.action import Finding, Report, Severity, blocker
 from bot.core.i18n import Text
+from tests.actions.guest import refusal_cases, rollback_cases
 from tests.lab import (
     acme_cases,
     certs_cases,
@@ -63,9 +64,16 @@ TABLES = {
     ),
     "create": (create_cases.REFUSALS,),
     "evacuate": (evacuate_cases.REFUSALS, IN_USE, VOLUMES, NEWER_DISKS, CANNOT_RUN),
+    "guest": (
+        refusal_cases.REFUSALS,
+        refusal_cases.TESTED_SEPARATELY,
+        rollback_cases.REFUSALS,
+        rollback_cases.TESTED_SEPARATELY,
+    ),
     "ha": (
         ha_cases.REFUSALS,
         ha_cases.TESTED_WITHOUT_LAB,
+        ("ha.locked-by-rollback",),  # in tests/drills/test_ha_states.py
         ("placement.ha-overwrites-newer-disks",),
         IN_BACKUP,
         CANNOT_RUN,

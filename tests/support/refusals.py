@@ -13,6 +13,8 @@ from functools import cache
 from types import ModuleType
 
 from bot.actions import load_actions
+from bot.actions.guest._lists.request import ListRequest
+from bot.actions.guest._lists.subcommands import with_lists
 from bot.core.action import Finding, blocker
 from bot.core.i18n import Text
 
@@ -115,8 +117,36 @@ _OF_REPAIR_OFFERS = {
     "replication.overwrites-on-return",
 }
 _OF_BALANCER = {"placement.ha-overwrites-newer-disks"}  # only a warning if the load balancer would do it
-# Refusals of shared code that do not apply to one subcommand.
+# Refusals of shared code that do not apply to one subcommand, or to a whole action.
 NOT_APPLICABLE = {
+    "guest": {
+        *_OF_REPAIR_OFFERS,
+        # `guest` has no --keep, and has already checked the guest's node.
+        "evacuate.ha-affinity",
+        "evacuate.unknown-guest",
+        "evacuate.no-quorum",
+        "evacuate.node-offline",
+        "evacuate.unknown-node",
+        # Warnings that reach their Finding through a variable or a helper.
+        "backup.not-listed",
+        "ceph.error",
+        "ceph.warning",
+        "guest.backup-differs-from-job",
+        "guest.ha-will-start",
+        "guest.ha-will-stop",
+        "guest.may-run-elsewhere",
+        "guest.reboot-downtime",
+        "guest.reboot-may-kill",
+        "guest.rollback-loses-data",
+        "guest.snapshot-no-live-migration",
+        "guest.snapshot-pins-guest",
+        "guest.task-failed",
+        "placement.ha-migrates-guests",
+        "placement.ha-moves-stopped-guests",
+        "placement.ha-recovers-guests",
+        "placement.ha-restarts-guests",
+        "risk.can-accept",
+    },
     "evacuate evacuate": {*_OF_REPAIR_OFFERS, *_OF_BALANCER},
     # These only quote the hang in the advice of another refusal.
     **{f"corosync {name}": {"pmxcfs.unresponsive"} for name in ("restart", "start", "stop")},
@@ -180,7 +210,15 @@ def refusal_codes(action: str, *subcommands: str) -> set[str]:
         subcommand = changes[name]
         check = inspect.unwrap(subcommand.change.check)  # `with_ha_effects` has its cases in test_ha_effects.py
         codes |= scan_checks(check, subcommand.args) - NOT_APPLICABLE.get(f"{action} {name}", set())
-    return codes - NEVER_BLOCKING - OF_BROKEN_NODES
+    if action == "guest" and not subcommands:
+        codes |= scan_checks(with_lists, *_subclasses(ListRequest))
+    return codes - NEVER_BLOCKING - OF_BROKEN_NODES - NOT_APPLICABLE.get(action, set())
+
+
+def _subclasses(base: type) -> Iterator[type]:
+    for subclass in base.__subclasses__():
+        yield subclass
+        yield from _subclasses(subclass)
 
 
 def scan_checks(*checks: Callable[..., object]) -> set[str]:
