@@ -218,6 +218,8 @@ def render_packages(plan: Plan, language: Language) -> list[Block]:
 
 def render_notes(plan: Plan, language: Language, room: int | None = None) -> list[Block]:
     """Render the ordinary notes that fit in `room` characters, and count the others. Skip the harmless ones."""
+    if (plan.action, plan.verb) == ("guest", "backup"):  # its long commands would leave no room for any
+        room = None
     notes: list[Finding] = [
         finding
         for finding in plan.findings

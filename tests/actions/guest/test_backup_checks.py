@@ -337,7 +337,7 @@ def test_longest_list_keeps_every_note_on_its_card_and_dry_run(site):
     for shown in map(blocks_text, (card, dry_run)):
         assert "Change Protection" in shown
         for finding in request.plan.findings:
-            assert finding.code.startswith("policy.") or finding.text.render("en") in shown
+            assert finding.text.render("en") in shown
 
 
 def test_refusals_for_unknown_settings_and_an_inactive_storage(site, monkeypatch):

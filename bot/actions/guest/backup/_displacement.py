@@ -99,9 +99,9 @@ def _check_storage(storage_id: str, guests: Sequence[tuple[NodeBackup, Selected]
 
     fix = _PROTECT.format(storage=storage_id)
     if first:
-        yield Finding(Severity.NOTE, _DROPS_EARLY.format(n=len(first), backups=join_texts(first, "; ")), fix)
+        yield Finding(Severity.NOTE, _DROPS_EARLY.format(n=len(first), backups=join_texts(first, "\n")), fix)
     if further:
-        yield Finding(Severity.WARNING, _DISPLACES.format(backups=join_texts(further, "; ")), fix)
+        yield Finding(Severity.WARNING, _DISPLACES.format(backups=join_texts(further, "\n")), fix)
     if on_server:
         yield Finding(Severity.WARNING, _MAY_DISPLACE.format(guests=", ".join(on_server)), fix)
     if further or on_server or is_unchecked:
@@ -166,12 +166,12 @@ _SERVER_RETENTION = Text(
     code="guest.backup-server-retention",
 )
 _KEPT = Text("Nothing is pruned. The retention on {storage} keeps all backups", code="guest.backup-kept")
-_BACKUP = Text("{guest} from {moment}")
+_BACKUP = Text("• {guest} from {moment}")
 _DROPS_EARLY = Text(
-    "The next prune will delete {n} older {n:backup|backups} early: {backups}", code="guest.backup-drops-early"
+    "The next prune will delete {n} older {n:backup|backups} early:\n{backups}", code="guest.backup-drops-early"
 )
 _DISPLACES = Text(
-    "Manual backups would displace more than one scheduled backup. The retention would no longer keep: {backups}",
+    "Manual backups would displace more than one scheduled backup. The retention would no longer keep:\n{backups}",
     code="guest.backup-displaces",
 )
 _MAY_DISPLACE = Text(

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
+from bot.actions.guest._freezing import STOP_FIRST, allows_fuse
 from bot.actions.guest.backup.facts import NodeBackup, guest_settings
 from bot.actions.guest.facts import Selected
 from bot.actions.guest.reads import STOPPED
@@ -49,15 +49,15 @@ def _check_stop_mode(backup: NodeBackup, guest: Selected) -> Iterator[Finding]:
     """Teams choose stop mode for guests that do not survive a freeze, or whose live copy is of no use."""
     modes = {job.id: backup.mode_of(job) for job in backup.current_jobs(guest)}
     if jobs := [id_ for id_, mode in modes.items() if mode == "stop"]:
-        yield Finding(Severity.WARNING, _STOP_MODE.format(source=_JOB.format(job=jobs[0])), _STOP_FIRST)
+        yield Finding(Severity.WARNING, _STOP_MODE.format(source=_JOB.format(job=jobs[0])), STOP_FIRST)
     elif not modes and backup.defaults.get("mode") == "stop":
-        yield Finding(Severity.WARNING, _STOP_MODE.format(source="vzdump.conf"), _STOP_FIRST)
+        yield Finding(Severity.WARNING, _STOP_MODE.format(source="vzdump.conf"), STOP_FIRST)
 
 
 def _check_running_container(backup: NodeBackup, guest: Selected, settings: Mapping[str, str]) -> Iterator[Finding]:
     """Both modes freeze it (pve-container 6.1.10, LXC/Config.pm: __snapshot_freeze; VZDump/LXC.pm: suspend_vm)."""
-    if re.search(r"(?i)(?:^|,)fuse=(?:1|on|yes|true)\b", settings.get("features", "")):
-        yield Finding(Severity.WARNING, _FUSE, _STOP_FIRST)
+    if allows_fuse(settings):
+        yield Finding(Severity.WARNING, _FUSE, STOP_FIRST)
     yield Finding(Severity.WARNING, _SUSPENDS) if backup.suspends(guest) else Finding(Severity.NOTE, _FREEZES)
 
 
@@ -79,7 +79,6 @@ _STOP_MODE = Text(
     "A running guest may be frozen instead, and its copy may be inconsistent",
     code="guest.backup-stop-mode",
 )
-_STOP_FIRST = Text("To avoid the freeze, shut the guest down first")
 _FUSE = Text("{guests} may use FUSE (fuse=1), so the backup's freeze can cause a deadlock", code="guest.backup-fuse")
 _SUSPENDS = Text(
     "The backup suspends {guests} while changed files are copied, because the storage cannot take snapshots",

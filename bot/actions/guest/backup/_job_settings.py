@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import math
 import re
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
 
 from bot.actions.guest.backup.facts import NodeBackup
 from bot.actions.guest.facts import Selected
@@ -113,25 +113,32 @@ def _lost_exclusions(backup: NodeBackup, guest: Selected, job: VzdumpJob) -> lis
     return [path for path in job.excluded_paths if path not in kept] if guest.entry.kind == LXC else []
 
 
-def describe_differences(backup: NodeBackup) -> Iterator[Finding]:
+def describe_differences(backups: Sequence[NodeBackup]) -> Iterator[Finding]:
+    nodes_by_difference: dict[tuple[str, str], list[str]] = {}
+    nodes_by_paths: dict[str, list[str]] = {}
+    for backup in backups:
+        jobs = [job for guest in backup.guests for job in _source_jobs(backup, guest)]
+        for options in (backup.defaults, *(job.options for job in jobs)):
+            if script := options.get("script"):
+                yield Finding(Severity.NOTE, _NO_HOOK.format(script=script))
+        yield from (Finding(Severity.NOTE, _HIDDEN.format(job=job.id)) for job in jobs if MASK in job.options.values())
+        for difference in _differences_by_job(backup).items():
+            nodes_by_difference.setdefault(difference, []).append(backup.node)
+        if paths := ", ".join(choose_excluded_paths(backup)):
+            nodes_by_paths.setdefault(paths, []).append(backup.node)
+    for (job_id, settings), nodes in nodes_by_difference.items():
+        yield Finding(Severity.NOTE, _DIFFERS.format(job=job_id, nodes=", ".join(nodes), settings=settings))
+    for paths, nodes in nodes_by_paths.items():
+        yield Finding(Severity.NOTE, _EXCLUDES_PATHS.format(nodes=", ".join(nodes), paths=paths))
+
+
+def _differences_by_job(backup: NodeBackup) -> dict[str, str]:
     options = choose_options(backup)
-    scripts = [backup.defaults.get("script")]
-    differences: dict[str, list[str]] = {}
+    by_job: dict[str, list[str]] = {}
     for guest in backup.guests:
         for job in _source_jobs(backup, guest):
-            scripts.append(job.options.get("script"))
-            differences.setdefault(job.id, []).extend(_find_differences(backup, guest, job, options))
-            if MASK in job.options.values():
-                yield Finding(Severity.NOTE, _HIDDEN.format(job=job.id))
-    for script in filter(None, scripts):
-        yield Finding(Severity.NOTE, _NO_HOOK.format(script=script))
-    for job_id, settings in differences.items():
-        if settings:
-            text = _DIFFERS.format(job=job_id, node=backup.node, settings=", ".join(dict.fromkeys(settings)))
-            yield Finding(Severity.NOTE, text)
-    if paths := choose_excluded_paths(backup):
-        containers = ", ".join(guest.label for guest in backup.guests if guest.entry.kind == LXC)
-        yield Finding(Severity.NOTE, _EXCLUDES_PATHS.format(guests=containers, paths=", ".join(paths)))
+            by_job.setdefault(job.id, []).extend(_find_differences(backup, guest, job, options))
+    return {id_: ", ".join(dict.fromkeys(settings)) for id_, settings in by_job.items() if settings}
 
 
 def _find_differences(backup: NodeBackup, guest: Selected, job: VzdumpJob, options: Mapping[str, str]) -> Iterator[str]:
@@ -148,8 +155,12 @@ def _find_differences(backup: NodeBackup, guest: Selected, job: VzdumpJob, optio
 
 
 _NO_HOOK = Text("The hook script {script} does not run for this backup", code="guest.backup-no-hook")
-_DIFFERS = Text("Unlike job {job}, the backup on {node} does not use: {settings}", code="guest.backup-differs-from-job")
-_EXCLUDES_PATHS = Text("Like the job, the backup of {guests} leaves out {paths}", code="guest.backup-excludes-paths")
+_DIFFERS = Text(
+    "Unlike job {job}, the backup on {nodes} does not use: {settings}", code="guest.backup-differs-from-job"
+)
+_EXCLUDES_PATHS = Text(
+    "Like the job, the container backups on {nodes} leave out {paths}", code="guest.backup-excludes-paths"
+)
 _HIDDEN = Text(
     "Not checked: the mode, retention and limits of job {job}, which the read-only login hides",
     code="guest.backup-job-hidden",

@@ -22,7 +22,12 @@ def check(args: Args, facts: Facts) -> list[Finding]:
     backups = plan_backups(args, facts)
     findings = [finding for backup in backups for finding in _check_obstacles(backup)]
     if not findings:
-        findings = [*check_effects(backups), *check_space(backups), *check_retention(backups)]
+        findings = [
+            *check_effects(backups),
+            *check_space(backups),
+            *describe_differences(backups),
+            *check_retention(backups),
+        ]
         findings += (finding for backup in backups for finding in _check_task(backup))
     return [*{finding.text.render("en"): finding for finding in findings}.values()]
 
@@ -65,7 +70,6 @@ def _check_task(backup: NodeBackup) -> Iterator[Finding]:
         why = backup.facts.archives.errors.get(backup.node, "")
         yield Finding(Severity.WARNING, _NOT_LISTED.format(storage=backup.storage_id, why=why))
     yield from _check_schedule(backup)
-    yield from describe_differences(backup)
 
 
 def _check_schedule(backup: NodeBackup) -> Iterator[Finding]:

@@ -7,6 +7,7 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
+from bot.actions.guest._freezing import STOP_FIRST, allows_fuse
 from bot.actions.guest.snapshots.facts import GuestWithSnapshots
 from bot.cluster.health.changes import Dependencies, check_dependencies
 from bot.cluster.health.nodes.node_health import LOW_PERCENT
@@ -24,7 +25,6 @@ from bot.core.i18n import Text
 from bot.core.names import NodeName
 
 _DEVICE_STATE_BYTES = 500 << 20
-_FUSE_ON = re.compile(r"(?:^|,)fuse=(?:1|on|yes|true)\b", re.IGNORECASE)
 _AGENT_ON = re.compile(r"(?:^|,)(?:enabled=)?(?:1|on|yes|true)\b", re.IGNORECASE)
 _FREEZE_OFF = re.compile(r"(?:freeze-fs(?:-on-backup)?|guest-fsfreeze)=(?:0|off|no|false)\b", re.IGNORECASE)
 _OBEYS_FREEZE_OPTION = (
@@ -52,8 +52,8 @@ def check_freeze_risks(subject: GuestWithSnapshots, *, saves_ram: bool) -> Itera
     options = subject.listed.current.options
     if saves_ram or not subject.runs:
         return
-    if _FUSE_ON.search(options.get("features", "")):  # pve-container 6.1.10, LXC/Config.pm: $features_desc
-        yield Finding(Severity.WARNING, _FUSE.format(guest=guest.label), _STOP_FIRST)
+    if allows_fuse(options):
+        yield Finding(Severity.WARNING, _FUSE.format(guest=guest.label), STOP_FIRST)
     agent = options.get("agent", "")
     if not _AGENT_ON.search(agent):
         return
@@ -61,7 +61,7 @@ def check_freeze_risks(subject: GuestWithSnapshots, *, saves_ram: bool) -> Itera
     if not _FREEZE_OFF.search(agent):
         yield Finding(Severity.NOTE, _AGENT_FREEZES.format(guest=guest.label))
     elif packages is None or packages.server < _OBEYS_FREEZE_OPTION:
-        yield Finding(Severity.WARNING, _IGNORES_OPTION.format(guest=guest.label), _STOP_FIRST)
+        yield Finding(Severity.WARNING, _IGNORES_OPTION.format(guest=guest.label), STOP_FIRST)
 
 
 def check_space(subject: GuestWithSnapshots, *, saves_ram: bool) -> Iterator[Finding]:
@@ -182,7 +182,6 @@ _IGNORES_OPTION = Text(
     "A freeze that hangs can block the VM for an hour",
     code="guest.snapshot-ignores-freeze-option",
 )
-_STOP_FIRST = Text("To avoid the freeze, shut the guest down first")
 _SAVES_RAM = Text(
     "{guest} runs slower while its RAM is saved, and pauses at the end. A busy VM can pause for minutes",
     code="guest.snapshot-ram",
