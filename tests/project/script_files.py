@@ -34,6 +34,7 @@ PINS = (
     Pin("actions/guest/backup/follow.sh", "scripts:FOLLOW", "21e04833315a"),
     Pin("actions/guest/backup/start.sh", "scripts:START", "7e9be382a5a2"),
     Pin("actions/guest/state_0_9.sh", "scripts:QUICK_STATE_0_9", "98b157284042"),
+    Pin("actions/guest/backup/summary.pl", "scripts:_SUMMARY", "8833292cb9f2"),
     Pin("actions/logs/journal.pl", "journal:Journal.COMMAND", "60b76abbe847"),
     Pin("actions/pmxcfs/backup.sh", "script:_SCRIPT", "8329e28f51eb"),
     Pin("actions/remove/delnode_and_lower_votes.sh", "quorum:_SCRIPT", "0ef2141ba6b2"),

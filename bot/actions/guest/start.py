@@ -31,7 +31,7 @@ from bot.cluster.placement.messages import format_gib
 from bot.cluster.pve.guest_selector import GuestList
 from bot.cluster.pve.power_failures import explain_failures, failed_tasks, quote_failure
 from bot.cluster.pve.task_history import TaskHistory, TaskLogs
-from bot.cluster.pve.task_operations import START
+from bot.cluster.pve.task_operations import BY_TYPE, HA_REQUESTS, SHUTDOWN, START
 from bot.core import overrides
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, PerNode, Report, Severity, Step, Subcommand, blocker
 from bot.core.bmc import BmcState
@@ -118,7 +118,7 @@ def check_no_copy(guest: Selected) -> Iterator[Finding]:
 def _describe(guest: Selected) -> Iterator[Finding]:
     facts, values = guest.facts, {"guest": guest.label, "node": guest.node}
     yield from _copies.check_unread_nodes(guest, facts.power_states if isinstance(facts, _StartFacts) else NOT_QUERIED)
-    yield from warn_of_half_rollback(guest.views, guest.id)
+    yield from [*warn_of_half_rollback(guest.views, guest.id)] or _warn_of_failed_rollback(guest)
     if guest.is_ha:
         yield Finding(Severity.NOTE, BY_HA.format(guest=guest.label))
     yield from checks.warn_of_rearming(guest, will_run=True)
@@ -136,6 +136,23 @@ def _describe(guest: Selected) -> Iterator[Finding]:
         yield Finding(
             Severity.WARNING, LOW_MEMORY.format(**values, free=format_gib(free), most=format_gib(placed.memory))
         )
+
+
+def _warn_of_failed_rollback(guest: Selected) -> Iterator[Finding]:
+    """Warn unless the guest has been running since, as it does after a rollback that failed before it began."""
+    rollback = checks.find_failed_rollback(guest)
+    if rollback is None:
+        return
+    for task in tasks_of(guest.facts.health).history.by_node[guest.node].tasks:
+        is_later = task.vmid == guest.id and task.started_s > rollback.started_s
+        if (
+            is_later
+            and BY_TYPE.get(task.type) in {START, SHUTDOWN}
+            and task.type not in HA_REQUESTS
+            and not task.has_failed
+        ):
+            return
+    yield Finding(Severity.WARNING, _AFTER_FAILED_ROLLBACK.format(guest=guest.label))
 
 
 def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
@@ -186,6 +203,10 @@ ARMS_WATCHDOG = Text(
 IN_MAINTENANCE = Text("{node} is in maintenance, so {guest} may soon be stopped again", code="guest.in-maintenance")
 HA_LEAVES = Text("{node} is in maintenance, so HA may move {guest} to another node", code="guest.ha-leaves-node")
 LOW_MEMORY = Text("{node} has {free} of memory free, and {guest} may use up to {most}", code="guest.low-memory")
+_AFTER_FAILED_ROLLBACK = Text(
+    "The last rollback of {guest} failed. If it stopped halfway, repeat it before you start the guest",
+    code="guest.start-after-failed-rollback",
+)
 _MEMORY_UNREAD = Text("Not checked: whether {node} has enough free memory for {guest}", code="guest.memory-not-checked")
 
 SUBCOMMAND = Subcommand(

@@ -162,12 +162,16 @@ def test_a_full_ceph_pool_rules_out_a_rollback_but_not_a_deletion(node, monkeypa
     assert day.plan(DELETE)
 
 
-@pytest.mark.parametrize(("statuses", "warns"), [(["rbd error"], True), (["rbd error", "OK"], False)])
-def test_a_deletion_warns_after_a_failed_rollback(monkeypatch, statuses, warns):
-    def rollbacks(host, flag):
-        for at_s, status in enumerate(statuses if host.node == "pve01" else (), int(host.clock) - 600):
-            yield f"{tasks._upid('pve01', 5000, at_s, 'qmrollback', '100')}{flag} {at_s:08X} {status}\n"
+@pytest.mark.parametrize(
+    ("later", "warned"), [("vncproxy", {"delsnapshot", "start"}), ("qmstart", {"delsnapshot"}), ("qmrollback", set())]
+)
+def test_a_failed_rollback_outlasts_its_lock(monkeypatch, later, warned):
+    def history(host, flag):
+        ended = [("qmrollback", "rbd error"), (later, "OK")] if host.node == "pve01" else []
+        for at_s, (type_, status) in enumerate(ended, int(host.clock) - 600):
+            yield f"{tasks._upid('pve01', 5000, at_s, type_, '101')}{flag} {at_s:08X} {status}\n"
 
-    monkeypatch.setattr(tasks, "_starts", rollbacks)
-    plan = cluster("guest snapshot web first").plan(DELETE)
-    assert ("guest.delsnapshot-after-failed-rollback" in findings(plan)) is warns
+    monkeypatch.setattr(tasks, "_starts", history)
+    day = cluster("guest snapshot cold first")
+    codes = {*findings(day.plan("guest delsnapshot cold first")), *findings(day.plan("guest start cold"))}
+    assert {code for code in codes if "rollback" in code} == {f"guest.{name}-after-failed-rollback" for name in warned}

@@ -21,7 +21,6 @@ from bot.actions.guest.snapshots.facts import (
     warn_of_copies,
     with_dataset_reads,
 )
-from bot.cluster.health.failed_tasks import tasks_of
 from bot.cluster.pve.guest_snapshots import Snapshot
 from bot.cluster.pve.snapshot_support import REPLICATION_PREFIX, SnapshotMethod, local_dataset
 from bot.core.action import Finding, Report, Severity, Step, Subcommand, blocker
@@ -69,22 +68,13 @@ def _check_replication(subject: GuestWithSnapshots, snapshot: Snapshot) -> Itera
 def _describe(subject: GuestWithSnapshots, snapshot: Snapshot) -> Iterator[Finding]:
     label = subject.guest.label
     yield Finding(Severity.WARNING, _LOST.format(guest=label, time=subject.describe_time(snapshot)))
-    if _has_failed_rollback(subject):
+    if checks.find_failed_rollback(subject.guest):
         yield Finding(Severity.WARNING, _AFTER_FAILED_ROLLBACK.format(guest=label))
     yield from subject.quote_description(snapshot)
     if subject.runs and (volumes := subject.volumes_with(SnapshotMethod.INTERNAL_QCOW2, snapshot)):
         yield Finding(Severity.WARNING, _BLOCKS.format(guest=label, volumes=", ".join(volumes)))
     if volumes := subject.volumes_with(SnapshotMethod.VOLUME_CHAIN, snapshot):
         yield Finding(Severity.NOTE, _MERGES.format(volumes=", ".join(volumes)))
-
-
-def _has_failed_rollback(subject: GuestWithSnapshots) -> bool:
-    """Ask the task history, because someone may have cleared the lock."""
-    tasks = tasks_of(subject.facts.health).on([subject.guest.node])
-    for failure in tasks.failures:
-        if (failure.vmid, failure.operation) == (subject.guest.id, "rollback"):
-            return not tasks.is_resolved(failure)
-    return False
 
 
 def _plan(args: SnapshotArgs, facts: Facts) -> tuple[Step, ...]:
