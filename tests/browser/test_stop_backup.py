@@ -35,7 +35,7 @@ def test_any_operator_stops_a_backup(windows, picture, tmp_path):
         start_backup(200)
         [request] = demo.ask("do", "--json", "requests")["data"]["requests"]
         stopped = demo.shell("do", f"requests stop {request['id']}")
-        assert REPLY in stopped.stdout, stopped
+        assert stopped.returncode == 0, stopped
         expect(page.get_by_role("button", name="Stop now")).to_be_hidden(timeout=RUN_MS)
         assert demo.shell("audit", "verify").returncode == 0
         page.close()

@@ -120,6 +120,7 @@ def test_only_a_steps_temporary_states_count(command, states):
     [
         f"{BY_HAND} ignored; type {FORCE}; approve; run 0 half-step; reconnect; resolve",
         f"type {FORCE}; approve; run 0 lose-result; reconnect; resolve",
+        f"hang 202; type guest shutdown 202; {RUN}; {BY_HAND} ignored",
         f"type {ROLLBACK}; {RUN}; {BY_HAND} stopped",
         f"type {FORCE}; approve; run 0 half-step; type ha; {BY_HAND} started; type ha; {BY_HAND} ignored; resolve",
     ],

@@ -6,12 +6,13 @@ from dataclasses import dataclass
 
 from bot.approvals.request import Request, State
 from bot.cluster.conf.model import CorosyncConf
+from bot.cluster.measures import NO_MEASURES
 from bot.cluster.pve.members import Members
 from bot.cluster.quorum.quorumtool import Quorum
 from bot.commands.processor import CommandProcessor
 from bot.core.action import PerNode
 from bot.core.names import ClusterName
-from bot.services._ha_states_from_runs import HA_ACTIONS
+from bot.services._ha_states_from_runs import apply_ha_steps
 
 
 @dataclass(frozen=True)
@@ -24,8 +25,8 @@ class _Membership:
 
 
 def observe_ha_states(processor: CommandProcessor, request: Request) -> None:
-    if request.state is not State.FAILED or request.plan.action not in HA_ACTIONS:
+    if request.state is not State.FAILED or not apply_ha_steps(NO_MEASURES, request, {}).ha_states:
         return
     cluster = processor.clusters.get(ClusterName(request.cluster))
-    if cluster and cluster.load_measures and cluster.load_measures().measures.ha_states:
+    if cluster:
         cluster.background_collector().gather(_Membership)

@@ -38,6 +38,7 @@ from bot.core.time_windows import is_within
 from bot.core.units import SECOND_US
 from bot.services.approval_service import LookupFactory, UserDirectory
 from bot.services.execution._snapshot_logs import with_snapshot_logs
+from bot.services.execution._restored_ha_states import observe_ha_states
 from bot.services.execution._task_follower import TaskFollower
 from bot.services.execution._unprotected_disks import report_unprotected, with_disk_warning
 from bot.services.execution.authorization import approval_error
@@ -160,7 +161,9 @@ class Runner:
 
     def _follow_up(self, request: Request) -> None:
         with suppress(UserError, CorruptRequestError):  # the run has ended, so it must not be retried
-            self._warn_of_disks(self.requests.get(request.id) or request)
+            ended = self.requests.get(request.id) or request
+            self._warn_of_disks(ended)
+            observe_ha_states(self.workflow, ended)
         recheck_pending(self.requests, self.workflow, request.cluster, self.sleep, on_stale=self._warn_of_disks)
 
     def _warn_of_disks(self, request: Request) -> None:
