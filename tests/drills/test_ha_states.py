@@ -66,6 +66,7 @@ def fail_rollback():
 def test_the_alerts_button_restores_the_state(cluster, line, answer, button):
     drill = interrupt(line, cluster)
     assert offers(drill) == [f"requests {drill.request_id}"]
+    drill.play("watch")
     drill.deployment.act(answer, drill.request_id)
     drill.play("watch")
     assert button in drill.fresh
@@ -154,7 +155,7 @@ def test_a_failed_rollback_leads_to_the_start_only_after_it_was_repeated():
     assert {START, "guest start 202"}.isdisjoint(drill.buttons)
 
     set_lock(drill, "")
-    assert offers(drill) == [ROLLBACK]
+    assert ROLLBACK in go_on(drill, "watch").fresh
     for line in (START, "guest start 202"):
         drill.play(f"type {line}")
         assert "guest.half-rolled-back" in {finding.code for finding in drill.request.plan.findings}

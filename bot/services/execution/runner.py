@@ -37,8 +37,8 @@ from bot.core.plan import Plan
 from bot.core.time_windows import is_within
 from bot.core.units import SECOND_US
 from bot.services.approval_service import LookupFactory, UserDirectory
-from bot.services.execution._snapshot_logs import with_snapshot_logs
 from bot.services.execution._restored_ha_states import observe_ha_states
+from bot.services.execution._snapshot_logs import with_snapshot_logs
 from bot.services.execution._task_follower import TaskFollower
 from bot.services.execution._unprotected_disks import report_unprotected, with_disk_warning
 from bot.services.execution.authorization import approval_error

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
+from bot.cluster.health.ha.unrestored import NOT_RESTORED
 from bot.cluster.health.host.previous_boot import UNCLEAN_RESTART
 from bot.cluster.health.nodes.shutdown import SHUTDOWN
 from bot.cluster.health.open_measures import RECOVERY
@@ -126,6 +127,9 @@ def _follow_repair(line: IncidentEntry, current: HealthSnapshot) -> IncidentEntr
     if line.over_us is not None:
         return line
     latest = next((other for other in current.troubles if topic_of(other) == topic_of(issue)), None)
+    if issue.code == NOT_RESTORED.code:  # its next step depends on the request, and on the guest's lock and status
+        shown = latest or replace(issue, command="")
+        return replace(line, trouble=replace(issue, text=shown.text, fix=shown.fix, command=shown.command))
     if latest is None and issue.command.startswith(_REPAIRS) and not _seems_over(issue, current):
         return replace(line, trouble=replace(issue, command=""))
     if latest and latest.command.startswith(_REPAIRS) and not issue.command:
