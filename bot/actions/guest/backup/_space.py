@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from pathlib import PurePosixPath
 
 from bot.actions.guest.backup._job_settings import effective_option, fleecing_storage, includes_excluded_paths
 from bot.actions.guest.backup.facts import NodeBackup
@@ -86,7 +85,7 @@ def _copy_size(backup: NodeBackup) -> int:
 def _find_mount(backup: NodeBackup, path: str) -> Mount | None:
     listing = backup.facts.mounts.by_node.get(backup.node)
     mounts = reversed(listing.mounts if listing else ())  # a later mount covers an earlier one
-    above = [mount for mount in mounts if PurePosixPath(path).is_relative_to(mount.target)]
+    above = [mount for mount in mounts if path and f"{path}/".startswith(mount.target.rstrip("/") + "/")]
     return max(above, key=lambda mount: len(mount.target), default=None)
 
 
