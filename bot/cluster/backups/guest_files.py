@@ -9,14 +9,13 @@ from typing import ClassVar, Self
 
 from bot.cluster.backups.jobs import CRON_FILE, JOBS_FILE, USERS_FILE
 from bot.cluster.pve.guest_config import NODES_DIR
-from bot.cluster.pve.guest_needs import require_grep_output
+from bot.cluster.pve.guest_needs import is_excluded_from_backups, require_grep_output
 from bot.core.action import CommandResult, ParseError
 
 _FILE = rf"{NODES_DIR}/[^/]+/(?:qemu-server|lxc)/(\d{{1,9}})\.conf"
 _PATTERN = r"^(\[|meta:|mp[0-9]+:|(ide|sata|scsi|virtio)[0-9]+:.*backup=)"
 _LINE = re.compile(rf"{_FILE}:([^:]*):? *(.*)")
 _TIME = re.compile(r"(\d{1,12})(?:\.\d+)? (/.*)")
-_INCLUDED = re.compile(r"(?:^|,)backup=(?:1|on|yes|true)(?:,|$)")
 
 
 @dataclass(frozen=True)
@@ -50,16 +49,9 @@ class BackupOptions:
                 past_first_section.add(vmid)
             elif key == "meta" and (ctime := re.search(r"ctime=(\d{1,12})", value)):
                 created[vmid] = int(ctime[1])
-            elif _is_excluded(key, value):
+            elif is_excluded_from_backups(key, value):
                 excluded[vmid] = (*excluded.get(vmid, ()), key)
         return cls(excluded, created)
-
-
-def _is_excluded(key: str, value: str) -> bool:
-    """Follow get_backup_volumes in qemu-server's QemuConfig.pm and pve-container's LXC/Config.pm."""
-    is_bind_mount = key.startswith("mp") and re.search(r"^/|(?:^|,)volume=/", value) is not None
-    is_irrelevant = "media=cdrom" in value or not (key.startswith("mp") or "backup=" in value)
-    return not is_irrelevant and (is_bind_mount or not _INCLUDED.search(value))
 
 
 @dataclass(frozen=True)

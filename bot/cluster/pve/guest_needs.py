@@ -302,6 +302,15 @@ def _disk(key: str, value: str, *, is_attached: bool) -> Disk:
     )
 
 
+def is_excluded_from_backups(key: str, value: str) -> bool:
+    """Follow get_backup_volumes in qemu-server's QemuConfig.pm and pve-container's LXC/Config.pm."""
+    disk = _disk(key, value, is_attached=True)
+    backup = _options(value).get("backup")
+    if key.startswith("mp"):
+        return not disk.storage or backup not in _TRUE
+    return backup is not None and backup not in _TRUE and not (disk.is_cdrom or disk.is_cloudinit)
+
+
 def _local_paths(entries: Iterable[tuple[str, str]]) -> tuple[str, ...]:
     """Name the disks and mount points that are host paths and not marked as shared."""
     paths = ((key, value) for key, value in entries if "/" in value and _VOLUME_KEY.fullmatch(key))
