@@ -11,7 +11,6 @@ guest locked. Each plugin's volume_snapshot_rollback (pve-storage 9.1.7) fails i
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator
-from pathlib import PurePosixPath
 from shlex import join, quote
 
 from bot.actions.guest.snapshots.facts import GuestWithSnapshots
@@ -80,11 +79,11 @@ def _describe_repair(subject: GuestWithSnapshots, name: str, missing: list[Volum
 def _recreation_command(subject: GuestWithSnapshots, fault: VolumeFault) -> str:
     """Return what the failed rollback had left to do for the disk, or "". It fails if the disk exists by then."""
     storage = _storage_of(subject, fault)
-    place = PurePosixPath(fault.place)
+    parent, _, name = fault.place.rpartition("/")
     if storage.type == "lvmthin":
-        return join(("lvcreate", "-kn", "-n", place.name, "-s", f"{place.parent}/snap_{place.name}_{fault.section}"))
-    if storage.has_snapshot_chains and place.is_absolute():
-        create = ("qemu-img", "create", "-f", "qcow2", "-F", "qcow2", "-b", f"snap-{fault.section}-{place.name}")
+        return join(("lvcreate", "-kn", "-n", name, "-s", f"{parent}/snap_{name}_{fault.section}"))
+    if storage.has_snapshot_chains and parent.startswith("/"):
+        create = ("qemu-img", "create", "-f", "qcow2", "-F", "qcow2", "-b", f"snap-{fault.section}-{name}")
         return f"test ! -e {quote(fault.place)} && {join((*create, fault.place))}"
     return ""
 

@@ -353,7 +353,9 @@ def _describe_ha_leftovers(rollback: _Rollback) -> Iterator[Finding]:
         yield from (replace(error, level=Severity.WARNING, blocks=False) for error in checks.check_ha(guest))
     elif guest.facts.approved.get("told") == "started" and rollback.requested_state == "stopped":
         left_stopped = Finding(Severity.WARNING, _LEFT_STOPPED.format(guest=guest.label))
-        yield left_stopped if guest.entry.lock else checks.offer(left_stopped, guest.command("start"))
+        # HA removes the lock when it recovers the guest on another node.
+        may_be_half_done = guest.entry.lock or guest.node != guest.facts.approved.get("guest_node")
+        yield left_stopped if may_be_half_done else checks.offer(left_stopped, guest.command("start"))
 
 
 _SUMMARY = Text("Roll back {guest} on {node} to snapshot {name}")
