@@ -7,9 +7,12 @@ import pytest
 
 from bot.actions.guest import scripts
 from bot.demo.cluster.model.state import Power
+from tests.actions.guest import test_ha_effects as effects
 from tests.actions.guest.refusal_cases import HA_STOPPED, REFUSALS, STOPS, TESTED_SEPARATELY, Case, in_maintenance
 from tests.actions.guest.test_commands import HA, ONE_OFF, PLAIN, ask, locked
 from tests.actions.patch_day.harness import PatchDay
+from tests.cluster.health.host import test_file_systems as file_systems
+from tests.field import test_failed_tasks as failed_tasks
 
 pytestmark = pytest.mark.integration
 
@@ -88,3 +91,37 @@ def test_a_lock_is_kept_if_a_backup_has_started_since_the_request():
     day = PatchDay(state)
     assert not day.run_step(replace(step, guard=guard))
     assert "running backups: UPID:vzdump:100" in day.output
+
+
+@pytest.mark.parametrize("line", ["shutdown 202", "shutdown 202 --force"])
+def test_a_stop_warns_of_containers_that_the_load_balancer_may_restart(line):
+    guests = {"ct:201": effects.started("pve01"), "vm:202": effects.started("pve02")}
+    plan = effects.plan(f"guest {line}", effects.cluster(guests, crs=effects.BALANCER))
+    assert effects.BALANCED_CONTAINERS in effects.texts(plan)
+
+
+def test_a_reset_that_cancels_a_stop_by_ha_names_what_ha_restarts():
+    guests = effects.CONFLICT["guests"]
+    stopping = guests["vm:202"] | {"runs": True}
+    plan = effects.plan("guest reboot 202 --force", effects.CONFLICT | {"guests": guests | {"vm:202": stopping}})
+    assert effects.RESTARTS in effects.texts(plan)
+
+
+def test_a_refused_reboot_offers_no_start_that_ha_would_refuse():
+    result = ask("guest reboot 101", HA_STOPPED, ("manager_status", '"stopped"', '"error"'))
+    assert result.finding("guest.not-running").command == "ha status"
+
+
+def test_a_full_log_file_system_refuses_a_shutdown():
+    result = file_systems.plan("guest shutdown 200", "log-full", "pve02")
+    assert result.finding("node.cannot-release-guests").blocks
+
+
+def test_a_reboot_quotes_a_repeated_failure_of_its_guest(tmp_path):
+    site = failed_tasks.TaskSite(tmp_path)
+    site.fail_twice("qmclone:560", failed_tasks.NAS_ERROR)
+    assert failed_tasks.quotes(site, "guest reboot 560")
+
+
+def test_a_migration_states_the_capacity_of_its_target():
+    assert "evacuate.target-capacity" in ask("guest migrate 100").codes
