@@ -6,6 +6,8 @@ from pathlib import Path
 import pytest
 
 from bot.actions.guest import scripts
+from bot.actions.guest.reads import GuestState
+from bot.cluster.pve.guest_index import GuestEntry
 from bot.demo.cluster.model.state import Power
 from tests.actions.guest import test_ha_effects as effects
 from tests.actions.guest.refusal_cases import HA_STOPPED, REFUSALS, STOPS, TESTED_SEPARATELY, Case, in_maintenance
@@ -119,6 +121,8 @@ def test_a_full_log_file_system_refuses_a_shutdown():
 
 def test_a_reboot_quotes_a_repeated_failure_of_its_guest(tmp_path):
     site = failed_tasks.TaskSite(tmp_path)
+    read = " ".join(GuestState.argv(GuestEntry(560, "qemu", "pve03")))
+    site.others.states["pve03"]["commands"][read] = [0, "status: running\n", ""]
     site.fail_twice("qmclone:560", failed_tasks.NAS_ERROR)
     assert failed_tasks.quotes(site, "guest reboot 560")
 

@@ -48,6 +48,8 @@ def _list_snapshots(host: HostContext, vmid: int) -> ProcessOutput:
 
 
 def _test_volumes(host: HostContext, vmid: int, snapshot: str) -> ProcessOutput:
+    if vmid not in host.now.layout.all_guests:
+        return ProcessOutput("end\n")
     volume = host.now.layout.guest(vmid).volume
     states = ["missing"] if volume in host.now.missing_volumes else []
     if _is_on_full_pool(host.now, host.node, vmid):
