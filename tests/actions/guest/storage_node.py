@@ -30,7 +30,7 @@ GIB = 1 << 30
 
 
 def lvs(*volumes, flags="twi-aotz--", data=40, metadata=2, metadata_size=GIB, free=0):
-    """Return a stand-in for `lvs`. Without volumes, it lists the disk and its snapshot."""
+    """Return a stand-in for `lvs` of LVM 2.03.31. Without volumes, it lists the disk and its snapshot."""
     rows = [f"data:{flags}:{64 * GIB}:{free}:{data:.2f}:{metadata:.2f}:{metadata_size}::"]
     rows += [f"{name}:Vwi---tz--:{32 * GIB}:{free}:::::" for name in volumes or (DISK, COPY)]
     return {"lvs": f"printf '  %s\\n' {' '.join(rows)}"}

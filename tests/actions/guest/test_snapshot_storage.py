@@ -20,6 +20,7 @@ from tests.actions.guest.test_snapshots import cluster, edit_answers, findings, 
 from tests.actions.patch_day.harness import NODES, rendered
 from tests.cluster.health.ceph.test_reports import STATUS, recorded
 
+CREATE_IMAGE = "qemu-img create -f qcow2 -F qcow2 -b"
 RECREATE = f"`lvcreate -kn -n {DISK} -s pve/{COPY}`"
 
 
@@ -122,6 +123,26 @@ def test_after_a_lost_disk_only_the_repair_is_offered(in_ha):
 
     day.change(missing_volumes=frozenset())
     assert day.run(ROLLBACK).level is Severity.GOOD
+
+
+@pytest.mark.parametrize(
+    ("setup", "repair"),
+    [
+        (
+            replace(cases.CHAIN, files=cases.CHAIN.files[1:]),
+            f"test ! -e {cases.CHAIN.files[0]} && {CREATE_IMAGE} snap-first-{DISK}.qcow2 {cases.CHAIN.files[0]}",
+        ),
+        (
+            replace(cases.SAN, programs=lvs(f"{COPY}.qcow2")),
+            (
+                f"pvesm alloc san 100 {DISK}.qcow2 33554432 --format qcow2 && lvchange -ay san/{DISK}.qcow2 "
+                f"san/{COPY}.qcow2 && {CREATE_IMAGE} {COPY}.qcow2 /dev/san/{DISK}.qcow2"
+            ),
+        ),
+    ],
+)
+def test_a_volume_chain_gets_the_repair_that_worked_on_pve_storage_9_1(node, setup, repair):
+    assert f"`{repair}`" in node(setup).findings(ROLLBACK)["guest.volume-missing"].fix.render("en")
 
 
 def test_no_disk_is_recreated_from_a_snapshot_that_is_gone_too(node):

@@ -82,10 +82,18 @@ def _recreation_command(subject: GuestWithSnapshots, fault: VolumeFault) -> str:
     parent, _, name = fault.place.rpartition("/")
     if storage.type == "lvmthin":
         return join(("lvcreate", "-kn", "-n", name, "-s", f"{parent}/snap_{name}_{fault.section}"))
-    if storage.has_snapshot_chains and parent.startswith("/"):
-        create = ("qemu-img", "create", "-f", "qcow2", "-F", "qcow2", "-b", f"snap-{fault.section}-{name}")
-        return f"test ! -e {quote(fault.place)} && {join((*create, fault.place))}"
-    return ""
+    if not storage.has_snapshot_chains:
+        return ""
+    create = ("qemu-img", "create", "-f", "qcow2", "-F", "qcow2", "-b")
+    if storage.type != "lvm":
+        return f"test ! -e {quote(fault.place)} && {join((*create, f'snap-{fault.section}-{name}', fault.place))}"
+    copy = f"snap_{name.removesuffix('.qcow2')}_{fault.section}.qcow2"
+    sizes = {disk.volume: disk.size for disk in subject.find(fault.section).settings.disks}
+    size_kib = sizes.get(fault.volume, 0) >> 10
+    # Unlike lvcreate, pvesm takes the cluster's lock on a shared volume group.
+    allocate = ("pvesm", "alloc", fault.storage, str(subject.guest.id), name, str(size_kib), "--format", "qcow2")
+    activate = ("lvchange", "-ay", fault.place, f"{parent}/{copy}")
+    return " && ".join(map(join, (allocate, activate, (*create, copy, f"/dev/{fault.place}")))) if size_kib else ""
 
 
 def check_snapshot(subject: GuestWithSnapshots) -> Iterator[Finding]:
