@@ -63,7 +63,7 @@ def check_start(model: ClusterModel, guest: Guest, label: str) -> Iterator[Findi
 
 
 def refuse_start(label: str, why: Text, fix: Text | None = None) -> Finding:
-    return Finding(Severity.BAD, _CANNOT_START.format(guest=label, why=why), fix, blocks=True)
+    return Finding(Severity.BAD, CANNOT_START.format(guest=label, why=why), fix, blocks=True)
 
 
 def doubt_start(label: str, why: Text) -> Finding:
@@ -102,7 +102,7 @@ def _fix_for(obstacle: Text) -> Text:
 _NO_KVM = Text("{target}: no hardware virtualization (KVM), because {why}")
 _ON_NODE = Text("{target}: {paths}")
 _UNLESS_HOOK = Text("{target}: {paths}, unless the guest's hook script provides that")
-_CANNOT_START = Text("{guest} cannot start. {why}", code="guest.cannot-start")
+CANNOT_START = Text("{guest} cannot start. {why}", code="guest.cannot-start")
 _MAY_NOT_START = Text("{guest} may lack what it needs to start. {why}", code="guest.start-in-doubt")
 _MAY_ARRIVE = Text("{guest} may be moved to a node that cannot run it. {why}", code="placement.cannot-run")
 NOT_CHECKED = Text(

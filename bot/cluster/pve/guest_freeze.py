@@ -50,12 +50,12 @@ _THAW_ERROR = re.compile(
     r"|command failed: |(?:failed to|short) [a-z ]+ command socket"
 )
 _MOUNT_POINT = re.compile(r"fsthaw '(/proc/\d+/root/.*)' failed")
-# The VM is off, its agent never freezes, or the mount point was not frozen.
-_NOTHING_TO_THAW = re.compile(r"VM \d+ not running|has been disabled|has not been found|^fsthaw .* Invalid argument$")
+# The VM is off, or the mount point was not frozen.
+_NOTHING_TO_THAW = re.compile(r"VM \d+ not running|^fsthaw .* Invalid argument$")
 # Windows has thawed by itself, before the copy was made (QEMU, qga/vss-win32/requester.cpp).
 _THAWED_EARLY = "fsfreeze is limited up to"
 _SAVES_RAM = "saving VM state and RAM"
-_HOOK_FAILED = "fsfreeze hook"
+_AGENT_REFUSALS = ("fsfreeze hook", "has been disabled", "has not been found")
 
 
 @dataclass(frozen=True)
@@ -88,7 +88,7 @@ class FreezeLog:
             elif _THAWED_EARLY in message:
                 freeze_error = freeze_error or message
             elif is_refused_thaw or _THAW_ERROR.match(message) or _ALREADY_FROZEN.match(message):
-                was_never_frozen = _HOOK_FAILED in freeze_error and _HOOK_FAILED in message
+                was_never_frozen = any(words in freeze_error and words in message for words in _AGENT_REFUSALS)
                 if not (was_never_frozen or _NOTHING_TO_THAW.search(message)):
                     thaw_errors.append(message)
             elif _FREEZE_ERROR.match(message):

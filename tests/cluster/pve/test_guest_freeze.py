@@ -35,7 +35,14 @@ CASES = {
     "status unread": (f"unable to check guest fs freeze status - {timeout('fsfreeze-status')}", []),
     "freeze hung": ("querying status after freezing guest fs failed - timeout after 60 minutes", [FREEZE]),
     "thaw refused": (f"{THAWING}ERROR: Agent error: failed to open mtab file", [THAW]),
-    "thaw blocked": (f"{THAWING}ERROR: Agent error: Command guest-fsfreeze-thaw has been disabled", []),
+    "thaw blocked": (f"{THAWING}ERROR: Agent error: Command guest-fsfreeze-thaw has been disabled", [THAW]),
+    "both blocked": (
+        (
+            "ERROR: unable to freeze guest fs - Command guest-fsfreeze-freeze has been disabled\n"
+            f"{THAWING}ERROR: Agent error: Command guest-fsfreeze-thaw has been disabled"
+        ),
+        [FREEZE],
+    ),
     "both hooks": (f"ERROR: unable to freeze guest fs - {HOOK}\n{THAWING}ERROR: Agent error: {HOOK}", [FREEZE]),
     "windows": (f"{THAWING}ERROR: Agent error: couldn't hold writes: fsfreeze is limited up to 10 seconds", [FREEZE]),
     "other error": (f"{THAWING}ERROR: VM 100 qmp command 'backup' failed - got timeout", []),

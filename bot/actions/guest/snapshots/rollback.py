@@ -29,6 +29,7 @@ from bot.cluster.operations.rollback import ROLLBACK_COMMAND, ROLLBACK_NAME, rol
 from bot.cluster.operations.sync_job import sync_job_step
 from bot.cluster.placement.checks import check_balancer
 from bot.cluster.placement.ha_moves import check_ha_moves
+from bot.cluster.placement.start_needs import CANNOT_START
 from bot.cluster.placement.start_volumes import format_commands
 from bot.cluster.pve import protected
 from bot.cluster.pve.guest_snapshots import Snapshot
@@ -376,7 +377,7 @@ _HALF_DONE = Text(
 )
 _LOST_DISK = Text("The rollback of {guest} to {name} failed after Proxmox VE had deleted a disk")
 _NEEDS_REPAIR = Text("{guest} is rolled back to {name}, and stays stopped because it cannot start yet")
-_CANNOT_START = Text("{guest} cannot start with the settings of snapshot {name}. {why}").with_code("guest.cannot-start")
+_CANNOT_START = Text("{guest} cannot start with the settings of snapshot {name}. {why}").with_code(CANNOT_START.code)
 _REPAIR = Text("After the rollback, run on {node}: {commands}. Then start the guest", code="guest.rollback-repair")
 _NO_UNDO = Text("A rollback cannot be undone")
 _INCOMPLETE = Text(
