@@ -122,10 +122,19 @@ def stale_reason(approved: Plan, now: Plan) -> Text | None:
 def _describe_new_loss(approved: Plan, now: Plan) -> Text | None:
     """Return why a backup must not run, if it now costs older backups of which its card said nothing."""
     shown = {finding.code for finding in approved.findings}
-    if "guest.backup-needs-second-person" in shown:
+    if {"guest.backup-needs-second-person", "guest.backup-not-listed"} <= shown:  # approved without knowing which
         return None
-    unseen = {"guest.backup-drops-early", "guest.backup-needs-second-person"} - shown
-    return _DISPLACES_MORE if any(finding.code in unseen for finding in now.findings) else None
+    needs_approver = "guest.backup-needs-second-person" in {finding.code for finding in now.findings} - shown
+    return _DISPLACES_MORE if needs_approver or _displaced_backups(now) - _displaced_backups(approved) else None
+
+
+def _displaced_backups(plan: Plan) -> set[str]:
+    """Return the backups that the card lists, one per line below each finding's sentence."""
+    backups: set[str] = set()
+    for finding in plan.findings:
+        if finding.code in {"guest.backup-drops-early", "guest.backup-displaces"}:
+            backups.update(finding.text.render("en").splitlines()[1:])
+    return backups
 
 
 def _is_unanswered(finding: Finding, approved: Plan) -> bool:

@@ -8,7 +8,7 @@ from bot.cluster.ha.live_status import READ_HA
 from bot.cluster.operations.evacuate.scripts import LOCK_ATTEMPTS, SERVICE_STATE
 from bot.cluster.operations.reboot.guests.scripts import OWN_SCOPE
 from bot.cluster.pve.guest_state import IS_STOPPED
-from bot.cluster.pve.guest_volumes import NEARLY_FULL, GuestVolumes, VolumeKind, VolumeState, fault_pattern
+from bot.cluster.pve.guest_volumes import FATAL_TO_ROLLBACK, GuestVolumes, VolumeKind, fault_pattern
 from bot.core.script_files import load_script
 
 ROLLBACK_NAME = "roll-back-guest"
@@ -22,7 +22,7 @@ _SCRIPT = load_script(
     OWN_SCOPE=OWN_SCOPE,
     COMMAND=ROLLBACK_COMMAND,
     READ_VOLUMES=join(GuestVolumes.COMMAND),
-    FATAL_FAULTS=fault_pattern("${name}", VolumeKind.DISK, set(VolumeState) - NEARLY_FULL),
+    FATAL_FAULTS=fault_pattern("${name}", VolumeKind.DISK, FATAL_TO_ROLLBACK),
     LOCK_ATTEMPTS=LOCK_ATTEMPTS,
     LOCK_WAIT_S=35,
     OTHER_LOCK_WAIT_S=900,

@@ -91,7 +91,7 @@ sub test_file {
         $copy = path_state($is_subvolume ? "$path\@$saved" : $path =~ s{([^/]+)$}{snap-$saved-$1}r);
     } else {
         my $names = listing(qw(qemu-img snapshot -l -U), $path);
-        $copy = "missing" if $state or defined $names and $names !~ /^\d+\s+\Q$saved\E\s/m;
+        $copy = $state || (defined $names ? "missing" : "unlisted") if $names !~ /^\d+\s+\Q$saved\E\s/m;
     }
     my $is_low = listing("stat", "-f", "-c", "%f %S", $root) =~ /^(\d+) (\d+)/ && $1 * $2 < 64 << 20;
     return $path, $state, $copy =~ s/missing/no-snapshot/r, $is_low ? "low-space" : ();
@@ -114,7 +114,7 @@ sub test_volume {
     }
     return if $type ne "rbd" or $storage->{monhost} or not $saved;
     my $image = join "/", $pool // "rbd", $storage->{namespace} // (), $own_name;
-    my $names = listing(qw(rbd snap ls --format json), $image) // return;
+    my $names = listing(qw(rbd snap ls --format json), $image) // return $image, "unlisted";
     return $image, $names =~ /"name":\s*"\Q$saved\E"/ ? () : "no-snapshot";
 }
 ## The kind of what an option names, then each volume or path. A start regenerates a cloud-init image.
@@ -129,7 +129,7 @@ sub needs_of {
     return unless $key =~ /^(rootfs|(mp|dev|ide|sata|scsi|virtio|efidisk|tpmstate|serial|parallel)\d+)$/;
     my ($volume) = $value =~ /(?:^|,)(?:(?:volume|file|path)=)?([^,=]+)(?:,|$)/;
     return "path", $volume if $volume =~ m{^/};
-    return if $volume !~ m{^[\w.-]+:(?!//|[\d.]+$)} or $volume =~ /-cloudinit/;
+    return if $volume !~ m{^[\w.-]+:(?!//|[\d.]+$)} or $volume =~ /vm-\d+-cloudinit/;
     return $value =~ /media=cdrom/ ? "file" : "disk", $volume;
 }
 for my $name ("current", grep $_ ne "current", $snapshot) {
@@ -144,6 +144,8 @@ for my $name ("current", grep $_ ne "current", $snapshot) {
         my $saved = $kind eq "disk" && $name ne "current" && "$name $key" !~ /^vzdump mp/ ? $name : "";
         for my $volume (@volumes) {
             my ($place, @states) = $kind eq "path" ? ($volume, path_state($id = $volume)) : test_volume($volume, $saved);
+            ## A rollback or deletion begins by activating the storage of the saved RAM, like that of a disk.
+            $kind = "disk" if $key eq "vmstate" and grep /^(no-storage|unknown)$/, @states;
             print $name, $kind, $_, $key =~ s/ .*//r, map tr/\0-\37\177/?/r, $volume, $place for grep $_, @states;
         }
     }

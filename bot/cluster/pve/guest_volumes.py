@@ -32,6 +32,7 @@ class VolumeState(StrEnum):
     NO_SNAPSHOT = "no-snapshot"
     NO_STORAGE = "no-storage"  # removed, disabled, or no longer for this content
     UNKNOWN = "unknown"  # the storage is not active, or did not answer
+    UNLISTED = "unlisted"  # the snapshots inside the image could not be listed
     # LVM refuses a new volume.
     DATA_FULL = "data-full"
     METADATA_FULL = "metadata-full"
@@ -44,6 +45,7 @@ class VolumeState(StrEnum):
 
 
 NEARLY_FULL = frozenset({VolumeState.LOW_SPACE, VolumeState.LOW_METADATA})
+FATAL_TO_ROLLBACK = frozenset(VolumeState) - NEARLY_FULL - {VolumeState.UNLISTED}
 
 
 @dataclass(frozen=True)

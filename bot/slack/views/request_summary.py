@@ -46,6 +46,7 @@ CAUTIONS = frozenset(
         "expected.temporary",
         "guest.backup-differs-from-job",
         "guest.backup-drops-early",
+        "guest.backup-short-lived",
         "guest.backup-excludes-disks",
         "guest.backup-excludes-paths",
         "guest.backup-freezes",

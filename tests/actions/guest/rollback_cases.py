@@ -43,9 +43,15 @@ REFUSALS = {
     ],
     "guest.volume-missing": [
         *((line, LOST_DISK) for line in (ROLLBACK, DELETE, SNAPSHOT, "guest reboot 100")),
-        *((line, replace(LOST_DISK, runs=False)) for line in ("guest start 100", "ha add 100")),
+        *(
+            (line, replace(LOST_DISK, runs=False))
+            for line in ("guest start 100", "ha add 100", "guest backup 100 --storage local")
+        ),
         (DELETE, Setup(now="scsi1: file=local-lvm:vm-100-disk-1,size=1G")),
-        (DELETE, Setup(saved="efidisk0: local-lvm:vm-100-disk-1")),
+        (
+            DELETE,
+            Setup(saved="efidisk0: local-lvm:vm-100-disk-1", programs=lvs(DISK, COPY, "snap_vm-100-disk-1_first")),
+        ),
         (DELETE, replace(CHAIN, files=CHAIN.files[1:])),
         (DELETE, replace(BTRFS, files=BTRFS.files[1:])),
         (DELETE, replace(SAN, programs=lvs(f"{COPY}.qcow2"))),
@@ -54,6 +60,7 @@ REFUSALS = {
     "guest.snapshot-missing": [
         (ROLLBACK, Setup(programs=lvs(DISK))),
         (DELETE, Setup(programs=lvs(DISK))),
+        (DELETE, Setup(saved="scsi1: local-lvm:vm-100-disk-1")),
         (ROLLBACK, replace(CHAIN, files=CHAIN.files[:1])),
         (ROLLBACK, replace(BTRFS, files=BTRFS.files[:1])),
         (ROLLBACK, replace(QCOW2, programs={"qemu-img": ":"})),
@@ -65,6 +72,7 @@ REFUSALS = {
         (DELETE, Setup(programs={"lvs": "exit 5"})),
         (ROLLBACK, Setup(f"nfs:{IMAGE}")),
         (ROLLBACK, Setup(f"removed:{DISK}")),
+        (f"{ROLLBACK} --accept no-start", Setup(saved="vmstate: removed:vm-100-state-first")),
     ],
     "guest.snapshot-incomplete": [(ROLLBACK, Setup(saved="snapstate: prepare"))],
     "guest.newer-snapshots": [

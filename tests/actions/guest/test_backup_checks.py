@@ -303,6 +303,21 @@ def test_further_displacement_since_the_card_needs_a_new_request(site, before):
     site.start("guest backup 100")  # approved by Bob
 
 
+def test_another_displaced_backup_than_the_named_one_needs_a_new_request(site):
+    list_backups(site, "keep-last=3", "58 34 10")
+    id_ = site.submit("guest backup 100")
+    list_backups(site, "keep-last=3", "34 10 1")
+    site.act(InteractionType.APPROVE, id_, ALICE)
+    site.tick()
+    assert site.get(id_).state is State.SUPERSEDED
+
+
+@pytest.mark.parametrize(("retention", "is_short_lived"), [("keep-last=1", True), ("keep-last=2", False)])
+def test_card_says_if_the_job_deletes_the_new_backup(site, retention, is_short_lived):
+    list_backups(site, retention, "10")
+    assert bool(text_of(site.plan("guest backup 100"), "short-lived")) is is_short_lived
+
+
 def test_unknown_displacement_needs_a_second_person(site):
     site.restart(WITHOUT_APPROVALS)
     add_storage(site, "pbs: pbs\n\tserver backup\n\tdatastore main")

@@ -32,6 +32,8 @@ def node(tmp_path, monkeypatch):
     ("setup", "repair"),
     [
         (Setup(saved=ISO), EJECT),
+        (Setup(saved="ide2: local:iso/debian-cloudinit.iso,media=cdrom"), EJECT),
+        (Setup(saved=f"{ISO}\n{HOOK}", files=("/var/lib/vz/snippets/hook.sh",)), EJECT),
         (Setup(saved=ISO, runs=False), EJECT),
         *((Setup(saved=ISO.replace("local", storage)), EJECT) for storage in ("removed", "nfs", "chain")),
         (Setup(saved=HOOK), "qm set 100 --delete hookscript"),
@@ -59,7 +61,7 @@ def test_a_snapshot_that_cannot_start_is_refused_with_its_repair(node, setup, re
     [
         Setup(saved=ISO, files=("/var/lib/vz/template/iso/my install.iso",)),
         Setup(saved="ide2: none,media=cdrom\nserial0: socket\nnet0: virtio,bridge=vmbr0", now=ISO),
-        Setup(saved=f"{ISO}\n{HOOK}", files=("/var/lib/vz/snippets/hook.sh",)),
+        Setup(saved=f"serial0: /dev/no-such-tty\n{HOOK}", files=("/var/lib/vz/snippets/hook.sh",)),
         Setup(saved="kvm: 0", layout=NO_KVM),
         Setup(saved="vmstate: local-lvm:vm-100-state-first", programs=lvs(DISK, COPY, "vm-100-state-first")),
     ],
@@ -110,6 +112,7 @@ def test_reverted_settings_show_what_differs_but_no_secret(node):
     [
         (Setup(), set()),
         (RBD, {"guest.rollback-slow"}),
+        (replace(RBD, programs={"rbd": "exit 2"}), {"guest.rollback-slow", "guest.snapshot-not-listed"}),
         (replace(RBD, layout=SINGLE_HOST), {"guest.rollback-slow"}),
         (Setup(now="scsi1: local-lvm:vm-100-disk-1"), {"guest.rollback-detaches", "guest.rollback-reverts"}),
         (Setup(saved="memory: 900000"), {"guest.low-memory", "guest.rollback-reverts"}),

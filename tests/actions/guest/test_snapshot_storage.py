@@ -16,7 +16,7 @@ from bot.demo.cluster.model import pmxcfs
 from tests.actions.guest import rollback_cases as cases
 from tests.actions.guest.rollback_cases import DELETE, ROLLBACK, SNAPSHOT
 from tests.actions.guest.storage_node import COPY, DISK, FULL, Setup, StorageNode, lvs
-from tests.actions.guest.test_snapshots import cluster, edit_answers, findings, snapshots
+from tests.actions.guest.test_snapshots import cluster, edit_answers, findings, is_routine, snapshots
 from tests.actions.patch_day.harness import NODES, rendered
 from tests.cluster.health.ceph.test_reports import STATUS, recorded
 
@@ -196,3 +196,16 @@ def test_a_failed_rollback_outlasts_its_lock(monkeypatch, later, warned):
     day = cluster("guest snapshot cold first")
     codes = {*findings(day.plan("guest delsnapshot cold first")), *findings(day.plan("guest start cold"))}
     assert {code for code in codes if "rollback" in code} == {f"guest.{name}-after-failed-rollback" for name in warned}
+
+
+@pytest.mark.parametrize("line", [ROLLBACK, DELETE])
+def test_no_disk_is_recreated_below_the_top_of_its_chain(node, line):
+    newer = f"[second]\nscsi0: {cases.CHAIN.volume}\nsnaptime: 1900000000"
+    refusal = node(replace(cases.CHAIN, files=cases.CHAIN.files[1:], saved=newer)).findings(line)[
+        "guest.volume-missing"
+    ]
+    assert "qemu-img" not in refusal.fix.render("en")
+
+
+def test_a_snapshot_of_untested_disks_is_not_routine(node):
+    assert not is_routine(node(Setup(programs={"lvs": "exit 5"})).plan(SNAPSHOT))

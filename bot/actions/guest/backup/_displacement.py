@@ -44,6 +44,9 @@ class _Prune:
         existing = self.scheduled | self.manual
         return self._kept(existing) - self._kept({*existing, self.new_s})
 
+    def drops_new(self) -> bool:
+        return self.new_s not in self._kept({*self.scheduled, *self.manual, self.new_s})
+
     def find_further(self) -> set[int]:
         """Return the scheduled backups that the new one displaces, unless manual backups cost only one in all."""
         dropped = self.find_dropped() & self.scheduled
@@ -74,6 +77,17 @@ def check_retention(backups: Sequence[NodeBackup]) -> Iterator[Finding]:
         for backup, guest in guests:
             yield from (_describe_retention(backup, job) for job in _pruning_jobs(backup, guest))
         yield from _check_storage(storage_id, guests)
+        if labels := [guest.label for backup, guest in guests if _is_short_lived(backup, guest)]:
+            yield Finding(
+                Severity.NOTE, _SHORT_LIVED.format(guests=", ".join(labels)), _PROTECT.format(storage=storage_id)
+            )
+
+
+def _is_short_lived(backup: NodeBackup, guest: Selected) -> bool:
+    if backup.archives is None:
+        return False
+    jobs = [job for job in _pruning_jobs(backup, guest) if _retention(backup, job)]
+    return any(_next_prune(backup, guest, job, backup.archives).drops_new() for job in jobs)
 
 
 def _check_storage(storage_id: str, guests: Sequence[tuple[NodeBackup, Selected]]) -> Iterator[Finding]:
@@ -170,6 +184,7 @@ _BACKUP = Text("• {guest} from {moment}")
 _DROPS_EARLY = Text(
     "The next prune will delete {n} older {n:backup|backups} early:\n{backups}", code="guest.backup-drops-early"
 )
+_SHORT_LIVED = Text("The job's next run will delete this new backup of {guests}", code="guest.backup-short-lived")
 _DISPLACES = Text(
     "Manual backups would displace more than one scheduled backup. The retention would no longer keep:\n{backups}",
     code="guest.backup-displaces",

@@ -10,8 +10,13 @@ from bot.actions.guest.backup._effects import check_effects
 from bot.actions.guest.backup._job_settings import describe_differences
 from bot.actions.guest.backup._space import check_space
 from bot.actions.guest.backup.facts import Args, Facts, NodeBackup, plan_backups
+from bot.actions.guest.facts import Selected
+from bot.actions.guest.reads import STOPPED
 from bot.cluster.backups.jobs import CRON_FILE
 from bot.cluster.operations.evacuate import refusals
+from bot.cluster.placement.start_volumes import check_volumes
+from bot.cluster.pve.guest_volumes import GuestVolumes
+from bot.cluster.pve.resources import LXC
 from bot.cluster.pve.task_history import BACKUP
 from bot.cluster.pve.usage import FAILED_STATES
 from bot.core.action import Finding, Severity, blocker
@@ -40,7 +45,7 @@ def _check_obstacles(backup: NodeBackup) -> list[Finding]:
         if node in fact.errors:
             return [blocker(refusals.NOT_KNOWN.format(node=node, what=_WHICH_SETTINGS, why=fact.errors[node]))]
     for guest in backup.guests:
-        findings += checks.check_lock(guest)
+        findings += [*checks.check_lock(guest)] or _check_volumes(backup, guest)
         if guest.status in FAILED_STATES:  # vzdump would resume it (VZDump/QemuServer.pm: resume_vm_after_job_start)
             findings += checks.check_responsive(guest)
         if backup.suspends(guest) and guest.id in facts.protected:
@@ -49,6 +54,17 @@ def _check_obstacles(backup: NodeBackup) -> list[Finding]:
     if not findings and activity and any(task.type == BACKUP for task in activity.running):
         findings.append(blocker(_BUSY.format(node=node), checks.WAIT_FOR_TASK))
     return [*findings, *_check_storage(backup)]
+
+
+def _check_volumes(backup: NodeBackup, guest: Selected) -> list[Finding]:
+    """Refuse a stopped guest that lacks a disk, or a VM that lacks a file: vzdump has to start it."""
+    if guest.status != STOPPED or guest.entry.is_template:
+        return []
+    volumes = guest.volumes
+    if guest.entry.kind == LXC or not backup.disks(guest):  # nothing is started
+        included = {disk.volume for disk in backup.disks(guest)}
+        volumes = GuestVolumes(tuple(fault for fault in volumes.faults if fault.volume in included))
+    return [finding for finding in check_volumes(volumes, guest.resource, guest.label) if finding.blocks]
 
 
 def _check_storage(backup: NodeBackup) -> Iterator[Finding]:

@@ -22,6 +22,7 @@ from bot.cluster.pve.guest_index import GuestEntry
 from bot.cluster.pve.guest_needs import Disk, GuestConfigs
 from bot.cluster.pve.guest_selector import GuestList
 from bot.cluster.pve.guest_snapshots import GuestSnapshots
+from bot.cluster.pve.guest_volumes import GuestVolumes
 from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.cluster.pve.resources import LXC
 from bot.cluster.pve.snapshot_support import SnapshotMethod, snapshot_method
@@ -242,7 +243,11 @@ def _guest_reads(args: guest_facts.Args, facts: guest_facts.Facts) -> FollowupRe
     reads = unlock.SUBCOMMAND.followup_reads(args, facts)
     if facts.approved or not guest.is_reachable:
         return reads
-    return {**reads, "snapshots": {guest.node: GuestSnapshots.argv(guest.id)}}
+    return {
+        **reads,
+        "snapshots": {guest.node: GuestSnapshots.argv(guest.id)},
+        "volumes": {guest.node: GuestVolumes.argv(guest.id)},
+    }
 
 
 def followup_reads(args: Args, facts: Facts) -> FollowupReads:

@@ -72,7 +72,7 @@ class SnapshotStart:
         """Yield what may make the start fail."""
         guest = self.subject.guest
         for fault in guest.volumes.find(self.snapshot.name, VolumeKind.FILE, *ABSENT, VolumeState.UNKNOWN):
-            if may_be_provided(guest.volumes, fault):
+            if fault.key == "cicustom" and may_be_provided(guest.volumes, fault):
                 yield doubt_start(guest.label, describe_fault(fault))
         for fault in guest.volumes.find(self.snapshot.name, VolumeKind.PATH):
             if fault.state is VolumeState.UNKNOWN or may_be_provided(guest.volumes, fault):
@@ -107,7 +107,7 @@ class SnapshotStart:
         for fault in guest.volumes.find(self.snapshot.name, VolumeKind.FILE, *ABSENT, VolumeState.UNKNOWN):
             if fault.key == "vmstate":  # the next start is an ordinary boot
                 yield StartObstacle(describe_fault(fault))
-            elif not may_be_provided(guest.volumes, fault):
+            elif fault.key != "cicustom" or not may_be_provided(guest.volumes, fault):
                 is_snippet = fault.key in {"hookscript", "cicustom"}
                 restore = self._restore_command([fault.key]) if is_snippet else ""
                 yield StartObstacle(describe_fault(fault), restore or removal_command(guest.resource, fault.key))

@@ -24,6 +24,7 @@ from bot.cluster.placement.start_volumes import describe_fault, format_commands,
 from bot.cluster.pve.guest_snapshots import Snapshot
 from bot.cluster.pve.guest_volumes import (
     CURRENT,
+    FATAL_TO_ROLLBACK,
     NEARLY_FULL,
     GuestVolumes,
     VolumeFault,
@@ -33,7 +34,7 @@ from bot.cluster.pve.guest_volumes import (
 )
 from bot.cluster.pve.machines import Machine
 from bot.cluster.pve.pools import ThinPools
-from bot.cluster.pve.snapshot_support import SnapshotMethod
+from bot.cluster.pve.snapshot_support import SnapshotMethod, find_newer_blockers
 from bot.cluster.pve.storages import Storage
 from bot.core.action import Finding, Severity, blocker
 from bot.core.i18n import Text, join_texts
@@ -46,23 +47,45 @@ _CEPH_OVERRIDES = {"POOL_FULL": SPACE, "OSD_FULL": SPACE, "OSDMAP_FLAGS": UNCHEC
 ROLLBACK_LOCK = "rollback"
 
 
-def check_missing(subject: GuestWithSnapshots, name: str, *, current_too: bool = False) -> list[Finding]:
-    """Refuse while a disk of the snapshot is gone. This precedes the lock's refusal, as unlocking does not repair it."""
+def check_missing(subject: GuestWithSnapshots, name: str) -> list[Finding]:
+    """Refuse while a disk is gone that the guest has now, or of which the snapshot `name` is a copy.
+
+    This gives no repair, because only a rollback says from which snapshot the disk is wanted.
+    """
     guest = subject.guest
-    if guest.entry.lock not in {"", ROLLBACK_LOCK}:  # a restore, for example, is still creating the disks
+    lost = _without_snapshot(subject, name)
+    copied = [fault for fault in _find_missing(subject, name) if fault.volume not in lost]
+    missing = [*_find_missing(subject, CURRENT), *copied]
+    return [refuse_missing(guest.label, guest.node, missing)] if missing else []
+
+
+def check_repair(subject: GuestWithSnapshots, name: str) -> list[Finding]:
+    """Refuse a rollback while one of its disks is gone. Unlocking does not repair that, so check this first."""
+    guest = subject.guest
+    missing = _find_missing(subject, name)
+    return (
+        [refuse_missing(guest.label, guest.node, missing, _describe_repair(subject, name, missing))] if missing else []
+    )
+
+
+def _find_missing(subject: GuestWithSnapshots, section: str) -> list[VolumeFault]:
+    if subject.guest.entry.lock not in {"", ROLLBACK_LOCK}:  # a restore, for example, is still creating the disks
         return []
-    missing = guest.volumes.find(name, VolumeKind.DISK, VolumeState.MISSING)
-    if missing:
-        return [refuse_missing(guest.label, guest.node, missing, _describe_repair(subject, name, missing))]
-    missing = guest.volumes.find(CURRENT, VolumeKind.DISK, VolumeState.MISSING)
-    return [refuse_missing(guest.label, guest.node, missing)] if missing and current_too else []
+    return subject.guest.volumes.find(section, VolumeKind.DISK, VolumeState.MISSING)
+
+
+def _without_snapshot(subject: GuestWithSnapshots, name: str) -> set[str]:
+    return {fault.volume for fault in subject.guest.volumes.find(name, VolumeKind.DISK, VolumeState.NO_SNAPSHOT)}
 
 
 def _describe_repair(subject: GuestWithSnapshots, name: str, missing: list[VolumeFault]) -> Text | None:
     guest = subject.guest
-    lost = {fault.volume for fault in guest.volumes.find(name, VolumeKind.DISK, VolumeState.NO_SNAPSHOT)}
-    if name == CURRENT or any(fault.volume in lost for fault in missing):
+    snapshot = subject.listed.find(name)
+    if snapshot is None or snapshot.state or any(fault.volume in _without_snapshot(subject, name) for fault in missing):
         return None
+    # A disk on top of an older snapshot would cut the newer ones out of their chain.
+    if newer := find_newer_blockers(subject.listed, snapshot, subject.storages):
+        return _ONLY_NEWEST.format(name=newer[-1])
     commands = [_recreation_command(subject, fault) for fault in missing]
     if not all(commands):
         return _RECREATE_BY_HAND.format(name=name)
@@ -104,6 +127,15 @@ def check_snapshot(subject: GuestWithSnapshots) -> Iterator[Finding]:
             why, fix = _describe_shortage(subject, fault)
             yield blocker(_NO_NEW_SNAPSHOT.format(why=why), fix)
     yield from _check_machine(subject)
+
+
+def warn_of_unchecked(subject: GuestWithSnapshots) -> Iterator[Finding]:
+    """Warn before a new snapshot, if the present disks could not be tested."""
+    guest = subject.guest
+    unusable = guest.volumes.find(CURRENT, VolumeKind.DISK, *_UNUSABLE)
+    why = describe_fault(unusable[0]) if unusable else subject.facts.volumes.errors.get(guest.node)
+    if why:
+        yield Finding(Severity.WARNING, _NOT_CHECKED.format(why=why))
 
 
 def check_rollback(subject: GuestWithSnapshots, snapshot: Snapshot, ceph: CephStorageFacts) -> Iterator[Finding]:
@@ -150,6 +182,8 @@ def _check_usable(subject: GuestWithSnapshots, snapshot: Snapshot, fix_without_s
         yield blocker(refusals.NOT_KNOWN.format(node=guest.node, what=_WHICH_VOLUMES, why=error))
     if unusable := guest.volumes.find(snapshot.name, VolumeKind.DISK, *_UNUSABLE):
         yield blocker(_UNAVAILABLE.format(node=guest.node, why=describe_fault(unusable[0])), _SEE_STORAGE)
+    if unlisted := guest.volumes.find(snapshot.name, VolumeKind.DISK, VolumeState.UNLISTED):
+        yield Finding(Severity.WARNING, _NOT_LISTED.format(volumes=", ".join(fault.volume for fault in unlisted)))
     if lacking := guest.volumes.find(snapshot.name, VolumeKind.DISK, VolumeState.NO_SNAPSHOT):
         volumes = ", ".join(fault.volume for fault in lacking)
         text = SNAPSHOT_MISSING.format(name=snapshot.name, guest=guest.label, datasets=volumes)
@@ -204,7 +238,7 @@ def _storage_of(subject: GuestWithSnapshots, fault: VolumeFault) -> Storage:
 
 
 def require_for_rollback(subject: GuestWithSnapshots, name: str, *, accepts_space: bool) -> str:
-    states = set(VolumeState) - NEARLY_FULL if accepts_space else set(VolumeState)
+    states = FATAL_TO_ROLLBACK if accepts_space else FATAL_TO_ROLLBACK | NEARLY_FULL
     return _require_no_fault(subject, name, _CAN_ROLL_BACK, fault_pattern(name, VolumeKind.DISK, states))
 
 
@@ -258,8 +292,9 @@ _STOPS_HALFWAY = Text(
 )
 _NO_NEW_SNAPSHOT = Text("{why}. The snapshot would fail", code="guest.snapshot-pool-full")
 _NO_DELETION = Text("{why}. The deletion could fail, and leave the guest locked", code="guest.delsnapshot-cannot-write")
-_FIRST = Text("Fix that first. {fix}")
+_FIRST = Text("Fix that first, without deleting a snapshot of this guest. {fix}")
 _KEEP = Text("{fix}. Keep snapshot {name}")
+_ONLY_NEWEST = Text("Keep all its snapshots. To see the repair, request a rollback to the newest, {name}")
 _ONLY_COPY = Text("Keep snapshot {name}: it may be the only copy")
 _RECREATE = Text(
     "To recreate the disk from the snapshot, run on {node}: {commands}. Then repeat the rollback before you start the guest"
@@ -270,6 +305,9 @@ _RECREATE_BY_HAND = Text(
 )
 _WHICH_VOLUMES = Text("the guest's volumes")
 _NOT_CHECKED = Text("Not checked: the guest's volumes and the room for them. {why}", code="guest.volumes-not-checked")
+_NOT_LISTED = Text(
+    "Not checked: whether these disks exist and still have the snapshot: {volumes}", code="guest.snapshot-not-listed"
+)
 _UNAVAILABLE = Text("A disk of the snapshot is unavailable on {node}: {why}", code="guest.volume-unavailable")
 _SEE_STORAGE = Text("See {suggestion}").suggest("storage")
 SNAPSHOT_MISSING = Text("Snapshot {name} of {guest} no longer exists on {datasets}", code="guest.snapshot-missing")
@@ -280,5 +318,5 @@ _OLD_MACHINE = Text(
     code="guest.machine-too-old",
 )
 _STOP_OR_UPGRADE = Text("Shut the VM down first, or raise its machine version and restart it")
-_CAN_ROLL_BACK = Text("its disks and their snapshots exist, with room for the rollback")
+_CAN_ROLL_BACK = Text("no disk is found missing, without its snapshot or short of space")
 _HAS_DISKS = Text("none of its disks is missing")

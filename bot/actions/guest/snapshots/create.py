@@ -121,6 +121,7 @@ def _check(args: _Args, facts: Facts) -> list[Finding]:
         *_effects.check_space(subject, saves_ram=saves_ram),
         *_effects.check_migration(subject),
         *warn_of_copies(subject),
+        *_storage.warn_of_unchecked(subject),
     ]
     if args.ram and not saves_ram:
         findings.append(Finding(Severity.NOTE, _NO_RAM.format(guest=guest.label)))

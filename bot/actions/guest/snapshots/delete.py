@@ -40,7 +40,7 @@ def _check(args: SnapshotArgs, facts: Facts) -> list[Finding]:
     snapshot = subject.find(args.snapshot)
     refused = (
         checks.check_node(subject.guest)
-        or _storage.check_missing(subject, args.snapshot, current_too=True)
+        or _storage.check_missing(subject, args.snapshot)
         or check_guest(subject)
         or check_exists(subject, args.snapshot)
         or [*_check_replication(subject, snapshot)]

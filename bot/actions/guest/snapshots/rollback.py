@@ -127,7 +127,7 @@ def _check(args: _Args, facts: Facts) -> list[Finding]:
     subject, guest = rollback.subject, rollback.subject.guest
     refused = (
         checks.check_node(guest)
-        or _storage.check_missing(subject, args.snapshot)
+        or _storage.check_repair(subject, args.snapshot)
         or shared.check_guest(subject)
         or [*protected.check_shutdown(facts.protected, [guest.id] if subject.runs else [])]
         or shared.check_exists(subject, args.snapshot)
@@ -322,7 +322,7 @@ def _report(args: _Args, before: Facts, after: Facts) -> Report:
 def _report_half_done(rollback: _Rollback) -> Report:
     subject = rollback.subject
     name = rollback.snapshot.name
-    if missing := _storage.check_missing(subject, name):
+    if missing := _storage.check_repair(subject, name):
         result = subject.conclude(name, _RUNS, is_done=False, failure=_LOST_DISK)
         return replace(result, findings=tuple(replace(finding, blocks=False) for finding in missing))
     return subject.conclude(name, _RUNS, is_done=False, failure=_HALF_DONE)
