@@ -8,6 +8,11 @@ from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.program import ProcessOutput
 
 
+def _uses_lvm(host: HostContext) -> bool:
+    """Return False for a cluster like the recorded one, whose nodes have no `lvs`."""
+    return any(guest.storage == "local-lvm" for guest in host.now.layout.guests)
+
+
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
     match argv:
         case DpkgStatus.ARGV:
@@ -17,7 +22,7 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
             return _zfs_pools(host)
         case ZfsErrors.ARGV:
             return ProcessOutput("all pools are healthy\n" if _zfs_pools(host).stdout else "")
-        case ("lvs", *_) if argv == ThinPools.ARGV[-len(argv) :]:  # without its time limit
+        case ("lvs", *_) if argv == ThinPools.ARGV[-len(argv) :] and _uses_lvm(host):  # without its time limit
             state = "twi-aotzD-:100.00" if host.node in host.now.full_pools else "twi-aotz--:12.50"
             return ProcessOutput(f"  pve:data:{state}:1.20\n")
         case StorageLog.ARGV:
