@@ -26,6 +26,7 @@ from tests.acceptance import (
     snapshot_scenarios,
     speed_scenarios,
     task_scenarios,
+    thin_scenarios,
     vm_scenarios,
 )
 from tests.acceptance.hosts import HostError
@@ -54,6 +55,7 @@ SCENARIOS = (
     *snapshot_scenarios.SCENARIOS,
     *force_scenarios.SCENARIOS,
     *backup_scenarios.SCENARIOS,
+    *thin_scenarios.SCENARIOS,
     *vm_scenarios.SCENARIOS,
     *ceph_scenarios.SCENARIOS,
 )
@@ -84,7 +86,7 @@ def _keys_in_use(scenarios: list[Scenario], inventory: Inventory) -> set[str]:
         keys.update(scenario.needs)
         if scenario.stage == Stage.VMS:
             keys.update(filter(inventory.has, ("storage", "ceph_disk")))
-        elif scenario not in cluster_scenarios.SCENARIOS:
+        elif scenario.stage != Stage.THIN and scenario not in cluster_scenarios.SCENARIOS:
             keys.update(("storage", "template"))
         if scenario.stage == Stage.MIXED:
             keys.update(filter(inventory.has, ("zfs_pool",)))

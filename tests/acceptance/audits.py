@@ -67,6 +67,9 @@ def _check_guests(bed: Testbed) -> Iterator[str]:
     for vmid in sorted(bed.containers):
         if len(nodes := bed.nodes_running(vmid)) != 1:
             yield f"container {vmid} runs on {nodes or 'no node'}"
+    for vm in bed.linux_vms:
+        if (status := vm.read_status()) != "running":
+            yield f"{vm} has status {status}"
 
 
 def check_vm(vm: Vm, nodes: list[Node]) -> Iterator[str]:

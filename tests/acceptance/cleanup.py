@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 from operator import methodcaller
 
-from tests.acceptance import apt_repository, ceph, pebble
+from tests.acceptance import apt_repository, ceph, pebble, thin_pool
 from tests.acceptance.hosts import Host, Node, on_each
 from tests.acceptance.safety import GUEST_TAG
 
@@ -20,6 +20,15 @@ SAVED_DISK = f"saved-subvol-{REPLICATED_CT}-disk-0"
 SAVED_VZDUMP_CONF = "/etc/vzdump.conf.before-acceptance"
 RESTORE_VZDUMP_CONF = f"test ! -e {SAVED_VZDUMP_CONF} || mv {SAVED_VZDUMP_CONF} /etc/vzdump.conf"
 
+_STORAGES = (
+    SHARED_STORAGE,
+    ZFS_STORAGE,
+    PROBE_STORAGE,
+    FAULTY_STORAGE,
+    BACKUP_STORAGE,
+    ceph.STORAGE,
+    thin_pool.STORAGE,
+)
 _HA_SERVICES = ("pve-ha-lrm", "pve-ha-crm")
 _END_STEPS = """# end the bot's steps
 systemctl stop 'pve-cluster-bot-*'
@@ -65,12 +74,12 @@ def make_standalone(nodes: Sequence[Node]) -> None:
     on_each(members, methodcaller("run", _SEPARATE))
     on_each(nodes, _restart_services)
     on_each(nodes, methodcaller("run", _REMOVE_GUESTS))
-    for remove in (_remove_storages, ceph.remove, apt_repository.remove, pebble.remove):
+    for remove in (_remove_storages, thin_pool.remove, ceph.remove, apt_repository.remove, pebble.remove):
         on_each(nodes, remove)
 
 
 def _remove_storages(node: Node) -> None:
-    for storage in (SHARED_STORAGE, ZFS_STORAGE, PROBE_STORAGE, FAULTY_STORAGE, BACKUP_STORAGE, ceph.STORAGE):
+    for storage in _STORAGES:
         remove_storage(node, storage)
     node.run(f"rm -rf {BACKUP_PATH}; {RESTORE_VZDUMP_CONF}")
 

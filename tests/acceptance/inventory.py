@@ -60,6 +60,8 @@ class Inventory(_Table):
     qdevice: _Address | None = None
     zfs_pool: _Text | None = None
     vms: bool = False
+    linux_image: Annotated[str, Field(pattern=r"^/[^,]+$")] | None = None
+    volume_group: Annotated[str, Field(pattern=r"^\w[\w.+-]*$")] | None = None
     test_repository: bool = False
     pebble: bool = False
 

@@ -3,7 +3,7 @@
 import shlex
 from collections.abc import Collection, Iterator
 
-from tests.acceptance import ceph, pebble
+from tests.acceptance import ceph, pebble, thin_pool
 from tests.acceptance.cleanup import PROBE_STORAGE, remove_storage
 from tests.acceptance.hosts import HostError, Node
 from tests.acceptance.inventory import InventoryError
@@ -24,6 +24,8 @@ def require_ready(bed: Testbed, keys: Collection[str]) -> None:
         faults += _check_node(bed, node, keys)
     if "pebble" in keys:
         faults += _check_no_certificate(pebble.choose_node(bed.nodes))
+    if "linux_image" in keys:
+        faults += _check_linux_vms(bed)
     if "storage" in keys and not faults:
         try:
             faults += _check_storage(bed)
@@ -64,6 +66,15 @@ def _check_node(bed: Testbed, node: Node, keys: Collection[str]) -> Iterator[str
         for program in _PROGRAMS.get(key, ()):
             if not _succeeds(node, f"command -v {program}"):
                 yield f"{key}: {program} is not installed on {node}"
+
+
+def _check_linux_vms(bed: Testbed) -> Iterator[str]:
+    node = bed.nodes[2]
+    image = bed.inventory.linux_image
+    if _succeeds(node, f"test -f {shlex.quote(image)}"):
+        yield from thin_pool.check_room(node, bed.inventory.volume_group, image)
+    else:
+        yield f"linux_image: {node} lacks {image}"
 
 
 def _check_no_certificate(node: Node) -> Iterator[str]:

@@ -64,6 +64,10 @@ class Reply:
         """Those of its buttons."""
         return [*map(_command_of, _buttons(self.message))]
 
+    @property
+    def code_spans(self) -> list[str]:
+        return [*_find_code_spans(self.message["blocks"])]
+
     def button(self, command: str) -> dict:
         assert command in self.commands, f"the reply offers {self.commands}, but not `{command}`\n{self.text}"
         return _buttons(self.message)[self.commands.index(command)]
@@ -261,6 +265,30 @@ class Team:
     def expect_refusal(self, line: str, *quotes: str) -> None:
         self.expect_reply(line, "No request was created", *quotes)
 
+    def expect_refusal_code(self, line: str, code: str, *quotes: str) -> None:
+        """Slack does not show the code, so also make a dry run in the shell."""
+        self.expect_refusal(line, *quotes)
+        codes = [finding["code"] for finding in self.read_report(*line.split(), "--dry-run")["findings"]]
+        assert code in codes, f"`{line}` is refused with {codes} instead of {code}"
+
+    def attempt_change(self, line: str, state: str) -> Reply:
+        """Request and approve a change that must end in `state`. Return its result, whatever the severity."""
+        card = self._submit(line, lambda: self.ask(line))
+        self._approve(card)
+        _wait_for_end(card)
+        assert card.state.startswith(state), f"`{line}` ended as {card.state}\n{card.text}"
+        text = until(lambda: _result_of(card), lambda: f"`{line}` has no result", _REPLY_TIMEOUT_S)
+        return next(reply for reply in map(Reply, reversed(messages(self._site))) if reply.text == text)
+
+    @contextmanager
+    def superseded_change(self, line: str) -> Iterator[None]:
+        """Request a change, and approve it after the block. It must then not run."""
+        card = self._submit(line, lambda: self.ask(line))
+        yield
+        self._approve(card)
+        _wait_for_end(card)
+        assert card.state.startswith("superseded"), f"`{line}` ended as {card.state}\n{card.text}"
+
     def expect_abort(self, line: str, quote: str, within_s: float) -> None:
         """Request and approve a change that must end without having run."""
         card = self._submit(line, lambda: self.ask(line))
@@ -442,6 +470,13 @@ def _wait_for_end(card: Card) -> None:
 
 def _result_of(card: Card) -> str | None:
     return next((message for message in reversed(card.thread) if message.startswith(_RESULT_ICONS)), None)
+
+
+def _find_code_spans(elements: list[dict]) -> Iterator[str]:
+    for element in elements:
+        if element["type"] == "text" and element.get("style", {}).get("code"):
+            yield element["text"]
+        yield from _find_code_spans(element.get("elements", []))
 
 
 def _buttons(message: dict) -> list[dict]:

@@ -54,6 +54,8 @@ def test_example_contacts_nothing(refusal):
         ('on = "true", ', "", "hosts[0].power.on: is missing"),
         ('{ name = "c"', "#", "hosts: List should have at least 3"),
         ("hosts =", 'qdevice = "127.0.0.2"\nhosts =', "hosts[1].address: 127.0.0.2 also belongs to qdevice"),
+        ("hosts =", 'volume_group = "pve/data"\nhosts =', "volume_group: "),
+        ("hosts =", 'linux_image = "debian.qcow2"\nhosts =', "linux_image: "),
         ("hosts =", 'ssh_config = "absent"\nhosts =', "ssh_config: "),
         ("hosts =", 'root_password_env = "hunter2"\nhosts =', "root_password_env: names an environment variable"),
     ],

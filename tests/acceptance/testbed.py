@@ -5,10 +5,11 @@ from collections.abc import Callable
 from contextlib import suppress
 from enum import IntEnum
 
-from tests.acceptance import ceph, cleanup
+from tests.acceptance import ceph, cleanup, thin_pool
 from tests.acceptance.cleanup import REPLICATED_CT
 from tests.acceptance.hosts import Host, HostError, Node, on_each
 from tests.acceptance.inventory import Inventory
+from tests.acceptance.linux_vms import LinuxVm
 from tests.acceptance.safety import CLUSTER, GUEST_TAG, require_disposable
 from tests.acceptance.team import Team
 from tests.acceptance.vms import Vm, create_vm
@@ -18,6 +19,8 @@ HA_CT = 99902
 SHARED_CT = 99905
 PLAIN_VM = 99907
 HA_VM = 99908
+PLAIN_LINUX_VM = 99980
+HA_LINUX_VM = 99981
 _JOB = f"{REPLICATED_CT}-0"
 
 
@@ -27,6 +30,7 @@ class Stage(IntEnum):
     GUESTS = 3  # also PLAIN_CT and HA_CT, both running on the third node
     VMS = 4  # PLAIN_VM and HA_VM in their place, on Ceph if the inventory has disks for it
     MIXED = 5  # all four: the VMs on qcow2 and ignoring ACPI, the containers on ZFS if the inventory has a pool
+    THIN = 6  # only PLAIN_LINUX_VM and HA_LINUX_VM, on a thin pool of the third node
 
 
 class Testbed:
@@ -42,6 +46,7 @@ class Testbed:
         self.stage: Stage | None = None  # None while the state of the hosts is unknown
         self.containers: set[int] = set()  # those that must be running
         self.vms: dict[int, Vm] = {}
+        self.linux_vms: list[LinuxVm] = []  # the second is under HA
         self.has_ceph = False
         self._bot_keys: list[str] = []
 
@@ -62,6 +67,8 @@ class Testbed:
             self._add_vms()
         elif stage == Stage.MIXED:
             self._add_mixed_guests()
+        elif stage == Stage.THIN:
+            self._add_linux_vms()
 
     def _forget_failures(self) -> None:
         """Keep the bot from taking a node for flapping. Its next failure would only edit an earlier alert."""
@@ -82,6 +89,7 @@ class Testbed:
         cleanup.make_standalone(self.nodes)
         self.containers.clear()
         self.vms.clear()
+        self.linux_vms.clear()
         self.has_ceph = False
         for key in self._bot_keys:
             for host in self.hosts:
@@ -190,6 +198,24 @@ class Testbed:
         node.run(f"ha-manager add vm:{HA_VM}")
         self.wait_for_ha(node, f"vm:{HA_VM}")
         self.stage = Stage.MIXED
+
+    def _add_linux_vms(self) -> None:
+        node = self.nodes[2]
+        inventory = self.inventory
+        self.progress(f"creating a thin pool with VMs {PLAIN_LINUX_VM} and {HA_LINUX_VM} on {node}")
+        thin_pool.create(node, inventory.volume_group, inventory.linux_image)
+        pool = {"type": "lvmthin", "vgname": inventory.volume_group, "thinpool": thin_pool.POOL, "content": "images"}
+        add_storage(node, thin_pool.STORAGE, pool | {"nodes": node})
+        folder = {"type": "dir", "path": cleanup.BACKUP_PATH, "content": "backup,iso,snippets"}
+        add_storage(node, cleanup.BACKUP_STORAGE, folder | {"nodes": node})
+        self.linux_vms = [LinuxVm(node, PLAIN_LINUX_VM), LinuxVm(node, HA_LINUX_VM)]
+        for vm in self.linux_vms:
+            vm.create(inventory.linux_image)
+        node.run(f"ha-manager add vm:{HA_LINUX_VM}")
+        for vm in self.linux_vms:
+            vm.wait_for_agent()
+        self.wait_for_ha(node, f"vm:{HA_LINUX_VM}")
+        self.stage = Stage.THIN
 
 
 def add_storage(node: Node, name: str, settings: dict) -> None:

@@ -1,0 +1,261 @@
+"""Guest care on Proxmox's default setup: LVM-thin, and Linux VMs with a guest agent."""
+
+import shlex
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+from tests.acceptance import thin_pool
+from tests.acceptance.cleanup import BACKUP_PATH, BACKUP_STORAGE
+from tests.acceptance.guest_checks import expect_ha_state, read_config, without_ha_failure
+from tests.acceptance.linux_vms import LinuxVm
+from tests.acceptance.scenario import Scenario
+from tests.acceptance.team import Reply
+from tests.acceptance.testbed import HA_LINUX_VM, Stage, Testbed
+
+_NEEDS = ("linux_image", "volume_group")
+_RESTORED_VM = 99982
+_SID = f"vm:{HA_LINUX_VM}"
+_FREEZE_HOOK = "/etc/qemu/fsfreeze-hook"
+_WARNING = "⚠️"
+_PROBLEM = "⛔"
+
+
+def _thin_rollback(bed: Testbed) -> None:
+    with without_ha_failure(bed):
+        for vm in bed.linux_vms:
+            vm.write_markers("saved", sync=False)
+            _change_without_warning(bed, f"guest snapshot {vm.vmid} ordinary", "waiting for confirmation")
+            vm.write_markers("later")
+            _change_without_warning(bed, f"guest rollback {vm.vmid} ordinary", "is lost")
+            vm.expect_markers("saved")
+
+            vm.write_markers("kept")
+            _change_without_warning(bed, f"guest delsnapshot {vm.vmid} ordinary")
+            volumes = thin_pool.read_volumes(vm.node, vm.vmid)
+            assert not any(name.endswith("_ordinary") for name in volumes), f"LVM still has the snapshot: {volumes}"
+            vm.expect_markers("kept")
+        expect_ha_state(bed.nodes[2], _SID, "started")
+
+
+def _thin_backup(bed: Testbed) -> None:
+    vm, _ = bed.linux_vms
+    vm.write_markers("archived", sync=False)
+    _change_without_warning(bed, f"guest backup {vm.vmid} --storage {BACKUP_STORAGE}", "waiting for confirmation")
+    vm.write_markers("later")
+
+    archive = vm.node.run(f"ls -t {BACKUP_PATH}/dump/vzdump-qemu-{vm.vmid}-*.vma.zst | head -n 1")
+    vm.node.run(f"qmrestore {archive} {_RESTORED_VM} --storage {thin_pool.STORAGE}; qm start {_RESTORED_VM}")
+    LinuxVm(vm.node, _RESTORED_VM).expect_markers("archived")
+    vm.node.run(f"qm stop {_RESTORED_VM}; qm destroy {_RESTORED_VM}")
+    vm.expect_markers("later")
+
+
+def _failed_freeze(bed: Testbed) -> None:
+    vm, _ = bed.linux_vms
+    vm.write_markers("saved")
+    _set_freeze_hook(vm, 'test "$1" != freeze')
+    _expect_unfrozen_copies(bed, vm, "failed-hook", "unable to freeze guest fs")
+    _set_freeze_hook(vm, "true")
+
+    vm.run("(sleep 10; kill -STOP $PPID) >/dev/null 2>&1 &")  # the script's parent is the agent
+    vm.node.wait_for(f"! qm guest cmd {vm.vmid} ping")
+    _expect_unfrozen_copies(bed, vm, "hung-agent", "skipping guest filesystem freeze")
+    bed.team.change(f"guest rollback {vm.vmid} hung-agent")
+    vm.expect_markers("saved")
+
+
+def _set_freeze_hook(vm: LinuxVm, command: str) -> None:
+    vm.run(f"printf '#!/bin/sh\\n%s\\n' {shlex.quote(command)} >{_FREEZE_HOOK}; sync")
+
+
+def _expect_unfrozen_copies(bed: Testbed, vm: LinuxVm, snapshot: str, log_line: str) -> None:
+    for line in (f"guest snapshot {vm.vmid} {snapshot}", f"guest backup {vm.vmid} --storage {BACKUP_STORAGE}"):
+        _expect_verdict(bed.team.attempt_change(line, "done"), _WARNING, "crash-consistent", log_line)
+    report = bed.team.ask(f"guests {vm.vmid}")
+    assert "fsfreeze-thaw" not in report, f"{vm} was never frozen, but its details advise a thaw\n{report}"
+
+
+def _failed_thaw(bed: Testbed) -> None:
+    """Proxmox VE loses the agent's socket between the freeze and the thaw."""
+    vm, _ = bed.linux_vms
+    socket = f"/run/qemu-server/{vm.vmid}.qga"
+    remedy = f"qm guest cmd {vm.vmid} fsfreeze-thaw"
+    with thin_pool.before_lvcreate(vm.node, f"snap_vm-{vm.vmid}-disk-0_frozen", f"mv {socket} {socket}.hidden"):
+        result = bed.team.attempt_change(f"guest snapshot {vm.vmid} frozen", "done")
+    details = bed.team.open_report(f"guests {vm.vmid}")
+    vm.node.run(f"mv {socket}.hidden {socket}")
+    _expect_verdict(result, _PROBLEM, "guest-fsfreeze-thaw problems", remedy)
+    _expect_verdict(details, _PROBLEM, remedy)
+
+    assert "frozen" in vm.node.run(f"qm guest cmd {vm.vmid} fsfreeze-status"), f"{vm} is not frozen"
+    _expect_verdict(bed.team.open_report(f"guests {vm.vmid}"), _PROBLEM, "cannot write", remedy)
+    _run_advice(bed, result, remedy)
+    vm.write_markers("thawed")
+    vm.expect_markers("thawed")
+    report = bed.team.ask(f"guests {vm.vmid}")
+    assert _PROBLEM not in report, f"the details of the thawed {vm} still show a problem\n{report}"
+
+
+def _deleted_iso(bed: Testbed) -> None:
+    node = bed.nodes[2]
+    iso = f"{BACKUP_STORAGE}:iso/installer.iso"
+    path = node.run(f"pvesm path {iso}")
+    with without_ha_failure(bed):
+        for vm in bed.linux_vms:
+            node.run(f"truncate -s 1M {path}; qm set {vm.vmid} --ide2 {iso},media=cdrom")
+            rollback = _prepare_rollback(vm, "installed")
+            node.run(f"qm set {vm.vmid} --ide2 none,media=cdrom; rm {path}")
+            bed.team.expect_refusal_code(rollback, "guest.cannot-start", iso, "--accept no-start")
+            vm.expect_markers("later")
+
+            result = bed.team.attempt_change(f"{rollback} --accept no-start", "done")
+            if vm.vmid == HA_LINUX_VM:
+                expect_ha_state(node, _SID, "stopped")
+            assert vm.read_status() == "stopped", f"{vm} did not stay stopped"
+            bed.team.expect_refusal_code(f"guest start {vm.vmid}", "guest.cannot-start", iso)
+            _run_advice(bed, result, "qm set")
+            bed.team.change(f"guest start {vm.vmid}")
+            vm.expect_markers("saved")
+        expect_ha_state(node, _SID, "started")
+
+
+def _full_pool(bed: Testbed) -> None:
+    vm, _ = bed.linux_vms
+    rollback = _prepare_rollback(vm, "before-full")
+    with _without_loss_to_full_pool(bed, vm):
+        with bed.team.superseded_change(rollback):
+            vm.node.run(thin_pool.FILL)
+        bed.team.expect_refusal_code(rollback, "guest.pool-full")
+        bed.team.expect_refusal_code(f"{rollback} --accept space", "guest.pool-full")
+    bed.team.change(rollback)
+    vm.expect_markers("saved")
+
+
+def _filling_pool(bed: Testbed) -> None:
+    """A hook script fills the pool while the approved rollback stops the VM, and so after the step's guard."""
+    node = bed.nodes[2]
+    hook = f"{BACKUP_STORAGE}:snippets/fill.sh"
+    path = node.run(f"pvesm path {hook}")
+    script = f'#!/bin/sh -e\ntest "$2" = pre-stop || exit 0\n{thin_pool.FILL}'
+    node.run(f"# write the hook script\nprintf '%s\\n' {shlex.quote(script)} >{path}; chmod 755 {path}")
+    with without_ha_failure(bed):
+        for vm in reversed(bed.linux_vms):
+            rollback = _prepare_rollback(vm, "before-filling")
+            node.run(f"qm set {vm.vmid} --hookscript {hook}")
+            with _without_loss_to_full_pool(bed, vm):
+                bed.team.attempt_change(rollback, "failed")
+            node.run(f"qm set {vm.vmid} --delete hookscript")
+            bed.team.change(rollback)
+            vm.expect_markers("saved")
+        expect_ha_state(node, _SID, "started")
+
+
+@contextmanager
+def _without_loss_to_full_pool(bed: Testbed, vm: LinuxVm) -> Iterator[None]:
+    """The block fills the pool. Free it afterwards, and require that the VM runs with its latest data."""
+    volumes = thin_pool.read_volumes(vm.node, vm.vmid)
+    yield
+    assert thin_pool.read_volumes(vm.node, vm.vmid) == volumes, f"a volume of {vm} was deleted or replaced"
+    vm.node.wait_for(f"qm status {vm.vmid} | grep -qv stopped")
+    _free_pool(bed)
+    vm.expect_markers("later")
+
+
+def _free_pool(bed: Testbed) -> None:
+    bed.nodes[2].run(thin_pool.FREE)
+    for vm in bed.linux_vms:
+        if vm.read_status() == "io-error":
+            vm.node.run(f"qm resume {vm.vmid}")
+
+
+def _failed_rollback(bed: Testbed) -> None:
+    """The pool fills once Proxmox VE has deleted the first disk. The second disk keeps its later data."""
+    _, vm = bed.linux_vms
+    disk = f"vm-{vm.vmid}-disk-0"
+    rollback = _prepare_rollback(vm, "only-copy")
+    with without_ha_failure(bed):
+        with thin_pool.before_lvcreate(vm.node, disk, thin_pool.FILL):
+            result = bed.team.attempt_change(rollback, "failed")
+        assert disk not in thin_pool.read_volumes(vm.node, vm.vmid), f"{vm} has not lost its disk"
+        assert "lock: rollback" in read_config(vm.node, vm.vmid), f"{vm} is not locked"
+        expect_ha_state(vm.node, _SID, "stopped")
+
+        unsafe_changes = (f"guest delsnapshot {vm.vmid} only-copy", f"guest start {vm.vmid}", rollback)
+        for line in unsafe_changes:
+            bed.team.expect_refusal(line)
+        vm.node.run(f"qm unlock {vm.vmid}")
+        for line in unsafe_changes:
+            bed.team.expect_refusal_code(line, "guest.volume-missing")
+        vm.node.run(f"qm set {vm.vmid} --lock rollback")  # the state for which the advice was given
+
+        _run_advice(bed, result, "lvextend", "lvcreate -kn", "qm unlock")
+        _free_pool(bed)
+        bed.team.change_from_status(rollback)
+        assert _has_unrestored_ha_state(bed), f"`status` does not report that HA keeps {vm} stopped"
+        bed.team.change_from_status(f"ha set {_SID} --state started")
+        vm.expect_markers("saved")
+        expect_ha_state(vm.node, _SID, "started")
+    assert not _has_unrestored_ha_state(bed), f"`status` still reports the HA state of {vm}"
+
+
+def _has_unrestored_ha_state(bed: Testbed) -> bool:
+    return any(finding["code"] == "ha.service-not-restored" for finding in bed.team.read_report("status")["findings"])
+
+
+def _prepare_rollback(vm: LinuxVm, snapshot: str) -> str:
+    """Take a snapshot between the markers "saved" and "later". Return the command that rolls back to it."""
+    vm.write_markers("saved")
+    vm.node.run(f"qm snapshot {vm.vmid} {snapshot}")
+    vm.write_markers("later")
+    return f"guest rollback {vm.vmid} {snapshot}"
+
+
+def _change_without_warning(bed: Testbed, line: str, *quotes: str) -> None:
+    bed.team.change(line, *quotes)
+    result = bed.team.last_result
+    assert result.startswith("✅"), f"the result of `{line}` is not OK\n{result}"
+    assert _WARNING not in result, f"the result of `{line}` has a warning\n{result}"
+
+
+def _expect_verdict(reply: Reply, icon: str, *quotes: str) -> None:
+    assert reply.text.startswith(icon), f"the reply does not begin with {icon}\n{reply.text}"
+    for quote in quotes:
+        assert quote in reply.text, f"the reply lacks “{quote}”\n{reply.text}"
+
+
+def _run_advice(bed: Testbed, reply: Reply, *beginnings: str) -> None:
+    """Run the reply's shell commands as they are shown, and in their order. Each beginning must be among them."""
+    commands = [code for code in reply.code_spans if code.startswith(("lv", "qm "))]
+    for beginning in beginnings:
+        assert any(command.startswith(beginning) for command in commands), f"no advice for `{beginning}`\n{reply.text}"
+    for command in commands:
+        bed.progress(command)
+        bed.nodes[2].run(command)
+
+
+SCENARIOS = (
+    Scenario(
+        _thin_rollback,
+        Stage.THIN,
+        "`guest snapshot`, `rollback` and `delsnapshot` on LVM-thin, in and outside HA",
+        _NEEDS,
+    ),
+    Scenario(_thin_backup, Stage.THIN, "The archive of `guest backup` restores by hand", _NEEDS),
+    Scenario(_failed_freeze, Stage.THIN, "Snapshots and backups warn of a failed or skipped freeze", _NEEDS),
+    Scenario(_failed_thaw, Stage.THIN, "A failed thaw is a problem, also in `guests`; its remedy", _NEEDS),
+    Scenario(
+        _deleted_iso,
+        Stage.THIN,
+        "A rollback to a deleted ISO needs `--accept no-start`; the repair, in and outside HA",
+        _NEEDS,
+    ),
+    Scenario(_full_pool, Stage.THIN, "No rollback on a full pool, also if it was requested earlier", _NEEDS),
+    Scenario(_filling_pool, Stage.THIN, "A pool that fills after the approval costs no disk, in or outside HA", _NEEDS),
+    # Last, because its advice enlarges the pool.
+    Scenario(
+        _failed_rollback,
+        Stage.THIN,
+        "A rollback under HA loses a disk: the refusals, the advised repair and the buttons of `status`",
+        _NEEDS,
+    ),
+)
