@@ -80,7 +80,7 @@ def check_vm(vm: Vm, nodes: list[Node]) -> Iterator[str]:
     counters = vm.wait_for_write(running[0])
     if counters.boots != vm.planned_boots:
         yield f"{vm} booted {counters.boots} time(s) instead of {vm.planned_boots}"
-    if counters.conflicts:
+    if counters.conflicts > vm.known_conflicts:
         yield f"{vm} ran twice or lost a write"
 
 

@@ -37,7 +37,11 @@ def _vm_rollback(bed: Testbed) -> None:
 
 
 def _ram_rollback(bed: Testbed) -> None:
-    """The VMs continue without a boot. The audit would notice RAM that does not match the disk, as a lost write."""
+    """The VMs continue without a boot.
+
+    A VM may find its disk ahead of its RAM once: QEMU resumes it when the RAM is saved, before the disk's snapshot.
+    Source: pve-qemu-kvm 10.0.2-4, savevm-async.c: process_savevm_finalize.
+    """
     node = bed.nodes[2]
     bed.team.change(f"guest snapshot {PLAIN_VM},{HA_VM} with-ram --ram", "waiting for approval")
     with without_ha_failure(bed):
@@ -47,6 +51,8 @@ def _ram_rollback(bed: Testbed) -> None:
             expect_boots(vm, node, vm.planned_boots + 1)
             bed.team.change(f"guest rollback {vmid} with-ram", "saved RAM")
             expect_boots(vm, node, vm.planned_boots - 1)
+            vm.known_conflicts = vm.read_counters(node).conflicts
+            assert vm.known_conflicts <= 1, f"{vm} ran twice or lost a write"
         expect_ha_state(node, f"vm:{HA_VM}", "started")
 
 

@@ -23,6 +23,7 @@ class Vm:
     disk_path: str
     disk_format: str = "raw"
     planned_boots: int = 1
+    known_conflicts: int = 0
 
     def __str__(self) -> str:
         return f"VM {self.vmid}"
