@@ -86,7 +86,7 @@ def _keys_in_use(scenarios: list[Scenario], inventory: Inventory) -> set[str]:
         keys.update(scenario.needs)
         if scenario.stage == Stage.VMS:
             keys.update(filter(inventory.has, ("storage", "ceph_disk")))
-        elif scenario.stage != Stage.THIN and scenario not in cluster_scenarios.SCENARIOS:
+        elif scenario not in cluster_scenarios.SCENARIOS:
             keys.update(("storage", "template"))
         if scenario.stage == Stage.MIXED:
             keys.update(filter(inventory.has, ("zfs_pool",)))

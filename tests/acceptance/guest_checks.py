@@ -31,6 +31,15 @@ def expect_boots(vm: Vm, node: Node, boots: int) -> None:
     )
 
 
+def write_container_marker(node: Node, vmid: int, word: str) -> None:
+    node.run(f"pct exec {vmid} -- sh -c 'echo {word} >/marker'")
+
+
+def expect_container_marker(node: Node, vmid: int, word: str) -> None:
+    marker = node.run(f"pct exec {vmid} -- cat /marker")
+    assert marker == word, f"container {vmid} has the marker “{marker}” instead of “{word}”"
+
+
 def expect_ha_state(node: Node, sid: str, state: str) -> None:
     """Require the state as the requested one, and wait until HA's manager has reached it."""
     section = node.run(f"sed -n '/^{sid.replace(':', ': ')}$/,/^$/p' /etc/pve/ha/resources.cfg")

@@ -7,7 +7,15 @@ from contextlib import contextmanager
 from urllib.parse import unquote
 
 from tests.acceptance.cleanup import REPLICATED_CT, REPLICATED_VM, ZFS_STORAGE
-from tests.acceptance.guest_checks import expect_boots, expect_ha_state, read_config, read_tasks, without_ha_failure
+from tests.acceptance.guest_checks import (
+    expect_boots,
+    expect_container_marker,
+    expect_ha_state,
+    read_config,
+    read_tasks,
+    without_ha_failure,
+    write_container_marker,
+)
 from tests.acceptance.hosts import Node
 from tests.acceptance.scenario import Scenario
 from tests.acceptance.testbed import HA_CT, HA_VM, PLAIN_CT, PLAIN_VM, Stage, Testbed
@@ -59,13 +67,13 @@ def _ram_rollback(bed: Testbed) -> None:
 def _container_rollback(bed: Testbed) -> None:
     node = bed.nodes[2]
     for vmid in (PLAIN_CT, HA_CT):
-        _write_marker(node, vmid, "saved")
+        write_container_marker(node, vmid, "saved")
     name = _take_described_snapshots(bed, PLAIN_CT, HA_CT)
     with without_ha_failure(bed), _delayed(node, "zfs", "rollback"):
         for vmid in (PLAIN_CT, HA_CT):
-            _write_marker(node, vmid, "later")
+            write_container_marker(node, vmid, "later")
             _roll_back_slowly(bed, vmid, name)
-            _expect_marker(node, vmid, "saved")
+            expect_container_marker(node, vmid, "saved")
         expect_ha_state(node, f"ct:{HA_CT}", "started")
 
 
@@ -76,11 +84,11 @@ def _replicated_rollback(bed: Testbed) -> None:
     node.run(f"pvesr create-local-job {REPLICATED_VM}-0 {target} --schedule yearly")
     bed.create_replicated_container(node, target)
     node.run(f"ha-manager add ct:{REPLICATED_CT}")
-    _write_marker(node, REPLICATED_CT, "saved")
+    write_container_marker(node, REPLICATED_CT, "saved")
     bed.wait_for_ha(node, f"ct:{REPLICATED_CT}")
     bed.team.change_alone(f"guest snapshot {REPLICATED_CT},{REPLICATED_VM} first")
 
-    _write_marker(node, REPLICATED_CT, "later")
+    write_container_marker(node, REPLICATED_CT, "later")
     saved_boots = _boot_twice(vm, node)
     node.run(f"pct snapshot {REPLICATED_CT} newer")
     for vmid in (REPLICATED_CT, REPLICATED_VM):
@@ -99,7 +107,7 @@ def _replicated_rollback(bed: Testbed) -> None:
 
     with without_ha_failure(bed):
         bed.team.change(f"guest rollback {REPLICATED_CT} first", f"the replica on {target}")
-        _expect_marker(node, REPLICATED_CT, "saved")
+        expect_container_marker(node, REPLICATED_CT, "saved")
         expect_ha_state(node, f"ct:{REPLICATED_CT}", "started")
     assert target.run(read_replica) == "saved", "the container's replica was not rolled back"
 
@@ -164,15 +172,6 @@ def _boot_twice(vm: Vm, node: Node) -> int:
         node.run(f"qm reset {vm.vmid}")
         expect_boots(vm, node, vm.planned_boots + 1)
     return earlier_boots
-
-
-def _write_marker(node: Node, vmid: int, word: str) -> None:
-    node.run(f"pct exec {vmid} -- sh -c 'echo {word} >/marker'")
-
-
-def _expect_marker(node: Node, vmid: int, word: str) -> None:
-    marker = node.run(f"pct exec {vmid} -- cat /marker")
-    assert marker == word, f"container {vmid} has the marker “{marker}” instead of “{word}”"
 
 
 SCENARIOS = (

@@ -204,8 +204,8 @@ class Testbed:
         inventory = self.inventory
         self.progress(f"creating a thin pool with VMs {PLAIN_LINUX_VM} and {HA_LINUX_VM} on {node}")
         thin_pool.create(node, inventory.volume_group, inventory.linux_image)
-        pool = {"type": "lvmthin", "vgname": inventory.volume_group, "thinpool": thin_pool.POOL, "content": "images"}
-        add_storage(node, thin_pool.STORAGE, pool | {"nodes": node})
+        pool = {"type": "lvmthin", "vgname": inventory.volume_group, "thinpool": thin_pool.POOL}
+        add_storage(node, thin_pool.STORAGE, pool | {"content": "rootdir,images", "nodes": node})
         folder = {"type": "dir", "path": cleanup.BACKUP_PATH, "content": "backup,iso,snippets"}
         add_storage(node, cleanup.BACKUP_STORAGE, folder | {"nodes": node})
         self.linux_vms = [LinuxVm(node, PLAIN_LINUX_VM), LinuxVm(node, HA_LINUX_VM)]

@@ -51,8 +51,9 @@ def _pool_size_mib(node: Node, image: str) -> int:
 
 def create(node: Node, volume_group: str, image: str) -> None:
     """Writes to the full pool fail at once, instead of after LVM's default of 60 s."""
-    options = f"-L {_pool_size_mib(node, image)}m --chunksize 1m --errorwhenfull y --addtag {GUEST_TAG}"
+    options = f"-L {_pool_size_mib(node, image)}m --chunksize 1m --addtag {GUEST_TAG}"
     node.run(f"lvcreate --type thin-pool -n {POOL} {options} {volume_group}")
+    node.run(f"lvchange --errorwhenfull y {volume_group}/{POOL}")
 
 
 def remove(node: Node) -> None:

@@ -6,7 +6,13 @@ from contextlib import contextmanager
 
 from tests.acceptance import thin_pool
 from tests.acceptance.cleanup import BACKUP_PATH, BACKUP_STORAGE
-from tests.acceptance.guest_checks import expect_ha_state, read_config, without_ha_failure
+from tests.acceptance.guest_checks import (
+    expect_container_marker,
+    expect_ha_state,
+    read_config,
+    without_ha_failure,
+    write_container_marker,
+)
 from tests.acceptance.linux_vms import LinuxVm
 from tests.acceptance.scenario import Scenario
 from tests.acceptance.team import Reply
@@ -14,7 +20,9 @@ from tests.acceptance.testbed import HA_LINUX_VM, Stage, Testbed
 
 _NEEDS = ("linux_image", "volume_group")
 _RESTORED_VM = 99982
+_CT = 99983
 _SID = f"vm:{HA_LINUX_VM}"
+_HA_START = f"ha set {_SID} --state started"
 _FREEZE_HOOK = "/etc/qemu/fsfreeze-hook"
 _WARNING = "⚠️"
 _PROBLEM = "⛔"
@@ -48,6 +56,22 @@ def _thin_backup(bed: Testbed) -> None:
     LinuxVm(vm.node, _RESTORED_VM).expect_markers("archived")
     vm.node.run(f"qm stop {_RESTORED_VM}; qm destroy {_RESTORED_VM}")
     vm.expect_markers("later")
+
+
+def _thin_container(bed: Testbed) -> None:
+    node = bed.nodes[2]
+    bed.create_container(node, _CT, thin_pool.STORAGE)
+    write_container_marker(node, _CT, "saved")
+    _change_without_warning(bed, f"guest snapshot {_CT} ordinary", "waiting for confirmation")
+    write_container_marker(node, _CT, "later")
+    _change_without_warning(bed, f"guest backup {_CT} --storage {BACKUP_STORAGE}", "waiting for confirmation")
+    archived = node.run(f"tar -xOf {BACKUP_PATH}/dump/vzdump-lxc-{_CT}-*.tar.zst ./marker")
+    assert archived == "later", f"the archive of container {_CT} has the marker “{archived}”"
+
+    _change_without_warning(bed, f"guest rollback {_CT} ordinary", "is lost")
+    _change_without_warning(bed, f"guest delsnapshot {_CT} ordinary")
+    expect_container_marker(node, _CT, "saved")
+    bed.destroy_container(node, _CT)
 
 
 def _failed_freeze(bed: Testbed) -> None:
@@ -180,7 +204,7 @@ def _failed_rollback(bed: Testbed) -> None:
         assert "lock: rollback" in read_config(vm.node, vm.vmid), f"{vm} is not locked"
         expect_ha_state(vm.node, _SID, "stopped")
 
-        unsafe_changes = (f"guest delsnapshot {vm.vmid} only-copy", f"guest start {vm.vmid}", rollback)
+        unsafe_changes = (f"guest delsnapshot {vm.vmid} only-copy", f"guest start {vm.vmid}", _HA_START, rollback)
         for line in unsafe_changes:
             bed.team.expect_refusal(line)
         vm.node.run(f"qm unlock {vm.vmid}")
@@ -192,7 +216,7 @@ def _failed_rollback(bed: Testbed) -> None:
         _free_pool(bed)
         bed.team.change_from_status(rollback)
         assert _has_unrestored_ha_state(bed), f"`status` does not report that HA keeps {vm} stopped"
-        bed.team.change_from_status(f"ha set {_SID} --state started")
+        bed.team.change_from_status(_HA_START)
         vm.expect_markers("saved")
         expect_ha_state(vm.node, _SID, "started")
     assert not _has_unrestored_ha_state(bed), f"`status` still reports the HA state of {vm}"
@@ -241,6 +265,7 @@ SCENARIOS = (
         _NEEDS,
     ),
     Scenario(_thin_backup, Stage.THIN, "The archive of `guest backup` restores by hand", _NEEDS),
+    Scenario(_thin_container, Stage.THIN, "Snapshot, backup and rollback of a container on LVM-thin", _NEEDS),
     Scenario(_failed_freeze, Stage.THIN, "Snapshots and backups warn of a failed or skipped freeze", _NEEDS),
     Scenario(_failed_thaw, Stage.THIN, "A failed thaw is a problem, also in `guests`; its remedy", _NEEDS),
     Scenario(
