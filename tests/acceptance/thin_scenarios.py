@@ -105,7 +105,7 @@ def _failed_thaw(bed: Testbed) -> None:
     socket = f"/run/qemu-server/{vm.vmid}.qga"
     remedy = f"qm guest cmd {vm.vmid} fsfreeze-thaw"
     with thin_pool.before_lvcreate(vm.node, f"snap_vm-{vm.vmid}-disk-0_frozen", f"mv {socket} {socket}.hidden"):
-        result = bed.team.attempt_change(f"guest snapshot {vm.vmid} frozen", "done")
+        result = bed.team.attempt_change(f"guest snapshot {vm.vmid} frozen", "failed")
     details = bed.team.open_report(f"guests {vm.vmid}")
     vm.node.run(f"mv {socket}.hidden {socket}")
     _expect_verdict(result, _PROBLEM, "guest-fsfreeze-thaw problems", remedy)
