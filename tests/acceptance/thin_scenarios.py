@@ -112,7 +112,7 @@ def _failed_thaw(bed: Testbed) -> None:
     _expect_verdict(details, _PROBLEM, remedy)
 
     assert "frozen" in vm.node.run(f"qm guest cmd {vm.vmid} fsfreeze-status"), f"{vm} is not frozen"
-    _expect_verdict(bed.team.open_report(f"guests {vm.vmid}"), _PROBLEM, "cannot write", remedy)
+    _expect_verdict(bed.team.open_report(f"guests {vm.vmid}"), _PROBLEM, "are frozen", remedy)
     _run_advice(bed, result, remedy)
     vm.write_markers("thawed")
     vm.expect_markers("thawed")
