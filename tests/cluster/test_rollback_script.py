@@ -21,6 +21,7 @@ HA_MANAGER = """case $1 in
   set) echo "$4" >ha; [ "$4" != ignored ] || echo '{{}}' >etc/pve/ha/manager_status ;;
 esac"""
 ROLLBACK, START = "qm rollback 100 first", "qm start 100"
+STOP = "qm stop 100"
 HA_STOP = "ha-manager crm-command stop vm:100 0"
 
 
@@ -36,6 +37,7 @@ def run(
     flock=":",
     sleep=":",
     can_start=True,
+    on_stop=":",
 ):
     files = {
         "/faults": "",
@@ -44,7 +46,7 @@ def run(
         "/etc/pve/ha/manager_status": '{"vm:100":{}}',
     }
     programs = {
-        "qm": f"case $1 in start) {VM_STARTS} ;; rollback) {rollback} ;; esac",
+        "qm": f"case $1 in start) {VM_STARTS} ;; stop) {VM_STOPS}; {on_stop} ;; rollback) {rollback} ;; esac",
         "ha-manager": HA_MANAGER.format(after_stop=after_stop),
         "perl": 'case $3 in guest-volumes) cat faults ;; *) echo "service vm:100 (pve01, $(cat ha))" ;; esac',
         "flock": flock,
@@ -69,10 +71,10 @@ def ha_set(state):
 @pytest.mark.parametrize(
     ("rollback", "runs", "code", "calls"),
     [
-        (SUCCEEDS, True, 0, [ROLLBACK, START]),
+        (SUCCEEDS, True, 0, [STOP, ROLLBACK, START]),
         (SUCCEEDS, False, 0, [ROLLBACK]),
-        (FAILS_AT_ONCE, True, 1, [ROLLBACK]),
-        (FAILS_HALFWAY, True, 1, [ROLLBACK]),
+        (FAILS_AT_ONCE, True, 1, [STOP, ROLLBACK, START]),
+        (FAILS_HALFWAY, True, 1, [STOP, ROLLBACK]),
         (":", False, 1, [ROLLBACK]),
         (f"[ -e tried ] || {{ : >tried; {BUSY}; }}; {SUCCEEDS}", False, 0, [ROLLBACK, ROLLBACK]),
     ],
@@ -112,9 +114,9 @@ def test_ha_is_not_asked_before_the_checks_have_passed(tmp_path, options):
 
 
 def test_a_vm_whose_ram_cannot_be_loaded_is_known_to_be_rolled_back(tmp_path):
-    rollback = f"{VM_STOPS}; sed -i s/old/new/ {CONF}; echo 'bridge vmbr9 does not exist' >&2; exit 255"
+    rollback = f"sed -i s/old/new/ {CONF}; echo 'bridge vmbr9 does not exist' >&2; exit 255"
     result, calls = run(tmp_path, rollback, has_ram=True)
-    assert (result.exit, calls) == (1, [ROLLBACK, START])
+    assert (result.exit, calls) == (1, [STOP, ROLLBACK, START])
     assert "are rolled back, but its RAM was not loaded: bridge vmbr9" in result.stderr
 
 
@@ -133,7 +135,9 @@ def test_a_pool_that_has_filled_since_the_guard_keeps_the_disk(tmp_path):
     fill = r"printf 'first\tdisk\tdata-full\tscsi0\tlocal-lvm:vm-100-disk-0\tpve/vm-100-disk-0\n' >faults"
     result, calls = run(tmp_path, SUCCEEDS, ha="started", flock=fill)
     assert (result.exit, calls) == (1, [HA_STOP, ha_set("started")])
-    assert "data-full local-lvm:vm-100-disk-0" in result.stderr
+    assert "local-lvm:vm-100-disk-0 can no longer" in result.stderr
+    result, calls = run(tmp_path / "outside-ha", SUCCEEDS, on_stop=fill)
+    assert (result.exit, calls) == (1, [STOP, START])
 
 
 @pytest.mark.parametrize("has_ram", [False, True])

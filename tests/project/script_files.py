@@ -43,7 +43,7 @@ PINS = (
     Pin("cli/init/read_copy_first.sh", "_copy_first:_SCRIPT", "dbd7ca4067cc"),
     Pin("cli/init/login_prelude.sh", "_node_login:_PRELUDE", "a85b459265b1"),
     Pin("cli/init/inspect_login.sh", "_node_login:_INSPECT", "7b09ae93ed34"),
-    Pin("cluster/operations/rollback.sh", "rollback:_SCRIPT", "cfda5d65173d"),
+    Pin("cluster/operations/rollback.sh", "rollback:_SCRIPT", "7e5228eafc4f"),
     Pin("cluster/operations/reboot/guests/force_functions.sh", "force:_FORCE_FUNCTIONS", "c457c1d6d139"),
     Pin("cluster/operations/reboot/guests/reset_vm.sh", "force:RESET", "c7c784b9dee1"),
     Pin("cluster/operations/sync_job.sh", "sync_job:_SYNC", "e4e3636f86c2"),

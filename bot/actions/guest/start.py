@@ -28,6 +28,7 @@ from bot.cluster.placement.capacity import Intake
 from bot.cluster.placement.checks import check_balancer
 from bot.cluster.placement.ha_moves import check_ha_moves
 from bot.cluster.placement.messages import format_gib
+from bot.cluster.placement.start_volumes import check_volumes
 from bot.cluster.pve.guest_selector import GuestList
 from bot.cluster.pve.power_failures import explain_failures, failed_tasks, quote_failure
 from bot.cluster.pve.task_history import TaskHistory, TaskLogs
@@ -69,6 +70,7 @@ def check(args: Args, facts: Facts) -> list[Finding]:
     refused = (
         checks.check_node(guest)
         or [*checks.check_template(guest), *checks.check_responsive(guest), *_check_not_running(guest)]
+        or _check_disks(guest)
         or [*(() if guest.entry.lock == HIBERNATED_LOCK else checks.check_lock(guest))]
         or [*checks.check_ha(guest, "stopped", "disabled")]
     )
@@ -77,6 +79,14 @@ def check(args: Args, facts: Facts) -> list[Finding]:
     balanced = check_balancer(guest.facts.model)
     warnings = checks.boot_warnings(guest)
     return [*_check_failback(args, guest), *_quote_last_start(guest, warnings), *_describe(guest), *warnings, *balanced]
+
+
+def _check_disks(guest: Selected) -> list[Finding]:
+    """Refuse a missing disk ahead of the lock of the rollback that lost it, and without advice to free space."""
+    if guest.entry.lock not in {"", "rollback"}:
+        return []
+    findings = check_volumes(guest.volumes, guest.resource, guest.label)
+    return [finding for finding in findings if finding.code == "guest.volume-missing"]
 
 
 def _quote_last_start(guest: Selected, warnings: Iterable[Finding]) -> Iterator[Finding]:

@@ -31,6 +31,8 @@ await_ha() {
     sleep 1
   done
 }
+## If the VM starts before qmeventd's cleanup of its old process, that holds its lock for 30 s.
+await_cleanup() { for _ in $(seq 40); do pgrep -f "qm cleanup $id " >/dev/null || break; sleep 0.5; done; }
 ## With the lock `rollback`, only some disks may be rolled back, so the guest must not start. Another lock, as of a
 ## backup that began meanwhile, makes a start fail for as long as it lasts.
 resume() {
@@ -42,8 +44,7 @@ resume() {
     case $goal:$requested in running:*) requested=started ;; *:disabled) ;; *) requested=stopped ;; esac
     ha-manager set "$sid" --state "$requested"
   elif [ "$goal" = running ] && is_stopped "$id"; then
-    ## If the VM starts before qmeventd's cleanup of its old process, that holds its lock for 30 s.
-    for _ in $(seq 40); do pgrep -f "qm cleanup $id " >/dev/null || break; sleep 0.5; done
+    await_cleanup
     @OWN_SCOPE@ "$tool" start "$id" >"$log" 2>&1 || :
     cat "$log"
   fi
@@ -57,6 +58,10 @@ trap 'exit 1' TERM
 if [ -n "$sid" ] && [ "$before" = running ]; then
   ha-manager crm-command stop "$sid" 0
   await_ha stopped
+## The last check of the disks counts only once the guest no longer writes to them.
+elif [ "$before" = running ]; then
+  "$tool" stop "$id" || fail "guest $id could not be stopped. It was not rolled back"
+  await_cleanup
 fi
 ## A snapshot with RAM starts the VM, and HA would stop it again while it loads.
 if [ -n "$ram" ]; then
@@ -69,8 +74,8 @@ earlier_task=$(last_task) generation=$(option vmgenid) attempt=1
 ## Minutes may have passed since the guard. On a pool that has filled meanwhile, the rollback would delete the disk.
 check_disks() {
   volumes=$(@READ_VOLUMES@ "$id" "$name") || fail "cannot check the disks of guest $id. It was not rolled back"
-  fault=$(printf '%s\n' "$volumes" | grep -E -m 1 "@FATAL_FAULTS@" | cut -f3,5 | tr '\t' ' ')
-  [ -z "$fault" ] || fail "guest $id was not rolled back, because a disk has a new fault: $fault"
+  fault=$(printf '%s\n' "$volumes" | grep -E -m 1 "@FATAL_FAULTS@" | cut -f5)
+  [ -z "$fault" ] || fail "$fault can no longer be rolled back safely. The disks of guest $id are unchanged"
 }
 ## A replication job holds the migration lock. The rollback gives up on it after 10 s, before it has done anything.
 until check_disks && @OWN_SCOPE@ @COMMAND@ >"$log" 2>&1; do

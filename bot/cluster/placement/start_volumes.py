@@ -59,7 +59,7 @@ def removal_command(guest: Resource, key: str) -> str:
 
 
 def format_commands(commands: Iterable[str]) -> Text:
-    return verbatim(", ".join(f"`{command}`" for command in commands))
+    return verbatim(" ; ".join(f"`{command}`" for command in commands))
 
 
 _FAULTS = {

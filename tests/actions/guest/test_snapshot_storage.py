@@ -110,7 +110,7 @@ def test_after_a_lost_disk_only_the_repair_is_offered(in_ha):
     fix = report.findings[0].fix.render("en")
     assert fix.index("lvextend") < fix.index(RECREATE) < fix.index("`qm unlock 100`")
     assert not any(finding.command for finding in report.findings)
-    assert day.blockers(DELETE) == ["guest.volume-missing"]
+    assert day.blockers(DELETE) == day.blockers("guest start 100") == ["guest.volume-missing"]
 
     day.cluster.change(lambda state: pmxcfs.write(state, "pve01", locks=()))
     day.change(full_pools=frozenset())
@@ -209,3 +209,9 @@ def test_no_disk_is_recreated_below_the_top_of_its_chain(node, line):
 
 def test_a_snapshot_of_untested_disks_is_not_routine(node):
     assert not is_routine(node(Setup(programs={"lvs": "exit 5"})).plan(SNAPSHOT))
+
+
+def test_the_result_of_a_refused_step_names_the_full_pool(node):
+    day = node(Setup())
+    report = day.run(ROLLBACK, before_step=lambda _: day.install(FULL))
+    assert report.findings[0].code == "guest.pool-full"

@@ -258,7 +258,7 @@ def _require_no_fault(subject: GuestWithSnapshots, name: str, words: Text, patte
 
 
 _EXTEND = Text(
-    "Delete unneeded snapshots or disks or, if vgs shows free space on {node}: `lvextend -l +50%FREE {pool}`"
+    "If vgs shows free space, run on {node}: `lvextend -l +50%FREE {pool}`. Otherwise delete unneeded disks or snapshots"
 )
 _SHORTAGES = {
     VolumeState.DATA_FULL: (Text("Thin pool {pool} ({storage}) on {node} is full"), _EXTEND),
@@ -269,7 +269,7 @@ _SHORTAGES = {
     VolumeState.OVER_THRESHOLD: (
         Text("Thin pool {pool} on {node} has reached its thin_pool_autoextend_threshold, so LVM refuses new volumes"),
         Text(
-            "Delete unneeded snapshots or disks or, if vgs shows free space on {node}: `lvextend --use-policies {pool}`"
+            "If vgs shows free space, run on {node}: `lvextend --use-policies {pool}`. Otherwise delete unneeded disks or snapshots"
         ),
     ),
     VolumeState.POOL_FAILED: (
@@ -292,7 +292,7 @@ _STOPS_HALFWAY = Text(
 )
 _NO_NEW_SNAPSHOT = Text("{why}. The snapshot would fail", code="guest.snapshot-pool-full")
 _NO_DELETION = Text("{why}. The deletion could fail, and leave the guest locked", code="guest.delsnapshot-cannot-write")
-_FIRST = Text("Fix that first, without deleting a snapshot of this guest. {fix}")
+_FIRST = Text("Fix that first. {fix}. Keep all snapshots of this guest")
 _KEEP = Text("{fix}. Keep snapshot {name}")
 _ONLY_NEWEST = Text("Keep all its snapshots. To see the repair, request a rollback to the newest, {name}")
 _ONLY_COPY = Text("Keep snapshot {name}: it may be the only copy")

@@ -337,14 +337,23 @@ def _failure_report(args: _Args, before: Facts, after: Facts, number: int) -> Re
         result = _report(args, before, after)
     elif subject.guest.entry.lock == _storage.ROLLBACK_LOCK:
         result = _report_half_done(rollback)
+        if result.headline.is_from(
+            _LOST_DISK
+        ):  # worse than the step's error, and nothing else matters until the repair
+            return result
     else:  # the facts cannot tell: the snapshot may have been the parent before, and a failed step restarts the guest
         failure = _MAY_BE_DONE if may_be_done else _FAILED
         result = subject.conclude(args.snapshot, _RUNS, is_done=False, failure=failure)
+        causes = (
+            _storage.check_rollback(subject, rollback.snapshot, CephStorageFacts())
+            if subject.guest.volumes.faults
+            else ()
+        )
+        warnings = [replace(cause, level=Severity.WARNING, blocks=False, override="") for cause in causes]
+        result = replace(result, findings=(*warnings, *result.findings))
     findings = [*_describe_ha_leftovers(rollback), *result.findings]
     if may_be_done and subject.replication_jobs:
         findings.append(checks.offer(Finding(Severity.WARNING, _REPLICA_STALE), "replication"))
-    if lost_disks := [finding for finding in findings if finding.level is Severity.BAD]:  # worse than the step's error
-        return replace(result, findings=(*lost_disks, *(finding for finding in findings if finding not in lost_disks)))
     return shared.as_failure(replace(result, findings=tuple(findings)))
 
 
@@ -378,7 +387,10 @@ _HALF_DONE = Text(
 _LOST_DISK = Text("The rollback of {guest} to {name} failed after Proxmox VE had deleted a disk")
 _NEEDS_REPAIR = Text("{guest} is rolled back to {name}, and stays stopped because it cannot start yet")
 _CANNOT_START = Text("{guest} cannot start with the settings of snapshot {name}. {why}").with_code(CANNOT_START.code)
-_REPAIR = Text("After the rollback, run on {node}: {commands}. Then start the guest", code="guest.rollback-repair")
+_REPAIR = Text(
+    "Once rolled back, the guest stays stopped. Before you start it, run on {node}: {commands}",
+    code="guest.rollback-repair",
+)
 _NO_UNDO = Text("A rollback cannot be undone")
 _INCOMPLETE = Text(
     "Snapshot {name} of {guest} is incomplete, and cannot be rolled back to", code="guest.snapshot-incomplete"

@@ -24,7 +24,7 @@ def describe_unrestored(entry: TemporaryHaState, views: ClusterViews, *, takes_c
     """Give the next step towards the state that the request wanted. `takes_commands` means that HA has a master."""
     text = NOT_RESTORED.format(
         sid=entry.sid,
-        guest=_label(entry),
+        name=f" ({entry.name})" if entry.name else "",
         state=entry.state,
         id=entry.origin.request,
         effect=_UNPROTECTED if entry.state == IGNORED else _KEPT_OFF,
@@ -77,7 +77,8 @@ def _label(entry: TemporaryHaState) -> str:
 
 
 NOT_RESTORED = Text(
-    "Request {id} did not finish, and left {guest} in HA state {state}. {effect}", code="ha.service-not-restored"
+    "Request {id} did not finish, and left HA resource {sid}{name} in state {state}. {effect}",
+    code="ha.service-not-restored",
 )
 _UNPROTECTED = Text("HA does not restart or recover the guest")
 _KEPT_OFF = Text("HA keeps the guest off")
