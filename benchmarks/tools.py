@@ -27,7 +27,7 @@ GUEST_CASES = {
     "migrate": (_SINGLE_AND_LIST, 3),
     "unlock": (_SINGLE, 0),
     "snapshot": (_SINGLE_AND_LIST, 0),
-    "rollback": (_SINGLE, 4),  # one listing of backups for each storage, side by side
+    "rollback": (_SINGLE, 5),  # one listing of backups for each storage, and one to find the card's backup again
     "delsnapshot": (_SINGLE, 0),
     "backup": (_SINGLE_AND_LIST, 5),
 }

@@ -211,7 +211,9 @@ def refusal_codes(action: str, *subcommands: str) -> set[str]:
         check = inspect.unwrap(subcommand.change.check)  # `with_ha_effects` has its cases in test_ha_effects.py
         codes |= scan_checks(check, subcommand.args) - NOT_APPLICABLE.get(f"{action} {name}", set())
     if action == "guest" and not subcommands:
-        codes |= scan_checks(with_lists, *_subclasses(ListRequest))
+        lists = [*_subclasses(ListRequest)]
+        for_one = [inspect.unwrap(kind.SUBCOMMAND.change.check) for kind in lists if hasattr(kind, "SUBCOMMAND")]
+        codes |= scan_checks(with_lists, *lists, *for_one)
     return codes - NEVER_BLOCKING - OF_BROKEN_NODES - NOT_APPLICABLE.get(action, set())
 
 

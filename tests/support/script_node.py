@@ -88,14 +88,14 @@ class ScriptNode:
         match argv:
             case ("qm" | "pct", "status", vmid, *options):
                 return self._status(int(vmid), is_verbose=bool(options))
+            case ("lvs", *options) if "--nosuffix" in options:
+                return self._list_volumes()
             case ("lxc-info", "-n", vmid, "-p"):
                 return ProcessOutput(f"PID: {self._pid(int(vmid))}\n" if int(vmid) in self._running() else "")
             case ("perl", *_) | ("qm" | "pct", "snapshot" | "delsnapshot", *_):
                 return ProcessOutput()
-            case ("pvesh", "get", path, *_) if path.endswith(("/migrate", "/replication")):
-                return ProcessOutput("{}\n")
-            case ("pvesh", "get", path, *_) if path.endswith("/content"):
-                return ProcessOutput("[]\n")
+            case ("pvesh", "get", path, *_) if path.endswith(("/migrate", "/replication", "/content")):
+                return ProcessOutput("[]\n" if path.endswith("/content") else "{}\n")
         return self._change(argv) or self._cluster.run(self._node, argv)
 
     def _change(self, argv):
@@ -114,6 +114,13 @@ class ScriptNode:
             case ("qm" | "pct", "migrate", *_) | ("ha-manager", "set" | "crm-command", *_):
                 return self._simulate(argv)
         return None
+
+    def _list_volumes(self):
+        state = self._cluster.situation
+        disks = {guest.id: guest.volume.partition(":")[2] for guest in state.layout.guests}
+        copies = [f"snap_{disks[each.vmid]}_{each.name}" for each in state.pve_of(self._node).snapshots]
+        rows = [f"  {name}:Vwi---tz--:8388608:0:::::\n" for name in (*disks.values(), *copies)]
+        return ProcessOutput("".join(("  data:twi-aotz--:536870912:0:0.00:10.94:4194304::\n", *rows)))
 
     def _status(self, vmid, *, is_verbose):
         if vmid not in self._running():
@@ -176,5 +183,5 @@ def _install_programs(root):
     stand_in = root / "stand-in"
     stand_in.write_text(_STAND_IN.format(root=root, mkfifo=shutil.which("mkfifo"), perl=shutil.which("perl")))
     stand_in.chmod(0o755)
-    for tool in (*TOOL_NAMES, "perl", "lxc-info"):
+    for tool in (*TOOL_NAMES, "perl", "lvs", "lxc-info"):
         (root / "bin" / tool).symlink_to(stand_in)

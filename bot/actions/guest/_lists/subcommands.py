@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import replace
-from functools import partial, wraps
+from functools import partial
 from typing import Any, TypeVar
 
 from bot.actions.guest._lists.parts import followup_reads
@@ -43,7 +43,6 @@ def with_lists(kind: type[ListRequest]) -> AnySubcommand:
 
 
 def _dispatch(for_one: Callable[..., _T], for_list: Callable[..., _T]) -> Callable[..., _T]:
-    @wraps(for_one)
     def call(args: Any, *others: Any) -> _T:
         return for_list(args, *others) if "," in args.guest else for_one(args, *others)
 
