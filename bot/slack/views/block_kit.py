@@ -133,7 +133,9 @@ def as_alarm(message: OutboundMessage) -> OutboundMessage:
 
 def headline(level: Severity, text: Text, language: Language) -> list[Block]:
     content = f"{_icon(level, text)} {clean(with_severity(level, text).render(language))}"
-    if len(content) > HEADER_MAX or TIMESTAMP_PATTERN.search(content):  # a header cannot hold a date element
+    if content.count("`") > 1:  # a header cannot show code
+        return [_bold_with_code(piece) for piece in _split_text(content)]
+    if len(content) > HEADER_MAX or TIMESTAMP_PATTERN.search(content):  # nor hold a date element
         return _bold_blocks(content)
     return [Block({"type": "header", "text": plain(content)}, content)]
 
@@ -162,10 +164,7 @@ def finding(found: Finding, language: Language, *, names_level: bool = True) -> 
 
 def bold_finding(risk: Finding, language: Language) -> list[Block]:
     """Render a finding in bold, and its fix as usual."""
-    blocks = []
-    for part in finding(replace(risk, fix=None), language):
-        spans: list[Object] = [{"style": {"bold": True}, **span} for span in _spans(part.text)]
-        blocks.append(rich(*spans, text=part.text))
+    blocks = [_bold_with_code(part.text) for part in finding(replace(risk, fix=None), language)]
     return merge_rich_text(blocks + next_steps((risk.fix,) if risk.fix else (), language))
 
 
@@ -258,6 +257,11 @@ def title(text: Text | None, language: Language) -> list[Block]:
 def _bold_blocks(content: str) -> list[Block]:
     bold: Object = {"style": {"bold": True}}
     return [rich(*(span | bold for span in localize_dates(piece)), text=piece) for piece in _split_text(content)]
+
+
+def _bold_with_code(content: str) -> Block:
+    spans: list[Object] = [{"style": {"bold": True}, **span} for span in _spans(content)]
+    return rich(*spans, text=content)
 
 
 def context(words: str) -> Block:

@@ -1,0 +1,60 @@
+"""On a phone, the repair of a guest's fault is fully visible, and its commands stand out as code."""
+
+from dataclasses import replace
+
+import pytest
+from playwright.sync_api import expect
+
+from bot.cluster.pve.guest_freeze import describe_failed_thaw, describe_frozen_vm
+from bot.cluster.pve.guest_index import GuestEntry
+from bot.core.action import Report
+from bot.slack.outbound.replies import render_report
+from tests.actions.guest.rollback_cases import ROLLBACK
+from tests.actions.guest.storage_node import FULL, Setup, StorageNode
+from tests.actions.guest.test_rollback_settings import EJECT, ISO
+from tests.actions.guest.test_snapshots import cluster
+from tests.browser.conftest import post
+from tests.browser.test_gallery import layout_problems
+
+VM = GuestEntry(100, "qemu", "pve01", "web")
+
+
+@pytest.fixture
+def show(slack, windows, picture):
+    def show_report(report, name):
+        page = windows(slack.page_url, viewport={"width": 390, "height": 1400})
+        post(slack, *(part.block for part in render_report(report, "en", "pve-prod")))
+        message = page.locator("#messages > li")
+        expect(message).to_be_visible()
+        assert layout_problems(message) == []
+        picture(message, name)
+        return message
+
+    return show_report
+
+
+@pytest.mark.parametrize(
+    ("name", "setup", "repair"),
+    [("full-pool", Setup(programs=FULL), "lvextend"), ("deleted-iso", Setup(saved=ISO), EJECT)],
+)
+def test_a_refused_rollback(show, tmp_path, monkeypatch, name, setup, repair):
+    message = show(StorageNode(tmp_path, monkeypatch, setup).ask(ROLLBACK).report, f"rollback-{name}")
+    expect(message.locator("code", has_text=repair)).to_be_visible()
+
+
+def test_a_lost_disk(show):
+    day = cluster("guest snapshot web first")
+    plan = day.plan(ROLLBACK)
+    day.change(full_pools=frozenset({"pve01"}))
+    assert not day.run_step(replace(plan.steps[0], guard=":"))
+    message = show(day.processor.failure_report(plan, None, 0), "rollback-lost-disk")
+    expect(message.locator("code", has_text="lvcreate")).to_be_visible()
+
+
+@pytest.mark.parametrize(
+    "finding", [describe_frozen_vm(VM), describe_failed_thaw(VM, "guest-fsfreeze-thaw problems - got timeout")]
+)
+def test_a_command_in_the_headline(show, finding):
+    message = show(Report(finding.level, finding.text, findings=(finding,)), finding.code)
+    expect(message.locator("code").first).to_have_text("qm guest cmd 100 fsfreeze-thaw")
+    expect(message).not_to_contain_text("`")
