@@ -38,6 +38,7 @@ def run(
     sleep=":",
     can_start=True,
     on_stop=":",
+    date="echo 0",
 ):
     files = {
         "/faults": "",
@@ -52,6 +53,7 @@ def run(
         "flock": flock,
         "pgrep": "exit 1",
         "sleep": sleep,
+        "date": date,
     }
     sandbox = Sandbox(tmp_path, files, programs)
     sandbox.path("/bin/seq").symlink_to(shutil.which("seq"))
@@ -145,3 +147,19 @@ def test_ha_does_not_start_a_guest_that_cannot_start(tmp_path, has_ram):
     rollback = f"{SUCCEEDS}; sed -i s/old/new/ {CONF}; exit {255 if has_ram else 0}"
     result, calls = run(tmp_path, rollback, ha="started", has_ram=has_ram, can_start=False)
     assert (result.exit, calls[-2:]) == (0, [ROLLBACK, ha_set("stopped")])
+
+
+@pytest.mark.parametrize(
+    ("on_stop", "error"), [("exit 255", "could not be stopped"), ("rm faults", "cannot check the disks")]
+)
+def test_nothing_is_rolled_back_without_a_stop_and_a_check_of_the_disks(tmp_path, on_stop, error):
+    result, calls = run(tmp_path, SUCCEEDS, on_stop=on_stop)
+    assert (result.exit, calls) == (1, [STOP, START])
+    assert error in result.stderr
+
+
+def test_nothing_is_rolled_back_if_ha_does_not_stop_the_guest_in_time(tmp_path):
+    an_hour_per_call = "echo >>hours; echo $(($(grep -c '' hours) * 3600))"
+    result, calls = run(tmp_path, SUCCEEDS, ha="started", after_stop="request_stop", date=an_hour_per_call)
+    assert (result.exit, calls) == (1, [HA_STOP, ha_set("started")])
+    assert "HA has not set vm:100 to stopped" in result.stderr
