@@ -163,3 +163,8 @@ def test_nothing_is_rolled_back_if_ha_does_not_stop_the_guest_in_time(tmp_path):
     result, calls = run(tmp_path, SUCCEEDS, ha="started", after_stop="request_stop", date=an_hour_per_call)
     assert (result.exit, calls) == (1, [HA_STOP, ha_set("started")])
     assert "HA has not set vm:100 to stopped" in result.stderr
+
+
+def test_a_terminated_step_rolls_nothing_back_and_restarts_the_guest(tmp_path):
+    result, calls = run(tmp_path, SUCCEEDS, on_stop="kill -TERM $PPID")
+    assert (result.exit, calls) == (1, [STOP, START])

@@ -12,10 +12,11 @@ from bot.approvals.messages import InteractionType
 from bot.approvals.request import Progress, State
 from bot.approvals.requirements import ApproverQuota
 from bot.cluster.backups.jobs import parse_arguments
+from bot.cluster.backups.running import TASKS_KEY
 from bot.cluster.measures import Origin, RecoveredGuest
 from bot.cluster.pve.tasks import BackupJobs
 from bot.commands.routine import is_routine
-from bot.core.action import CommandResult
+from bot.core.action import CommandResult, ParseError
 from bot.core.units import SECOND_US
 from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.guests import NFS, GuestSpec
@@ -24,6 +25,7 @@ from bot.demo.cluster.workloads import with_shared_disks
 from bot.services._measure_record import load_record
 from bot.slack.views.request_card import render_card
 from bot.store import SqlLedger
+from tests.actions.patch_day.harness import PatchDay, codes, rendered
 from tests.demo.request_cards import blocks_text
 from tests.support.builders import ALICE
 from tests.support.in_process import OPT_IN_RULES
@@ -354,3 +356,34 @@ def test_backup_ends_once_its_nodes_guests_are_recovered(site):
         record.store(replace(record.measures, recovered=(recovery,)))
     request = site.run_to_end(id_, most=5)
     assert (request.result.is_unverified, request.result.finding.code) == (True, "guest.backup-node-lost")
+
+
+def report_on_task(day, plan, output):
+    task = {"upid": "UPID:pve01:00000F11:00079072:6B2E7BEE:vzdump:100:root@pam:", "output": output, "has_ended": True}
+    plan = replace(plan, preconditions={**plan.preconditions, TASKS_KEY: {"pve01": task}})
+    return rendered(day.processor.final_report(plan, None))
+
+
+@pytest.mark.parametrize(
+    ("output", "words"),
+    [("ERROR: Backup of VM 100 failed - broken pipe", "failed: broken pipe"), ("", "ended before it had backed up")],
+)
+def test_failed_task_gives_its_cause_and_the_lock_that_it_left(output, words):
+    day = PatchDay()
+    plan = day.plan("guest backup 100 --storage local")
+    day.cluster.change(lambda state: pmxcfs.write(state, "pve01", locks=((100, "backup"),)))
+    cause, lock = report_on_task(day, plan, output).findings
+    assert words in cause.text.render("en")
+    assert lock.command == "guest unlock 100"
+
+
+def test_guest_that_was_destroyed_during_the_backup_is_reported():
+    day = PatchDay()
+    plan = day.plan("guest backup 100,101 --storage local")
+    day.change(layout=replace(day.cluster.situation.layout, guests_per_node=1))
+    assert "guest.backup-guest-gone" in codes(report_on_task(day, plan, ""))
+
+
+def test_unreadable_vzdump_defaults_are_not_taken_for_none():
+    with pytest.raises(ParseError):
+        VzdumpDefaults.parse(CommandResult("pve01", 2, "", "grep: /etc/vzdump.conf: Input/output error\n"))

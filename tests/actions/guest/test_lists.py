@@ -215,3 +215,25 @@ def test_a_list_that_needs_several_rounds_of_reads_misses_no_guest():
 def test_history_finds_a_list_by_each_guest_and_node():
     outline = outline_plan(ask("guest shutdown lxc102,qemu200").plan.text)
     assert outline.involves == {"102", "200", "pve01", "pve02"}
+
+
+def test_the_result_explains_a_guest_that_is_not_done_and_one_that_is_gone():
+    day = PatchDay()
+    plan = day.plan("guest shutdown 100,102")
+    day.change(layout=replace(PLAIN.layout, guests_per_node=1))
+    assert {"guest.not-done", "guest.not-listed"} <= codes(rendered(day.processor.final_report(plan, None)))
+
+
+@pytest.mark.parametrize(
+    "later",
+    [
+        written(HA, ha=replace(HA.pve_of("pve01").ha, disarm="freeze")),
+        ONE_OFF.with_power("pve02", Power.OFF),
+    ],
+    ids=["HA disarmed", "no quorum"],
+)
+def test_a_failure_offers_no_command_that_would_be_refused(later):
+    plan = PatchDay(HA).plan("guest shutdown 100,102")
+    report = rendered(PatchDay(later).processor.failure_report(plan, None, 0))
+    assert report.commands
+    assert not [command for command in report.commands if "100" in command]
