@@ -59,8 +59,8 @@ sub pool_state {
     my $metadata_limit = $metadata_size > 16 << 20 ? 100 - 100 * (4 << 20) / $metadata_size : 75;
     return "data-full" if $flags =~ /^.{8}D/ or $data >= 100;
     return "metadata-full" if $metadata >= $metadata_limit - 0.01;
-    return "over-threshold" if $data >= $threshold or $metadata >= $threshold;
-    return "low-metadata" if $metadata >= 95 or $metadata >= $metadata_limit - 1;
+    return "over-threshold" if $data > $threshold or $metadata > $threshold;
+    return "low-metadata" if $metadata >= 95 or $metadata >= $metadata_limit - 1 or $metadata >= $threshold - 1;
     return $data >= $threshold - 1 ? "low-space" : "";
 }
 sub test_lvm {

@@ -29,6 +29,8 @@ REFUSALS = {
         (ROLLBACK, Setup(programs=lvs(flags="twi-cotz--"))),
         (ROLLBACK, Setup(programs=lvs(data=99.5))),
         (ROLLBACK, Setup(programs=lvs(metadata=96))),
+        (ROLLBACK, Setup(programs=lvs(data=80) | THRESHOLD)),
+        (ROLLBACK, Setup(programs=lvs(metadata=80) | THRESHOLD)),
         (ROLLBACK, replace(CHAIN, programs=NO_SPACE)),
         (ROLLBACK, replace(SAN, programs=lvs(f"{DISK}.qcow2", f"{COPY}.qcow2", free=31 * GIB))),
     ],

@@ -46,6 +46,9 @@ def test_refusals(node, code, line, setup):
         (ROLLBACK, Setup(now="scsi1: local-lvm:vm-100-disk-1")),
         (ROLLBACK, replace(cases.QCOW2, now=f"scsi1: local-lvm:{DISK}", programs=cases.LISTS_FIRST | FULL)),
         (f"{ROLLBACK} --accept space", Setup(programs=lvs(data=99.5))),
+        # `lvextend --use-policies` can leave a pool exactly at its threshold, where LVM 2.03.31 creates volumes again.
+        (f"{ROLLBACK} --accept space", Setup(programs=lvs(data=80) | cases.THRESHOLD)),
+        (SNAPSHOT, Setup(programs=lvs(data=80) | cases.THRESHOLD)),
         (DELETE, Setup(programs=FULL)),
         (DELETE, Setup(now="unused0: local-lvm:vm-100-disk-7\nide2: local:iso/gone.iso,media=cdrom")),
         ("guest start 100", Setup(programs={"lvs": "exit 5"}, runs=False)),
