@@ -215,3 +215,10 @@ def test_ha_options_decide_whether_a_start_moves_the_guest(files, codes):
     drill = play(f"{RECOVERED}; {DISABLE}; {RETURN}; type ha set 202 --state stopped; {RUN}")
     write_files(drill, files)
     assert blockers(drill, "ha set 202 --state started") == codes
+
+
+def test_a_rollback_does_not_start_a_guest_that_ha_would_migrate_onto_its_newer_disks():
+    drill = play(f"{RECOVERED}; {DISABLE}; type guest snapshot 202 live --ram; {RUN}; type guest shutdown 202; {RUN}")
+    assert blockers(drill, "guest rollback 202 live") == []
+    write_files(drill, PREFERS_OLD_NODE)
+    assert blockers(drill, "guest rollback 202 live") == [HA_OVERWRITES]

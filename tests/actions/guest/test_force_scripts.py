@@ -205,3 +205,15 @@ def test_a_reset_cancels_a_stop_by_ha_only_if_the_plan_says_so(node):
     assert reset(node, ha_state="started").exit == 0
     assert changes(node) == ["ignored", delete(HA_PENDING), "qm reset 120", "started"]
     assert "error" not in node.read("/ha")
+
+
+def test_a_terminated_step_stops_nothing_and_ha_gets_its_state_back(node):
+    manage(node, "started", "started")
+    node.stand_in("sleep", f"{CRM}\nkill -TERM $PPID")
+    assert (stop(node).exit, changes(node)) == (1, ["ignored", "started"])
+
+
+def test_the_step_fails_if_ha_does_not_take_the_guest_back(node):
+    manage(node, "started", "started")
+    node.stand_in("ha-manager", f'[ "$4" = ignored ] || exit 255\n{HA_MANAGER}')
+    assert (stop(node).exit, changes(node)) == (1, ["ignored", "qm stop 120", "stopped"])
