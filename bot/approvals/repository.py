@@ -27,6 +27,7 @@ from bot.approvals.request import (
     next_state,
 )
 from bot.core.action import Json
+from bot.core.claims import Claims
 from bot.core.errors import BotError
 from bot.core.events import Event, EventType
 from bot.core.i18n import Text, UserError
@@ -34,6 +35,7 @@ from bot.core.plan import Plan
 from bot.core.run_result import RESULT_KEY
 
 BOT = "bot"
+OVERRULED_BY_KEY = "overruled_by"  # in the event of a Stop that another request has caused
 
 
 @dataclass(frozen=True)
@@ -48,6 +50,7 @@ class RequestUpdate:
         events: Events in addition to those for the transition, vote and step.
         messages: Messages to queue.
         places: Additional channels or users to post the card to.
+        checked_seq: For a claim, the newest audit event before the plan was rechecked.
     """
 
     actor: str = BOT
@@ -59,6 +62,7 @@ class RequestUpdate:
     events: tuple[Event, ...] = ()
     messages: tuple[OutboundMessage, ...] = ()
     places: tuple[str, ...] = ()
+    checked_seq: int | None = field(default=None, kw_only=True)
 
 
 @dataclass(frozen=True)
@@ -71,7 +75,7 @@ class NewChild:
 
 
 class ClusterBusyError(BotError):
-    """Another request on the cluster is running or has an unknown outcome, or a rollout has to wait for another."""
+    """A conflicting request is running or has an unknown outcome, or a rollout has to wait for another."""
 
 
 class RolloutEndedError(UserError):
@@ -100,7 +104,13 @@ class CorruptRequestError(UserError):
 
 @dataclass(frozen=True)
 class QueueEntry:
-    """The request fields needed to determine execution order."""
+    """The request fields needed to determine execution order.
+
+    Attributes:
+        claims: Its plan's claims, with the steps that are running or may yet run.
+        started_steps: The numbers of the steps that may be running.
+        overruled_by: The IDs of the requests that have recorded a Stop on it.
+    """
 
     id: str
     cluster: str
@@ -108,6 +118,42 @@ class QueueEntry:
     approved_us: int | None
     not_before_us: int | None
     is_background: bool = field(default=False, kw_only=True)
+    is_child: bool = field(default=False, kw_only=True)
+    claims: Claims | None = field(default=None, kw_only=True)
+    started_steps: frozenset[int] = field(default=frozenset(), kw_only=True)
+    overruled_by: frozenset[str] = field(default=frozenset(), kw_only=True)
+
+    @classmethod
+    def of(cls, request: Request) -> QueueEntry:
+        """Describe a request, without `overruled_by`, which is in its events."""
+        started = {run.number for run in request.steps if run.progress in {Progress.STARTED, Progress.UNKNOWN}}
+        unsent = {run.number for run in request.steps if run.progress is Progress.TODO}
+        is_halted = request.stop_by or request.state is State.INDETERMINATE
+        claims = request.plan.claims
+        return cls(
+            request.id,
+            request.cluster,
+            request.state,
+            request.approved_us,
+            request.not_before_us,
+            is_background=request.is_background,
+            is_child=bool(request.parent_id),
+            claims=claims.with_steps(started if is_halted else started | unsent) if claims else None,
+            started_steps=frozenset(started),
+        )
+
+    @property
+    def claims_once_stopped(self) -> Claims | None:
+        return self.claims.with_steps(self.started_steps) if self.claims else None
+
+    @property
+    def is_urgent(self) -> bool:
+        return self.claims is not None and self.claims.is_urgent
+
+    @property
+    def needs_urgent_worker(self) -> bool:
+        """Whether it is urgent, or an urgent request may be waiting for it to stop."""
+        return self.is_urgent or bool(self.overruled_by)
 
     @property
     def holds_cluster(self) -> bool:
@@ -115,8 +161,9 @@ class QueueEntry:
 
     @property
     def lane(self) -> str:
-        """The name that entries share if they run one at a time. A run in the background has its own."""
-        return f"{self.cluster}/{self.id}" if self.is_background else self.cluster
+        """The name that entries share if they run one at a time. A run outside the cluster lock has its own."""
+        is_shared = self.claims is not None and self.claims.is_shared
+        return f"{self.cluster}/{self.id}" if self.is_background or is_shared else self.cluster
 
 
 @dataclass(frozen=True)
@@ -164,6 +211,10 @@ class RequestRepository(Protocol):
     def clock_lead_us(self) -> int:
         """Return how far `clock_us` is ahead of the host's clock, or 0. A lead remains after that clock was ahead."""
         return 0
+
+    def head_seq(self) -> int | None:
+        """Return the number of the newest audit event, for `RequestUpdate.checked_seq`."""
+        return None
 
     def require_open(self) -> None:
         """Raise `UserError` while the database's integrity is in doubt and only reads are allowed."""
@@ -236,7 +287,8 @@ class RequestRepository(Protocol):
         parent's version. An update that stops or ends a rollout reaches its open child in the same transaction.
 
         Raises:
-            ClusterBusyError: The update claims a cluster that is already taken.
+            ClusterBusyError: The update is a claim that conflicts with a run, also one that has ended since
+                `checked_seq`, or with an urgent request that was approved since.
             RolloutEndedError: The update starts a child whose rollout has ended or was stopped.
             UnreviewedBreakGlassError: The update uses break-glass while an earlier use awaits review.
             RequestNotFoundError: The request does not exist.

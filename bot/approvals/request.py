@@ -20,7 +20,7 @@ from bot.core.plan import Plan, parse_plan
 from bot.core.run_result import RunResult
 
 # A run reads its plan, which may have hundreds of steps, on every poll.
-_parse_cached = lru_cache(maxsize=16)(parse_plan)
+_parse_cached = lru_cache(maxsize=128)(parse_plan)
 
 
 class State(StrEnum):
@@ -103,7 +103,7 @@ TRANSITIONS: Mapping[State, Mapping[Trigger, State]] = {
     State.REFUSED: {},
 }
 OPEN = frozenset(state for state, moves in TRANSITIONS.items() if moves)
-BUSY = frozenset({State.RUNNING, State.INDETERMINATE})  # the cluster is locked, but see `Request.holds_cluster`
+BUSY = frozenset({State.RUNNING, State.INDETERMINATE})  # it holds its claims, but see `Request.holds_cluster`
 ABANDONED = frozenset({State.DENIED, State.CANCELLED, State.EXPIRED, State.SUPERSEDED, State.ABORTED})
 WITH_RESULT = frozenset({State.SUCCEEDED, State.FAILED, State.ABORTED, State.INDETERMINATE})
 REVIEW_WAIVED = "nobody, for it never ran"
@@ -290,7 +290,13 @@ class Request:
 
     @property
     def holds_cluster(self) -> bool:
+        """Whether it holds its claims, which for a plan without any means the whole cluster."""
         return self.state in BUSY and not self.is_background
+
+    @property
+    def is_shared(self) -> bool:
+        """Whether it runs outside the cluster lock, beside other changes."""
+        return self.plan.claims is not None and self.plan.claims.is_shared
 
     @property
     def is_rollout(self) -> bool:

@@ -65,6 +65,7 @@ def build_plan(
     before, after = change.votes(args, facts)
     findings = run_checks(command, facts) if findings is None else findings
     must_type = requirements.typed or any(finding.question for finding in findings)
+    steps = change.plan(args, facts)
     return Plan(
         cluster=cluster,
         line=line,
@@ -72,7 +73,7 @@ def build_plan(
         verb=command.verb.name,
         risk=risk_of(command),
         summary=change.summary(args, facts),
-        steps=change.plan(args, facts),
+        steps=steps,
         undo=change.undo(args, facts),
         preconditions=change.preconditions(args, facts),
         findings=findings,
@@ -80,6 +81,7 @@ def build_plan(
         after=after,
         confirm=change.confirm(args, facts) or ((cluster or command.action.name) if must_type else ""),
         statement=_join_questions(change.statement(args, facts), findings),
+        claims=change.claims(args, facts, steps),
     )
 
 
@@ -116,7 +118,12 @@ def stale_reason(approved: Plan, now: Plan) -> Text | None:
         return STEPS_CHANGED
     moves = describe_new_moves(approved.findings, now.findings)
     lapse = describe_lapse(approved, now) or describe_new_halt(approved, now) or _describe_new_loss(approved, now)
-    return lapse or (_MOVES_OTHER_GUESTS.format(finding=moves) if moves else None)
+    return lapse or (_MOVES_OTHER_GUESTS.format(finding=moves) if moves else _describe_new_claims(approved, now))
+
+
+def _describe_new_claims(approved: Plan, now: Plan) -> Text | None:
+    """Return why the plan must not run, if its claims would no longer keep conflicting changes away."""
+    return _CLAIMS_MORE if approved.claims and not approved.claims.covers(now.claims) else None
 
 
 def _describe_new_loss(approved: Plan, now: Plan) -> Text | None:
@@ -243,3 +250,6 @@ _MOVES_OTHER_GUESTS = Text(
     code="request.moves-other-guests",
 )
 _REDECLARED = Text("The command was edited in the config after this request. Submit a new request.")
+_CLAIMS_MORE = Text(
+    "The change now affects further guests, nodes or storages. Submit the request again", code="request.claims-grown"
+)

@@ -8,6 +8,7 @@ from enum import StrEnum
 from typing import Any, ClassVar, Generic, Literal, Protocol, Self, TypeAlias, TypeVar
 
 from bot.core.attachments import Attachment, NavButton
+from bot.core.claims import Claims
 from bot.core.errors import BotError
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName, truncate
@@ -456,6 +457,7 @@ class Change(Generic[A, F]):
             that name, so that an edit supersedes their requests at once.
         receivers: Returns the nodes to which guests may move. The card shows what `status` says about them.
         moved_guests: Returns those guests, so that the card shows their failed tasks. Leave it out if `check` does.
+        claims: Returns what the change touches, and also receives its steps. With None, it holds the whole cluster.
     """
 
     summary: Callable[[A, F], Text]
@@ -476,6 +478,7 @@ class Change(Generic[A, F]):
     declaration: str = ""
     receivers: Callable[[A, F], Iterable[NodeName]] = lambda _args, _facts: ()
     moved_guests: Callable[[A, F], Iterable[int]] = lambda _args, _facts: ()
+    claims: Callable[[A, F, tuple[Step, ...]], Claims | None] = lambda _args, _facts, _steps: None
 
 
 @dataclass(frozen=True, kw_only=True)

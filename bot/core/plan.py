@@ -9,6 +9,7 @@ from hashlib import sha256
 from typing import Any
 
 from bot.core.action import Finding, Json, Risk, Severity, Step, Votes
+from bot.core.claims import Claims
 from bot.core.events import canonical
 from bot.core.i18n import Text, literal
 from bot.core.names import NodeName
@@ -45,6 +46,7 @@ class Plan:
         statement: The question that approvers must answer, if any.
         scope: For a rollout, what its children may do. It has no steps of its own.
         parent: For a rollout's child, its place in the rollout and its effects.
+        claims: What it holds while it runs. With None, that is the whole cluster.
     """
 
     cluster: str
@@ -64,6 +66,7 @@ class Plan:
     statement: Text | None = None
     scope: Scope | None = None
     parent: ChildLink | None = None
+    claims: Claims | None = field(default=None, kw_only=True)
 
     @property
     def has_waits(self) -> bool:
@@ -119,6 +122,7 @@ def _encode_plan(plan: Plan) -> dict[str, Json]:
         "statement": _encode_text(plan.statement) if plan.statement else None,
         **({"scope": plan.scope.to_json()} if plan.scope else {}),
         **({"parent": plan.parent.to_json()} if plan.parent else {}),
+        **({"claims": plan.claims.to_json()} if plan.claims else {}),
     }
 
 
@@ -192,6 +196,7 @@ def _decode_plan(document: dict[str, Any]) -> Plan:
         "after": Votes(**document["after"]) if document["after"] else None,
         "scope": Scope.from_json(document["scope"]) if "scope" in document else None,
         "parent": ChildLink.from_json(document["parent"]) if "parent" in document else None,
+        "claims": Claims.from_json(document["claims"]) if "claims" in document else None,
     }
     return Plan(**{**document, **decoded})
 

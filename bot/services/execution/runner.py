@@ -37,6 +37,7 @@ from bot.core.plan import Plan
 from bot.core.time_windows import is_within
 from bot.core.units import SECOND_US
 from bot.services.approval_service import LookupFactory, UserDirectory
+from bot.services.execution._overruling import require_turn, stop_overruled
 from bot.services.execution._restored_ha_states import observe_ha_states
 from bot.services.execution._snapshot_logs import with_snapshot_logs
 from bot.services.execution._task_follower import TaskFollower
@@ -116,13 +117,19 @@ class Runner:
         return self._follow_tasks(request) if request.is_background else self._claim_and_run(request)
 
     def _claim_and_run(self, request: Request) -> bool:
+        checked_seq = self.requests.head_seq()
+        is_queued = request.state is State.APPROVED
+        if is_queued:
+            require_turn(self.requests, request)
         check = self._child_check(request) if request.is_unstarted else None
         stale, before = self._check_facts(request, check) if request.is_unstarted else (None, None)
         if stale:
             why = with_disk_warning(stale, self.requests, request)
             self._warn_of_disks(self._transition(request, _choose_end(stale)(request, why)))
             return True
-        claimed = self._claim(request, check.earlier if check else ())
+        if is_queued and self._may_overrule(request):
+            stop_overruled(self.requests, request)
+        claimed = self._claim(request, check.earlier if check else (), None if check else checked_seq)
         if claimed.state is not State.RUNNING:
             return True
         if check and (abort_reason := check.after_claim()):
@@ -131,6 +138,13 @@ class Runner:
         self._run_steps(claimed, before)
         self._after_run(request, partial(self._follow_up, request))
         return True
+
+    def _may_overrule(self, request: Request) -> bool:
+        """Return whether the request is urgent, and its claim would be neither too early nor too late."""
+        if not (request.plan.claims and request.plan.claims.is_urgent):
+            return False
+        now_us = self.requests.clock_us()
+        return now_us < (request.execute_by_us or 0) and _may_start(request, now_us, self.requests.clock_lead_us())
 
     def _follow_tasks(self, request: Request) -> bool:
         """Look at the run's tasks once, so that no worker is occupied for hours. Return whether the run has ended."""
@@ -233,8 +247,8 @@ class Runner:
         stale = approval_error(request.parent or request, self.workflow, self.users, self.look_up, self.glass_group)
         return outcomes.transition_for_unstarted(request, stale) if stale else None
 
-    def _claim(self, request: Request, earlier: Sequence[Request] = ()) -> Request:
-        """Claim the request. Raise `ClusterBusyError` if its cluster is locked, or `UserError` if it is too early."""
+    def _claim(self, request: Request, earlier: Sequence[Request] = (), checked_seq: int | None = None) -> Request:
+        """Claim the request. Raise `ClusterBusyError` if it conflicts with a run, or `UserError` if it is too early."""
         lead_us = self.requests.clock_lead_us()
 
         def edit(current: Request, at_us: int) -> RequestUpdate | None:
@@ -247,9 +261,8 @@ class Runner:
             parent = current.parent if current.is_unstarted else None
             if parent and (why := scope_error(parent, current.plan, earlier, at_us)):
                 return RequestUpdate(moved=outcomes.transition_for_unstarted(current, why))
-            return RequestUpdate(
-                moved=Transition(Trigger.CLAIM, fields={"fence": current.fence + 1, "owner": self.owner})
-            )
+            claim = Transition(Trigger.CLAIM, fields={"fence": current.fence + 1, "owner": self.owner})
+            return RequestUpdate(moved=claim, checked_seq=checked_seq)
 
         claimed = self.requests.change(request.id, edit)
         if claimed.state is State.RUNNING and (claimed.owner != self.owner or claimed.fence != request.fence + 1):

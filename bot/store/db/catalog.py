@@ -84,12 +84,12 @@ _BUSY_INDEX, _GLASS_INDEX = "uq_request_busy_cluster", "uq_request_unreviewed_gl
 _CHILD_INDEX = "uq_request_child"
 _SQLITE_LOCKS = {
     _CHILD_INDEX: f"CREATE UNIQUE INDEX {_CHILD_INDEX} ON request (parent_id, position) WHERE parent_id <> ''",
-    _BUSY_INDEX: f"CREATE UNIQUE INDEX {_BUSY_INDEX} ON request (cluster) WHERE state IN ('indeterminate', 'running') AND NOT is_background",
+    _BUSY_INDEX: f"CREATE UNIQUE INDEX {_BUSY_INDEX} ON request (cluster) WHERE state IN ('indeterminate', 'running') AND NOT is_background AND NOT is_shared",
     _GLASS_INDEX: f"CREATE UNIQUE INDEX {_GLASS_INDEX} ON request (by_glass) WHERE by_glass AND reviewed_by = ''",
 }
 # As normalized by _CASTS_AND_PARENTHESES.
 _POSTGRES_LOCKS = {
     _CHILD_INDEX: f"CREATE UNIQUE INDEX {_CHILD_INDEX} ON request USING btree parent_id, \"position\" WHERE parent_id <> ''",
-    _BUSY_INDEX: f"CREATE UNIQUE INDEX {_BUSY_INDEX} ON request USING btree cluster WHERE state = ANY ARRAY['indeterminate', 'running'] AND NOT is_background",
+    _BUSY_INDEX: f"CREATE UNIQUE INDEX {_BUSY_INDEX} ON request USING btree cluster WHERE state = ANY ARRAY['indeterminate', 'running'] AND NOT is_background AND NOT is_shared",
     _GLASS_INDEX: f"CREATE UNIQUE INDEX {_GLASS_INDEX} ON request USING btree by_glass WHERE by_glass AND reviewed_by = ''",
 }

@@ -208,13 +208,16 @@ request = Table(
     Column("parent_id", String(20), nullable=False, server_default=""),
     Column("position", Integer, nullable=False, server_default="0"),
     Column("is_background", Boolean, nullable=False, server_default=false()),
+    Column("is_shared", Boolean, nullable=False, server_default=false()),
     CheckConstraint(_state_in(frozenset(State)), "state"),
     Index(None, "state", "created_us"),
     Index(None, "person", "created_us"),
     Index(None, "cluster", "state", "created_us"),
 )
 # The cluster lock. As a constraint it cannot leak, and it also holds while an outcome is unknown.
-_partial_index("uq_request_busy_cluster", f"{_state_in(BUSY)} AND NOT is_background", request.c.cluster, unique=True)
+# The claims of guest changes are compared in the claiming transaction instead.
+_HOLDS_LOCK = f"{_state_in(BUSY)} AND NOT is_background AND NOT is_shared"
+_partial_index("uq_request_busy_cluster", _HOLDS_LOCK, request.c.cluster, unique=True)
 # One child per position, even if replicas act concurrently.
 _partial_index("uq_request_child", "parent_id <> ''", request.c.parent_id, request.c.position, unique=True)
 _partial_index("ix_request_timer", "timer_us IS NOT NULL", request.c.timer_us)

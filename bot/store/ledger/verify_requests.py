@@ -11,6 +11,7 @@ from typing import Any
 from sqlalchemy import Connection, Row, select
 
 from bot.approvals.request import STATE_EVENTS, TRANSITIONS, IllegalTransitionError, State
+from bot.core.claims import SHARED_TYPES
 from bot.core.events import EventType
 from bot.core.step_ticket import BACKGROUND_WAIT_NAME
 from bot.ledger.verify_audit import RolloutAudit
@@ -70,6 +71,7 @@ class ReplayedRequest:
     outputs: dict[int, dict[str, Any]] = field(default_factory=dict)  # by step number
     planned: int = 0  # how many steps its plan has
     may_release_cluster: bool = False
+    is_shared: bool = False
 
     def apply_transition(self, kind: str) -> None:
         """Enter the event's state. Raise if the state machine has no such transition."""
@@ -115,7 +117,9 @@ class RequestReplay:
         if kind in STATE_BY_EVENT:
             replayed.apply_transition(kind)
             if kind == EventType.REQUEST_CREATED:
-                steps = json.loads(detail["plan"])["steps"]
+                plan = json.loads(detail["plan"])
+                steps = plan["steps"]
+                replayed.is_shared = plan.get("claims", {}).get("type") in SHARED_TYPES
                 replayed.planned = len(steps)
                 replayed.may_release_cluster = any(BACKGROUND_WAIT_NAME in step.get("argv", ()) for step in steps)
                 replayed.created = {**_initial_fields(actor, detail), "cluster": cluster or ""}
@@ -167,6 +171,8 @@ def _compare_request(connection: Connection, row: Row[Any], replayed: ReplayedRe
         yield f"its state is {row.state}, its events say {replayed.state}"
     if row._mapping.get("is_background") and not (replayed.may_release_cluster and replayed.steps):
         yield "it has released its cluster, but its events start no task in the background"
+    if bool(row._mapping.get("is_shared")) != replayed.is_shared:
+        yield "its is_shared does not match the claims of its plan"
     stored = {
         **row._mapping,
         "requester": _parse_account(row.requester),

@@ -28,6 +28,7 @@ from sqlalchemy.exc import IntegrityError
 from bot.approvals import family, requirements, timers
 from bot.approvals.integrity import RequestEvent
 from bot.approvals.messages import OutboundMessage, merge_results
+from bot.approvals.queue import check_holders
 from bot.approvals.repository import (
     ClusterBusyError,
     CorruptRequestError,
@@ -59,6 +60,7 @@ from bot.approvals.request import (
 )
 from bot.approvals.rollout_outcomes import holds_later_rollouts
 from bot.commands.submission import Submission, creation_event
+from bot.core.claims import conflicts
 from bot.core.events import Event, EventType
 from bot.core.i18n import Text, literal
 from bot.core.identity import Account
@@ -71,7 +73,7 @@ from bot.store.db.tables import request as table
 from bot.store.ledger.chain import append_event
 from bot.store.ledger.outputs import TAIL_CHARS, store_output
 from bot.store.ledger.run_results import load_results
-from bot.store.repositories import _ended_requests, _measures, _rollout_turns
+from bot.store.repositories import _claim_events, _ended_requests, _measures, _rollout_turns
 from bot.store.repositories.cards import add_missing_cards, card_destinations, insert_cards, mark_cards_stale
 
 log = structlog.get_logger()
@@ -133,6 +135,10 @@ class SqlRequestRepository:
     def clock_lead_us(self) -> int:
         with read_tx(self.engine) as connection:
             return self._clock.lead_us(connection)
+
+    def head_seq(self) -> int:
+        with read_tx(self.engine) as connection:
+            return _claim_events.read_head_seq(connection)
 
     def require_open(self) -> None:
         self.require()
@@ -424,6 +430,8 @@ class SqlRequestRepository:
         output = store_output(connection, request.id, change.step.said) if change.step and has_ended else None
         for event in events_for_update(request, change, output):
             append_event(connection, self.stamp.sign_event(event), at_us)
+        if request.state is State.APPROVED and change.moved and change.moved.move is Trigger.CLAIM:
+            _require_no_conflict(connection, request, change.checked_seq)
         if change.moved is None:  # otherwise they go with the notices of the transition
             _enqueue_messages(connection, change.messages)
         # Card updates are scheduled by the local clock, even if it is behind.
@@ -446,7 +454,8 @@ def insert_request(
     connection: Connection, request: Request, places: Collection[str], at_us: int, stamp: RowMac = NO_MAC
 ) -> None:
     """Insert a request, its first event and its cards in the caller's transaction."""
-    connection.execute(insert(table).values(**encode_request(request), timer_us=timers.next_timer_us(request)))
+    derived = {"timer_us": timers.next_timer_us(request), "is_shared": request.is_shared}
+    connection.execute(insert(table).values(**encode_request(request), **derived))
     if request.steps:
         connection.execute(insert(request_step), [encode_step(request.id, step) for step in request.steps])
     append_event(connection, stamp.sign_event(family.with_link(creation_event(request), request)), at_us)
@@ -515,16 +524,47 @@ def load_queue(connection: Connection) -> list[QueueEntry]:
     """Return the approved, running and indeterminate requests other than rollouts, in the caller's transaction."""
     names = ("id", "cluster", "state", "approved_us", "not_before_us", "is_background")
     query = select(*(table.c[name] for name in names)).where(table.c.state.in_(sorted({State.APPROVED, *BUSY})))
-    entries = [QueueEntry(**{**row._mapping, "state": State(row.state)}) for row in connection.execute(query)]
-    return [entry for entry in entries if entry.state in BUSY or _is_runnable(connection, entry.id)]
+    entries = []
+    for row in connection.execute(query).all():
+        request = _load_if_readable(connection, row.id)
+        if request and not request.is_rollout:
+            overruling = _claim_events.find_overruling(connection, row.id) if request.stop_by else frozenset()
+            entries.append(replace(QueueEntry.of(request), overruled_by=overruling))
+        elif row.state in BUSY:  # without claims, so it holds the whole cluster
+            entries.append(QueueEntry(**{**row._mapping, "state": State(row.state)}))
+    return entries
 
 
-def _is_runnable(connection: Connection, id_: str) -> bool:
+def _load_if_readable(connection: Connection, id_: str) -> Request | None:
     try:
-        request = _load_alone(connection, id_)
+        return _load_alone(connection, id_)
     except CorruptRequestError:
-        return False
-    return request is not None and not request.is_rollout
+        return None
+
+
+def _require_no_conflict(connection: Connection, request: Request, checked_seq: int | None) -> None:
+    """Raise `ClusterBusyError` unless the request may claim its run.
+
+    The claim's event must have been appended. That locks the audit log, so no replica can begin or end a run until
+    this transaction commits.
+    """
+    line, claimant = load_queue(connection), QueueEntry.of(request)
+    turn = check_holders(line, claimant)
+    if turn.ahead or turn.runs_to_stop(request.id):
+        raise ClusterBusyError(request.cluster)
+    if checked_seq is not None and _was_overtaken(connection, line, claimant, checked_seq):
+        raise ClusterBusyError(request.cluster)
+
+
+def _was_overtaken(connection: Connection, line: Sequence[QueueEntry], claimant: QueueEntry, checked_seq: int) -> bool:
+    """Return whether a conflicting run has outdated the claimant's recheck, or an emergency was approved during it."""
+    ran_ids, approved_ids = _claim_events.find_changed(connection, claimant.cluster, checked_seq)
+    for id_ in ran_ids - {claimant.id}:
+        other = _load_if_readable(connection, id_)
+        if other is None or conflicts(other.plan.claims, claimant.claims):
+            return True
+    emergencies = [entry for entry in line if entry.is_urgent and entry.id in approved_ids]
+    return not claimant.is_urgent and any(conflicts(entry.claims, claimant.claims) for entry in emergencies)
 
 
 def find_corrupt_requests(engine: Engine) -> list[tuple[CorruptRequestError, str]]:
@@ -600,7 +640,7 @@ def encode_step(request_id: str, step: StepRun) -> dict[str, Any]:
 
 def decode_request(row: Row[Any], votes: Iterable[Row[Any]], steps: Iterable[Row[Any]]) -> Request:
     """Build a request from its rows. The plan is parsed too, so that corruption shows now and not during a run."""
-    values = {name: value for name, value in row._mapping.items() if name != "timer_us"}
+    values = {name: value for name, value in row._mapping.items() if name not in {"timer_us", "is_shared"}}
     converted = {
         "state": State(row.state),
         "requester": Account(**json.loads(row.requester)),

@@ -139,7 +139,7 @@ def test_tampering_with_any_field_is_detected(case: Case, table: Table, name: st
             value = "denied"
         if column.foreign_keys:
             value = "r3"
-        if column.name in {"by_glass", "did", "is_background"}:
+        if column.name in {"by_glass", "did", "is_background", "is_shared"}:
             value = True
         with altered(case.engine, table, row, column.name, value):
             problem = case.problem(*case.anchors)
