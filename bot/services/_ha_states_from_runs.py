@@ -6,7 +6,7 @@ count, because neither "ran" nor "did not run" describes half a step.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import replace
 
 from bot.approvals.request import BUSY, NEVER_RAN, Progress, Request, State, StepRun
@@ -23,11 +23,11 @@ _Entries = dict[str, TemporaryHaState]
 
 def apply_ha_steps(measures: OpenMeasures, request: Request, unmanaged: Mapping[str, str]) -> OpenMeasures:
     """Apply all steps so far. This is repeated until the request has ended. `unmanaged` is from the baseline."""
-    entries = {entry.sid: replace(entry, held_by="", is_step_running=False) for entry in measures.ha_states}
+    entries = {entry.sid: entry for entry in release_ha_states(measures, {request.id}).ha_states}
     for run in request.steps:
         step = request.plan.steps[run.number]
         if run.progress is Progress.DONE:
-            _apply_success(entries, step)
+            _apply_success(entries, step, run)
         entry = _read_step(request, run)
         if entry is None:
             continue
@@ -44,10 +44,22 @@ def apply_ha_steps(measures: OpenMeasures, request: Request, unmanaged: Mapping[
     return replace(measures, ha_states=tuple(entries.values()))
 
 
-def _apply_success(entries: _Entries, step: Step) -> None:
+def release_ha_states(measures: OpenMeasures, request_ids: Collection[str]) -> OpenMeasures:
+    """Let observations end the entries that these requests hold."""
+    entries = (
+        replace(entry, held_by="", is_step_running=False) if entry.held_by in request_ids else entry
+        for entry in measures.ha_states
+    )
+    return replace(measures, ha_states=tuple(entries))
+
+
+def _apply_success(entries: _Entries, step: Step, run: StepRun) -> None:
     match step.argv:
         case ("ha-manager", "set", sid, "--state", state) if state != "disabled":  # a person has chosen it
-            entries.pop(sid, None)
+            # A forced stop can follow this step while the rest of its list is still running.
+            is_newer = sid in entries and run.finished_us and entries[sid].origin.at_us > run.finished_us
+            if not is_newer:
+                entries.pop(sid, None)
         case ("sh", "-c", _, name, _, vmid, *_) if name == ROLLBACK_NAME:
             for sid, entry in entries.items():
                 if str(entry.guest) == vmid:

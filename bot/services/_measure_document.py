@@ -18,7 +18,9 @@ class Document:
     """The names of all fields but the last two are keys in the database.
 
     Attributes:
-        last_request: The request whose first `applied_steps` steps were the last to be applied.
+        last_request: The last request under the cluster lock, of which the first `applied_steps` steps are applied.
+        shared_steps: How many steps are applied of each unfinished request outside that lock, oldest first.
+        shared_seq: The audit event that claimed the latest such request. It can be ahead of the row's cursor.
         power_requests: By node, the latest requests that switched its power, which explain its absence and restarts.
         outage_request: The last `poweroff --all` that no `return --all` has undone, or "". None in a record of 0.7.0.
         hosts: What identifies the cluster's nodes, so that the record can follow a rename.
@@ -33,14 +35,16 @@ class Document:
     outage_request: str | None = None
     baseline: Baseline = field(default_factory=Baseline)
     hosts: tuple[str, ...] = ()
+    shared_steps: Mapping[str, int] = field(default_factory=dict)
+    shared_seq: int = 0
     unknown_keys: Mapping[str, Any] = field(default_factory=dict)
     unknown_entries: Mapping[str, Any] = field(default_factory=dict)
 
 
 def encode(document: Document) -> str:
-    values = asdict(replace(document, measures=replace(document.measures, unread=None)))
+    values = asdict(replace(document, measures=replace(document.measures, unread=None, guest_runs=())))
     del values["measures"]["last_guests"]  # the baseline has them
-    del values["measures"]["backups"]  # the requests have them
+    del values["measures"]["backups"], values["measures"]["guest_runs"]  # the requests have them
     values["measures"].update(values.pop("unknown_entries"))
     values.update(values.pop("unknown_keys"))
     return json.dumps(values)
@@ -56,6 +60,7 @@ def decode(text: str) -> tuple[Document, list[str]]:
     damaged: list[str] = []
     entries.pop("unread", None)
     entries.pop("backups", None)
+    entries.pop("guest_runs", None)
     measures = OpenMeasures(**_take_fields(OpenMeasures, entries, damaged))
     document = Document(measures.with_damage(measures.damage), **_take_fields(Document, values, damaged))
     return replace(document, unknown_keys=values, unknown_entries=entries), damaged

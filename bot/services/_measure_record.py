@@ -6,20 +6,21 @@ meanwhile. A step is therefore never ended by reads that were made before it ran
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import partial, reduce
 
-from bot.approvals.repository import CorruptRequestError, RequestRepository, StoredMeasures
+from bot.approvals.repository import CorruptRequestError, QueueEntry, RequestRepository, StoredMeasures
 from bot.approvals.request import BUSY, Progress, Request, State
-from bot.cluster.measures import NO_MEASURES, OpenMeasures, RecordDamage
+from bot.cluster.measures import NO_MEASURES, GuestRun, OpenMeasures, RecordDamage
 from bot.cluster.operations.observation import Baseline
 from bot.cluster.operations.outage.record import OUTAGE_KEY
 from bot.commands.processor import Cluster
+from bot.core.claims import ClaimType
 from bot.core.i18n import UserError
 from bot.core.units import SECOND_US
-from bot.services._ha_states_from_runs import HA_ACTIONS, apply_ha_steps
+from bot.services._ha_states_from_runs import HA_ACTIONS, apply_ha_steps, release_ha_states
 from bot.services._measure_document import Document, decode, encode
 from bot.services._measures_from_runs import (
     IN_DOUBT,
@@ -35,6 +36,7 @@ from bot.services.execution.background import find_locked_guests
 
 _ENDED = (State.SUCCEEDED, State.FAILED, State.ABORTED, State.RECONCILED)
 _MAX_UNSTORED_EVENTS = 500  # each load searches the audit events since the record was stored
+_MAX_UNFINISHED = 1000
 _POWER_REQUESTS_PER_NODE = 6
 _RECENT_CLAIMS = 20  # how far a new or rebuilt record looks back for HA states, which people also change
 _LONG_OVER_US = 30 * 86_400 * SECOND_US
@@ -42,13 +44,23 @@ _LONG_OVER_US = 30 * 86_400 * SECOND_US
 
 @dataclass
 class MeasureRecord:
-    """A cluster's record as one command has loaded it. `running` is running, or waits to be resolved."""
+    """A cluster's record as one command has loaded it.
+
+    Attributes:
+        running: The request under the cluster lock that is running, or waits to be resolved. It holds the cursor.
+        shared: Such requests outside that lock, oldest first.
+    """
 
     requests: RequestRepository
     stored: StoredMeasures
     document: Document
     running: Request | None = None
     backups: Mapping[tuple[str, int], str] = field(default_factory=dict)
+    shared: list[Request] = field(default_factory=list)
+
+    @property
+    def unfinished(self) -> list[Request]:
+        return [self.running, *self.shared] if self.running else self.shared
 
     @property
     def measures(self) -> OpenMeasures:
@@ -69,10 +81,18 @@ class MeasureRecord:
 
     def with_running_step(self, measures: OpenMeasures) -> OpenMeasures:
         measures = replace(measures, backups=self.backups) if self.backups else measures
+        measures = replace(measures, guest_runs=tuple(self._guest_runs())) if self.shared else measures
         run = self.running.current_step if self.running else None
         if self.running and run and run.progress in IN_DOUBT:
             return apply_step(measures, self.running, run)
         return measures
+
+    def _guest_runs(self) -> Iterator[GuestRun]:
+        for request in self.shared:
+            entry = QueueEntry.of(request)
+            step = request.plan.steps[min(entry.started_steps)] if entry.started_steps else None
+            if entry.claims:
+                yield GuestRun(request.id, request.plan.summary, entry.claims, step)
 
     def store(self, measures: OpenMeasures, baseline: Baseline | None = None) -> None:
         text = encode(replace(self.document, measures=measures, baseline=baseline or self.baseline))
@@ -95,6 +115,7 @@ def load_record(requests: RequestRepository, cluster: str) -> MeasureRecord:
     record.backups = find_locked_guests(requests, cluster)
     if is_first:
         record.document = replace(earlier, measures=NO_MEASURES, last_request="", power_requests={}, outage_request="")
+        record.document = replace(record.document, shared_steps={}, shared_seq=0)
     elif earlier.outage_request is None:
         record.document = replace(earlier, outage_request=_derive_outage(requests, cluster))
     _apply_claims(record, 0 if is_first else stored.seq, is_first=is_first)
@@ -107,29 +128,60 @@ def load_record(requests: RequestRepository, cluster: str) -> MeasureRecord:
 
 
 def _apply_claims(record: MeasureRecord, after_seq: int, *, is_first: bool) -> None:
+    """Apply the runs in the order of their claims, beginning with the shared ones that the cursor has passed."""
     stored = record.stored
+    earlier = record.document
+    for request_id in earlier.shared_steps:
+        if request := get_readable(record.requests, request_id):
+            _apply_run(record, request, may_change_ha=request.plan.action in HA_ACTIONS)
+
     claims = record.requests.find_claims(stored.cluster, after_seq, stored.head_seq)
-    recent = {request_id for _, request_id, _ in claims[-_RECENT_CLAIMS:]}
+    shared = _find_shared(record.requests, stored.cluster) if claims else {}
+    recent = {request_id for _, request_id, _ in claims[-_RECENT_CLAIMS:]}.union(shared)
     for seq, request_id, action in claims:
         may_change_ha = action in HA_ACTIONS and (request_id in recent or not is_first)
-        may_open_entry = may_change_ha or action in {*OPENING_ACTIONS, "remove"}
+        may_open_entry = may_change_ha or request_id in shared or action in {*OPENING_ACTIONS, "remove"}
         if not may_open_entry and not _may_end_entry(record, is_first=is_first):
             continue
-        request = get_readable(record.requests, request_id)
-        if request is None:
+        request = shared.get(request_id) or get_readable(record.requests, request_id)
+        if request is None or (request.is_shared and seq <= earlier.shared_seq):
             continue
-        record.document = _apply_request(record.document, request)
-        if may_change_ha:
-            measures = apply_ha_steps(record.measures, request, {} if is_first else record.baseline.unmanaged)
-            record.document = replace(record.document, measures=measures)
-        if is_first:
-            measures = apply_failback(apply_membership(record.measures, request), request)
-            measures = _without_old_outages(measures, stored.at_us)
-            record.document = replace(record.document, measures=measures)
-        if request.holds_cluster:  # no later request can have been claimed
+        _apply_run(record, request, may_change_ha=may_change_ha, is_first=is_first)
+        if request.is_shared:
+            record.document = replace(record.document, shared_seq=seq)
+        elif request.holds_cluster:  # only a forced stop can have been claimed since
             record.running = request
             record.stored = replace(stored, seq=seq - 1)
-            break
+    _forget_ended_runs(record)
+
+
+def _find_shared(requests: RequestRepository, cluster: str) -> dict[str, Request]:
+    unfinished = requests.find(BUSY, cluster=cluster, limit=_MAX_UNFINISHED)
+    return {request.id: request for request in unfinished if request.is_shared}
+
+
+def _apply_run(record: MeasureRecord, request: Request, *, may_change_ha: bool, is_first: bool = False) -> None:
+    apply = _apply_shared_request if request.is_shared else _apply_request
+    document = apply(record.document, request)
+    measures = document.measures
+    if may_change_ha:
+        measures = apply_ha_steps(measures, request, {} if is_first else document.baseline.unmanaged)
+    if is_first:
+        claims = request.plan.claims
+        if claims is None or claims.type is not ClaimType.FORCE:  # its membership can predate the run that it passed
+            measures = apply_membership(measures, request)
+        measures = _without_old_outages(apply_failback(measures, request), record.at_us)
+    record.document = replace(document, measures=measures)
+    if request.is_shared and request.holds_cluster:
+        record.shared.append(request)
+
+
+def _forget_ended_runs(record: MeasureRecord) -> None:
+    """Also forget those that can no longer be read."""
+    holders = {entry.held_by for entry in record.measures.ha_states}
+    measures = release_ha_states(record.measures, holders - {request.id for request in record.unfinished})
+    shared_steps = {request.id: record.document.shared_steps[request.id] for request in record.shared}
+    record.document = replace(record.document, measures=measures, shared_steps=shared_steps)
 
 
 def _derive_outage(requests: RequestRepository, cluster: str) -> str:
@@ -161,14 +213,25 @@ def get_readable(requests: RequestRepository, request_id: str) -> Request | None
         return None
 
 
-def _apply_request(document: Document, request: Request) -> Document:
-    measures = document.measures
-    applied = document.applied_steps if request.id == document.last_request else 0
+def _apply_steps(measures: OpenMeasures, request: Request, applied: int) -> tuple[OpenMeasures, int]:
+    """Apply the steps that have ended, except for the first `applied` ones. Also return the new count."""
     for run in resolved_steps(request)[applied:]:
         if request.state in BUSY and run.progress in {Progress.TODO, *IN_DOUBT}:
             break
         measures = apply_step(measures, request, run)
         applied += 1
+    return measures, applied
+
+
+def _apply_shared_request(document: Document, request: Request) -> Document:
+    measures, applied = _apply_steps(document.measures, request, document.shared_steps.get(request.id, 0))
+    shared_steps = {**document.shared_steps, request.id: applied} if request.holds_cluster else document.shared_steps
+    return replace(document, measures=measures, shared_steps=shared_steps)
+
+
+def _apply_request(document: Document, request: Request) -> Document:
+    applied = document.applied_steps if request.id == document.last_request else 0
+    measures, applied = _apply_steps(document.measures, request, applied)
 
     power_requests = dict(document.power_requests)
     for node in _switched_nodes(request):

@@ -133,9 +133,19 @@ def _with_finished_shutdowns(measures: OpenMeasures, request: Request, last: Ste
 
 def _with_accepted_losses(measures: OpenMeasures, request: Request) -> OpenMeasures:
     """Keep the loss of the disks that the request gives up from being reported as news."""
-    disks = (replace(disk, is_given_up=True) if _gives_up(request, disk) else disk for disk in measures.newer_disks)
-    overwritten = (disk for disk in measures.overwritten if not _gives_up(request, disk))
-    return replace(measures, newer_disks=tuple(disks), overwritten=tuple(overwritten))
+    disks = []
+    for disk in measures.newer_disks:
+        is_accepted = _gives_up(request, disk) and not _was_overtaken(request, disk.origin.at_us)
+        disks.append(replace(disk, is_given_up=True) if is_accepted else disk)
+    measures = replace(measures, newer_disks=tuple(disks))
+    if _was_overtaken(request, measures.last_recovery_us):  # an overwritten disk does not say which recovery left it
+        return measures
+    return replace(measures, overwritten=tuple(disk for disk in measures.overwritten if not _gives_up(request, disk)))
+
+
+def _was_overtaken(request: Request, recovery_us: int) -> bool:
+    """Return whether a recovery came after a guest run began, whose approvers thus never saw the disks that it left."""
+    return request.is_shared and recovery_us > (request.steps[0].started_us or request.created_us)
 
 
 def _gives_up(request: Request, disk: NewerDisk) -> bool:

@@ -66,7 +66,7 @@ class ClusterRecords:
             return False
         rows: dict[str, StoredMeasures] = {}
         for old in new_names:
-            if request := records[old].running:
+            if request := next(iter(records[old].unfinished), None):
                 raise UserError(_LOCKED.format(old=old, id=request.id))
             rows[old] = replace(records[old].stored, text=encode(Document(outage_request="")))
         for old, new in new_names.items():

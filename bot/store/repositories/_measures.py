@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from sqlalchemy import Connection, Engine, bindparam, func, insert, select, update
+from sqlalchemy import Connection, Engine, bindparam, exists, func, insert, select, update
 from sqlalchemy.exc import IntegrityError
 
 from bot.approvals.repository import StoredMeasures
@@ -13,11 +13,18 @@ from bot.store.db.tables import open_measures as table
 
 _RECORD = select(table.c.version, table.c.seq, table.c.record).where(table.c.cluster == bindparam("cluster"))
 _HEAD = select(audit_head.c.seq).where(audit_head.c.chain == CHAIN)
+_EARLIER = audit_event.alias("earlier").c
+_IS_TAKEOVER = exists().where(  # the additions keep the search on the index of the request
+    _EARLIER.request_id == audit_event.c.request_id,
+    (_EARLIER.kind + "") == EventType.RUN_CLAIMED.value,
+    (_EARLIER.seq + 0) < audit_event.c.seq,
+)
 # Without the cluster, whose index would lead the search through all of its events.
 _CLAIMS = select(audit_event.c.seq, audit_event.c.request_id, audit_event.c.action, audit_event.c.cluster).where(
     audit_event.c.chain == CHAIN,
     audit_event.c.kind == EventType.RUN_CLAIMED,
     audit_event.c.seq > bindparam("after"),
+    ~_IS_TAKEOVER,
 )
 _STARTED = (
     select(request.c.id, func.substr(request.c.plan_text, len('{"action":"') + 1, 32))  # canonical JSON
