@@ -6,6 +6,7 @@ from bot.actions.expected import set_votes, show
 from bot.actions.expected.facts import Args, Facts, followup_facts
 from bot.actions.expected.set_votes import check
 from bot.core.action import Action, Change, NoArgs, ReminderSpec, Subcommand
+from bot.core.claims import Claims, ClaimType
 from bot.core.i18n import Text
 
 ACTION = Action(
@@ -34,6 +35,7 @@ ACTION = Action(
                 check=check,
                 plan=set_votes.plan,
                 preconditions=set_votes.preconditions,
+                claims=lambda _args, facts, _steps: Claims(ClaimType.EMERGENCY, nodes=frozenset(facts.absent)),
                 undo=set_votes.describe_undo,
                 votes=set_votes.predict_votes,
                 confirm=set_votes.confirmation_word,

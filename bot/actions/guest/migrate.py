@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from functools import cached_property
 
-from bot.actions.guest import binding, checks, outcome
+from bot.actions.guest import _claims, binding, checks, outcome
 from bot.actions.guest.facts import Facts, MigrateArgs, Selected, select, state_reads
 from bot.actions.guest.reads import STOPPED
 from bot.cluster.health.changes import Dependencies, check_dependencies
@@ -19,11 +19,14 @@ from bot.cluster.operations.evacuate.obstacles import affinity_group, would_fail
 from bot.cluster.operations.evacuate.placement import Placement, place_guests
 from bot.cluster.operations.evacuate.plan import RUN, migration_steps
 from bot.cluster.placement.guest import is_seen_running
+from bot.cluster.placement.transfer import copied_disks
 from bot.cluster.pve.args import NodeNames
+from bot.cluster.pve.guest_index import GuestEntry
 from bot.cluster.pve.resources import Resources
 from bot.cluster.pve.usage import FAILED_STATES
 from bot.core import overrides
 from bot.core.action import Finding, FollowupReads, Json, Report, Severity, Step, Subcommand, blocker
+from bot.core.claims import Claims
 from bot.core.i18n import Text, suggest
 from bot.core.names import NodeName
 
@@ -123,6 +126,19 @@ def preconditions(args: MigrateArgs, facts: Facts, earlier: _Moves = ()) -> dict
     )
 
 
+def claim(args: MigrateArgs, facts: Facts, steps: tuple[Step, ...], earlier: _Moves = ()) -> Claims:
+    guest, placed = select_and_place(args, facts, earlier)
+    parts = []
+    for mover, target in placed.moves:
+        copied = copied_disks(placed.evac.model, mover, target)
+        resources = {_claims.storage_key(guest, disk.storage, target) for disk in copied}
+        selected = replace(guest, entry=GuestEntry(mover.id, mover.kind, mover.node))
+        part = _claims.claim_guest(selected, steps, resources=resources | _claims.balancer_keys(guest))
+        arrivals = part.arrivals | {(target, mover.id)} if mover.runs else part.arrivals
+        parts.append(replace(part, nodes=part.nodes | {target}, arrivals=arrivals))
+    return _claims.merge(parts)
+
+
 def summarize(args: MigrateArgs, facts: Facts) -> Text:
     guest, placed = select_and_place(args, facts)
     return SUMMARY.format(guest=guest.label, node=guest.node, target=placed.homes[guest.id])
@@ -217,6 +233,7 @@ SUBCOMMAND = Subcommand(
         check=check,
         plan=plan,
         preconditions=preconditions,
+        claims=claim,
         undo=describe_undo,
         failure_report=_failure_report,
         receivers=lambda args, facts: place_guests(_migration(args, select(args, facts))).receivers,

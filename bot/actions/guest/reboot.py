@@ -7,13 +7,14 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bot.actions.guest import _force, binding, checks, outcome, scripts
+from bot.actions.guest import _claims, _force, binding, checks, outcome, scripts
 from bot.actions.guest.facts import Facts, PowerFacts, Selected, ShutdownArgs, boot_reads, select
 from bot.actions.guest.reads import RUNNING, STOPPED
 from bot.cluster.operations.reboot.guests.steps import longest_shutdown_s
 from bot.cluster.pve import protected
 from bot.cluster.pve.resources import LXC
 from bot.core.action import Finding, Json, Report, Severity, Step, Subcommand, blocker
+from bot.core.claims import Claims, ClaimType
 from bot.core.i18n import Text
 
 _MARGIN_S = 120
@@ -75,6 +76,10 @@ def preconditions(args: ShutdownArgs, facts: Facts) -> dict[str, Json]:
     return binding.preconditions(args, facts) | {"guest_pid": state.pid if state else None}
 
 
+def _claim(args: ShutdownArgs, facts: Facts, planned: tuple[Step, ...]) -> Claims:
+    return _claims.claim_guest(select(args, facts), planned, ClaimType.CLEAN_STOP, boots=True)
+
+
 def summarize(args: ShutdownArgs, facts: Facts) -> Text:
     guest = select(args, facts)
     summary = _force.RESET_SUMMARY if _force.is_forced(args) else SUMMARY
@@ -131,6 +136,7 @@ SUBCOMMAND = Subcommand(
         check=check,
         plan=_force.unless_forced(plan, _force.plan_reset),
         preconditions=_force.unless_forced(preconditions, _force.reset_preconditions),
+        claims=_force.unless_forced(_claim, _claims.claim_forced),
         undo=lambda _args, _facts: NO_UNDO,
         failure_report=_force.unless_forced(_failure_report, _force.report_failed_reset),
     ),

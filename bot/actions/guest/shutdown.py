@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from bot.actions.guest import _force, binding, checks, outcome
+from bot.actions.guest import _claims, _force, binding, checks, outcome
 from bot.actions.guest.facts import Facts, PowerFacts, Selected, ShutdownArgs, ha_move_reads, select, state_reads
 from bot.actions.guest.reads import STOPPED
 from bot.cluster.operations.evacuate.plan import RUN
@@ -15,6 +15,7 @@ from bot.cluster.pve import protected
 from bot.cluster.pve.task_operations import STOP
 from bot.cluster.task_failures.findings import describe_failures, select_persistent
 from bot.core.action import Finding, FollowupReads, Report, Severity, Step, Subcommand, blocker
+from bot.core.claims import Claims, ClaimType
 from bot.core.i18n import Text, suggest
 
 _SETTLE_S = 60  # HA takes up to three rounds to record a resource that it has taken back as stopped
@@ -76,6 +77,10 @@ def plan(args: ShutdownArgs, facts: Facts) -> tuple[Step, ...]:
     return (replace(steps.shutdown_step(guest.resource, guest.facts, args.timeout_s), guard=binding.guard(guest)),)
 
 
+def _claim(args: ShutdownArgs, facts: Facts, planned: tuple[Step, ...]) -> Claims:
+    return _claims.claim_guest(select(args, facts), planned, ClaimType.CLEAN_STOP)
+
+
 def summarize(args: ShutdownArgs, facts: Facts) -> Text:
     guest = select(args, facts)
     summary = _force.STOP_SUMMARY if _force.is_forced(args) else SUMMARY
@@ -123,6 +128,7 @@ SUBCOMMAND = Subcommand(
         check=check,
         plan=_force.unless_forced(plan, _force.plan_stop),
         preconditions=_force.unless_forced(binding.preconditions, _force.preconditions),
+        claims=_force.unless_forced(_claim, _claims.claim_forced),
         undo=lambda args, facts: RUN.format(line=suggest(select(args, facts).command("start"))),
         settle_s=_SETTLE_S,
         failure_report=_force.unless_forced(_failure_report, outcome.failure_report),

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field, replace
 
-from bot.actions.guest import _copies, binding, checks, outcome
+from bot.actions.guest import _claims, _copies, binding, checks, outcome
 from bot.actions.guest.facts import (
     HIBERNATED_LOCK,
     Args,
@@ -36,6 +36,7 @@ from bot.cluster.pve.task_operations import BY_TYPE, HA_REQUESTS, SHUTDOWN, STAR
 from bot.core import overrides
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, PerNode, Report, Severity, Step, Subcommand, blocker
 from bot.core.bmc import BmcState
+from bot.core.claims import Claims
 from bot.core.i18n import Text, suggest
 from bot.core.overrides import AcceptedRisks
 
@@ -172,6 +173,10 @@ def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
     return (start, *by_ha, steps.running_check(guest.node, [guest.resource], _TIMEOUT_S))
 
 
+def _claim(args: Args, facts: Facts, planned: tuple[Step, ...]) -> Claims:
+    return _claims.claim_guest(select(args, facts), planned, boots=True)
+
+
 def summarize(args: Args, facts: Facts) -> Text:
     guest = select(args, facts)
     return SUMMARY.format(guest=guest.label, node=guest.node)
@@ -231,6 +236,7 @@ SUBCOMMAND = Subcommand(
         check=check,
         plan=plan,
         preconditions=binding.preconditions,
+        claims=_claim,
         undo=lambda args, facts: RUN.format(line=suggest(select(args, facts).command("shutdown"))),
         failure_report=_failure_report,
     ),

@@ -14,7 +14,8 @@ from bot.cluster.operations.ha_effects import with_ha_effects
 from bot.cluster.operations.reboot.args import MAX_MINUTES
 from bot.cluster.operations.reboot.plan import BAD_MINUTES
 from bot.core import overrides
-from bot.core.action import Action, Change, Finding, Json, Severity, Subcommand, blocker
+from bot.core.action import Action, Change, Finding, Json, Severity, Step, Subcommand, blocker
+from bot.core.claims import Claims, ClaimType
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -71,6 +72,10 @@ def _boot_preconditions(args: BootArgs, facts: Facts) -> dict[str, Json]:
     return conditions
 
 
+def _claim(args: Args, _facts: Facts, _steps: tuple[Step, ...]) -> Claims:
+    return Claims(ClaimType.EMERGENCY, nodes=frozenset({args.node}))
+
+
 def _describe_undo_of_boot(args: BootArgs, _facts: Facts) -> Text:
     if args.accept == overrides.QUORUM:
         return _UNDO_FORCED.format(node=args.node)
@@ -94,6 +99,7 @@ _ON = Subcommand(
         check=_check_on,
         plan=on.boot_steps,
         preconditions=_boot_preconditions,
+        claims=_claim,
         undo=_describe_undo_of_boot,
         votes=on.predict_votes,
         receivers=_find_receivers,
@@ -114,6 +120,7 @@ _OFF = Subcommand(
         check=_check_off,
         plan=lambda args, facts: (fence_step(args.node, facts, facts.power),),
         preconditions=preconditions,
+        claims=_claim,
         undo=_describe_undo_of_cut,
         votes=off.predict_votes,
         confirm=lambda args, _facts: args.node,
@@ -134,6 +141,7 @@ _CYCLE = Subcommand(
         check=_check_cycle,
         plan=lambda args, facts: (fence_step(args.node, facts, facts.power), *on.boot_steps(args, facts)),
         preconditions=_boot_preconditions,
+        claims=_claim,
         undo=lambda _args, _facts: _UNDO_CYCLE,
         votes=off.predict_votes,
         confirm=lambda args, _facts: args.node,

@@ -142,6 +142,9 @@ class _BrokenRun(NodeRun):
         guests: Json = None if self._guests is None else [guest.id for guest in self._guests]
         return {**gates.preconditions(self.node, self.facts), FAULT_KEY: self.fault.part.name.lower(), "guests": guests}
 
+    def _affected_guests(self, _steps: tuple[Step, ...]) -> set[int]:
+        return {guest.id for guest in self._guests or ()}
+
     def summarize(self) -> Text:
         return _SUMMARY.format(node=self.node)
 

@@ -29,6 +29,7 @@ ACTION = Action(
                 check=checks.check,
                 plan=plan.plan,
                 preconditions=plan.preconditions,
+                claims=plan.claim,
                 undo=plan.undo,
                 votes=plan.votes,
                 confirm=lambda args, _facts: args.node,

@@ -25,6 +25,7 @@ from bot.cluster.pve.replication import ReplicationJob
 from bot.cluster.quorum.votes import as_votes
 from bot.core.action import Json, Step, Votes
 from bot.core.bmc import Power
+from bot.core.claims import Claims, ClaimType, guest_key
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 
@@ -174,6 +175,14 @@ def _approved_power(recovery: Recovery) -> Json:
     """Keep the approval if someone has powered the node off meanwhile, but not if they have powered it on."""
     now = str(recovery.power)
     return recovery.facts.rechecked.get("power", now) if recovery.power is Power.OFF else now
+
+
+def claim(args: Args, facts: Facts, _steps: tuple[Step, ...]) -> Claims:
+    """Name no other absent node: only this one is proven or stated to be off, so a step may still run on the others."""
+    recovery = Recovery(args, facts)
+    guests = [move.guest for move in recovery.moves if move.starts or not move.is_moved]
+    keys = frozenset(guest_key(guest.id) for guest in (*guests, *recovery.abandoned))
+    return Claims(ClaimType.EMERGENCY, guests=keys, nodes=frozenset({args.node}))
 
 
 def votes(args: Args, facts: Facts) -> tuple[Votes, Votes]:

@@ -32,8 +32,7 @@ def check_reactions(
     """`earlier` holds the plan's other findings, which are not repeated."""
     if model.ha.unread:
         return [Finding(Severity.WARNING, _NOT_CHECKED.format(why=model.ha.unread))]
-    places = {service_id(guest): GuestPlace(guest.node, guest.is_running) for guest in model.resources.guests.values()}
-    moves = _unplanned(model, online, requests, forecast_moves(model.ha, online, requests, places))
+    moves = _unplanned(model, online, requests, _forecast(model, online, requests))
     migrations = [move for move in moves if not move.is_recovery]
     findings = [
         *_check_overwrites(model, migrations, earlier),
@@ -44,6 +43,24 @@ def check_reactions(
     if not any(isinstance(request, Boot) for request in requests):  # protection does not keep a node off
         findings += check_migration(frozenset(protected), (move.sid for move in migrations if move.runs))
     return [finding for finding in findings if finding not in earlier]
+
+
+def find_running_arrivals(
+    model: ClusterModel, online: Collection[NodeName], requests: Sequence[HaRequest]
+) -> set[tuple[str, int]]:
+    """Return the target and VMID of each migration that HA may make of a guest that runs or is being started."""
+    started = {request.sid for request in requests if isinstance(request, SetState) and request.state == "started"}
+    arrivals = set()
+    for move in _forecast(model, online, requests):
+        number = move.sid.partition(":")[2]
+        if (move.runs or move.sid in started) and number.isdecimal():
+            arrivals.add((move.target, int(number)))
+    return arrivals
+
+
+def _forecast(model: ClusterModel, online: Collection[NodeName], requests: Sequence[HaRequest]) -> set[ForecastMove]:
+    places = {service_id(guest): GuestPlace(guest.node, guest.is_running) for guest in model.resources.guests.values()}
+    return forecast_moves(model.ha, online, requests, places)
 
 
 def describe_new_moves(approved: Iterable[Finding], fresh: Iterable[Finding]) -> Text | None:

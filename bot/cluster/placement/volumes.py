@@ -41,8 +41,22 @@ def _is_foreign(guest: Guest, disk: Disk) -> bool:
     """Return whether the volume's name gives it to another guest or to none. Cloud-init images are exempt."""
     if _FILE_CONTENT.match(disk.volume):
         return True
-    owner = _OWNER.search(disk.volume)
-    return owner is not None and int(owner[1] or owner[2]) != guest.id and not disk.is_cloudinit
+    return _owner_of(disk) not in {None, guest.id} and not disk.is_cloudinit
+
+
+def find_borrowed_volumes(vmid: int, disks: Sequence[Disk]) -> dict[Disk, int]:
+    """Return a guest's disks whose names give them to another VMID, with that VMID."""
+    owners = {}
+    for disk in disks:
+        owner = _owner_of(disk)
+        if owner is not None and owner != vmid and not disk.is_cdrom:
+            owners[disk] = owner
+    return owners
+
+
+def _owner_of(disk: Disk) -> int | None:
+    match = _OWNER.search(disk.volume)
+    return int(match[1] or match[2]) if match else None
 
 
 def missing_content(model: ClusterModel, guest: Guest, disk: Disk) -> str:

@@ -16,6 +16,7 @@ from bot.cluster.operations.evacuate.placement import Placement
 from bot.cluster.operations.evacuate.plan import RUN
 from bot.cluster.placement.checks import MEMORY_LIMITS, THIN_OVERCOMMITTED
 from bot.core.action import Finding, Json, Step
+from bot.core.claims import Claims
 from bot.core.i18n import Text, join_texts, suggest
 from bot.core.names import NodeName
 
@@ -46,6 +47,9 @@ class _MigrationPart(GuestPart):
 
     def plan(self) -> tuple[Step, ...]:
         return migrate.plan(self.args, self.facts, self.earlier)
+
+    def claim(self, steps: tuple[Step, ...]) -> Claims:
+        return migrate.claim(self.args, self.facts, steps, self.earlier)
 
     def preconditions(self) -> dict[str, Json]:
         # A recheck finds the avoided targets only at the top level, where the list stores them for all its guests.

@@ -11,6 +11,7 @@ from typing import Any
 from bot.actions.guest.facts import Args, Facts, Selected, select
 from bot.cluster.pve.guest_selector import GuestList, GuestSelector
 from bot.core.action import AnySubcommand, ApprovedPreconditions, Change, Finding, FollowupReads, Json, Step
+from bot.core.claims import Claims
 from bot.core.i18n import UserError
 from bot.core.keyed_reads import KEY_MARK, answers_for
 
@@ -42,6 +43,9 @@ class GuestPart:
 
     def plan(self) -> tuple[Step, ...]:
         return self.change.plan(self.args, self.facts)
+
+    def claim(self, steps: tuple[Step, ...]) -> Claims | None:
+        return self.change.claims(self.args, self.facts, steps)
 
     def preconditions(self) -> dict[str, Json]:
         return self.change.preconditions(self.args, self.facts)

@@ -7,11 +7,13 @@ from collections.abc import Iterator, Sequence
 from functools import cached_property
 from typing import Any, ClassVar
 
+from bot.actions.guest import _claims
 from bot.actions.guest._lists.findings import merge_findings
 from bot.actions.guest._lists.parts import LIST_KEY, STEP_COUNT_KEY, GuestPart, format_labels, split
 from bot.actions.guest.facts import Facts, Selected
 from bot.core import overrides
 from bot.core.action import AnySubcommand, Finding, Json, Severity, Step, Votes
+from bot.core.claims import Claims
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -62,6 +64,19 @@ class ListRequest(ABC):
 
     def plan(self) -> tuple[Step, ...]:
         return tuple(step for part in self.parts for step in part.plan())
+
+    def claim(self, steps: tuple[Step, ...]) -> Claims | None:
+        claimed = []
+        first = 0
+        for part in self.parts:
+            own_steps = part.plan()
+            claims = part.claim(own_steps)
+            if claims is None:
+                return None
+            claimed.append(_claims.renumber(claims, range(first, len(steps))))
+            first += len(own_steps)
+        # Guests that start together can break a rule that none of them breaks alone.
+        return _claims.with_ha_arrivals(_claims.merge(claimed), self.facts, steps)
 
     def preconditions(self) -> dict[str, Json]:
         guests = [part.preconditions() | {STEP_COUNT_KEY: len(part.plan())} for part in self.parts]

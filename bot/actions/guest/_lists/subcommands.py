@@ -34,6 +34,7 @@ def with_lists(kind: type[ListRequest]) -> AnySubcommand:
             check=planned(change.check, kind.check),
             plan=planned(change.plan, kind.plan),
             preconditions=planned(change.preconditions, kind.preconditions),
+            claims=_dispatch(change.claims, lambda args, facts, steps: kind(args, facts).claim(steps)),
             undo=planned(change.undo, kind.undo),
             votes=planned(change.votes, kind.votes),
             receivers=planned(change.receivers, kind.receivers),

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from bot.actions.guest import binding, outcome
+from bot.actions.guest import _claims, binding, outcome
 from bot.actions.guest._lists.parts import LIST_KEY, split
 from bot.actions.guest.backup import checks, report, scripts
 from bot.actions.guest.backup._job_settings import choose_excluded_paths, choose_options
@@ -10,6 +10,7 @@ from bot.actions.guest.backup.facts import STORAGE_KEY, Args, Facts, NodeBackup,
 from bot.cluster.backups.jobs import EXCLUDE_PATH
 from bot.cluster.backups.running import FOLLOW_NAME
 from bot.core.action import Change, Json, Step, Subcommand, Votes
+from bot.core.claims import Claims
 from bot.core.i18n import Text, join_texts
 
 _FOLLOW_S = 7 * 86_400
@@ -68,6 +69,18 @@ def _preconditions(args: Args, facts: Facts) -> dict[str, Json]:
     }
 
 
+def _claim(args: Args, facts: Facts, steps: tuple[Step, ...]) -> Claims:
+    """Also hold each node's vzdump, which runs one backup at a time."""
+    parts = []
+    for backup in plan_backups(args, facts):
+        numbers = [number for number, step in enumerate(steps) if step.on == backup.node]
+        own_steps = [steps[number] for number in numbers]
+        for guest in backup.guests:
+            resources = (f"vzdump@{backup.node}", _claims.storage_key(guest, backup.storage_id, backup.node))
+            parts.append(_claims.renumber(_claims.claim_guest(guest, own_steps, resources=resources), numbers))
+    return _claims.merge(parts)
+
+
 def _summarize(args: Args, facts: Facts) -> Text:
     by_storage: dict[str, list[str]] = {}
     for backup in plan_backups(args, facts):
@@ -99,6 +112,7 @@ SUBCOMMAND: Subcommand[Args, Facts] = Subcommand(
         check=checks.check,
         plan=_plan,
         preconditions=_preconditions,
+        claims=_claim,
         undo=lambda _args, _facts: _UNDO,
         votes=_predict_votes,
         failure_report=report.failure_report,

@@ -94,6 +94,12 @@ def check_space_together(subjects: Sequence[GuestWithSnapshots], *, with_ram: bo
             yield Finding(Severity.WARNING, _CROWDED.format(storage=storage, node=node, percent=percent))
 
 
+def find_filled_storages(subject: GuestWithSnapshots, *, saves_ram: bool) -> set[str]:
+    """Return the storages on which the snapshot takes space at once: for the RAM, or for a copy of a thick volume."""
+    storages = {disk.storage for disk in subject.listed.current.disks if _reserves_a_copy(subject, disk)}
+    return storages | {_state_storage(subject)} if saves_ram else storages
+
+
 def _needed_bytes(subject: GuestWithSnapshots, *, saves_ram: bool) -> dict[str, int]:
     """Return the most that the snapshot takes at once on each of its storages. Later writes add to that."""
     needed = Counter[str]()

@@ -8,7 +8,7 @@ from datetime import UTC
 from itertools import count
 from typing import Any
 
-from bot.actions.guest import binding, checks, outcome
+from bot.actions.guest import _claims, binding, checks, outcome
 from bot.actions.guest._lists.parts import LIST_KEY
 from bot.actions.guest._lists.request import ListRequest
 from bot.actions.guest._side_effects import with_side_effects
@@ -33,6 +33,7 @@ from bot.cluster.pve.resources import LXC
 from bot.cluster.pve.snapshot_support import SnapshotMethod, find_unsupported_volumes
 from bot.cluster.pve.usage import FAILED_STATES
 from bot.core.action import Finding, FollowupReads, Json, Report, Severity, Step, Subcommand, blocker, followups_in
+from bot.core.claims import Claims
 from bot.core.i18n import Text, join_texts, suggest
 from bot.core.names import truncate
 from bot.core.timeparse import local_time
@@ -178,6 +179,14 @@ def _preconditions(args: _Args, facts: Facts) -> dict[str, Json]:
     return binding.preconditions(args, facts) | chosen
 
 
+def _claim(args: _Args, facts: Facts, steps: tuple[Step, ...]) -> Claims:
+    subject = GuestWithSnapshots.select(args, facts)
+    guest = subject.guest
+    storages = _effects.find_filled_storages(subject, saves_ram=args.ram and subject.runs)
+    keys = [_claims.storage_key(guest, storage, guest.node) for storage in storages]
+    return _claims.claim_guest(guest, steps, resources=keys)
+
+
 def _summarize(args: _Args, facts: Facts) -> Text:
     subject = GuestWithSnapshots.select(args, facts)
     return _SUMMARY.format(name=_choose_name(args, subject), guest=subject.guest.label, node=subject.guest.node)
@@ -232,6 +241,7 @@ _SUBCOMMAND = Subcommand(
         check=_check,
         plan=_plan,
         preconditions=_preconditions,
+        claims=_claim,
         undo=lambda args, facts: RUN.format(line=_delete_command(args, facts)),
         failure_report=_report,
     ),

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bot.actions.guest import binding, checks, outcome
+from bot.actions.guest import _claims, binding, checks, outcome
 from bot.actions.guest.facts import Facts
 from bot.actions.guest.snapshots import _storage
 from bot.actions.guest.snapshots._effects import check_health
@@ -141,6 +141,7 @@ SUBCOMMAND = Subcommand(
         check=_check,
         plan=_plan,
         preconditions=preconditions,
+        claims=_claims.claim_selected,
         undo=lambda _args, _facts: _NO_UNDO,
         failure_report=lambda args, before, after, _number: as_failure(_report(args, before, after)),
     ),

@@ -8,7 +8,7 @@ from functools import cached_property
 from shlex import join
 from typing import cast
 
-from bot.actions.guest import binding, checks, outcome
+from bot.actions.guest import _claims, binding, checks, outcome
 from bot.actions.guest.facts import Facts, ha_move_reads
 from bot.actions.guest.reads import RUNNING, STOPPED
 from bot.actions.guest.snapshots import _last_backup, _storage
@@ -38,6 +38,7 @@ from bot.cluster.pve.resources import LXC
 from bot.cluster.pve.snapshot_support import REPLICATION_PREFIX, VolumeSnapshots, find_newer_blockers
 from bot.core import overrides
 from bot.core.action import Finding, FollowupReads, Json, Report, Severity, Step, Subcommand, blocker, followups_in
+from bot.core.claims import Claims
 from bot.core.evidence_links import guest_report, link_evidence
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
@@ -295,6 +296,11 @@ def _preconditions(args: _Args, facts: Facts) -> dict[str, Json]:
     }
 
 
+def _claim(args: _Args, facts: Facts, planned: tuple[Step, ...]) -> Claims:
+    rollback = _Rollback.select(args, facts)
+    return _claims.claim_guest(rollback.subject.guest, planned, boots=rollback.will_run)
+
+
 def _summarize(args: _Args, facts: Facts) -> Text:
     guest = GuestWithSnapshots.select(args, facts).guest
     return _SUMMARY.format(guest=guest.label, node=guest.node, name=args.snapshot)
@@ -430,6 +436,7 @@ SUBCOMMAND = Subcommand(
         check=_check,
         plan=_plan,
         preconditions=_preconditions,
+        claims=_claim,
         undo=lambda _args, _facts: _NO_UNDO,
         failure_report=_failure_report,
     ),

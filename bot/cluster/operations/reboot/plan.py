@@ -12,7 +12,7 @@ from bot.cluster.ha.shutdown import check_released
 from bot.cluster.health.changes import Dependencies, check_dependencies
 from bot.cluster.host.versions import PveVersion
 from bot.cluster.operations.evacuate.plan import quorum_guard
-from bot.cluster.operations.ha_effects import check_ha_effects
+from bot.cluster.operations.ha_effects import check_ha_effects, forecast_ha_arrivals
 from bot.cluster.operations.reboot import boot, gates, guests, phases, record, report, restarts
 from bot.cluster.operations.reboot.args import MAX_MINUTES, Args
 from bot.cluster.operations.reboot.facts import RECORD_KEY, START_ORDER_KEY, Facts
@@ -28,6 +28,7 @@ from bot.cluster.pveceph import shutdown as ceph_checks
 from bot.cluster.pveceph import steps as ceph
 from bot.core import overrides
 from bot.core.action import Change, Finding, Json, ReminderSpec, Report, Severity, Step, Votes, blocker
+from bot.core.claims import Claims, ClaimType, guest_key
 from bot.core.i18n import Text
 from bot.core.introspect import format_line
 from bot.core.names import NodeName
@@ -391,6 +392,18 @@ class NodeRun:
         ]
         return {START_ORDER_KEY: order}
 
+    def claim(self, steps: tuple[Step, ...]) -> Claims | None:
+        """Hold the node, and the guests that this run or HA takes elsewhere. A power-off holds the whole cluster."""
+        if self.powers_off:
+            return None
+        host = self.node if self.facts.views.is_unjoined(self.node) else ""
+        keys = frozenset(guest_key(vmid, host) for vmid in self._affected_guests(steps))
+        return Claims(ClaimType.NODE, guests=keys, nodes=frozenset({self.node}))
+
+    def _affected_guests(self, steps: tuple[Step, ...]) -> set[int]:
+        moved_by_ha = {vmid for _node, vmid in forecast_ha_arrivals(self.restore.facts.ha_facts, steps)}
+        return {*self.changes.moved, *self.changes.stopped, *self.changes.kept, *moved_by_ha}
+
     def summarize(self) -> Text:
         if self.powers_off:
             return _POWER_OFF.format(node=self.node)
@@ -433,6 +446,7 @@ def declare_change(
         check=lambda args, facts: run(args, facts).check(),
         plan=lambda args, facts: tuple(run(args, facts).steps()),
         preconditions=lambda args, facts: run(args, facts).preconditions(),
+        claims=lambda args, facts, steps: run(args, facts).claim(steps),
         undo=lambda args, facts: run(args, facts).describe_undo(),
         votes=lambda args, facts: run(args, facts).predict_votes(),
         confirm=lambda args, _facts: args.node,
