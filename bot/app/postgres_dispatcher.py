@@ -9,7 +9,6 @@ from __future__ import annotations
 import asyncio
 import threading
 from collections.abc import Callable
-from concurrent.futures import ThreadPoolExecutor
 from contextlib import AsyncExitStack, suppress
 from dataclasses import dataclass
 from functools import partial
@@ -27,6 +26,7 @@ from sqlalchemy import Engine
 from bot.approvals.queue import find_runnable
 from bot.core.i18n import Text
 from bot.services.execution.retry import RetryScheduler
+from bot.services.execution.worker_pools import DEFAULT_WORKERS, WorkerPools
 from bot.services.periodic import InterruptibleSleep, ItemFailures, PeriodicTask
 from bot.store.db.clock import clock_us
 from bot.store.db.engine import driver_arguments, write_tx
@@ -36,6 +36,8 @@ from bot.store.repositories.requests import load_queue
 
 log = structlog.get_logger()
 CONNECTIONS = 4
+# The thread pools limit the runs. A replica must still fetch an urgent job while ordinary ones wait for a thread.
+_MAX_JOBS = 10_000
 
 
 @dataclass
@@ -56,7 +58,7 @@ class PostgresDispatcher:
     attempts: RetryScheduler
     sweep: Callable[[], None]
     pause: InterruptibleSleep
-    workers: int = 8
+    workers: int = DEFAULT_WORKERS
     look_s: float = 2.0
     beat_s: float = 5.0
     dead_s: float = 20.0
@@ -64,7 +66,7 @@ class PostgresDispatcher:
     again_s: float = 1.0
 
     def __post_init__(self) -> None:
-        self._pool = ThreadPoolExecutor(self.workers, "runner")
+        self._pools = WorkerPools(self.workers)
         self._task = PeriodicTask((self.sweep, self._reconcile), self.look_s)
         self._thread = threading.Thread(target=self._keep_working, name="worker")
         self._ending = threading.Event()
@@ -93,7 +95,7 @@ class PostgresDispatcher:
         with suppress(RuntimeError):  # its loop is closed: it ended by itself
             self._stop()
         self._thread.join()
-        self._pool.shutdown(wait=True, cancel_futures=True)
+        self._pools.close()
 
     def _reconcile(self) -> None:
         """Queue a job for each runnable request that has none. Every replica does this."""
@@ -101,7 +103,7 @@ class PostgresDispatcher:
             live = self._jobs.active_request_ids(connection)
             now_us = clock_us(connection, self.attempts.now_us)
             for request in find_runnable(load_queue(connection), now_us, live, self.attempts.deferred_ids()):
-                self._jobs.put(connection, request.id, request.lane)
+                self._jobs.put_entry(connection, request)
 
     def _keep_working(self) -> None:
         """Restart the worker whenever it exits, as it does when PostgreSQL goes down."""
@@ -147,8 +149,9 @@ class PostgresDispatcher:
         app.job_manager = _JobManager(connector)
 
         @app.task(name=TASK, queue=QUEUE)
-        async def run(id: str) -> None:  # noqa: A002 - as the job calls it
-            await asyncio.get_running_loop().run_in_executor(self._pool, self.attempts.attempt, id)
+        async def run(id: str, *, is_urgent: bool = False) -> None:  # noqa: A002 - as the job calls it
+            pool = self._pools.select(is_urgent=is_urgent)
+            await asyncio.get_running_loop().run_in_executor(pool, self.attempts.attempt, id)
             self._task.wake()
 
         return app
@@ -156,7 +159,7 @@ class PostgresDispatcher:
     def _options(self) -> dict[str, Any]:
         return {
             "queues": [QUEUE],
-            "concurrency": self.workers,
+            "concurrency": _MAX_JOBS,
             "install_signal_handlers": False,
             "update_heartbeat_interval": self.beat_s,
             "stalled_worker_timeout": self.dead_s,

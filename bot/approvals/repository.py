@@ -161,9 +161,8 @@ class QueueEntry:
 
     @property
     def lane(self) -> str:
-        """The name that entries share if they run one at a time. A run outside the cluster lock has its own."""
-        is_shared = self.claims is not None and self.claims.is_shared
-        return f"{self.cluster}/{self.id}" if self.is_background or is_shared else self.cluster
+        """The name that entries without claims share, as they run one at a time. A run in the background has its own."""
+        return f"{self.cluster}/{self.id}" if self.is_background else self.cluster
 
 
 @dataclass(frozen=True)

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from sqlalchemy import Engine, text
 
 from bot.approvals.messages import OutboundMessage
@@ -25,6 +27,13 @@ def store_request(
     with write_tx(engine) as connection:
         insert_request(connection, new, ("C1",), now_us())
     return new
+
+
+def store_approved(request_repo, id_, claims):
+    new = make_request(made=replace(make_plan(), claims=claims), id=id_)
+    with write_tx(request_repo.engine) as connection:
+        insert_request(connection, new, ("C1",), now_us())
+    return apply_triggers(request_repo, id_, Trigger.APPROVE)
 
 
 def vote(of: Request, who: User = BOB, verdict: Verdict = Verdict.APPROVE, number: int = 0) -> Vote:

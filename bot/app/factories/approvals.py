@@ -244,7 +244,7 @@ def build_approval_services(
         has_alert=has_alert,
         awaited=awaited.recipients,
     )
-    dispatcher = _build_dispatcher(repository, RetryScheduler(runner.run, clock), timers, pause)
+    dispatcher = _build_dispatcher(repository, RetryScheduler(runner.run_in_turn, clock), timers, pause)
     post_run = _build_post_run_task(config, repository, workflow, notices, clock, pause)
     make, drafts = AttachmentBuilder(history.write_files).make, store.SqlDrafts(engine, clock)
     return ApprovalServices(

@@ -6,13 +6,13 @@ No leases are needed: a request that is running in the database but not in this 
 from __future__ import annotations
 
 from collections.abc import Callable
-from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 
 from bot.approvals.queue import find_runnable
 from bot.approvals.repository import RequestRepository
 from bot.core.i18n import Text
 from bot.services.execution.retry import RetryScheduler
+from bot.services.execution.worker_pools import DEFAULT_WORKERS, WorkerPools
 from bot.services.periodic import InterruptibleSleep, PeriodicTask
 
 
@@ -24,12 +24,12 @@ class LocalDispatcher:
     attempts: RetryScheduler
     sweep: Callable[[], None]
     pause: InterruptibleSleep
-    workers: int = 8
+    workers: int = DEFAULT_WORKERS
     look_s: float = 0.5
     _live: set[str] = field(default_factory=set, init=False)
 
     def __post_init__(self) -> None:
-        self._pool = ThreadPoolExecutor(self.workers, "runner")
+        self._pools = WorkerPools(self.workers)
         self._task = PeriodicTask((self.sweep, self._dispatch), self.look_s)
 
     def start(self) -> None:
@@ -48,7 +48,7 @@ class LocalDispatcher:
         """Stop dispatching. Running steps continue on their nodes and are picked up after the next start."""
         self._task.close()
         self.pause.end()
-        self._pool.shutdown(wait=True, cancel_futures=True)
+        self._pools.close()
 
     def _dispatch(self) -> None:
         live = set(self._live)
@@ -56,7 +56,7 @@ class LocalDispatcher:
             self.requests.line(), self.requests.clock_us(), live, self.attempts.deferred_ids()
         ):
             self._live.add(request.id)
-            self._pool.submit(self._attempt, request.id)
+            self._pools.select(is_urgent=request.needs_urgent_worker).submit(self._attempt, request.id)
 
     def _attempt(self, id_: str) -> None:
         self.attempts.attempt(id_)

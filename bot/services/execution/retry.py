@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 
 import structlog
 
+from bot.approvals.repository import ClusterBusyError
 from bot.core.backoff import backoff_s
 from bot.core.units import SECOND_US
 from bot.services.periodic import ItemFailures, ShutdownRequestedError
@@ -19,7 +20,7 @@ class RetryScheduler:
     """The schedule of attempts to run each request.
 
     Attributes:
-        run: Runs a request, or returns False to be retried.
+        run: Runs a request, or returns False to be retried. It may raise `ClusterBusyError`.
         rest_s: The delay before a retry. It doubles after each unexpected exception.
         rest_most_s: The longest delay.
         failures: The requests whose last attempt raised an unexpected exception.
@@ -32,11 +33,12 @@ class RetryScheduler:
     failures: ItemFailures = field(default_factory=ItemFailures, init=False)
     _until: dict[str, int] = field(default_factory=dict, init=False)
     _failures: dict[str, int] = field(default_factory=dict, init=False)
+    _outrun: set[str] = field(default_factory=set, init=False)
 
     def attempt(self, id_: str) -> None:
         """Try to run a request once. Never raises."""
         try:
-            is_done = self.run(id_)
+            needs_rest = self._run(id_)
         except ShutdownRequestedError:
             log.info("detached from the run; any started step continues on its node", request=id_)
         except Exception:
@@ -49,8 +51,21 @@ class RetryScheduler:
             self.failures.clear(id_)
             self._failures.pop(id_, None)
             self._until.pop(id_, None)
-            if not is_done:
+            if needs_rest:
                 self._defer(id_, self.rest_s)
+
+    def _run(self, id_: str) -> bool:
+        """Return whether the request must rest, which lets others overtake it.
+
+        After a conflict it keeps its place, and the queue knows when its turn comes. Only a second in a row costs a rest.
+        """
+        was_outrun = id_ in self._outrun
+        self._outrun.discard(id_)
+        try:
+            return not self.run(id_)
+        except ClusterBusyError:
+            self._outrun.add(id_)
+            return was_outrun
 
     def deferred_ids(self) -> set[str]:
         now_us = self.now_us()

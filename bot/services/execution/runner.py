@@ -31,16 +31,17 @@ from bot.commands.processor import CommandProcessor
 from bot.core import progress
 from bot.core.action import NodeUnreachableError, Report, Severity
 from bot.core.bmc import powered_on
+from bot.core.claims import Claims, conflicts
 from bot.core.errors import BotError
 from bot.core.i18n import Text, UserError
 from bot.core.plan import Plan
 from bot.core.time_windows import is_within
 from bot.core.units import SECOND_US
 from bot.services.approval_service import LookupFactory, UserDirectory
-from bot.services.execution._overruling import require_turn, stop_overruled
 from bot.services.execution._restored_ha_states import observe_ha_states
 from bot.services.execution._snapshot_logs import with_snapshot_logs
 from bot.services.execution._task_follower import TaskFollower
+from bot.services.execution._turns import is_behind_run, require_turn, stop_overruled
 from bot.services.execution._unprotected_disks import report_unprotected, with_disk_warning
 from bot.services.execution.authorization import approval_error
 from bot.services.execution.background import find_tasks, with_task_results
@@ -94,6 +95,14 @@ class Runner:
         Return False if it must wait for its turn, for an unavailable service or for its Proxmox tasks.
         """
         try:
+            return self.run_in_turn(id_)
+        except ClusterBusyError as reason:
+            log.info("request is waiting", request=id_, why=str(reason))
+            return False
+
+    def run_in_turn(self, id_: str) -> bool:
+        """Like `run`, but raise `ClusterBusyError` if another request has to go first."""
+        try:
             request = self.requests.get(id_)
         except CorruptRequestError:
             return False  # the plan is unreadable; already logged
@@ -101,7 +110,7 @@ class Runner:
             return True
         try:
             return self._run(request)
-        except (ClusterBusyError, UserError) as reason:
+        except UserError as reason:
             log.info("request is waiting", request=id_, why=str(reason))
             return False
         except ClaimLostError:
@@ -118,16 +127,17 @@ class Runner:
 
     def _claim_and_run(self, request: Request) -> bool:
         checked_seq = self.requests.head_seq()
-        is_queued = request.state is State.APPROVED
-        if is_queued:
-            require_turn(self.requests, request)
+        require_turn(self.requests, request)
         check = self._child_check(request) if request.is_unstarted else None
         stale, before = self._check_facts(request, check) if request.is_unstarted else (None, None)
         if stale:
+            require_turn(
+                self.requests, request
+            )  # the recheck may have seen the passing locks of a run that overtook it
             why = with_disk_warning(stale, self.requests, request)
             self._warn_of_disks(self._transition(request, _choose_end(stale)(request, why)))
             return True
-        if is_queued and self._may_overrule(request):
+        if request.state is State.APPROVED and self._may_overrule(request):
             stop_overruled(self.requests, request)
         claimed = self._claim(request, check.earlier if check else (), None if check else checked_seq)
         if claimed.state is not State.RUNNING:
@@ -178,7 +188,14 @@ class Runner:
             ended = self.requests.get(request.id) or request
             self._warn_of_disks(ended)
             observe_ha_states(self.workflow, ended)
-        recheck_pending(self.requests, self.workflow, request.cluster, self.sleep, on_stale=self._warn_of_disks)
+        recheck_pending(
+            self.requests,
+            self.workflow,
+            request.cluster,
+            self.sleep,
+            on_stale=self._warn_of_disks,
+            after=request.plan.claims,
+        )
 
     def _warn_of_disks(self, request: Request) -> None:
         if not request.is_open and (report := report_unprotected(self.requests, self.workflow, request)):
@@ -579,8 +596,9 @@ def recheck_pending(
     sleep: Callable[[float], object],
     *,
     on_stale: Callable[[Request], None] = lambda _request: None,
+    after: Claims | None = None,
 ) -> None:
-    """Supersede the cluster's pending requests that a run has made stale.
+    """Supersede the cluster's pending requests that a run with the claims `after` has made stale.
 
     Call this outside any lock, since nodes may be slow. A request that cannot be checked now is skipped, because
     it is checked again before it runs. `sleep` is used to detect shutdown.
@@ -588,7 +606,8 @@ def recheck_pending(
     with suppress(ShutdownRequestedError):
         for request in requests.find({State.PENDING}, cluster=cluster, limit=MAX_RECHECKED):
             sleep(0)
-            if not request.is_rollout:  # its scope allows for drift, and is checked node by node
+            # A rollout's scope allows for drift, and is checked node by node.
+            if not request.is_rollout and conflicts(after, request.plan.claims):
                 _try_recheck(requests, workflow, request, on_stale)
 
 
@@ -605,9 +624,11 @@ def _try_recheck(
 
 
 def _recheck(repository: RequestRepository, processor: CommandProcessor, request: Request) -> Request | None:
+    if is_behind_run(repository, request):
+        return None
     replanned = processor.replan(request.plan, request.requirements)
     stale = stale_reason(request.plan, replanned.plan)
-    if stale is None:
+    if stale is None or is_behind_run(repository, request):
         return None
     why = with_disk_warning(stale, repository, request)
     return repository.change(request.id, lambda current, _at_us: _supersede_update(current, why))

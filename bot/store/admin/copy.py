@@ -221,7 +221,7 @@ def _advance_sequences(new: Connection) -> None:
 
 
 def _enqueue_approved(new: Connection) -> None:
-    """Queue a job for each approved request. The next bot to start resumes the running ones."""
+    """Queue a job for each approved request whose turn has come. The next bot to start queues the others."""
     jobs = JobQueue()
     for entry in load_queue(new):
         if entry.state is State.APPROVED and (request := load_request(new, entry.id)):

@@ -10,8 +10,11 @@ from procrastinate.exceptions import AlreadyEnqueued
 from procrastinate.jobs import JobDeferrer
 from sqlalchemy import Connection, text
 
+from bot.approvals.queue import find_runnable
+from bot.approvals.repository import QueueEntry
 from bot.approvals.request import Request
 from bot.store.db.clock import clock_us
+from bot.store.repositories.requests import load_queue
 
 QUEUE, TASK = "requests", "run"
 _ACTIVE_JOBS = text(
@@ -27,16 +30,23 @@ class JobQueue:
     _app: App = field(default_factory=lambda: App(connector=SyncPsycopgConnector()))
 
     def on_approved(self, connection: Connection, request: Request) -> None:
-        """Queue the request, unless it is scheduled for later: its job would block others on the same cluster."""
-        if (request.not_before_us or 0) <= clock_us(connection, lambda: 0):
-            self.put(connection, request.id, request.cluster)
+        """Queue the request if its turn has come. Otherwise, a dispatcher does that later."""
+        now_us = clock_us(connection, lambda: 0)
+        for entry in find_runnable(load_queue(connection), now_us, self.active_request_ids(connection)):
+            if entry.id == request.id:
+                self.put_entry(connection, entry)
 
-    def put(self, connection: Connection, id_: str, cluster: str) -> None:
+    def put_entry(self, connection: Connection, entry: QueueEntry) -> None:
+        """Queue a job for a runnable request. One with claims waits for no other job."""
+        lane = f"{entry.cluster}/{entry.id}" if entry.claims else entry.lane
+        self.put(connection, entry.id, lane, is_urgent=entry.needs_urgent_worker)
+
+    def put(self, connection: Connection, id_: str, cluster: str, *, is_urgent: bool = False) -> None:
         """Queue a job unless one is already waiting for this request."""
         locks = {"lock": f"cluster:{cluster}", "queueing_lock": f"request:{id_}"}
         try:
             with connection.begin_nested():
-                self._deferrer(connection, **locks).defer(id=id_)
+                self._deferrer(connection, **locks).defer(id=id_, is_urgent=is_urgent)
         except AlreadyEnqueued:
             return
 

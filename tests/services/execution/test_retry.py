@@ -7,6 +7,7 @@ from dataclasses import dataclass
 
 import pytest
 
+from bot.approvals.repository import ClusterBusyError
 from bot.services.execution.retry import RetryScheduler
 from bot.services.periodic import InterruptibleSleep, ShutdownRequestedError
 
@@ -75,3 +76,15 @@ def test_shutdown_interrupts_pause() -> None:
     pause.end()
     with pytest.raises(ShutdownRequestedError):
         pause.sleep(3600)
+
+
+def test_request_keeps_its_place_after_one_conflict_but_does_not_spin():
+    def conflict(_id):
+        raise ClusterBusyError("a")
+
+    attempts = RetryScheduler(conflict, lambda: 0)
+    attempts.attempt("r1")
+    assert attempts.deferred_ids() == set()
+    attempts.attempt("r1")
+    assert attempts.deferred_ids() == {"r1"}
+    assert attempts.failures.health_error() is None

@@ -40,6 +40,7 @@ from bot.store.db.engine import read_tx, write_tx
 from bot.store.db.tables import metadata
 from bot.store.db.triggers import expected_triggers
 from bot.store.repositories.jobs import JobQueue
+from bot.store.repositories.requests import load_queue
 from tests.store.conftest import now_us
 from tests.store.ledger.test_chain import without_guards
 from tests.store.postgres import Server, running_postgres
@@ -276,7 +277,8 @@ def test_rollout_continues_in_the_copy(source: str, target: str) -> None:
     copied(source, target)
     with engine_of(target) as engine:
         with read_tx(engine) as connection:
-            assert JobQueue().active_request_ids(connection) == {"r1", "all-1"}
+            assert JobQueue().active_request_ids(connection) == {"r1"}  # the child gets its job in its turn
+            assert "all-1" in {entry.id for entry in load_queue(connection)}
         requests = SqlRequestRepository(engine, now_us)
         apply_triggers(requests, "all-1", Trigger.CLAIM, Trigger.SUCCEED)
         assert add_child(requests) is not None

@@ -1,4 +1,4 @@
-"""Stop the runs that an emergency or a forced stop overrules, before it claims its own."""
+"""Check for runs in a request's way, and stop those that an emergency or a forced stop overrules."""
 
 from __future__ import annotations
 
@@ -20,9 +20,17 @@ from bot.core.events import EventType
 
 def require_turn(requests: RequestRepository, request: Request) -> None:
     """Raise `ClusterBusyError` if the request can neither claim nor stop the runs in its way."""
+    if request.state is not State.APPROVED:
+        return
     turn = check_holders(requests.line(), QueueEntry.of(request))
     if turn.ahead and not turn.runs_to_stop(request.id):
         raise ClusterBusyError(request.cluster)
+
+
+def is_behind_run(requests: RequestRepository, request: Request) -> bool:
+    """Return whether a conflicting run is at work, whose passing locks would make the request look stale."""
+    turn = check_holders(requests.line(), QueueEntry.of(request))
+    return any(entry.state is State.RUNNING for entry in turn.ahead)
 
 
 def stop_overruled(requests: RequestRepository, request: Request) -> None:
