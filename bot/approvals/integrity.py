@@ -16,6 +16,7 @@ from bot.core.events import EventType
 from bot.core.i18n import Text
 from bot.core.identity import MembershipStatus, User
 from bot.core.plan import hash_plan
+from bot.core.units import SECOND_US
 
 
 @dataclass(frozen=True)
@@ -124,12 +125,26 @@ def _is_state_recorded(request: Request, history: Sequence[RequestEvent]) -> boo
     steps = {(event.detail.get("step"), event.outcome) for event in history if event.kind in STEP_EVENTS}
     return (
         len(approved) == 1
-        and all(
-            (value or None) == (getattr(request, name) or None) for name, value in _approval_fields(approved[0]).items()
-        )
+        and _matches_approval(request, approved[0], history)
         and not any(event.kind in TERMINAL_EVENTS for event in history)
         and steps >= {(step.number, step.progress) for step in request.steps if step.progress is not Progress.TODO}
     )
+
+
+def _matches_approval(request: Request, approved: Mapping[str, Any], history: Sequence[RequestEvent]) -> bool:
+    expected = _approval_fields(approved)
+    if _is_extension_recorded(request, history):
+        del expected["execute_by_us"]
+    return all((value or None) == (getattr(request, name) or None) for name, value in expected.items())
+
+
+def _is_extension_recorded(request: Request, history: Sequence[RequestEvent]) -> bool:
+    """Return whether the bot has set this deadline during a wait, within the bound that the approvers saw."""
+    bound_us = (request.not_before_us or 0) + request.requirements.max_wait_s * SECOND_US
+    if request.execute_by_us is None or request.execute_by_us > bound_us:
+        return False
+    waits = (event for event in history if event.kind == EventType.REQUEST_WAITING and event.is_own)
+    return any(event.detail.get("set") == {"execute_by_us": request.execute_by_us} for event in waits)
 
 
 def _approval_fields(recorded: Mapping[str, Any]) -> dict[str, Any]:

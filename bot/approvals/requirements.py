@@ -6,7 +6,7 @@ import json
 import re
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import asdict, dataclass, replace
+from dataclasses import asdict, dataclass, field, replace
 
 from bot.core.events import canonical
 from bot.core.free_text import require_short
@@ -43,6 +43,8 @@ class ApprovalRequirements:
         hours: Time windows, such as `Mon-Fri 08:00-18:00 Europe/Paris`, that must all be open to approve and run.
         seen_by: Sets of groups. Only someone in a group of each set may see or act on the request.
         scheduled_hours: For a rollout with a start time, the windows that replace `hours` for starting a node.
+        max_wait_s: How long it may wait behind other changes; 0 if `execute_within_s` applies even then. It is not
+            compared, so that the requests of releases without it stay valid, with the deadline that they showed.
     """
 
     slots: tuple[ApproverQuota, ...]
@@ -56,6 +58,7 @@ class ApprovalRequirements:
     escalate_to: str | None = None
     seen_by: tuple[tuple[str, ...], ...] = ()
     scheduled_hours: tuple[str, ...] = ()
+    max_wait_s: int = field(default=0, compare=False, kw_only=True)
 
     @property
     def start_hours(self) -> tuple[str, ...]:
@@ -77,7 +80,7 @@ class ApprovalRequirements:
     @property
     def text(self) -> str:
         document = json.loads(json.dumps(asdict(self)))
-        for key in ("seen_by", "scheduled_hours"):  # omitted when empty, to match the bytes of older ledger entries
+        for key in ("seen_by", "scheduled_hours", "max_wait_s"):  # omitted when empty, as in older ledger entries
             if not document[key]:
                 del document[key]
         return canonical(document)

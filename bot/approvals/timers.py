@@ -8,11 +8,12 @@ from enum import StrEnum
 from bot.approvals.request import Request, State, Transition, Trigger
 from bot.approvals.waiting import waits_for_others
 from bot.core.i18n import Text
-from bot.core.units import MINUTE_US
+from bot.core.units import MINUTE_US, SECOND_US
 
 REMIND_AT = (0.5, 0.8)  # fractions of the approval period
 _ALERT_REMINDERS_MIN = (5, 15, 30, 60)  # after the request was created
 _REMINDER_PAUSE_US = 5 * MINUTE_US
+_EXTEND_BEFORE_US = 5 * MINUTE_US  # so that a request has at least this long to start once its turn comes
 
 
 class TimerType(StrEnum):
@@ -44,10 +45,27 @@ def due_timer(request: Request, at_us: int) -> Timer | None:
     return None
 
 
-def transition_for_missed_start(request: Request) -> Transition:
+def last_deadline_us(request: Request) -> int:
+    """Return when an approved request expires even if it is still waiting behind another change."""
+    execute_by_us = request.execute_by_us or 0
+    if request.is_rollout or request.parent_id:
+        return execute_by_us
+    return max(execute_by_us, (request.not_before_us or 0) + request.requirements.max_wait_s * SECOND_US)
+
+
+def due_extension_us(request: Request, at_us: int) -> int | None:
+    """Return the new deadline that a request is due, provided that it is waiting behind another change."""
+    execute_by_us = request.execute_by_us or 0
+    if request.state is not State.APPROVED or at_us < execute_by_us - _EXTEND_BEFORE_US:
+        return None
+    extended_us = min(at_us + request.requirements.execute_within_s * SECOND_US, last_deadline_us(request))
+    return extended_us if extended_us > max(at_us, execute_by_us) else None
+
+
+def transition_for_missed_start(request: Request, why: Text | None = None) -> Transition:
     """End a request that did not start in time. A child is only postponed, since its rollout consults more clocks."""
     trigger = Trigger.ABORT if request.state is State.RUNNING else Trigger.EXPIRE
-    return Transition(trigger, NOT_RUN, {"did": False} if request.parent_id else {})
+    return Transition(trigger, why or NOT_RUN, {"did": False} if request.parent_id else {})
 
 
 def next_timer_us(request: Request) -> int | None:

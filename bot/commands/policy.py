@@ -179,6 +179,7 @@ class Rule:
     self_confirm_routine: bool = False
 
 
+_MAX_WAIT_S = 4 * 3600  # covers a node's update, a long migration and the hour that Proxmox VE waits for a freeze
 DEFAULTS: Mapping[Risk, ApprovalRequirements] = {
     Risk.READ: ApprovalRequirements(()),
     Risk.CHANGE: ApprovalRequirements((ApproverQuota(REQUESTER),)),
@@ -223,6 +224,7 @@ def requirements_for(
     applicable = rules if cluster else [replace(rule, clusters=frozenset()) for rule in rules]
     matching = [rule for rule in applicable if _matches_command(rule, command, cluster)]
     is_routine = is_routine and not getattr(command.args, "accept", None)
+    has_start_limit = any(rule.execute_within_s for rule in matching)
     return replace(
         default,
         slots=approver_quotas(
@@ -234,6 +236,7 @@ def requirements_for(
         hours=tuple(sorted({rule.hours for rule in matching if rule.hours})),
         approve_within_s=min(_with_default(default.approve_within_s, (rule.approve_within_s for rule in matching))),
         execute_within_s=min(_with_default(default.execute_within_s, (rule.execute_within_s for rule in matching))),
+        max_wait_s=_MAX_WAIT_S if cluster and not has_start_limit else 0,
         cooldown_s=max(rule.cooldown_s for rule in matching) if matching else 0,
         escalate_to=next((rule.escalate_to for rule in matching if rule.escalate_to), None),
         seen_by=_viewer_groups(cluster, rules),

@@ -43,7 +43,7 @@ def render_config(
     if login and "people" not in settings:
         config["people"] = {"alice": {"accounts": [_ALICE], "logins": [login]}}
     # A rule needs a requirement. This one is the default, so the rule only enables the actions.
-    rule = {"actions": sorted(OPT_IN_ACTIONS), "execute_within_min": 15}
+    rule = {"actions": sorted(OPT_IN_ACTIONS), "approve_within_min": 240}
     opt_in = tomlkit.dumps({"policy": [rule]})
     return f"{_HEADER}{tomlkit.dumps(config)}\n{opt_in}\n{policy}"
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from concurrent.futures import Executor, Future
-from contextlib import closing
+from contextlib import closing, suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
 from threading import Lock
@@ -43,6 +43,8 @@ from bot.services._missing_approvers import list_ways_out
 from bot.services.approval_service import ApprovalService
 from bot.services.execution.stopping import refine_or_keep
 from bot.services.interim_messages import InterimMessages
+from bot.services.waits.status import load_status_for
+from bot.services.waits.wording import queue_lines
 
 log = structlog.get_logger()
 _MANY_PACKAGES = 1_500  # their list then takes about half of a form
@@ -198,6 +200,11 @@ class CommandHandler:
             words=submission.request.plan.summary,
             needs=describe_approvers(submission.request.requirements),
         )
+        if command.via == "cli":
+            with suppress(UserError):  # storing the request reports a database outage
+                status = load_status_for(self.approvals.requests, submission.request, who)
+                if lines := queue_lines(submission.request, status):
+                    message = join_texts([message, *lines], "\n")
         is_on_card = _is_beside_card(command, submission.request) and not answer.unused
         answer = replace(answer, said=message, is_on_card=is_on_card, submitted=submission.request)
         return answer, who, kind, submission

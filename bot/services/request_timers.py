@@ -10,9 +10,10 @@ import structlog
 
 from bot.approvals import timers
 from bot.approvals.messages import OutboundMessage
-from bot.approvals.repository import RequestRepository, RequestUpdate, request_event
+from bot.approvals.queue import find_turn
+from bot.approvals.repository import QueueEntry, RequestRepository, RequestUpdate, request_event
 from bot.approvals.request import Request, State, Transition, Trigger
-from bot.approvals.requirements import can_view
+from bot.approvals.requirements import ApprovalRequirements, can_view
 from bot.approvals.timers import Timer, TimerType
 from bot.commands.planner import describe_policy_change
 from bot.commands.processor import CommandProcessor
@@ -22,6 +23,7 @@ from bot.core.identity import User, assume_unknown_groups
 from bot.core.units import MINUTE_US
 from bot.services.clock_lead import MAX_LEAD_US, describe_lead
 from bot.services.periodic import ItemFailures
+from bot.services.waits.expiry import build_extension, explain_missed_start
 
 log = structlog.get_logger()
 WAITING = (State.PENDING, State.APPROVED)
@@ -79,6 +81,9 @@ class RequestTimers:
 
     def fire_due_timers(self) -> None:
         at_us = self.requests.clock_us()
+        for request in sorted(self.requests.find((State.APPROVED,), limit=MAX_REQUESTS), key=_urgent_then_oldest):
+            if timers.due_extension_us(request, at_us):
+                self._safely(partial(self._extend_or_expire, at_us), request)
         for request in self.requests.due(at_us):
             self._safely(partial(self._on_time, at_us), request)
         for request in self.requests.find((State.PENDING,), limit=MAX_REQUESTS):
@@ -117,10 +122,18 @@ class RequestTimers:
         else:
             self.failures.clear(request.id)
 
+    def _extend_or_expire(self, at_us: int, request: Request) -> None:
+        turn = find_turn(self.requests.line(), QueueEntry.of(request), at_us)
+        if turn.ahead:
+            self.requests.change(request.id, partial(build_extension, turn.ahead[0]))
+        elif timers.due_timer(request, at_us):  # at once, so that the next request is not extended on its account
+            self._on_time(at_us, request)
+
     def _on_time(self, at_us: int, request: Request) -> None:
         timer = timers.due_timer(request, at_us)
         if timer is None or timer.moved:
-            self.requests.change(request.id, partial(self._expiry_update, self.requests.clock_lead_us()))
+            missed = explain_missed_start(self.requests, request)
+            self.requests.change(request.id, partial(self._expiry_update, self.requests.clock_lead_us(), missed))
             return
         reminder = self._escalation(at_us, request) if timer.due is TimerType.ESCALATE else Reminder(timer.due)
         if reminder:
@@ -156,11 +169,13 @@ class RequestTimers:
 
     def _on_policy(self, request: Request) -> None:
         current = self.workflow.current_requirements((request.parent or request).plan)
-        if current != request.requirements:
+        if current != request.requirements or _has_new_start_limit(request, current):
             self.requests.change(request.id, partial(_supersede_update, describe_policy_change(current)))
 
-    def _expiry_update(self, lead_us: int, request: Request, at_us: int) -> RequestUpdate | None:
+    def _expiry_update(self, lead_us: int, missed: Text, request: Request, at_us: int) -> RequestUpdate | None:
         update = self._timer_update(Reminder(TimerType.EXPIRE), request, at_us)
+        if update and request.state is State.APPROVED:
+            update = replace(update, moved=timers.transition_for_missed_start(request, missed))
         if update and update.moved and update.moved.why and lead_us > MAX_LEAD_US:
             why = join_texts((update.moved.why, describe_lead(lead_us)), ". ")
             return replace(update, moved=replace(update.moved, why=why))
@@ -180,6 +195,17 @@ class RequestTimers:
         return RequestUpdate(
             fields={"reminded": timer.reminded}, events=events, messages=messages, places=reminder.added
         )
+
+
+def _urgent_then_oldest(request: Request) -> tuple[bool, int]:
+    return not QueueEntry.of(request).is_urgent, request.approved_us or 0
+
+
+def _has_new_start_limit(request: Request, current: ApprovalRequirements | None) -> bool:
+    """Notice a new `execute_within_min = 15`, which leaves the requirements equal. Rollouts have their own window."""
+    if current is None or request.is_rollout or request.parent_id:
+        return False
+    return current.max_wait_s < request.requirements.max_wait_s
 
 
 def _may_see(who: User, request: Request) -> bool:

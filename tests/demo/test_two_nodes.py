@@ -51,7 +51,7 @@ def test_config_matches_init_output(demo: Demo) -> None:
     assert config["audit"] == {key: written["audit"][key] for key in ("key", "digest_reads")}
     assert config.keys().isdisjoint({"groups", "ssh"})  # policy.toml may define them
     # The rule enables them, and restricts nothing.
-    assert config["policy"] == [{"actions": sorted(OPT_IN_ACTIONS), "execute_within_min": 15}]
+    assert config["policy"] == [{"actions": sorted(OPT_IN_ACTIONS), "approve_within_min": 240}]
     assert "root_password" not in text
 
 

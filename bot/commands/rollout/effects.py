@@ -103,7 +103,8 @@ def with_rollout_effects(
     plan: Plan, requirements: ApprovalRequirements, schedule: RolloutSchedule, facts: Any, collector: FactCollector
 ) -> Plan:
     """Put the findings about rollouts first. The plan must have its routine verdict."""
-    latest_start_us = schedule.now_us + (requirements.approve_within_s + requirements.execute_within_s) * SECOND_US
+    start_within_s = requirements.cooldown_s + max(requirements.execute_within_s, requirements.max_wait_s)
+    latest_start_us = schedule.now_us + (requirements.approve_within_s + start_within_s) * SECOND_US
     findings: list[Finding] = []
     for rollout in schedule.rollouts:
         if plan.scope:

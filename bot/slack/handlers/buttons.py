@@ -22,6 +22,7 @@ from bot.core.i18n import Text, UserError
 from bot.core.identity import Account, User
 from bot.services.approval_service import ApprovalService, describe_missing
 from bot.services.inbox_worker import TOO_LONG
+from bot.services.waits.status import load_status_for
 from bot.slack.api.errors import CALL_ERRORS
 from bot.slack.handlers._view_buttons import ViewButtons
 from bot.slack.handlers.commands import AFTER_ACK_TIMEOUT_S, LANGUAGE_TIMEOUT_S, CommandReceiver
@@ -142,7 +143,9 @@ class ButtonHandler:
             raise UserError(TOO_LONG)
         if kind in modals.PREAUTHORIZED_KINDS and who:
             self.approvals.precheck(trial_interaction(kind, request), who, self.receiver.now_us())
-        return render_request_modal(kind, request, channel, who.language if who else self.receiver.language)
+        queue = load_status_for(self.requests, request, who) if kind in modals.PREAUTHORIZED_KINDS else None
+        language = who.language if who else self.receiver.language
+        return render_request_modal(kind, request, channel, language, queue=queue)
 
     def _require_visible(self, request: Request, account: Account) -> None:
         """Apply the cluster's current restrictions: a card can outlive its reader's access."""

@@ -6,11 +6,12 @@ import asyncio
 from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
+from functools import partial
 
 import structlog
 from slack_sdk.web.async_client import AsyncWebClient
 
-from bot.approvals.queue import find_predecessor
+from bot.approvals.queue import Turn
 from bot.approvals.repository import Card, CardRepository, CorruptRequestError, QueueEntry, RequestRepository
 from bot.approvals.request import Request, State
 from bot.core.action import Finding, Severity
@@ -19,6 +20,7 @@ from bot.core.i18n import Language, Text, UserError
 from bot.core.units import SECOND_US
 from bot.services.periodic import ItemFailures
 from bot.services.requests_command import PERSON
+from bot.services.waits.status import QueueStatus, load_status
 from bot.slack.api.errors import (
     BAD_BLOCKS,
     CHANNEL_ERRORS,
@@ -30,6 +32,7 @@ from bot.slack.api.errors import (
 from bot.slack.api.rate_limit import BACKGROUND_MAX, COPY_MAX, RateLimits, UpdateBudget
 from bot.slack.api.shared_channels import SharedChannelGuard
 from bot.slack.outbound import card_failures
+from bot.slack.outbound._queue_watch import QueueWatch
 from bot.slack.outbound.delivery import send_message
 from bot.slack.views import block_kit
 from bot.slack.views.request_card import RenderedCard, fallbacks, render_card
@@ -39,12 +42,14 @@ POLL_S = 0.5
 MAX_CONCURRENT = 20
 RECHECK_US = 60 * SECOND_US
 # These cards can change while their request does not: what it waits for, and who settles an unknown outcome.
-RECHECKED = frozenset({State.APPROVED, State.ACTIVE, State.INDETERMINATE})
+# A channel can also become shared.
+RECHECKED = frozenset({State.PENDING, State.APPROVED, State.ACTIVE, State.INDETERMINATE})
 _IN_PROGRESS = frozenset({State.RUNNING, State.ACTIVE})
 POSTPONE_US, POSTPONE_COPY_US = 2 * SECOND_US, 10 * SECOND_US
 INVITATION_S = 10  # between attempts in a channel that is closed to the bot
 REPORT_AT_ATTEMPT = 4  # a transient error has lasted 15 s by then
 REMEMBERED_MAX = 2_000
+_TURN_COPY_MAX = 35  # between the budgets for progress and for decisions
 _DELETED = "message_not_found"
 
 
@@ -55,6 +60,7 @@ class _Sent:
     version: int
     state: State
     content: int
+    turn: Turn | None = field(default=None, compare=False)
 
 
 class SharedChannelError(BotError):
@@ -94,6 +100,7 @@ class CardSync:
         self._sharing = SharedChannelGuard(self.client, self.now_us)
         self._budget = UpdateBudget(self.now_us)
         self._limits = RateLimits(self.now_us)
+        self._queue = QueueWatch(self.requests)
         self._sent: dict[tuple[str, str], _Sent] = {}
 
     async def run(self) -> None:
@@ -111,12 +118,17 @@ class CardSync:
     async def sync_due(self) -> bool:
         """Sync one batch of due cards. Return whether there were any."""
         try:
-            due = await asyncio.to_thread(self.cards.due, MAX_CONCURRENT, now_us=self.now_us())
+            due = await asyncio.to_thread(self._lease_due)
         except UserError as error:
             log.warning("failed to load due cards", why=str(error))
             return False
         await asyncio.gather(*(self._try_sync(card) for card in due))
         return bool(due)
+
+    def _lease_due(self) -> list[Card]:
+        for card in self._queue.take_outdated(self.now_us()):
+            self.cards.postpone(card, due_us=self.now_us())
+        return self.cards.due(MAX_CONCURRENT, now_us=self.now_us())
 
     async def _wait_for_work(self) -> None:
         try:
@@ -148,9 +160,10 @@ class CardSync:
         if request is None:
             await self._schedule_retry(card, "no such request", None)
             return
+        turn = await asyncio.to_thread(self._queue.read_turn, request)  # before rendering, so that no change is missed
         try:
             try:
-                await self._publish(card, request, await asyncio.to_thread(self._render, card, request))
+                await self._publish(card, request, await asyncio.to_thread(self._render, card, request), turn)
             except SharedChannelError:
                 await self._withdraw(card)
                 raise PermanentError(SHARED) from None
@@ -178,7 +191,7 @@ class CardSync:
         await self._schedule_retry(card, str(error), after_s)
 
     def _render(self, card: Card, request: Request) -> RenderedCard:
-        waits_for = find_predecessor(self.requests.line(), request.id) if request.state is State.APPROVED else None
+        queue = load_status(self.requests, request, partial(_may_name, card, request))
         with suppress(UserError):  # on failure, show the original approvers
             request = self.today(request)
         return render_card(
@@ -186,28 +199,19 @@ class CardSync:
             self.now_us(),
             self._language(card.place),
             has_glass=self.has_glass,
-            ahead=waits_for,
+            queue=queue,
             children=self.requests.children(request.id) if request.plan.scope else (),
-            rollout_ahead=self._rollout_of(waits_for),
+            rollout_ahead=_rollout_to_stop(request, queue),
             can_cancel=_can_cancel(card, request),
             approvers=self.name_approvers(request),
         )
-
-    def _rollout_of(self, ahead: QueueEntry | None) -> Request | None:
-        """Return the rollout that can be stopped to free the cluster. An unknown outcome has to be resolved instead."""
-        if ahead is None or ahead.state is State.INDETERMINATE:
-            return None
-        with suppress(CorruptRequestError):
-            child = self.requests.get(ahead.id)
-            return child.parent if child and child.parent and child.parent.is_open else None
-        return None
 
     def _language(self, place: str) -> Language:
         """Return the recipient's language for a direct message, otherwise the configured one."""
         is_persons = PERSON.fullmatch(place)
         return self.language_of(place) if is_persons and self.language_of else self.language
 
-    async def _publish(self, card: Card, request: Request, rendered: RenderedCard) -> None:
+    async def _publish(self, card: Card, request: Request, rendered: RenderedCard, turn: Turn | None) -> None:
         is_new, content = card.needs_repost or not card.ts, hash(repr(rendered))
         await self._require_internal(card.place, now=is_new)
         sent = self._sent.get((card.channel, card.ts))
@@ -217,13 +221,13 @@ class CardSync:
                 with suppress(RetryableError):  # its buttons still act on the same request
                     await self._replace_with_notice(old, MOVED)
         elif sent != _Sent(card.drawn, request.state, content) or self._should_probe(card, request):
-            if not self._has_room(card, request, sent):
+            if not self._has_room(card, request, sent, turn):
                 wait_us = POSTPONE_COPY_US if _is_copy(card, request) else POSTPONE_US
                 await asyncio.to_thread(self.cards.postpone, card, due_us=self.now_us() + wait_us)
                 return
             self._sent.pop((card.channel, card.ts), None)  # a call that fails may still have changed the message
             await self._send(card, request, rendered)
-        await self._record(replace(card, drawn=request.version), request, content)
+        await self._record(replace(card, drawn=request.version), request, content, turn)
 
     def _should_probe(self, card: Card, request: Request) -> bool:
         """Return whether to send an unchanged card, since only a failed update reveals that it was deleted.
@@ -233,10 +237,12 @@ class CardSync:
         is_idle = request.state is State.ACTIVE and card.drawn == request.version
         return is_idle and not _is_copy(card, request) and self._budget.is_below(BACKGROUND_MAX)
 
-    def _has_room(self, card: Card, request: Request, sent: _Sent | None) -> bool:
+    def _has_room(self, card: Card, request: Request, sent: _Sent | None, turn: Turn | None) -> bool:
         """Share chat.update by priority. A vote or a new state on the channel's card is never held back."""
         is_running = request.state in _IN_PROGRESS
         if card.drawn == request.version and request.is_open:
+            if sent and sent.turn != turn:  # the progress of the change ahead must not keep it off this card
+                return self._budget.is_below(_TURN_COPY_MAX if _is_copy(card, request) else COPY_MAX)
             return self._budget.is_below(BACKGROUND_MAX)
         if _is_copy(card, request):
             return self._budget.is_below(BACKGROUND_MAX if is_running else COPY_MAX)
@@ -270,12 +276,13 @@ class CardSync:
             answer = await send_message(self.client, "chat.postMessage", message, channel=card.place)
         return replace(card, channel=str(answer["channel"]), ts=str(answer["ts"]))
 
-    async def _record(self, card: Card, request: Request, content: int) -> None:
-        self._sent[card.channel, card.ts] = _Sent(card.drawn, request.state, content)
+    async def _record(self, card: Card, request: Request, content: int, turn: Turn | None) -> None:
+        self._sent[card.channel, card.ts] = _Sent(card.drawn, request.state, content, turn)
+        self._queue.remember(card, request, turn, self.now_us())
         if len(self._sent) > REMEMBERED_MAX:
             del self._sent[next(iter(self._sent))]
-        may_become_shared = request.state is State.PENDING and not _is_copy(card, request)
-        again_us = self.now_us() + RECHECK_US if may_become_shared or request.state in RECHECKED else None
+        may_await_agent = request.state is State.RUNNING and request.plan.verb == "snapshot"
+        again_us = self.now_us() + RECHECK_US if may_await_agent or request.state in RECHECKED else None
         await asyncio.to_thread(self.cards.drawn, card, now_us=self.now_us(), again_us=again_us)
 
     async def _require_internal(self, place: str, *, now: bool) -> None:
@@ -313,6 +320,21 @@ class CardSync:
 def _is_copy(card: Card, request: Request) -> bool:
     """Return whether the card is one person's copy, not the one in the request's channel."""
     return card.place != request.channel and PERSON.fullmatch(card.place) is not None
+
+
+def _may_name(card: Card, request: Request, other: Request) -> bool:
+    """Return whether the card's readers may see another request of the cluster."""
+    if not request.requirements.seen_by or card.place == other.channel:
+        return True
+    if card.place == request.requester.user:  # requesting takes no right to see requests, but confirming does
+        return request.requirements.needs_only_requester or other.person == request.person
+    return _is_copy(card, request)
+
+
+def _rollout_to_stop(request: Request, queue: QueueStatus) -> Request | None:
+    """Return the rollout ahead, unless the request is an ordinary one that may never be approved."""
+    is_offered = request.state is State.APPROVED or QueueEntry.of(request).is_urgent
+    return queue.ahead[0].rollout if queue.ahead and is_offered else None
 
 
 def _can_cancel(card: Card, request: Request) -> bool:

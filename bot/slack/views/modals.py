@@ -17,8 +17,11 @@ from bot.core.free_text import require_short
 from bot.core.i18n import Language, Text, UserError
 from bot.core.plan import Plan
 from bot.core.timeparse import format_timestamp
+from bot.services.waits.status import QueueStatus
+from bot.services.waits.wording import describe_start_limit, queue_rows, start_limit_rows
 from bot.slack.views import block_kit
 from bot.slack.views._power_cut import is_power_cut, render_power_cut
+from bot.slack.views._queue import claims_rows, render_advice
 from bot.slack.views.block_kit import Block, Object, plain
 from bot.slack.views.phases import render_phases
 from bot.slack.views.plan import render_plan, render_preconditions
@@ -92,7 +95,9 @@ class RequestMetadata(ModalMetadata):
         )
 
 
-def render_request_modal(kind: str, request: Request, channel: str, language: Language) -> Object:
+def render_request_modal(
+    kind: str, request: Request, channel: str, language: Language, *, queue: QueueStatus | None = None
+) -> Object:
     """Render a view for views.open. The reply to its submission goes to `channel`."""
     metadata = RequestMetadata(request.id, request.plan_hash, request.plan.confirm, channel)
     view: Object = {
@@ -101,7 +106,7 @@ def render_request_modal(kind: str, request: Request, channel: str, language: La
         "private_metadata": metadata.text,
         "title": plain(TITLES[kind].render(language)),
         "close": plain(CLOSE.render(language)),
-        "blocks": [*_content(kind, request, language), *_inputs(kind, request.plan, language)],
+        "blocks": [*_content(kind, request, language, queue), *_inputs(kind, request.plan, language)],
     }
     if kind == APPROVE and is_routine_alone(request):
         return view | {"title": plain(_CONFIRM_TITLE.render(language)), "submit": plain(CONFIRM.render(language))}
@@ -161,11 +166,11 @@ def read_inputs(view: Mapping[str, Any]) -> dict[str, str]:
     return {name: block_kit.clean(value) for name, value in given.items()}
 
 
-def _content(kind: str, request: Request, language: Language) -> list[Json]:
+def _content(kind: str, request: Request, language: Language, queue: QueueStatus | None) -> list[Json]:
     if kind == EXPLAIN:
         return []
     if kind != PLAN:
-        return _approval_blocks(request, language)
+        return _approval_blocks(request, language, queue)
     plan = _full_plan_blocks(request, language)
     progress = block_kit.merge_rich_text(render_progress(request, language))
     with_progress: list[Json] = [*plan, *(part.block for part in progress)]
@@ -179,11 +184,14 @@ def _file_buttons(request: Request, language: Language) -> Object:
     return {"type": "actions", "elements": buttons}
 
 
-def _approval_blocks(request: Request, language: Language) -> list[Json]:
+def _approval_blocks(request: Request, language: Language, queue: QueueStatus | None = None) -> list[Json]:
     """Render the card's summary and then its notes, its packages and a button for the full plan."""
     plan = request.plan
     button = request_button(request, f"form/{PLAN}", TITLES[PLAN].render(language))
-    header = [*block_kit.title(plan.summary, language), *block_kit.pairs(tuple(requester_rows(request)), language)]
+    queue = queue or QueueStatus()
+    rows = (*requester_rows(request), *queue_rows(request, queue), *start_limit_rows(request, queue))
+    header = [*block_kit.title(plan.summary, language), *block_kit.pairs(rows, language)]
+    header += render_advice(request, queue, language)
     footer = [Block({"type": "actions", "elements": [button]}, ""), render_reference(request, language)]
     sections = (header, *_summary_sections(plan, language), footer)
     return [part.block for section in sections for part in block_kit.merge_rich_text(section)]
@@ -209,7 +217,8 @@ def _full_plan_blocks(request: Request, language: Language) -> list[Json]:
         (REQUEST, f"{request.id} · /pve-cluster {plan.line}"),
         *requester_rows(request),
         (CREATED, f"{format_timestamp(request.created_us)} · {request.requester}"),
-        *([] if plan.scope else [(EXECUTE, _within(request.requirements.execute_within_s))]),
+        *([] if plan.scope else [(EXECUTE, describe_start_limit(request))]),
+        *claims_rows(plan),
         (HASH, request.plan_hash),
         *([(_OUTCOME, with_result(request, request.why))] if request.why else []),
     )
@@ -219,10 +228,6 @@ def _full_plan_blocks(request: Request, language: Language) -> list[Json]:
         *render_preconditions(plan, language),
     ]
     return [part.block for part in (*block_kit.merge_rich_text(header), *render_plan(plan, language))]
-
-
-def _within(seconds: int) -> Text:
-    return SECONDS.format(seconds=seconds) if seconds % 60 else WITHIN.format(minutes=seconds // 60)
 
 
 def _inputs(kind: str, plan: Plan, language: Language) -> list[Json]:

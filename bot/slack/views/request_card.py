@@ -6,12 +6,13 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from html import unescape
 
-from bot.approvals.labels import STATE_LABELS, with_severity
+from bot.approvals.labels import with_severity
 from bot.approvals.messages import InteractionType
 from bot.approvals.outcomes import find_worst_finding, with_level
 from bot.approvals.repository import QueueEntry
 from bot.approvals.request import REVIEW_WAIVED, UNREVIEWED_MARKS, Progress, Request, State, StepRun, Verdict
 from bot.approvals.requirements import describe_approvers, missing_approvals
+from bot.approvals.timers import last_deadline_us
 from bot.approvals.waiting import waits_for_others, waits_for_requester
 from bot.commands.plan_format import without_ha_status_script
 from bot.commands.plan_summary import group_steps
@@ -25,8 +26,12 @@ from bot.core.step_ticket import NODE_STATE_DIR, ticket_id, unit_name
 from bot.core.timeparse import format_timestamp
 from bot.core.units import SECOND_US
 from bot.services.inbox_worker import TOO_LONG
+from bot.services.waits import snapshot_freeze
+from bot.services.waits.status import OtherChange, QueueStatus
+from bot.services.waits.wording import queue_rows, start_limit_rows
 from bot.slack.views import block_kit
 from bot.slack.views._power_cut import is_power_cut, render_power_cut
+from bot.slack.views._queue import render_advice, render_way_out
 from bot.slack.views.block_kit import Block, Object
 from bot.slack.views.modals import CONFIRM, fits_in_modal
 from bot.slack.views.notification import shorten
@@ -70,8 +75,10 @@ def render_header(
     *,
     children: Sequence[Request] = (),
     rollout_ahead: Request | None = None,
+    queue: QueueStatus | None = None,
 ) -> list[Block]:
-    """Render the rows above the plan. `ahead` is the request that an approved one is queued behind."""
+    """Render the rows above the plan. Without `queue`, the request `ahead` is named only by its ID."""
+    queue = queue or QueueStatus(now_us, (OtherChange(ahead),) if ahead else ())
     mark, state = label_state(request, now_us)
     title = TITLE.format(mark=mark, state=state, words=request.plan.summary)
     rows = explanation_rows(request)
@@ -82,13 +89,19 @@ def render_header(
         *activity_rows(request, children, now_us),
         *_running_rows(request),
         *_timeout_rows(request, now_us),
-        *([(WAITS_FOR, BEHIND_ROLLOUT.format(id=rollout_ahead.id))] if rollout_ahead else _queue_rows(ahead)),
     ]
-    deadlines = _to_the_minute(block_kit.pairs(tuple(_deadlines(request, now_us)), language))
+    timing = (*_deadlines(request, now_us, queue), *queue_rows(request, queue), *start_limit_rows(request, queue))
+    deadlines = _to_the_minute(block_kit.pairs(timing, language))
     exceptions = block_kit.pairs((*_break_glass_rows(request), *_investigation_rows(request)), language)
     details = [*render_byline(request, language), *block_kit.pairs(tuple(rows), language), *deadlines, *exceptions]
     worst = find_worst_of_rollout(request, children) if children else find_worst_finding(request)
     lead = block_kit.finding(worst, language) if worst else []
+    for finding in snapshot_freeze.check_run(request, now_us):
+        details += block_kit.finding(finding, language)
+    details += [*render_advice(request, queue, language), *render_way_out(request, queue, language)]
+    if rollout_ahead and not rollout_ahead.stop_by:  # in a row of its own, where its action ID is unique
+        stop = _render_button(rollout_ahead, InteractionType.STOP, STOP_ROLLOUT, "danger", language)
+        details.append(Block({"type": "actions", "elements": [stop]}, ""))
     return block_kit.merge_rich_text([*block_kit.title(title, language), *lead, *details])
 
 
@@ -168,13 +181,14 @@ def still_needed(request: Request) -> Text | None:
     return describe_approvers(request.requirements.with_quotas(empty)) if empty else None
 
 
-def _deadlines(request: Request, now_us: int) -> list[tuple[Text, Cell]]:
+def _deadlines(request: Request, now_us: int, queue: QueueStatus) -> list[tuple[Text, Cell]]:
     if request.state is State.PENDING:
         return [(APPROVE_BY, format_timestamp(request.approve_by_us)), *_hours(request)]
     if request.state is State.APPROVED and request.execute_by_us and not request.plan.scope:
         waits = (request.not_before_us or 0) > now_us
         begins = [(NOT_BEFORE, format_timestamp(request.not_before_us or 0))] if waits else []
-        return [*begins, (EXECUTE_BY, format_timestamp(request.execute_by_us)), *_hours(request)]
+        expires_us = last_deadline_us(request) if queue.ahead else request.execute_by_us
+        return [*begins, (EXECUTE_BY, format_timestamp(expires_us)), *_hours(request)]
     return []
 
 
@@ -208,13 +222,6 @@ def _timeout_rows(request: Request, now_us: int) -> list[tuple[Text, Cell]]:
     if step.wait:
         return [(WAITS_UNTIL, format_timestamp(due_us))]
     return [(OVERDUE_SINCE, format_timestamp(due_us))] if not step.kill_on_timeout and now_us >= due_us else []
-
-
-def _queue_rows(ahead: QueueEntry | None) -> list[tuple[Text, Cell]]:
-    if ahead is None:
-        return []
-    text = WAITS_TO_SETTLE if ahead.state is State.INDETERMINATE else WAITS
-    return [(WAITS_FOR, text.format(id=ahead.id, state=STATE_LABELS[ahead.state]))]
 
 
 def _investigation_rows(request: Request) -> list[tuple[Text, Cell]]:
@@ -253,7 +260,7 @@ def _vote(name: str, at_us: int, statement: str) -> str:
 TITLE = Text("{mark} {words} — {state}")
 OUTCOME = Text("Outcome")
 APPROVE_BY = Text("Expires")
-EXECUTE_BY = Text("Latest start")
+EXECUTE_BY = Text("Expires unless started by")
 NOT_BEFORE = Text("Earliest start")
 HOURS = Text("Allowed hours")
 BY_GLASS = Text("Break-glass")
@@ -315,8 +322,9 @@ def render_card(
     rollout_ahead: Request | None = None,
     can_cancel: bool = True,
     approvers: Text | None = None,
+    queue: QueueStatus | None = None,
 ) -> RenderedCard:
-    """Render a card. `ahead` is the request that this one is queued behind.
+    """Render a card. `queue` has the changes that it waits for or stops, and takes precedence over `ahead`.
 
     One click approves only a routine plan, or a short one whose steps are all on the card.
     `children` are those of a rollout, and
@@ -324,7 +332,7 @@ def render_card(
     `approvers` names the people whose approval is awaited.
     """
     plan = request.plan
-    top = render_header(request, now_us, language, ahead, children=children, rollout_ahead=rollout_ahead)
+    top = render_header(request, now_us, language, ahead, children=children, rollout_ahead=rollout_ahead, queue=queue)
     bottom = render_footer(request, language, approvers)
     top += [] if fits_in_modal(request) else block_kit.finding(Finding(Severity.BAD, TOO_LONG), language)
     used, has_phases = length([*top, *bottom]), bool(find_phases(plan))
@@ -349,15 +357,12 @@ def render_card(
         has_glass=has_glass,
         now_us=now_us,
         can_cancel=can_cancel,
+        names_others=bool(queue and (queue.ahead or queue.overruled)),
     )
     if not _fits(body):
         body = [] if request.state in _AFTER_RUN else _render_oversized(plan, language)
     shown = [*top, *body, *bottom]
-    card = _assemble(summary(request, language, now_us), shown, buttons, "" if is_short else plan_text(plan, language))
-    if rollout_ahead and not rollout_ahead.stop_by:  # in a row of its own, where its action ID is unique
-        stop = _render_button(rollout_ahead, InteractionType.STOP, STOP_ROLLOUT, "danger", language)
-        card.blocks.append({"type": "actions", "elements": [stop]})
-    return card
+    return _assemble(summary(request, language, now_us), shown, buttons, "" if is_short else plan_text(plan, language))
 
 
 def _render_rollout_body(request: Request, children: Sequence[Request], language: Language, room: int) -> list[Block]:
@@ -461,6 +466,7 @@ def render_buttons(
     has_glass: bool,
     now_us: int | None = None,
     can_cancel: bool = True,
+    names_others: bool = False,
 ) -> list[Object]:
     """Render the buttons for the current state. `is_short` allows approval without the form."""
     buttons: list[tuple[str, Text, str]] = [
@@ -472,6 +478,8 @@ def render_buttons(
         is_short = has_glass = False
     if request.state is State.ACTIVE:
         buttons = [] if request.stop_by else [(InteractionType.STOP, STOP_ROLLOUT, "danger")]
+    if request.state is State.APPROVED and names_others:
+        buttons[0] = (InteractionType.STOP, _STOP_THIS, "danger")
     if request.stops_at_once:
         buttons = [(InteractionType.STOP, STOP_NOW, "danger")]
     approve, review = APPROVE, REVIEW
@@ -529,6 +537,7 @@ _REMIND = Text("Remind")
 FULL_PLAN = Text("Full plan")
 BREAK_GLASS = Text("Break-glass…")
 REVIEWED = Text("Mark as reviewed")
+_STOP_THIS = Text("Stop this request")
 STOP_NOW = Text("Stop now")
 STOP_ROLLOUT = Text("Stop the rollout")
 _CONFIRM_STOP = Text("Stop rollout {id}?")

@@ -1,0 +1,53 @@
+"""Extend the deadline of a request that waits behind another change, or say behind what it has expired."""
+
+from __future__ import annotations
+
+from bot.approvals import timers
+from bot.approvals.repository import BOT, QueueEntry, RequestRepository, RequestUpdate, request_event
+from bot.approvals.request import WITH_RESULT, Request, State
+from bot.core.claims import conflicts
+from bot.core.events import EventType
+from bot.core.i18n import Text
+from bot.core.units import MINUTE_US
+from bot.services.waits.status import OtherChange, load_status
+from bot.services.waits.wording import name_change
+
+_RECHECK_US = 2 * MINUTE_US  # a run that ends this close to the deadline may leave no time for the rechecks
+_RECENT_RUNS = 10
+
+
+def build_extension(ahead: QueueEntry, request: Request, at_us: int) -> RequestUpdate | None:
+    execute_by_us = timers.due_extension_us(request, at_us)
+    if execute_by_us is None:
+        return None
+    event = request_event(request, EventType.REQUEST_WAITING, BOT, "extended", behind=ahead.id)
+    return RequestUpdate(fields={"execute_by_us": execute_by_us}, events=(event,))
+
+
+def explain_missed_start(requests: RequestRepository, request: Request) -> Text:
+    """Say that an approved request has expired, and behind which change if there was one."""
+    if request.state is not State.APPROVED or request.parent_id:  # a child is planned again
+        return timers.NOT_RUN
+    status = load_status(requests, request)
+    ahead = status.ahead[0] if status.ahead else _find_last_blocker(requests, request)
+    if ahead is None:
+        return timers.NOT_RUN
+    if request.requirements.seen_by:  # the requester is told, and may have no right to see other requests
+        ahead = OtherChange(ahead.entry)
+    text = _BEHIND_UNKNOWN if ahead.entry.state is State.INDETERMINATE else _BEHIND
+    return text.format(missed=timers.NOT_RUN, change=name_change(ahead))
+
+
+def _find_last_blocker(requests: RequestRepository, request: Request) -> OtherChange | None:
+    """Find a conflicting run that has ended, but too late for the request."""
+    since_us = max((request.execute_by_us or 0) - _RECHECK_US, request.not_before_us or 0)
+    recent = requests.find(WITH_RESULT, cluster=request.cluster, limit=_RECENT_RUNS)
+    children = [run for run in recent if run.parent_id and (run.ended_us or 0) >= since_us]
+    for run in (*requests.ran_since(request.cluster, since_us), *children):
+        if not run.is_background and conflicts(run.plan.claims, request.plan.claims):
+            return OtherChange(QueueEntry.of(run), run)
+    return None
+
+
+_BEHIND = Text("{missed}. It waited behind {change}")
+_BEHIND_UNKNOWN = Text("{missed}. It waited behind {change}, whose outcome was unknown")

@@ -1,0 +1,175 @@
+"""Describe a request's place in the queue, in the same words on its card, in its form and in the shell."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from bot.approvals.labels import STATE_LABELS
+from bot.approvals.queue import MAX_ORDINARY_RUNS
+from bot.approvals.request import Progress, Request, State
+from bot.core.action import Cell, Finding, Severity
+from bot.core.claims import ClaimType
+from bot.core.i18n import Text, join_texts
+from bot.core.timeparse import format_timestamp
+from bot.core.units import SECOND_US
+from bot.services.waits.status import OtherChange, QueueStatus
+from bot.services.waits.way_out import describe_way_out
+
+_MAX_NAMED = 2
+_MINUTE_S = 60
+_HOUR_S = 3600
+
+
+def queue_rows(request: Request, status: QueueStatus) -> list[tuple[Text, Cell]]:
+    """Name the changes that the request waits for, and all that it will stop."""
+    label = _WOULD_WAIT if request.state is State.PENDING else _QUEUED_BEHIND
+    blockers = status.blockers
+    rows: list[tuple[Text, Cell]] = []
+    if status.is_at_limit:
+        rows.append((label, _AT_LIMIT.format(n=MAX_ORDINARY_RUNS, change=_describe(blockers[0], status.at_us))))
+    elif blockers:
+        rows.append((label, _describe_blocker(blockers[0], status.at_us)))
+        rows += [(_ALSO, _describe_blocker(other, status.at_us)) for other in blockers[1:_MAX_NAMED]]
+        if len(blockers) > _MAX_NAMED:
+            rows.append((_ALSO, _MORE.format(n=len(blockers) - _MAX_NAMED)))
+    return rows + [(_OVERRULES, _describe_overruled(request, other, status)) for other in status.overruled]
+
+
+def start_limit_rows(request: Request, status: QueueStatus) -> list[tuple[Text, Cell]]:
+    """State the longest wait before anyone approves, even if nothing is ahead: an emergency can get there later."""
+    max_wait_s = request.requirements.max_wait_s
+    if request.state is not State.PENDING or request.is_rollout or not max_wait_s:
+        return []
+    if _has_to_wait(request, status):
+        return [(_LONGEST_WAIT, _THEN_EXPIRES.format(limit=_format_duration(max_wait_s)))]
+    return [(_STARTS_WITHIN, describe_start_limit(request))]
+
+
+def describe_start_limit(request: Request) -> Text:
+    requirements = request.requirements
+    usual = _format_duration(requirements.execute_within_s)
+    if not requirements.max_wait_s or request.parent_id:
+        return usual
+    return _BOTH_LIMITS.format(usual=usual, longest=_format_duration(requirements.max_wait_s))
+
+
+def queue_findings(request: Request, status: QueueStatus) -> list[Finding]:
+    """Warn of a deadline that may not cover the wait, and show an urgent request its way out."""
+    findings = describe_way_out(request, status)
+    if _has_to_wait(request, status) and not request.requirements.max_wait_s and not request.parent_id:
+        findings.append(Finding(Severity.WARNING, _MAY_EXPIRE.format(limit=describe_start_limit(request))))
+    return findings
+
+
+def queue_lines(request: Request, status: QueueStatus) -> list[Text]:
+    """Describe the wait as plain lines, of which there are none if nothing conflicts."""
+    rows = queue_rows(request, status)
+    if status.ahead:
+        rows += start_limit_rows(request, status)
+    lines = [_LINE.format(label=label, value=value) for label, value in rows]
+    for finding in queue_findings(request, status):
+        lines += filter(None, (finding.text, finding.fix))
+    return lines
+
+
+def name_change(other: OtherChange) -> Text:
+    request = other.request
+    if request is None:
+        return _UNNAMED.format(id=other.entry.id)
+    text = _NAMED_CHILD if other.rollout else _NAMED
+    return text.format(words=request.plan.summary, name=request.name, id=request.id, rollout=request.parent_id)
+
+
+def _is_forced(request: Request) -> bool:
+    return request.plan.claims is not None and request.plan.claims.type is ClaimType.FORCE
+
+
+def _has_to_wait(request: Request, status: QueueStatus) -> bool:
+    """Leave out a forced stop's takeover, which takes seconds."""
+    return bool(status.blockers if _is_forced(request) else status.ahead)
+
+
+def _describe_blocker(other: OtherChange, at_us: int) -> Text:
+    if other.is_corrupt:
+        return _CORRUPT.format(id=other.entry.id)
+    change = _describe(other, at_us)
+    return _RESOLVE.format(change=change, id=other.entry.id) if other.entry.state is State.INDETERMINATE else change
+
+
+def _describe(other: OtherChange, at_us: int) -> Text:
+    request = other.request
+    state = STATE_LABELS[other.entry.state]
+    if request is None:
+        return join_texts((name_change(other), state), ", ")
+    started_us = request.steps[0].started_us if request.steps else None
+    since_us = started_us or request.approved_us or request.created_us
+    age = _format_age((at_us - since_us) // SECOND_US)
+    if other.entry.state is State.INDETERMINATE:
+        return _UNKNOWN.format(words=request.plan.summary, name=request.name, age=age, id=request.id, state=state)
+    # Slack's rate limit can delay the update of an age, but the time stays true.
+    return _SINCE.format(change=name_change(other), state=state, age=age, moment=format_timestamp(since_us))
+
+
+def _describe_overruled(request: Request, other: OtherChange, status: QueueStatus) -> Text:
+    parts = [_describe(other, status.at_us)]
+    if other in status.ahead and not _is_forced(request):
+        parts.append(_STEP_ENDS_FIRST)
+    if guests := _remaining_guests(request, other):
+        parts.append(_SKIPPED.format(n=len(guests), guests=", ".join(guests)))
+    return join_texts(parts, ". ")
+
+
+def _remaining_guests(request: Request, other: OtherChange) -> Sequence[str]:
+    """Return the guests of a list that its run has not reached, other than those that are forced instead."""
+    listed = other.request.plan.claims if other.request else None
+    if other.request is None or listed is None:
+        return ()
+    unsent = {run.number for run in other.request.steps if run.progress is Progress.TODO}
+    excluded = {step.guest for step in listed.steps if step.number not in unsent}
+    if request.plan.claims and _is_forced(request):
+        excluded |= request.plan.claims.guests
+    return [*dict.fromkeys(step.guest for step in listed.steps if step.guest not in excluded)]
+
+
+def _format_age(age_s: int) -> Text:
+    if age_s < _MINUTE_S:
+        return _UNDER_A_MINUTE
+    unit_s = _HOUR_S if age_s >= 2 * _HOUR_S else _MINUTE_S
+    return _format_duration(age_s - age_s % unit_s)
+
+
+def _format_duration(seconds: int) -> Text:
+    if seconds % _MINUTE_S:
+        return _SECONDS.format(seconds=seconds)
+    if seconds % _HOUR_S:
+        return _MINUTES.format(minutes=seconds // _MINUTE_S)
+    return _HOURS.format(hours=seconds // _HOUR_S)
+
+
+_WOULD_WAIT = Text("Will wait behind")
+_QUEUED_BEHIND = Text("Queued behind")
+_ALSO = Text("And behind")
+_OVERRULES = Text("Will stop")
+_LONGEST_WAIT = Text("Longest wait")
+_STARTS_WITHIN = Text("Start limit")
+_LINE = Text("{label}: {value}")
+_UNNAMED = Text("request {id}")
+_NAMED = Text("“{words}” by {name} ({id})")
+_NAMED_CHILD = Text("“{words}” by {name}, in rollout {rollout}")
+_SINCE = Text("{change}, {state} for {age}, since {moment}")
+_UNKNOWN = Text("“{words}” by {name}, started {age} ago: request {id}, {state}")
+_RESOLVE = Text("{change}. Resolve it first: {suggestion}").suggest("requests {id}")
+_CORRUPT = Text("request {id}, which cannot be read. Ask the bot's administrator to run `pve-cluster-bot check`")
+_AT_LIMIT = Text("{n} changes, the most that run at once, until one ends. The oldest: {change}")
+_MORE = Text("{n} more {n:request|requests}")
+_STEP_ENDS_FIRST = Text("Its current step has to end first")
+_SKIPPED = Text("It will skip {n:guest|guests} {guests}")
+_THEN_EXPIRES = Text("{limit}, then the request expires")
+_BOTH_LIMITS = Text("{usual}, or {longest} in a queue")
+_MAY_EXPIRE = Text(
+    "This request may expire first: the policy gives it {limit} to start once approved", code="request.may-expire"
+)
+_UNDER_A_MINUTE = Text("under a minute")
+_SECONDS = Text("{seconds} s")
+_MINUTES = Text("{minutes} min")
+_HOURS = Text("{hours} h")
