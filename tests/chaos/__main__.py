@@ -53,6 +53,10 @@ def _run_tortures(server: Server, seeds: range, for_s: float) -> None:
                 TortureSettings(seed, for_s, replicas=3, crash=server.crash), folder, _postgres(server, f"t{seed}")
             )
             _report(f"torture {seed}, PostgreSQL, three bots: {dict(done)}")
+        with _folder() as folder:
+            settings = TortureSettings(seed, for_s, replicas=2, crash=server.crash, has_claims=True)
+            done = run_torture(settings, folder, _postgres(server, f"o{seed}"))
+            _report(f"torture {seed}, PostgreSQL, two bots, overlapping requests: {dict(done)}")
 
 
 def _kill_workers(server: Server, times: int) -> None:

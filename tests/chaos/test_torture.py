@@ -28,3 +28,10 @@ def test_postgresql_crashes_lose_and_duplicate_nothing_with_three_bots(tmp_path:
     assert done["kills"] > 0
     assert done["crashes"] == 1
     assert done["succeeded"] > 0
+
+
+def test_only_compatible_requests_overlap_while_bots_are_killed(tmp_path: Path, url: str) -> None:
+    replicas = 1 if url.startswith("sqlite") else 2
+    done = run_torture(TortureSettings(seed=3, for_s=4 * replicas, replicas=replicas, has_claims=True), tmp_path, url)
+    assert {"guest beside guest", "emergency beside guest", "force beside guest", "force beside emergency"} <= {*done}
+    assert done["succeeded"] > 0

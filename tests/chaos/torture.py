@@ -1,6 +1,6 @@
 """Random kills, freezes and database crashes, while users submit requests and click twice or too late.
 
-No request may start twice, get lost or stuck, run late, or overlap with another on its cluster.
+No request may start twice, get lost or stuck, run late, or overlap with one that it conflicts with.
 """
 
 from __future__ import annotations
@@ -12,32 +12,38 @@ from collections import Counter
 from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
-from itertools import pairwise
+from itertools import combinations
 from pathlib import Path
 
 from bot.approvals.messages import InteractionType
 from bot.approvals.request import OPEN, Request, State
 from bot.core.i18n import UserError
 from bot.core.identity import Account
-from tests.app.dispatch.harness import ONE_OTHER, DispatchHarness, Worker, dispatch_harness
+from tests.app.dispatch.harness import DONE_S, ONE_OTHER, DispatchHarness, Worker, dispatch_harness
 from tests.app.dispatch.nodes import FileNodes, NodeBehavior, TicketRecord
 from tests.connectors.ssh.sshd import until
+from tests.support.sample_changes import CHANGES, SampleChange, must_wait
 
 CLUSTERS = ("a", "b", "c", "d", "short")
 HABITS = NodeBehavior(lasts_s=(0.03, 0.1, 0.3), delay_s=0.03)
 SHORT = replace(ONE_OTHER, clusters=frozenset({"short"}), approve_within_s=1, execute_within_s=2)
 CAROL = Account("T1", "carol")
 DRAIN_S = 120
+MAX_BACKLOG = 10  # of overlapping requests, which all go to one cluster
 
 
 @dataclass(frozen=True)
 class TortureSettings:
-    """The settings of a run that lasts `for_s`. If given, `crash` crashes the database once, halfway."""
+    """The settings of a run that lasts `for_s`. If given, `crash` crashes the database once, halfway.
+
+    With `has_claims`, the requests are of every type. Otherwise each holds its cluster.
+    """
 
     seed: int
     for_s: float
     replicas: int
     crash: Callable[[], None] | None = None
+    has_claims: bool = False
 
 
 @dataclass
@@ -53,6 +59,8 @@ class Torture:
 
     def run(self) -> None:
         bots = [self.harness.starts() for _ in range(self.plan.replicas)]
+        if self.plan.has_claims:
+            self._overlap_through_kills(bots)
         end_s = time.monotonic() + self.plan.for_s
         crash_s = end_s - self.plan.for_s / 2
         while time.monotonic() < end_s:
@@ -67,11 +75,39 @@ class Torture:
         for _, bot in self.waking:
             bot.send(signal.SIGCONT)
 
+    def _overlap_through_kills(self, bots: list[Worker]) -> None:
+        """Hold four runs side by side, with a rival for each, while every bot is replaced. No timing can prevent that."""
+        nodes = self.harness.task.nodes("a")
+        nodes.changes(replace(HABITS, lasts_s=(3600,)))
+        held = []
+        for name in ("snapshot-101", "start-103", "recover", "force-301"):
+            held.append(self._submit("a", f"do-{name}"))
+            self._click(held[-1], 1)
+            until(lambda: f"{held[-1]}-0" in nodes.runs(), DONE_S)
+        nodes.changes(HABITS)
+        for name in ("force-101", "start-104", "expected", "update"):
+            self._click(self._submit("a", f"do-{name}"), 1)
+        self.harness.answers()
+        for number in range(len(bots)):
+            self._kill(bots, number)
+        until(lambda: all(self.harness.request(id_).fence > 1 for id_ in held), DONE_S)
+        for id_ in held:
+            nodes.ends(f"{id_}-0")
+
+    def _submit(self, cluster: str, action: str) -> str:
+        self.asked.append(self.harness.asked(cluster, action))
+        return self.asked[-1]
+
     def _simulate_users(self) -> None:
         """Submit a request and approve it, sometimes repeatedly or too late."""
-        cluster = self.chance.choice(CLUSTERS)
-        id_ = self.harness.asked(cluster)
-        self.asked.append(id_)
+        if not self.plan.has_claims:
+            cluster, action = self.chance.choice(CLUSTERS), "work"
+        elif len(self.harness.requests.line()) + self.harness.waiting() < MAX_BACKLOG:
+            cluster, action = "a", f"do-{self.chance.choice(sorted(CHANGES))}"
+        else:
+            self.settle()
+            return
+        id_ = self._submit(cluster, action)
         if cluster == "short" and self.chance.random() < 0.5:
             self.late.append((time.monotonic() + 1.2, id_))
         else:
@@ -108,7 +144,7 @@ class Torture:
         if len(bots) > 1 and self.chance.random() < 0.3 and bots[number] not in asleep:
             self._stop(bots[number])
         elif self.chance.random() < 0.15:
-            self.harness.task.nodes(self.chance.choice(CLUSTERS)).boots()
+            self.harness.task.nodes("a" if self.plan.has_claims else self.chance.choice(CLUSTERS)).boots()
             self.done["boots"] += 1
         else:
             self._kill(bots, number)
@@ -131,7 +167,7 @@ BOB = Account("T1", "bob")
 
 
 def run_torture(plan: TortureSettings, folder: Path, url: str) -> Counter[str]:
-    """Run the test, assert the invariants, and return the counts of faults and outcomes."""
+    """Run the test, assert the invariants, and return the counts of faults, overlaps and outcomes."""
     with dispatch_harness(folder, url, CLUSTERS, HABITS, ONE_OTHER, SHORT) as one:
         torture = Torture(plan, one, random.Random(plan.seed))
         torture.run()
@@ -139,6 +175,7 @@ def run_torture(plan: TortureSettings, folder: Path, url: str) -> Counter[str]:
         requests = [one.request(id_) for id_ in torture.asked]
         for cluster in CLUSTERS:
             _assert_invariants(one.task.nodes(cluster), [request for request in requests if request.cluster == cluster])
+            torture.done += _check_overlaps(one.task.nodes(cluster).runs(), requests)
         assert one.is_whole()
         return torture.done + Counter(str(request.state) for request in requests)
 
@@ -168,7 +205,6 @@ def _assert_invariants(nodes: FileNodes, requests: list[Request]) -> None:
             _assert_in_time(begun, request)
     for request in requests:
         _assert_not_lost(request, runs)
-    _assert_serial(nodes, runs)
 
 
 def _assert_in_time(begun: TicketRecord, request: Request) -> None:
@@ -185,9 +221,23 @@ def _assert_not_lost(request: Request, runs: dict[str, TicketRecord]) -> None:
         assert request.state is not State.EXPIRED, f"{request.id} was approved, and nobody ran it"
 
 
-def _assert_serial(nodes: FileNodes, runs: dict[str, TicketRecord]) -> None:
-    in_order = sorted(runs.items(), key=lambda run: run[1].at_s)
-    for (one, first), (other, second) in pairwise(in_order):
-        is_same = one.rpartition("-")[0] == other.rpartition("-")[0]
-        died = first.boot != second.boot
-        assert is_same or died or first.until_s <= second.at_s, f"{one} and {other} ran side by side"
+def _check_overlaps(runs: dict[str, TicketRecord], requests: list[Request]) -> Counter[str]:
+    """Assert that only compatible steps ran side by side, and count them by kind."""
+    changes = {request.id: _sample_of(request) for request in requests}
+    overlaps: Counter[str] = Counter()
+    for earlier, later in combinations(sorted(runs, key=lambda ticket: runs[ticket].at_s), 2):
+        first_id, _, first_step = earlier.rpartition("-")
+        second_id, _, second_step = later.rpartition("-")
+        has_ended = runs[earlier].boot != runs[later].boot or runs[earlier].until_s <= runs[later].at_s
+        if first_id == second_id or has_ended:
+            continue
+        first, second = changes[first_id], changes[second_id]
+        # The nodes do not know which of them claimed first.
+        is_forbidden = must_wait(second, first, {int(first_step)}) and must_wait(first, second, {int(second_step)})
+        assert not is_forbidden, f"{earlier} ({first}) and {later} ({second}) ran side by side"
+        overlaps[f"{second.kind} beside {first.kind}"] += 1
+    return overlaps
+
+
+def _sample_of(request: Request) -> SampleChange:
+    return CHANGES.get(request.plan.action.removeprefix("do-"), SampleChange("exclusive"))

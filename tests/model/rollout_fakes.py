@@ -11,6 +11,7 @@ from bot.cluster.operations.rollout.soak import BASELINE_KEY
 from bot.commands.result import ReplanResult
 from bot.commands.verdicts import Ready
 from bot.core.action import CommandResult, Report, Risk, Severity, Step
+from bot.core.claims import Claims, ClaimType
 from bot.core.i18n import verbatim
 from bot.core.names import NodeName
 from bot.core.plan import Host, Plan, hash_plan
@@ -74,8 +75,20 @@ def node_plan(cluster: str, node: NodeName) -> Plan:
         for phase in ("drain", "reboot", "wait", "return")
     )
     line = f"reboot {node}"
-    return Plan(
+    plan = Plan(
         cluster, line, "reboot", "reboot", Risk.DESTRUCTIVE, verbatim(line), steps, verbatim("–"), {}, {node: HOST}
+    )
+    return replace(plan, claims=Claims(ClaimType.NODE, nodes=frozenset({node})))
+
+
+def forced_stop_plan(cluster: str, node: NodeName) -> Plan:
+    return replace(
+        node_plan(cluster, node),
+        line="guest shutdown 100 --force",
+        action="guest",
+        verb="shutdown",
+        steps=(Step(node, verbatim("force"), ("force",)),),
+        claims=Claims(ClaimType.FORCE, frozenset({"100"}), frozenset({node})),
     )
 
 
@@ -92,7 +105,7 @@ def rollout_plan(cluster: str, count: int, start_us: int) -> Plan:
         soak_s=SOAK_S,
         later_soak_s=LATER_SOAK_S,
     )
-    return replace(node_plan(cluster, nodes[0]), line="reboot --all", steps=(), hosts={}, scope=scope)
+    return replace(node_plan(cluster, nodes[0]), line="reboot --all", steps=(), hosts={}, scope=scope, claims=None)
 
 
 class WillingPlanner:

@@ -15,7 +15,7 @@ from tests.model.rollout_world import World
 
 def broken_invariants(world: World) -> set[str]:
     own = [one for one in world.nodes.log if one.request_id != world.emergency_id]
-    return {*_check_nodes(world), *_check_children(world, own), *_check_emergency(world)}
+    return {*_check_nodes(world), *_check_children(world, own), *_check_emergency(world), *_check_overlap(world)}
 
 
 def soak_excess_us(world: World) -> list[int]:
@@ -31,7 +31,8 @@ def _check_nodes(world: World) -> Iterator[str]:
     for one in world.nodes.log:
         if one.verb == "drain" and out and one.request_id != world.emergency_id:
             yield "two nodes down"
-        out = out - {one.node} if one.verb == "return" else out | {one.node}
+        if one.verb != "force":
+            out = out - {one.node} if one.verb == "return" else out | {one.node}
     if max(Counter(one.node for one in world.nodes.log if one.verb == "reboot").values(), default=0) > 1:
         yield "second reboot"
 
@@ -63,5 +64,18 @@ def _check_emergency(world: World) -> Iterator[str]:
     at = order.index(world.emergency_id)
     if not {*order[:at]} <= (world.before_emergency or set()):
         yield "emergency overtaken"
-    if order[:at] and order[at + 1 :]:
+    later = {*order[at + 1 :]}
+    if any(one.verb == "force" for one in world.nodes.log):  # the child beside it finishes its node
+        later -= world.running_at_emergency
+    if order[:at] and later:
         yield "continued after an emergency"
+
+
+def _check_overlap(world: World) -> Iterator[str]:
+    """Only a forced stop on another node may run between the steps of a request."""
+    log = world.nodes.log
+    for at, step in enumerate(log):
+        unfinished = {later.request_id for later in log[at:]} - {step.request_id}
+        busy_nodes = {earlier.node for earlier in log[:at] if earlier.request_id in unfinished}
+        if busy_nodes and (step.verb != "force" or step.node in busy_nodes):
+            yield "overlapping runs"

@@ -12,7 +12,7 @@ from typing import Any
 
 from bot.approvals.messages import InboundCommand, Interaction, InteractionType
 from bot.approvals.queue import find_runnable
-from bot.approvals.request import Progress, Request
+from bot.approvals.request import Progress, Request, State
 from bot.commands.result import Proposal
 from bot.commands.submission import build_request
 from bot.core.i18n import UserError
@@ -118,6 +118,7 @@ class World:
         resting: The requests whose last attempt has to be repeated, which happens after the next tick.
         allowed: Once the rollout was stopped or restored, the steps that had been recorded as started by then.
         before_emergency: Once an emergency was approved, the children that existed by then.
+        running_at_emergency: The one of them that had claimed its run, if any.
     """
 
     clock: Clock
@@ -128,6 +129,7 @@ class World:
     resting: set[str] = field(default_factory=set)
     allowed: set[tuple[str, int]] | None = None
     before_emergency: set[str] | None = None
+    running_at_emergency: set[str] = field(default_factory=set)
 
     def __post_init__(self) -> None:
         clock, numbers = self.clock, count()
@@ -178,11 +180,12 @@ class World:
             self._click(InteractionType.STOP, self.id)
             self.allowed = self.started if self.allowed is None else self.allowed
 
-    def emergency(self) -> None:
-        """Approve the reboot of a node that is not part of the rollout."""
+    def emergency(self, plan: Plan | None = None) -> None:
+        """Approve the plan, or the reboot of a node that is not part of the rollout."""
         if self.before_emergency is None:
-            self._submit(self.emergency_id, node_plan(self.id, NodeName("other")))
+            self._submit(self.emergency_id, plan or node_plan(self.id, NodeName("other")))
             self.before_emergency = {child.id for child in self.children}
+            self.running_at_emergency = {child.id for child in self.children if child.state is State.RUNNING}
 
     def restore(self) -> None:
         """Treat the database as a backup taken now, of a rollout that went on afterwards, and recover it."""

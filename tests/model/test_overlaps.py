@@ -51,8 +51,7 @@ def test_claims_agree_with_the_table_for_every_pair() -> None:
 def test_invariants_hold_in_random_schedules(clock: Clock, seeds: range) -> None:
     overlaps, ends = Counter(), set()
     for seed in seeds:
-        print("seed", seed)
-        with closing(OverlapWorld(clock, f"s{seed}")) as world:
+        with closing(OverlapWorld(clock, f"seed{seed}")) as world:
             play_schedule(world, seed)
         overlaps += world.invariants.overlaps
         ends |= {request.state for request in world.invariants.requests.values()}

@@ -9,19 +9,22 @@ import random
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import replace
+from functools import partial
 from itertools import count
 
 import pytest
 from structlog.testing import capture_logs
 
-from bot.approvals import family, rollout_outcomes
+from bot.approvals import family, queue, rollout_outcomes
 from bot.approvals.request import State
 from bot.core import rollout, scope_check
+from bot.core.names import NodeName
 from bot.services import rollouts
 from bot.services.execution import children, stopping
 from bot.store import SqlLedger
 from bot.store.admin import recover
 from tests.model.clock import Clock
+from tests.model.rollout_fakes import forced_stop_plan
 from tests.model.rollout_invariants import broken_invariants, soak_excess_us
 from tests.model.rollout_world import TICK_US, World
 from tests.model.stepping import IDLE, TIMEOUT_S
@@ -82,6 +85,11 @@ def emergency_elsewhere(world: World) -> None:
     world.replicas[0].is_frozen = False
 
 
+def force_a_guest_off(world: World, node: str) -> None:
+    world.emergency(forced_stop_plan(world.id, NodeName(node)))
+    emergency_elsewhere(world)
+
+
 # Each fault, and the ends that it may give the rollout. A late one lets it succeed.
 FAULTS: dict[str, tuple[Callable[[World], None], set[State]]] = {
     "crash": (crash, {State.SUCCEEDED}),
@@ -90,6 +98,8 @@ FAULTS: dict[str, tuple[Callable[[World], None], set[State]]] = {
     "stop": (World.stop, {State.DENIED, State.ABORTED}),
     "emergency": (World.emergency, {State.FAILED, State.SUCCEEDED}),
     "emergency-elsewhere": (emergency_elsewhere, {State.FAILED, State.SUCCEEDED}),
+    "force": (partial(force_a_guest_off, node="other"), {State.FAILED, State.SUCCEEDED}),
+    "force-on-first-node": (partial(force_a_guest_off, node="pve0"), {State.FAILED, State.SUCCEEDED}),
     "failure": (fail_a_step, {State.FAILED, State.SUCCEEDED}),
     "restore": (World.restore, {State.SUPERSEDED}),
 }
@@ -119,6 +129,19 @@ def test_invariants_hold_with_a_fault_where_the_races_are(clock: Clock) -> None:
         cases += [("crash", point) for point in (soaking, created, claimed, sent)]
         cases += [("stop", created), ("stop", sent), ("emergency", soaking), ("failure", 0), ("restore", soaking)]
     _check_cases(clock, operations, cases)
+
+
+@on_sqlite
+@pytest.mark.parametrize(
+    ("fault", "verbs"), [("force", "drain force reboot return"), ("force-on-first-node", "drain reboot return force")]
+)
+def test_forced_stop_passes_only_an_uninvolved_child_and_halts_the_rollout(
+    clock: Clock, fault: str, verbs: str
+) -> None:
+    world = run_with_fault(clock, fault, undisturbed_operations(clock).index("start") + 1)
+    assert [step.verb for step in world.nodes.log] == verbs.split()
+    assert world.parent.state is State.FAILED
+    assert broken_invariants(world) == set()
 
 
 @pytest.mark.exhaustive
@@ -200,6 +223,10 @@ def _resume_after_a_restore(patch: pytest.MonkeyPatch) -> None:
     patch.delitem(recover.CLOSING_TRIGGERS, State.ACTIVE)
 
 
+def _ignore_claims(patch: pytest.MonkeyPatch) -> None:
+    patch.setattr(queue, "conflicts", lambda *_: False)
+
+
 def _continue_after_a_failure(patch: pytest.MonkeyPatch) -> None:
     outcomes = rollout_outcomes.child_outcomes
     patch.setattr(children, "child_outcomes", lambda rows: [replace(one, succeeded=True) for one in outcomes(rows)])
@@ -215,6 +242,7 @@ def _continue_after_a_failure(patch: pytest.MonkeyPatch) -> None:
         (_keep_stop_from_the_child, "stop", "start", "started after the end"),
         (_resume_after_a_restore, "restore", "check_soak", "started after the end"),
         (_continue_after_a_failure, "failure", "start", "two nodes down"),
+        (_ignore_claims, "force-on-first-node", "start", "overlapping runs"),
     ],
 )
 def test_each_mistake_is_found_by_the_invariant_it_breaks(

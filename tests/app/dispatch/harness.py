@@ -29,7 +29,7 @@ from bot.store.db.tables import inbox
 from bot.store.repositories.requests import insert_request
 from tests.app.dispatch.directory import OpenDirectory
 from tests.app.dispatch.nodes import FileNodes, NodeBehavior
-from tests.app.dispatch.sample_action import WORK
+from tests.app.dispatch.sample_action import ACTIONS
 from tests.app.dispatch.worker import WorkerSpec, main
 from tests.connectors.ssh.sshd import until
 from tests.support.deadlines import scaled
@@ -119,12 +119,12 @@ class DispatchHarness:
         with write_tx(self.engine) as connection:
             connection.execute(update(inbox).where(silent).values(claimed_us=0))
 
-    def asked(self, cluster: str = "a") -> str:
+    def asked(self, cluster: str = "a", action: str = "work") -> str:
         """Create a pending request and return its ID."""
         who = OpenDirectory().who(ALICE)
         with self.task.reached(cluster) as known:
-            processor = CommandProcessor({known.name: known}, {WORK.name: WORK}, self.task.rules)
-            answer = processor.process(f"work --cluster {cluster}", who)
+            processor = CommandProcessor({known.name: known}, ACTIONS, self.task.rules)
+            answer = processor.process(f"{action} --cluster {cluster}", who)
         assert answer.proposal is not None, answer
         id_ = f"{self._name}-{next(self._numbers)}"
         asked = InboundCommand(id_, answer.line, ALICE, "slack", now_us(), "C1")

@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
-from bot.core.action import Step
+from dataclasses import replace
+
+from bot.core.action import Action, Step
 from bot.core.i18n import verbatim
 from tests.support.counter_action import PVE01, counter_action
+from tests.support.sample_changes import CHANGES, SampleChange
 
 STEPS = 2
 NUMBER = 7
@@ -20,4 +23,13 @@ def _steps(seen: int) -> tuple[Step, ...]:
     return tuple(Step(PVE01, verbatim(f"step {n}"), (*argv, str(n)), guard=guard(seen)) for n in range(STEPS))
 
 
+def _claiming_action(name: str, sample: SampleChange) -> Action:
+    """Build an action with the sample's claims. Its steps still run on the one node."""
+    action = counter_action(name, "worked", "rest", lambda seen: _steps(seen)[: len(sample.step_nodes)])
+    (subcommand,) = action.subcommands
+    change = replace(subcommand.change, claims=lambda *_: sample.claims)
+    return replace(action, subcommands=(replace(subcommand, change=change),))
+
+
 WORK = counter_action("work", "worked", "rest", _steps)
+ACTIONS = {WORK.name: WORK} | {f"do-{name}": _claiming_action(f"do-{name}", CHANGES[name]) for name in CHANGES}

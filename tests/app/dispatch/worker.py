@@ -32,7 +32,7 @@ from bot.slack.outbound.replies import build_replies
 from bot.store import SqlInbox
 from tests.app.dispatch.directory import OpenDirectory
 from tests.app.dispatch.nodes import FileNodes
-from tests.app.dispatch.sample_action import WORK
+from tests.app.dispatch.sample_action import ACTIONS
 
 LOOK_S = 0.05
 
@@ -95,7 +95,7 @@ def main(task: WorkerSpec, pipe: Connection) -> None:
 
 def build_services(task: WorkerSpec, engine: Engine, reached: Sequence[Cluster]) -> ApprovalServices:
     clusters = {cluster.name: cluster for cluster in reached}
-    processor = CommandProcessor(clusters, {WORK.name: WORK}, task.rules)
+    processor = CommandProcessor(clusters, ACTIONS, task.rules)
     services = build_approval_services(
         task.config, engine, clusters, processor, cast("SlackDirectory", OpenDirectory())
     )
