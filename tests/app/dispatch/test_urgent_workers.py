@@ -30,7 +30,9 @@ def test_urgent_requests_run_while_every_ordinary_worker_is_busy(url):
     def running():
         return {entry.id for entry in requests.line() if entry.state is State.RUNNING}
 
-    default = _build_dispatcher(requests, RetryScheduler(hold, now_us), Mock(), InterruptibleSleep())
+    default = _build_dispatcher(
+        requests, RetryScheduler(hold, now_us), Mock(fire_due_timers=lambda: None), InterruptibleSleep()
+    )
     with closing(replace(default, workers=2, look_s=0.05)) as dispatcher:
         dispatcher.start()
         try:
