@@ -7,7 +7,7 @@ import pytest
 
 from bot.app.factories.base import node_reader
 from bot.connectors.ssh.reader import sudoers_rule
-from bot.core.plan import hash_plan
+from bot.core.plan import hash_plan, parse_plan
 from tests.release import test_upgrade as upgrade
 from tests.release.test_upgrade import server
 from tests.release.test_upgrade_fencing import read_names
@@ -55,6 +55,7 @@ def test_released_reads_keep_their_names():
 def test_open_guest_requests_survive_the_migration_and_hold_the_cluster(site):
     ids = expected(site.folder)["requests"]
     for state in ("pending", "running"):
-        request = site.request(ids[state])
-        assert (request.state, request.plan.claims, request.is_shared) == (state, None, False)
-        assert hash_plan(request.plan.text) == request.plan_hash
+        request = upgrade.load_request(site, ids[state])
+        plan = parse_plan(request.plan_text)
+        assert (request.state, plan.claims, request.is_shared) == (state, None, False)
+        assert hash_plan(plan.text) == request.plan_hash
