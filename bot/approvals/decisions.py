@@ -9,13 +9,13 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, replace
 
+from bot.approvals._stop_reply import describe_stop
 from bot.approvals.labels import STATE_LABELS
 from bot.approvals.messages import Interaction, InteractionType
 from bot.approvals.request import (
     BUSY,
     REVIEW_DUE,
     REVIEW_WAIVED,
-    Progress,
     Request,
     State,
     Transition,
@@ -242,9 +242,9 @@ def _stop(request: Request, interaction: Interaction, user: User, at_us: int, _g
         return Decision(_STOPPING_BACKUP, fields={"stop_by": request.stop_by or user.name})
     if request.stops_at_once:
         return Decision(STOPPING_NOW, fields={"stop_by": user.name})
-    if not any(step.progress is Progress.TODO for step in request.steps):
+    if not request.steps:
         raise UserError(LAST_STEP_STARTED)
-    return Decision(STOPPING, fields={"stop_by": user.name})
+    return Decision(describe_stop(request, STOPPING), fields={"stop_by": request.stop_by or user.name})
 
 
 def _report_outcome(

@@ -8,7 +8,7 @@ from bot.approvals.labels import is_done_with_warning, with_severity
 from bot.approvals.request import Progress, Request, State, StepRun, Transition, Trigger
 from bot.approvals.step_output import first_error, last_message
 from bot.approvals.timers import transition_for_missed_start
-from bot.core.action import Finding, Report, Severity
+from bot.core.action import NOT_YET, Finding, Report, Severity
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.run_result import summarize_failure, summarize_report
 from bot.core.step_ticket import NODE_STATE_DIR, ticket_id
@@ -34,12 +34,22 @@ def transition_for_step(request: Request, ended: StepRun) -> Transition | None:
         Progress.NEVER: (Trigger.ABORT, STEP_NOT_STARTED),
         Progress.UNKNOWN: (Trigger.LOSE, STEP_UNKNOWN),
     }
+    if step.wait and ended.exit == NOT_YET:
+        moves[Progress.FAILED] = (Trigger.FAIL, _WAIT_POWERED_OFF)
     if step.on_bmc:
         moves |= {Progress.FAILED: (Trigger.FAIL, _BMC_UNCONFIRMED), Progress.REFUSED: (Trigger.ABORT, _BMC_REFUSED)}
     if ended.progress not in moves:
         return None
     move, text = moves[ended.progress]
     return Transition(move, text.format(**values))
+
+
+def transition_for_handover(request: Request, ended: StepRun, forced: Request) -> Transition:
+    """End a clean shutdown or reboot whose step gave way to a forced request."""
+    title = request.plan.steps[ended.number].title
+    why = _OVERRULED.format(title=title, name=forced.name, line=forced.plan.line, id=forced.id)
+    is_last = ended.number == len(request.steps) - 1
+    return Transition(Trigger.ABORT, why if is_last else join_texts((why, _NO_LATER_STEP), " "))
 
 
 def describe_outcome(request: Request) -> Text | None:
@@ -53,6 +63,8 @@ def describe_outcome(request: Request) -> Text | None:
     if request.plan.steps[run.number].on_bmc and run.said:
         return join_texts((request.why, verbatim(run.said)), "\n")
     is_command = run.progress is Progress.FAILED and not request.plan.steps[run.number].wait
+    if is_command and request.state is State.ABORTED and request.stop_by:  # the error is that of the handover
+        return request.why
     if is_command and (error := first_error(run.said)):
         return FIRST_ERROR.format(why=request.why, line=error)
     last = last_message(run.said)
@@ -176,6 +188,13 @@ CLUSTER_REMOVED = Text(
 NOT_CONFIRMED = Text("Marked as failed because the result could not be verified. {what}")
 WAIT_STOPPED = Text("Stopped by {name} while waiting at step {number}")
 WAIT_TIMED_OUT = Text("Step {number} timed out after {seconds} s: {title}. No later step was started.")
+_WAIT_POWERED_OFF = Text(
+    "{title}: the BMC reports that {node} is off, so the wait at step {number} has ended. No later step was started."
+)
+_OVERRULED = Text(
+    "{title}: stopped for `{line}` by {name} ({id}). If that request does not run, the guest may still shut down."
+)
+_NO_LATER_STEP = Text("No later step was started.")
 _TASKS_STOPPED = Text("Stopped by {name}. {what}")
 CHECK_STOPPED = Text("Stopped by {name} after the last step, before the result was verified")
 OVERDUE = Text(

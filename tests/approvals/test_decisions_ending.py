@@ -76,14 +76,14 @@ def test_shell_user_can_only_cancel_own_request(interaction_type: InteractionTyp
 
 
 @pytest.mark.parametrize("person", [ALICE, BOB])
-def test_requester_or_approver_can_stop_until_last_step_starts(person: User) -> None:
+def test_requester_or_approver_can_stop_at_any_step(person: User) -> None:
     moved = decide_as(InteractionType.STOP, person, make_request(state=State.APPROVED)).moved
     assert moved is not None
     assert moved.move is Trigger.STOP
     running = make_request(state=State.RUNNING, made=make_plan(steps=2))
     assert decide_as(InteractionType.STOP, person, running).fields == {"stop_by": person.name}
     last = (StepRun(0, Progress.DONE), StepRun(1, Progress.STARTED))
-    assert "cannot be stopped" in refusal(InteractionType.STOP, person, replace(running, steps=last))
+    assert decide_as(InteractionType.STOP, person, replace(running, steps=last)).fields == {"stop_by": person.name}
 
 
 @pytest.mark.parametrize(

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
 from bot.approvals.request import State
 from bot.config.loader import load
+from bot.services.execution._turns import stop_overruled
 from tests.connectors.ssh.sshd import until
 from tests.lab.certs_cases import stub_tool
 from tests.lab.change_driver import ChangeDriver, assert_state, at_step, describe_run, open_driver
@@ -88,6 +90,30 @@ def test_an_ha_guest_is_shut_down_started_and_migrated(lab: Lab, bot: ChangeDriv
     succeed(bot, "guest migrate 100")
     assert status(lab, "qm status 100", guest_locations(lab)[100])["status"] == "running"
     assert guest_locations(lab)[100] != NODE
+
+
+@pytest.mark.parametrize(
+    ("subcommand", "tool", "vmid", "sid"), [("shutdown", "qm", 100, "vm:100"), ("reboot", "pct", 102, "")]
+)
+def test_a_forced_stop_takes_over(lab: Lab, bot: ChangeDriver, subcommand: str, tool: str, vmid: int, sid: str) -> None:
+    if sid:
+        run(lab, NODE, f"ha-manager add {sid}")
+        until(lambda: not bot.ask(f"guest shutdown {vmid} --dry-run").blocked, within_s=60)
+    run(lab, NODE, f"touch /run/stall-{vmid} {ACTIVE}")
+    with ThreadPoolExecutor() as pool:
+        try:
+            clean = pool.submit(bot.change, f"guest {subcommand} {vmid}")
+            until(lambda: f"{subcommand}:{vmid}:" in run(lab, NODE, f"cat {ACTIVE}"), within_s=60)
+            forced = bot.file(f"guest shutdown {vmid} --force")
+            bot.approve(forced)
+            stop_overruled(bot.requests, bot.now(forced))
+            assert_state(clean.result(60), State.ABORTED)
+        finally:
+            run(lab, NODE, f"rm /run/stall-{vmid}")
+    assert status(lab, f"{tool} status {vmid}")["status"] == "running"
+    assert_state(bot.run(forced), State.SUCCEEDED)
+    assert status(lab, f"{tool} status {vmid}")["status"] == "stopped"
+    assert not sid or f"service {sid} ({NODE}, stopped)" in run(lab, NODE, "ha-manager status")
 
 
 def test_a_backup_lock_is_cleared_only_while_no_backup_runs(lab: Lab, bot: ChangeDriver) -> None:

@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field, replace
 from functools import wraps
-from typing import TypeVar
+from typing import Any, TypeVar
 
 from bot.actions.guest import binding, checks, outcome
+from bot.actions.guest._lists.parts import LIST_KEY
 from bot.actions.guest.facts import Facts, Selected, ShutdownArgs, ha_move_reads, select, state_reads
 from bot.actions.guest.reads import RUNNING, STOPPED, GuestState
 from bot.cluster.ha.status import DISARMED, ERROR, IGNORE_MODE
@@ -23,7 +24,8 @@ from bot.core.i18n import Text, UserError, suggest
 _T = TypeVar("_T")
 _TIMEOUT_S = 600  # two waits for HA, and the SIGTERM and SIGKILL after a `quit` that QEMU ignores
 # The states in which HA leaves a resource on its node. "" is one that it has yet to add.
-_AT_HOME = ("", "started", "request_start", "request_stop", "stopped", "disabled", "freeze")
+# It does not rebalance a guest that is already running (pve-ha-manager 5.2.0, LRM.pm: exec_resource_agent).
+_AT_HOME = ("", "started", "request_start", "request_start_balance", "request_stop", "stopped", "disabled", "freeze")
 _STOP_STATES = frozenset({"request_stop", "stopped", "disabled"})
 # The other side of the migration may be running.
 _MIGRATION_STATES = frozenset({"inmigrate", "finish-migrate", "postmigrate"})
@@ -97,11 +99,42 @@ def _check_release(guest: Selected) -> list[Finding]:
     return [] if _is_frozen(guest) else [*checks.check_ha(guest, *_AT_HOME)]
 
 
+def _planned_process(guest: Selected) -> dict[str, Json]:
+    """At the recheck of a guest that has gone down since the request, return the preconditions on its process."""
+    rechecked: dict[str, Any] = guest.facts.placement.rechecked
+    for planned in rechecked.get(LIST_KEY, [rechecked]):
+        if guest.status == STOPPED and (planned.get("vmid"), planned.get("guest_node")) == (guest.id, guest.node):
+            return {key: planned.get(key) for key in ("guest_status", "guest_pid", "pending_options")}
+    return {}
+
+
+def _would_ha_start(guest: Selected) -> bool:
+    return guest.is_ha and _requested_state(guest) not in _STOP_STATES
+
+
+def outlasts_shutdown(args: ShutdownArgs, guest: Selected) -> bool:
+    """Return whether a forced stop still runs, although its guest has gone down since the request.
+
+    That can follow an overruled shutdown. HA would start the guest again, and a list has its other guests to stop.
+    """
+    if not (is_forced(args) and _planned_process(guest)):
+        return False
+    return _would_ha_start(guest) or LIST_KEY in guest.facts.placement.rechecked
+
+
+def refuse_late_reset(args: ShutdownArgs, guest: Selected) -> list[Finding]:
+    """Say that the guest stays off. A superseded request shows only the text of its blocker."""
+    if not (is_forced(args) and _planned_process(guest)) or _would_ha_start(guest):
+        return []
+    return [blocker(_WENT_DOWN.format(guest=guest.label, start=suggest(guest.command("start"), has_button=False)))]
+
+
 def preconditions(args: ShutdownArgs, facts: Facts) -> dict[str, Json]:
     """Bind the plan to one process. It outlasts a clean shutdown by the bot, during which HA ignores the guest."""
     guest = select(args, facts)
     has_resource = bool(_requested_state(guest))
-    return binding.preconditions(args, facts) | {"by_ha": has_resource, "guest_pid": _state(guest).pid}
+    current = binding.preconditions(args, facts) | {"by_ha": has_resource, "guest_pid": _state(guest).pid}
+    return current | _planned_process(guest)
 
 
 def check_stop(guest: Selected) -> list[Finding]:
@@ -126,10 +159,11 @@ def _describe_stop(guest: Selected) -> Iterator[Finding]:
 def plan_stop(args: ShutdownArgs, facts: Facts) -> tuple[Step, ...]:
     guest = select(args, facts)
     sid = guest.sid if _requested_state(guest) else scripts.NONE
+    pid = _planned_process(guest).get("guest_pid", _state(guest).pid)
     step = Step(
         guest.node,
         _STOP_STEP.format(guest=guest.label),
-        ("sh", "-c", scripts.STOP, scripts.STOP_NAME, guest.tool, str(guest.id), str(_state(guest).pid), sid),
+        ("sh", "-c", scripts.STOP, scripts.STOP_NAME, guest.tool, str(guest.id), str(pid), sid),
         binding.guard(guest),
         timeout_s=_TIMEOUT_S,
         key_commands=(scripts.STOP_COMMAND,),
@@ -281,6 +315,9 @@ _NO_MONITOR = Text("The QEMU monitor of {guest} does not answer, so it cannot be
 _STOP_AND_START = Text("Run `{stop}`, then `{start}`")
 _MIGRATING = Text(
     "A migration has paused {guest} ({status}). It may be running on another node", code="guest.reset-migrating"
+)
+_WENT_DOWN = Text(
+    "{guest} has shut down since the request, so it was not reset. To start it: `{start}`", code="guest.reset-too-late"
 )
 _STILL_RUNNING = Text("{guest} has not shut down", code="guest.not-shut-down")
 _OFFER = Text("Check its console. To force it, which loses unsaved data: {command}")

@@ -27,6 +27,7 @@ def check(args: ShutdownArgs, facts: Facts) -> list[Finding]:
         or checks.check_node(guest)
         or [*checks.check_template(guest)]
         or [*checks.check_lock(guest)]
+        or _force.refuse_late_reset(args, guest)
         or [*_check_running(guest)]
     )
     if refused:

@@ -31,7 +31,7 @@ def check(args: ShutdownArgs, facts: Facts) -> list[Finding]:
         [*protected.check_shutdown(facts.protected, [guest.id])]
         or checks.check_node(guest)
         or [*checks.check_template(guest)]
-        or [*_check_running(guest)]
+        or [*_check_running(args, guest)]
         or [*checks.check_lock(guest)]
     )
     if refused:
@@ -53,8 +53,8 @@ def _check_earlier_shutdowns(guest: Selected) -> Iterator[Finding]:
     return describe_failures(failure for failure in failures if (failure.vmid, failure.operation) == (guest.id, STOP))
 
 
-def _check_running(guest: Selected) -> Iterator[Finding]:
-    if guest.status == STOPPED:
+def _check_running(args: ShutdownArgs, guest: Selected) -> Iterator[Finding]:
+    if guest.status == STOPPED and not _force.outlasts_shutdown(args, guest):
         fix = KEEP_STOPPED.format(sid=guest.sid) if guest.ha_state == "started" else None
         yield blocker(ALREADY_STOPPED.format(guest=guest.label), fix)
 

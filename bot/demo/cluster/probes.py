@@ -8,9 +8,11 @@ from collections.abc import Callable, Mapping
 from bot.cluster.backups.running import FOLLOW_NAME
 from bot.cluster.operations.evacuate.scripts import REPLICATION_NAME
 from bot.cluster.operations.outage.scripts import SHUTDOWN_DONE_NAME
+from bot.cluster.operations.reboot.guests import force
 from bot.cluster.operations.reboot.guests.scripts import RUNNING_NAME
 from bot.demo.cluster.handlers import guest_backup
 from bot.demo.cluster.handlers.guest_power import check_running, shutdown_result
+from bot.demo.cluster.handlers.shutdown_tasks import answer_handover
 from bot.demo.cluster.host import HostContext
 from bot.demo.cluster.program import ProcessOutput
 
@@ -18,6 +20,8 @@ Probe = Callable[[HostContext, tuple[str, ...]], ProcessOutput]
 PROBES: Mapping[str, Probe] = {
     REPLICATION_NAME: lambda _host, _words: ProcessOutput(),  # replication takes no time
     FOLLOW_NAME: guest_backup.follow,
+    force.STOP_NAME: answer_handover,
+    force.RESET_NAME: answer_handover,
     RUNNING_NAME: check_running,
     SHUTDOWN_DONE_NAME: shutdown_result,
 }

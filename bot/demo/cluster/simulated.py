@@ -27,6 +27,7 @@ from bot.demo.cluster.handlers import (
 )
 from bot.demo.cluster.handlers.ha_rounds import HaRounds
 from bot.demo.cluster.handlers.reboot import DOWNTIME_S
+from bot.demo.cluster.handlers.shutdown_tasks import end_if_asked
 from bot.demo.cluster.host import HostContext
 from bot.demo.cluster.model.ca import CaRegistry
 from bot.demo.cluster.model.defects import DEMO, Defects
@@ -151,6 +152,8 @@ class SimulatedCluster:
             probe = argv[len(PROBE_PREFIX) :]
             if self._now.backup_tasks:
                 self._change_if_different(lambda state: guest_backup.stop_if_asked(state, probe))
+            if self._now.shutdown_tasks:
+                self._change_if_different(lambda state: end_if_asked(state, probe))
             return probes.answer(host, probe, partial(self._run_guard, node))
         if argv[: len(combined_reads.COMMAND)] == combined_reads.COMMAND:
             return self._read_api_paths(node, argv[len(combined_reads.COMMAND) :])

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from bot.approvals.request import Request, State
+from bot.approvals.request import Progress, Request, State
 from bot.cluster.conf.model import CorosyncConf
 from bot.cluster.measures import NO_MEASURES
 from bot.cluster.pve.members import Members
@@ -25,7 +25,9 @@ class _Membership:
 
 
 def observe_ha_states(processor: CommandProcessor, request: Request) -> None:
-    if request.state is not State.FAILED or not apply_ha_steps(NO_MEASURES, request, {}).ha_states:
+    has_failed_step = any(run.progress is Progress.FAILED for run in request.steps)
+    was_overruled = request.state is State.ABORTED and request.is_shared and has_failed_step
+    if not (request.state is State.FAILED or was_overruled) or not apply_ha_steps(NO_MEASURES, request, {}).ha_states:
         return
     cluster = processor.clusters.get(ClusterName(request.cluster))
     if cluster:

@@ -13,6 +13,7 @@ from bot.cluster.backups.running import STOP
 from bot.core.action import NOT_YET
 from bot.core.units import MINUTE_US, SECOND_US
 from bot.services._measure_record import load_record
+from bot.services.execution._silent_node import NODE_OFF, NodeOffError, PowerWatch
 from bot.services.execution.background import UNFINISHED, find_tasks
 from bot.services.execution.step_monitor import StepMonitor
 
@@ -25,11 +26,13 @@ class TaskFollower:
 
     Attributes:
         stopping_us: Since when this process has tried to stop each request's tasks, without news from them.
+        power_watches: The watch on each task's node, by request and step.
     """
 
     requests: RequestRepository
     step_monitor: StepMonitor
     stopping_us: dict[str, int]
+    power_watches: dict[str, dict[int, PowerWatch]]
 
     def poll(self, request: Request) -> Request:
         """Probe each unfinished task once, and stop it if somebody has pressed Stop."""
@@ -43,6 +46,7 @@ class TaskFollower:
                 request = self._probe(request, number, upid)
         if self.have_ended(request):
             self.stopping_us.pop(request.id, None)
+            self.power_watches.pop(request.id, None)
         return request
 
     def have_ended(self, request: Request) -> bool:
@@ -61,11 +65,24 @@ class TaskFollower:
             return self._update(request, number, RequestUpdate(step=ended))
         if exit_ == NOT_YET and output != request.steps[number].said:  # a Stop ends one guest's backup at a time
             self.stopping_us.pop(request.id, None)
+        if self._is_node_off(request, number, has_responded=exit_ is not None):
+            note = NODE_OFF.format(node=request.plan.steps[number].on).render(self.step_monitor.language)
+            return self._update(request, number, RequestUpdate(step=replace(run, progress=Progress.FAILED, said=note)))
         if self._gives_up(request, number) or (exit_ is None and self._has_node_failed(request, number)):
             return self._update(request, number, RequestUpdate(step=replace(run, progress=Progress.FAILED)))
         if output != request.steps[number].said:
             return self._update(request, number, RequestUpdate(heard=(number, output)))
         return request
+
+    def _is_node_off(self, request: Request, number: int, *, has_responded: bool) -> bool:
+        watches = self.power_watches.setdefault(request.id, {})
+        power = watches.setdefault(number, self.step_monitor.watch_power(request, number))
+        power.note_poll(has_responded=has_responded)
+        try:
+            power.check()
+        except NodeOffError:
+            return True
+        return False
 
     def _has_node_failed(self, request: Request, number: int) -> bool:
         """Return whether guests were recovered from the task's node during this run. Silence alone proves nothing."""

@@ -38,7 +38,10 @@ from bot.core.plan import Plan
 from bot.core.time_windows import is_within
 from bot.core.units import SECOND_US
 from bot.services.approval_service import LookupFactory, UserDirectory
+from bot.services.execution._handover import Handover, is_overruled_by_force
+from bot.services.execution._report_stop import ReportStop
 from bot.services.execution._restored_ha_states import observe_ha_states
+from bot.services.execution._silent_node import NODE_OFF, NodeOffError, PowerWatch
 from bot.services.execution._snapshot_logs import with_snapshot_logs
 from bot.services.execution._task_follower import TaskFollower
 from bot.services.execution._turns import is_behind_run, require_turn, stop_overruled
@@ -88,6 +91,7 @@ class Runner:
     fresh: FreshPlans = field(default_factory=FreshPlans)
     _resting_us: dict[str, int] = field(default_factory=dict, init=False)  # children that wait, perhaps for hours
     _stopping_us: dict[str, int] = field(default_factory=dict, init=False)  # see `TaskFollower`
+    _power_watches: dict[str, dict[int, PowerWatch]] = field(default_factory=dict, init=False)
 
     def run(self, id_: str) -> bool:
         """Run a request to its end, or until it releases its cluster. Dispatchers then call again, as for an orphan.
@@ -145,8 +149,8 @@ class Runner:
         if check and (abort_reason := check.after_claim()):
             self._record_end(claimed, _choose_end(abort_reason)(claimed, abort_reason), None)
             return True
-        self._run_steps(claimed, before)
-        self._after_run(request, partial(self._follow_up, request))
+        ended = self._run_steps(claimed, before)
+        self._after_run(ended, partial(self._follow_up, request))
         return True
 
     def _may_overrule(self, request: Request) -> bool:
@@ -158,7 +162,7 @@ class Runner:
 
     def _follow_tasks(self, request: Request) -> bool:
         """Look at the run's tasks once, so that no worker is occupied for hours. Return whether the run has ended."""
-        follower = TaskFollower(self.requests, self.step_monitor, self._stopping_us)
+        follower = TaskFollower(self.requests, self.step_monitor, self._stopping_us, self._power_watches)
         request = follower.poll(request)
         if request.state is not State.RUNNING:
             return True
@@ -222,7 +226,7 @@ class Runner:
 
     def _after_run(self, request: Request, work: Callable[[], object]) -> None:
         """Do work that may read a dead node. On PostgreSQL, the cluster's next job waits until this one returns."""
-        if request.plan.has_waits:
+        if request.plan.has_waits or request.stop_by or request.state is State.INDETERMINATE:
             finish_or_detach(work, lambda: bool(self.requests.find({State.APPROVED}, cluster=request.cluster, limit=1)))
         else:
             work()
@@ -286,15 +290,15 @@ class Runner:
             raise ClaimLostError
         return claimed
 
-    def _run_steps(self, request: Request, before: Any) -> None:
+    def _run_steps(self, request: Request, before: Any) -> Request:
         for number in range(len(request.plan.steps)):
             if follows_task(request.plan.steps[number]):
                 request = self._release_cluster(request)
             elif request.steps[number].progress is not Progress.DONE:
                 request = self._run_step(request, number, before)
             if request.state is not State.RUNNING or request.is_background:
-                return
-        self._finish(request, before)
+                return request
+        return self._finish(request, before)
 
     def _run_step(self, request: Request, number: int, before: Any) -> Request:
         """Start a step unless any worker already has, then follow it to its end."""
@@ -315,7 +319,14 @@ class Runner:
             must_send = not request.stop_by
         if must_send and not is_wait and (start_error := self.step_monitor.start(request, number)):
             request = self._record_output(request, number, start_error)
-        ended = self._wait(request, number) if is_wait else self._follow(request, number)
+        return self._await_step(request, number, before)
+
+    def _await_step(self, request: Request, number: int, before: Any) -> Request:
+        handover = Handover(self.requests, self.step_monitor, request, number)
+        is_wait = request.plan.steps[number].wait
+        ended = self._wait(request, number) if is_wait else self._follow(request, number, handover)
+        if forced := handover.find_successor(ended):
+            return self._record_result(request, ended, None, outcomes.transition_for_handover(request, ended, forced))
         return self._end_step(request, self.step_monitor.accept_silence(request, ended), before)
 
     def _may_resend(self, request: Request, number: int) -> bool:
@@ -354,7 +365,7 @@ class Runner:
             return self._postpone(request, ended)
         if ended.progress is Progress.NEVER and ended.number == 0:  # nothing ran, so there is nothing to report
             return self._record_result(request, ended, None)
-        steps = tuple(replace(run, said=ended.said) if run.number == ended.number else run for run in request.steps)
+        steps = tuple(ended if run.number == ended.number else run for run in request.steps)
         return self._end_with_failure_report(
             replace(request, steps=steps), ended.number, before, partial(self._record_result, request, ended)
         )
@@ -390,21 +401,28 @@ class Runner:
         on_output, check_stop = partial(self._record_output, request, number), partial(self._check_stop, request)
         return self.step_monitor.wait(request, number, on_output, check_stop, self._seconds_left(request, number))
 
-    def _follow(self, request: Request, number: int) -> StepRun:
+    def _follow(self, request: Request, number: int, handover: Handover) -> StepRun:
         check_stop = partial(self._check_stop, request)
+        step = request.plan.steps[number]
         if request.plan.absence_s(number):
             try:
                 is_back = self.step_monitor.wait_out_absence(request, number, check_stop)
             except RunStoppedError:
                 return replace(request.steps[number], progress=Progress.UNKNOWN)
+            except NodeOffError:
+                note = NODE_OFF.format(node=step.on).render(self.step_monitor.language)
+                return replace(request.steps[number], progress=Progress.UNKNOWN, said=note)
             if not is_back:  # as if the following wait had timed out, which leaves the cluster unlocked
                 return replace(request.steps[number], progress=Progress.FAILED)
-        if request.plan.steps[number].kill_on_timeout:
-            return self.step_monitor.follow(request, number, partial(self._record_output, request, number), check_stop)
-        return self._follow_without_limit(request, number)
+        record = partial(self._record_output, request, number)
+        heard = record if step.kill_on_timeout else self._record_and_warn(request, number)
+        age_s = 0.0
+        if request.steps[number].fence != request.fence:  # an earlier worker has started it
+            age_s = step.timeout_s - self._seconds_left(request, number)
+        return self.step_monitor.follow(request, number, heard, check_stop, age_s, handover.end_task)
 
-    def _follow_without_limit(self, request: Request, number: int) -> StepRun:
-        """Follow a step that is never killed, and post one warning when it is overdue."""
+    def _record_and_warn(self, request: Request, number: int) -> Callable[[str], None]:
+        """Return the output handler of a step that is never killed. It posts one warning when the step is overdue."""
         due_us = self.step_monitor.now_us() + self._seconds_left(request, number) * SECOND_US
         recorded, has_warned = "", False
 
@@ -418,7 +436,7 @@ class Runner:
                     self._post(request, Report(Severity.WARNING, outcomes.overdue_message(request, number)))
                     has_warned = True
 
-        return self.step_monitor.follow(request, number, heard, partial(self._check_stop, request))
+        return heard
 
     def _seconds_left(self, request: Request, number: int) -> float:
         """Return the rest of a step's timeout, which counts from its stored start."""
@@ -427,22 +445,30 @@ class Runner:
 
     def _check_stop(self, request: Request) -> None:
         """Raise `RunStoppedError` after a Stop, or `ClaimLostError` after a takeover."""
-        with suppress(UserError):  # nobody can stop a run during a database outage
+        if self._reload(request).stop_by:
+            raise RunStoppedError
+
+    def _reload(self, request: Request) -> Request:
+        try:
             current = self.requests.get(request.id) or request
-            self._require_claim(current, request)
-            if current.stop_by:
-                raise RunStoppedError
+        except UserError:  # nobody can stop a run during a database outage
+            return request
+        self._require_claim(current, request)
+        return current
 
     def _read(self, request: Request, read: Callable[[], T]) -> T:
-        """Read from nodes. A plan with waits expects unresponsive nodes, so Stop interrupts its reads."""
-        return read_unless_stopped(read, partial(self._check_stop, request)) if request.plan.has_waits else read()
+        """Read from nodes for a report, unless a Stop interrupts that."""
+        if request.is_background or not request.steps:
+            return read()
+        return read_unless_stopped(read, ReportStop(request, partial(self._reload, request), self.step_monitor).check)
 
     def _boot_id(self, request: Request, number: int) -> str:
         """Read the boot ID. An earlier step may have restarted sshd or pmxcfs, so later steps retry for a while."""
 
         def attempt() -> str | NodeUnreachableError:
             try:
-                return self._read(request, partial(self.step_monitor.boot_id, request, number))
+                read = partial(self.step_monitor.boot_id, request, number)
+                return read_unless_stopped(read, partial(self._check_stop, request))
             except NodeUnreachableError as error:
                 self._check_stop(request)
                 return error
@@ -491,7 +517,9 @@ class Runner:
             aborted = outcomes.with_failure_report(Transition(Trigger.ABORT, why), report)
             return self._record_end(request, aborted, report)
 
-        return self._end_with_failure_report(request, number, before, abort) if number else abort(None)
+        # The report would offer to force a guest for which a forced request is waiting.
+        needs_report = number > 0 and not is_overruled_by_force(self.requests, request)
+        return self._end_with_failure_report(request, number, before, abort) if needs_report else abort(None)
 
     def _record_end(self, request: Request, transition: Transition, report: Report | None) -> Request:
         def edit(current: Request, _at_us: int) -> RequestUpdate:
@@ -545,19 +573,21 @@ class Runner:
         except UserError as reason:
             return Report(Severity.UNKNOWN, LEFT_UNSEEN.format(why=reason.text))
 
-    def _record_result(self, request: Request, ended: StepRun, report: Report | None) -> Request:
+    def _record_result(
+        self, request: Request, ended: StepRun, report: Report | None, end: Transition | None = None
+    ) -> Request:
         """Store a step's result, waiting out a database outage because only this process knows it."""
 
         def edit(current: Request, at_us: int) -> RequestUpdate:
             self._require_claim(current, request)
             messages = self.render_result(current, report) if report else ()
-            moved = outcomes.transition_for_step(current, ended)
+            moved = end or outcomes.transition_for_step(current, ended)
             moved = moved and outcomes.with_failure_report(moved, report)
             return RequestUpdate(step=ended.ended_at(at_us), moved=moved, messages=messages)
 
         return self.step_monitor.retry_write(lambda: self.requests.change(request.id, edit))
 
-    def _finish(self, request: Request, before: Any) -> None:
+    def _finish(self, request: Request, before: Any) -> Request:
         limit_s = self.workflow.settle_s(request.plan)
         query = partial(self._report, request, before)
         try:
@@ -566,11 +596,11 @@ class Runner:
             why = outcomes.stopped_message(self.requests.get(request.id) or request, len(request.steps))
             ended = self._record_end(request, Transition(Trigger.ABORT, why), None)
             self._report_after_stop(ended, query)
-        else:
-            report = self._check_buttons(request, report)
-            self.step_monitor.retry_write(
-                partial(self._record_end, request, outcomes.transition_for_report(report), report)
-            )
+            return ended
+        report = self._check_buttons(request, report)
+        return self.step_monitor.retry_write(
+            partial(self._record_end, request, outcomes.transition_for_report(report), report)
+        )
 
     def _report(self, request: Request, before: Any) -> Report:
         try:

@@ -12,7 +12,7 @@ from bot.approvals.request import Progress, Request, StepRun
 from bot.approvals.step_output import last_message, tail, with_first_error_last
 from bot.cluster.operations.ha_waits import waits_for_ha
 from bot.commands.gather import BmcClient, Prober, StepExecutor
-from bot.core.action import NOT_YET, NodeUnreachableError, ParseError
+from bot.core.action import NOT_YET, NodeUnreachableError, ParseError, Step
 from bot.core.backoff import backoff_s
 from bot.core.i18n import Language, Text, UserError, replace_surrogates
 from bot.core.names import ClusterName, Secret
@@ -28,6 +28,7 @@ from bot.core.step_ticket import (
     ticket_id,
 )
 from bot.core.units import SECOND_US
+from bot.services.execution._silent_node import NODE_OFF, NodeOffError, PowerWatch, StopGate, expects_power_off
 from bot.services.execution.stopping import RunStoppedError, StopCheck, read_unless_stopped
 
 T = TypeVar("T")
@@ -83,7 +84,7 @@ class PollTiming:
         database_s: How long to retry storing a result.
         probe_s: The interval between the probes of a wait. The SSH connector spaces out failed logins. A wait for HA
             starts at a quarter of it.
-        reconnect_s: How long to retry a node that does not respond between two steps.
+        reconnect_s: How long to retry a node that does not respond between two steps, or after a Stop.
     """
 
     look_s: float = 0.1
@@ -142,41 +143,49 @@ class StepMonitor:
             return NO_ANSWER.format(node=node).render(self.language)
 
     def follow(
-        self, request: Request, number: int, heard: Callable[[str], object], check_stop: StopCheck = lambda: None
+        self,
+        request: Request,
+        number: int,
+        heard: Callable[[str], object],
+        check_stop: StopCheck = lambda: None,
+        age_s: float = 0,
+        on_active: Callable[[], object] = lambda: None,
     ) -> StepRun:
         """Poll a step until it ends, passing its output to `heard` whenever it grows.
 
         For a step that is never killed, `heard` is called on every poll, so that it can report the step as overdue.
         While polls keep failing, the output ends with the last error.
-        `check_stop` is called only once the node has been unreachable for the grace period.
+        `check_stop` is called only once the node is lost. `age_s` is the time since the step's recorded start, and
+        `on_active` is called after each poll that finds it running.
         """
         ticket, run = self._ticket(request, number), request.steps[number]
         until_us = self._deadline(ticket.timeout_s + self.pace.grace_s)
         # An upgrade can keep sshd or root's authorized keys away for much of its duration.
         grace_s = max(self.pace.grace_s, 0 if ticket.kill_on_timeout else ticket.timeout_s)
         printed, shown, wait_s, failures = "", "", self.pace.look_s, 0
-        lost_at_us = self._deadline(self.pace.grace_s)
+        stop = self._stop_gate(request.plan.steps[number], check_stop, age_s)
+        power = self.watch_power(request, number)
         while True:
             status, error = self._poll(request, ticket)
+            stop.note_poll(error, is_spent=status is not None and status.spent)
+            power.note_poll(has_responded=status is not None)
             result = self._outcome(request, ticket, status, run.boot_id)
             if status is not None:
-                printed, lost_at_us = self._combined_output(request, status), self._deadline(self.pace.grace_s)
-            elif self.now_us() >= lost_at_us:
-                try:
-                    check_stop()
-                except RunStoppedError:
-                    result = StepResult(StepOutcome.UNKNOWN)
+                printed = self._combined_output(request, status)
+            elif why := _find_reason_to_give_up(stop, power, POLL_FAILED.format(why=error)):
+                return replace(run, progress=Progress.UNKNOWN, said=self._with_note(request, printed or run.said, why))
             if result is None and self.now_us() >= until_us:
                 result = StepResult(StepOutcome.UNKNOWN)
             is_lasting = error and (result is not None or failures >= _ROUTINE_FAILURES)
             latest = printed
             if is_lasting:
-                latest = f"{(printed or run.said).rstrip()}\n{self.sanitize(request, error)}".lstrip()
+                latest = self._with_note(request, printed or run.said, POLL_FAILED.format(why=error))
             if result is not None and result.fate is not StepOutcome.ACTIVE:
                 output = latest or run.said
                 return _finished_run(replace(run, said=output), result, status, request.plan.steps[number].marker)
             if result is not None:
                 until_us = max(until_us, self._deadline(grace_s))
+                on_active()
             if latest != shown or (status is not None and not ticket.kill_on_timeout):
                 shown = latest
                 heard(shown)
@@ -185,15 +194,34 @@ class StepMonitor:
             wait_s = min(wait_s * _POLL_GROWTH, self.pace.look_max_s)
             failures = failures + 1 if status is None else 0
 
+    def _stop_gate(self, step: Step, check_stop: StopCheck, age_s: float) -> StopGate:
+        grace_s = self.pace.grace_s
+        may_restart_network = step.on in step.disrupts
+        silent_s = grace_s if may_restart_network else min(self.pace.reconnect_s, grace_s)
+        return StopGate(check_stop, self.now_us, silent_s, grace_s, self.now_us(), self._deadline(grace_s - age_s))
+
+    def watch_power(self, request: Request, number: int) -> PowerWatch:
+        bmcs = None if expects_power_off(request.plan, number) else self.bmcs.get(ClusterName(request.cluster))
+        return PowerWatch(request.plan.steps[number].on, bmcs, self.now_us)
+
+    def _with_note(self, request: Request, output: str, note: Text) -> str:
+        return f"{output.rstrip()}\n{self.sanitize(request, note.render(self.language))}".lstrip()
+
     def wait(
         self, request: Request, number: int, heard: Callable[[str], object], check_stop: StopCheck, left_s: float
     ) -> StepRun:
-        """Repeat a wait's probe for `left_s`, but at least once. A timeout or Stop fails it without an exit code."""
+        """Repeat a wait's probe for `left_s`, but at least once. A timeout or Stop fails it without an exit code.
+
+        An unplanned power-off fails it with `NOT_YET`.
+        """
         run, until_us = request.steps[number], self._deadline(left_s)
         step, ticket = request.plan.steps[number], self._ticket(request, number)
         is_cheap, began_us = waits_for_ha(step), self.now_us()
         last = _LastResponse() if step.on in step.disrupts else None
-        probe = partial(self._probe_for_silence if step.until_silent else self._probe, request, ticket, last)
+        power = self.watch_power(request, number)
+        probe = partial(self._probe, request, ticket, last, power)
+        if step.until_silent:
+            probe = partial(self._probe_for_silence, request, ticket, last)
         try:
             while True:
                 is_last = self.now_us() >= until_us
@@ -205,12 +233,15 @@ class StepMonitor:
                     heard(output)
                 if is_last:
                     return replace(run, progress=Progress.FAILED)
+                power.check(check_stop)
                 self._pause(check_stop, self._short_pause_s(began_us) if is_cheap else None)
+        except NodeOffError:
+            return replace(run, progress=Progress.FAILED, exit=NOT_YET, said="")
         except RunStoppedError:
             return replace(run, progress=Progress.FAILED)
 
     def probe_task(self, request: Request, number: int, *arguments: str) -> tuple[int | None, str]:
-        """Run a wait's probe once, with further arguments. The exit code is None if the node gave no result."""
+        """Run a step's command as a probe, with further arguments. The exit code is None if the node gave no result."""
         ticket = self._ticket(request, number)
         prober = cast("Prober", self._executor(request))
         try:
@@ -225,12 +256,16 @@ class StepMonitor:
 
         Raises:
             RunStoppedError: The run was stopped while the node was away.
+            NodeOffError: The node is off, which the plan does not expect.
         """
         ticket, until_us = self._ticket(request, number), self._deadline(request.plan.absence_s(number))
         is_back = partial(self._probe, request, replace(ticket, argv=("true",)))
+        power = self.watch_power(request, number)
         while self.now_us() < until_us:
             status = self._read_status(request, ticket)
+            power.note_poll(has_responded=status is not None)
             if status is None:
+                power.check(check_stop)
                 self._pause(check_stop)
                 read_unless_stopped(is_back, check_stop)  # unlike a status read, this reconnects without a backoff
             elif status.is_active and not status.result:
@@ -244,8 +279,11 @@ class StepMonitor:
         status = self._read_status(request, self._ticket(request, number))
         return status is not None and interpret_status(status, request.steps[number].boot_id).fate is StepOutcome.NEVER
 
-    def _probe(self, request: Request, ticket: StepTicket, last: _LastResponse | None = None) -> tuple[int, str]:
+    def _probe(
+        self, request: Request, ticket: StepTicket, last: _LastResponse | None = None, power: PowerWatch | None = None
+    ) -> tuple[int, str]:
         """Return a probe's exit code and output. No result counts as `NOT_YET`."""
+        result = None
         try:
             result = cast("Prober", self._executor(request)).probe(ticket.node, ticket.argv, ticket.fingerprint)
         except NodeUnreachableError as reason:
@@ -255,6 +293,8 @@ class StepMonitor:
             output = f"{result.stderr.rstrip()}\n{result.stdout}".strip()
             if last and output:
                 last.line = last_message(self.sanitize(request, output))
+        if power:
+            power.note_poll(has_responded=result is not None)
         return exit_, tail(self.sanitize(request, output), PROBE_OUTPUT_MAX)
 
     def _with_last(self, text: Text, last: _LastResponse | None) -> str:
@@ -274,6 +314,16 @@ class StepMonitor:
         except NodeUnreachableError as reason:
             return is_silence(reason.text)
         return False
+
+    def stays_silent(self, request: Request, number: int) -> bool:
+        """Return whether the step's node fails to respond twice in a row."""
+        ticket = self._ticket(request, number)
+        for pause_s in (self.pace.probe_s, 0):
+            _status, error = self._poll(request, ticket)
+            if error is None or not is_silence(error):
+                return False
+            self.sleep(pause_s)
+        return True
 
     def accept_silence(self, request: Request, ended: StepRun) -> StepRun:
         """Count a step that silences its node as done if the node fell silent before the result was read."""
@@ -331,12 +381,12 @@ class StepMonitor:
     def _read_status(self, request: Request, ticket: StepTicket) -> StepStatus | None:
         return self._poll(request, ticket)[0]
 
-    def _poll(self, request: Request, ticket: StepTicket) -> tuple[StepStatus | None, str]:
+    def _poll(self, request: Request, ticket: StepTicket) -> tuple[StepStatus | None, Text | None]:
         """Return the step's status, or the reason why there is none."""
         try:
-            return self._executor(request).trace(ticket), ""
+            return self._executor(request).trace(ticket), None
         except NodeUnreachableError as reason:
-            return None, POLL_FAILED.format(why=reason.text).render(self.language)
+            return None, reason.text
 
     def _executor(self, request: Request) -> StepExecutor:
         return self.executors[ClusterName(request.cluster)]
@@ -380,6 +430,17 @@ class StepMonitor:
     def _secret(self, request: Request, number: int) -> Secret | None:
         reference = request.plan.steps[number].secret
         return self.secret(reference) if reference else None
+
+
+def _find_reason_to_give_up(stop: StopGate, power: PowerWatch, poll_error: Text) -> Text | None:
+    try:
+        power.check(stop.check)
+        stop.check()
+    except NodeOffError:  # a ticket is bound to its boot, so it cannot start later
+        return NODE_OFF.format(node=power.node)
+    except RunStoppedError:
+        return poll_error
+    return None
 
 
 def _finished_run(run: StepRun, result: StepResult, status: StepStatus | None, marker: str) -> StepRun:

@@ -1,6 +1,9 @@
 """The scripts of `--force` in a real shell. The stand-ins follow the recordings and HA's Manager.pm."""
 
 import json
+import signal
+import subprocess
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from shlex import quote
 
@@ -9,6 +12,9 @@ import pytest
 from bot.actions.guest import scripts
 from bot.actions.guest.reads import GuestState
 from bot.cluster.operations.reboot.guests import force
+from bot.cluster.operations.reboot.guests.scripts import HA_SHUTDOWN
+from bot.core.action import NOT_YET
+from tests.connectors.ssh.sshd import until
 from tests.support.guest_files import add_container, add_vm
 from tests.support.script_sandbox import Sandbox
 
@@ -217,3 +223,68 @@ def test_the_step_fails_if_ha_does_not_take_the_guest_back(node):
     manage(node, "started", "started")
     node.stand_in("ha-manager", f'[ "$4" = ignored ] || exit 255\n{HA_MANAGER}')
     assert (stop(node).exit, changes(node)) == (1, ["ignored", "qm stop 120", "stopped"])
+
+
+REBOOT_REQUEST = "/run/qemu-server/120.reboot"
+
+
+def hand_over(node, script=force.STOP, words=("qm", "120", "120", "vm:120")):
+    return node.run(("sh", "-c", script, "test", *words, force.HAND_OVER))
+
+
+@pytest.mark.parametrize(("overlaps", "wanted"), [(True, "started"), (False, "stopped")])
+def test_only_a_handover_keeps_ha_from_restarting_the_guest(node, overlaps, wanted):
+    manage(node, "started", "started")
+    node.stand_in("ha-manager", f'{HA_MANAGER}\nsed -i "/vm:120/s/, [a-z]*)/, $4)/" ha')
+    shutdown = f"""printf %s {quote(PENDING)} >.{ACTIVE}
+timeout 20 sh -c 'while grep -q ": 0$" .{ACTIVE}; do :; done'; echo 'received interrupt' >&2; exit 255"""
+    # The real `qm stop` takes longer to start than the clean script takes to reach its trap.
+    after_trap = "timeout 20 sh -c 'until grep -q \"state started\" calls; do :; done'"
+    node.stand_in("qm", f'if [ "$1" = shutdown ]; then {shutdown}; fi\n{after_trap}; rm run/qemu-server/120.pid')
+    with ThreadPoolExecutor() as pool:
+        clean = pool.submit(node.run, ("sh", "-c", HA_SHUTDOWN, "test", "qm", "120", "600", "vm:120"))
+        until(lambda: node.read(ACTIVE))
+        if not overlaps:
+            assert (hand_over(node).exit, clean.result().exit) == (0, 255)
+        assert stop(node).exit == 0
+    assert node.read("/wanted").strip() == wanted
+
+
+@pytest.mark.parametrize("command", [(), (force.RESET, ("120", "120", force.NONE, "started"))], ids=["stop", "reset"])
+def test_a_handover_only_ends_the_task(node, command):
+    manage(node, "started", "started")
+    assert (hand_over(node, *command).exit, changes(node)) == (NOT_YET, [])
+    node.write(ACTIVE, PENDING)
+    node.write(REBOOT_REQUEST)
+    assert (hand_over(node, *command).exit, changes(node)) == (0, [delete(PENDING)])
+    assert not node.path(REBOOT_REQUEST).exists()
+
+
+@pytest.mark.parametrize(
+    ("init", "since", "is_killed"), [("3176", 7, True), ("", 7, False), ("4000", 7, False), ("3176", 8, False)]
+)
+def test_the_reboot_of_a_container_is_ended_only_before_its_start(node, tmp_path, init, since, is_killed):
+    add_container(tmp_path, 220, runs=bool(init))
+    node.stand_in("lxc-info", f"echo 'PID: {init}'")
+    with subprocess.Popen(["sleep", "60"], start_new_session=True) as worker:
+        node.write(ACTIVE, f"UPID:pve03:{worker.pid:08X}:00000007:6B37B4E7:vzreboot:220:root@pam: 0\n")
+        node.write(f"/proc/{worker.pid}/stat", f"{worker.pid} (task) S {'0 ' * 18}{since} 0\n")
+        result = hand_over(node, words=("pct", "220", "3176", force.NONE))
+        worker.terminate()
+    assert (result.exit, -worker.returncode) == ((0, signal.SIGKILL) if is_killed else (NOT_YET, signal.SIGTERM))
+
+
+@pytest.mark.parametrize("run", [stop, reset])
+def test_a_leftover_reboot_request_is_removed_first(node, run):
+    node.write(REBOOT_REQUEST)
+    node.stand_in("qm", f"[ ! -e .{REBOOT_REQUEST} ] || exit 1\n{QM}")
+    assert run(node).exit == 0
+
+
+@pytest.mark.parametrize("state", ["queued", "request_start", "request_start_balance", "starting"])
+@pytest.mark.parametrize("has_gone_down", [False, True])
+def test_a_guest_that_ha_is_taking_back_stays_off(node, state, has_gone_down):
+    manage(node, state, "started")
+    if has_gone_down:
+        node.path("/run/qemu-server/120.pid").unlink()
+    assert (stop(node).exit, changes(node)[-1]) == (0, "stopped")

@@ -57,6 +57,8 @@ class ShutdownList(_ForcibleList):
     DONE = Text("Shut down: {guests}")
 
     def is_in_wanted_state(self, guest: Selected) -> bool:
+        if _force.outlasts_shutdown(self.args, guest):
+            return False
         return guest.status == STOPPED and guest.ha_state in {"", "stopped", "disabled"}
 
     def undo(self) -> Text:

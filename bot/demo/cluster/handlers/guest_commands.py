@@ -8,6 +8,7 @@ from bot.actions.guest import scripts
 from bot.cluster.operations.reboot.guests import force
 from bot.demo.cluster.handlers import ha, ha_manager
 from bot.demo.cluster.handlers.guest_power import POWER_S
+from bot.demo.cluster.handlers.shutdown_tasks import with_task
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.guest_starts import start_guest
@@ -50,7 +51,7 @@ def _count_restart(state: ClusterState, node: str, vmid: int) -> ClusterState:
     """Give the guest a new process, which does not hang."""
     counts = dict(state.pve_of(node).reboots)
     counts[vmid] = counts.get(vmid, 0) + 1
-    state = replace(state, hung_guests=state.hung_guests - {vmid})
+    state = replace(state, hung_guests=state.hung_guests - {vmid}, stalled_guests=state.stalled_guests - {vmid})
     return pmxcfs.write(state, node, reboots=tuple(sorted(counts.items())))
 
 
@@ -114,7 +115,7 @@ def _unlock(invocation: Invocation) -> Program:
 
 
 SCRIPTS: Scripts = {
-    scripts.REBOOT_NAME: _reboot,
+    scripts.REBOOT_NAME: with_task(_reboot),
     scripts.UNLOCK_NAME: _unlock,
     force.STOP_NAME: _force_off,
     force.RESET_NAME: _reset,

@@ -11,6 +11,7 @@ from bot.cluster.operations.reboot.guests import scripts
 from bot.core.action import NOT_YET
 from bot.demo.cluster.handlers import ha, ha_manager
 from bot.demo.cluster.handlers.guests import MOVE_S, TOOLS, move
+from bot.demo.cluster.handlers.shutdown_tasks import with_task
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.guest_starts import start_guest
@@ -167,10 +168,10 @@ def _return(invocation: Invocation) -> Program:
 
 
 SCRIPTS: Scripts = {
-    scripts.SHUTDOWN_NAME: partial(_power, runs=False),
+    scripts.SHUTDOWN_NAME: with_task(partial(_power, runs=False)),
     SHUT_DOWN_NAME: _shut_down_all,
     BEGIN_SHUTDOWN_NAME: partial(_shut_down_all, in_background=True),
-    scripts.HA_SHUTDOWN_NAME: _shut_down_by_ha,
+    scripts.HA_SHUTDOWN_NAME: with_task(_shut_down_by_ha, releases_ha=True),
     scripts.START_NAME: partial(_power, runs=True),
     scripts.START_ALL_NAME: _start_all,
     scripts.HA_START_NAME: _start_by_ha,

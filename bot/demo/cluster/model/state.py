@@ -108,6 +108,8 @@ class ClusterState:
         lost: Unix time in seconds since which the quorate partition has missed each node. Kept only if HA fences.
         has_noout: Whether Ceph's cluster-wide noout flag is set.
         hung_guests: A fault: guests that do not shut down with the cluster.
+        stalled_guests: A fault: guests whose shutdown or reboot task waits until it is ended.
+        shutdown_tasks: The guests that have such a task.
         frozen: Nodes that have power, but count as off in `power` because nothing runs on them.
         freezes: The node and Unix time in seconds of each freeze, for the BMC's event log.
         unstartable: A fault: the (VMID, node) pairs where a guest cannot start.
@@ -155,6 +157,8 @@ class ClusterState:
     ceph_removed: frozenset[str] = frozenset()
     has_noout: bool = False
     hung_guests: frozenset[int] = frozenset()
+    stalled_guests: frozenset[int] = field(default=frozenset(), kw_only=True)
+    shutdown_tasks: frozenset[int] = field(default=frozenset(), kw_only=True)
     frozen: frozenset[str] = frozenset()
     freezes: tuple[tuple[str, float], ...] = ()
     unstartable: frozenset[tuple[int, str]] = frozenset()

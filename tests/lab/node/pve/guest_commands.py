@@ -5,6 +5,7 @@ from .files import NODE, read, write
 from .guest_processes import pid_of, wait_until_followed
 from .guests import SHORT, file_of, own_guest, own_guests, status_file
 from .members import require_quorum
+from .shutdown_tasks import wait_for_guest
 
 
 def run(tool: str, kind: str, args: list[str], show_all) -> int | None:
@@ -57,9 +58,15 @@ def _stop(guest) -> None:
     _become(guest, "stopped")
 
 
+def _shutdown(guest) -> None:
+    wait_for_guest(guest, "shutdown")
+    _stop(guest)
+
+
 def _reboot(guest) -> None:
     if guest["status"] == "stopped":
         raise CommandError(f"{SHORT[guest['type']].upper()} {guest['vmid']} not running", 2)
+    wait_for_guest(guest, "reboot")
     _become(guest, "running")
 
 
@@ -80,7 +87,7 @@ VERBS = {
     "config": _config,
     "start": _start,
     "stop": _stop,
-    "shutdown": _stop,
+    "shutdown": _shutdown,
     "reboot": _reboot,
     "unlock": _unlock,
 }

@@ -29,6 +29,10 @@ def run(args: list[str]) -> None:
         from .removing import remove
 
         remove(member[1])
+    elif method == "delete" and path.startswith(f"/nodes/{NODE}/tasks/"):
+        from .shutdown_tasks import end
+
+        end(path.rpartition("/")[2])
     else:
         raise CommandError(f"No '{method}' handler defined for '{path}'", 1)
 

@@ -14,6 +14,8 @@ STOP_NAME, RESET_NAME = "force-guest-off", "reset-vm"
 STOP_COMMAND, RESET_COMMAND = '"$tool" stop "$id"', 'qm reset "$id"'
 NONE = "none"
 """The argument for an HA resource, an earlier reset or a requested state that does not exist."""
+HAND_OVER = "hand-over"
+"""With this further argument, either script only ends the guest's pending shutdown or reboot task."""
 
 _FORCE_FUNCTIONS = load_script(
     __name__,
@@ -38,11 +40,16 @@ LAST_RESET = r"""last_reset() {
 """Defines `last_reset VMID`. It prints the PID and start times in the UPID of the latest successful reset, if any."""
 
 _RESTARTED = '{ echo "guest $id has restarted or stopped since the request" >&2; exit 1; }'
+# A guest that has gone down by itself may be on its way to another node, where HA must not start it.
 STOP = f"""set -eu
 tool=$1 id=$2 planned_pid=$3 sid=$4
 {IS_STOPPED}
 {GUEST_PID}
 {_FORCE_FUNCTIONS}
+[ "${{5-}}" != {HAND_OVER} ] || hand_over
+if [ "$sid" != {NONE} ] && is_stopped "$id" && read_ha; then
+  case $(state) in *request_start_balance) exec ha-manager set "$sid" --state stopped ;; esac
+fi
 is_stopped "$id" || [ "$(guest_pid "$id")" = "$planned_pid" ] || {_RESTARTED}
 force_off
 case $ha_wanted in "" | disabled) ;; *) ha_wanted=stopped ;; esac
@@ -57,6 +64,12 @@ RESET = load_script(
     LAST_RESET=LAST_RESET,
     FORCE_FUNCTIONS=_FORCE_FUNCTIONS,
     NONE=NONE,
+    HAND_OVER=HAND_OVER,
     RESTARTED=_RESTARTED,
     RESET=RESET_COMMAND,
 )
+
+
+def can_hand_over(argv: tuple[str, ...]) -> bool:
+    """Return whether a stored step takes `HAND_OVER`. One that ignored it would force the guest at once."""
+    return argv[3:4] in {(STOP_NAME,), (RESET_NAME,)} and HAND_OVER in argv[2]

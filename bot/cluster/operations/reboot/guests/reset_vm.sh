@@ -1,6 +1,6 @@
 ## Reset a VM and leave it running.
 ##
-## Arguments: VMID PID LAST_RESET HA_STATE. HA_STATE is "started" if the plan cancels a stop by HA.
+## Arguments: VMID PID LAST_RESET HA_STATE [hand-over]. HA_STATE is "started" if the plan cancels a stop by HA.
 ## Exit codes: 0 the VM was reset and runs; 1 it changed after the request, or does not run; otherwise `qm` failed.
 ##
 set -eu
@@ -9,6 +9,7 @@ tool=qm id=$1 planned_pid=$2 planned_reset=$3 new_state=$4 sid=vm:$1
 @GUEST_PID@
 @LAST_RESET@
 @FORCE_FUNCTIONS@
+[ "${5-}" != @HAND_OVER@ ] || hand_over
 before=$(last_reset "$id")
 [ "$(guest_pid "$id") ${before:-@NONE@}" = "$planned_pid $planned_reset" ] || @RESTARTED@
 read_ha_state

@@ -1,0 +1,27 @@
+"""What Stop does to a run that is not at a wait."""
+
+from __future__ import annotations
+
+from bot.approvals.request import Progress, Request
+from bot.core.i18n import Text, join_texts
+
+
+def describe_stop(request: Request, before_next_step: Text) -> Text:
+    """Cover both cases, because only the worker that follows the step knows whether its node responds."""
+    run = request.current_step
+    if run is None:
+        return _CHECKING
+    if run.progress is Progress.TODO:
+        return before_next_step
+    effect = _LAST_STEP if run.number == len(request.steps) - 1 else before_next_step
+    step = request.plan.steps[run.number]
+    if step.on_bmc or step.until_silent:
+        return effect
+    if_silent = _IF_AWAY if request.plan.absence_s(run.number) else _IF_SILENT
+    return join_texts((effect, if_silent.format(node=step.on)), " ")
+
+
+_CHECKING = Text("All steps have run. The bot still checks the result, unless the node is silent.")
+_LAST_STEP = Text("The last step cannot be interrupted. If it finishes, its result stands.")
+_IF_SILENT = Text("If {node} is silent, the bot stops waiting within 2 minutes, and the outcome is unknown.")
+_IF_AWAY = Text("If {node} is silent, the bot stops waiting now.")
