@@ -56,7 +56,7 @@ class EventType(StrEnum):
     REQUEST_REMINDED = "request.reminded"
     REQUEST_ESCALATED = "request.escalated"
     REQUEST_RECHECKED = "request.rechecked"  # a scheduled rollout was checked before its start
-    REQUEST_WAITING = "request.waiting"  # a rollout began or ceased to wait, for example for a backup
+    REQUEST_WAITING = "request.waiting"  # a rollout began or ceased to wait, or a queued request got more time
     VOTE_RECORDED = "vote.recorded"
     VOTE_REFUSED = "vote.refused"
     RUN_CLAIMED = "run.claimed"

@@ -47,7 +47,7 @@ EVENT_DESCRIPTIONS: Mapping[str, Text] = {
     EventType.REQUEST_REMINDED: Text("approvers reminded"),
     EventType.REQUEST_ESCALATED: Text("request escalated"),
     EventType.REQUEST_RECHECKED: Text("rollout checked before its start"),
-    EventType.REQUEST_WAITING: Text("rollout began or ceased to wait"),
+    EventType.REQUEST_WAITING: Text("wait began, was extended or ended"),
     EventType.VOTE_RECORDED: Text("vote recorded"),
     EventType.VOTE_REFUSED: Text("vote refused"),
     EventType.RUN_CLAIMED: Text("run claimed by a bot process"),

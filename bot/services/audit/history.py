@@ -141,6 +141,8 @@ def _created(entry: Entry) -> Text:
 
 
 def _waited(entry: Entry) -> Text:
+    if behind := _detail_text(entry, "behind"):
+        return _EXTENDED.format(behind=behind)
     fields = entry.detail.get("set")
     why = fields.get("why") if isinstance(fields, dict) else None
     return BECAUSE.format(told=WAITED, why=truncate(str(why), MAX_TEXT_LENGTH)) if why else CONTINUED
@@ -219,6 +221,7 @@ OTHER = Text("{who}: {kind} ({outcome})")
 BECAUSE = Text("{told}: “{why}”")
 CREATED = Text("{who} created the request")
 PLANNED = Text("The bot planned this run as node {number} of rollout {id}, which {who} requested")
+_EXTENDED = Text("The deadline was extended during the wait behind request {behind}")
 WAITED = Text("The rollout had to wait")
 CONTINUED = Text("The rollout continued")
 VOTED: Mapping[str, Text] = {

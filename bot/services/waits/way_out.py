@@ -76,7 +76,7 @@ def _find_free_guests(request: Request, status: QueueStatus) -> list[int]:
     vmids = []
     for vmid in sorted(map(int, targets)):
         alone = replace(claims, guests=frozenset({guest_key(vmid)}))
-        if not any(conflicts(ahead, alone) for ahead in held):
+        if alone.guests <= claims.guests and not any(conflicts(ahead, alone) for ahead in held):
             vmids.append(vmid)
     return vmids
 

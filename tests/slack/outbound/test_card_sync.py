@@ -11,6 +11,7 @@ import pytest
 from bot.approvals.repository import RequestUpdate
 from bot.approvals.request import Request, Transition, Trigger
 from bot.core.i18n import verbatim
+from bot.slack.api.rate_limit import PROGRESS_MAX
 from bot.slack.outbound.card_sync import RECHECK_US
 from bot.store.repositories.cards import LEASE_US, MIN_UPDATE_INTERVAL_US
 from bot.store.repositories.requests import SqlRequestRepository
@@ -204,3 +205,24 @@ async def test_queued_card_names_its_blocker(slack: SlackHarness) -> None:
         slack.moves(Trigger.APPROVE, "req2", execute_by_us=1 << 52)
         await slack.settle()
     assert "request req1, in an unknown state. Resolve it first" in card_text(slack.card())
+
+
+async def test_pending_card_follows_the_queue_while_progress_fills_its_budget(slack: SlackHarness) -> None:
+    async with slack.open():
+        await slack.asks()
+        await slack.asks("gear typed", "U0CAROL")
+        for _ in range(PROGRESS_MAX):
+            slack.card_sync._budget.record_call()
+        slack.moves(Trigger.APPROVE)
+        slack.moves(Trigger.CLAIM)
+        await slack.settle()
+        assert "(req1), running" in card_text(slack.card())
+        await slack.clicks("U0BOB", "form/approve")
+        assert "alice (req1)" in card_text(await slack.view("U0BOB"))
+        slack.later_us += 40_000_000
+        slack.card_sync._budget.drawn_us.clear()
+        slack.moves(Trigger.ABORT)
+        await slack.settle()
+        assert "req1" not in card_text(slack.card())
+        slack.later_us += 5_000_000
+        assert not await slack.card_sync.sync_due()

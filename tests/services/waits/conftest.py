@@ -1,0 +1,1 @@
+from tests.services.waits.harness import site  # noqa: F401 - a fixture
