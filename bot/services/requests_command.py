@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Collection, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Self
 
 from bot.approvals.messages import Interaction, InteractionType
@@ -26,6 +26,9 @@ from bot.core.identity import User
 from bot.core.names import ClusterName, truncate
 from bot.core.timeparse import format_timestamp
 from bot.services.approval_service import ApprovalService, describe_missing
+from bot.services.waits import snapshot_freeze
+from bot.services.waits.status import load_status
+from bot.services.waits.wording import queue_findings, queue_rows, start_limit_rows
 
 NAME = "requests"
 _ID = re.compile(r"[a-z0-9-]{1,20}")
@@ -101,8 +104,13 @@ class RequestsHandler:
         is_here = channel == request.channel or not PERSON.fullmatch(who.account.user)
         self.repost(id_, request.channel if is_here else who.account.user)
         children = self.requests.children(id_) if request.plan.scope else ()
-        return request_report(
-            request, IN_ITS_CHANNEL if is_here else TO_YOU, children=children, now_us=self.requests.clock_us()
+        now_us = self.requests.clock_us()
+        report = request_report(request, IN_ITS_CHANNEL if is_here else TO_YOU, children=children, now_us=now_us)
+        queue = load_status(self.requests, request)  # the user may see all requests of this cluster
+        return replace(
+            report,
+            pairs=(*report.pairs, *queue_rows(request, queue), *start_limit_rows(request, queue)),
+            findings=(*report.findings, *queue_findings(request, queue), *snapshot_freeze.check_run(request, now_us)),
         )
 
 

@@ -53,6 +53,8 @@ from bot.services.execution.children import OUTDATED_CODE, RETRY_US, ChildCheck,
 from bot.services.execution.step_monitor import StepMonitor, UnreadableStatusError
 from bot.services.execution.stopping import RunStoppedError, finish_or_detach, read_unless_stopped, refine_or_keep
 from bot.services.periodic import ShutdownRequestedError
+from bot.services.waits import snapshot_freeze
+from bot.services.waits.expiry import explain_missed_start
 
 log = structlog.get_logger()
 MAX_RECHECKED = 10_000
@@ -271,12 +273,14 @@ class Runner:
     def _claim(self, request: Request, earlier: Sequence[Request] = (), checked_seq: int | None = None) -> Request:
         """Claim the request. Raise `ClusterBusyError` if it conflicts with a run, or `UserError` if it is too early."""
         lead_us = self.requests.clock_lead_us()
+        is_late = self.requests.clock_us() >= (request.execute_by_us or 0)
+        missed = explain_missed_start(self.requests, request) if is_late else None
 
         def edit(current: Request, at_us: int) -> RequestUpdate | None:
             if current.state not in {State.APPROVED, State.RUNNING} or not _holds_claim(current, request):
                 return None
             if current.is_unstarted and at_us >= (current.execute_by_us or 0):
-                return RequestUpdate(moved=transition_for_missed_start(current))
+                return RequestUpdate(moved=transition_for_missed_start(current, missed))
             if current.is_unstarted and not _may_start(current, at_us, lead_us):
                 raise UserError(NOT_YET)
             parent = current.parent if current.is_unstarted else None
@@ -422,15 +426,22 @@ class Runner:
         return self.step_monitor.follow(request, number, heard, check_stop, age_s, handover.end_task)
 
     def _record_and_warn(self, request: Request, number: int) -> Callable[[str], None]:
-        """Return the output handler of a step that is never killed. It posts one warning when the step is overdue."""
+        """Return the output handler of a step that is never killed. It warns once if overdue, or if an agent hangs."""
         due_us = self.step_monitor.now_us() + self._seconds_left(request, number) * SECOND_US
+        started_us = due_us - request.plan.steps[number].timeout_s * SECOND_US
         recorded, has_warned = "", False
+        has_named_agent = bool(snapshot_freeze.check_run(request, self.requests.clock_us()))  # before a takeover
 
         def heard(output: str) -> None:
-            nonlocal recorded, has_warned
+            nonlocal recorded, has_warned, has_named_agent
             if output != recorded:
                 recorded = output
                 self._record_output(request, number, output)
+            elapsed_s = (self.step_monitor.now_us() - started_us) / SECOND_US
+            if not has_named_agent and (agent := snapshot_freeze.check_step(request.plan, number, output, elapsed_s)):
+                with suppress(UserError):
+                    self._post(request, Report(agent.level, agent.text, findings=(agent,)))
+                    has_named_agent = True
             if not has_warned and self.step_monitor.now_us() >= due_us:
                 with suppress(UserError):  # database outage; the next poll tries again
                     self._post(request, Report(Severity.WARNING, outcomes.overdue_message(request, number)))
