@@ -78,6 +78,7 @@ EVENTS: Mapping[str, Text] = {
     "digest": Text("corosync.conf was edited"),
     "by_ha": Text("the guest has joined or left HA"),
     "fenced_nodes": Text("a node that was off has been powered on"),
+    "interrupted_requests": Text("a change to a guest has begun on the node"),
     "guest_pid": Text("the guest has restarted"),
     "guest_reset": Text("the VM has been reset"),
     "moves_along": Text("the guests that migrate along with it have changed"),

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from bot.actions.expected.facts import Facts
+from bot.cluster.changes.guest_runs import warn_of_interruption
 from bot.cluster.changes.off_proof import check_power
 from bot.cluster.changes.power import confirm_off_step, power_off_step
 from bot.cluster.operations.fencing import check_bmc, check_protected_guests, describe_ceph_impact
@@ -41,6 +42,7 @@ def check(facts: Facts) -> Iterator[Finding]:
             yield blocker(_OFF_BUT_ANSWERS.format(node=node), _FIND_OWNER)
         else:
             to_cut.append(node)
+            yield from warn_of_interruption(node, facts.views)
     if to_cut:
         yield from _check_guests(to_cut, facts)
         yield from describe_ceph_impact(facts.ceph.assess(facts.absent), facts.absent)

@@ -8,6 +8,7 @@ from dataclasses import replace
 from bot.actions.expected import fence
 from bot.actions.expected.facts import Args, Facts
 from bot.cluster.changes import guards, off_proof
+from bot.cluster.changes.guest_runs import with_unfinished_steps
 from bot.cluster.changes.way_back import describe_forced_quorum, offer_next_node, warn_of_manual_boot
 from bot.cluster.ha.status import Ha
 from bot.cluster.ha.watchdog import armed_nodes
@@ -314,6 +315,12 @@ def confirmation_word(_args: Args, facts: Facts) -> str:
 def attestation(_args: Args, facts: Facts) -> Text | None:
     if _args.fence:
         return fence.attestation(facts)
+    question = _ask_for_proof(facts)
+    unverified = off_proof.unverified_nodes(facts.must_be_off)
+    return with_unfinished_steps(question, unverified, facts.views) if question else None
+
+
+def _ask_for_proof(facts: Facts) -> Text | None:
     if question := off_proof.ask_about_accepted(facts.must_be_off):
         return question
     nodes = ", ".join(off_proof.unverified_nodes(facts.must_be_off))

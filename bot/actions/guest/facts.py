@@ -16,6 +16,7 @@ from bot.cluster.operations.reboot.guests.status import seen_from
 from bot.cluster.operations.reboot.guests.steps import TOOLS
 from bot.cluster.placement import facts as placement
 from bot.cluster.pve.guest_index import GuestEntry, GuestIndex
+from bot.cluster.pve.guest_needs import GuestConfigs
 from bot.cluster.pve.guest_selector import GuestList, GuestSelector, guest_type, resolve_guest
 from bot.cluster.pve.guest_volumes import GuestVolumes
 from bot.cluster.pve.resources import Resource, Resources
@@ -210,6 +211,13 @@ def state_reads(args: Args, facts: Facts) -> FollowupReads:
     return {"states": {guest.node: GuestState.argv(guest.entry)}, **backups}
 
 
+def config_reads(guest: Selected) -> FollowupReads:
+    """Request the configurations on the guest's node, also outside a cluster. They show whose disks it uses."""
+    if guest.facts.approved or not guest.is_reachable:
+        return {}
+    return followups_in(placement.FIELD, {"configs": {guest.node: GuestConfigs.argv(guest.node)}})
+
+
 def boot_reads(args: Args, facts: Facts) -> FollowupReads:
     """Add what shows whether the guest can start on its node."""
     guest, reads = select(args, facts), state_reads(args, facts)
@@ -220,6 +228,7 @@ def boot_reads(args: Args, facts: Facts) -> FollowupReads:
         "resources": {guest.node: Resources.ARGV},
         "volumes": {guest.node: GuestVolumes.argv(guest.id)},
         **placement.followup_facts(guest.views, guests_of=guest.node, moves=False),
+        **config_reads(guest),
         **followups_in("health", changes.followup_facts(facts.health)),
     }
 

@@ -7,6 +7,7 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 
 from bot.actions.guest import _claims, binding, checks, outcome
+from bot.actions.guest._lists.parts import find_rechecked
 from bot.actions.guest.facts import Facts, MigrateArgs, Selected, select, state_reads
 from bot.actions.guest.reads import STOPPED
 from bot.cluster.health.changes import Dependencies, check_dependencies
@@ -46,7 +47,12 @@ class _Migration(Evacuation):
 
 def _migration(args: MigrateArgs, guest: Selected, earlier: _Moves = ()) -> _Migration:
     to = NodeNames(args.node) if args.node else None
-    return _Migration(Args(guest.node, to=to, accept=args.accept), guest.facts, vmid=guest.id, earlier=earlier)
+    # A recheck keeps the approved target while it is as safe as any: other requests shift the load meanwhile.
+    approved_target = find_rechecked(guest).get("target")
+    preferred = frozenset([NodeName(approved_target)] if approved_target else [])
+    return _Migration(
+        Args(guest.node, to=to, accept=args.accept), guest.facts, preferred, vmid=guest.id, earlier=earlier
+    )
 
 
 def select_and_place(args: MigrateArgs, facts: Facts, earlier: _Moves = ()) -> tuple[Selected, Placement]:

@@ -6,7 +6,16 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from bot.actions.guest import _claims, _force, binding, checks, outcome
-from bot.actions.guest.facts import Facts, PowerFacts, Selected, ShutdownArgs, ha_move_reads, select, state_reads
+from bot.actions.guest.facts import (
+    Facts,
+    PowerFacts,
+    Selected,
+    ShutdownArgs,
+    config_reads,
+    ha_move_reads,
+    select,
+    state_reads,
+)
 from bot.actions.guest.reads import STOPPED
 from bot.cluster.operations.evacuate.plan import RUN
 from bot.cluster.operations.reboot.guests import steps
@@ -22,7 +31,9 @@ _SETTLE_S = 60  # HA takes up to three rounds to record a resource that it has t
 
 
 def _followup_reads(args: ShutdownArgs, facts: Facts) -> FollowupReads:
-    return {**state_reads(args, facts), **ha_move_reads(select(args, facts))}
+    guest = select(args, facts)
+    configs = {} if _force.is_forced(args) else config_reads(guest)
+    return {**state_reads(args, facts), **configs, **ha_move_reads(guest)}
 
 
 def check(args: ShutdownArgs, facts: Facts) -> list[Finding]:

@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from bot.actions.power.facts import Args, Facts
+from bot.cluster.changes.guest_runs import find_runs_on, warn_of_interruption
 from bot.cluster.changes.way_back import warn_of_manual_boot
 from bot.cluster.fitness import NodeFault, Part
 from bot.cluster.impact.outage import Outage, assess_outages
@@ -23,12 +24,14 @@ from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.placement.messages import format_guests
 from bot.cluster.quorum.rival_check import check_rivals
 from bot.cluster.quorum.votes import as_votes
-from bot.core.action import Finding, Severity, Votes, blocker
+from bot.core.action import Finding, Json, Severity, Votes, blocker
 from bot.core.bmc import Power
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.overrides import BROKEN_NODE
 from bot.core.silence import is_silence
+
+_INTERRUPTED_KEY = "interrupted_requests"
 
 
 def check_cut(node: NodeName, facts: Facts, *, is_cycle: bool) -> list[Finding]:
@@ -63,16 +66,18 @@ def _check_effects(node: NodeName, facts: Facts, *, is_cycle: bool) -> list[Find
         return refused
     if facts.power.power(node) is Power.OFF:
         return [Finding(Severity.NOTE, _ONLY_ON.format(node=node)) if is_cycle else blocker(_IS_OFF.format(node=node))]
+    interruptions = warn_of_interruption(node, facts.views)
     if not facts.views.ring or node not in facts.nodes:
         # Any protected guest could be on a node that no member reports on.
         protected = check_protected_guests(
             facts.verdict(node), facts.protected, () if facts.views.ring else facts.protected
         )
-        return [Finding(Severity.WARNING, _BLIND.format(node=node), _CHECK_NETWORK), *protected]
+        return [Finding(Severity.WARNING, _BLIND.format(node=node), _CHECK_NETWORK), *interruptions, *protected]
     outage = assess_outages(facts, [node])[0]
     return [
         *check_protected(node, facts),
         *_warn_of_life(outage, facts),
+        *interruptions,
         *_describe_guests(outage, is_cycle=is_cycle),
         *(() if is_cycle else warn_of_manual_boot([node], facts.views)),
         *check_rivals(facts.views, node),
@@ -80,6 +85,15 @@ def _check_effects(node: NodeName, facts: Facts, *, is_cycle: bool) -> list[Find
         *describe_ceph(node, facts),
         *check_manager(outage.ceph, node),
     ]
+
+
+def bind_interruptions(node: NodeName, facts: Facts) -> dict[str, Json]:
+    """Void the approval if a guest change has since begun on a node that runs commands, but not if one has ended."""
+    approved = facts.placement.rechecked.get(_INTERRUPTED_KEY)
+    requests = set(map(str, approved)) if isinstance(approved, list) else set()
+    if facts.has_output(node) or not facts.placement.rechecked:
+        requests.update(run.request for run in find_runs_on(node, facts.views))
+    return {_INTERRUPTED_KEY: [*sorted(requests)]} if requests else {}
 
 
 def attestation(args: Args, facts: Facts) -> Text | None:

@@ -40,7 +40,11 @@ _ONE_NODE = Subcommand(
     followup_reads=lambda args, facts: followup_facts(args.node, facts),
     report=_result,
     # Rollouts plan with `run`, and never skip a drain.
-    change=replace(declare_change("reboot", _broken.choose_run, _failure), run=partial(NodeRun, "reboot")),
+    change=replace(
+        declare_change("reboot", _broken.choose_run, _failure),
+        run=partial(NodeRun, "reboot"),
+        claims=lambda args, facts, steps: _broken.choose_run(args, facts).claim(steps),
+    ),
 )
 ACTION = Action(
     name="reboot",

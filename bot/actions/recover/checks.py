@@ -9,6 +9,7 @@ from bot.actions.recover import notes
 from bot.actions.recover.args import Args
 from bot.actions.recover.facts import Facts
 from bot.actions.recover.recovery import Recovery
+from bot.cluster.changes.guest_runs import warn_of_interruption
 from bot.cluster.changes.off_proof import check_power
 from bot.cluster.changes.way_back import warn_of_manual_boot
 from bot.cluster.impact.storage import assess_ceph, check_manager
@@ -103,6 +104,7 @@ def _describe_fence(recovery: Recovery) -> Iterator[Finding]:
     yield Finding(Severity.WARNING, (_KILLS if guests else _CUTS).format(node=node, guests=format_guests(guests)))
     if signs := signs_of_life(recovery):
         yield Finding(Severity.WARNING, _MAY_WORK.format(node=node, signs=join_texts(signs, "; ")))
+    yield from warn_of_interruption(node, facts.views)
     yield from check_protected(node, facts)
     yield from warn_of_manual_boot([node], facts.views)
     yield from describe_ceph(node, facts)

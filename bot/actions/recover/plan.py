@@ -14,6 +14,7 @@ from bot.actions.recover.args import Args
 from bot.actions.recover.facts import DETACHED, TARGETS, TO_ABANDON, TO_START, TO_STOP, UNEVEN, WAS_RUNNING, Facts
 from bot.actions.recover.recovery import Move, Recovery
 from bot.cluster.changes import guards
+from bot.cluster.changes.guest_runs import with_unfinished_steps
 from bot.cluster.changes.off_proof import ask_about_accepted
 from bot.cluster.changes.power import confirm_off_step
 from bot.cluster.operations.fencing import ATTEST_NOT_WORKING, fence_step
@@ -218,7 +219,8 @@ def _undo_for_removed_node(recovery: Recovery) -> Text:
 def attestation(args: Args, _facts: Facts) -> Text | None:
     verdict = _facts.verdict(args.node)
     if not (args.fence or verdict.is_off):
-        return ask_about_accepted([verdict]) or ATTEST_OFF.format(node=args.node)
+        question = ask_about_accepted([verdict]) or ATTEST_OFF.format(node=args.node)
+        return with_unfinished_steps(question, [args.node], _facts.views)
     majority = _facts.views.possible_majority
     return ATTEST_NOT_WORKING.format(nodes=", ".join(majority)) if majority else None
 

@@ -6,6 +6,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
 from bot.actions.recover import checks, notes
+from bot.actions.recover._locks import advise_on_lock
 from bot.actions.recover.args import Args
 from bot.actions.recover.facts import DETACHED, TARGETS, TO_ABANDON, TO_START, TO_STOP, UNEVEN, Facts
 from bot.actions.recover.recovery import Recovery
@@ -13,6 +14,7 @@ from bot.cluster.changes.return_offers import leads_to_return, offer_return
 from bot.cluster.ha.recovery import HaOutcome
 from bot.cluster.impact.reversal import warn_of_reversal
 from bot.cluster.operations.replication_jobs import CHECK_BOOT
+from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.messages import format_guests
 from bot.cluster.pve.replication import ReplicationJob, format_job_ids
 from bot.core.action import Finding, Json, Report, Severity, Table
@@ -140,19 +142,27 @@ def _describe_flaws(recovery: Recovery, outcomes: Mapping[int, str]) -> Iterator
 
 
 def _offer_starts(recovery: Recovery, outcomes: Mapping[int, str]) -> Iterator[Finding]:
-    """Warn of the guests that were moved without a start, unless they are known to have been stopped."""
+    """Warn of the guests that were moved without a start, unless they are unlocked and were stopped before."""
     moved = (recovery.facts.model.guest(vmid) for vmid, outcome in outcomes.items() if outcome == "moved")
-    stopped = [guest for guest in moved if guest and recovery.may_have_run(guest)]
-    for guest in stopped[:_START_BUTTONS_MAX]:
-        text = _RAN_BEFORE if guest.id in recovery.was_running else _MAY_HAVE_RUN
-        finding = Finding(Severity.WARNING, text.format(guest=guest.label, node=recovery.node))
+    stopped = []
+    for guest in filter(None, moved):
         lock = recovery.entry(guest).lock
         if lock and lock != "suspended":  # a start resumes a hibernated VM
-            yield replace(finding, fix=_CHECK_LOCK.format(lock=lock))
-        else:
-            yield replace(finding, command=f"guest start {guest.id}")
+            fix = advise_on_lock(guest, lock, recovery.facts.views.measures)
+            yield Finding(Severity.WARNING, _describe_stopped(recovery, guest), fix)
+        elif recovery.may_have_run(guest):
+            stopped.append(guest)
+    for guest in stopped[:_START_BUTTONS_MAX]:
+        yield Finding(Severity.WARNING, _describe_stopped(recovery, guest), command=f"guest start {guest.id}")
     if others := stopped[_START_BUTTONS_MAX:]:
         yield Finding(Severity.WARNING, _ALSO_STOPPED.format(guests=format_guests(others)), _START_EACH)
+
+
+def _describe_stopped(recovery: Recovery, guest: Guest) -> Text:
+    if not recovery.may_have_run(guest):  # a rollback stops its guest first
+        return _LEFT_LOCKED.format(guest=guest.label)
+    text = _RAN_BEFORE if guest.id in recovery.was_running else _MAY_HAVE_RUN
+    return text.format(guest=guest.label, node=recovery.node)
 
 
 def _describe_still_down(recovery: Recovery) -> Iterator[Finding]:
@@ -232,7 +242,7 @@ _UNEVEN = Text(
 )
 _RAN_BEFORE = Text("{guest} ran before {node} failed, and is still stopped", code="recover.ran-before")
 _MAY_HAVE_RUN = Text("{guest} is still stopped, and may have run before {node} failed", code="recover.may-have-run")
-_CHECK_LOCK = Text("The guest is locked ({lock}). Check its disks and tasks in Proxmox VE before you unlock it")
+_LEFT_LOCKED = Text("{guest} was moved, but cannot start yet", code="recover.left-locked")
 _ALSO_STOPPED = Text("These guests are also still stopped: {guests}", code="recover.also-stopped")
 _START_EACH = Text("Use `guest start ID` for each that should run")
 _STILL_DOWN = Text("These guests were not recovered, and stay down: {guests}", code="recover.still-down")

@@ -104,7 +104,11 @@ _ONE_NODE = Subcommand(
     facts=Facts,
     followup_reads=lambda args, facts: followup_facts(args.node, facts, drains=_run(args, facts).drains),
     report=_result,
-    change=replace(declare_change("update", _run, _failure), check=_check),
+    change=replace(
+        declare_change("update", _run, _failure),
+        check=_check,
+        claims=lambda args, facts, steps: _run(args, facts).claim(steps),
+    ),
 )
 UPDATE = with_rollout(_ONE_NODE, RolloutArgs, Text("Update several nodes in turn, now or later"), _check_run)
 CONFLICT = Text("Use either --reboot or --no-reboot", code="update.flag-conflict")

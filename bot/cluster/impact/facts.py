@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 
+from bot.cluster.changes.guest_runs import find_arrivals
 from bot.cluster.ha.facts import HaFacts, followup_guests
 from bot.cluster.ha.log import FenceLog
 from bot.cluster.ha.selection import HaScheduler
@@ -84,6 +85,7 @@ class ImpactFacts(HaFacts, FactGroup):
             self.scheduler,
             self.placement,
             fitness=self.views.fitness,
+            arrivals=find_arrivals(self.views),
         )
 
     def _named_resources(self) -> Resources:

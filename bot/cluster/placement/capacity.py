@@ -35,9 +35,9 @@ class Intake:
 
     @property
     def free_memory(self) -> int:
-        """The memory that is free before they arrive; 0 if the node reports none."""
+        """The memory that is free before they arrive, less what running requests bring; 0 if the node reports none."""
         room = self.model.resources.nodes.get(self.node)
-        return max(0, room.memory - room.used) if room else 0
+        return max(0, room.memory - room.used - self.model.arriving_memory(self.node)) if room else 0
 
     @property
     def expected_memory(self) -> int:

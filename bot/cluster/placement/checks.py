@@ -249,7 +249,8 @@ def check_memory(intake: Intake) -> Iterator[Finding]:
     if intake.expected_memory > intake.free_memory:
         needed, free = format_gib(intake.expected_memory), format_gib(intake.free_memory)
         text = refusals.TOO_LITTLE_MEMORY.format(target=intake.node, needed=needed, free=free)
-        yield blocker(text, override=MEMORY)
+        arriving = intake.model.arriving_memory(intake.node)
+        yield blocker(text, _RESERVED.format(size=format_gib(arriving)) if arriving else None, override=MEMORY)
 
 
 def check_memory_limits(intake: Intake) -> Iterator[Finding]:
@@ -397,3 +398,4 @@ NO_SPACE_BACK = Text(
 )
 FREE_SPACE = Text("Free space there first. With discard=on, a thin disk stays thin in a live migration")
 CANNOT_RETURN = Text("As things stand, these guests cannot migrate back: {guests}", code="placement.cannot-return")
+_RESERVED = Text("Unfinished requests have reserved {size} for the guests that they start or migrate there")

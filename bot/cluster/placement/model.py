@@ -41,6 +41,7 @@ class ClusterModel:
         settings: Likewise for bandwidth limits and the replication state.
         newer_disks: The bot's record of the disks that recoveries have left behind.
         backups: The node and VMID of each guest that a running `guest backup` lists. These count as locked.
+        arrivals: By VMID, the nodes on which a running request may start a guest, or to which it migrates one.
     """
 
     resources: Resources = field(default_factory=Resources)
@@ -55,6 +56,7 @@ class ClusterModel:
     newer_disks: tuple[NewerDisk, ...] = field(default=(), kw_only=True)
     fitness: Fitness = field(default_factory=Fitness, kw_only=True)
     backups: Collection[tuple[str, int]] = field(default=(), kw_only=True)
+    arrivals: Mapping[int, Collection[str]] = field(default_factory=dict, kw_only=True)
 
     def guest(self, vmid: int) -> Guest | None:
         """Return a guest on any node, or None if there is none with this ID."""
@@ -191,6 +193,19 @@ class ClusterModel:
     def allocated_memory(self, node: str, *, stopped_too: bool = False) -> int:
         """Return the configured memory of the node's running guests, or of all, in bytes."""
         return self.resources.allocated_memory(node, stopped_too=stopped_too)
+
+    def arriving_memory(self, node: str) -> int:
+        """Return the bytes that running requests are about to take on the node, beyond its reported usage."""
+        total = 0
+        for vmid, targets in self.arrivals.items():
+            guest = self.guest(vmid) if node in targets else None
+            # The guest of a dead node arrives only by a recovery, which counts it itself.
+            if guest is None or guest.node not in self.resources.nodes:
+                continue
+            has_arrived = guest.runs and guest.node in targets
+            if not has_arrived:
+                total += guest.expected_memory
+        return total
 
     def settings_of(self, guest: Guest) -> MigrationSettings:
         for node, settings in self.settings.by_node.items():

@@ -73,7 +73,11 @@ def _parse_startup(value: str) -> StartupOption:
 
 def _options(output: CommandResult) -> Iterator[tuple[int, str, str]]:
     """Yield the VMID, key and value of each line that grep found outside snapshots and pending changes."""
-    if output.exit not in {0, 1} or output.truncated or output.stderr:  # 1: no match
+    errors = output.stderr.splitlines()
+    # The file of a guest that migrates can vanish while grep runs.
+    have_migrated = all(line.endswith(".conf: No such file or directory") for line in errors)
+    expected_exits = {2} if errors else {0, 1}  # 1: no match
+    if output.exit not in expected_exits or output.truncated or not have_migrated:
         raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
     in_sections: set[str] = set()
     for number, line in enumerate(output.stdout.splitlines(), 1):

@@ -70,6 +70,13 @@ def approved_guests(facts: Facts) -> list[dict[str, Any]]:
     return list(stored)
 
 
+def find_rechecked(guest: Selected) -> dict[str, Any]:
+    """Return the guest's preconditions in the plan that is being rechecked, if any."""
+    rechecked: Any = guest.facts.placement.rechecked
+    guests = rechecked.get(LIST_KEY, [rechecked])
+    return next((dict(planned) for planned in guests if planned.get("vmid") == guest.id), {})
+
+
 def _build_part(subcommand: AnySubcommand, args: Args, facts: Facts) -> GuestPart:
     key = _key(select(args, facts))
     fields = [name for name in _PER_GUEST_FIELDS if hasattr(facts, name)]

@@ -245,6 +245,7 @@ def _guest_reads(args: guest_facts.Args, facts: guest_facts.Facts) -> FollowupRe
         return reads
     return {
         **reads,
+        **guest_facts.config_reads(guest),
         "snapshots": {guest.node: GuestSnapshots.argv(guest.id)},
         "volumes": {guest.node: GuestVolumes.argv(guest.id)},
     }

@@ -9,7 +9,7 @@ from itertools import count
 from typing import Any
 
 from bot.actions.guest import _claims, binding, checks, outcome
-from bot.actions.guest._lists.parts import LIST_KEY
+from bot.actions.guest._lists.parts import find_rechecked
 from bot.actions.guest._lists.request import ListRequest
 from bot.actions.guest._side_effects import with_side_effects
 from bot.actions.guest.facts import Args, Facts, Selected
@@ -25,7 +25,6 @@ from bot.actions.guest.snapshots.facts import (
 from bot.cluster.operations.evacuate.plan import RUN
 from bot.cluster.placement import facts as placement
 from bot.cluster.pve.guest_freeze import SNAPSHOT_LOG_KEY, check_freeze
-from bot.cluster.pve.guest_needs import GuestConfigs
 from bot.cluster.pve.guest_selector import GuestList
 from bot.cluster.pve.guest_snapshots import SnapshotName
 from bot.cluster.pve.machines import QemuPackages
@@ -72,17 +71,12 @@ def _reads(args: _Args, facts: Facts) -> FollowupReads:
     guest = GuestWithSnapshots.select(args, facts).guest
     if facts.approved or not reads or guest.entry.kind == LXC:
         return reads
-    # The placement's own reads leave out a standalone host's configurations, which --ram needs.
-    of_vm = {"qemu": {guest.node: QemuPackages.ARGV}, "configs": {guest.node: GuestConfigs.argv(guest.node)}}
-    return {**followups_in(placement.FIELD, of_vm), **reads}
+    return {**followups_in(placement.FIELD, {"qemu": {guest.node: QemuPackages.ARGV}}), **reads}
 
 
 def _planned(subject: GuestWithSnapshots) -> dict[str, Any]:
     """Return what an earlier plan of this request has chosen for the guest, if there is one."""
-    facts = subject.facts
-    rechecked: Any = facts.placement.rechecked
-    guests = [facts.approved] if facts.approved else rechecked.get(LIST_KEY, [rechecked])
-    return next((dict(planned) for planned in guests if planned.get("vmid") == subject.guest.id), {})
+    return dict(subject.facts.approved) or find_rechecked(subject.guest)
 
 
 def _choose_name(args: _Args, subject: GuestWithSnapshots) -> str:

@@ -392,10 +392,8 @@ class NodeRun:
         ]
         return {START_ORDER_KEY: order}
 
-    def claim(self, steps: tuple[Step, ...]) -> Claims | None:
-        """Hold the node, and the guests that this run or HA takes elsewhere. A power-off holds the whole cluster."""
-        if self.powers_off:
-            return None
+    def claim(self, steps: tuple[Step, ...]) -> Claims:
+        """Hold the node, and the guests that this run or HA takes elsewhere."""
         host = self.node if self.facts.views.is_unjoined(self.node) else ""
         keys = frozenset(guest_key(vmid, host) for vmid in self._affected_guests(steps))
         return Claims(ClaimType.NODE, guests=keys, nodes=frozenset({self.node}))
@@ -446,7 +444,6 @@ def declare_change(
         check=lambda args, facts: run(args, facts).check(),
         plan=lambda args, facts: tuple(run(args, facts).steps()),
         preconditions=lambda args, facts: run(args, facts).preconditions(),
-        claims=lambda args, facts, steps: run(args, facts).claim(steps),
         undo=lambda args, facts: run(args, facts).describe_undo(),
         votes=lambda args, facts: run(args, facts).predict_votes(),
         confirm=lambda args, _facts: args.node,

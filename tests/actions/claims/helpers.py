@@ -1,0 +1,54 @@
+"""Plan commands on the demo's sample cluster while other requests are running."""
+
+from dataclasses import replace
+from types import SimpleNamespace
+
+from bot.cluster.measures import NO_MEASURES, GuestRun
+from bot.commands.planner import stale_reason
+from bot.demo.cluster.model.pve import GuestSnapshot
+from tests.actions.recover.helpers import DEAD, sample_site
+from tests.support import in_process
+
+QCOW2 = {"image_format": "qcow2"}
+
+
+def healthy_site(**changed):
+    """110 and 111 are on new01, 120 and 121 (stopped) on new02, 130 to 133 on new03. HA manages 110 and 130."""
+    site = sample_site(**dict.fromkeys(("web1", "web2", "mail", "wiki"), QCOW2) | changed)
+    site.cluster.power(DEAD, "on")
+    site.write(snapshots=tuple(GuestSnapshot(vmid, "first", 1_798_813_269) for vmid in (120, 130, 131)))
+    return site
+
+
+def claims_of(site, line, **options):
+    return in_process.run(site, line, **options).plan.claims
+
+
+def running(site, line, number=0):
+    """Return the run of a command at the step `number`."""
+    plan = in_process.run(site, line).plan
+    claims = plan.claims.with_steps(range(number, len(plan.steps)))
+    return GuestRun("62w7tc2bxa", plan.summary, claims, plan.steps[number])
+
+
+def beside(*runs):
+    """Return the options of a cluster with these runs."""
+    record = SimpleNamespace(
+        measures=NO_MEASURES,
+        at_us=0,
+        store=lambda _measures: None,
+        with_running_step=lambda measures: replace(measures, guest_runs=runs),
+    )
+    return {"load_measures": lambda: record}
+
+
+def recheck(site, asked, **options):
+    replanned = in_process.build_processor(site, **options).replan(asked.plan, asked.answer.proposal.requirements)
+    return stale_reason(asked.plan, replanned.plan)
+
+
+def attach(site, node, vmid, drive):
+    """Add a drive to a VM, in what the bot reads of its node's configurations."""
+    line = f"/etc/pve/nodes/{node}/qemu-server/{vmid}.conf:scsi5: {drive}\n"
+    earlier = site.answers.get((node, "hugepages"), str)
+    site.answers[node, "hugepages"] = lambda text: line + earlier(text)
