@@ -55,7 +55,7 @@ def test_released_reads_keep_their_names():
 def test_open_guest_requests_survive_the_migration_and_hold_the_cluster(site):
     ids = expected(site.folder)["requests"]
     for state in ("pending", "running"):
-        request = upgrade.load_request(site, ids[state])
+        (request,) = site.query(f"SELECT * FROM request WHERE id = '{ids[state]}'")
         plan = parse_plan(request.plan_text)
         assert (request.state, plan.claims, request.is_shared) == (state, None, False)
         assert hash_plan(plan.text) == request.plan_hash
