@@ -11,6 +11,7 @@ from dataclasses import dataclass, replace
 
 from bot.approvals._stop_reply import describe_stop
 from bot.approvals.labels import STATE_LABELS
+from bot.approvals.lost_step import UNCHECKED, StepCheck
 from bot.approvals.messages import Interaction, InteractionType
 from bot.approvals.request import (
     BUSY,
@@ -69,6 +70,11 @@ class BreakGlassPolicy:
         is_in_time = first.approved_us <= at_us < first.approved_us + self.window_s * SECOND_US
         return is_in_time and first.person == request.person and first.cluster == request.cluster
 
+    def lets_resolve(self, request: Request, user: User, at_us: int) -> bool:
+        """Return whether the user may answer "cannot tell" alone, for anybody's request."""
+        is_available = self.unreviewed in {"", request.id} or self.covers(replace(request, person=user.person), at_us)
+        return is_available and self.group in user.groups
+
 
 @dataclass(frozen=True)
 class Decision:
@@ -96,6 +102,7 @@ def decide(
     lead_us: int = 0,
     *,
     may_request: Callable[[User], bool] = lambda _user: False,
+    step_check: StepCheck = UNCHECKED,
 ) -> Decision:
     """Return the effect of an interaction, or raise `UserError` if the user may not perform it.
 
@@ -112,6 +119,8 @@ def decide(
     require_short(act.typed, act.statement, act.reason)
     if act.deed is InteractionType.STOP and not stops_routine:
         _require_may_stop(request, who)
+    if act.deed is InteractionType.CANNOT_TELL:
+        return _cannot_tell(request, act, who, at_us, glass, step_check)
     decision = _HANDLERS[act.deed](request, act, who, at_us, glass)
     if act.deed is InteractionType.APPROVE:
         _require_hours(request, at_us - lead_us)
@@ -259,7 +268,33 @@ def _report_outcome(
     return Decision(COUNTED, vote=_build_vote(verdict, request, interaction, user, at_us))
 
 
-def reconcile_transition(request: Request, verdict: Verdict, voters: tuple[User, ...]) -> Transition | None:
+def _cannot_tell(
+    request: Request, interaction: Interaction, user: User, at_us: int, glass: BreakGlassPolicy, check: StepCheck
+) -> Decision:
+    if request.state is not State.INDETERMINATE:
+        raise UserError(_too_late_message(request))
+    uses_glass = bool(interaction.reason.strip()) and glass.lets_resolve(request, user, at_us)
+    if not uses_glass and not _is_eligible(request, user):
+        refusal = _STATEMENT_FORBIDDEN if check.question else NOT_ELIGIBLE
+        raise UserError(refusal.format(groups=describe_approvers(request.requirements)))
+    if check.is_refused:
+        raise UserError(check.evidence)
+    if check.question and not interaction.statement.strip():
+        raise UserError(_STATEMENT_NEEDED.format(evidence=check.evidence, question=check.question))
+    vote = _build_vote(Verdict.CANNOT_TELL, request, interaction, user, at_us)
+    if uses_glass:
+        why = _COULD_NOT_TELL.format(names=user.name, basis=_with_reason(BREAK_GLASS_BY, user, interaction.reason))
+        return Decision(why, vote=vote, moved=Transition(Trigger.RECONCILE, why))
+    # The evidence can change, and with it whether a statement is needed.
+    for earlier in request.current_votes_for(Verdict.CANNOT_TELL):
+        if earlier.person == user.person and bool(earlier.statement) == bool(check.question):
+            raise UserError(ALREADY_VOTED)
+    return Decision(COUNTED, vote=vote)
+
+
+def reconcile_transition(
+    request: Request, verdict: Verdict, voters: tuple[User, ...], *, step_check: StepCheck = UNCHECKED
+) -> Transition | None:
     """Return the RECONCILE transition once enough voters agree on whether the change ran, else None.
 
     The quotas and errors are those of `approval_transition`.
@@ -267,6 +302,9 @@ def reconcile_transition(request: Request, verdict: Verdict, voters: tuple[User,
     if not has_enough_approvers(request, voters):
         return None
     names = ", ".join(user.name for user in voters)
+    if verdict is Verdict.CANNOT_TELL:
+        basis = _ON_STATEMENT if step_check.question else step_check.evidence
+        return Transition(Trigger.RECONCILE, why=_COULD_NOT_TELL.format(names=names, basis=basis))
     explanation = (CONFIRMED_RAN if verdict is Verdict.DID else CONFIRMED_NOT_RUN).format(names=names)
     return Transition(Trigger.RECONCILE, why=explanation, fields={"did": verdict is Verdict.DID})
 
@@ -437,6 +475,15 @@ BREAK_GLASS_BY = Text("Break-glass by {name}{because}")
 REVIEWED = Text("Reviewed: break-glass can be used again")
 CONFIRMED_RAN = Text("{names} confirmed that the step ran")
 CONFIRMED_NOT_RUN = Text("{names} confirmed that the step did not run")
+_COULD_NOT_TELL = Text("The step may have run: {names} could not tell. {basis}", code="request.may-have-run")
+_ON_STATEMENT = Text("The bot could not verify that the step had ended")
+_STATEMENT_NEEDED = Text(
+    "{evidence}. Press “Cannot tell” again to answer: {question}", code="request.step-statement-needed"
+)
+_STATEMENT_FORBIDDEN = Text(
+    "The step could still be running, so “Cannot tell” needs a second person's statement. It needs: {groups}",
+    code="request.step-statement-forbidden",
+)
 SELF_APPROVAL = Text("Someone else must approve your request, whichever account you use")
 NOT_ELIGIBLE = Text("You are not an approver of this request. It needs: {groups}")
 ALREADY_VOTED = Text("Your decision was already recorded and counts once")
@@ -444,9 +491,7 @@ NOT_YOURS = Text("Only the requester can cancel this request")
 NOT_YOUR_DENIAL = Text("Only the person who denied this request can add a reason")
 TOO_LATE = Text("Too late: this request is {state}")
 RUNNING_NOW = Text("Too late: this request is running")
-OUTCOME_UNKNOWN = Text(
-    "This request started, but its outcome is unknown. Check the node, then confirm whether the step ran."
-)
+OUTCOME_UNKNOWN = Text("This request started, but its outcome is unknown. Resolve it on its card.")
 LAST_STEP_STARTED = Text("The last step has already started and cannot be stopped")
 PLAN_MISMATCH = Text("The plan you saw does not match this request. Reopen the card with {suggestion}").suggest(
     "requests"

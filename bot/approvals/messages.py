@@ -27,7 +27,7 @@ THREAD_KEY = "thread"  # the ts of the thread that a reply belongs in
 
 
 class InteractionType(StrEnum):
-    """What a user can do to a request. DID and DID_NOT state whether a run with an unknown outcome took effect."""
+    """What a user can do to a request. DID, DID_NOT and CANNOT_TELL resolve an unknown outcome."""
 
     APPROVE = "approve"
     DENY = "deny"
@@ -36,6 +36,7 @@ class InteractionType(StrEnum):
     STOP = "stop"
     DID = "did"
     DID_NOT = "did_not"
+    CANNOT_TELL = "cannot_tell"
     BREAK_GLASS = "break_glass"
     REVIEW = "review"
     REMIND = "remind"

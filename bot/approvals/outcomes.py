@@ -175,7 +175,8 @@ STEP_NOT_STARTED = Text(
     "Step {number} was not started on {node} and can no longer run. Fix the cause, then submit the request again."
 )
 STEP_UNKNOWN = Text(
-    "The bot cannot tell whether step {number} ran on {node}. Check the node, then confirm on the card."
+    "The bot cannot tell whether step {number} ran on {node}. Answer on the card: check the node first, or "
+    "press “Cannot tell” if it is down."
 )
 STOPPED = Text("Stopped by {name} before step {number}")
 CLUSTER_REMOVED_MID_STEP = Text(

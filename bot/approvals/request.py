@@ -147,6 +147,7 @@ class Verdict(StrEnum):
     APPROVE = "approve"
     DID = "did"
     DID_NOT = "did_not"
+    CANNOT_TELL = "unsure"  # the column holds eight characters
 
 
 @dataclass(frozen=True)
@@ -237,7 +238,7 @@ class Request:
         reminded_us: While it is pending, the time of the last reminder of any kind, read from the ledger.
         result: The level and worst finding of its run's report, if that warns. Read from the ledger.
         parent_id: The ID of the rollout that this request is a child of, or "".
-        did: Whether a reconciled run took effect. Also false for a postponed child.
+        did: Whether a reconciled run took effect, or None if nobody could tell. Also false for a postponed child.
         position: How many children the rollout had before this one, including postponed ones.
         parent: A child's rollout, read in the same transaction. None if its row is missing or corrupt.
         is_background: Whether the run only follows Proxmox tasks by now, and has released the cluster.

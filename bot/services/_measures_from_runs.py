@@ -35,8 +35,8 @@ _SEES_NODE_RUN = frozenset({"poweroff", "power", "reboot", "recover", "remove", 
 
 
 def resolved_steps(request: Request) -> tuple[StepRun, ...]:
-    """Return the steps, with the approvers' answer in place of an unknown outcome."""
-    if request.state is not State.RECONCILED:
+    """Return the steps, with the approvers' answer in place of an unknown outcome. "Cannot tell" leaves it unknown."""
+    if request.state is not State.RECONCILED or request.did is None:
         return request.steps
     runs = []
     for run in request.steps:
@@ -113,7 +113,7 @@ def _apply_as_done(measures: OpenMeasures, request: Request, run: StepRun) -> Op
         measures = _without_power_entries(measures, step.on)
         back = tuple(node for node in measures.back_from_power_off if node != step.on)
         return replace(measures, power_offs=(*measures.power_offs, PowerOff(origin, step.on)), back_from_power_off=back)
-    if is_power_cut(step, run):
+    if is_power_cut(step, run) or (switches_power_off(step) and _stays_in_doubt(request, run)):
         others = (fence for fence in measures.fences if fence.node != step.on)
         return replace(measures, fences=(*others, Fence(origin, step.on, plan.line, request.reason)))
     return _apply_command(measures, request, run, origin)
@@ -163,6 +163,7 @@ def _gives_up(request: Request, disk: NewerDisk) -> bool:
 def _apply_command(measures: OpenMeasures, request: Request, run: StepRun, origin: Origin) -> OpenMeasures:
     plan = request.plan
     step = plan.steps[run.number]
+    may_be_done = run.progress is Progress.DONE or _stays_in_doubt(request, run)
     match plan.action, step.argv:
         case "expected", ("pvecm", "expected", votes):
             measures = _with_forced_quorum(measures, ForcedQuorum(origin, _ring(request), int(votes) // 2 + 1))
@@ -172,7 +173,7 @@ def _apply_command(measures: OpenMeasures, request: Request, run: StepRun, origi
             measures = _note_after_power_off(measures.with_recovery(disk, _ring(request)), disk)
             if name != MOVE_NAME:  # the disks that stayed behind would be in the way of its return
                 measures = _without_recovered(measures, {vmid})
-        case "recover" | "replication" | "return", ("pvesr", "disable", job) if run.progress is Progress.DONE:
+        case "recover" | "replication" | "return", ("pvesr", "disable", job) if may_be_done:
             protects = (
                 measures.recovery_source(job) if plan.action == "replication" else str(plan.preconditions["node"])
             )
@@ -208,10 +209,17 @@ def apply_failback(measures: OpenMeasures, request: Request) -> OpenMeasures:
     return _without_recovered(replace(measures, newer_disks=tuple(disks)), approved[MOVING_KEY])
 
 
+def switches_power_off(step: Step) -> bool:
+    return step.on_bmc and not step.wait and BmcCommand.of(step).power is Power.OFF
+
+
 def is_power_cut(step: Step, run: StepRun) -> bool:
-    if not step.on_bmc or step.wait or BmcCommand.of(step).power is not Power.OFF:
-        return False
-    return run.exit == 0 and not was_not_needed(run.said)
+    return switches_power_off(step) and run.exit == 0 and not was_not_needed(run.said)
+
+
+def _stays_in_doubt(request: Request, run: StepRun) -> bool:
+    """Return whether people could not tell if the step ran. Only an observation can then end what it may have opened."""
+    return request.state is State.RECONCILED and run.progress in IN_DOUBT
 
 
 def _ring(request: Request) -> tuple[int, ...]:

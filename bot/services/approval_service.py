@@ -17,8 +17,10 @@ from bot.approvals.decisions import (
     Decision,
     approval_transition,
     decide,
+    has_enough_approvers,
     reconcile_transition,
 )
+from bot.approvals.lost_step import SECOND_PERSON, UNCHECKED, AnswerForm, StepCheck, with_approvers
 from bot.approvals.messages import Interaction, InteractionType, OutboundMessage
 from bot.approvals.repository import (
     BOT,
@@ -30,7 +32,15 @@ from bot.approvals.repository import (
     request_event,
 )
 from bot.approvals.request import Request, State, Transition, Trigger, Verdict, Vote
-from bot.approvals.requirements import ANYONE, MEMBER, REQUESTER, ApprovalRequirements, ApproverQuota, can_view
+from bot.approvals.requirements import (
+    ANYONE,
+    MEMBER,
+    REQUESTER,
+    ApprovalRequirements,
+    ApproverQuota,
+    can_approve,
+    can_view,
+)
 from bot.approvals.timers import TimerType
 from bot.commands.planner import describe_policy_change
 from bot.core.action import Json
@@ -75,6 +85,16 @@ class ChannelDirectory(Protocol):
 
     def require_internal(self, channel: str) -> None:
         """Raise `UserError` if the channel is shared with another organization or the lookup fails."""
+
+
+class StepChecker(Protocol):
+    """The evidence and the policy for the answer "cannot tell"."""
+
+    def check(self, request: Request) -> StepCheck:
+        """Find out whether the request's step can still be running. This reads the nodes."""
+
+    def statement_approvers(self, request: Request) -> tuple[ApproverQuota, ...]:
+        """Return who has to state that the step is over, if nothing proves it."""
 
 
 class UnknownVotersError(BotError):
@@ -123,6 +143,7 @@ class ApprovalService:
     awaited: Callable[[Request], tuple[str, ...]] = field(default=lambda _request: (), kw_only=True)
     remind: ReminderRenderer = field(default=lambda _request, _reminder: (), kw_only=True)
     explain: Callable[[Request], tuple[OutboundMessage, ...]] = field(default=lambda _request: (), kw_only=True)
+    lost_steps: StepChecker | None = field(default=None, kw_only=True)
 
     def handle(self, act: Interaction, account: Account, channel: str | None = None) -> Text:
         """Apply an interaction and return a confirmation. `channel` defaults to the request's.
@@ -157,6 +178,42 @@ class ApprovalService:
             self._record_refusal(request, act, who.account, refused.text)
             raise
 
+    def prepare_cannot_tell(self, click: Interaction, account: Account) -> AnswerForm:
+        """Return what the user has to enter, or record and raise the refusal that they would get. Decide nothing."""
+        request = self._load_request(click, account)
+        trial = replace(click, statement="…", reason="…")
+        voters = [vote.account for vote in request.current_votes_for(Verdict.CANNOT_TELL)]
+        look_up_user = self._start_lookups(request, trial, [account, request.requester, *voters])
+        who = look_up_user(account)
+        check = self._check_step(request, trial, who)
+        requirements = self.rules.current_requirements(request.plan)
+        current = _under_current_policy(request, look_up_user(request.requester), requirements, who)
+        current = self._with_statement_approvers(current, trial, check)
+        glass = self.load_break_glass_policy()
+        at_us = self.requests.clock_us()
+        try:
+            decide(current, trial, who, at_us, glass, step_check=check)
+        except UserError as refused:
+            self._record_refusal(request, trial, account, refused.text)
+            raise
+        is_enough = has_enough_approvers(current, [who, *map(look_up_user, voters)])
+        return AnswerForm(
+            request,
+            check,
+            is_approver=can_approve(who, current.requirements, current.person),
+            offers_break_glass=not is_enough and glass.lets_resolve(current, who, at_us),
+        )
+
+    def _check_step(self, request: Request, interaction: Interaction, who: User) -> StepCheck:
+        is_needed = interaction.deed is InteractionType.CANNOT_TELL and request.state is State.INDETERMINATE
+        return self.lost_steps.check(request) if self.lost_steps and is_needed and who.is_member else UNCHECKED
+
+    def _with_statement_approvers(self, request: Request, interaction: Interaction, check: StepCheck) -> Request:
+        if interaction.deed is not InteractionType.CANNOT_TELL or check.question is None:
+            return request
+        quotas = self.lost_steps.statement_approvers(request) if self.lost_steps else SECOND_PERSON
+        return with_approvers(request, quotas)
+
     def load_break_glass_policy(self) -> BreakGlassPolicy:
         """Return the conditions under which break-glass can be used now."""
         unreviewed = self.requests.unreviewed()
@@ -189,7 +246,7 @@ class ApprovalService:
         )
 
     def _break_glass_policy(self, interaction: Interaction) -> BreakGlassPolicy:
-        if interaction.deed is InteractionType.BREAK_GLASS:
+        if interaction.deed in _WITH_BREAK_GLASS:
             return self.load_break_glass_policy()
         return BreakGlassPolicy(self.glass_group)
 
@@ -205,6 +262,7 @@ class ApprovalService:
         look_up_user = self._start_lookups(request, interaction, [account, *involved])
         who = look_up_user(account)
         requester = self._current_requester(request, interaction, who, channel, look_up_user)
+        check = self._check_step(request, interaction, who)
         glass = self._break_glass_policy(interaction)
         awaited = self.awaited(request) if interaction.deed is InteractionType.REMIND else ()
         voters = {str(who.account): who}
@@ -217,16 +275,16 @@ class ApprovalService:
                 replies.append(why := describe_policy_change(requirements))
                 return _supersede_update(current, interaction, who, why)
             current = _under_current_policy(current, requester, requirements, who)
-            decision = decide(
-                current, interaction, who, at_us, glass, lead_us, may_request=partial(may_request, self.rules, current)
-            )
+            current = self._with_statement_approvers(current, interaction, check)
+            may_ask = partial(may_request, self.rules, current)
+            decision = decide(current, interaction, who, at_us, glass, lead_us, may_request=may_ask, step_check=check)
             if decision.vote is not None:
                 _require_first_approval(current, interaction, who)
                 _require_known(current, decision.vote.verdict, voters)
             replies.append(decision.said)
             transition = decision.moved
             if transition is None and decision.vote is not None:
-                transition = _transition_for(current, decision.vote, voters, at_us)
+                transition = _transition_for(current, decision.vote, voters, at_us, check)
             return RequestUpdate(
                 str(who.account),
                 transition,
@@ -250,7 +308,8 @@ class ApprovalService:
         return replies[-1]
 
     def _start_lookups(self, request: Request, interaction: Interaction, accounts: Sequence[Account]) -> UserLookup:
-        glass_group = self.glass_group if interaction.deed is InteractionType.BREAK_GLASS else ""
+        glass_group = self.glass_group if interaction.deed in _WITH_BREAK_GLASS else ""
+        request = self._with_statement_approvers(request, interaction, UNCHECKED)  # their groups may be needed
         return self.look_up(request, accounts, glass_group) if self.look_up else self.users.look_up_user
 
     def _current_requester(
@@ -273,7 +332,7 @@ class ApprovalService:
     def _build_messages(
         self, current: Request, interaction: Interaction, decision: Decision, awaited: tuple[str, ...]
     ) -> tuple[OutboundMessage, ...]:
-        if interaction.deed is InteractionType.BREAK_GLASS:
+        if interaction.deed in _WITH_BREAK_GLASS and decision.moved:
             return self.alert(current, decision.said)
         if interaction.deed is InteractionType.REMIND:
             return self.remind(current, Reminder(TimerType.REMIND, awaited, is_urgent=True))
@@ -362,12 +421,16 @@ def _require_known(current: Request, verdict: Verdict, voters: dict[str, User]) 
         raise UnknownVotersError(unknown)
 
 
-def _transition_for(current: Request, vote: Vote, voters: dict[str, User], at_us: int) -> Transition | None:
+def _transition_for(
+    current: Request, vote: Vote, voters: dict[str, User], at_us: int, check: StepCheck
+) -> Transition | None:
     votes = [
         (cast_vote, voters[str(cast_vote.account)]) for cast_vote in (*current.votes_on_question(vote.verdict), vote)
     ]
+    if vote.verdict is Verdict.CANNOT_TELL and check.question:  # a vote without a statement relied on an earlier proof
+        votes = [(cast, who) for cast, who in votes if cast.statement or cast.verdict is not Verdict.CANNOT_TELL]
     if vote.verdict is not Verdict.APPROVE:
-        return reconcile_transition(current, vote.verdict, _agreeing(vote.verdict, votes))
+        return reconcile_transition(current, vote.verdict, _agreeing(vote.verdict, votes), step_check=check)
     return approval_transition(current, tuple(replace(who, person=cast_vote.person) for cast_vote, who in votes), at_us)
 
 
@@ -404,7 +467,8 @@ def _extra_events(current: Request, interaction: Interaction, who: User, glass: 
 
 
 VOTES = frozenset({InteractionType.APPROVE, InteractionType.BREAK_GLASS})
-COUNTED = VOTES | {InteractionType.DID, InteractionType.DID_NOT, InteractionType.REVIEW}
+COUNTED = VOTES | {InteractionType.DID, InteractionType.DID_NOT, InteractionType.CANNOT_TELL, InteractionType.REVIEW}
+_WITH_BREAK_GLASS = frozenset({InteractionType.BREAK_GLASS, InteractionType.CANNOT_TELL})
 REQUESTER_CHANGED = Text("The identity of the requester, {name}, has changed. Submit a new request.")
 REQUESTER_UNAUTHORIZED = Text(
     "The requester, {name}, is no longer authorized. An authorized user must submit a new request."

@@ -40,6 +40,7 @@ COULD: dict[InteractionType, tuple[User, Request]] = {
     InteractionType.EXPLAIN: (BOB, make_request(requirements=OWNED, state=State.DENIED, ended_by="bob")),
     InteractionType.STOP: (BOB, make_request(requirements=OWNED, state=State.RUNNING, made=make_plan(steps=2))),
     InteractionType.DID: (BOB, make_request(requirements=OWNED, state=State.INDETERMINATE)),
+    InteractionType.CANNOT_TELL: (BOB, make_request(requirements=OWNED, state=State.INDETERMINATE)),
     InteractionType.DID_NOT: (BOB, make_request(requirements=OWNED, state=State.INDETERMINATE)),
     InteractionType.BREAK_GLASS: (ALICE, make_request(requirements=OWNED)),
     InteractionType.REVIEW: (BOB, make_request(requirements=OWNED, state=State.SUCCEEDED, is_break_glass=True)),
@@ -55,7 +56,7 @@ def test_hidden_request_refuses_all_interactions(interaction_type: InteractionTy
     message = refusal(interaction_type, person, asked, glass=GLASS, reason="fire")
     assert message == "Request abc-1 is restricted to members of storage"
     owner = replace(person, groups=person.groups | {"storage"})
-    assert decide_as(interaction_type, owner, asked, glass=GLASS, reason="fire")
+    assert decide_as(interaction_type, owner, asked, glass=GLASS, reason="fire", statement="it is off")
 
 
 @pytest.mark.parametrize(

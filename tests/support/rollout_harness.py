@@ -35,6 +35,7 @@ from bot.services.execution.children import FreshPlans
 from bot.services.execution.runner import Runner
 from bot.services.execution.step_monitor import StepMonitor
 from bot.services.inbox_worker import CommandHandler
+from bot.services.lost_steps import LostSteps
 from bot.services.request_timers import GroupMembers, RequestTimers
 from bot.services.rollouts import RolloutService
 from bot.slack.outbound.notices import RequestNotices
@@ -205,6 +206,7 @@ class RolloutHarness:
         flow = factory.build_processor()
         record = SqlLedger(self.engine, clock).record
         approvals = ApprovalService(requests, people, record, notices.alarm, "ops", rules=flow, channels=people)
+        approvals = replace(approvals, lost_steps=LostSteps(requests, flow))
         monitor = StepMonitor({self.cluster_name: self.nodes}, clock, clock.advance, lambda _name: None)
         monitor = replace(monitor, bmcs={self.cluster_name: self.bmcs} if self.bmcs else {})
         return Bot(

@@ -47,6 +47,7 @@ from bot.services.execution.retry import RetryScheduler
 from bot.services.execution.runner import Runner
 from bot.services.execution.step_monitor import StepMonitor
 from bot.services.inbox_worker import CommandHandler, HandledCommand
+from bot.services.lost_steps import LostSteps
 from bot.services.monitoring.post_run import INTERVAL_S, DriftCheck, Reminders, ReminderSchedule
 from bot.services.monitoring.snoozes import ACK, SNOOZE
 from bot.services.overview.action import ACTION as _OVERVIEW
@@ -200,6 +201,7 @@ def build_approval_services(
         awaited=awaited.recipients,
         remind=notices.remind,
         explain=notices.explained,
+        lost_steps=LostSteps(repository, workflow),
     )
     audit = _build_audit_service(config, engine, workflow, slack, clock)
     exports = attachments.build_export_service(config, engine, audit, people.look_up_user, gate.require_now)

@@ -228,6 +228,7 @@ VOTED: Mapping[str, Text] = {
     "approve": Text("{who} approved it{via}"),
     "did": Text("{who} confirmed{via} that the step ran"),
     "did_not": Text("{who} confirmed{via} that the step did not run"),
+    "unsure": Text("{who} answered{via} that they cannot tell whether the step ran"),
 }
 VOTED_OTHERWISE = Text("{who} voted{via}")
 TYPING = Text("{told}, typing “{typed}”")
@@ -243,6 +244,7 @@ INTERACTION_LABELS: Mapping[str, Text] = {
     "review": Text("review it"),
     "did": Text("confirm that the step ran"),
     "did_not": Text("confirm that the step did not run"),
+    "cannot_tell": Text("answer “Cannot tell”"),
 }
 SOMETHING = Text("act on it")
 NOT_COUNTED = Text("{who} tried to {deed}{via} and was refused: “{why}”")

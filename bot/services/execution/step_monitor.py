@@ -124,7 +124,7 @@ class StepMonitor:
         boot_id = executor.boot_id(request.plan.steps[number].on)
         if isinstance(executor, _StatusChecker):
             try:
-                executor.check_status(self._ticket(request, number))
+                executor.check_status(build_ticket(request, number))
             except ParseError as error:
                 raise UnreadableStatusError(STATUS_UNREADABLE.format(error=error)) from error
         return boot_id
@@ -136,7 +136,7 @@ class StepMonitor:
     def start(self, request: Request, number: int) -> str:
         """Start a step and return the node's error, or "". After a lost reply, `follow` finds the outcome."""
         try:
-            ticket = replace(self._ticket(request, number), secret=self._secret(request, number))
+            ticket = replace(build_ticket(request, number), secret=self._secret(request, number))
             return self.sanitize(request, self._executor(request).start(ticket))
         except NodeUnreachableError:
             node = request.plan.steps[number].on
@@ -158,7 +158,7 @@ class StepMonitor:
         `check_stop` is called only once the node is lost. `age_s` is the time since the step's recorded start, and
         `on_active` is called after each poll that finds it running.
         """
-        ticket, run = self._ticket(request, number), request.steps[number]
+        ticket, run = build_ticket(request, number), request.steps[number]
         until_us = self._deadline(ticket.timeout_s + self.pace.grace_s)
         # An upgrade can keep sshd or root's authorized keys away for much of its duration.
         grace_s = max(self.pace.grace_s, 0 if ticket.kill_on_timeout else ticket.timeout_s)
@@ -215,7 +215,7 @@ class StepMonitor:
         An unplanned power-off fails it with `NOT_YET`.
         """
         run, until_us = request.steps[number], self._deadline(left_s)
-        step, ticket = request.plan.steps[number], self._ticket(request, number)
+        step, ticket = request.plan.steps[number], build_ticket(request, number)
         is_cheap, began_us = waits_for_ha(step), self.now_us()
         last = _LastResponse() if step.on in step.disrupts else None
         power = self.watch_power(request, number)
@@ -242,7 +242,7 @@ class StepMonitor:
 
     def probe_task(self, request: Request, number: int, *arguments: str) -> tuple[int | None, str]:
         """Run a step's command as a probe, with further arguments. The exit code is None if the node gave no result."""
-        ticket = self._ticket(request, number)
+        ticket = build_ticket(request, number)
         prober = cast("Prober", self._executor(request))
         try:
             result = prober.probe(ticket.node, (*ticket.argv, *arguments), ticket.fingerprint)
@@ -258,7 +258,7 @@ class StepMonitor:
             RunStoppedError: The run was stopped while the node was away.
             NodeOffError: The node is off, which the plan does not expect.
         """
-        ticket, until_us = self._ticket(request, number), self._deadline(request.plan.absence_s(number))
+        ticket, until_us = build_ticket(request, number), self._deadline(request.plan.absence_s(number))
         is_back = partial(self._probe, request, replace(ticket, argv=("true",)))
         power = self.watch_power(request, number)
         while self.now_us() < until_us:
@@ -276,7 +276,7 @@ class StepMonitor:
 
     def is_unsent(self, request: Request, number: int) -> bool:
         """Return whether the node proves that a step recorded as started has not reached it."""
-        status = self._read_status(request, self._ticket(request, number))
+        status = self._read_status(request, build_ticket(request, number))
         return status is not None and interpret_status(status, request.steps[number].boot_id).fate is StepOutcome.NEVER
 
     def _probe(
@@ -317,7 +317,7 @@ class StepMonitor:
 
     def stays_silent(self, request: Request, number: int) -> bool:
         """Return whether the step's node fails to respond twice in a row."""
-        ticket = self._ticket(request, number)
+        ticket = build_ticket(request, number)
         for pause_s in (self.pace.probe_s, 0):
             _status, error = self._poll(request, ticket)
             if error is None or not is_silence(error):
@@ -327,7 +327,7 @@ class StepMonitor:
 
     def accept_silence(self, request: Request, ended: StepRun) -> StepRun:
         """Count a step that silences its node as done if the node fell silent before the result was read."""
-        ticket = self._ticket(request, ended.number)
+        ticket = build_ticket(request, ended.number)
         is_due = request.plan.steps[ended.number].until_silent and ended.progress is Progress.UNKNOWN
         if not (is_due and self._is_silent(request, ticket)):
             return ended
@@ -391,24 +391,6 @@ class StepMonitor:
     def _executor(self, request: Request) -> StepExecutor:
         return self.executors[ClusterName(request.cluster)]
 
-    def _ticket(self, request: Request, number: int) -> StepTicket:
-        """Build a ticket from the stored plan, without the secret that only `start` needs."""
-        plan = request.plan
-        step = plan.steps[number]
-        id_, fingerprint = ticket_id(request.id, number), plan.hosts[step.on].fingerprint
-        begun_s = (request.steps[number].started_us or 0) // SECOND_US
-        return StepTicket(
-            id_,
-            step.on,
-            step.argv,
-            step.guard,
-            step.timeout_s,
-            fingerprint,
-            begun_s + START_WITHIN_S,
-            kill_on_timeout=step.kill_on_timeout,
-            boot_id=request.steps[number].boot_id,
-        )
-
     def sanitize(self, request: Request, printed: str) -> str:
         """Remove secrets and control characters. All step output must pass through here.
 
@@ -441,6 +423,25 @@ def _find_reason_to_give_up(stop: StopGate, power: PowerWatch, poll_error: Text)
     except RunStoppedError:
         return poll_error
     return None
+
+
+def build_ticket(request: Request, number: int) -> StepTicket:
+    """Build a ticket from the stored plan, without the secret that only `start` needs."""
+    plan = request.plan
+    step = plan.steps[number]
+    id_, fingerprint = ticket_id(request.id, number), plan.hosts[step.on].fingerprint
+    begun_s = (request.steps[number].started_us or 0) // SECOND_US
+    return StepTicket(
+        id_,
+        step.on,
+        step.argv,
+        step.guard,
+        step.timeout_s,
+        fingerprint,
+        begun_s + START_WITHIN_S,
+        kill_on_timeout=step.kill_on_timeout,
+        boot_id=request.steps[number].boot_id,
+    )
 
 
 def _finished_run(run: StepRun, result: StepResult, status: StepStatus | None, marker: str) -> StepRun:

@@ -43,7 +43,7 @@ from bot.slack.handlers.payloads import (
     with_thread,
 )
 from bot.slack.outbound.plan_files import PlanFiles
-from bot.slack.views import answer_modal, modals
+from bot.slack.views import answer_modal, cannot_tell, modals
 from bot.slack.views.block_kit import PAGE_ACTION_IDS, SHARE_ACTION_ID, escape
 from bot.slack.views.checkpoints import RECEIPT_ACTION_ID, render_receipt_modal
 from bot.slack.views.modals import (
@@ -103,17 +103,47 @@ class ButtonHandler:
     async def open(self, kind: str, body: Body, value: str) -> None:
         """Open a request modal. Raise `UserError` if that is not allowed, or fails within the trigger's three seconds."""
         account = account_of(body)
-        language = partial(self.receiver.user_language, account.user)
-        modal = Modal(self.app.client, body["trigger_id"], language, is_in_modal(body))
-        source = body.get("view") or {}
-        if source.get("callback_id") == answer_modal.CALLBACK_ID and source.get("previous_view_id"):
-            modal.view_id = source["id"]  # Slack stacks three modals, and the form may open the full plan
+        modal = self._modal_for(body)
         try:
             view = await modal.load(partial(self._build_modal, kind, value, account, channel_of(body)))
             await modal.show(with_thread(view, thread_of(body)))
         except CALL_ERRORS as error:
             log.warning("failed to open a modal", request=value.partition(" ")[0], kind=kind, error=str(error)[:200])
             raise UserError(NOT_OPENED) from None
+
+    async def answer_cannot_tell(self, body: Body, action: Body) -> Text | None:
+        """Record the click if that is enough, or else open the form. Return the problem, if there is one."""
+        modal = self._modal_for(body)
+        build = partial(self._build_cannot_tell, value_of(action), account_of(body), channel_of(body))
+        try:
+            view = await modal.load(build, cannot_tell.CHECKING_STEP)
+            if "submit" in view:
+                await modal.show(with_thread(view, thread_of(body)))
+                return None
+        except UserError as error:
+            return error.text
+        except CALL_ERRORS:
+            return NOT_OPENED
+        problem = await self.receiver.receive(parse_click(body, action, self.receiver.now_us()))
+        if modal.view_id:  # an app cannot close its placeholder
+            language = await modal.language(LANGUAGE_TIMEOUT_S)
+            with suppress(*CALL_ERRORS):
+                await modal.show(render_error_modal(problem, language) if problem else view)
+        return problem
+
+    def _build_cannot_tell(self, value: str, account: Account, channel: str) -> Body:
+        request_id, _, plan_hash = value.partition(" ")
+        click = Interaction(InteractionType.CANNOT_TELL, request_id, "button", plan_hash)
+        form = self.approvals.prepare_cannot_tell(click, account)
+        return cannot_tell.render_form(form, channel, self.who(account).language)
+
+    def _modal_for(self, body: Body) -> Modal:
+        language = partial(self.receiver.user_language, account_of(body).user)
+        modal = Modal(self.app.client, body["trigger_id"], language, is_in_modal(body))
+        source = body.get("view") or {}
+        if source.get("callback_id") == answer_modal.CALLBACK_ID and source.get("previous_view_id"):
+            modal.view_id = source["id"]  # Slack stacks three modals, and the form may open the full plan
+        return modal
 
     async def find_visible(self, value: str, account: Account) -> Request:
         """Load a request for a reader. Raise `UserError` if it is missing or they may not see it."""
@@ -209,8 +239,12 @@ def _register_card_buttons(app: AsyncApp, handler: ButtonHandler) -> None:
 
     @app.action(INTERACTION_IDS)
     async def on_card_button(ack: AsyncAck, body: Body, action: Body, respond: AsyncRespond) -> None:
-        problem = await receiver.receive(parse_click(body, action, receiver.now_us()))
-        await ack()
+        if action["action_id"] == InteractionType.CANNOT_TELL:
+            await ack()
+            problem = await handler.answer_cannot_tell(body, action)
+        else:
+            problem = await receiver.receive(parse_click(body, action, receiver.now_us()))
+            await ack()
         if problem:
             await handler.reply(body, respond, problem)
         elif action["action_id"] == InteractionType.DENY:

@@ -59,8 +59,8 @@ class Modal:
             with suppress(*CALL_ERRORS):
                 await self.client.views_update(view_id=self.view_id, view=view)
 
-    async def load(self, work: Callable[[], T]) -> T:
-        """Run `work` in a thread, with a placeholder if it is slow.
+    async def load(self, work: Callable[[], T], activity: Text | None = None) -> T:
+        """Run `work` in a thread, with a placeholder that names the `activity` if it is slow.
 
         Raises:
             UserError: `work` failed, for whatever reason. The error also replaces the placeholder.
@@ -69,7 +69,7 @@ class Modal:
         try:
             await asyncio.wait([task], timeout=PLACEHOLDER_AFTER_S)
             if not task.done() and not self.view_id:
-                await self.show(_placeholder(await self.language(LANGUAGE_S)))
+                await self.show(_placeholder(activity or CHECKING, await self.language(LANGUAGE_S)))
             return await task
         except UserError as error:
             await self._show_error(error.text)
@@ -88,13 +88,13 @@ def _run(work: Callable[[], T]) -> T:
         raise UserError(INTERNAL_ERROR) from error
 
 
-def _placeholder(language: Language) -> Object:
+def _placeholder(activity: Text, language: Language) -> Object:
     return {
         "type": "modal",
         "callback_id": PLACEHOLDER,
         "title": plain(LOADING.render(language)),
         "close": plain(CLOSE.render(language)),
-        "blocks": [{"type": "section", "text": plain(CHECKING.render(language))}],
+        "blocks": [{"type": "section", "text": plain(activity.render(language))}],
     }
 
 

@@ -7,6 +7,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from bot.approvals.labels import is_done_with_warning, state_label, with_severity
+from bot.approvals.lost_step import describe_guest_lock
 from bot.approvals.messages import CARD_LINK_KEY, OutboundMessage
 from bot.approvals.outcomes import find_worst_finding
 from bot.approvals.request import Progress, Request, State, Verdict
@@ -166,7 +167,8 @@ class RequestNotices:
 
     def alarm(self, request: Request, said: Text) -> tuple[OutboundMessage, ...]:
         """Announce a break-glass run in the card's thread and in the alarm channel."""
-        text = ALARM.format(
+        alarm = _RESOLVED_ALONE if request.state is State.INDETERMINATE else ALARM
+        text = alarm.format(
             name=request.name, words=request.plan.summary, cluster=request.cluster, id=request.id, said=said
         )
         notice = block_kit.finding(Finding(Severity.BAD, text), self.language)
@@ -271,6 +273,8 @@ def _describe_outcome(request: Request, worst: Finding | None) -> Text:
     lines += [outcome] if (outcome := summarize_outcome(request)) else []
     why = WHY.format(why=join_texts(lines, "\n")) if lines else Text("")
     locked = CLUSTER_LOCKED.format(cluster=request.cluster) if request.state is State.INDETERMINATE else Text("")
+    if request.state is State.INDETERMINATE and (guest_lock := describe_guest_lock(request)):
+        locked = WHY.format(why=guest_lock)
     return OUTCOME.format(
         id=request.id,
         words=request.plan.summary,
@@ -306,6 +310,9 @@ UNREACHED = Text(
 STARTS_SOON = Text("{words} ({id}) starts {moment}. A fresh check found nothing that would halt it.")
 WOULD_HALT = Text("{words} ({id}) is due to start {moment}, but a fresh check did not pass")
 FIX = Text("Fix this before the start, or cancel the rollout on its card and request it again")
+_RESOLVED_ALONE = Text(
+    "Break-glass resolved request {id} on {cluster}: {words}. {said}", code="request.resolved-by-break-glass"
+)
 ALARM = Text(
     "BREAK-GLASS: {name} bypassed approval on {cluster}: {words} ({id}). A review is required.",
     code="request.break-glass",

@@ -160,10 +160,11 @@ def trial_interaction(kind: str, request: Request) -> Interaction:
 
 
 def read_inputs(view: Mapping[str, Any]) -> dict[str, str]:
-    """Return the submitted values by block ID, ignoring unknown blocks."""
+    """Return the submitted values by block ID, ignoring unknown blocks and optional ones that are empty."""
     values = (view.get("state") or {}).get("values") or {}
     given = {name: next(iter(values[name].values())).get("value") or "" for name in INPUTS if name in values}
-    return {name: block_kit.clean(value) for name, value in given.items()}
+    optional = {block.get("block_id") for block in view.get("blocks") or () if block.get("optional")}
+    return {name: block_kit.clean(value) for name, value in given.items() if value or name not in optional}
 
 
 def _content(kind: str, request: Request, language: Language, queue: QueueStatus | None) -> list[Json]:
@@ -233,16 +234,16 @@ def _full_plan_blocks(request: Request, language: Language) -> list[Json]:
 def _inputs(kind: str, plan: Plan, language: Language) -> list[Json]:
     inputs: list[Json] = []
     if kind in {APPROVE, BREAK_GLASS} and plan.confirm:
-        inputs.append(_input(TYPED, TYPE_IT.format(word=plan.confirm).render(language)))
+        inputs.append(render_input(TYPED, TYPE_IT.format(word=plan.confirm).render(language)))
     if kind in {APPROVE, BREAK_GLASS} and plan.statement:
         inputs += [part.block for part in block_kit.title(plan.statement, language)]
-        inputs.append(_input(STATEMENT, ANSWER.render(language), many_lines=True))
+        inputs.append(render_input(STATEMENT, ANSWER.render(language), many_lines=True))
     if kind in {EXPLAIN, BREAK_GLASS}:
-        inputs.append(_input(REASON, WHY.render(language), many_lines=True))
+        inputs.append(render_input(REASON, WHY.render(language), many_lines=True))
     return inputs
 
 
-def _input(block_id: str, label: str, *, many_lines: bool = False) -> Object:
+def render_input(block_id: str, label: str, *, many_lines: bool = False) -> Object:
     element: Object = {
         "type": "plain_text_input",
         "action_id": block_id,
@@ -262,6 +263,7 @@ TITLES: Mapping[str, Text] = {
 SUBMIT_LABELS: Mapping[str, Text] = {
     APPROVE: Text("Approve"),
     EXPLAIN: Text("Send"),
+    InteractionType.CANNOT_TELL: Text("Send"),
     BREAK_GLASS: Text("Run without approval"),
 }
 CONFIRM = Text("Confirm")

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from html import unescape
 
 from bot.approvals.labels import with_severity
+from bot.approvals.lost_step import describe_guest_lock
 from bot.approvals.messages import InteractionType
 from bot.approvals.outcomes import find_worst_finding, with_level
 from bot.approvals.repository import QueueEntry
@@ -33,6 +34,7 @@ from bot.slack.views import block_kit
 from bot.slack.views._power_cut import is_power_cut, render_power_cut
 from bot.slack.views._queue import render_advice, render_way_out
 from bot.slack.views.block_kit import Block, Object
+from bot.slack.views.cannot_tell import CANNOT_TELL
 from bot.slack.views.modals import CONFIRM, fits_in_modal
 from bot.slack.views.notification import shorten
 from bot.slack.views.phases import find_phases, render_phase_progress, render_phases
@@ -229,7 +231,8 @@ def _investigation_rows(request: Request) -> list[tuple[Text, Cell]]:
     if request.state is not State.INDETERMINATE:
         return []
     begun = [step for step in request.steps if step.progress in {Progress.STARTED, Progress.UNKNOWN}]
-    return [(LOCKED, CLUSTER_LOCKED), *((LOOK_AT, _evidence_location(request, step)) for step in begun)]
+    lock = describe_guest_lock(request) or CLUSTER_LOCKED
+    return [(LOCKED, lock), *((LOOK_AT, _evidence_location(request, step)) for step in begun)]
 
 
 def _evidence_location(request: Request, step: StepRun) -> Text:
@@ -292,6 +295,7 @@ _VERDICTS: Mapping[Verdict, Text] = {
     Verdict.APPROVE: Text("Approved by"),
     Verdict.DID: Text("Confirmed as run by"),
     Verdict.DID_NOT: Text("Confirmed as not run by"),
+    Verdict.CANNOT_TELL: Text("Could not tell"),
 }
 
 
@@ -563,5 +567,6 @@ _BUTTONS_BY_STATE: Mapping[State, tuple[tuple[str, Text, str], ...]] = {
     State.INDETERMINATE: (
         (InteractionType.DID, Text("The step ran"), ""),
         (InteractionType.DID_NOT, Text("The step did not run"), ""),
+        (InteractionType.CANNOT_TELL, CANNOT_TELL, ""),
     ),
 }

@@ -184,7 +184,7 @@ async def test_unknown_outcome_is_reconciled_by_users(
         await slack.asks()
         slack.lose()
         await slack.settle()
-        assert slack.buttons() == ["did", "did_not", "form/plan"]
+        assert slack.buttons() == ["did", "did_not", "cannot_tell", "form/plan"]
         assert "not an approver" in await slack.told("U0ALICE", button)
         assert await slack.votes("U0CAROL", button)
     assert (slack.request().state, slack.request().did) == (State.RECONCILED, did)

@@ -32,7 +32,7 @@ BUTTONS = {
     State.APPROVED: ["stop", "cancel"],
     State.ACTIVE: ["stop"],
     State.RUNNING: ["stop"],
-    State.INDETERMINATE: ["did", "did_not"],
+    State.INDETERMINATE: ["did", "did_not", "cannot_tell"],
     State.DENIED: ["form/explain"],
     State.EXPIRED: ["again"],
     State.SUPERSEDED: ["again"],
