@@ -17,6 +17,7 @@ SUPPORT_MODULES = {
     "__main__",
     "baseline",
     "cluster",
+    "dispatching_bot",
     "figure",
     "million",
     "release",
