@@ -29,7 +29,7 @@ def test_behind_a_snapshot(site, show):
     site.clock.advance(720)
     show(snapshot, "agent", "most likely")
     show(site.submit("guest start 103"), "none", "Start limit")
-    show(site.submit("guest reboot 200"), "routine", "Will wait behind")
+    show(site.submit("guest reboot 200"), "two-person", "Will wait behind")
     site.restart((*site.rules, Rule(execute_within_s=900)))
     waiter = site.approved("guest reboot 200")
     show(waiter, "team-limit", "may expire first")

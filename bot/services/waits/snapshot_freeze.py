@@ -52,5 +52,5 @@ _WAITS_FOR_AGENT = Text(
 )
 _CHECK_AGENT = Text(
     "Inside the VM, look for a stuck fsfreeze hook or mount. The snapshot continues once that ends. "
-    "Do not stop the task: the VM would stay locked, and could freeze later with nothing to thaw it"
+    "Do not stop the task in Proxmox VE: the VM would stay locked, and could freeze later with nothing to thaw it"
 )

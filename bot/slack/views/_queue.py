@@ -37,7 +37,7 @@ def render_way_out(request: Request, status: QueueStatus, language: Language) ->
 
 def _clear(ahead: Request, language: Language) -> Object | None:
     if ahead.state is State.INDETERMINATE:
-        return request_button(ahead, "cannot_tell", _CANNOT_TELL.format(id=ahead.id).render(language))
+        return request_button(ahead, InteractionType.CANNOT_TELL, _CANNOT_TELL.format(id=ahead.id).render(language))
     if ahead.stop_by:
         return None
     texts = {

@@ -28,6 +28,7 @@ from bot.slack.views.plan import render_plan, render_preconditions
 from bot.slack.views.progress import render_progress
 from bot.slack.views.request_summary import (
     is_routine_alone,
+    render_byline,
     render_diff,
     render_effects,
     render_notes,
@@ -190,8 +191,11 @@ def _approval_blocks(request: Request, language: Language, queue: QueueStatus | 
     plan = request.plan
     button = request_button(request, f"form/{PLAN}", TITLES[PLAN].render(language))
     queue = queue or QueueStatus()
-    rows = (*requester_rows(request), *queue_rows(request, queue), *start_limit_rows(request, queue))
-    header = [*block_kit.title(plan.summary, language), *block_kit.pairs(rows, language)]
+    origin = block_kit.pairs(tuple(requester_rows(request)), language)
+    if is_power_cut(plan):  # its form has no line to spare on a phone
+        origin = render_byline(request, language)
+    rows = (*queue_rows(request, queue), *start_limit_rows(request, queue))
+    header = [*block_kit.title(plan.summary, language), *origin, *block_kit.pairs(rows, language)]
     header += render_advice(request, queue, language)
     footer = [Block({"type": "actions", "elements": [button]}, ""), render_reference(request, language)]
     sections = (header, *_summary_sections(plan, language), footer)
