@@ -27,6 +27,7 @@ from bot.slack.views.phases import render_phases
 from bot.slack.views.plan import render_plan, render_preconditions
 from bot.slack.views.progress import render_progress
 from bot.slack.views.request_summary import (
+    explanation_rows,
     is_routine_alone,
     render_byline,
     render_diff,
@@ -193,7 +194,7 @@ def _approval_blocks(request: Request, language: Language, queue: QueueStatus | 
     queue = queue or QueueStatus()
     origin = block_kit.pairs(tuple(requester_rows(request)), language)
     if is_power_cut(plan):  # its form has no line to spare on a phone
-        origin = render_byline(request, language)
+        origin = [*render_byline(request, language), *block_kit.pairs(tuple(explanation_rows(request)), language)]
     rows = (*queue_rows(request, queue), *start_limit_rows(request, queue))
     header = [*block_kit.title(plan.summary, language), *origin, *block_kit.pairs(rows, language)]
     header += render_advice(request, queue, language)
