@@ -27,9 +27,7 @@ from bot.slack.views.phases import render_phases
 from bot.slack.views.plan import render_plan, render_preconditions
 from bot.slack.views.progress import render_progress
 from bot.slack.views.request_summary import (
-    explanation_rows,
     is_routine_alone,
-    render_byline,
     render_diff,
     render_effects,
     render_notes,
@@ -192,14 +190,13 @@ def _approval_blocks(request: Request, language: Language, queue: QueueStatus | 
     plan = request.plan
     button = request_button(request, f"form/{PLAN}", TITLES[PLAN].render(language))
     queue = queue or QueueStatus()
-    origin = block_kit.pairs(tuple(requester_rows(request)), language)
-    if is_power_cut(plan):  # its form has no line to spare on a phone
-        origin = [*render_byline(request, language), *block_kit.pairs(tuple(explanation_rows(request)), language)]
-    rows = (*queue_rows(request, queue), *start_limit_rows(request, queue))
-    header = [*block_kit.title(plan.summary, language), *origin, *block_kit.pairs(rows, language)]
+    rows = (*requester_rows(request), *queue_rows(request, queue), *start_limit_rows(request, queue))
+    header = [*block_kit.title(plan.summary, language), *block_kit.pairs(rows, language)]
     header += render_advice(request, queue, language)
     footer = [Block({"type": "actions", "elements": [button]}, ""), render_reference(request, language)]
-    sections = (header, *_summary_sections(plan, language), footer)
+    first, *others = _summary_sections(plan, language)
+    top = [header + first] if is_power_cut(plan) else [header, first]  # its form fills a phone even without the gap
+    sections = (*top, *others, footer)
     return [part.block for section in sections for part in block_kit.merge_rich_text(section)]
 
 
