@@ -9,6 +9,7 @@ from bot.commands.planner import stale_reason
 from bot.core.action import Change
 from bot.core.claims import conflicts, overrules
 from bot.demo.cluster.simulated import SimulatedCluster
+from bot.services.clock import now_us
 from tests.actions.claims.helpers import attach, claims_of, healthy_site
 from tests.actions.guest import test_ha_effects as ha
 from tests.actions.patch_day.harness import PLAIN, PatchDay
@@ -207,3 +208,18 @@ def test_reboot_admits_only_forced_stops_of_uninvolved_guests():
 def test_reboot_holds_only_the_partners_that_ha_may_move(affinity, guests):
     case = ha.cluster({"ct:201": ha.started("pve01"), "vm:202": ha.started("pve02")}, ha.rule(affinity))
     assert ha.plan("reboot pve02", case).claims.guests == guests
+
+
+def test_child_of_a_rollout_has_the_claims_of_its_node():
+    cluster = PatchDay()
+    cluster.processor = replace(cluster.processor, now_us=now_us)
+    rollout = cluster.ask("reboot pve01,pve02").proposal
+    child = cluster.processor.plan_child(rollout.plan, "62w7tc2bxa", 0, rollout.requirements).plan
+    assert rollout.plan.claims is None
+    assert child.claims == cluster.plan(child.line).claims is not None
+
+
+def test_unread_rules_widen_claims_to_all_ha_resources():
+    site = healthy_site()
+    site.answers["", "rules.cfg"] = "\tgarbage"
+    assert claims_of(site, "guest shutdown 110").guests == {"110", "130"}
