@@ -23,5 +23,5 @@ def describe_stop(request: Request, before_next_step: Text) -> Text:
 
 _CHECKING = Text("All steps have run. The bot still checks the result, unless the node is silent.")
 _LAST_STEP = Text("The last step cannot be interrupted. If it finishes, its result stands.")
-_IF_SILENT = Text("If {node} is silent, the bot stops waiting within 2 minutes, and the outcome is unknown.")
+_IF_SILENT = Text("If {node} is silent, the bot stops waiting in about 2 minutes at most, and the outcome is unknown.")
 _IF_AWAY = Text("If {node} is silent, the bot stops waiting now.")

@@ -13,6 +13,7 @@ from bot.core.names import NodeName
 from bot.core.stored_sentences import POWER_UNCHANGED
 
 WAKE_ON_LAN = ("pvenode", "wakeonlan")
+NODE_OFF = Text("The BMC reports that {node} is off")
 NOT_NEEDED = Text("No request was needed")
 
 

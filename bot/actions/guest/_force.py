@@ -94,6 +94,18 @@ def _is_frozen(guest: Selected) -> bool:
     return is_disarmed and guest.ha_state in _AT_HOME
 
 
+def check_lock(args: ShutdownArgs, guest: Selected) -> list[Finding]:
+    """Add the ways out of a hung snapshot. Stopping its task is none: the VM could freeze later, and stay frozen."""
+    refusals = [*checks.check_lock(guest)]
+    has_snapshot_lock = guest.entry.lock == "snapshot" and guest.entry.kind != LXC
+    if not (is_forced(args) and has_snapshot_lock and guest.status == RUNNING):
+        return refusals
+    # For an HA resource, `qm stop` only asks HA, which does not skip the lock (qemu-server 9.2.6, API2/Qemu.pm).
+    stop = (_STOP_HA_BY_HAND if guest.is_ha else _STOP_BY_HAND).format(node=guest.node, vmid=str(guest.id))
+    fix = _HUNG_SNAPSHOT.format(stop=stop, diagnose=suggest("diagnose", has_button=False))
+    return [replace(refusal, fix=fix) if refusal.code == checks.LOCKED.code else refusal for refusal in refusals]
+
+
 def _check_release(guest: Selected) -> list[Finding]:
     """Check that HA can let go of the guest."""
     return [] if _is_frozen(guest) else [*checks.check_ha(guest, *_AT_HOME)]
@@ -171,13 +183,14 @@ def plan_stop(args: ShutdownArgs, facts: Facts) -> tuple[Step, ...]:
     return (step,)
 
 
-def report_stop(args: ShutdownArgs, _before: Facts, after: Facts) -> Report:
+def report_stop(args: ShutdownArgs, before: Facts, after: Facts) -> Report:
     guest = select(args, after)
     is_settled = guest.ha_state in {"stopped", "disabled"} or _is_frozen(guest)
     ha_agrees = not guest.is_ha or (is_settled and _requested_state(guest) in _STOP_STATES)
     if guest.status == STOPPED and not ha_agrees:
         return outcome.conclude(guest, _STOPPED, is_done=False, failure=outcome.HA_DISAGREES)
-    return outcome.conclude(guest, _STOPPED, is_done=guest.status == STOPPED)
+    was_down = before.placement.rechecked.get("vmid") == guest.id and select(args, before).status == STOPPED
+    return outcome.conclude(guest, _KEPT_OFF if was_down else _STOPPED, is_done=guest.status == STOPPED)
 
 
 def _is_being_stopped_by_ha(guest: Selected) -> bool:
@@ -278,6 +291,7 @@ RESET_SUMMARY = Text("Reset {guest} on {node}")
 _STOP_STEP = Text("Force {guest} off")
 _RESET_STEP = Text("Reset {guest}")
 _STOPPED = Text("{guest} was forced off on {node}")
+_KEPT_OFF = Text("{guest} had already shut down, and stays off on {node}")
 _RESET = Text("{guest} was reset and is running on {node}")
 _NOT_RESET = Text("{node} has recorded no reset of {guest}")
 _NO_TIMEOUT = Text("--force acts at once, so it cannot be combined with --timeout")
@@ -318,6 +332,16 @@ _MIGRATING = Text(
 )
 _WENT_DOWN = Text(
     "{guest} has shut down since the request, so it was not reset. To start it: `{start}`", code="guest.reset-too-late"
+)
+_HUNG_SNAPSHOT = Text(
+    "Check {suggestion}. If the snapshot hangs, end any stuck fsfreeze hook inside the VM. Do not stop the task: "
+    "the VM could freeze later. As a last resort, which loses unsaved data, {stop}. "
+    "`{diagnose}` shows how to clear a lock that is left"
+).suggest("tasks")
+_STOP_BY_HAND = Text("run `qm stop {vmid} --skiplock 1` on {node}")
+_STOP_HA_BY_HAND = Text(
+    "run `ha-manager set vm:{vmid} --state ignored` on {node}, wait 30 s, run `qm stop {vmid} --skiplock 1`, "
+    "and then `ha-manager set vm:{vmid} --state stopped`"
 )
 _STILL_RUNNING = Text("{guest} has not shut down", code="guest.not-shut-down")
 _OFFER = Text("Check its console. To force it, which loses unsaved data: {command}")

@@ -26,7 +26,7 @@ def check(args: ShutdownArgs, facts: Facts) -> list[Finding]:
         [*protected.check_shutdown(facts.protected, [guest.id])]
         or checks.check_node(guest)
         or [*checks.check_template(guest)]
-        or [*checks.check_lock(guest)]
+        or _force.check_lock(args, guest)
         or _force.refuse_late_reset(args, guest)
         or [*_check_running(guest)]
     )

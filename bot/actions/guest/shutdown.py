@@ -43,7 +43,7 @@ def check(args: ShutdownArgs, facts: Facts) -> list[Finding]:
         or checks.check_node(guest)
         or [*checks.check_template(guest)]
         or [*_check_running(args, guest)]
-        or [*checks.check_lock(guest)]
+        or _force.check_lock(args, guest)
     )
     if refused:
         return refused

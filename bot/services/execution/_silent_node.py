@@ -107,6 +107,3 @@ class StopGate:
         limit_s = self.silent_s if is_silence(self._error) else self.grace_s
         if self.now_us() >= max(self.heard_us + limit_s * SECOND_US, self.may_start_until_us):
             self.check_stop()
-
-
-NODE_OFF = Text("The BMC reports that {node} is off")

@@ -11,9 +11,10 @@ from bot.approvals.repository import RequestRepository, RequestUpdate
 from bot.approvals.request import Progress, Request, State, StepRun
 from bot.cluster.backups.running import STOP
 from bot.core.action import NOT_YET
+from bot.core.bmc import NODE_OFF
 from bot.core.units import MINUTE_US, SECOND_US
 from bot.services._measure_record import load_record
-from bot.services.execution._silent_node import NODE_OFF, NodeOffError, PowerWatch
+from bot.services.execution._silent_node import NodeOffError, PowerWatch
 from bot.services.execution.background import UNFINISHED, find_tasks
 from bot.services.execution.step_monitor import StepMonitor
 

@@ -9,7 +9,7 @@ from typing import cast
 from bot.approvals.request import Progress, Request, StepRun
 from bot.commands.gather import BmcClient, Prober
 from bot.core.action import NodeUnreachableError, Step
-from bot.core.bmc import NOT_NEEDED, BmcCommand, BmcError, BmcUnconfirmedError, Power
+from bot.core.bmc import NODE_OFF, NOT_NEEDED, BmcCommand, BmcError, BmcUnconfirmedError, Power
 from bot.core.i18n import Text, UserError, join_texts
 from bot.core.names import ClusterName, NodeName, truncate
 from bot.core.silence import is_silence
@@ -187,7 +187,7 @@ class BmcStep:
 
 _STATES = {
     Power.ON: Text("The BMC reports that {node} is on"),
-    Power.OFF: Text("The BMC reports that {node} is off"),
+    Power.OFF: NODE_OFF,
     Power.CHANGING: Text("The BMC reports that the power state of {node} is changing"),
 }
 _ACCEPTED = Text("The request was accepted")

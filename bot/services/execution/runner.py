@@ -30,7 +30,7 @@ from bot.commands.planner import stale_reason
 from bot.commands.processor import CommandProcessor
 from bot.core import progress
 from bot.core.action import NodeUnreachableError, Report, Severity
-from bot.core.bmc import powered_on
+from bot.core.bmc import NODE_OFF, powered_on
 from bot.core.claims import Claims, conflicts
 from bot.core.errors import BotError
 from bot.core.i18n import Text, UserError
@@ -41,7 +41,7 @@ from bot.services.approval_service import LookupFactory, UserDirectory
 from bot.services.execution._handover import Handover, is_overruled_by_force
 from bot.services.execution._report_stop import ReportStop
 from bot.services.execution._restored_ha_states import observe_ha_states
-from bot.services.execution._silent_node import NODE_OFF, NodeOffError, PowerWatch
+from bot.services.execution._silent_node import NodeOffError, PowerWatch
 from bot.services.execution._snapshot_logs import with_snapshot_logs
 from bot.services.execution._task_follower import TaskFollower
 from bot.services.execution._turns import is_behind_run, require_turn, stop_overruled

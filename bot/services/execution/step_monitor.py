@@ -14,6 +14,7 @@ from bot.cluster.operations.ha_waits import waits_for_ha
 from bot.commands.gather import BmcClient, Prober, StepExecutor
 from bot.core.action import NOT_YET, NodeUnreachableError, ParseError, Step
 from bot.core.backoff import backoff_s
+from bot.core.bmc import NODE_OFF
 from bot.core.i18n import Language, Text, UserError, replace_surrogates
 from bot.core.names import ClusterName, Secret
 from bot.core.redact import redact, redact_log
@@ -28,7 +29,7 @@ from bot.core.step_ticket import (
     ticket_id,
 )
 from bot.core.units import SECOND_US
-from bot.services.execution._silent_node import NODE_OFF, NodeOffError, PowerWatch, StopGate, expects_power_off
+from bot.services.execution._silent_node import NodeOffError, PowerWatch, StopGate, expects_power_off
 from bot.services.execution.stopping import RunStoppedError, StopCheck, read_unless_stopped
 
 T = TypeVar("T")

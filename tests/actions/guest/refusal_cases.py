@@ -170,6 +170,7 @@ SNAPSHOTS = {
 REFUSALS = SELECTION | SHARED | POWER | MIGRATION | BACKUPS | SNAPSHOTS
 # These need a running bot or further reads. test_refusals.py checks that the file names the code.
 TESTED_SEPARATELY = {
+    "guest.reset-too-late": "services/execution/test_handover.py",
     "guest.in-backup": "actions/guest/test_backup.py",
     "guest.backup-suspends-protected": "actions/guest/test_backup.py",
     "guest.backup-storage-inactive": "actions/guest/test_backup_checks.py",

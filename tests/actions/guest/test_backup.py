@@ -16,6 +16,7 @@ from bot.cluster.backups.running import TASKS_KEY
 from bot.cluster.measures import Origin, RecoveredGuest
 from bot.cluster.pve.tasks import BackupJobs
 from bot.commands.routine import is_routine
+from bot.core import bmc
 from bot.core.action import CommandResult, ParseError
 from bot.core.units import SECOND_US
 from bot.demo.cluster.model import pmxcfs
@@ -28,6 +29,7 @@ from bot.store import SqlLedger
 from tests.actions.patch_day.harness import PatchDay, codes, rendered
 from tests.demo.request_cards import blocks_text
 from tests.support.builders import ALICE
+from tests.support.fake_bmcs import FakeBmcs
 from tests.support.in_process import OPT_IN_RULES
 from tests.support.rollout_harness import RolloutHarness
 
@@ -169,6 +171,15 @@ def test_stop_gives_up_on_a_node_that_does_not_answer(site):
     assert site.get(id_).state is State.RUNNING
     request = site.run_to_end(id_)
     assert (request.state, request.result.finding.code) == (State.ABORTED, "guest.backup-may-run")
+
+
+def test_backup_ends_once_the_bmc_reports_its_node_off(site):
+    id_ = site.start("guest backup 200")
+    site.cluster.power("pve02", Power.OFF)
+    site.bmcs = FakeBmcs({"pve02": bmc.Power.OFF})
+    site.restart()
+    request = site.run_to_end(id_, most=5)
+    assert (request.result.is_unverified, request.result.finding.code) == (True, "guest.backup-node-lost")
 
 
 def test_task_is_still_followed_if_another_node_cannot_start(site):

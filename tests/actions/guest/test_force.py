@@ -184,6 +184,22 @@ def test_a_request_outlasts_the_bots_own_clean_shutdown(line):
     assert stale_reason(ask(line, in_ha("vm:100", "ignored")).plan, ask(line, HA).plan) is None
 
 
+@pytest.mark.parametrize("subcommand", ["shutdown", "reboot"])
+@pytest.mark.parametrize("state", ["request_start", "request_start_balance"])
+def test_a_request_stays_valid_while_ha_takes_the_guest_back(subcommand, state):
+    line = f"guest {subcommand} 100 --force"
+    assert stale_reason(ask(line, in_ha("vm:100", "ignored")).plan, ask(line, HA, ha_state(state)).plan) is None
+
+
+@pytest.mark.parametrize("state", [PLAIN, HA])
+def test_the_refusal_during_a_snapshot_has_a_way_out(state):
+    snapshotting = written(state, locks=((100, "snapshot"),))
+    text = ask("guest shutdown 100 --force", snapshotting).text
+    assert "qm stop 100 --skiplock 1" in text
+    assert ("--state ignored" in text) == (state is HA)
+    assert "skiplock" not in ask("guest shutdown 100", snapshotting).text
+
+
 def test_ha_keeps_a_forced_guest_off():
     day = PatchDay(IN_ERROR)
     day.run("guest shutdown 100 --force")

@@ -7,6 +7,7 @@ import pytest
 from bot.approvals.messages import InteractionType
 from bot.approvals.outcomes import describe_outcome
 from bot.approvals.request import Progress, State
+from bot.cluster.operations.reboot.boot import WAIT_NAME
 from bot.cluster.operations.reboot.guests import force
 from bot.core.action import NOT_YET, CommandResult, Severity
 from bot.demo.cluster.model import pmxcfs
@@ -174,6 +175,7 @@ def test_force_still_runs_if_the_guest_goes_down_during_the_handover(cluster, gu
     scenario.go_down(vmid)
     assert not scenario.site.is_serving(vmid)
     assert_state(scenario.run(scenario.forced), State.SUCCEEDED)
+    assert "forced off" not in scenario.reports[scenario.forced].headline.render("en")
 
 
 def test_a_reset_that_comes_too_late_says_how_to_start_the_guest():
@@ -183,25 +185,28 @@ def test_a_reset_that_comes_too_late_says_how_to_start_the_guest():
     reset = scenario.run(scenario.forced)
     assert_state(reset, State.SUPERSEDED)
     assert "guest start 200" in reset.why.render("en")
+    rechecked = scenario.bot.bot.runner.workflow.replan(reset.plan, reset.requirements).plan
+    assert [finding.code for finding in rechecked.findings if finding.blocks] == ["guest.reset-too-late"]
 
 
-@pytest.mark.parametrize("at", [4])
 @pytest.mark.parametrize(
     ("cluster", "line", "forced_line"),
     [
-        ("3", "update pve03", "guest shutdown 100 --force"),
-        (HA, "reboot pve03", "guest shutdown 202 --force"),
-        (HA, "reboot pve03,pve01", "guest reboot 202 --force"),
+        ("3", "update pve03", "guest reboot 200 --force"),
+        (HA, "reboot pve03,pve01", "guest shutdown 202 --force"),
     ],
 )
-def test_force_runs_during_the_update_of_another_node(cluster, line, forced_line, at):
+def test_force_runs_while_another_node_is_down_for_its_reboot(cluster, line, forced_line):
     scenario = Scenario(cluster)
     ended = []
 
     def force_guest(request, number):
-        if request.plan.action != "guest" and number == at and not ended:
+        if WAIT_NAME in request.plan.steps[number].argv and not ended:
+            node = request.plan.steps[number].on
+            scenario.site.power_off(node)
             ended.append(scenario.run(scenario.bot.approved(forced_line)))
             ended.append(request.id)
+            scenario.site.power_on(node)
 
     scenario.on_step = force_guest
     scenario.bot.run_to_end(scenario.bot.approved(line))

@@ -5,6 +5,8 @@ from threading import Event
 
 import pytest
 
+from bot.approvals._stop_reply import describe_stop
+from bot.approvals.decisions import STOPPING
 from bot.approvals.request import State
 from bot.cluster.operations.reboot.boot import guarded_reboot_steps, poweroff_steps
 from bot.core.action import NOT_YET
@@ -64,6 +66,13 @@ def test_stop_ends_the_only_step_once_its_ticket_cannot_start(runner_env, after_
     assert scenario.run() is State.INDETERMINATE
     assert earliest_s <= scenario.seconds <= latest_s
     assert runner_env.request().result is None  # it did not wait for the failure report
+
+
+def test_the_reply_to_stop_names_both_outcomes(runner_env):
+    Scenario(runner_env, WORK).crash(meanwhile=die)
+    reply = describe_stop(runner_env.request(), STOPPING).render("en")
+    assert "its result stands" in reply
+    assert "If pve01 is silent" in reply
 
 
 def test_a_takeover_does_not_wait_for_an_expired_ticket(runner_env):

@@ -17,6 +17,7 @@ from bot.cluster.backups.running import TASKS_KEY
 from bot.cluster.placement.messages import format_gib
 from bot.cluster.pve.guest_freeze import check_freeze
 from bot.core.action import Finding, Json, Report, Severity
+from bot.core.bmc import NODE_OFF
 from bot.core.i18n import Text, join_texts
 
 
@@ -111,6 +112,9 @@ def _explain(backup: NodeBackup, guest: Selected, task: _Task | None) -> Finding
         return checks.offer(Finding(Severity.BAD, _FAILED.format(**values, why=error)), see_tasks)
     if not task.has_ended:
         text, command = (_MAY_RUN, see_tasks) if guest.node == backup.node else (_NODE_LOST, "backups")
+        node_off = NODE_OFF.format(node=backup.node)
+        if task.output in {node_off.render("en"), node_off.render("fr")}:
+            text, command = _POWER_LOST.with_code(_NODE_LOST.code), "backups"
         return checks.offer(Finding(Severity.UNKNOWN, text.format(**values)), command)
     if not task.has_finished(guest):
         return checks.offer(Finding(Severity.BAD, _UNFINISHED.format(**values).with_code(_MISSING.code)), see_tasks)
@@ -135,6 +139,7 @@ _NODE_LOST = Text(
     "{node} stopped answering during the backup, and {guest} has left it. Do not rely on this backup",
     code="guest.backup-node-lost",
 )
+_POWER_LOST = Text("{node} lost power during the backup of {guest}. Do not rely on this backup")
 _GONE = Text("{n} of the guests no longer {n:exists|exist}", code="guest.backup-guest-gone")
 _NOT_STARTED = Text("The backup of {guest} was not started on {node}", code="guest.backup-not-started")
 _FAILED = Text("The backup of {guest} failed: {why}", code="guest.backup-failed")
