@@ -7,6 +7,7 @@ QemuServer/Agent.pm). It prints another line if it skips the freeze, and before 
 from __future__ import annotations
 
 import re
+from typing import Any
 
 from bot.actions.guest.snapshots.create import SCRIPT_NAME
 from bot.approvals.request import Progress, Request, State
@@ -26,7 +27,7 @@ def check_step(plan: Plan, number: int, output: str, elapsed_s: float) -> Findin
     if elapsed_s < _SLOW_S or step.argv[3:5] != (SCRIPT_NAME, "qm"):
         return None
     vmid = step.argv[5]
-    if not _plans_freeze(plan, vmid) or not all(map(_BEFORE_FREEZE_ENDS.match, output.splitlines())):
+    if not _plans_freeze(plan, number) or not all(map(_BEFORE_FREEZE_ENDS.match, output.splitlines())):
         return None
     return Finding(Severity.WARNING, _WAITS_FOR_AGENT.format(vmid=vmid), _CHECK_AGENT)
 
@@ -40,9 +41,11 @@ def check_run(request: Request, at_us: int) -> list[Finding]:
     return [finding] if finding else []
 
 
-def _plans_freeze(plan: Plan, vmid: str) -> bool:
-    # A stored finding has no subject, so only its text says which guest of a list it is about.
-    return any(note.code in _FREEZE_CODES and f"VM {vmid} " in note.text.render("en") for note in plan.findings)
+def _plans_freeze(plan: Plan, number: int) -> bool:
+    """A stored finding has no subject. In a list, a running VM without an agent logs that its freeze is skipped."""
+    guests: Any = plan.preconditions.get("guest_list", [plan.preconditions])
+    has_freeze = any(finding.code in _FREEZE_CODES for finding in plan.findings)
+    return has_freeze and guests[number]["guest_status"] != "stopped"
 
 
 _WAITS_FOR_AGENT = Text(

@@ -20,9 +20,10 @@ def test_only_output_without_progress_fits(site):
 
 
 def test_only_a_running_vm_with_an_agent_fits(site):
-    plan = site.plan("guest snapshot 100,103,200")
+    plan = site.plan("guest snapshot 103,200")
     assert [step.argv[5] for number, step in enumerate(plan.steps) if check_step(plan, number, "", 61)] == ["200"]
     assert not check_step(site.plan("guest snapshot 200 --ram"), 0, "", 61)
+    assert not check_step(site.plan("guest snapshot 100"), 0, "", 61)
     assert not check_step(cluster().plan("guest snapshot dns"), 0, "", 61)
 
 
