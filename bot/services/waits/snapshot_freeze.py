@@ -42,7 +42,7 @@ def check_run(request: Request, at_us: int) -> list[Finding]:
 
 
 def _plans_freeze(plan: Plan, number: int) -> bool:
-    """A stored finding has no subject. In a list, a running VM without an agent logs that its freeze is skipped."""
+    # A stored finding has no subject. In a list, a running VM without an agent logs that its freeze is skipped.
     guests: Any = plan.preconditions.get("guest_list", [plan.preconditions])
     has_freeze = any(finding.code in _FREEZE_CODES for finding in plan.findings)
     return has_freeze and guests[number]["guest_status"] != "stopped"
