@@ -8,6 +8,7 @@ from bot.approvals.request import State
 from bot.cluster.measures import NO_MEASURES
 from bot.core.i18n import UserError
 from bot.demo.cluster.handlers.replication import replication_jobs
+from bot.demo.cluster.model import pmxcfs
 from bot.services._measure_record import load_record
 from tests.drills.drill import play
 from tests.drills.test_newer_disks import PREFERS_OLD_NODE, RUN, blockers, write_files
@@ -358,3 +359,17 @@ def test_an_outdated_node_cannot_show_that_nothing_is_left():
     assert blockers(drill, "return pve02") == ["return.run-unknown"]
     with pytest.raises(UserError):  # None would end the reminders
         drill.deployment.bot.runner.workflow.reminder_report(drill.request.plan)
+
+
+def test_guest_that_the_outage_left_locked_leads_to_its_repair_instead_of_a_refused_return():
+    drill = play(SHARED)
+    drill.site.cluster.change(lambda state: pmxcfs.write(state, "pve01", locks=((200, "migrate"),)))
+    run(drill, "return pve02")
+    assert "return pve02" not in drill.fresh
+    drill.play("type status")
+    assert ("return pve02" in drill.fresh, "stale locks" in drill.shown) == (False, True)
+    assert blockers(drill, "return pve02") == ["return.none-can-return"]
+    assert "stale locks" in drill.shown
+    drill.play("wait 120")
+    drill.play("type diagnose")
+    assert "qm unlock 200" in drill.shown

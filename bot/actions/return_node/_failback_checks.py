@@ -10,7 +10,7 @@ from bot.actions.return_node._after_boot import describe_comparison
 from bot.actions.return_node.failback import Failback, awaits_return
 from bot.actions.return_node.plan import NONE_CAN_RETURN, NOT_LISTED
 from bot.cluster.changes.ha_overwrites import check_failback
-from bot.cluster.changes.return_offers import explain_stalled, explain_unkept
+from bot.cluster.changes.return_offers import CHECK_LOCKS, explain_stalled, explain_unkept
 from bot.cluster.ha.checks import advise_config_move
 from bot.cluster.operations.boot_check import check_boot
 from bot.cluster.operations.evacuate.checks import DOWNTIME
@@ -205,7 +205,9 @@ def _describe_obstacles(failback: Failback) -> Iterator[Finding]:
                 reasons.append(reason)
         if reasons:
             why = join_texts(reasons[:_MAX_REASONS], ". ")
-            yield Finding(Severity.WARNING, text.format(guests=format_ids([*vmids]), why=why))
+            is_locked = any(guest.conditions.lock for guest in failback.recovered if guest.id in vmids)
+            fix = CHECK_LOCKS if is_locked else None
+            yield Finding(Severity.WARNING, text.format(guests=format_ids([*vmids]), why=why), fix)
 
 
 def describe_missing_disks(guest: Guest, failback: Failback) -> Finding:

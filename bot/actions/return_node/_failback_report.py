@@ -8,7 +8,7 @@ from typing import Any
 
 from bot.actions.return_node._failback_checks import describe_missing_disks
 from bot.actions.return_node.failback import JOBS_KEY, MOVING_KEY, RUNNING_KEY, Failback
-from bot.cluster.changes.return_offers import explain_stalled, leads_to_return
+from bot.cluster.changes.return_offers import CHECK_LOCKS, explain_stalled, leads_to_return
 from bot.cluster.changes.way_back import offer_next_node
 from bot.cluster.ha.checks import check_service_errors
 from bot.cluster.operations.reboot.leftovers import Leftovers, format_ids
@@ -137,7 +137,9 @@ def describe_remaining(after: Failback) -> Iterator[Finding]:
         yield Finding(Severity.WARNING, text, command=command if after.resumed_jobs else "replication")
     away = {guest.id for guest in after.recovered}.difference(kept, _approved(after, MOVING_KEY))
     if away:
-        yield Finding(Severity.NOTE, _STILL_AWAY.format(guests=format_ids([*away])), command=command)
+        text = _STILL_AWAY.format(guests=format_ids([*away]))
+        are_locked = all(guest.conditions.lock for guest in after.recovered if guest.id in away)
+        yield Finding(Severity.NOTE, text, CHECK_LOCKS) if are_locked else Finding(Severity.NOTE, text, command=command)
 
 
 def _check_ha_errors(after: Failback, before: Failback) -> Iterator[Finding]:

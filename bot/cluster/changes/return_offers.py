@@ -119,3 +119,4 @@ _RESTORE_OR_DELETE = Text(
     "Restore each missing guest under its ID, or delete its job on a node, which keeps the disks: "
     "`pvesr delete {job} --force`"
 )
+CHECK_LOCKS = Text("A locked guest cannot move back. To find and clear stale locks: {suggestion}").suggest("diagnose")

@@ -90,7 +90,7 @@ class Facts(FactGroup):
         acme: The ACME settings of nodes with a custom certificate.
         dpkg: The package state of the nodes where `dpkg_status` is not settled.
         processes_again: A second read on the nodes concerned by `suspected_copies`.
-        guest_index: The guests' owners and locks at the time of that second read.
+        guest_index: The guests' owners and locks at the time of that second read, or while recovered guests are away.
         digests: A subclass that reads these gets each cluster-wide file from one member of each partition.
         bmc: What the BMCs of silent nodes report. Only `power_followups` requests it.
         balancer: Read only while HA is in use, and a node is missing or holds newer disks.
@@ -369,12 +369,13 @@ def quick_followups(facts: Facts) -> FollowupReads:
         probes=facts.read(DaemonProbe),
     )
     suspects = {name for (node, _), owner in facts.suspected_copies.items() for name in (node, owner)}
+    needs_locks = suspects or facts.views.measures.recovered
     may_fail_back = (facts.views.measures.newer_disks or facts.views.missing()) and facts.scheduler.config.by_sid
     return {
         "ceph_retry": facts.ceph_retry_query,
         "balancer": dict.fromkeys(facts.readers[:1] if may_fail_back else (), LoadBalancer.ARGV),
         "processes_again": {node: GuestProcesses.ARGV for node in facts.processes.by_node if node in suspects},
-        "guest_index": dict.fromkeys(facts.readers[:1] if suspects else (), GuestIndex.ARGV),
+        "guest_index": dict.fromkeys(facts.readers[:1] if needs_locks else (), GuestIndex.ARGV),
         "lrm": dict.fromkeys(sorted(facts.views.ring.keys() & facts.readers)[:1], Lrms.ARGV)
         if facts.lrm is NOT_QUERIED
         else {},

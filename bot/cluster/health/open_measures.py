@@ -6,6 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from bot.cluster.changes.return_offers import (
+    CHECK_LOCKS,
     OVERWRITES,
     explain_stalled,
     explain_unkept,
@@ -126,10 +127,18 @@ def _note_guests(facts: Facts, node: NodeName, *, has_warning: bool) -> Iterator
     if guests:
         text = _AWAY.format(node=node, guests=_name_guests(facts, guests))
         note = Finding(Severity.NOTE, text, subject=Subject((node,), tuple(guests)))
+        if _are_locked(facts, guests):
+            yield replace(note, fix=CHECK_LOCKS)
+            return
         is_offered = leads_to_return(node, views) and not explain_unkept(
             node, views, facts.scheduler, facts.replication.any
         )
         yield replace(note, fix=fix.format(node=node), command=command) if is_offered else note
+
+
+def _are_locked(facts: Facts, vmids: Sequence[int]) -> bool:
+    index = facts.guest_index.any
+    return index is not None and all(vmid in index.by_id and index.by_id[vmid].lock for vmid in vmids)
 
 
 def _guests_of(jobs: Sequence[str]) -> tuple[int, ...]:

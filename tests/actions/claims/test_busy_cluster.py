@@ -95,9 +95,9 @@ def test_recover_waits_for_the_source_if_the_target_died_after_the_config_moved(
 @pytest.mark.parametrize(
     ("lock", "status", "advice"),
     [
-        ("rollback", "stopped", "repeat the rollback"),
+        ("rollback", "stopped", "request the rollback"),
         ("snapshot", "running", "qm delsnapshot 131 NAME --force"),
-        ("migrate", "running", "no process"),
+        ("migrate", "running", "no other node runs"),
     ],
 )
 def test_guest_that_its_dead_node_left_locked_stays_stopped_with_advice(lock, status, advice):

@@ -71,14 +71,19 @@ def _is_recent(task: TaskEntry, history: TaskHistory) -> bool:
     return task.ended_s is None or history.asked_at_s - task.ended_s < _SETTLE_S
 
 
+def advise_unlock(kind: str, vmid: int, node: str, lock: str, snapshot: str = "") -> Text:
+    """Return the repair for a lock that no task holds. `snapshot` is the unfinished one, if its name is known."""
+    is_of_snapshot = snapshot and lock.startswith("snapshot")
+    advice = _DELETE_SNAPSHOT if is_of_snapshot else _FIXES.get(lock, _CLEAR)
+    return advice.format(vmid=str(vmid), node=node, tool="pct" if kind == "lxc" else "qm", snapshot=snapshot)
+
+
 def _stale_lock(guest: GuestEntry, snapshot: str) -> Finding:
-    tool = "pct" if guest.kind == "lxc" else "qm"
-    values = {"vmid": str(guest.id), "node": guest.node, "lock": guest.lock, "tool": tool, "snapshot": snapshot}
-    is_of_snapshot = snapshot and guest.lock.startswith("snapshot")
+    values = {"vmid": str(guest.id), "node": guest.node, "lock": guest.lock}
     return Finding(
         Severity.WARNING,
         (_OLD if guest.lock in _WITHOUT_TASK else _STALE).format(**values, hours=_WITHOUT_TASK_S // 3600),
-        (_DELETE_SNAPSHOT if is_of_snapshot else _FIXES.get(guest.lock, _CLEAR)).format(**values),
+        advise_unlock(guest.kind, guest.id, guest.node, guest.lock, snapshot),
         subject=Subject((NodeName(guest.node),), (guest.id,)),
     )
 
@@ -171,7 +176,8 @@ _FIXES = {
     **dict.fromkeys(
         ("snapshot", "snapshot-delete"),
         Text(
-            "On {node}, run `{tool} unlock {vmid}`, then delete any snapshot that has a `snapstate` in the guest's file"
+            "On {node}, run `{tool} unlock {vmid}`, then delete any snapshot that has a `snapstate` in the guest's file. "
+            "If that fails, unlock it again and run `{tool} delsnapshot {vmid} NAME --force`"
         ),
     ),
     **dict.fromkeys(
