@@ -7,6 +7,7 @@ from dataclasses import replace
 from functools import partial
 
 from bot.cluster.operations.outage.scripts import TRY_TO_START
+from bot.demo.cluster._guest_locks import with_guest_lock
 from bot.demo.cluster.handlers import (
     acme,
     ceph,
@@ -76,7 +77,7 @@ def resolve_program(argv: tuple[str, ...], secret: str = "") -> Program:
         command = " ".join(argv[:length])
         if len(argv) >= length and command in SCRIPTS:
             return SCRIPTS[command](Invocation(argv[length:], secret))
-    return _resolve_script_or_tool(argv, secret)
+    return with_guest_lock(argv, _resolve_script_or_tool(argv, secret))
 
 
 def _resolve_script_or_tool(argv: tuple[str, ...], secret: str) -> Program:

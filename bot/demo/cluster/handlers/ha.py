@@ -214,7 +214,10 @@ def fence(state: ClusterState, clock: float) -> ClusterState:
             manager = state.pve_of(node).ha
             logged = ((clock, _RECOVERED.format(sid=sid, source=name, target=to)) for sid, to in moves.items())
             manager = replace(manager, recoveries=(*manager.recoveries, *logged))
-            state = pmxcfs.write(state, node, homes=tuple(sorted(homes.items())), ha=manager)
+            # pve-ha-manager 5.2.0, Manager.pm: fence_recovery_cleanup
+            recovered = {int(sid.partition(":")[2]) for sid in moves}
+            locks = tuple(lock for lock in state.pve_of(node).locks if lock[0] not in recovered)
+            state = pmxcfs.write(state, node, homes=tuple(sorted(homes.items())), ha=manager, locks=locks)
             for sid in moves:
                 state = start_service(state, node, sid, clock)
     return state
