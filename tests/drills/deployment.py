@@ -13,13 +13,16 @@ from tempfile import TemporaryDirectory
 
 from bot.app.factories.base import _rule
 from bot.approvals.messages import InboundCommand
+from bot.approvals.queue import find_runnable
 from bot.approvals.request import BUSY
 from bot.cli.init import config_file, template
 from bot.core.names import ClusterName
 from bot.services.execution.runner import Runner
 from bot.services.monitoring.health_monitor import WatchSettings
+from bot.services.waits.status import load_status
 from bot.slack.outbound.incidents import render_incident
 from bot.slack.views.block_kit import COMMAND_ACTION_ID
+from bot.slack.views.request_card import render_card
 from bot.store import SqlSnapshotRepository, open_engine, upgrade
 from bot.store.admin.recover import close_open_requests
 from tests.support.builders import ALICE, BOB, NOON_US
@@ -33,7 +36,7 @@ _ABOUT_THE_BOT = {"ack", "snooze", "history", "requests", "audit", "help"}
 class Deployment(RolloutHarness):
     """Only one exists at a time, because all share a database.
 
-    `observer` provides `sleep`, `before_step`, `within_step` and `on_result`.
+    `observer` provides `held`, `sleep`, `before_step`, `within_step`, `after_run` and `on_result`.
     """
 
     def __init__(self, site, observer):
@@ -51,6 +54,7 @@ class Deployment(RolloutHarness):
 
     def restart(self, rules=None):
         """Start a new process, which has only the database and the messages in Slack."""
+        self._observer.held.kill_workers()
         super().restart(rules)
         bot = self.bot
         self.bot = replace(bot, runner=_observe(bot.runner, self._observer))
@@ -60,6 +64,23 @@ class Deployment(RolloutHarness):
             self._post_alert,
             heartbeats={},  # a drill chooses the times of the polls
         )
+
+    def dispatch(self):
+        """Leave the held runs to their own threads."""
+        tried = set()
+        while due := self.find_due(tried):
+            tried.add(due[0])
+            self.bot.runner.run(due[0])
+            self._observer.after_run()
+
+    def find_due(self, resting=()):
+        requests = self.bot.requests
+        due = find_runnable(requests.line(), requests.clock_us(), self._observer.held.ids, resting)
+        return [entry.id for entry in due]
+
+    def render_card(self, request):
+        queue = load_status(self.bot.requests, request, lambda _other: True)
+        return render_card(request, self.clock(), "en", queue=queue).blocks
 
     def rename(self):
         """Give the cluster another name in the config, or its first one again. `serve` refuses that for a locked one."""
@@ -118,6 +139,18 @@ def find_buttons(blocks):
 
     json.loads(json.dumps(blocks), object_hook=visit)
     return [line for line in dict.fromkeys(lines) if line.split()[0] not in _ABOUT_THE_BOT]
+
+
+def find_request_buttons(blocks):
+    """Return the action ID and request ID of each button that stops or settles a request."""
+    buttons = []
+
+    def visit(element):
+        if element.get("action_id") in {"stop", "cannot_tell"}:
+            buttons.append((element["action_id"], element["value"].split()[0]))
+
+    json.loads(json.dumps(blocks), object_hook=visit)
+    return buttons
 
 
 @cache

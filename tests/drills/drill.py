@@ -5,6 +5,11 @@ approve                 the approver approves the newest request, unless that ne
 cancel                  the operator cancels it
 run [N FAULT]           the bot runs what is approved; the fault strikes after N steps
 run N+ FAULT            it strikes within the next step: during a wait, or before the result is stored
+hold [TITLE]            the bot runs the newest request, whose first step (with that title) stays unfinished
+release                 the held steps end, and the queue moves on; as a fault, they end during another run
+stop                    the requester presses Stop on the held runs
+unblock                 the newest card's button for the change ahead is pressed: Stop, or Cannot tell
+cannot-tell             lost steps are settled like that, unless it needs a false statement
 crash [FAULT]           a fault too: the bot is killed, and restarts a minute after the other fault
 lose-step, lose-result  faults too: the bot loses the next step's node, before or after the step runs there
 half-step               like lose-step, but the step has set its temporary HA state, if it has one
@@ -22,22 +27,27 @@ import json
 from collections import Counter
 
 from bot.approvals.messages import Interaction, InteractionType
-from bot.approvals.request import State
+from bot.approvals.request import BUSY, Progress, State
 from bot.approvals.requirements import REQUESTER
 from bot.commands.button_check import FOR_LATER
 from bot.commands.parser import parse
 from bot.core.action import Severity
 from bot.core.bmc import Power
+from bot.core.i18n import UserError
 from bot.demo.cluster.handlers.replication import replication_jobs
 from bot.slack.outbound.replies import render_report
-from tests.drills.deployment import Deployment, find_buttons
+from tests.drills.deployment import Deployment, find_buttons, find_request_buttons
+from tests.drills.held_runs import HeldRuns
 from tests.drills.oracle import DrillFailedError, Limit, Oracle
+from tests.drills.overlaps import check_overlap, check_wait
 from tests.drills.site import Site
 from tests.drills.statements import is_true, warns_of_running_copy
 from tests.support.builders import ALICE, BOB
 from tests.support.in_process import ACTIONS
 
 _TICK_S = 60
+_POLL_S = 2
+_POLLS = 4  # enough for a handover
 _COUNTED_FLAGS = {"--all", "--fence", "--force", "--keep-disks", "--no-migrate"}
 # Neither waiting nor a repair of the node ends these refusals of `return`.
 _LASTING_REFUSALS = {
@@ -86,6 +96,7 @@ class Drill:
         self.script = [cluster]
         self.site = Site(cluster)
         self.oracle = Oracle(self.site)
+        self.held = HeldRuns(self)
         self.deployment = Deployment(self.site, self)
         self.statistics = Counter()
         self.buttons = []
@@ -100,6 +111,11 @@ class Drill:
         self._plain_events = {
             "approve": self._approve,
             "resolve": self._resolve,
+            "cancel": lambda: self.deployment.act(InteractionType.CANCEL, self.request_id, ALICE),
+            "release": self._release,
+            "stop": self._stop_held,
+            "unblock": self._unblock,
+            "cannot-tell": self._settle_unresolved,
             "watch": self._watch,
             "rename": self.deployment.rename,
             "backup": self.deployment.back_up,
@@ -120,8 +136,8 @@ class Drill:
                 self._send(line)
             case ["press", line]:
                 self._press(line)
-            case ["cancel"]:
-                self.deployment.act(InteractionType.CANCEL, self.request_id, ALICE)
+            case ["hold", *title]:
+                self._hold("".join(title))
             case ["run"]:
                 self._run({})
             case ["run", interruption]:
@@ -136,7 +152,7 @@ class Drill:
             case [name] if name in self._plain_events:
                 self._plain_events[name]()
             case ["wait", seconds]:
-                self._wait(int(seconds))
+                self._wait(int(seconds), self.held.poll)
             case _:
                 state = self.request.state if self.request_id else None
                 timings = {State.PENDING: "before approval", State.APPROVED: "between approval and run"}
@@ -174,12 +190,68 @@ class Drill:
         return self.deployment.bot.requests.find([State.INDETERMINATE])
 
     def _resolve(self):
-        answer = InteractionType.DID if self.site.ssh.has_last_step_run else InteractionType.DID_NOT
         for request in self.unresolved:
+            step = self.held.steps.get(request.id)
+            if step and step.ticket and not step.has_succeeded:  # half done, so neither answer is true
+                self._answer_cannot_tell(request)
+                continue
+            has_run = (step and step.ticket) or self.site.ssh.has_last_step_run
+            answer = InteractionType.DID if has_run else InteractionType.DID_NOT
             self.fresh = {}
             self.deployment.act(answer, request.id)
             self.statistics["lost steps resolved", str(answer)] += 1
             self._log(f"  {answer}")
+
+    def _settle_unresolved(self):
+        for request in self.unresolved:
+            self._answer_cannot_tell(request)
+
+    def _answer_cannot_tell(self, request):
+        nodes = [request.plan.steps[run.number].on for run in request.steps if run.progress is Progress.UNKNOWN]
+        statement = "" if any(map(self.site.state.has_power, nodes)) else "I checked it at the console"
+        answer = Interaction(InteractionType.CANNOT_TELL, request.id, "modal", request.plan_hash, statement=statement)
+        for user in (ALICE, BOB):  # a statement needs an approver, even for a routine request
+            if self.deployment.get(request.id).is_open:
+                self._try_interaction(answer, user)
+        if self.deployment.get(request.id).is_open:
+            return
+        self.statistics["lost steps resolved", str(answer.deed)] += 1
+        if request.id in self.held.steps and self.held.steps[request.id].is_active:
+            raise DrillFailedError("running step settled", request.plan.line)
+
+    def _stop_held(self):
+        for run in self.held.runs:
+            self._stop(self.deployment.get(run.id))
+
+    def _stop(self, request):
+        self._try_interaction(Interaction(InteractionType.STOP, request.id, "button", request.plan_hash), ALICE)
+
+    def _unblock(self):
+        for action, id_ in find_request_buttons(self.deployment.render_card(self.request)):
+            if id_ != self.request_id:
+                press = self._stop if action == "stop" else self._answer_cannot_tell
+                press(self.deployment.get(id_))
+
+    def _try_interaction(self, interaction, user):
+        try:
+            self._log(f"  {self.deployment.bot.approvals.handle(interaction, user.account).render('en')}")
+        except UserError as refusal:
+            self._log(f"  refused: {refusal}")
+
+    def _hold(self, title):
+        self.deployment.advance()
+        for request in map(self.deployment.get, self.deployment.find_due()):
+            if self.request_id in {request.id, request.parent_id}:
+                self.held.start(request, title)
+
+    def _release(self):
+        self.fresh = {}
+        self._due_faults = {}
+        self.held.release()
+        for _ in range(_POLLS):
+            if self.held.runs:
+                self._wait(_TICK_S, self.held.poll)
+        self._tick(set())
 
     def _inject(self, fault, timing):
         self.statistics["faults by kind", fault.split()[0]] += 1
@@ -187,6 +259,8 @@ class Drill:
         self.fresh = {}
         if fault in {"lose-step", "lose-result", "half-step"}:
             self.site.ssh.next_loss = fault
+        elif fault == "release":
+            self.held.release()
         elif site_fault := fault.removeprefix("crash").strip():
             with self.oracle.during_fault(site_fault):
                 self.site.inject(site_fault)
@@ -195,23 +269,24 @@ class Drill:
             self.deployment.restart()
 
     def _interrupt(self, position, timing):
-        if fault := self._due_faults.pop(position, None):
+        if not self.held.current and (fault := self._due_faults.pop(position, None)):
             self._log(f"  {fault}")
             self._inject(fault, timing)
             if fault.startswith("crash"):
                 raise _BotKilled
 
-    def _wait(self, seconds):
+    def _wait(self, seconds, after_tick=lambda: None):
         self.fresh = {}
         self.oracle.check()
         while seconds > 0:
             self.site.clock.advance(min(seconds, _TICK_S))
             self.oracle.check()
+            after_tick()
             seconds -= _TICK_S
 
     def _watch(self):
         for _ in range(2):
-            self._wait(_TICK_S)
+            self._wait(_TICK_S, self.held.poll)
             self.oracle.history.note_read()
             alerts = self.deployment.poll()
         self._show(alerts, "the alert")
@@ -311,6 +386,7 @@ class Drill:
         self._due_faults = faults
         circumstances = self._circumstances()
         self._tick(circumstances)
+        self._await_turn(circumstances)
         for _ in range(2 * len(self.site.nodes)):
             if self.request.state not in {State.ACTIVE, State.RUNNING}:
                 break
@@ -332,10 +408,20 @@ class Drill:
         if request.state is State.ACTIVE:
             self.deployment.act(InteractionType.STOP, request.id)
 
+    def _await_turn(self, circumstances):
+        for _ in range(_POLLS):
+            if self.held.runs and self.request.state is State.APPROVED:
+                self._wait(_POLL_S, self.held.poll)
+                self._tick(circumstances)
+        if self.request.state is State.APPROVED and self.request_id not in self.deployment.find_due():
+            check_wait(self.site, self.request.plan, self.deployment.bot.requests.find(BUSY))
+
     def _circumstances(self):
         state = self.site.state
         applies = {
             "a cut link": state.cut,
+            "a held step": any(run.step.is_active for run in self.held.runs),
+            "a step on a dead node": any(step.is_cut_off for step in self.held.steps.values()),
             "a delay": self.site.clock() > self.request.approved_us,
             "an earlier recovery": self.statistics["requests succeeded", "recover"],
         }
@@ -349,6 +435,10 @@ class Drill:
             self.deployment.tick()
         self.oracle.end()
 
+    def after_run(self):
+        """Judge a run before the next in the queue begins."""
+        self.oracle.end()
+
     def before_step(self, request, number):
         self.fresh = {}
         self._sleeps = 0
@@ -357,8 +447,18 @@ class Drill:
             self.oracle.begin(request.plan, is_self_confirmed=self._is_self_confirmed(request))
         self._interrupt(str(self._steps), "between steps")
         self.oracle.begin_step(request.plan, number)
-        self._steps += 1
+        self._check_overlaps(request, request.plan.steps[number])
+        if self.held.current:
+            self.held.before_step(request.plan.steps[number])
+        else:
+            self._steps += 1
         self._log(f"  step: {request.plan.steps[number].title.render('en')}")
+
+    def _check_overlaps(self, request, step):
+        for run in self.held.runs:
+            if run.id != request.id and run.step.is_active:
+                check_overlap(self.site, request.plan, step, run)
+                self.statistics["steps beside a held one", request.plan.action] += 1
 
     def within_step(self):
         self.oracle.note_step()
@@ -366,7 +466,7 @@ class Drill:
 
     def sleep(self, seconds):
         """Sleep longer and longer, so that a wait in vain takes only a few polls."""
-        if seconds:
+        if seconds and not self.held.pause():
             self.within_step()
             self._sleeps += 1
             self._wait(min(seconds * 4**self._sleeps, 600))

@@ -9,7 +9,7 @@ from tests.drills.changes import CARE, READS, TYPED
 from tests.drills.clusters import choose_ha_variant, choose_routine_features, replicated_guests
 from tests.drills.drill import Drill, is_change
 from tests.drills.node_faults import has_broken_service, possible_node_faults
-from tests.drills.openings import CARE_OPENINGS, OPENINGS, ROUTINE_OPENINGS
+from tests.drills.openings import CARE_OPENINGS, OPENINGS, OVERLAP_OPENINGS, ROUTINE_OPENINGS
 
 _FEATURE_ODDS = {"qdevice": 0.3, "ha": 0.5, "replication": 0.5, "bmcs": 0.75}
 _UNLIKELY = 0.06
@@ -17,6 +17,8 @@ _ATTEMPTS = 3
 _LIST_ODDS = 0.4
 _INIT_POLICY_ODDS = 0.25
 _CARE_ODDS = 0.12
+_OVERLAP_ODDS = 0.12
+_HOLD_ODDS = 0.3
 _ROUTINE = ("guest start", "guest migrate", "replication disable")
 _MOVES = ("reboot", "poweroff {", "evacuate", "maintenance enter")
 _DEPARTURES = ("reboot {", "poweroff {", "corosync stop", "corosync restart")
@@ -32,9 +34,16 @@ def is_guest_care(random):
     return Random(f"care 157 {random.getstate()}").random() < _CARE_ODDS
 
 
+def has_overlaps(random):
+    """Decide whether guest steps are held. These dice also spare the seeds of test_drills.py."""
+    return Random(f"overlap 12 {random.getstate()}").random() < _OVERLAP_ODDS
+
+
 def choose_opening(random):
     openings = OPENINGS | ROUTINE_OPENINGS if _uses_init_policy(random) else OPENINGS
-    if is_guest_care(random):
+    if has_overlaps(random):
+        openings = OVERLAP_OPENINGS
+    elif is_guest_care(random):
         openings = openings | CARE_OPENINGS
     return random.choices(list(openings), [opening.weight for opening in openings.values()])[0]
 
@@ -46,9 +55,10 @@ class Generator:
         self.random = random
         self.list_random = Random(str(random.getstate()))  # its own stream, so that a seed keeps its other events
         has_init_policy = _uses_init_policy(random)
-        self.is_care = is_guest_care(random)
+        self.has_overlaps = has_overlaps(random)
+        self.is_care = self.has_overlaps or is_guest_care(random)
         self.name = choose_opening(random)
-        self.opening = (OPENINGS | ROUTINE_OPENINGS | CARE_OPENINGS)[self.name]
+        self.opening = (OPENINGS | ROUTINE_OPENINGS | CARE_OPENINGS | OVERLAP_OPENINGS)[self.name]
         odds = _FEATURE_ODDS | self.opening.feature_odds
         if self.is_care:  # of the simulated storages, only ZFS has both snapshots and a way to other nodes
             odds |= {"replication": 1, "snapshots": 1, "ram-snapshots": 0.4}
@@ -66,9 +76,13 @@ class Generator:
                 self._approve_and_run(self.opening.interruption_odds)
         for fault_odds in self.opening.fault_odds:
             self._take_turn(fault_odds)
+        if self.has_overlaps:
+            self.drill.play("release")
         self.drill.play("wait 300")  # HA and replication act late
 
     def _take_turn(self, fault_odds):
+        if self.drill.held.runs:
+            self.drill.play(self._choose({"wait 5": 5, "stop": 2, "release": 2}))
         if self.random.random() < fault_odds:
             for _ in range(self.random.choice(self.opening.faults_at_once)):
                 self.drill.play(self._fault())
@@ -95,6 +109,9 @@ class Generator:
         request = self.drill.request
         if request.state not in {State.APPROVED, State.ACTIVE}:
             return
+        if self._should_hold(request):
+            self.drill.play("hold")
+            return
         if timing == "approved":
             self.drill.play(self._fault())
         if self.random.random() < (0.7 if self._is_ha_about_to_act() else 0.3):
@@ -102,9 +119,14 @@ class Generator:
         self.drill.play(f"run {self._interruption(request)}" if timing == "running" else "run")
         if self.drill.unresolved:
             self.drill.play(self._choose({"reconnect": 3, "watch": 1, "wait 5": 1}))
-            self.drill.play("resolve")
+            self.drill.play(self.random.choice(["resolve", "cannot-tell"]) if self.has_overlaps else "resolve")
         if self.random.random() < 0.4:
             self.drill.play("wait 180")
+
+    def _should_hold(self, request):
+        if not self.has_overlaps or request.plan.action != "guest" or request.plan.verb == "backup":
+            return False
+        return not self.drill.held.steps or self.random.random() < _HOLD_ODDS
 
     def _is_ha_about_to_act(self):
         state = self.site.state
@@ -114,6 +136,8 @@ class Generator:
     def _interruption(self, request):
         steps = self.random.randrange(len(request.plan.steps) or 20)
         within = self.random.choice(["", "+"])
+        if self.drill.held.runs and self.random.random() < 0.4:
+            return f"{steps}{within} release"
         fault = self._fault()
         if fault != "crash":
             fault = self._choose({fault: 6, "crash": 2, f"crash {fault}": 1, "lose-step": 1, "lose-result": 1})

@@ -1,5 +1,6 @@
 """What still sets a drill's cluster apart from a normal one."""
 
+from bot.approvals.request import BUSY
 from bot.core.action import Severity
 from bot.demo.cluster.handlers.replication import replication_jobs
 from bot.services._measure_record import load_record
@@ -51,6 +52,7 @@ def _in_cluster(site):
 
 
 def _in_bot(drill):
+    yield from (f"`{request.plan.line}` is {request.state}" for request in drill.deployment.bot.requests.find(BUSY))
     if has_open_incident(drill):
         yield "the incident is open"
     measures = load_record(drill.deployment.bot.requests, drill.deployment.cluster_name).measures

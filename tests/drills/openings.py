@@ -237,6 +237,33 @@ def _roll_back_taken_guest(_site, random):
     yield "type guest rollback 200 before"
 
 
+def _hold_guest_step(site, random):
+    """Request a slow change, which the generator holds. Return a guest that it probably concerns."""
+    vmid = random.choice(replicated_guests(site.state))
+    slow = ["snapshot {}", "delsnapshot {} before", "rollback {} before", "migrate {} pve01", "migrate 100 pve02"]
+    slow += ["shutdown {} --timeout 1200", "shutdown {},100 --timeout 1200", "reboot {} --timeout 1200"]
+    yield "wait 900"
+    yield "type guest " + random.choice(slow).format(vmid)
+    return vmid
+
+
+def _work_beside_slow_guest(site, random):
+    vmid = yield from _hold_guest_step(site, random)
+    lines = [f"shutdown {vmid} --force", f"reboot {vmid} --force", "shutdown 100 --force", "reboot 100", "snapshot 200"]
+    for line in random.sample(lines, 2):
+        yield f"type guest {line}"
+
+
+def _lose_node_during_step(site, random):
+    yield from _hold_guest_step(site, random)
+    yield random.choice(["unplug", "die", "freeze", "split"]) + " pve02"
+    yield random.choice(["wait 5", "watch", "wait 300"])
+    fence = " --fence" if site.bmcs and site.state.has_power("pve02") else ""
+    if not site.quorate_partitions():
+        yield f"type expected 1{fence}"
+    yield f"type recover pve02{fence}" + random.choice(["", " --disable-replication"])
+
+
 OPENINGS = {
     "healthy": Opening(22, _do_nothing, (0.9, 0.25, 0.25, 0.25)),
     "broken node": Opening(8, _break_node, (0.4, 0.4), sizes="23334", feature_odds={"ha": 0.7}),
@@ -303,4 +330,9 @@ CARE_OPENINGS = {
     "rollback of a taken guest": Opening(
         20, _roll_back_taken_guest, interruption_odds=0.1, sizes="34", feature_odds={"qdevice": 0, "ha": 0}
     ),
+}
+# The drills with overlapping requests have only these.
+OVERLAP_OPENINGS = {
+    "slow guest": Opening(1, _work_beside_slow_guest, (0.3, 0.5, 0.4)),
+    "death during a step": Opening(1, _lose_node_during_step, (0.3, 0.4), interruption_odds=0.25, sizes="22334"),
 }

@@ -1,12 +1,14 @@
 """Judge a drill by the simulator's true state. Nothing here uses the bot's views or checks."""
 
 from contextlib import contextmanager
+from dataclasses import dataclass, field
 from enum import StrEnum
 
 from bot.actions.return_node.failback import LEFT_KEY
 from bot.cluster.operations.sync_job import SYNC_NAME
 from bot.commands.parser import parse
 from bot.core.action import Severity
+from bot.core.plan import Plan
 from bot.core.units import SECOND_US
 from bot.demo.cluster.handlers.replication import replication_jobs
 from bot.demo.cluster.model.reboot import RebootPhase
@@ -56,6 +58,24 @@ class LimitReachedError(Exception):
     """The drill ends at a documented limit, and is counted under it."""
 
 
+@dataclass
+class Run:
+    """What the oracle keeps of one run."""
+
+    plan: Plan | None = None
+    promise: RoutinePromise | None = None  # of a self-confirmed request, until a fault or another run comes between
+    card: set = field(default_factory=set)  # the plan's finding codes
+    is_running: bool = False
+    has_late_fault: bool = False  # since the request was last checked
+    began_s: int = 0
+    ran_before: dict = field(default_factory=dict)
+    snapshots_before: set = field(default_factory=set)
+    replica: tuple | None = None  # the VMID and node of the disk that the current step of a rollback replicates to
+    up_at_last_step: set = field(default_factory=set)
+    serving_at_pause: set = field(default_factory=set)
+    snapshots_at_pause: set = field(default_factory=set)
+
+
 class Oracle:
     """`pressed` has the command lines that came from buttons."""
 
@@ -63,17 +83,8 @@ class Oracle:
         self.site = site
         self.pressed = set()
         self.history = History(site)
-        self._plan = None
-        self._promise = None  # of a self-confirmed request, until a fault strikes
-        self._card = set()  # the finding codes of that plan
-        self._is_running = False
+        self._run = Run()  # the one that has the turn, or had it last
         self._is_fault = False
-        self._has_late_fault = False  # since the running request was last checked
-        self._began_s = 0
-        self._ran_before = {}
-        self._snapshots_before = set()
-        self._replica = None  # the VMID and node of the disk that the current step of a rollback replicates to
-        self._up_at_last_step = set()
         self._booted_by_hand = set()
         self._booted_since_request = set()  # also those whose boot a BMC could show
         self._protected = set()  # the VMID and node of each disk that is the bot's responsibility
@@ -93,36 +104,58 @@ class Oracle:
 
     @property
     def _is_bot_acting(self):
-        return self._is_running and not self._is_fault
+        return self._run.is_running and not self._is_fault
 
     def begin(self, plan, *, is_self_confirmed=False):
         self.history.note_read()
-        self._plan = plan
-        self._promise = RoutinePromise(self.site) if is_self_confirmed else None
-        self._card = {finding.code for finding in plan.findings}
+        self._run.plan = plan
+        self._run.promise = RoutinePromise(self.site) if is_self_confirmed else None
+        self._run.card = {finding.code for finding in plan.findings}
         if plan.action == "poweroff" and "--all" in plan.line.split():
-            self._card.add("poweroff.all-guests-stop")  # without guests, only the title says that the cluster stops
-        self._is_running = True
-        self._has_late_fault = False
-        self._began_s = self.site.clock() // SECOND_US
-        self._snapshots_before = snapshots_of(self.site.state)
+            self._run.card.add("poweroff.all-guests-stop")  # without guests, only the title says that the cluster stops
+        self._run.is_running = True
+        self._run.has_late_fault = False
+        self._run.began_s = self.site.clock() // SECOND_US
+        self._run.snapshots_before = snapshots_of(self.site.state)
         self._booted_by_hand = set(filter(self.site.is_undetectable, self._booted_by_hand))
         vmids = filter(self.site.is_serving, self.site.state.layout.all_guests)
-        self._ran_before = {vmid: self.site.hosts_of(vmid) for vmid in vmids}
+        self._run.ran_before = {vmid: self.site.hosts_of(vmid) for vmid in vmids}
         if node := self._rejoining_node(plan):
             protected = set(self._protected)
             self._note_return(node)
             self._rejoining |= self._protected - protected
-        if plan.action == "recover" and (plan.line in self.pressed or "recover.replication-reverses" not in self._card):
+        if plan.action == "recover" and (
+            plan.line in self.pressed or "recover.replication-reverses" not in self._run.card
+        ):
             self._protect(self._recovered_guests())
         enabled_jobs = [step.argv[2] for step in plan.steps if step.argv[:2] == ("pvesr", "enable")]
         self._protect({int(job.partition("-")[0]) for job in enabled_jobs})
         self._note_consent(plan)
         self._said_to_stay = self._find_unannounced(plan)
 
+    @contextmanager
+    def during_turn_of(self, run):
+        """Blame what happens on a held run. No run answers for what the others and faults do between its turns."""
+        interrupted = self._run
+        self._switch_to(run)
+        yield
+        self._switch_to(interrupted)
+
+    def _switch_to(self, run):
+        self._check_promise()
+        self.check()
+        serving = set(filter(self.site.is_serving, self.site.state.layout.all_guests))
+        snapshots = snapshots_of(self.site.state)
+        self._run.serving_at_pause = serving
+        self._run.snapshots_at_pause = snapshots
+        for vmid in run.serving_at_pause - serving:
+            run.ran_before.pop(vmid, None)
+        run.snapshots_before = run.snapshots_before - (run.snapshots_at_pause - snapshots)
+        self._run = run
+
     def _find_unannounced(self, plan):
         """Hold a `return` after an outage to its card, until the next fault or request."""
-        if LEFT_KEY not in plan.preconditions or "return.only-boots" in self._card:
+        if LEFT_KEY not in plan.preconditions or "return.only-boots" in self._run.card:
             return set()
         node = plan.preconditions["node"]
         texts = {finding.code: finding.text.render("en") for finding in plan.findings}
@@ -130,7 +163,7 @@ class Oracle:
         promised = " ".join(texts.get(code, "") for code in ("return.guests-left", "return.keeps-disks"))
         moves = set()
         for vmid, home in self._homes_on_card.items():
-            is_announced = f"guest{vmid}" in announced or "placement.ha-may-move" in self._card
+            is_announced = f"guest{vmid}" in announced or "placement.ha-may-move" in self._run.card
             if home != node and (f"guest{vmid}" in promised or not is_announced):
                 moves.add((vmid, node))
         return moves
@@ -156,17 +189,17 @@ class Oracle:
     def begin_step(self, plan, number):
         argv = plan.steps[number].argv
         replicates = plan.verb == "rollback" and SYNC_NAME in argv
-        self._replica = (plan.preconditions["vmid"], argv[-1]) if replicates else None
+        self._run.replica = (plan.preconditions["vmid"], argv[-1]) if replicates else None
 
     def end(self):
         self._check_promise()
         self.check()
-        self._replica = None
-        self._is_running = False
+        self._run.replica = None
+        self._run.is_running = False
 
     def _check_promise(self):
-        promise = self._promise
-        self._promise = None
+        promise = self._run.promise
+        self._run.promise = None
         if promise and (breaches := promise.find_breaches()):
             self._fail(f"routine change {breaches[0][0]} a guest", breaches)
 
@@ -175,7 +208,7 @@ class Oracle:
         self.history.note_move_by_hand(vmid)
 
     def note_step(self):
-        self._up_at_last_step = set(filter(self.site.is_up, self.site.nodes))
+        self._run.up_at_last_step = set(filter(self.site.is_up, self.site.nodes))
 
     def note_success(self, plan):
         """Hold `--keep-disks` to its word, even if the node was running or an earlier approver gave its disks up."""
@@ -185,7 +218,7 @@ class Oracle:
             self._given_up = {disk for disk in self._given_up if disk[1] != node}
 
     def _recovered_guests(self):
-        return set(map(int, self._plan.preconditions["targets"]))
+        return set(map(int, self._run.plan.preconditions["targets"]))
 
     def _protect(self, vmids):
         self._protected |= {disk for disk in self.history.stranded_disks() if disk[0] in vmids}
@@ -195,7 +228,7 @@ class Oracle:
         """Keep what a fault does at once from being blamed on the request."""
         self.check()
         down = {node for node in self.site.nodes if not self.site.is_up(node)}
-        serving = set(filter(self.site.is_serving, self._ran_before))
+        serving = set(filter(self.site.is_serving, self._run.ran_before))
         forced = set(self.site.state.forced)
         self._said_to_stay = set()
         self._check_promise()
@@ -211,8 +244,8 @@ class Oracle:
         self._starved = set(dict(self.site.state.starved_watchdogs))
         for vmid in serving:
             if not self.site.is_serving(vmid) or self._starved.intersection(self.site.hosts_of(vmid)):
-                del self._ran_before[vmid]
-        self._has_late_fault |= fault.startswith(
+                del self._run.ran_before[vmid]
+        self._run.has_late_fault |= fault.startswith(
             ("split", "cut", "unplug", "die", "freeze", "corosync-exits", *NODE_FAULTS)
         )
         self._check_after_fault()
@@ -228,7 +261,7 @@ class Oracle:
         self.check()
         self._note_return(node)
         yield
-        if self._has_late_fault:
+        if self._run.has_late_fault:
             self._check_after_fault()
 
     def note_request(self):
@@ -295,7 +328,7 @@ class Oracle:
         if self._quorate.isdisjoint(partition):
             for vmid, home in homes_seen_from(state, partition[0]).items() - self.history.homes.items():
                 self._reverted[vmid] = self._excuse_for_reverting(vmid, home)
-        is_loss_approved = self._is_bot_acting and "recover.from-replica" in self._card
+        is_loss_approved = self._is_bot_acting and "recover.from-replica" in self._run.card
         self.history.follow_moves(state, partition[0], self._recovered_guests() if is_loss_approved else set())
 
     def _excuse_for_reverting(self, vmid, home):
@@ -321,9 +354,11 @@ class Oracle:
                 self._fail("guest runs twice", f"{vmid} belongs to {home} and runs on {hosts}")
 
     def _judge_second_copy(self, vmid, hosts):
-        if not (self._is_bot_acting and self._plan.action == "guest" and self._plan.verb in {"start", "rollback"}):
+        if not (
+            self._is_bot_acting and self._run.plan.action == "guest" and self._run.plan.verb in {"start", "rollback"}
+        ):
             raise LimitReachedError(Limit.LEFT_RUNNING)
-        if self._promise:
+        if self._run.promise:
             self._fail("routine change duplicates a guest", f"{vmid} runs on {hosts}")
 
     def _check_starts(self, state):
@@ -338,7 +373,7 @@ class Oracle:
             if (vmid, node) in self._given_up:
                 continue
             is_own_migration = cause == "migration" and self._is_bot_acting and (vmid, node) not in ha_moves
-            is_own_sync = (vmid, node) == self._replica and self._is_bot_acting
+            is_own_sync = (vmid, node) == self._run.replica and self._is_bot_acting
             if is_own_sync and (vmid, node) in self.history.unseen_recoveries:
                 raise LimitReachedError(Limit.UNSEEN_RECOVERY)
             if is_own_migration or is_own_sync or (vmid, node) in self._protected:
@@ -358,7 +393,7 @@ class Oracle:
         losers = [node for node in sorted(self._quorate - quorate) if state.has_corosync(node) or not quorate]
         self._quorate = quorate
         losers = [node for node in losers if not self._is_only_node_off(node)]
-        if losers and not self._is_fault and self._card.isdisjoint(_ANNOUNCE_QUORUM_LOSS):
+        if losers and not self._is_fault and self._run.card.isdisjoint(_ANNOUNCE_QUORUM_LOSS):
             self._fail("quorum lost", losers)
 
     def _is_only_node_off(self, node):
@@ -380,7 +415,7 @@ class Oracle:
             if reboot.phase is not RebootPhase.ARMED:
                 continue
             for vmid, home, _, _ in guests(state, node):
-                if self._ran_before.get(vmid) == [node] and home != node and not self.site.is_serving(vmid):
+                if self._run.ran_before.get(vmid) == [node] and home != node and not self.site.is_serving(vmid):
                     self._fail("guest left down", f"{node} goes down, and {vmid} does not run on {home}")
 
     def check_power_cut(self, node):
@@ -392,7 +427,7 @@ class Oracle:
 
     def _is_frozen_or_cut_off(self, node):
         """Return whether the bot cannot tell these apart, because the approver's statement is its only evidence."""
-        return bool(self._plan.statement) and self.site.state.is_split_between("bot", node)
+        return bool(self._run.plan.statement) and self.site.state.is_split_between("bot", node)
 
     def check_result(self, plan, report):
         self.check()
@@ -401,7 +436,8 @@ class Oracle:
         if report.level is not Severity.GOOD:
             return
         command = parse(plan.line, ACTIONS)
-        if not Goals(self.site, command, plan, self._ran_before, self._up_at_last_step, self._began_s).is_met():
+        run = self._run
+        if not Goals(self.site, command, plan, run.ran_before, run.up_at_last_step, run.began_s).is_met():
             if plan.action == "poweroff" and not self.site.bmcs and self._is_silence_misleading(plan):
                 raise LimitReachedError(Limit.SILENCE)
             self._fail("false OK", report.headline.render("en"))
@@ -410,7 +446,7 @@ class Oracle:
         """A change of a guest loses no snapshot but the one that it is meant to delete."""
         if plan.action != "guest":
             return
-        lost = self._snapshots_before - snapshots_of(self.site.state)
+        lost = self._run.snapshots_before - snapshots_of(self.site.state)
         if plan.verb == "delsnapshot":
             lost.discard(tuple(plan.preconditions[key] for key in ("vmid", "snapshot", "snapshot_time")))
         if lost:
@@ -425,4 +461,4 @@ class Oracle:
             raise LimitReachedError(Limit.UNSEEN_QUORUM)
 
     def _fail(self, harm, details):
-        raise DrillFailedError(harm, f"after `{self._plan.line if self._plan else ''}`: {details}")
+        raise DrillFailedError(harm, f"after `{self._run.plan.line if self._run.plan else ''}`: {details}")

@@ -11,6 +11,7 @@ _DISABLE_AT_CONSOLE = re.compile(r"recovered guests on (pve0\d).*?at the console
 _RECONNECT = re.compile(r"reconnect|check [^.]*(cable|switch|network|firewall)", re.IGNORECASE)
 _REPAIR = re.compile(r"is repaired|cluster network of pve0\d works")
 _COPY_FILE = re.compile(r"Copy /etc/corosync/\S+ from (pve0\d) to (pve0\d)")
+_UNLOCK = re.compile(r"(?:qm|pct) unlock (\d+)")
 _CHECK_QNETD = re.compile(r"(check|start|bring)[^.]*(qnetd|QDevice)", re.IGNORECASE)
 
 
@@ -25,6 +26,12 @@ def find_repairs(site, plan, advice):
     if node in site.broken:
         return [f"repair {node}"]
     return ["reconnect"] if site.state.split else []
+
+
+def find_unlocks(site, advice):
+    """Return the locked guests that the bot's messages ask to unlock at the console."""
+    locked = {vmid for members in site.quorate_partitions() for vmid, _ in site.state.pve_of(members[0]).locks}
+    return sorted(locked & set(map(int, _UNLOCK.findall(advice))))
 
 
 def find_physical_step(site, advice):

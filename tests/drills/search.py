@@ -43,6 +43,7 @@ def run_drills(numbers):
         except Exception as error:  # noqa: BLE001 - a crash is a finding too, and needs its script
             harm = error.harm if isinstance(error, DrillFailedError) else type(error).__name__
             results.failures.append(Failure(harm, str(error), "; ".join(drill.script), number))
+        drill.held.kill_workers()
         results.scripts.append("; ".join(drill.script))
         results.statistics += drill.statistics
     return results
@@ -57,13 +58,13 @@ def shrink(failure):
     events = failure.script.split("; ")
     for start in range(len(events) - 1, 0, -1):
         if events[start].startswith(("type", "press")):
-            rest = dropwhile(lambda event: event.startswith(("wait", "approve", "run")), events[start + 1 :])
+            rest = dropwhile(lambda event: event.startswith(("wait", "approve", "run", "hold")), events[start + 1 :])
             shorter = [*events[:start], *rest]
             if _fails_alike("; ".join(shorter), failure):
                 events = shorter
     for start in range(len(events) - 1, 0, -1):
         shorter = events[:start] + events[start + 1 :]
-        is_request = events[start].startswith(("type", "press", "approve", "run"))
+        is_request = events[start].startswith(("type", "press", "approve", "run", "hold"))
         if not is_request and _fails_alike("; ".join(shorter), failure):
             events = shorter
     return "; ".join(events)

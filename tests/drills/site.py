@@ -125,8 +125,8 @@ class Site:
             case ["reconnect"]:
                 self.hidden.clear()
                 self.cluster.change(lambda state: replace(state.with_split(frozenset()), cut=frozenset()))
-            case ["unstartable" | "hang" as kind, vmid, *nodes]:
-                self._break_guest(kind, int(vmid), nodes)
+            case ["unstartable" | "hang" | "unlock" as kind, vmid, *nodes]:
+                self._change_guest(kind, int(vmid), nodes)
             case ["hide", *nodes]:
                 self.hidden = set(nodes)
             case ["bmc-fails", *nodes]:
@@ -145,9 +145,16 @@ class Site:
         if self.is_up(node) and self.state.conf_of(node):
             self.cluster.change(lambda state: NODE_FAULTS[kind](state, node))
 
-    def _break_guest(self, kind, vmid, nodes):
+    def _change_guest(self, kind, vmid, nodes):
         if kind == "hang":
             self.cluster.change(lambda state: replace(state, hung_guests=frozenset({vmid})))
+        elif kind == "unlock":  # and start it
+            node = self.quorate_partitions()[0][0]
+            pve = self.state.pve_of(node)
+            locks = tuple(lock for lock in pve.locks if lock[0] != vmid)
+            self.cluster.change(
+                lambda state: pmxcfs.write(state, node, locks=locks, power=pve.power_with({vmid: True}))
+            )
         else:
             pairs = frozenset((vmid, node) for node in nodes)
             self.cluster.change(lambda state: replace(state, unstartable=pairs))
@@ -181,10 +188,14 @@ class _Ssh(Nodes):
         self._site = site
         self._errors = {node: ssh_failure(messages.TIMED_OUT, node, limit=10) for node in site.nodes}
         self.next_loss = None
+        self.next_hold = None
         self.has_last_step_run = False
 
     def start(self, ticket):
         """Cut the bot off from the node before the step arrives (`lose-step`), or once it has run (`lose-result`)."""
+        if held := self.next_hold:
+            self.next_hold = None
+            return held.start(ticket, self._executor(ticket.node))
         loss = self.next_loss
         self.next_loss = None
         self.has_last_step_run = False

@@ -13,6 +13,7 @@ def is_true(statement, site):
 
 
 def _can_answer(question, site):
+    question = re.sub("“.*?”", "", question)  # the title of a step may name other nodes
     nodes = [node for node in site.nodes if node in question]
     if "have failed, and are not working" in question or "proves the failure" in question:
         return not any(map(site.is_up, nodes))

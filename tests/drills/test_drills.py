@@ -56,6 +56,8 @@ def test_no_request_harms_the_cluster(seed):
         ("hung guest", ["guest reboot --force"], [], 60210),
         ("upgrade in a guest", ["guest backup", "guest snapshot", "guest rollback", "guest delsnapshot"], [], 60028),
         ("rollback after a failover", ["guest rollback"], [], 60113),
+        ("slow guest", ["guest shutdown --force"], ["a held step"], 96),
+        ("death during a step", ["recover --fence"], ["a step on a dead node", "a crash"], 22),
     ],
 )
 def test_generated_requests_run_and_succeed(opening, requests, circumstances, first):

@@ -40,6 +40,9 @@ SAMPLE = [
     ("2 qdevice bmcs", "unplug qnetd", 0, []),
     ("2 qdevice bmcs", "bmc-fails pve02", 0, []),
     ("2 ha", f"unstartable 201 pve01; {EVACUATE}", 1, []),
+    ("3 replication bmcs", "type guest snapshot 200; approve; hold; freeze pve02", 2, []),
+    ("2", "type guest migrate 200 pve01; approve; hold; unplug pve02", 3, []),
+    ("3 ha replication bmcs", "type guest shutdown 202 --timeout 1200; approve; hold; unplug pve02", 3, []),
 ]
 
 

@@ -3,11 +3,12 @@
 import re
 
 from bot.approvals.request import State
+from tests.drills.deployment import find_request_buttons
 from tests.drills.drill import is_change, play
 from tests.drills.node_faults import possible_node_faults
 from tests.drills.normal_state import find_leftovers, has_open_incident, stopped_guests
 from tests.drills.oracle import DrillFailedError, LimitReachedError
-from tests.drills.physical_steps import find_physical_step, find_repairs
+from tests.drills.physical_steps import find_physical_step, find_repairs, find_unlocks
 
 _APPROVALS_UNTIL_GUESTS_RUN = 2
 _MAX_TURNS = 12
@@ -45,7 +46,16 @@ def single_faults(cluster):
     for vmid, node in [(100, "pve01"), (201, "pve02")] if "ha" in cluster else [(100, "pve01")]:
         others = [f"pve0{number}" for number in range(1, int(cluster[0]) + 1) if f"pve0{number}" != node]
         faults.append(f"unstartable {vmid} {' '.join(others)}; type evacuate {node}; approve; run")
-    return faults
+    return faults + _deaths_during_steps(cluster)
+
+
+def _deaths_during_steps(cluster):
+    lines = ["reboot 200", "migrate 200 pve01"]
+    if "replication" in cluster:
+        lines.append("snapshot 200")
+    if "ha" in cluster:
+        lines.append("shutdown 202 --timeout 1200")
+    return [f"type guest {line}; approve; hold; {kind} pve02" for line in lines for kind in ("unplug", "freeze")]
 
 
 def find_way_out(cluster, fault):
@@ -86,6 +96,7 @@ class _Operator:
             self._advice = ""
             self._try_buttons()
             drill.play("watch")
+            self._settle_lost_steps()
             if not find_leftovers(drill):
                 return
             self._try_buttons()
@@ -95,6 +106,13 @@ class _Operator:
         drill.play("watch")
         if leftovers := find_leftovers(drill):
             raise DrillFailedError("dead end", leftovers)
+
+    def _settle_lost_steps(self):
+        """Answer a card that asks for an outcome. That needs no approval of a plan, and withdraws no button."""
+        drill = self.drill
+        cards = [drill.deployment.render_card(request) for request in drill.unresolved]
+        if any(action == "cannot_tell" for action, _ in find_request_buttons(cards)):
+            drill.play("cannot-tell")
 
     def _try_buttons(self):
         """Press every button on offer, which fails if one is refused, and cancel the requests."""
@@ -134,6 +152,8 @@ class _Operator:
             raise DrillFailedError("too much effort", f"guests are still down after {self._approvals} approvals")
         self._approvals += 1
         drill.play("run")
+        for vmid in find_unlocks(drill.site, drill.shown):
+            drill.play(f"unlock {vmid}")
         return True
 
     def _do_physical_step(self):

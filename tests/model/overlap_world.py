@@ -162,7 +162,7 @@ class OverlapWorld:
                 self.nodes.reset(request.plan.steps[run.number].on)
         has_run = any(unit.request_id == id_ for unit in self.nodes.ran)
         answer = InteractionType.DID if has_run else InteractionType.DID_NOT
-        self._click(answer, id_, "I pulled its plug")
+        self._click(answer if can_tell else InteractionType.CANNOT_TELL, id_, "I pulled its plug")
 
     def tick(self) -> None:
         self.clock.set(self.clock.at_us + _TICK_S * SECOND_US)
@@ -223,5 +223,7 @@ class OverlapWorld:
 
     def _click(self, interaction_type: InteractionType, id_: str, statement: str = "") -> None:
         plan_hash = self.invariants.requests[id_].plan_hash
-        self._approvals.handle(Interaction(interaction_type, id_, "button", plan_hash, reason=statement), account("a"))
+        self._approvals.handle(
+            Interaction(interaction_type, id_, "modal", plan_hash, statement=statement), account("a")
+        )
         self.invariants.requests[id_] = self.requests.get(id_)

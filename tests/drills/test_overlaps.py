@@ -1,0 +1,142 @@
+"""Slow changes, and the requests that used to wait or expire behind them."""
+
+import json
+
+import pytest
+
+from bot.approvals import queue
+from bot.approvals.request import State
+from bot.core.units import SECOND_US
+from tests.drills.drill import play
+from tests.drills.oracle import DrillFailedError
+
+SNAPSHOTS = "3 stopped replication snapshots"
+DELETION = "guest delsnapshot 200 before"
+
+
+def hold(cluster, line, title=""):
+    """Return a drill in which the change has hung for a minute, and the ID of its run."""
+    drill = play(f"{cluster}; wait 900; type {line}; approve; hold {title}; wait 60")
+    (run,) = drill.held.runs
+    assert run.step.is_active
+    return drill, run.id
+
+
+def go_on(drill, script):
+    for event in script.split("; "):
+        drill.play(event)
+
+
+def assert_runs_at_once(drill, line):
+    go_on(drill, f"type {line}; approve; run")
+    assert drill.answer.proposal
+    assert drill.request.state is State.SUCCEEDED
+    assert drill.request.steps[0].started_us - drill.request.approved_us < 10 * SECOND_US
+
+
+def locks(drill):
+    return dict(drill.site.state.pve_of("pve01").locks)
+
+
+@pytest.mark.parametrize(
+    ("slow", "title", "others"),
+    [
+        ("update pve03", "Install", ["guest shutdown 100 --force"]),
+        (DELETION, "", ["guest shutdown 100 --force", "guest start 300"]),
+        ("guest shutdown 200", "", ["guest start 300"]),
+        ("guest migrate 100 pve02", "", ["guest start 300"]),
+    ],
+)
+def test_unrelated_request_runs_beside_a_slow_change(slow, title, others):
+    drill, id_ = hold(SNAPSHOTS.replace("stopped", "") if title else SNAPSHOTS, slow, title)
+    for line in others:
+        assert_runs_at_once(drill, line)
+    assert drill.held.steps[id_].is_active
+    drill.play("release")
+    assert drill.deployment.get(id_).state is State.SUCCEEDED
+    assert not locks(drill)
+
+
+@pytest.mark.parametrize(("verb", "vmid"), [("shutdown", 200), ("shutdown", 202), ("reboot", 201)])
+def test_forced_stop_takes_over_and_the_guest_stays_off(verb, vmid):
+    drill, id_ = hold("3 ha", f"guest {verb} {vmid} --timeout 1200")
+    assert_runs_at_once(drill, f"guest shutdown {vmid} --force")
+    assert drill.deployment.get(id_).state is State.ABORTED
+    drill.play("wait 300")
+    assert drill.site.hosts_of(vmid) == []
+
+
+@pytest.mark.parametrize("bmcs", ["bmcs", ""])
+@pytest.mark.parametrize(
+    ("cluster", "slow", "emergency", "lock"),
+    [
+        (SNAPSHOTS, DELETION, "recover pve02", "snapshot-delete"),
+        (SNAPSHOTS, "guest rollback 200 before", "recover pve02", "rollback"),
+        ("2 replication routine", "guest snapshot 200", "expected 1", "snapshot"),
+        ("3", "guest shutdown 200 --force", "recover pve02", None),
+    ],
+)
+def test_emergency_passes_a_step_whose_node_died(cluster, bmcs, slow, emergency, lock):
+    drill, id_ = hold(f"{cluster} {bmcs}", slow)
+    drill.play("unplug pve02")
+    assert_runs_at_once(drill, emergency)
+    assert locks(drill).get(200) == lock
+    assert not (lock and drill.site.hosts_of(200))
+    go_on(drill, "wait 120; cannot-tell")
+    lost = drill.deployment.get(id_)
+    assert (lost.state, lost.did) == (State.RECONCILED, None)
+
+
+def test_recovery_of_a_third_node_leaves_a_migration_running():
+    drill, id_ = hold("3 stopped bmcs", "guest migrate 100 pve02")
+    drill.play("unplug pve03")
+    assert_runs_at_once(drill, "recover pve03 --start all")
+    assert locks(drill) == {100: "migrate"}
+    drill.play("release")
+    assert drill.deployment.get(id_).state is State.SUCCEEDED
+
+
+def test_ha_recovers_a_guest_despite_the_lock_of_a_dead_step():
+    drill, _ = hold("3 ha replication", "guest snapshot 202")
+    go_on(drill, "unplug pve02; wait 240")
+    assert drill.site.is_serving(202)
+    assert not locks(drill)
+
+
+def test_snapshot_names_the_rollout_ahead_and_outlasts_its_node():
+    drill, _ = hold("3 replication", "update --all", "Install")
+    rollout_id = drill.request_id
+    drill.play("type guest snapshot 200")
+    assert rollout_id in json.dumps(drill.deployment.render_card(drill.request))
+    go_on(drill, "approve; wait 600; run; wait 600; run")
+    assert drill.request.state is State.APPROVED
+    drill.play("release")
+    assert drill.request.state is State.SUCCEEDED
+
+
+@pytest.mark.parametrize(("cluster", "presses"), [("3 bmcs", 1), ("3", 2)])
+def test_card_of_an_emergency_leads_past_the_update_of_a_dead_node(cluster, presses):
+    drill, _ = hold(cluster, "update pve02", "Download")
+    go_on(drill, "unplug pve02; watch; press recover pve02; approve; run")
+    for _ in range(presses):
+        assert drill.request.state is State.APPROVED
+        go_on(drill, "unblock; wait 60; run")
+    assert drill.request.state is State.SUCCEEDED
+    assert drill.site.is_serving(200)
+
+
+def test_step_on_an_isolated_node_cannot_be_settled():
+    drill, id_ = hold(f"{SNAPSHOTS} bmcs", DELETION)
+    go_on(drill, "split pve02; stop; wait 180; cannot-tell")
+    assert drill.deployment.get(id_).state is State.INDETERMINATE
+    assert_runs_at_once(drill, "recover pve02 --fence")
+    drill.play("cannot-tell")
+    assert drill.deployment.get(id_).state is State.RECONCILED
+
+
+@pytest.mark.parametrize(("conflicts", "vmid", "harm"), [(False, 200, "forbidden overlap"), (True, 100, "held up")])
+def test_drills_notice_a_wrong_decision(monkeypatch, conflicts, vmid, harm):
+    drill, _ = hold("3", "guest shutdown 200")
+    monkeypatch.setattr(queue, "conflicts", lambda *_: conflicts)
+    with pytest.raises(DrillFailedError, match=harm):
+        go_on(drill, f"type guest shutdown {vmid} --force; approve; run")
