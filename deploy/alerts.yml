@@ -27,7 +27,7 @@ groups:
         expr: pve_cluster_bot_requests{state="indeterminate"} > 0
         labels: { severity: critical }
         annotations:
-          summary: A run has an unknown outcome; its cluster is locked until it is resolved on the card
+          summary: A run has an unknown outcome; conflicting changes wait until it is resolved on the card
       - alert: PveClusterBotApprovedNotRun
         expr: min_over_time(pve_cluster_bot_requests{state="approved"}[1h]) > 0
         labels: { severity: warning }

@@ -189,7 +189,7 @@ class ApprovalService:
         requirements = self.rules.current_requirements(request.plan)
         current = _under_current_policy(request, look_up_user(request.requester), requirements, who)
         current = self._with_statement_approvers(current, trial, check)
-        glass = self.load_break_glass_policy()
+        glass = self._break_glass_policy(trial)
         at_us = self.requests.clock_us()
         try:
             decide(current, trial, who, at_us, glass, step_check=check)
@@ -246,9 +246,14 @@ class ApprovalService:
         )
 
     def _break_glass_policy(self, interaction: Interaction) -> BreakGlassPolicy:
-        if interaction.deed in _WITH_BREAK_GLASS:
-            return self.load_break_glass_policy()
-        return BreakGlassPolicy(self.glass_group)
+        if interaction.deed not in _WITH_BREAK_GLASS:
+            return BreakGlassPolicy(self.glass_group)
+        glass = self.load_break_glass_policy()
+        if interaction.deed is InteractionType.CANNOT_TELL and glass.unreviewed:
+            last_use = self.requests.get(glass.unreviewed)
+            if last_use and last_use.is_open:  # nobody can review it yet, and it may be waiting for this answer
+                return BreakGlassPolicy(self.glass_group)
+        return glass
 
     def _unknown_request(self, interaction: Interaction, account: Account) -> Text:
         """Record and return the refusal for an unknown request, with its ID truncated."""

@@ -68,7 +68,7 @@ class LostSteps:
             step = request.plan.steps[run.number]
             if not step.wait and not step.on_bmc:
                 by_node.setdefault(step.on, []).append(run)
-        checks = []
+        checks: list[StepCheck] = []
         for node, runs in by_node.items():
             check = self._check_steps(request, node, runs)
             # A hung node can show signs of life forever, and the power cut that ends the step waits behind this request.
@@ -81,7 +81,7 @@ class LostSteps:
         cluster = self.processor.clusters.get(ClusterName(request.cluster))
         if cluster is None or cluster.executor is None or node not in {*cluster.nodes.names, *cluster.beside}:
             return UNCHECKED
-        checks = []
+        checks: list[StepCheck] = []
         for run in runs:
             try:
                 status = cluster.executor.trace(build_ticket(request, run.number))

@@ -12,6 +12,7 @@ from bot.connectors.ssh import messages
 from bot.core.i18n import UserError
 from bot.core.step_ticket import StepStatus
 from bot.services.outages import find_outage
+from bot.store import verify_database
 from tests.drills.drill import play
 from tests.drills.test_doubt import BACK, in_effect, lose
 from tests.drills.test_open_measures import OUTDATED_SURVIVOR, RUN, go_on
@@ -159,6 +160,19 @@ def test_break_glass_replaces_the_second_person_but_not_the_statement():
     assert answer(drill, ALICE, reason="alone tonight") == NEEDS_STATEMENT
     assert answer(drill, ALICE, statement=STATEMENT, reason="alone tonight") is RESOLVED
     assert ["alone tonight" in alarm for alarm in alarms] == [True]
+
+
+def test_one_use_of_break_glass_is_enough_to_recover_alone():
+    drill = lost(NODE_RUN, "unplug pve02; type recover pve02", "3 bmcs")
+    bot = drill.deployment.bot
+    drill.deployment.bot = replace(bot, runner=replace(bot.runner, glass_group="ops"))
+    drill.deployment.act(InteractionType.BREAK_GLASS, drill.request_id, ALICE, "alone tonight")
+    assert answer(drill, ALICE, reason="alone tonight") is RESOLVED
+    assert go_on(drill, "run").request.state is State.SUCCEEDED
+    assert verify_database(drill.deployment.engine).problem is None
+
+    go_on(lose(drill, "daemon restart pvestatd --node pve03", "", "lose-step"), "freeze pve03")
+    assert answer(drill, ALICE, statement=STATEMENT, reason="not yet reviewed") == FORBIDDEN
 
 
 def test_both_sides_stay_outdated_after_a_quorum_that_may_have_been_forced():

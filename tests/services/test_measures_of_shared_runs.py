@@ -14,11 +14,13 @@ from bot.core.action import Finding, Severity, Step
 from bot.core.claims import Claims, ClaimType, GuestStep
 from bot.core.i18n import verbatim
 from bot.services._measure_record import load_record
+from bot.services.monitoring.incidents import expected_issues
+from bot.services.monitoring.open_runs import find_open_runs
 from bot.store.db.engine import write_tx
 from bot.store.db.tables import open_measures
 from bot.store.repositories.requests import SqlRequestRepository, insert_request
 from tests.drills.drill import play
-from tests.drills.test_doubt import in_effect, lose
+from tests.drills.test_doubt import in_effect, lose, status
 from tests.drills.test_open_measures import RUN, execute, go_on
 from tests.support.builders import make_plan, make_request
 
@@ -156,3 +158,18 @@ def test_rebuilt_record_has_an_old_unresolved_run(runs, monkeypatch):
     runs.force("new", 201)
     runs.requests.store_measures(replace(runs.load().stored, text="{"))
     assert runs.holders() == {200: "old", 201: "new"}
+
+
+def test_guest_run_explains_nothing_about_the_nodes():
+    drill = lose(play("3; unplug pve03"), "guest shutdown 200", "", "lose-step")
+    request = drill.request
+    assert request.plan.after.survives == 0
+    assert not expected_issues([request.plan])
+    assert not find_open_runs(drill.deployment.bot.requests, request.cluster)
+
+
+def test_record_does_not_follow_a_rename_during_a_guest_run():
+    drill = lose(play("3"), "guest shutdown 200", "", "lose-step")
+    drill.deployment.renamed_to = "renamed"
+    drill.deployment.restart()
+    assert "recovery.not-checked" in status(drill)

@@ -35,9 +35,10 @@ _SHUTDOWN_S = 180  # the LRM may outlive sshd, whose silence ends the run
 def find_open_runs(requests: RequestRepository, cluster: ClusterName) -> list[Request]:
     """Return the requests that lock the cluster, or none if they cannot be read."""
     try:
-        return [request for request in requests.find(BUSY, cluster=cluster) if request.holds_cluster]
+        unfinished = requests.find(BUSY, cluster=cluster)
     except (UserError, CorruptRequestError):  # the finding's own advice applies only "if that request has ended"
         return []
+    return [request for request in unfinished if request.holds_cluster and not request.is_shared]
 
 
 def find_power_offs(requests: RequestRepository, cluster: ClusterName) -> list[Request]:

@@ -49,6 +49,8 @@ def _count_osds_only_on(nodes: tuple[str, ...], issue: HealthIssue) -> int:
 
 
 def predicts_no_margin(plan: Plan) -> bool:
+    if plan.claims is not None and plan.claims.is_shared:  # it changes no votes, and must not hide a neighbor's failure
+        return False
     return plan.after is not None and plan.after.quorate and plan.after.survives == 0
 
 
