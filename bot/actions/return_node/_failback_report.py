@@ -138,7 +138,7 @@ def describe_remaining(after: Failback) -> Iterator[Finding]:
     away = {guest.id for guest in after.recovered}.difference(kept, _approved(after, MOVING_KEY))
     if away:
         text = _STILL_AWAY.format(guests=format_ids([*away]))
-        are_locked = all(guest.conditions.lock for guest in after.recovered if guest.id in away)
+        are_locked = all(guest.resource and guest.resource.lock for guest in after.recovered if guest.id in away)
         yield Finding(Severity.NOTE, text, CHECK_LOCKS) if are_locked else Finding(Severity.NOTE, text, command=command)
 
 
