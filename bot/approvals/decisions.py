@@ -55,12 +55,14 @@ class BreakGlassPolicy:
         unreviewed: The ID of an earlier break-glass request that blocks further use until it is reviewed.
         window_s: How long a first use covers further ones; 0 for not at all.
         first_use: The request that opened the window to which `unreviewed` belongs.
+        open_use: For the answer "cannot tell", the request `unreviewed` if it has not ended.
     """
 
     group: str = ""
     unreviewed: str = ""
     window_s: int = 0
     first_use: Request | None = None
+    open_use: Request | None = None
 
     def covers(self, request: Request, at_us: int) -> bool:
         """Return whether the request is by the same person, on the same cluster and within the window."""
@@ -71,8 +73,13 @@ class BreakGlassPolicy:
         return is_in_time and first.person == request.person and first.cluster == request.cluster
 
     def lets_resolve(self, request: Request, user: User, at_us: int) -> bool:
-        """Return whether the user may answer "cannot tell" alone, for anybody's request."""
-        is_available = self.unreviewed in {"", request.id} or self.covers(replace(request, person=user.person), at_us)
+        """Return whether the user may answer "cannot tell" alone, for anybody's request.
+
+        The answer must belong to a use of break-glass that awaits review. A review of its own would block the recovery.
+        """
+        use = self.open_use
+        has_open_use = use is not None and (use.person, use.cluster) == (user.person, request.cluster)
+        is_available = has_open_use or self.covers(replace(request, person=user.person), at_us)
         return is_available and self.group in user.groups
 
 

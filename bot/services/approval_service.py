@@ -252,7 +252,7 @@ class ApprovalService:
         if interaction.deed is InteractionType.CANNOT_TELL and glass.unreviewed:
             last_use = self.requests.get(glass.unreviewed)
             if last_use and last_use.is_open:  # nobody can review it yet, and it may be waiting for this answer
-                return BreakGlassPolicy(self.glass_group)
+                return replace(glass, open_use=last_use)
         return glass
 
     def _unknown_request(self, interaction: Interaction, account: Account) -> Text:

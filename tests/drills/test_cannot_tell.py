@@ -150,11 +150,16 @@ def test_tap_stops_counting_when_its_proof_is_gone():
 
 def test_break_glass_replaces_the_second_person_but_not_the_statement():
     drill = lost(NODE_RUN, "unplug pve02")
-    alarms = []
+    lost_id, alarms = drill.request_id, []
+    assert answer(drill, ALICE, statement=STATEMENT, reason="nobody would review this") == FORBIDDEN
+    recovery = go_on(drill, "type recover pve02").request
+    inputs = {"typed": recovery.plan.confirm, "statement": STATEMENT, "reason": "alone tonight"}
+    use = Interaction(InteractionType.BREAK_GLASS, recovery.id, "modal", recovery.plan_hash, **inputs)
+    drill.deployment.bot.approvals.handle(use, ALICE.account)
     bot = drill.deployment.bot
     approvals = replace(bot.approvals, alert=lambda _request, text: alarms.append(text.render("en")) or ())
     drill.deployment.bot = replace(bot, approvals=approvals)
-    click = Interaction(InteractionType.CANNOT_TELL, drill.request_id, "button")
+    click = Interaction(InteractionType.CANNOT_TELL, lost_id, "button")
     forms = [approvals.prepare_cannot_tell(click, who.account) for who in (ALICE, BOB)]
     assert [form.offers_break_glass for form in forms] == [True, False]
     assert answer(drill, ALICE, reason="alone tonight") == NEEDS_STATEMENT

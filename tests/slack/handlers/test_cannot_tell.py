@@ -7,6 +7,7 @@ from threading import Event
 
 import pytest
 
+from bot.approvals.decisions import BreakGlassPolicy
 from bot.approvals.lost_step import UNCHECKED, StepCheck
 from bot.approvals.request import State
 from bot.core.claims import Claims, ClaimType
@@ -45,6 +46,7 @@ async def test_one_tap_suffices_even_if_the_proof_is_slow(slack, monkeypatch):
 @pytest.mark.parametrize(("user", "inputs"), [("U0CAROL", {}), ("U0ALICE", {"reason": "alone"})])
 async def test_form_takes_the_statement(break_glass_slack, monkeypatch, user, inputs):
     slack = break_glass_slack
+    monkeypatch.setattr(BreakGlassPolicy, "covers", lambda *_: True)  # as within the window of an earlier use
     async with slack.open():
         await lose(slack, monkeypatch, lambda: UNCHECKED)
         await slack.clicks(user, "cannot_tell")
