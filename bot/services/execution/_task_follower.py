@@ -68,7 +68,8 @@ class TaskFollower:
             self.stopping_us.pop(request.id, None)
         if self._is_node_off(request, number, has_responded=exit_ is not None):
             note = NODE_OFF.format(node=request.plan.steps[number].on).render(self.step_monitor.language)
-            return self._update(request, number, RequestUpdate(step=replace(run, progress=Progress.FAILED, said=note)))
+            lost = replace(run, progress=Progress.FAILED, exit=NOT_YET, said=note)  # as for any wait whose node is off
+            return self._update(request, number, RequestUpdate(step=lost))
         if self._gives_up(request, number) or (exit_ is None and self._has_node_failed(request, number)):
             return self._update(request, number, RequestUpdate(step=replace(run, progress=Progress.FAILED)))
         if output != request.steps[number].said:

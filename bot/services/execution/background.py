@@ -8,7 +8,7 @@ from typing import Any
 from bot.approvals.repository import RequestRepository
 from bot.approvals.request import Progress, Request, State
 from bot.cluster.backups.running import TASKS_KEY, find_upid, follows_task
-from bot.core.action import Json
+from bot.core.action import NOT_YET, Json
 from bot.core.plan import Plan
 
 UNFINISHED = frozenset({Progress.TODO, Progress.STARTED})
@@ -43,5 +43,10 @@ def with_task_results(request: Request) -> Plan:
     tasks: dict[str, Json] = {}
     for number, upid in find_tasks(request).items():
         run = request.steps[number]
-        tasks[plan.steps[number].on] = {"upid": upid, "output": run.said, "has_ended": run.exit is not None}
+        tasks[plan.steps[number].on] = {
+            "upid": upid,
+            "output": run.said,
+            "has_ended": run.exit not in {None, NOT_YET},
+            "has_lost_power": run.exit == NOT_YET,
+        }
     return replace(plan, preconditions={**plan.preconditions, TASKS_KEY: tasks})

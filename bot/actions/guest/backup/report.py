@@ -17,7 +17,6 @@ from bot.cluster.backups.running import TASKS_KEY
 from bot.cluster.placement.messages import format_gib
 from bot.cluster.pve.guest_freeze import check_freeze
 from bot.core.action import Finding, Json, Report, Severity
-from bot.core.bmc import NODE_OFF
 from bot.core.i18n import Text, join_texts
 
 
@@ -28,6 +27,7 @@ class _Task:
     upid: str
     output: str
     has_ended: bool
+    has_lost_power: bool = False
 
     @property
     def started_s(self) -> int:
@@ -112,8 +112,7 @@ def _explain(backup: NodeBackup, guest: Selected, task: _Task | None) -> Finding
         return checks.offer(Finding(Severity.BAD, _FAILED.format(**values, why=error)), see_tasks)
     if not task.has_ended:
         text, command = (_MAY_RUN, see_tasks) if guest.node == backup.node else (_NODE_LOST, "backups")
-        node_off = NODE_OFF.format(node=backup.node)
-        if task.output in {node_off.render("en"), node_off.render("fr")}:
+        if task.has_lost_power:
             text, command = _POWER_LOST.with_code(_NODE_LOST.code), "backups"
         return checks.offer(Finding(Severity.UNKNOWN, text.format(**values)), command)
     if not task.has_finished(guest):
