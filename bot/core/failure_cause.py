@@ -13,6 +13,8 @@ _MAX_CHARS = 480
 
 _PREFIX = re.compile(r"^(?:\d{4}-\d\d-\d\d \d\d:\d\d:\d\d )?(?:INFO: )?")  # of migration and backup logs
 _LABEL = re.compile(r"^(?:TASK )?ERROR: ")
+# A task that cleans up after its error can print this last (pve-common 9.2.1, Tools.pm: lock_file_full).
+_LOCK_ACQUIRED = re.compile(r"^trying to acquire lock\.\.\.\s+OK$", re.MULTILINE)
 _USAGE = re.compile(r"(?i:usage): |(?:qm|pct|pve[a-z]+|ha-manager|vzdump|qmrestore)(?: [a-z-]+)* (?:\{?<\w|\[[A-Z<])")
 # Only forms that mark an error: a healthy migration also logs "failed", and apt installs libgpg-error0.
 _ERROR = re.compile(
@@ -74,9 +76,9 @@ def find_cause(output: str) -> str:
 
 
 def message_lines(output: str) -> list[str]:
-    """Return the lines without timestamps, empty lines and usage texts."""
+    """Return the lines without timestamps, empty lines, usage texts and successful waits for a lock."""
     lines, is_usage = [], False
-    for raw in filter(str.strip, output.splitlines()):
+    for raw in filter(str.strip, _LOCK_ACQUIRED.sub("", output).splitlines()):
         line = _PREFIX.sub("", raw.strip()).strip()
         is_usage = bool(_USAGE.match(line)) or (is_usage and raw[0].isspace())
         if line and not is_usage:

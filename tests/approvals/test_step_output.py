@@ -55,6 +55,14 @@ def test_the_first_error_survives_when_only_the_tail_is_stored():
     assert with_first_error_last(KERNEL_HOOK) == KERNEL_HOOK
 
 
+def test_last_message_skips_a_successful_wait_for_a_lock():
+    # `qm snapshot` of Proxmox VE 9.2, whose VM was stopped during the freeze.
+    output = (
+        "guest-fsfreeze-thaw problems - VM 99980 not running\n\nVM 99980 not running\ntrying to acquire lock...\n OK\n"
+    )
+    assert last_message(output) == "VM 99980 not running"
+
+
 def test_the_last_message_includes_the_line_before_a_scripts_trailer():
     assert last_message("a\nb\nSTOPPED with exit code 1 while c\n") == "b · STOPPED with exit code 1 while c"
 
