@@ -336,7 +336,7 @@ _WENT_DOWN = Text(
 _HUNG_SNAPSHOT = Text(
     "Check {suggestion}. If the snapshot hangs, end any stuck fsfreeze hook inside the VM. Do not stop the task: "
     "the VM could freeze later. As a last resort, which loses unsaved data, {stop}. "
-    "`{diagnose}` shows how to clear a lock that is left"
+    "The VM stays locked, and after a minute `{diagnose}` shows the repair"
 ).suggest("tasks")
 _STOP_BY_HAND = Text("run `qm stop {vmid} --skiplock 1` on {node}")
 _STOP_HA_BY_HAND = Text(

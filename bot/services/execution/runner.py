@@ -137,9 +137,8 @@ class Runner:
         check = self._child_check(request) if request.is_unstarted else None
         stale, before = self._check_facts(request, check) if request.is_unstarted else (None, None)
         if stale:
-            require_turn(
-                self.requests, request
-            )  # the recheck may have seen the passing locks of a run that overtook it
+            # The recheck may have seen the passing locks of a run that overtook it.
+            require_turn(self.requests, request)
             why = with_disk_warning(stale, self.requests, request)
             self._warn_of_disks(self._transition(request, _choose_end(stale)(request, why)))
             return True
