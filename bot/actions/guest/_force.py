@@ -66,7 +66,9 @@ def mention_force(refusals: Iterable[Finding], guest: Selected, subcommand: str)
 
 def offer_force(result: Report, guest: Selected, subcommand: str) -> Report:
     """Add the forced command to the report of a clean one that left the guest running."""
-    if guest.status != RUNNING or guest.entry.lock:
+    # On another node, the guest runs because it was recovered or migrated, and not because it hangs.
+    has_moved = guest.node != guest.facts.approved.get("guest_node", guest.node)
+    if guest.status != RUNNING or guest.entry.lock or has_moved:
         return result
     command = _command(guest, subcommand)
     fix = _OFFER.format(command=suggest(command))

@@ -114,6 +114,22 @@ def test_guest_that_its_dead_node_left_locked_stays_stopped_with_advice(lock, st
     assert all(words in fixes for words in (advice, "qm unlock 131", f"requests {run.request}"))
 
 
+@pytest.mark.parametrize("guests", ["131", "131,132"])
+def test_lost_shutdown_offers_no_force_for_its_recovered_guest(guests):
+    site = healthy_site()
+    shutdown = in_process.run(site, f"guest shutdown {guests}").plan
+
+    def offers():
+        report = in_process.build_processor(site).failure_report(shutdown, None, 0)
+        return [finding.command for finding in report.findings if "--force" in (finding.command or "")]
+
+    assert "guest shutdown 131 --force" in offers()
+    site.cluster.power(DEAD, "off")
+    site.execute(site.ask_bot(f"--guests 131 --start all --to {FIRST}").plan.steps)
+    assert site.places[131] == (FIRST, True)
+    assert not offers()
+
+
 @pytest.mark.parametrize(
     ("line", "number", "fits"),
     [
