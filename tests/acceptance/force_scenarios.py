@@ -1,18 +1,22 @@
 """Forced stops and resets. The VMs ignore their power button."""
 
-from tests.acceptance.guest_checks import expect_boots, expect_ha_state, without_ha_failure
+import time
+
+from tests.acceptance.guest_checks import expect_boots, expect_ha_state, read_tasks, without_ha_failure
 from tests.acceptance.scenario import Scenario
 from tests.acceptance.testbed import HA_CT, HA_VM, PLAIN_CT, PLAIN_VM, Stage, Testbed
 
 _VMS = (PLAIN_VM, HA_VM)
+_CTS = (PLAIN_CT, HA_CT)
 _SHUTDOWN_TIMEOUT_S = 1800  # so that Proxmox VE does not stop the VMs itself
+_HA_ROUNDS_S = 35  # time for three of HA's rounds, or for qmeventd, to start a guest again
 
 
 def _force_off(bed: Testbed) -> None:
     node = bed.nodes[2]
     with without_ha_failure(bed):
         bed.team.change(f"guest shutdown {PLAIN_VM},{HA_VM},{PLAIN_CT},{HA_CT} --force", "Unsaved data")
-        for vmid in (PLAIN_CT, HA_CT):
+        for vmid in _CTS:
             assert not bed.nodes_running(vmid), f"container {vmid} still runs"
         expect_ha_state(node, f"ct:{HA_CT}", "stopped")
         _expect_stopped_vms(bed)
@@ -31,6 +35,79 @@ def _force_reset(bed: Testbed) -> None:
         _reset_vms(bed)
         _begin_shutdowns(bed)
         _reset_vms(bed)
+
+
+def _overruled_shutdown(bed: Testbed) -> None:
+    with without_ha_failure(bed):
+        _force_off_during(bed, "shutdown")
+
+
+def _overruled_reboot(bed: Testbed) -> None:
+    node = bed.nodes[2]
+    with without_ha_failure(bed):
+        _force_off_during(bed, "reboot")
+        for vmid, subcommand in ((PLAIN_VM, "reboot"), (HA_VM, "reboot"), (HA_VM, "shutdown")):
+            _overrule(bed, vmid, subcommand, "reboot")
+            expect_boots(bed.vms[vmid], node, bed.vms[vmid].planned_boots + 1)
+        expect_ha_state(node, f"vm:{HA_VM}", "started")
+
+
+def _force_off_during(bed: Testbed, subcommand: str) -> None:
+    """Overrule the clean change of every guest, require that they stay off, and start them again."""
+    node = bed.nodes[2]
+    started = node.run("date +%s")
+    for vmid in _CTS:
+        node.run(f"kill -STOP $(lxc-info -Hp -n {vmid})")  # its init then ignores the shutdown
+    for vmid in (*_VMS, *_CTS):
+        _overrule(bed, vmid, subcommand, "shutdown")
+    time.sleep(_HA_ROUNDS_S)
+
+    _expect_stopped_vms(bed)
+    expect_ha_state(node, f"ct:{HA_CT}", "stopped")
+    for vmid in _CTS:
+        assert not bed.nodes_running(vmid), f"container {vmid} still runs"
+    for vmid in (*_VMS, *_CTS):
+        tasks = read_tasks(node, vmid, started)
+        assert not {"qmstart", "vzstart"}.intersection(tasks), f"guest {vmid} was started meanwhile: {tasks}"
+    codes = [finding["code"] for finding in bed.team.read_report("status")["findings"]]
+    assert "ha.service-not-restored" not in codes, "`status` takes a forced stop for an unrestored HA state"
+
+    node.run(f"ha-manager set ct:{HA_CT} --state started; pct start {PLAIN_CT}")
+    _start_vms(bed)
+    bed.wait_for_ha(node)
+
+
+def _overrule(bed: Testbed, vmid: int, clean: str, forced: str) -> None:
+    node = bed.nodes[2]
+    overruled = bed.team.begin_change(f"guest {clean} {vmid} --timeout {_SHUTDOWN_TIMEOUT_S}")
+    node.wait_for(_has_pending_shutdown(vmid))
+    bed.team.change(f"guest {forced} {vmid} --force", "Will stop", overruled.request_id)
+    text = overruled.becomes("aborted")
+    assert "stopped for" in text, f"the card does not say that it was overruled\n{text}"
+    node.run(f"! {_has_pending_shutdown(vmid)} || exit 1")
+
+
+def _force_during_reboot(bed: Testbed) -> None:
+    """A transient unit holds up the node's shutdown, until the forced stops are long over."""
+    other, _, node = bed.nodes
+    other.run("systemd-run -p RemainAfterExit=yes -p ExecStop='sleep 240' -p TimeoutStopSec=300 true")
+    other.planned_boots += 1
+    line = f"reboot {other} --minutes 15"
+    bed.team.wait_until_allowed(line)
+    reboot = bed.team.begin_change(line)
+    reboot.becomes("running")
+    with without_ha_failure(bed, [node]):
+        for vmid in _VMS:
+            bed.team.change(f"guest shutdown {vmid} --force")
+        _expect_stopped_vms(bed)
+    assert reboot.state == "running", f"the reboot ended before the forced stops\n{reboot.text}"
+
+    start = f"guest start {PLAIN_VM}"
+    queued = bed.team.begin_change(start, "Will wait behind", reboot.request_id)
+    bed.team.await_success(line, reboot)
+    bed.team.await_success(start, queued)
+    node.run(f"ha-manager set vm:{HA_VM} --state started")
+    _expect_started_vms(bed)
 
 
 def _reset_vms(bed: Testbed) -> None:
@@ -53,7 +130,7 @@ def _begin_shutdowns(bed: Testbed) -> None:
 
 
 def _has_pending_shutdown(vmid: int) -> str:
-    return f"pgrep -f '^task UPID:.*:qmshutdown:{vmid}:'"
+    return f"pgrep -f '^task UPID:.*:(qm|vz)(shutdown|reboot):{vmid}:'"
 
 
 def _expect_stopped_vms(bed: Testbed) -> None:
@@ -63,8 +140,12 @@ def _expect_stopped_vms(bed: Testbed) -> None:
 
 
 def _start_vms(bed: Testbed) -> None:
+    bed.nodes[2].run(f"ha-manager set vm:{HA_VM} --state started; qm start {PLAIN_VM}")
+    _expect_started_vms(bed)
+
+
+def _expect_started_vms(bed: Testbed) -> None:
     node = bed.nodes[2]
-    node.run(f"ha-manager set vm:{HA_VM} --state started; qm start {PLAIN_VM}")
     for vmid in _VMS:
         expect_boots(bed.vms[vmid], node, bed.vms[vmid].planned_boots + 1)
     expect_ha_state(node, f"vm:{HA_VM}", "started")
@@ -81,6 +162,24 @@ SCENARIOS = (
         _force_reset,
         Stage.MIXED,
         "`guest reboot --force` of VMs, in and outside HA, also with a shutdown pending",
+        needs=("vms",),
+    ),
+    Scenario(
+        _overruled_shutdown,
+        Stage.MIXED,
+        "A forced stop takes over from the bot's shutdown of VMs and containers, in and outside HA",
+        needs=("vms",),
+    ),
+    Scenario(
+        _overruled_reboot,
+        Stage.MIXED,
+        "A forced stop takes over from the bot's reboot, and a reset from its reboot or shutdown",
+        needs=("vms",),
+    ),
+    Scenario(
+        _force_during_reboot,
+        Stage.MIXED,
+        "Forced stops run during another node's reboot, and a start waits for it",
         needs=("vms",),
     ),
 )

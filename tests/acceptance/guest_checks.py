@@ -50,15 +50,14 @@ def expect_ha_state(node: Node, sid: str, state: str) -> None:
 
 
 @contextmanager
-def without_ha_failure(bed: Testbed) -> Iterator[None]:
+def without_ha_failure(bed: Testbed, among: list[Node] | None = None) -> Iterator[None]:
     """Require that no start by HA fails meanwhile, and that no resource is in `error`, however briefly.
 
     The LRM also logs an overruled shutdown as a failed stop. That matters only if it leads to `error`.
     """
-    started = {node: node.run("date +%s") for node in bed.nodes}
+    nodes = among or bed.nodes
+    started = {node: node.run("date +%s") for node in nodes}
     yield
-    journals = on_each(
-        bed.nodes, lambda node: node.run(f"journalctl --since @{started[node]} -t pve-ha-crm -t pve-ha-lrm")
-    )
+    journals = on_each(nodes, lambda node: node.run(f"journalctl --since @{started[node]} -t pve-ha-crm -t pve-ha-lrm"))
     failures = re.findall(r".*(?:to 'error'|error state|unable to start service).*", "\n".join(journals))
     assert not failures, f"HA has failed: {failures[0]}"

@@ -1,4 +1,4 @@
-"""Linux VMs on the suite's thin pool, whose files are read and written through the guest agent."""
+"""Linux VMs, whose files are read and written through the guest agent."""
 
 import json
 import shlex
@@ -10,6 +10,8 @@ from tests.acceptance.safety import GUEST_TAG
 
 _BOOT_TIMEOUT_S = 600
 _MARKER = "/root/acceptance-marker"
+_FREEZE_HOOK = "/etc/qemu/fsfreeze-hook"
+_HANG_FLAG = "/root/acceptance-hang"
 _DATA_DISK = "/dev/vda"  # without a file system
 _DATA_DISK_GIB = 4 / 1024
 
@@ -24,11 +26,15 @@ class LinuxVm:
     def __str__(self) -> str:
         return f"VM {self.vmid}"
 
-    def create(self, image: str) -> None:
+    def create(self, image: str, storage: str = thin_pool.STORAGE, disk_format: str = "raw") -> None:
         hardware = "--kvm 0 --cpu qemu64 --memory 512 --tablet 0 --serial0 socket --agent 1 --scsihw virtio-scsi-single"
-        disks = f"--scsi0 {thin_pool.STORAGE}:0,import-from={shlex.quote(image)} --boot order=scsi0"
-        disks += f" --virtio0 {thin_pool.STORAGE}:{_DATA_DISK_GIB} --ide2 none,media=cdrom"
+        hardware += " --serial1 socket"
+        disks = f"--scsi0 {storage}:0,import-from={shlex.quote(image)},format={disk_format} --boot order=scsi0"
+        disks += f" --virtio0 {storage}:{_DATA_DISK_GIB},format={disk_format} --ide2 none,media=cdrom"
         self.node.run(f"qm create {self.vmid} {hardware} {disks} --tags {GUEST_TAG}; qm start {self.vmid}")
+
+    def destroy(self) -> None:
+        self.node.run(f"qm stop {self.vmid}; qm destroy {self.vmid}")
 
     def wait_for_agent(self) -> None:
         self.node.wait_for(f"qm guest cmd {self.vmid} ping", _BOOT_TIMEOUT_S)
@@ -41,6 +47,17 @@ class LinuxVm:
         result = json.loads(self.node.run(f"qm guest exec {self.vmid} --timeout 120 -- sh -ec {shlex.quote(script)}"))
         assert result.get("exitcode") == 0, f"`{script}` failed in {self}: {result}"
         return result.get("out-data", "").strip()
+
+    def set_freeze_hook(self, command: str) -> None:
+        self.run(f"printf '#!/bin/sh\\n%s\\n' {shlex.quote(command)} >{_FREEZE_HOOK}; sync")
+
+    def hang_next_freeze(self) -> None:
+        """Make the hook wait for a line on the second serial port, because its agent then runs no other command."""
+        self.set_freeze_hook(f"test -e {_HANG_FLAG} || exit 0; rm {_HANG_FLAG}; sync; read -r _ </dev/ttyS1")
+        self.run(f": >{_HANG_FLAG}")
+
+    def release_freeze(self) -> None:
+        self.node.run(f"{{ echo; sleep 1; }} | socat - UNIX-CONNECT:/run/qemu-server/{self.vmid}.serial1")
 
     def write_markers(self, word: str, *, sync: bool = True) -> None:
         """Without `sync`, the file stays in the VM's cache until a freeze flushes it, or for about 30 s."""

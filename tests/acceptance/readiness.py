@@ -25,7 +25,7 @@ def require_ready(bed: Testbed, keys: Collection[str]) -> None:
     if "pebble" in keys:
         faults += _check_no_certificate(pebble.choose_node(bed.nodes))
     if "linux_image" in keys:
-        faults += _check_linux_vms(bed)
+        faults += _check_linux_vms(bed, keys)
     if "storage" in keys and not faults:
         try:
             faults += _check_storage(bed)
@@ -68,13 +68,13 @@ def _check_node(bed: Testbed, node: Node, keys: Collection[str]) -> Iterator[str
                 yield f"{key}: {program} is not installed on {node}"
 
 
-def _check_linux_vms(bed: Testbed) -> Iterator[str]:
+def _check_linux_vms(bed: Testbed, keys: Collection[str]) -> Iterator[str]:
     node = bed.nodes[2]
     image = bed.inventory.linux_image
-    if _succeeds(node, f"test -f {shlex.quote(image)}"):
-        yield from thin_pool.check_room(node, bed.inventory.volume_group, image)
-    else:
+    if not _succeeds(node, f"test -f {shlex.quote(image)}"):
         yield f"linux_image: {node} lacks {image}"
+    elif "volume_group" in keys:
+        yield from thin_pool.check_room(node, bed.inventory.volume_group, image)
 
 
 def _check_no_certificate(node: Node) -> Iterator[str]:

@@ -226,10 +226,30 @@ class Team:
     @contextmanager
     def running_change(self, line: str) -> Iterator[None]:
         """Request and approve a change. After the block, wait until it has succeeded."""
-        card = self._submit(line, lambda: self.ask(line))
-        self._approve(card)
+        card = self.begin_change(line)
         yield
-        self._await_success(line, card)
+        self.await_success(line, card)
+
+    def begin_change(self, line: str, *quotes: str) -> Card:
+        """Request and approve a change whose card shows `quotes`, without waiting for its run."""
+        card = self._submit(line, lambda: self.ask(line))
+        _expect_quotes(line, card, quotes)
+        self._approve(card)
+        return card
+
+    def stop_from(self, card: Card) -> None:
+        """Press the card's first Stop button, which on a waiting emergency stops the change ahead."""
+        self._progress("[Stop]")
+        card.click(_BOB, "stop")
+
+    def answer_cannot_tell(self, card: Card, statement: str = "") -> None:
+        """Press the card's button. Without a statement, that tap must be enough."""
+        self._progress("[Cannot tell]")
+        if statement:
+            errors = card.send(card.open_form(_BOB, "cannot_tell"), _BOB, statement=statement)["errors"]
+            assert not errors, f"the statement was rejected: {errors}"
+        else:
+            card.click(_BOB, "cannot_tell")
 
     def time_change_alone(self, line: str) -> float:
         """Confirm a routine change as soon as its card appears. Return the seconds from the command to its result."""
@@ -273,8 +293,7 @@ class Team:
 
     def attempt_change(self, line: str, state: str) -> Reply:
         """Request and approve a change that must end in `state`. Return its result, whatever the severity."""
-        card = self._submit(line, lambda: self.ask(line))
-        self._approve(card)
+        card = self.begin_change(line)
         _wait_for_end(card)
         assert card.state.startswith(state), f"`{line}` ended as {card.state}\n{card.text}"
         text = until(lambda: _result_of(card), lambda: f"`{line}` has no result", _REPLY_TIMEOUT_S)
@@ -291,24 +310,21 @@ class Team:
 
     def expect_abort(self, line: str, quote: str, within_s: float) -> None:
         """Request and approve a change that must end without having run."""
-        card = self._submit(line, lambda: self.ask(line))
-        self._approve(card)
+        card = self.begin_change(line)
         card.becomes("aborted", within_s)
         report = "\n".join([card.text, *card.thread])
         assert quote in report, f"the report of `{line}` lacks “{quote}”\n{report}"
 
     def expect_failure(self, line: str, quote: str) -> None:
         """Request and approve a change that must fail."""
-        card = self._submit(line, lambda: self.ask(line))
-        self._approve(card)
+        card = self.begin_change(line)
         _wait_for_end(card)
         assert card.state.startswith("failed"), f"`{line}` ended as {card.state}\n{card.text}"
         card.tells(quote)
 
     def stop_change_at(self, line: str, quote: str) -> None:
         """Request and approve a change, and stop it once its progress shows `quote`."""
-        card = self._submit(line, lambda: self.ask(line))
-        self._approve(card)
+        card = self.begin_change(line)
 
         def has_arrived():
             assert card.state.startswith(_OPEN_STATES), f"`{line}` ended before “{quote}”\n{card.text}"
@@ -432,13 +448,12 @@ class Team:
 
     def _complete(self, line: str, request: Callable[[], str], *quotes: str) -> str:
         card = self._submit(line, request)
-        for quote in quotes:
-            assert quote in card.text, f"the card of `{line}` lacks “{quote}”\n{card.text}"
+        _expect_quotes(line, card, quotes)
         shown = self._approve(card)
-        self._await_success(line, card)
+        self.await_success(line, card)
         return shown
 
-    def _await_success(self, line: str, card: Card) -> None:
+    def await_success(self, line: str, card: Card) -> None:
         _wait_for_end(card)
         assert card.state == "done", f"`{line}` ended as {card.state}\n{card.text}"
         self._check_result(line, card)
@@ -462,6 +477,11 @@ class Team:
             assert not errors, f"the approval was rejected: {errors}"
         until(lambda: card.state not in _PENDING_STATES or None, lambda: f"the approval did not count\n{card.text}")
         return shown
+
+
+def _expect_quotes(line: str, card: Card, quotes: Collection[str]) -> None:
+    for quote in quotes:
+        assert quote in card.text, f"the card of `{line}` lacks “{quote}”\n{card.text}"
 
 
 def _wait_for_end(card: Card) -> None:

@@ -23,7 +23,6 @@ _RESTORED_VM = 99982
 _CT = 99983
 _SID = f"vm:{HA_LINUX_VM}"
 _HA_START = f"ha set {_SID} --state started"
-_FREEZE_HOOK = "/etc/qemu/fsfreeze-hook"
 _WARNING = "⚠️"
 _PROBLEM = "⛔"
 
@@ -77,19 +76,15 @@ def _thin_container(bed: Testbed) -> None:
 def _failed_freeze(bed: Testbed) -> None:
     vm, _ = bed.linux_vms
     vm.write_markers("saved")
-    _set_freeze_hook(vm, 'test "$1" != freeze')
+    vm.set_freeze_hook('test "$1" != freeze')
     _expect_unfrozen_copies(bed, vm, "failed-hook", "unable to freeze guest fs")
-    _set_freeze_hook(vm, "true")
+    vm.set_freeze_hook("true")
 
     vm.run("(sleep 10; kill -STOP $PPID) >/dev/null 2>&1 &")  # the script's parent is the agent
     vm.node.wait_for(f"! qm guest cmd {vm.vmid} ping")
     _expect_unfrozen_copies(bed, vm, "hung-agent", "skipping guest filesystem freeze")
     bed.team.change(f"guest rollback {vm.vmid} hung-agent")
     vm.expect_markers("saved")
-
-
-def _set_freeze_hook(vm: LinuxVm, command: str) -> None:
-    vm.run(f"printf '#!/bin/sh\\n%s\\n' {shlex.quote(command)} >{_FREEZE_HOOK}; sync")
 
 
 def _expect_unfrozen_copies(bed: Testbed, vm: LinuxVm, snapshot: str, log_line: str) -> None:
