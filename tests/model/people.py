@@ -52,7 +52,7 @@ def user_steps(flow: ModelState, bugs: Bugs) -> Iterator[Successor]:
         yield Step("cancels", "r"), flow._replace(state=State.CANCELLED)
     if flow.state is State.APPROVED:
         yield Step("stops", "a"), flow._replace(state=State.DENIED)
-    if flow.state is State.RUNNING and flow.progress == "todo" and not flow.stopping:
+    if flow.state is State.RUNNING and not flow.stopping:
         yield Step("stops", "a"), flow._replace(stopping=True)
     yield from _reconcile_steps(flow)
 

@@ -57,6 +57,13 @@ NODES = {
 }
 
 
+class _RespondingMonitor(StepMonitor):
+    """The model's node always responds, so the check for silence after a Stop is not one of its operations."""
+
+    def stays_silent(self, _request: Request, _number: int) -> bool:
+        return False
+
+
 @dataclass
 class Replay:
     """One replay. `now_us` and `set_now` share the database's clock; `name` is the cluster and the request id."""
@@ -170,7 +177,7 @@ class Replay:
     def _work(self, owner: str, hand: SteppedWorker) -> None:
         requests = cast("RequestRepository", SteppedRepository(self.requests, hand))
         executor = cast("StepExecutor", SteppedNodes(self.node, hand))
-        step_monitor = StepMonitor({ClusterName(self.name): executor}, self.now_us, lambda _s: None, Secret)
+        step_monitor = _RespondingMonitor({ClusterName(self.name): executor}, self.now_us, lambda _s: None, Secret)
         runner = Runner(
             requests, self.workflow, self.people, lambda _request, _report: (), step_monitor, lambda _s: None, owner
         )

@@ -26,7 +26,7 @@ def replaying(clock: Clock, seed: int) -> Iterator[Replay]:
         replay.close()
 
 
-@pytest.mark.parametrize("walks", [75, pytest.param(150, marks=pytest.mark.exhaustive)])
+@pytest.mark.parametrize("walks", [120, pytest.param(240, marks=pytest.mark.exhaustive)])
 def test_implementation_conforms_to_model(clock: Clock, walks: int) -> None:
     seen: set[State] = set()
     done: set[str] = set()

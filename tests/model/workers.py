@@ -130,7 +130,8 @@ def _follow(flow: ModelState, number: int, worker: Worker, bugs: Bugs) -> ModelS
     if flow.node is TicketState.ACTIVE:
         return flow
     if flow.node is not TicketState.WHOLE:
-        return _set(flow, number, worker._replace(at=Phase.RECORD, found=TRACED[flow.node]))
+        traced = worker._replace(at=Phase.RECORD, found=TRACED[flow.node])
+        return _set(flow, number, traced if traced.found == "done" else _read_for_report(flow, traced))
     found = "unknown" if flow.rebooted else "refused"
     if "zombie" in bugs or ("reboot" in bugs and flow.rebooted):  # marks it without burning
         return _set(flow, number, worker._replace(at=Phase.RECORD, found="unknown"))
@@ -143,7 +144,14 @@ def _follow(flow: ModelState, number: int, worker: Worker, bugs: Bugs) -> ModelS
 def _burn(flow: ModelState, number: int, worker: Worker, _bugs: Bugs) -> ModelState:
     if flow.node is not TicketState.WHOLE:
         return _set(flow, number, worker._replace(at=Phase.FOLLOW, found=""))
-    return _set(flow._replace(node=TicketState.BURNT), number, worker._replace(at=Phase.RECORD))
+    burnt = worker._replace(at=Phase.RECORD)
+    after = _read_for_report(flow, burnt) if burnt.found == "unknown" else burnt
+    return _set(flow._replace(node=TicketState.BURNT), number, after)
+
+
+def _read_for_report(flow: ModelState, worker: Worker) -> Worker:
+    """A failure is recorded with a report. Its reads watch for a Stop, and so notice an earlier takeover."""
+    return worker if flow.fence == worker.fence else IDLE
 
 
 def _record(flow: ModelState, number: int, worker: Worker, bugs: Bugs) -> ModelState:
