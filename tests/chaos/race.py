@@ -8,6 +8,7 @@ from contextlib import ExitStack
 from multiprocessing.connection import Connection
 from multiprocessing.synchronize import Barrier
 
+from bot.approvals.repository import ClusterBusyError
 from bot.approvals.request import State
 from bot.core.i18n import UserError
 from bot.store import open_checked_engine
@@ -34,5 +35,5 @@ def compete(task: WorkerSpec, pipe: Connection, start: Barrier) -> None:
 def _try_run(run: object, id_: str) -> None:
     try:
         run(id_)  # type: ignore[operator]  # a function
-    except UserError:
-        return  # the database is too busy; it is tried again
+    except (UserError, ClusterBusyError):
+        return  # the database is too busy, or another request runs; it is tried again

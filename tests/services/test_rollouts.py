@@ -9,6 +9,7 @@ from sqlalchemy import select
 
 from bot.approvals import decisions
 from bot.approvals.messages import InteractionType as Deed
+from bot.approvals.queue import find_runnable
 from bot.approvals.repository import NewChild
 from bot.approvals.request import Progress, State
 from bot.approvals.requirements import ApproverQuota
@@ -437,7 +438,10 @@ def test_emergency_overtakes_a_child_that_was_approved_earlier(site):
     site.advance()
     site.clock.advance(1)
     other = emergency(site)
-    site.dispatch()
+    (child,) = site.children(id_)
+    assert not site.bot.runner.run(child.id)
+    assert [entry.id for entry in find_runnable(site.bot.requests.line(), site.bot.requests.clock_us())] == [other]
+    site.bot.runner.run(other)
     assert (site.get(other).state, states(site, id_)) == (State.SUCCEEDED, [State.APPROVED])
 
 

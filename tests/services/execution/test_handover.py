@@ -13,6 +13,7 @@ from bot.core.action import NOT_YET, CommandResult, Severity
 from bot.demo.cluster.model import pmxcfs
 from tests.connectors.ssh.sshd import until
 from tests.drills.deployment import Deployment
+from tests.drills.held_runs import HeldRuns
 from tests.drills.site import Site
 from tests.support.builders import ALICE
 from tests.support.runner_harness import die
@@ -29,6 +30,7 @@ class Scenario:
         self.site = Site(cluster)
         self.events = []
         self.reports = {}
+        self.held = HeldRuns(self)
         self.on_step = lambda _request, _number: None
         self.bot = Deployment(self.site, self)
         self.site.clock.advance(900)
@@ -58,6 +60,9 @@ class Scenario:
         self.on_step(request, number)
 
     def within_step(self):
+        pass
+
+    def after_run(self):
         pass
 
     def on_result(self, request, report):
