@@ -1,8 +1,10 @@
 """Verification keeps neither the checkpoints nor their external copies in memory."""
 
+import gc
 import tracemalloc
 
 import pytest
+from sqlalchemy import Engine, event
 
 from bot import store
 from bot.connectors.anchors import AnchorSequence, FileAnchor
@@ -25,22 +27,32 @@ def verify_with_file(url, folder):
     return result
 
 
+def collect_garbage(*_):
+    gc.collect()
+
+
 def peak_bytes(folder, days):
+    """Return the peak of live memory. Each batch starts without garbage, whose amount depends on earlier tests."""
     folder.mkdir()
     url = f"sqlite:///{folder}/bot.db"
     create_aged_database(url, folder, days, with_requests=False)
+    verify_with_file(url, folder)  # fills the caches
+    gc.collect()
+    gc.freeze()  # keeps each collection short, however much earlier tests have left
+    event.listen(Engine, "before_cursor_execute", collect_garbage)
     tracemalloc.start()
     try:
         assert verify_with_file(url, folder).problem is None
         return tracemalloc.get_traced_memory()[1]
     finally:
         tracemalloc.stop()
+        event.remove(Engine, "before_cursor_execute", collect_garbage)
 
 
 @pytest.mark.integration
 def test_memory_does_not_grow_with_checkpoints(tmp_path):
     few, many = peak_bytes(tmp_path / "few", 1), peak_bytes(tmp_path / "many", 8)
-    assert many - few < 300_000  # the additional 1,050 checkpoints would take 1 MB even without their anchors
+    assert many - few < 100_000  # the additional 1,050 checkpoints would take 1 MB even without their anchors
 
 
 @pytest.mark.parametrize(
