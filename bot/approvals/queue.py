@@ -44,8 +44,9 @@ def find_runnable(
         live: IDs of requests that a worker is handling.
         resting: IDs of requests waiting for a retry. Others may overtake them.
     """
-    runnable = [entry for entry in line if entry.state is State.RUNNING and entry.id not in {*live, *resting}]
-    waiting = [entry for entry in line if _is_due(entry, at_us) and entry.id not in {*live, *resting}]
+    skipped = {*live, *resting}
+    runnable = [entry for entry in line if entry.state is State.RUNNING and entry.id not in skipped]
+    waiting = [entry for entry in line if _is_due(entry, at_us) and entry.id not in skipped]
     for entry, turn in _take_turns(line, waiting, live):
         if not turn.ahead or turn.runs_to_stop(entry.id):
             runnable.append(entry)
@@ -62,8 +63,8 @@ def find_turn(line: Sequence[QueueEntry], target: QueueEntry, at_us: int) -> Tur
 def check_holders(line: Sequence[QueueEntry], target: QueueEntry) -> Turn:
     """Return the request's turn with regard only to the runs that hold claims, whoever else waits."""
     ahead, overruled = [], []
-    for holder in sorted(line, key=_queue_order):
-        if not holder.holds_cluster or holder.cluster != target.cluster or holder.id == target.id:
+    for holder in sorted(_list_holders(line), key=_queue_order):
+        if holder.cluster != target.cluster or holder.id == target.id:
             continue
         claims = holder.claims
         if holder.state is State.RUNNING and overrules(target.claims, claims):
@@ -88,10 +89,11 @@ def _take_turns(
 ) -> list[tuple[QueueEntry, Turn]]:
     """Go through the waiting requests in order. Each either starts, or keeps its place ahead of later ones."""
     starting = [entry for entry in line if entry.state is State.APPROVED and entry.id in live]
+    holders = _list_holders(line)
     queued: list[QueueEntry] = []
     turns = []
     for entry in sorted(waiting, key=_queue_order):
-        turn = _next_turn(line, entry, starting, queued)
+        turn = _next_turn(holders, entry, starting, queued)
         if not turn.ahead:
             starting.append(entry)
         elif all(other.state is not State.INDETERMINATE for other in turn.ahead):  # that can last for days
@@ -101,9 +103,9 @@ def _take_turns(
 
 
 def _next_turn(
-    line: Sequence[QueueEntry], entry: QueueEntry, starting: Sequence[QueueEntry], queued: Sequence[QueueEntry]
+    holders: Sequence[QueueEntry], entry: QueueEntry, starting: Sequence[QueueEntry], queued: Sequence[QueueEntry]
 ) -> Turn:
-    held = check_holders(line, entry)
+    held = check_holders(holders, entry)
     # An emergency that has to wait must not keep another from running.
     earlier = [other for other in starting if other.is_urgent] if entry.is_urgent else [*starting, *queued]
     rivals = [other for other in earlier if other.cluster == entry.cluster and conflicts(other.claims, entry.claims)]
@@ -111,11 +113,15 @@ def _next_turn(
     if ahead or entry.is_urgent:
         return Turn(ahead, held.overruled)
 
-    running = [other for other in line if other.state is State.RUNNING and other.holds_cluster]
+    running = [other for other in holders if other.state is State.RUNNING]
     ordinary = [other for other in (*running, *starting) if other.cluster == entry.cluster and not other.is_urgent]
     if len(ordinary) >= MAX_ORDINARY_RUNS:
         return Turn(tuple(sorted(ordinary, key=_queue_order)), is_at_limit=True)
     return Turn()
+
+
+def _list_holders(line: Sequence[QueueEntry]) -> list[QueueEntry]:
+    return [entry for entry in line if entry.holds_cluster]
 
 
 def _is_due(entry: QueueEntry, at_us: int) -> bool:

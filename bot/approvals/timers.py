@@ -13,7 +13,7 @@ from bot.core.units import MINUTE_US, SECOND_US
 REMIND_AT = (0.5, 0.8)  # fractions of the approval period
 _ALERT_REMINDERS_MIN = (5, 15, 30, 60)  # after the request was created
 _REMINDER_PAUSE_US = 5 * MINUTE_US
-_EXTEND_BEFORE_US = 5 * MINUTE_US  # so that a request has at least this long to start once its turn comes
+EXTEND_BEFORE_US = 5 * MINUTE_US  # so that a request has at least this long to start once its turn comes
 
 
 class TimerType(StrEnum):
@@ -56,7 +56,7 @@ def last_deadline_us(request: Request) -> int:
 def due_extension_us(request: Request, at_us: int) -> int | None:
     """Return the new deadline that a request is due, provided that it is waiting behind another change."""
     execute_by_us = request.execute_by_us or 0
-    if request.state is not State.APPROVED or at_us < execute_by_us - _EXTEND_BEFORE_US:
+    if request.state is not State.APPROVED or at_us < execute_by_us - EXTEND_BEFORE_US:
         return None
     extended_us = min(at_us + request.requirements.execute_within_s * SECOND_US, last_deadline_us(request))
     return extended_us if extended_us > max(at_us, execute_by_us) else None

@@ -81,7 +81,8 @@ class RequestTimers:
 
     def fire_due_timers(self) -> None:
         at_us = self.requests.clock_us()
-        for request in sorted(self.requests.find((State.APPROVED,), limit=MAX_REQUESTS), key=_urgent_then_oldest):
+        due_soon = self.requests.due(at_us + timers.EXTEND_BEFORE_US, limit=MAX_REQUESTS)
+        for request in sorted(due_soon, key=_urgent_then_oldest):
             if timers.due_extension_us(request, at_us):
                 self._safely(partial(self._extend_or_expire, at_us), request)
         for request in self.requests.due(at_us):

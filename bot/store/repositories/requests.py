@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import asdict, dataclass, field, fields, replace
 from itertools import count
@@ -90,6 +91,11 @@ _VOTES = (
 )
 _STEPS = select(request_step).where(request_step.c.request_id == bindparam("id")).order_by(request_step.c.number)
 _EVENT_TIMES = select(audit_event.c.kind, audit_event.c.at_us).where(audit_event.c.request_id == bindparam("id"))
+_IS_QUEUED = table.c.state.in_(sorted({State.APPROVED, *BUSY}))
+_QUEUED_IDS = select(table.c.id).where(_IS_QUEUED)
+_QUEUED_VOTES = select(request_vote).where(request_vote.c.request_id.in_(_QUEUED_IDS))
+_QUEUED_STEPS = select(request_step).where(request_step.c.request_id.in_(_QUEUED_IDS))
+_DECODE_ERRORS = (ValueError, TypeError, LookupError, AttributeError, RecursionError)
 _REMINDERS = frozenset({EventType.REQUEST_REMINDED, EventType.REQUEST_ESCALATED})
 
 ApprovalHook = Callable[[Connection, Request], None]
@@ -494,7 +500,7 @@ def _select_children(parent_id: str) -> Select[Any]:
 def _load_alone(connection: Connection, id_: str, *, locked: bool = False) -> Request | None:
     try:
         request = _read_request(connection, id_, locked=locked)
-    except (ValueError, TypeError, LookupError, AttributeError, RecursionError) as error:
+    except _DECODE_ERRORS as error:
         raise CorruptRequestError(id_, f"{type(error).__name__}: {error}"[:MAX_REASON_LENGTH]) from None
     if request and request.state in WITH_RESULT:
         return replace(request, result=load_results(connection, [id_]).get(id_))
@@ -522,17 +528,31 @@ def _select_newest(groups: Sequence[Sequence[State]], condition: ColumnElement[b
 
 def load_queue(connection: Connection) -> list[QueueEntry]:
     """Return the approved, running and indeterminate requests other than rollouts, in the caller's transaction."""
-    names = ("id", "cluster", "state", "approved_us", "not_before_us", "is_background")
-    query = select(*(table.c[name] for name in names)).where(table.c.state.in_(sorted({State.APPROVED, *BUSY})))
+    rows = connection.execute(select(table).where(_IS_QUEUED)).all()
+    if not rows:
+        return []
+    votes = _group_by_request(connection.execute(_QUEUED_VOTES))
+    steps = _group_by_request(connection.execute(_QUEUED_STEPS))
     entries = []
-    for row in connection.execute(query).all():
-        request = _load_if_readable(connection, row.id)
+    for row in rows:
+        try:
+            request = decode_request(row, votes[row.id], steps[row.id])
+        except _DECODE_ERRORS:
+            request = None
         if request and not request.is_rollout:
             overruling = _claim_events.find_overruling(connection, row.id) if request.stop_by else frozenset()
             entries.append(replace(QueueEntry.of(request), overruled_by=overruling))
         elif row.state in BUSY:  # without claims, so it holds the whole cluster
-            entries.append(QueueEntry(**{**row._mapping, "state": State(row.state)}))
+            times = (row.approved_us, row.not_before_us)
+            entries.append(QueueEntry(row.id, row.cluster, State(row.state), *times, is_background=row.is_background))
     return entries
+
+
+def _group_by_request(rows: Iterable[Row[Any]]) -> defaultdict[str, list[Row[Any]]]:
+    groups = defaultdict(list)
+    for row in rows:
+        groups[row.request_id].append(row)
+    return groups
 
 
 def _load_if_readable(connection: Connection, id_: str) -> Request | None:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import pytest
-from sqlalchemy import Engine
+from sqlalchemy import Engine, event
 
 from bot.approvals.repository import QueueEntry, RequestUpdate, UnreviewedBreakGlassError
 from bot.approvals.request import State, Trigger
@@ -77,3 +77,16 @@ def test_a_break_glass_that_nobody_reviewed_is_found_and_is_the_only_one(
     request_repo.change("r1", lambda _now, _at_us: RequestUpdate(fields={"reviewed_by": "bob"}))
     request_repo.change("r2", lambda _now, _at_us: broken)
     assert request_repo.unreviewed() == "r2"
+
+
+def test_long_queue_takes_no_more_queries(engine, request_repo):
+    """Every claim reads the queue while it holds the audit log's lock."""
+    statements, counts = [], []
+    event.listen(engine, "before_cursor_execute", lambda *call: statements.append(call[2]))
+    for number in range(5):
+        store_request(engine, f"r{number}")
+        apply_triggers(request_repo, f"r{number}", Trigger.APPROVE)
+        statements.clear()
+        assert len(request_repo.line()) == number + 1
+        counts.append(len(statements))
+    assert 0 < counts[0] == counts[-1]
