@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from statistics import fmean
 
 from bot.cluster.health.reads import is_reader_error
-from bot.cluster.pve.rrd_history import MINUTES, RrdHistory, Series, merge_series
+from bot.cluster.pve.rrd_history import MINUTES, RrdHistory, Series, merge_peaks, merge_series
 from bot.core.action import Finding, Json, PerNode, Report, Severity
 from bot.core.ages import format_age
 from bot.core.attachments import COMMENT, Attachment, NavButton, picture_attachment
@@ -42,14 +42,35 @@ _RESOURCES = (
 
 
 @dataclass(frozen=True)
+class _Line:
+    """One of Proxmox VE's values. `averages` has at least one, and `peaks` is as in `RrdHistory`."""
+
+    averages: Series
+    peaks: Series
+
+    @property
+    def peak(self) -> float:
+        return max(_recorded(self.averages + self.peaks))
+
+    @property
+    def minutes_behind(self) -> int:
+        """The number of minutes without a value at the end."""
+        return _count_leading_gap(self.averages[::-1])
+
+    @property
+    def current(self) -> float | None:
+        return self.averages[-1 - self.minutes_behind] if self.minutes_behind <= _MARGIN_MINUTES else None
+
+
+@dataclass(frozen=True)
 class _Panel:
     resource: _Resource
-    series: dict[str, Series]
+    lines: dict[str, _Line]
     limit: float
 
     @property
     def top(self) -> float:
-        return max(self.limit, *(max(_recorded(series)) for series in self.series.values()))
+        return max(self.limit, *(line.peak for line in self.lines.values()))
 
 
 def graph_button(line: str) -> NavButton:
@@ -66,19 +87,29 @@ def report_graph(subject: str, line: str, history: PerNode[RrdHistory]) -> Repor
         findings = tuple(Finding(Severity.NOTE, _NOT_READ.format(node=node, why=why)) for node, why in errors)
         headline = _NOT_CHECKED.format(subject=subject)
         return Report(Severity.UNKNOWN, headline, findings=findings, data={"graph": None}, buttons=back)
-    panels = list(_build_panels(list(history.by_node.values())))
+    copies = sorted(history.by_node.values(), key=lambda copy: (not copy.by_name, copy.lacks_peaks))
+    panels = list(_build_panels(copies))
     if not panels:
         return Report(Severity.NOTE, _NO_DATA.format(subject=subject), data={"graph": {}}, buttons=back)
     headline = _HEADLINE.format(subject=subject)
-    pairs = [pair for panel in panels for pair in _summarize(panel)]
-    if gap_minutes := next(iter(panels[0].series.values())).count(None) - _lag_minutes(panels[0]):
-        pairs.append((_GAPS, _DURATION.format(hours=gap_minutes // 60, minutes=gap_minutes % 60)))
-    alt = join_texts((headline, *(_PAIR.format(name=name, value=value) for name, value in pairs)), ". ")
+    lines = {name: each for panel in panels for name, each in panel.lines.items()}
+    leading = next(iter(lines.values()))  # the CPU, which is recorded whenever anything runs
+    findings = tuple(_describe_limits(leading, history, lacks_peaks=copies[0].lacks_peaks))
+    pairs = [pair for panel in panels for pair in _summarize(panel, lacks_peaks=copies[0].lacks_peaks)]
+    if gap_minutes := _count_gap_minutes(leading):
+        pairs.append((_GAPS, _format_duration(gap_minutes)))
+    figures = (_PAIR.format(name=name, value=value) for name, value in pairs)
+    alt = join_texts((headline, *(finding.text for finding in findings), *figures), ". ")
     return Report(
         Severity.NOTE,
         headline,
         tuple(pairs),
-        data={"graph": {name: _to_json(name, series) for panel in panels for name, series in panel.series.items()}},
+        findings=findings,
+        findings_first=True,
+        data={
+            "graph": {name: _to_json(name, each) for name, each in lines.items()},
+            "now": {name: _round(name, each.current) for name, each in lines.items()},
+        },
         buttons=back,
         attachment=_picture(subject, panels, alt, COMMENT.format(headline=headline, line=f"{line} --graph")),
     )
@@ -86,35 +117,60 @@ def report_graph(subject: str, line: str, history: PerNode[RrdHistory]) -> Repor
 
 def _build_panels(copies: list[RrdHistory]) -> Iterator[_Panel]:
     for resource in _RESOURCES:
-        merged = {name: merge_series(copies, name) for name in resource.lines}
-        series = {name: values for name, values in merged.items() if _recorded(values)}
+        merged = {name: _Line(merge_series(copies, name), merge_peaks(copies, name)) for name in resource.lines}
+        lines = {name: line for name, line in merged.items() if _recorded(line.averages)}
         limits = [value for name in resource.limits for value in _recorded(merge_series(copies, name))]
-        if series:
-            yield _Panel(resource, series, max(limits, default=0))
+        if lines:
+            yield _Panel(resource, lines, max(limits, default=0))
 
 
 def _recorded(series: Series) -> list[float]:
     return [value for value in series if value is not None]
 
 
-def _lag_minutes(panel: _Panel) -> int:
-    """Count the missing values at both ends that are no gap, but the read's margin and the unfinished interval."""
-    series = next(iter(panel.series.values()))
-    minutes = [minute for minute, value in enumerate(series) if value is not None]
-    before, after = minutes[0], MINUTES - 1 - minutes[-1]
-    return (before if before <= _MARGIN_MINUTES else 0) + (after if after <= _LONGEST_STEP_MINUTES else 0)
+def _count_leading_gap(series: Series) -> int:
+    return next(minute for minute, value in enumerate(series) if value is not None)
 
 
-def _summarize(panel: _Panel) -> Iterator[tuple[Text, Text]]:
-    for name, series in panel.series.items():
-        values = _recorded(series)
-        peak = max(values)
-        minutes_ago = series[::-1].index(peak)
-        summary = _SUMMARY.format(mean=_format(fmean(values), panel), peak=_format(peak, panel))
+def _count_gap_minutes(line: _Line) -> int:
+    """Leave out what is no gap: the read's margin at the start, and the minute that is being written at the end."""
+    ends = (_count_leading_gap(line.averages), line.minutes_behind)
+    return line.averages.count(None) - sum(minutes for minutes in ends if minutes <= _MARGIN_MINUTES)
+
+
+def _describe_limits(line: _Line, history: PerNode[RrdHistory], *, lacks_peaks: bool) -> Iterator[Finding]:
+    # An older reader never has the unfinished half hour.
+    if line.minutes_behind > _MARGIN_MINUTES + (30 if lacks_peaks else 0):
+        yield Finding(Severity.NOTE, _ENDS_EARLY.format(duration=_format_duration(line.minutes_behind)))
+    if lacks_peaks:
+        nodes = [node for node, copy in history.by_node.items() if copy.lacks_peaks]
+        yield Finding(Severity.NOTE, _ONLY_AVERAGES.format(nodes=", ".join(nodes)), _UPDATE_READER)
+
+
+def _format_duration(minutes: int) -> Text:
+    return (_DURATION if minutes >= 60 else _MINUTES).format(hours=minutes // 60, minutes=minutes % 60)
+
+
+def _summarize(panel: _Panel, *, lacks_peaks: bool) -> Iterator[tuple[Text, Text]]:
+    for name, line in panel.lines.items():
+        values = _recorded(line.averages)
+        template = _SUMMARY_OF_AVERAGES if lacks_peaks else _SUMMARY
+        summary = template.format(mean=_format(fmean(values), panel), peak=_format(line.peak, panel))
         legend = panel.resource.lines[name]
-        if legend is None and peak > min(values):
-            summary = _PEAK_TIME.format(summary=summary, age=format_age(60 * minutes_ago))
+        if legend is None and line.peak not in {min(values), line.current}:
+            summary = _add_peak_time(summary, line)
+        if line.current is not None:
+            summary = _WITH_CURRENT.format(current=_format(line.current, panel), summary=summary)
         yield join_texts(filter(None, (panel.resource.label, legend)), ", "), summary
+
+
+def _add_peak_time(summary: Text, line: _Line) -> Text:
+    """Date the last peak. If only its half hour is known, give the middle of that."""
+    minute = max(minute for minute in range(MINUTES) if line.peak in {line.averages[minute], line.peaks[minute]})
+    minutes_ago = MINUTES - 1 - minute
+    if line.peaks[minute] is None:
+        return _PEAK_TIME.format(summary=summary, age=format_age(60 * minutes_ago))
+    return _ROUGH_PEAK_TIME.format(summary=summary, age=format_age(60 * (minutes_ago + 15)))
 
 
 def _unit_for(value: float, panel: _Panel, least: int = 1) -> _Unit:
@@ -127,19 +183,25 @@ def _format(value: float, panel: _Panel) -> Text:
     return text.format(n=value / size, percent=round(value / size))
 
 
-def _to_json(name: str, series: Series) -> Json:
+def _to_json(name: str, line: _Line) -> Json:
+    values = _recorded(line.averages)
+    return {"average": _round(name, fmean(values)), "peak": _round(name, line.peak), "minutes": len(values)}
+
+
+def _round(name: str, value: float | None) -> int | None:
     factor = 100 if name in {"cpu", "iowait"} else 1
-    values = _recorded(series)
-    return {"average": round(factor * fmean(values)), "peak": round(factor * max(values)), "minutes": len(values)}
+    return None if value is None else round(factor * value)
 
 
 def _picture(subject: str, panels: list[_Panel], alt: Text, comment: Text) -> Attachment:
+    has_peaks = any(_recorded(line.peaks) for panel in panels for line in panel.lines.values())
+
     def specify(language: Language) -> str:
         times = [_HOURS_BEFORE.format(n=hours) for hours in (24, 18, 12, 6)]
         chart = {
             "picture": "history",
             "title": subject,
-            "span": _SPAN.render(language),
+            "span": (_SPAN_WITH_PEAKS if has_peaks else _SPAN).render(language),
             "times": [text.render(language) for text in (*times, _NOW)],
             "panels": [_specify_panel(panel, language) for panel in panels],
         }
@@ -151,10 +213,12 @@ def _picture(subject: str, panels: list[_Panel], alt: Text, comment: Text) -> At
 def _specify_panel(panel: _Panel, language: Language) -> dict[str, object]:
     size, _, symbol = _unit_for(panel.top, panel, _LEAST_TOP)
     lines = []
-    for name, series in panel.series.items():
+    for name, line in panel.lines.items():
         legend = panel.resource.lines[name]
-        values = [None if value is None else round(value / size, 2) for value in series]
-        lines.append({"name": legend.render(language) if legend else "", "values": values})
+        drawn = {"name": legend.render(language) if legend else "", "values": _scale(line.averages, size)}
+        if _recorded(line.peaks):
+            drawn["peaks"] = _scale(line.peaks, size)
+        lines.append(drawn)
     return {
         "name": f"{panel.resource.label.render(language)} ({symbol.render(language)})",
         "top": max(_LEAST_TOP, math.ceil(panel.top / size)),
@@ -162,15 +226,30 @@ def _specify_panel(panel: _Panel, language: Language) -> dict[str, object]:
     }
 
 
-_MARGIN_MINUTES, _LONGEST_STEP_MINUTES = 2, 30
+def _scale(series: Series, size: float) -> list[float | None]:
+    return [None if value is None else round(value / size, 2) for value in series]
+
+
+_MARGIN_MINUTES = 2
 _GRAPH, _DETAILS = Text("Graph"), Text("Details")
 _HEADLINE = Text("{subject}: the last 24 hours")
 _NO_DATA = Text("Proxmox VE has no statistics of {subject} for the last 24 hours")
 _NOT_CHECKED = Text("The statistics of {subject} were not checked")
 _NOT_READ = Text("{node}: statistics not checked: {why}", code="graph.not-checked")
 _SUMMARY = Text("average {mean}, peak {peak}")
+_SUMMARY_OF_AVERAGES = Text("average {mean}, peak at least {peak}")
+_WITH_CURRENT = Text("now {current}, {summary}")
 _PEAK_TIME = Text("{summary} ({age})")
+_ROUGH_PEAK_TIME = Text("{summary} (about {age})")
+_ENDS_EARLY = Text("No data for the last {duration}", code="graph.ends-early")
+_ONLY_AVERAGES = Text(
+    "The outdated reader on {nodes} gives only half-hour averages, which hide short peaks and the latest minutes",
+    code="graph.only-averages",
+)
+_UPDATE_READER = Text("To update it, run on the bot's host: `sudo pve-cluster-bot init root@ADDRESS --read-only`")
 _PAIR = Text("{name}: {value}")
 _GAPS, _DURATION = Text("Without data"), Text("{hours} h {minutes} min")
+_MINUTES = Text("{minutes} min")
 _SPAN = Text("Last 24 hours. Grey: no data")
+_SPAN_WITH_PEAKS = Text("Last 24 hours. Pale: peaks. Grey: no data")
 _HOURS_BEFORE, _NOW = Text("\N{MINUS SIGN}{n} h"), Text("now")

@@ -4,6 +4,7 @@ import json
 
 import pytest
 
+from bot.app.factories.base import node_reader
 from bot.cluster.pve.rrd_history import MINUTES, RrdHistory
 from bot.cluster.usage_graph import report_graph
 from bot.core.action import CommandResult, ParseError, PerNode, Severity
@@ -21,6 +22,14 @@ def graph(*copies):
 
 def chart(report, language="en"):
     return json.loads(report.attachment.of.render(language))
+
+
+def codes(report):
+    return [finding.code for finding in report.findings]
+
+
+def cpu_line(report):
+    return report.pairs[0][1].render("en")
 
 
 def runs(series):
@@ -57,6 +66,47 @@ def test_second_copy_fills_the_gap_of_a_node_that_was_down():
     report = graph(own, RrdHistory({"cpu": (0.1,) * MINUTES}))
     assert report.data["graph"]["cpu"] == {"average": 30, "peak": 50, "minutes": MINUTES}
     assert "Without data" not in report.attachment.alt.render("en")
+
+
+def test_version_8_shows_a_current_incident():
+    report = graph(history("pve8-busy-now"))
+    assert (report.data["graph"]["cpu"]["peak"], report.data["now"]["cpu"], codes(report)) == (100, 100, [])
+    assert chart(report)["panels"][0]["lines"][0]["values"][-17:] == [5] + [100] * 16
+
+
+def test_version_8_takes_an_earlier_peak_from_the_maxima():
+    report = graph(history("pve8-earlier-spike"))
+    assert cpu_line(report) == "now 5%, average 7%, peak 100% (about 2 h ago)"
+    panel = chart(report)["panels"][0]
+    (line,) = panel["lines"]
+    assert (max(filter(None, line["values"])), max(filter(None, line["peaks"])), panel["top"]) == (20.83, 100, 100)
+
+
+def test_gap_at_the_end_is_named_to_the_minute():
+    report = graph(history("pve8-stopped"))
+    assert (codes(report), report.data["now"]["cpu"]) == (["graph.ends-early"], None)
+    assert "No data for the last 35 min" in report.attachment.alt.render("en")
+
+
+def test_older_reader_claims_no_peak():
+    older = history("pve8-busy-now-older-reader")
+    report = graph(older)
+    assert (codes(report), cpu_line(report)) == (["graph.only-averages"], "average 5%, peak at least 5%")
+    assert graph(older, history("pve8-busy-now")) == graph(history("pve8-busy-now"))
+
+
+def test_peak_that_only_the_second_copy_saw_counts():
+    copies = [RrdHistory({"cpu": (0.1,) * MINUTES}, peaks={"cpu": (peak,) * MINUTES}) for peak in (0.2, 0.9)]
+    assert graph(*copies).data["graph"]["cpu"]["peak"] == 90
+
+
+@pytest.mark.parametrize("command", [RrdHistory.COMMAND, RrdHistory.REPLACEMENT_COMMAND], ids=["released", "current"])
+def test_reader_has_both_reads(command):
+    assert node_reader().command((*command, "vm", "100"), 20)
+
+
+def test_released_read_keeps_its_name_in_installed_readers():
+    assert "RrdHistory.05512b7cd771" in node_reader().command(RrdHistory.argv("vm", "100"), 20)
 
 
 def test_no_statistics_give_no_picture():
@@ -97,3 +147,9 @@ def test_picture_breaks_the_line_at_a_gap():
     gaps = runs(copy.by_name["cpu"]).count(None)
     assert len(bands) == gaps
     assert [*line.get_path().codes].count(line.get_path().MOVETO) == 2
+
+
+def test_picture_shades_up_to_the_peak():
+    drawing = pytest.importorskip("bot.connectors.charts.history")
+    (band,) = drawing.draw(chart(graph(history("pve8-earlier-spike")))).axes[0].collections
+    assert max(height for path in band.get_paths() for _, height in path.vertices) == 100

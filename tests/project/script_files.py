@@ -88,6 +88,7 @@ PINS = (
     Pin("cluster/pve/is_stopped.sh", "guest_state:IS_STOPPED", "0861fbb9ed06"),
     Pin("cluster/pve/resources_0_9.pl", "resources:_FROM_FILES_0_9", "0f8ccdde0f04"),
     Pin("cluster/pve/resources.pl", "resources:_FROM_FILES", "a9a7cdb9a390"),
+    Pin("cluster/pve/rrd_history.pl", "rrd_history:_WITH_PEAKS", "e84637a36160"),
     Pin("cluster/pve/shared_move_conditions.sh", "migration:SHARED_SCRIPT", "baf08873d8eb"),
     Pin("cluster/pve/zpool_status.pl", "pools:_ZPOOL_PERL", "d3d9dd0f760a"),
     Pin("cluster/pveceph/may_stop.sh", "scripts:MAY_STOP", "0b66aa157019"),

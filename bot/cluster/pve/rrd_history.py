@@ -1,7 +1,8 @@
 """The last day of a guest's or a node's statistics, from the RRD files behind the web interface's graphs.
 
-Every member keeps its own copy, of all guests and nodes. Proxmox VE 9 has a value for each minute, and 8 for each half
-hour. After an upgrade the older values stay in the old file (pve-cluster 8.1.3 and 9.1.6: RRD.pm, pmxcfs/status.c).
+Every member keeps its own copy, of all guests and nodes. Proxmox VE 9 has a value for each minute. Version 8 has only
+the last 70 minutes, and the average and the highest minute of each completed half hour. After an upgrade the older
+values stay in the old file (pve-cluster 8.1.3 and 9.1.6: RRD.pm, pmxcfs/status.c).
 """
 
 from __future__ import annotations
@@ -14,12 +15,13 @@ from typing import ClassVar, Literal, Self
 from bot.cluster.parsing.perl_read import perl_read
 from bot.core.action import CommandResult, ParseError
 from bot.core.masks import NO_SECRETS, Masks
+from bot.core.script_files import load_script
 
 MINUTES = 24 * 60
 Series = tuple[float | None, ...]
 """A value for each of the last `MINUTES`, oldest first; None where nothing was recorded."""
 
-# The start has a margin: for a range that the one-minute values do not cover entirely, RRDtool returns half hours.
+# The released read, which older readers run. It has only the averages.
 _SCRIPT = r"""
 require RRDs;
 my ($kind, $id) = @ARGV[-2, -1];
@@ -38,15 +40,26 @@ for my $file (grep -e, map "/var/lib/rrdcached/db/$_", "pve2-$kind/$id.old", "pv
 }
 """
 _COMMAND = perl_read("rrd-history", _SCRIPT)
+_WITH_PEAKS = perl_read("rrd-history", load_script(__name__, "rrd_history.pl"))
 
 
 @dataclass(frozen=True)
 class RrdHistory:
-    """The averages by Proxmox VE's name for them. `cpu` and `iowait` are shares; the rest are bytes, or bytes a second."""
+    """The values by Proxmox VE's name for them. `cpu` and `iowait` are shares; the rest are bytes, or bytes a second.
 
+    Attributes:
+        by_name: The averages: of each minute if the files have it, and otherwise of its half hour.
+        peaks: For the minutes that have only the average of their half hour, the highest minute in that half hour.
+        lacks_peaks: Whether an older reader gave only half hours, without their peaks and the latest minutes.
+    """
+
+    COMMAND: ClassVar[tuple[str, ...]] = _COMMAND
+    REPLACEMENT_COMMAND: ClassVar[tuple[str, ...]] = _WITH_PEAKS
     MASKS: ClassVar[Masks] = NO_SECRETS
 
     by_name: Mapping[str, Series] = field(default_factory=dict)
+    peaks: Mapping[str, Series] = field(default_factory=dict, kw_only=True)
+    lacks_peaks: bool = field(default=False, kw_only=True)
 
     @staticmethod
     def argv(kind: Literal["vm", "node"], name: str) -> tuple[str, ...]:
@@ -57,27 +70,71 @@ class RrdHistory:
     def parse(cls, output: CommandResult) -> Self:
         if output.exit != 0 or output.truncated:
             raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
-        first, _, rest = output.stdout.partition("\n")
-        if not first.startswith("end "):
-            raise ParseError(f"line 1: {first[:80]!r}")
-        start_s = int(first.removeprefix("end ")) - 60 * MINUTES
-        by_name: dict[str, list[float | None]] = {}
-        step_s, names = 0, list[str]()
-        for number, line in enumerate(rest.splitlines(), 2):
-            key, *words = line.split() or [""]
-            if key == "step" and words:
-                step_s, names = int(words[0]), words[1:]
-                continue
-            if not key.isdecimal() or not words or len(words) != len(names):
-                raise ParseError(f"line {number}: {line[:80]!r}")
-            until = (int(key) - start_s) // 60  # a row has the time at which its interval ends
-            minutes = range(max(0, until - step_s // 60), min(until, MINUTES))
-            for name, word in zip(names, words, strict=True):
-                if word != "U" and math.isfinite(value := float(word)):
-                    series = by_name.get(name) or by_name.setdefault(name, [None] * MINUTES)
-                    for minute in minutes:
-                        series[minute] = value
-        return cls({name: tuple(series) for name, series in by_name.items()})
+        files: list[dict[str, _Table]] = []
+        for table in _parse_tables(output.stdout):
+            if table.kind == "step" or not files:
+                files.append({})
+            files[-1][table.kind] = table
+        copies = [_combine_tables(tables) for tables in reversed(files)]
+        names = {name for copy in copies for name in copy.by_name}
+        averages = {name: merge_series(copies, name) for name in sorted(names)}
+        peaks = {name: merge_peaks(copies, name) for name in sorted(names)}
+        lacks_peaks = any(copy.lacks_peaks for copy in copies)
+        return cls(_with_values(averages), peaks=_with_values(peaks), lacks_peaks=lacks_peaks)
+
+
+@dataclass(frozen=True)
+class _Table:
+    """The rows of one fetch, by column and by the minute of the day. An empty row has None."""
+
+    kind: str
+    step_s: int
+    columns: dict[str, dict[int, float | None]]
+
+
+def _parse_tables(stdout: str) -> list[_Table]:
+    first, _, rest = stdout.partition("\n")
+    if not first.startswith("end "):
+        raise ParseError(f"line 1: {first[:80]!r}")
+    start_s = int(first.removeprefix("end ")) - 60 * MINUTES
+    tables: list[_Table] = []
+    for number, line in enumerate(rest.splitlines(), 2):
+        key, *words = line.split() or [""]
+        if key in {"step", "max", "minutes"} and words:
+            tables.append(_Table(key, int(words[0]), {name: {} for name in words[1:]}))
+            continue
+        if not key.isdecimal() or not tables or len(words) != len(tables[-1].columns):
+            raise ParseError(f"line {number}: {line[:80]!r}")
+        until = (int(key) - start_s) // 60  # a row has the time at which its interval ends
+        minutes = range(max(0, until - tables[-1].step_s // 60), min(until, MINUTES))
+        for column, word in zip(tables[-1].columns.values(), words, strict=True):
+            is_known = word != "U" and math.isfinite(float(word))
+            column.update(dict.fromkeys(minutes, float(word) if is_known else None))
+    return tables
+
+
+def _combine_tables(tables: Mapping[str, _Table]) -> RrdHistory:
+    """Lay the one-minute values of a file over its half hours."""
+    if "step" not in tables:
+        raise ParseError("a file has no averages")
+    maxima = tables["max"].columns if "max" in tables else {}
+    has_minutes = "minutes" in tables and tables["minutes"].step_s == 60
+    latest = tables["minutes"].columns if has_minutes else {}
+    averages, peaks = {}, {}
+    for name, column in tables["step"].columns.items():
+        exact = latest.get(name, {})
+        averages[name] = _to_series(column | exact)
+        peaks[name] = _to_series(maxima.get(name, {}) | dict.fromkeys(exact))
+    is_coarse = tables["step"].step_s > 60 and any(tables["step"].columns.values())
+    return RrdHistory(averages, peaks=peaks, lacks_peaks=is_coarse and not maxima)
+
+
+def _to_series(by_minute: Mapping[int, float | None]) -> Series:
+    return tuple(map(by_minute.get, range(MINUTES)))
+
+
+def _with_values(by_name: Mapping[str, Series]) -> dict[str, Series]:
+    return {name: series for name, series in by_name.items() if series.count(None) < MINUTES}
 
 
 def merge_series(copies: Sequence[RrdHistory], name: str) -> Series:
@@ -87,4 +144,14 @@ def merge_series(copies: Sequence[RrdHistory], name: str) -> Series:
     for minute in range(MINUTES):
         recorded = (series[minute] for series in candidates if series[minute] is not None)
         merged.append(next(recorded, None))
+    return tuple(merged)
+
+
+def merge_peaks(copies: Sequence[RrdHistory], name: str) -> Series:
+    """Take the highest peak of each half hour: a member may have missed some of its minutes."""
+    candidates = [copy.peaks[name] for copy in copies if name in copy.peaks]
+    merged = []
+    for minute in range(MINUTES):
+        peaks = (series[minute] for series in candidates)
+        merged.append(max((peak for peak in peaks if peak is not None), default=None))
     return tuple(merged)

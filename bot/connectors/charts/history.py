@@ -61,7 +61,10 @@ def _draw_heading(figure: Figure, top_in: float, panel: dict[str, Any]) -> None:
 def _draw_panel(axes: Axes, panel: dict[str, Any]) -> None:
     remove_frame(axes)
     for line, colour in zip(panel["lines"], COLOURS, strict=False):
-        values = [nan if value is None else value for value in line["values"]]
+        values = _with_nan(line["values"])
+        if "peaks" in line:
+            peaks = _with_nan(line["peaks"])
+            axes.fill_between(range(len(values)), values, peaks, step="post", color=colour, alpha=0.35, linewidth=0)
         axes.stairs(values, baseline=None, color=colour, linewidth=1.5, zorder=3)
     minutes = zip(*(line["values"] for line in panel["lines"]), strict=True)
     start = 0
@@ -75,6 +78,10 @@ def _draw_panel(axes: Axes, panel: dict[str, Any]) -> None:
     axes.yaxis.set_major_locator(MaxNLocator(3, integer=True, steps=[1, 2, 5, 10]))
     axes.grid(color=LINE)
     axes.tick_params(labelsize=13)
+
+
+def _with_nan(values: list[float | None]) -> list[float]:
+    return [nan if value is None else value for value in values]
 
 
 def _label_time(axes: Axes, times: list[str], *, is_shown: bool) -> None:

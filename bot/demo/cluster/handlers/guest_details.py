@@ -20,7 +20,7 @@ _BUSY = range(900, 960)
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
     if argv[:-1] in {GuestAddresses.COMMAND, GuestAddresses.REPLACEMENT_COMMAND}:
         return ProcessOutput(_addresses(host, int(argv[-1])) + "\n")
-    if argv[:-2] == RrdHistory.argv("vm", "")[:-2]:
+    if argv[:-2] in {RrdHistory.COMMAND, RrdHistory.REPLACEMENT_COMMAND}:
         return ProcessOutput(_history(host, *argv[-2:]))
     return None
 
