@@ -6,6 +6,7 @@ COMMANDS = frozenset(
     {
         ("guest", "snapshot"),
         ("guest", "start"),
+        ("guest", "resume"),
         ("guest", "unlock"),
         ("guest", "backup"),
         ("updates", "refresh"),

@@ -49,6 +49,7 @@ FRENCH_SUBCOMMANDS: Mapping[str, frozenset[str]] = {
     "shutdown": frozenset({"eteindre"}),
     "reboot": frozenset({"redemarrer"}),
     "migrate": frozenset({"migrer", "deplacer"}),
+    "resume": frozenset({"reprendre"}),
     "unlock": frozenset({"deverrouiller"}),
     "snapshot": frozenset({"instantane"}),
     "priority": frozenset({"priorite"}),

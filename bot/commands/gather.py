@@ -21,6 +21,7 @@ from bot.cluster.node_verdict import NodeVerdict
 from bot.cluster.operations.departures import with_baseline
 from bot.cluster.operations.observation import Baseline, Observation, WantedRead
 from bot.cluster.operations.observed_measures import apply_observation, find_missing_reads
+from bot.cluster.pve.guest_exits import GuestExits
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.task_history import TaskHistory
 from bot.cluster.quorum.quorumtool import Quorum
@@ -249,7 +250,7 @@ class FactCollector:
         is_for_change: Whether to also read what shows that a node can run a step.
         fitness: The faults that the latest facts show. Their `ClusterViews` have them too.
         clocks: The clocks among the latest facts.
-        load_dismissals: Loads the dismissed failures, which every `TaskHistory` gets.
+        load_dismissals: Loads the dismissals, which every `TaskHistory` and `GuestExits` gets.
     """
 
     nodes: NodeReader
@@ -444,10 +445,10 @@ class FactCollector:
     def _with_dismissals(self, facts: Any, kinds: Mapping[str, Any]) -> Any:
         reads = {}
         for path, kind in kinds.items():
-            if KEY_MARK not in path and isinstance(kind, type) and issubclass(kind, TaskHistory):
+            if KEY_MARK not in path and isinstance(kind, type) and issubclass(kind, TaskHistory | GuestExits):
                 reads[path] = reduce(getattr, path.split("."), facts)
         histories = (history for read in reads.values() for history in read.by_node.values())
-        if not any(task.has_failed for history in histories for task in history.tasks):
+        if not any(map(_can_have_dismissals, histories)):
             return facts
         try:
             dismissals = self.load_dismissals()
@@ -674,6 +675,12 @@ def _with_measures(facts: Any, measures: OpenMeasures, fitness: Fitness) -> Any:
                 facts, path, QuorumWithMeasures(quorum.by_node, quorum.errors, measures, fitness=fitness)
             )
     return facts
+
+
+def _can_have_dismissals(history: TaskHistory | GuestExits) -> bool:
+    if isinstance(history, GuestExits):
+        return bool(history.idle or history.expected)
+    return any(task.has_failed for task in history.tasks)
 
 
 def _with_field(facts: Any, path: str, value: Any) -> Any:

@@ -107,6 +107,7 @@ RISKS: Mapping[tuple[str, str], Risk] = {
     ("ha", "disarm"): Risk.DESTRUCTIVE,
     ("ha", "arm"): Risk.DESTRUCTIVE,
     ("guests", "guests"): Risk.READ,
+    ("guests", "dismiss"): Risk.CHANGE,  # as `tasks dismiss`
     ("storage", "storage"): Risk.READ,
     ("backups", "backups"): Risk.READ,
     ("replication", "replication"): Risk.READ,
@@ -123,6 +124,7 @@ RISKS: Mapping[tuple[str, str], Risk] = {
     ("guest", "shutdown"): Risk.DESTRUCTIVE,
     ("guest", "reboot"): Risk.DESTRUCTIVE,
     ("guest", "migrate"): Risk.DESTRUCTIVE,
+    ("guest", "resume"): Risk.CHANGE,
     ("guest", "unlock"): Risk.CHANGE,
     ("guest", "snapshot"): Risk.CHANGE,
     ("guest", "rollback"): Risk.DESTRUCTIVE,
@@ -137,10 +139,12 @@ BUILT_IN_ACTIONS = frozenset(action for action, _ in RISKS)  # before an install
 OPT_IN_ACTIONS = frozenset({"daemon", "guest", "logs", "power", "poweroff", "recover", "run"})
 """`logs` and the others' changes are off until a rule enables them, so that an upgrade opens none to the workspace."""
 
-_DISMISS = ("tasks", "dismiss")
+_DISMISSALS = frozenset({("tasks", "dismiss"), ("guests", "dismiss")})
 _POWER_ON = ("power", "on")
 _DAEMON_RESTART = ("daemon", "restart")  # destructive for pve-cluster
-_RAISED_BY_ACCEPT = frozenset({_POWER_ON, ("guest", "start"), ("maintenance", "enter"), ("maintenance", "leave")})
+_RAISED_BY_ACCEPT = frozenset(
+    {_POWER_ON, ("guest", "start"), ("guest", "resume"), ("maintenance", "enter"), ("maintenance", "leave")}
+)
 _ALSO_GOVERNED_BY = {"history": "audit", "overview": "status"}  # they show the same data
 VISIBILITY_ACTION = "requests"  # seeing a cluster's requests takes permission to list them
 
@@ -207,7 +211,7 @@ def _listed_risk(command: Command) -> Risk:
 def governing_actions(command: Command) -> tuple[str, ...]:
     """Return the actions whose rules apply. `--fence` cuts a node's power, so it also needs what `power off` needs."""
     name = policy_name(command.action.name, command.verb.name)
-    if (command.action.name, command.verb.name) == _DISMISS:
+    if (command.action.name, command.verb.name) in _DISMISSALS:
         return name, "snooze"  # it silences alerts too
     return (name, *(["power"] if getattr(command.args, "fence", False) else []))
 
@@ -372,7 +376,7 @@ def requester_groups(action: str, verb: str, cluster: ClusterName | None, rules:
     actions = (
         policy_name(action, verb),
         *(["power"] if action in {"expected", "recover"} else []),
-        *(["snooze"] if (action, verb) == _DISMISS else []),
+        *(["snooze"] if (action, verb) in _DISMISSALS else []),
     )  # see `governing_actions`
     risks = (risk, Risk.DESTRUCTIVE) if (action, verb) in {*_RAISED_BY_ACCEPT, _DAEMON_RESTART} else (risk,)
     return {group for rule in rules if _matches_any(rule, actions, risks, cluster) for group in rule.groups}

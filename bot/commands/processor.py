@@ -101,7 +101,7 @@ class Cluster:
         cache: The slow reads that commands and the health watch share.
         bmcs: The nodes' BMCs, if any is configured.
         load_measures: Loads the record of its open measures.
-        load_dismissals: Loads who dismissed which failed tasks.
+        load_dismissals: Loads who dismissed which failed tasks and stopped guests.
     """
 
     name: ClusterName

@@ -34,6 +34,7 @@ _HARMLESS_WARNINGS = frozenset(
         "guest.in-maintenance",
         "guest.may-not-start",
         "guest.migration-failed-before",
+        "guest.resume-may-pause",
         "guest.start-in-doubt",
         "guest.backup-without-disks",
         "placement.config-check",

@@ -81,6 +81,8 @@ class EventType(StrEnum):
     INCIDENT_SNOOZED = "incident.snoozed"
     INCIDENT_UNSNOOZED = "incident.unsnoozed"  # ended before its expiry
     TASK_DISMISSED = "task.dismissed"
+    GUEST_DISMISSED = "guest.dismissed"
+    GUEST_UNDISMISSED = "guest.undismissed"  # it runs again
 
 
 @dataclass(frozen=True)

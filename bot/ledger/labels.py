@@ -72,4 +72,6 @@ EVENT_DESCRIPTIONS: Mapping[str, Text] = {
     EventType.INCIDENT_SNOOZED: Text("problem snoozed"),
     EventType.INCIDENT_UNSNOOZED: Text("snooze ended early"),
     EventType.TASK_DISMISSED: Text("failed task dismissed"),
+    EventType.GUEST_DISMISSED: Text("guest marked as meant to be off"),
+    EventType.GUEST_UNDISMISSED: Text("guest no longer marked as meant to be off"),
 }

@@ -217,7 +217,7 @@ def test_a_subcommand_that_is_not_in_the_table_counts_as_destructive() -> None:
 @every_subcommand
 def test_risk_class_matches_whether_subcommand_changes_cluster(action: Action, subcommand: AnySubcommand) -> None:
     # These need no request, but are authorized like one.
-    is_dismissal = (action.name, subcommand.name) == ("tasks", "dismiss")
+    is_dismissal = (action.name, subcommand.name) in {("tasks", "dismiss"), ("guests", "dismiss")}
     changes_alerts = is_dismissal or (action.name in {"ack", "snooze"} and subcommand.name != "list")
     assert (RISKS[action.name, subcommand.name] is Risk.READ) == (subcommand.change is None and not changes_alerts)
 

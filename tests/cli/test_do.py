@@ -26,6 +26,7 @@ READS = [(name, verb.name) for name, action in ACTIONS.items() for verb in actio
 TELLS = ("diagnose", "join")  # that the node does not answer is why it cannot join
 NODE_READS = [read for read in READS if read[0] != "help" and read not in {TELLS, ("run", "list")}]
 DISMISS = ("tasks", "dismiss")  # refused unless a task has failed
+DISMISS_GUEST = ("guests", "dismiss")  # refused unless the guest has stopped by itself
 TASK_LOG = ("tasks", "log")  # refused unless the node lists the task
 OF_A_NODE = {("diagnose", "join"), ("diagnose", "corosync"), DISMISS}
 # pve04 is off. An action in neither set is only held to the exit code of its own level.
@@ -64,10 +65,14 @@ def words(action: str, subcommand: str, node: str = "") -> tuple[str, ...]:
     named = (action,) if action == subcommand else (action, *subcommand.split())
     if (action, subcommand) == TASK_LOG and node:
         return (*named, f"{node}-3fa9c2d1")
+    if (action, subcommand) == DISMISS_GUEST and node:
+        return (*named, "100")
     return (*named, node) if (action, subcommand) in OF_A_NODE and node else named
 
 
-@pytest.mark.parametrize(("action", "subcommand"), [read for read in READS if read not in {DISMISS, TASK_LOG}])
+@pytest.mark.parametrize(
+    ("action", "subcommand"), [read for read in READS if read not in {DISMISS, DISMISS_GUEST, TASK_LOG}]
+)
 def test_json_is_one_object_with_the_answer(
     shell: Shell, capsys: pytest.CaptureFixture[str], action: str, subcommand: str
 ) -> None:
@@ -86,6 +91,12 @@ def test_dismissal_is_refused_if_no_task_has_failed(shell, capsys):
     ran = shell.here(capsys, "do", "--json", "--cluster", "pve-prod", "--", *words(*DISMISS, "pve01"))
     assert (ran.json["ok"], ran.code, ran.stderr) == (False, 1, "")
     assert "No unresolved failed task matches “pve01”" in ran.json["said"]
+
+
+def test_dismissal_is_refused_if_the_guest_runs(shell, capsys):
+    ran = shell.here(capsys, "do", "--json", "--cluster", "pve-prod", "--", *words(*DISMISS_GUEST, "pve01"))
+    assert (ran.json["ok"], ran.code, ran.stderr) == (False, 1, "")
+    assert "nothing to dismiss. State: running" in ran.json["said"]
 
 
 def test_log_is_refused_if_the_node_does_not_list_the_task(shell, capsys):

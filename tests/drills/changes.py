@@ -67,6 +67,7 @@ TYPED = {
 CARE = {
     "guest shutdown {vmid} --force": 12,
     "guest reboot {vmid} --force": 8,
+    "guest resume {vmid}": 2,
     "guest snapshot {replicated}": 8,
     "guest snapshot {replicated} --ram": 2,
     "guest rollback {replicated} before": 25,

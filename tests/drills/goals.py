@@ -95,6 +95,9 @@ class Goals:
     def _guest_start(self, vmid, _planned):
         return self.site.is_serving(vmid)
 
+    def _guest_resume(self, vmid, _planned):
+        return self.site.is_serving(vmid) and vmid not in dict(self.state.paused_guests)
+
     def _guest_reboot(self, vmid, _planned):
         return self.site.is_serving(vmid) and vmid not in self.state.hung_guests
 

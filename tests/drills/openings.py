@@ -203,6 +203,13 @@ def _hang_guest(site, random):
     yield f"type guest {subcommand} {guest.id} --force"
 
 
+def _pause_guest(site, random):
+    guest = random.choice([guest for guest in site.state.layout.guests if guest.runs and guest.kind == "qemu"])
+    yield f"pause {guest.id}"
+    yield random.choice(["watch", "wait 60"])
+    yield f"type guest resume {guest.id}"
+
+
 def _try_upgrade(site, random):
     vmid = random.choice(replicated_guests(site.state))
     yield "wait 900"
@@ -323,6 +330,7 @@ ROUTINE_OPENINGS = {
 # In the drills of guest care, these come on top.
 CARE_OPENINGS = {
     "hung guest": Opening(60, _hang_guest, (0.4, 0.4)),
+    "paused guest": Opening(25, _pause_guest, (0.4, 0.4), interruption_odds=0.4),
     "upgrade in a guest": Opening(90, _try_upgrade, (0.6, 0.4), interruption_odds=0.25),
     "rollback after a failover": Opening(
         50, _roll_back_after_failover, (0.2, 0.4), interruption_odds=0.2, sizes="334", feature_odds={"ha": 1}

@@ -125,7 +125,7 @@ class Site:
             case ["reconnect"]:
                 self.hidden.clear()
                 self.cluster.change(lambda state: replace(state.with_split(frozenset()), cut=frozenset()))
-            case ["unstartable" | "hang" | "unlock" as kind, vmid, *nodes]:
+            case ["unstartable" | "hang" | "pause" | "unlock" as kind, vmid, *nodes]:
                 self._change_guest(kind, int(vmid), nodes)
             case ["hide", *nodes]:
                 self.hidden = set(nodes)
@@ -148,6 +148,8 @@ class Site:
     def _change_guest(self, kind, vmid, nodes):
         if kind == "hang":
             self.cluster.change(lambda state: replace(state, hung_guests=frozenset({vmid})))
+        elif kind == "pause":
+            self.cluster.change(lambda state: replace(state, paused_guests=((vmid, "io-error"),)))
         elif kind == "unlock":  # and start it
             node = self.quorate_partitions()[0][0]
             pve = self.state.pve_of(node)

@@ -164,23 +164,6 @@ def test_restart_by_ha_without_a_cause_is_a_note(tmp_path, early_start):
 
 
 @pytest.mark.parametrize(
-    ("last_task", "config", "is_noted"),
-    [
-        (task("vzstart", 102, 900), "onboot: 1\n", True),
-        (task("vzreboot", 102, 900), "onboot: 1\n", True),
-        (task("vzstart", 102, 900), "[snapshot]\nonboot: 1\n", False),
-        (task("vzstart", 102, 900), "lock: backup\nonboot: 1\n", False),
-        (task("vzstart", 102, 2, ""), "onboot: 1\n", False),
-        (task("vzstart", 102, 950_000), "onboot: 1\n", False),
-        (task("vzshutdown", 102, 603), "onboot: 1\n", False),
-    ],
-)
-def test_onboot_guest_that_stopped_without_a_task_is_a_note(tmp_path, last_task, config, is_noted):
-    result = with_exits(stopped("lxc"), tmp_path, [last_task], [(600, 6, DEACTIVATED)], config).run("status")
-    assert (result.alarms, "guest.stopped-without-task" in result.codes) == ([], is_noted)
-
-
-@pytest.mark.parametrize(
     ("status", "delay_s", "code"),
     [("stopped", 4, "guest.died"), ("running", 4, DIED), ("stopped", 300, "node.out-of-memory")],
 )

@@ -130,6 +130,20 @@ def test_a_backup_lock_is_cleared_only_while_no_backup_runs(lab: Lab, bot: Chang
     assert "lock" not in run(lab, NODE, f"cat {VM}")
 
 
+def test_a_vm_is_resumed_only_from_the_approved_state(lab: Lab, bot: ChangeDriver) -> None:
+    pid = status(lab, "qm status 100")["pid"]
+    run(lab, NODE, "qm suspend 100")
+    request = bot.file("guest resume 100")
+    bot.approve(request)
+    ended = bot.run(request, before_step=at_step(0, lambda: run(lab, NODE, "qm suspend 100 --as postmigrate")))
+    assert "the status of VM 100 is now postmigrate" in describe_run(ended)
+    assert status(lab, "qm status 100")["qmpstatus"] == "postmigrate"
+
+    run(lab, NODE, "qm suspend 100 --as io-error")
+    succeed(bot, "guest resume 100")
+    assert status(lab, "qm status 100") == {"pid": pid, "qmpstatus": "running", "status": "running"}
+
+
 def test_a_backup_outlives_the_step_that_starts_it(lab: Lab, bot: ChangeDriver) -> None:
     run(lab, NODE, "pvesm set local --content images,rootdir,backup")
     with stub_tool(NODE, "vzdump", VZDUMP)(lab):

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from bot.actions.guest import unlock
 from bot.actions.guest._lists.migration import MigrationList
-from bot.actions.guest._lists.power import RebootList, ShutdownList, StartList
+from bot.actions.guest._lists.power import RebootList, ResumeList, ShutdownList, StartList
 from bot.actions.guest._lists.subcommands import with_lists
 from bot.actions.guest.backup import subcommand as backup
 from bot.actions.guest.snapshots import delete, rollback
@@ -21,6 +21,7 @@ ACTION = Action(
         with_ha_effects(with_lists(StartList), "guest start", lambda _args, facts: facts.ha_facts),
         with_ha_effects(with_lists(ShutdownList), "guest shutdown", lambda _args, facts: facts.ha_facts),
         with_lists(RebootList),
+        with_lists(ResumeList),
         with_ha_effects(with_lists(MigrationList), "guest migrate", lambda _args, facts: facts.ha_facts),
         unlock.SUBCOMMAND,
         with_lists(SnapshotList),
@@ -32,6 +33,7 @@ ACTION = Action(
         "GUEST is the VMID or name of a VM or container. HA resources start and migrate through HA. Without NODE, "
         "`migrate` chooses the target as `evacuate` does. `unlock` clears only a backup lock, and only while no "
         "backup of the guest is running.\n"
+        "`resume` continues a VM that someone or a disk error has paused, without loss of data.\n"
         "`rollback` discards everything since the snapshot, and never deletes a newer snapshot.\n"
         "`backup` uses the storage of the guest's job, prunes nothing, and lets other changes run meanwhile.\n"
         "Creating, editing, cloning, deleting and restoring guests are left to Proxmox VE."
@@ -40,6 +42,7 @@ ACTION = Action(
         "guest start 101",
         "guest reboot web01",
         "guest migrate 101,web01 pve02",
+        "guest resume 101",
         "guest unlock 101",
         "guest snapshot web01 before-upgrade",
         "guest rollback web01 before-upgrade",

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field, replace
 from functools import wraps
 from typing import Any, TypeVar
 
-from bot.actions.guest import binding, checks, outcome
+from bot.actions.guest import _paused, binding, checks, outcome
 from bot.actions.guest._lists.parts import LIST_KEY
 from bot.actions.guest.facts import Facts, Selected, ShutdownArgs, ha_move_reads, select, state_reads
 from bot.actions.guest.reads import RUNNING, STOPPED, GuestState
@@ -159,6 +159,7 @@ def check_stop(guest: Selected) -> list[Finding]:
 
 def _describe_stop(guest: Selected) -> Iterator[Finding]:
     values = {"guest": guest.label}
+    yield from _paused.warn_of_force(guest)
     yield Finding(Severity.WARNING, _LOSES_DATA.format(**values))
     yield Finding(Severity.WARNING, _STAYS_OFF.format(**values))
     yield from checks.warn_of_rearming(guest, will_run=False)
@@ -201,7 +202,8 @@ def _is_being_stopped_by_ha(guest: Selected) -> bool:
 
 def reset_reads(args: ShutdownArgs, facts: Facts) -> FollowupReads:
     guest = select(args, facts)
-    return {**state_reads(args, facts), **(ha_move_reads(guest) if _is_being_stopped_by_ha(guest) else {})}
+    ha_reads = ha_move_reads(guest) if _is_being_stopped_by_ha(guest) else {}
+    return {**state_reads(args, facts), **_paused.storage_reads(guest), **ha_reads}
 
 
 def check_reset(guest: Selected) -> list[Finding]:
@@ -231,6 +233,7 @@ def _check_resettable(guest: Selected) -> Iterator[Finding]:
 
 def _describe_reset(guest: Selected) -> Iterator[Finding]:
     values = {"guest": guest.label, "status": guest.status}
+    yield from _paused.warn_of_force(guest)
     yield Finding(Severity.WARNING, _LOSES_DATA.format(**values))
     yield Finding(Severity.WARNING, _BOOTS.format(**values))
     if guest.status in FAILED_STATES:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
+from bot.actions.guest import _paused
 from bot.actions.guest.facts import BACKUP_LOCK, HIBERNATED_LOCK, Selected
 from bot.actions.guest.reads import RUNNING, STOPPED
 from bot.cluster.backups.running import check_running_backup
@@ -117,10 +118,15 @@ def check_template(guest: Selected) -> Iterator[Finding]:
 def check_responsive(guest: Selected) -> Iterator[Finding]:
     """Refuse a VM whose process exists but whose CPUs do not run: it would not react to a shutdown."""
     values = {"guest": guest.label, "status": guest.status}
-    if guest.status in FAILED_STATES:
-        yield offer(blocker(FAILED.format(**values)), "diagnose")
-    elif guest.status not in {RUNNING, STOPPED}:
-        yield blocker(PAUSED.format(**values), RESUME.format(node=guest.node, id=guest.id))
+    if guest.status in {RUNNING, STOPPED}:
+        return
+    refusal = blocker((FAILED if guest.status in FAILED_STATES else PAUSED).format(**values))
+    if _paused.can_resume(guest):
+        yield _paused.with_advice(refusal, guest)
+    elif guest.status in FAILED_STATES:
+        yield offer(refusal, "diagnose")
+    else:
+        yield replace(refusal, fix=RESUME.format(node=guest.node, id=guest.id))
 
 
 def check_ha(guest: Selected, *states: str) -> Iterator[Finding]:
@@ -198,7 +204,9 @@ _REPEAT_ROLLBACK = Text(
 ).suggest("tasks {vmid}")
 FAILED = Text("{guest} has halted with an error ({status})", code="guest.halted")
 PAUSED = Text("{guest} is paused ({status})", code="guest.paused")
-RESUME = Text("Resume it in Proxmox VE, or on {node}: qm resume {id}")
+RESUME = Text(
+    "Unless {suggestion} shows a migration, backup or snapshot that has paused it, resume it in Proxmox VE"
+).suggest("tasks {id}")
 HA_DISARMED = Text("HA manages {guest} and is disarmed, so it would not act", code="guest.ha-disarmed")
 REARM = Text("Once the work that needed this is done: {suggestion}").suggest("ha arm")
 _HA_WILL_START = Text(

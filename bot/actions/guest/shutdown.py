@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from bot.actions.guest import _claims, _force, binding, checks, outcome
+from bot.actions.guest import _claims, _force, _paused, binding, checks, outcome
 from bot.actions.guest.facts import (
     Facts,
     PowerFacts,
@@ -32,7 +32,7 @@ _SETTLE_S = 60  # HA takes up to three rounds to record a resource that it has t
 
 def _followup_reads(args: ShutdownArgs, facts: Facts) -> FollowupReads:
     guest = select(args, facts)
-    configs = {} if _force.is_forced(args) else config_reads(guest)
+    configs = _paused.storage_reads(guest) if _force.is_forced(args) else config_reads(guest)
     return {**state_reads(args, facts), **configs, **ha_move_reads(guest)}
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from bot.actions.guests import dismiss
 from bot.actions.guests._detail_reads import followup_reads
 from bot.actions.guests.facts import Facts, GuestsArgs
 from bot.actions.guests.report import report
@@ -24,5 +25,6 @@ ACTION = Action(
         Subcommand(
             name="guests", summary=SUMMARY, args=GuestsArgs, facts=Facts, followup_reads=followup_reads, report=report
         ),
+        dismiss.SUBCOMMAND,
     ),
 )

@@ -9,13 +9,13 @@ from bot.cluster.backups.facts import BackupFacts
 from bot.cluster.fitness import Part
 from bot.cluster.pve.snapshot_support import find_unsupported_volumes
 from bot.cluster.pve.task_history import BACKUP
-from bot.cluster.pve.usage import FAILED_STATES
+from bot.cluster.pve.usage import FAILED_STATES, RESUMABLE_STATES
 from bot.core.action import Finding
 from bot.core.attachments import NavButton
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
-_HALTED_STATES = frozenset({"paused", *FAILED_STATES})
+_HALTED_STATES = RESUMABLE_STATES | FAILED_STATES
 # In any other state, HA is working on the guest or has given up.
 _SETTLED_HA_STATES = {
     **dict.fromkeys(("running", *_HALTED_STATES), frozenset({"", "ignored", "started"})),
@@ -40,7 +40,7 @@ def change_buttons(
         return ()
     offered = {finding.command for finding in findings}
     if guest.state in _HALTED_STATES:
-        buttons = [*_force_buttons(guest, word, facts)]
+        buttons = [*_resume_buttons(guest, word), *_force_buttons(guest, word, facts)]
     else:
         names = _fitting_subcommands(guest, facts)
         buttons = [NavButton(_LABELS[name], f"guest {name} {word}", has_form=name == "migrate") for name in names]
@@ -88,8 +88,14 @@ def _must_keep_running(guest: ListedGuest, facts: Facts) -> bool:
     return guest.state != "stopped" and guest.id in facts.protected
 
 
+def _resume_buttons(guest: ListedGuest, word: str) -> Iterator[NavButton]:
+    """Leave a disk error to its finding, which knows whether the storage works again."""
+    if guest.state in RESUMABLE_STATES - FAILED_STATES and not guest.lock:
+        yield NavButton(_RESUME, f"guest resume {word}")
+
+
 def _force_buttons(guest: ListedGuest, word: str, facts: Facts) -> Iterator[NavButton]:
-    """Offer what ends a VM that QEMU reports as halted: it ignores its power button. A paused one can resume."""
+    """Offer what ends a VM that QEMU reports as halted: it ignores its power button."""
     if guest.state in FAILED_STATES and not guest.lock and not _must_keep_running(guest, facts):
         yield NavButton(_FORCE_OFF, f"guest shutdown {word} --force")
 
@@ -138,6 +144,7 @@ def _available_storages(backups: BackupFacts, node: str) -> list[str]:
     return [location.storage for location in sorted(locations, key=lambda location: bool(location.node))]
 
 
+_RESUME = Text("Resume", context="button")
 _FORCE_OFF = Text("Force off", context="button")
 _SNAPSHOT, _ROLL_BACK, _DELETE_SNAPSHOT = Text("Take snapshot"), Text("Roll back…"), Text("Delete snapshot…")
 _BACK_UP, _BACK_UP_TO = Text("Back up", context="button"), Text("Back up…")

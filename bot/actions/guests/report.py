@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Container, Iterator, Sequence
+from collections.abc import Container, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import TypeVar
 
@@ -18,11 +18,13 @@ from bot.cluster.health import failed_tasks, registry
 from bot.cluster.health.coverage import REFUSED
 from bot.cluster.health.guests.down import find_down_guests
 from bot.cluster.health.guests.locks import find_stale_locks
+from bot.cluster.health.guests.paused import find_halted_vms
 from bot.cluster.health.host.container_volumes import find_damaged_containers
 from bot.cluster.health.host.kernel_log import covering_damage
 from bot.cluster.health.listing import MAX_ROWS, with_problems, with_table
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.pve.guest_index import GuestIndex
+from bot.cluster.pve.guest_needs import GuestNeeds
 from bot.cluster.pve.guest_selector import guest_type
 from bot.cluster.task_failures.findings import describe_failures
 from bot.cluster.usage_graph import graph_button, report_graph
@@ -33,7 +35,7 @@ from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName, truncate
 
 _T = TypeVar("_T")
-_CHECKS = registry.select("ha", "guests", "guest-copies")
+_CHECKS = registry.select("ha", "guest-copies")
 _ABOUT_ALL_RESOURCES = ("ha.master-", "diagnose.ha-disarmed")
 
 
@@ -107,7 +109,7 @@ def _find_problems(args: GuestsArgs, facts: Facts, guests: Sequence[ListedGuest]
     in_cluster = any(guest.source == facts.member for guest in guests)
     others = set(facts.base.standalone_hosts if in_cluster else facts.members.by_node) - nodes
     uses_ha = any(guest.ha_state for guest in guests)
-    for finding in registry.run(_CHECKS, facts.health):
+    for finding in (*registry.run(_CHECKS, facts.health), *find_halted_vms(facts.health, _configs_by_node(facts))):
         # A standalone host has VMIDs of its own.
         is_elsewhere = not others.isdisjoint(finding.subject.nodes)
         is_listed = not is_elsewhere and not vmids.isdisjoint(finding.subject.guests)
@@ -129,6 +131,14 @@ def _find_problems(args: GuestsArgs, facts: Facts, guests: Sequence[ListedGuest]
         yield from (Finding(Severity.NOTE, text.format(why=why)) for why in fact.errors.values())
     if not facts.member and args.node is None:
         yield from facts.check_reads(guests=(facts.members,))  # a standalone host that is off
+
+
+def _configs_by_node(facts: Facts) -> dict[NodeName, Mapping[int, GuestNeeds]]:
+    """Return those that were read, with the storages, to show one guest. A member reads those of the whole cluster."""
+    by_node = {}
+    for source, configs in facts.configs.by_node.items():
+        by_node |= dict.fromkeys(facts.base.views.ids if source == facts.member else (source,), configs.by_id)
+    return by_node
 
 
 def _check_nodes(facts: Facts, nodes: set[str]) -> Iterator[Finding]:
@@ -155,11 +165,11 @@ def _check_tasks(args: GuestsArgs, facts: Facts, guests: Sequence[ListedGuest]) 
 
 
 def _check_exits(facts: Facts, guests: Sequence[ListedGuest]) -> Iterator[Finding]:
-    for node in sorted(facts.exits.by_node):
-        # A guest may have died on another member. A standalone host has VMIDs of its own.
-        source = node if node in facts.base.standalone_hosts else facts.member
-        vmids = {guest.id for guest in guests if guest.node == node or guest.source == source}
-        yield from find_down_guests(facts.health, _only_on({node}, facts.exits), facts.kernel_logs, vmids)
+    # A guest may have died on another member. A standalone host has VMIDs of its own.
+    hosts = facts.base.standalone_hosts
+    for nodes in (facts.exits.by_node.keys() - {*hosts}, *({host} for host in hosts)):
+        vmids = {guest.id for guest in guests if guest.node in nodes or guest.source in nodes}
+        yield from find_down_guests(facts.health, _only_on(nodes, facts.exits), facts.kernel_logs, vmids)
 
 
 def _check_log_reads(args: GuestsArgs, facts: Facts, guests: Sequence[ListedGuest]) -> Iterator[Finding]:

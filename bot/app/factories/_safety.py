@@ -21,7 +21,7 @@ from bot.services import recovery_note, rollout_note
 from bot.services.cluster_records import ClusterRecords
 from bot.services.monitoring.open_runs import mark_open_runs
 from bot.services.outages import find_outage, find_power_offs
-from bot.services.task_dismissals import with_dismissals
+from bot.services.task_dismissals import end_guest_dismissals, with_dismissals
 
 if TYPE_CHECKING:
     from bot.services.monitoring.health_monitor import HealthMonitor, IncidentNotifier, WatchSettings
@@ -74,6 +74,7 @@ class SafetyFactory:
             snoozes=snoozes.active,
             heartbeats=heartbeats,
             hosts_of=ClusterRecords(self.requests, self.bare.clusters).hosts_of,
+            end_dismissals=partial(end_guest_dismissals, snoozes),
         )
 
     def _mark(self, command: Command, cluster: ClusterName, report: Report) -> Report:

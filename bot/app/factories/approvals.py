@@ -453,13 +453,19 @@ def with_local_handlers(workflow: CommandProcessor, requests: RequestsHandler, a
 def with_snoozes(
     workflow: CommandProcessor, engine: Engine, clock: Clock, config: Config | None = None
 ) -> CommandProcessor:
-    """Add `snooze`, `ack`, `tasks dismiss` and their marks in reports. `config` has the channels for announcements."""
+    """Add `snooze`, `ack`, the dismissals and their marks in reports. `config` has the channels for announcements."""
     handler = build_snooze_handler(workflow, engine, clock, config)
     dismissals = DismissalHandler(workflow, handler.snoozes, clock)
     return replace(
         workflow,
         clusters=with_dismissals(workflow.clusters, handler.snoozes),
-        own={SNOOZE: handler.answer, ACK: handler.answer, "tasks dismiss": dismissals.answer, **workflow.own},
+        own={
+            SNOOZE: handler.answer,
+            ACK: handler.answer,
+            "tasks dismiss": dismissals.answer,
+            "guests dismiss": dismissals.dismiss_guests,
+            **workflow.own,
+        },
         mark=lambda command, cluster, report: handler.mark(command, cluster, workflow.mark(command, cluster, report)),
     )
 

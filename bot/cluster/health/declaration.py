@@ -10,6 +10,7 @@ from typing import Any, TypedDict, TypeVar, Unpack
 
 from bot.cluster.ha.status import Ha
 from bot.cluster.health.facts import FOLLOWUP, Facts, field_of
+from bot.cluster.health.guests.sightings import GuestSightings
 from bot.cluster.health.reads import NO_ANSWERS
 from bot.core.action import NOT_QUERIED, Finding, PerNode
 from bot.core.i18n import Text
@@ -103,6 +104,7 @@ class Observed:
     overwritten: Mapping[str, Text] = field(default_factory=dict, kw_only=True)  # the lost newer disks of each node
     stopping: tuple[str, ...] = field(default=(), kw_only=True)
     clean_exits: Mapping[str, int] = field(default_factory=dict, kw_only=True)
+    guests: GuestSightings = field(default_factory=GuestSightings, kw_only=True)
 
 
 @dataclass(frozen=True)
@@ -128,6 +130,8 @@ class Alert:
         worse: The kind that replaces this one, with the same parts.
         explained_by: Returns the keys of the alerts that make this one redundant, given its parts.
         near_limit: Returns the parts of each key whose value is still too close to its limit for the alert to end.
+        delay_s: How long the watch must have seen the problem before it alerts.
+        updates_advice: Whether the open alert is edited when the finding's fix or command changes.
         only_if: Selects the findings that alert. Notes never do.
         is_severe: Whether a warning cannot wait until morning. A Problem never does, unless it `can_wait`.
         severe_for: The keys or finding codes for which a warning is severe.
@@ -146,6 +150,8 @@ class Alert:
     worse: str = ""
     explained_by: Callable[[Sequence[str]], Iterable[str]] = lambda _parts: ()
     near_limit: Callable[[Facts], Iterable[Sequence[str]]] = lambda _facts: ()
+    delay_s: int = 0
+    updates_advice: bool = False
     only_if: Callable[[Finding], bool] = lambda _finding: True
     is_severe: bool = False
     severe_for: tuple[str, ...] = ()

@@ -17,6 +17,7 @@ from bot.cluster.parsing.perl_read import perl_read
 from bot.cluster.pve.task_excuses import Excuse, find_excuse, had_nothing_to_do
 from bot.cluster.pve.task_history import DIRECTORY, ROOT, TaskEntry, TaskHistory
 from bot.core.action import CommandResult, ParseError
+from bot.core.i18n import Text
 from bot.core.script_files import load_script
 from bot.core.units import SECOND_US
 
@@ -36,16 +37,32 @@ _ENTRY = re.compile(r"(\d{1,12})\.(\d{6}) \S+ [^:]+: (.*)")
 
 _MIGRATION_FAILURE = "error while loading state|load of migration failed"
 _RESTART_S = 120  # from an exit until HA has started the guest again
+_SLOW_SHUTDOWN_S = 600
 
-_PERL = perl_read(
-    "guest-exits",
-    load_script(__name__, "guest_exits.pl"),
-    TASKS=DIRECTORY,
-    SETTLE_S=_SETTLE_S,
-    WINDOW_S=_WINDOW_S,
-    RESTART_S=_RESTART_S,
-    CRASH=f"{_CRASH}|^[^ ]+ [^ ]+ QEMU[^ ]*: .*({_MIGRATION_FAILURE})",
-)
+
+def _build_read(*files: str) -> tuple[str, ...]:
+    return perl_read(
+        "guest-exits",
+        "".join(load_script(__name__, file) for file in files),
+        TASKS=DIRECTORY,
+        SETTLE_S=_SETTLE_S,
+        WINDOW_S=_WINDOW_S,
+        RESTART_S=_RESTART_S,
+        SLOW_SHUTDOWN_S=_SLOW_SHUTDOWN_S,
+        CRASH=f"{_CRASH}|^[^ ]+ [^ ]+ QEMU[^ ]*: .*({_MIGRATION_FAILURE})",
+    )
+
+
+_PERL = _build_read("guest_exits.pl")
+_PERL_WITH_IDLE = _build_read("guest_exits.pl", "idle_guests.pl")
+
+
+@dataclass(frozen=True)
+class IdleGuest:
+    """A guest with `onboot` that does not run. `ended_s` is its last exit in this boot outside a backup, or 0."""
+
+    ended_s: int = 0
+    is_locked: bool = False
 
 
 @dataclass(frozen=True)
@@ -83,10 +100,14 @@ class GuestExits:
         expected: Guests with `onboot` whose last such task is a successful start in this boot. Those that run may
             be missing.
         is_starting_all: Whether the task `startall` runs. After a boot it lasts until the node has had quorum.
+        starts_s: When the last such task began, if it is a start.
+        idle: An older reader lists none of these, and gives no `booted_s`.
+        dismissals: The cluster's dismissals, by key. `FactCollector` adds them.
     """
 
     ARGV: ClassVar[tuple[str, ...]] = ("sh", "-c", _SCRIPT, "guest-exits")
-    REPLACEMENT_ARGV: ClassVar[tuple[str, ...]] = _PERL
+    REPLACEMENT_ARGV: ClassVar[tuple[str, ...]] = _PERL_WITH_IDLE
+    EARLIER_REPLACEMENTS: ClassVar = (_PERL,)
 
     failed_starts: Mapping[int, TaskEntry] = field(default_factory=dict)
     crashes: Mapping[int, LogLine] = field(default_factory=dict)
@@ -94,6 +115,10 @@ class GuestExits:
     recent: tuple[GuestExit, ...] = ()
     expected: frozenset[int] = frozenset()
     is_starting_all: bool = False
+    starts_s: Mapping[int, int] = field(default_factory=dict, kw_only=True)
+    idle: Mapping[int, IdleGuest] = field(default_factory=dict, kw_only=True, compare=False)
+    booted_s: int = field(default=0, kw_only=True, compare=False)
+    dismissals: Mapping[str, Text] = field(default_factory=dict, kw_only=True, compare=False)
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
@@ -105,11 +130,7 @@ class GuestExits:
         if output.exit != 0 or output.truncated or is_denied or "failed" in rows or "end" not in rows:
             raise ParseError(f"exit {output.exit}, line 1: {(output.stderr or output.stdout).strip()[:200]!r}")
         try:
-            until_s = {
-                int(id_): int(at, 16) + (0 if kind == "start" else _SETTLE_S)
-                for id_, kind, at in map(str.split, rows.get("task", ()))
-                if id_.isdecimal() and re.fullmatch("[0-9A-F]{8}", at)
-            }
+            until_s, starts_s = _parse_last_tasks(rows)
             messages = _assign_messages(rows)
             return cls(
                 _parse_starts(rows, output),
@@ -118,6 +139,9 @@ class GuestExits:
                 _parse_recent(rows, messages),
                 frozenset(map(int, rows.get("expected", ()))),
                 is_starting_all="startall" in rows,
+                starts_s=starts_s,
+                idle={vmid: IdleGuest(at_s, bool(locked)) for vmid, at_s, locked in _parse_numbers(rows, "idle")},
+                booted_s=int(rows.get("booted", ["0"])[0]),
             )
         except ValueError as error:
             raise ParseError(f"line 1: {output.stdout[:200]!r}") from error
@@ -125,6 +149,19 @@ class GuestExits:
     def is_unexplained(self, vmid: int, at_us: int) -> bool:
         """Return whether no task has stopped, started or moved the guest at or after that time."""
         return at_us // SECOND_US > self.tasks_until_s.get(vmid, 0)
+
+
+def _parse_last_tasks(rows: Mapping[str, list[str]]) -> tuple[dict[int, int], dict[int, int]]:
+    """Return `tasks_until_s` and `starts_s`."""
+    until_s = {}
+    starts_s = {}
+    for id_, kind, at in map(str.split, rows.get("task", ())):
+        if not (id_.isdecimal() and re.fullmatch("[0-9A-F]{8}", at)):
+            continue
+        until_s[int(id_)] = int(at, 16) + (0 if kind == "start" else _SETTLE_S)
+        if kind == "start":
+            starts_s[int(id_)] = int(at, 16)
+    return until_s, starts_s
 
 
 def _parse_starts(rows: Mapping[str, list[str]], output: CommandResult) -> dict[int, TaskEntry]:

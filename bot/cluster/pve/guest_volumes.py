@@ -9,11 +9,14 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass
 from enum import StrEnum
+from shlex import join, quote
 from typing import ClassVar, Self
 
 from bot.cluster.parsing.perl_read import perl_read
 from bot.core.action import CommandResult, ParseError
+from bot.core.i18n import Text
 from bot.core.masks import NO_SECRETS
+from bot.core.preconditions import precondition
 from bot.core.script_files import load_script
 
 CURRENT = "current"
@@ -106,3 +109,13 @@ class GuestVolumes:
 def fault_pattern(section: str, kind: VolumeKind, states: Iterable[VolumeState]) -> str:
     """Return a pattern for `grep -E` that matches these faults in the read's output."""
     return f"^{section}[[:blank:]]{kind}[[:blank:]]({'|'.join(sorted(states))})[[:blank:]]"
+
+
+def require_no_fault(vmid: int, snapshot: str, words: Text, pattern: str) -> str:
+    """Return the lines of a guard that fails if the read shows a fault that matches `pattern`."""
+    return precondition(
+        words,
+        f"volumes=$({join(GuestVolumes.argv(vmid, snapshot))})",
+        f"""faults=$(printf '%s\\n' "$volumes" | grep -E {quote(pattern)} | cut -f3,5 | sort -u | tr '\\t\\n' '  ')""",
+        'is "faults of the disks" "${faults:-none}" none',
+    )

@@ -17,6 +17,8 @@ from bot.core.action import CommandResult, ParseError
 
 # QEMU's run states in which a VM is stopped by a fault (qapi/run-state.json). pvestatd publishes the QMP status.
 FAILED_STATES = frozenset({"io-error", "internal-error", "guest-panicked", "watchdog"})
+# Those from which `qm resume` continues. A VM is `suspended` if its own system has put it to sleep.
+RESUMABLE_STATES = frozenset({"paused", "io-error", "suspended"})
 STALE_S = 60  # pvestatd publishes every 10 s
 _ROUNDS_S = 30
 FILES = ("/etc/pve/.vmlist", "/etc/pve/.rrd")

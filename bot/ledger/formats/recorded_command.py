@@ -25,6 +25,7 @@ _COMMANDS: Mapping[str, str] = {
     EventType.INCIDENT_SNOOZED: "snooze",
     EventType.INCIDENT_UNSNOOZED: "snooze end",
     EventType.TASK_DISMISSED: "tasks dismiss",
+    EventType.GUEST_DISMISSED: "guests dismiss",
 }
 
 

@@ -63,6 +63,6 @@ def _find_reads(entries: Sequence[Entry]) -> set[int]:
 def _answers_read(entry: Entry) -> bool:
     if entry.kind == EventType.COMMAND_ANSWERED:
         has_acted = entry.action in _ACTING_COMMANDS and entry.detail.get("verb") != "list"
-        has_acted |= (entry.action, entry.detail.get("verb")) == ("tasks", "dismiss")
+        has_acted |= entry.detail.get("verb") == "dismiss" and entry.action in {"tasks", "guests"}
         return entry.outcome in _REPORT_OUTCOMES and not has_acted
     return entry.kind == EventType.AUDIT_READ

@@ -27,6 +27,7 @@ from bot.services.monitoring._contact import Contact
 from bot.services.monitoring._flapping import follow_failures
 from bot.services.monitoring._shutdowns import follow_shutdowns
 from bot.services.monitoring._snoozed_alerts import apply_snoozes
+from bot.services.monitoring._stopped_guests import follow_guests, list_stopped
 from bot.services.monitoring._witnesses import OVERDUE_US, Witnesses
 from bot.services.monitoring.incidents import (
     Incident,
@@ -98,6 +99,7 @@ class HealthMonitor:
         snoozes: Returns a cluster's unexpired snoozes and acknowledgements.
         heartbeats: By cluster, returns the silent nodes, each with the time from which it counts as lost.
         hosts_of: Returns the host keys of a cluster's nodes.
+        end_dismissals: Ends the dismissals of a cluster's running guests that predate the poll.
     """
 
     clusters: Mapping[ClusterName, Cluster]
@@ -112,6 +114,7 @@ class HealthMonitor:
     snoozes: Callable[[str], Sequence[Snooze]] = lambda _cluster: ()
     heartbeats: Mapping[ClusterName, Callable[[], Mapping[NodeName, int]]] = field(default_factory=dict, kw_only=True)
     hosts_of: Callable[[str], Collection[str]] = field(default=lambda _cluster: (), kw_only=True)
+    end_dismissals: Callable[[str, Collection[str], int], None] = field(default=lambda *_: None, kw_only=True)
     _schedules: dict[str, _early_polls.Schedule] = field(default_factory=dict, init=False)
     _unreleased: dict[str, MonitorLease] = field(default_factory=dict, init=False)
     _unwatched_at_start: set[str] | None = field(default=None, init=False)
@@ -285,7 +288,7 @@ class HealthMonitor:
         nodes = self.clusters[name].nodes.names if now.observed else ()
         witnesses = Witnesses(before, now, nodes, silent_since | self._silent_since(name), watched.every_us)
         snoozes = self.snoozes(name)
-        held = self._held_keys(name, witnesses, snoozes)
+        held = self._held_keys(name, witnesses, snoozes) | _too_recent_keys(before, now)
         lease = self._with_sightings(lease, now, held, is_early=is_early)
         memory = self._evaluate(lease, now, is_in_outage=is_in_outage).memory
         suspected = _sightings.suspected_after(before, memory, witnesses)
@@ -302,6 +305,8 @@ class HealthMonitor:
         if not self.snapshots.keep(lease, now, [*transition_events(name, before, memory)]):
             return
         self.seen()
+        if now.observed and now.observed.guests.running:
+            self.end_dismissals(name, now.observed.guests.running, now.at_us)
         memory = apply_snoozes(memory, snoozes, now)
         if not contact.held_silence:  # otherwise the open alerts keep what was last known
             memory = follow_failures(memory, now)
@@ -450,7 +455,12 @@ class HealthMonitor:
         def is_excused(issue: HealthIssue) -> bool:
             return (is_in_outage and snapshot.follows_from_outage(issue)) or any(step.explains(issue) for step in steps)
 
-        return replace(lease, memory=update_incidents(lease.memory, current, expected, is_excused))
+        followed = follow_guests(lease.memory, current)
+        stopped = list_stopped(current)
+        expected |= {key for key, guest in stopped.items() if guest not in followed}
+        meant = tuple(key for key in lease.memory.meant if stopped.get(key) not in followed)
+        memory = replace(lease.memory, meant=meant, running_guests=followed)
+        return replace(lease, memory=update_incidents(memory, current, expected, is_excused))
 
     def _finished_requests(self, cluster: str) -> list[Request]:
         return self.requests.find(ENDED, cluster=cluster, limit=MAX_RECENT_REQUESTS)
@@ -524,6 +534,15 @@ class HealthMonitor:
 def _concerns_channel(contact: Contact) -> bool:
     """Return whether a cluster may belong in an alert about the bot's network."""
     return bool(contact.held_silence) or is_unstable(contact)
+
+
+def _too_recent_keys(memory: MonitorState, current: HealthSnapshot) -> set[str]:
+    """Return the issues that have not lasted long enough to alert."""
+    keys = set()
+    for issue in current.troubles:
+        if 0 <= current.at_us - memory.suspected.get(issue.about, current.at_us) < issue.delay_us:
+            keys.add(issue.about)
+    return keys
 
 
 def _silence_keys(witnesses: Witnesses, snoozes: Sequence[Snooze]) -> set[str]:

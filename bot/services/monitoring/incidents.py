@@ -201,10 +201,12 @@ class MonitorState:
         judged_us: The time of the last evaluated snapshot.
         suspected: Issues seen only once, with the time. A poll that cannot check one keeps it.
         missed: Open issues, or faults of those that follow guests, that were absent once.
-        meant: Issues that an approved plan caused on purpose, and the nodes that have been back after an outage.
+        meant: Issues that an approved plan caused on purpose, guests that were off before they were watched, and the
+            nodes that have been back after an outage.
         ahead_us: How far early polls have put the watch ahead of one poll per interval.
         closed_alerts: The resolved alerts of `failures`, which a recurrence reopens.
         away_us: By node, when it was last seen offline or shutting down, or booted.
+        running_guests: The guests with `onboot` that were seen running, and whose stop nothing has explained since.
     """
 
     judged_us: int = 0
@@ -218,6 +220,7 @@ class MonitorState:
     shutdowns: tuple[Shutdown, ...] = field(default=(), kw_only=True)
     closed_alerts: tuple[Incident, ...] = field(default=(), kw_only=True)
     away_us: Mapping[str, int] = field(default_factory=dict, kw_only=True)
+    running_guests: tuple[str, ...] = field(default=(), kw_only=True)
 
     @property
     def text(self) -> str:
@@ -233,7 +236,7 @@ def decode_state(text: str) -> MonitorState:
     document["failures"] = tuple(map(_decode_series, failures))
     document["contact"] = decode_contact(document.get("contact", {}))
     document["shutdowns"] = tuple(Shutdown(**entry) for entry in document.get("shutdowns", ()))
-    keys = {name: tuple(document.get(name, ())) for name in ("missed", "meant")}
+    keys = {name: tuple(document.get(name, ())) for name in ("missed", "meant", "running_guests")}
     return MonitorState(
         **{**document, **keys, "incidents": tuple(map(_decode_incident, document.get("incidents", ())))}
     )
@@ -262,7 +265,7 @@ def update_incidents(
     worse opens again, in a new incident. A guest that takes a reported fault to another node changes nothing.
     """
     opened: dict[str, list[HealthIssue]] = {}
-    known = tuple(_complete(incident, sight) for incident in memory.incidents)
+    known = tuple(_update_advice(_complete(incident, sight), sight) for incident in memory.incidents)
     for line in (line for incident in known for line in incident.lines if line.over_us is None):
         opened.setdefault(line.trouble.about, []).append(line.trouble)
     reported = _reported_faults([issue for each in opened.values() for issue in each])
@@ -296,6 +299,7 @@ def update_incidents(
         failures=memory.failures,
         closed_alerts=memory.closed_alerts,
         away_us=memory.away_us,
+        running_guests=memory.running_guests,
     )
 
 
@@ -365,6 +369,17 @@ def _complete(incident: Incident, snapshot: HealthSnapshot) -> Incident:
             issue = replace(issue, faults=(*issue.faults, *missing))
         lines.append(replace(line, trouble=issue))
     return replace(incident, lines=tuple(lines))
+
+
+def _update_advice(incident: Incident, snapshot: HealthSnapshot) -> Incident:
+    """Give the open issues whose next step depends on other faults their latest advice."""
+    lines = []
+    for line in incident.lines:
+        issue = line.trouble
+        if line.over_us is None and issue.updates_advice and (latest := _latest(issue, snapshot)):
+            issue = replace(issue, fix=latest.fix, command=latest.command)
+        lines.append(replace(line, trouble=issue))
+    return replace(incident, lines=tuple(lines), is_told=incident.is_told and tuple(lines) == incident.lines)
 
 
 def _reported_faults(issues: Collection[HealthIssue]) -> dict[str, Faults]:

@@ -22,6 +22,7 @@ from bot.cluster.health.declaration import EVERYWHERE, Alert, InStatus, Observed
 from bot.cluster.health.evidence import impact_rank, without_evidence
 from bot.cluster.health.facts import quick_followups
 from bot.cluster.health.guests import backups
+from bot.cluster.health.guests.stopped import sight_guests
 from bot.cluster.health.nodes import absence, shutdown
 from bot.cluster.health.nodes import certs as certs_check
 from bot.cluster.health.nodes.power import (
@@ -47,6 +48,7 @@ from bot.core.action import NOT_QUERIED, Finding, FollowupReads, NoArgs, PerNode
 from bot.core.clock_times import with_clock_times
 from bot.core.i18n import Text, join_texts, literal
 from bot.core.names import NodeName
+from bot.core.units import SECOND_US
 from bot.services.monitoring import open_runs
 from bot.services.monitoring.figures import Figures, build_figures, decode_figures
 from bot.services.monitoring.guest_faults import Fault, Faults, faults_of
@@ -159,6 +161,15 @@ class HealthIssue:
         if self.level is Severity.BAD:
             return not alert.can_wait
         return alert.is_severe or not {self.about, self.code}.isdisjoint(alert.severe_for)
+
+    @property
+    def updates_advice(self) -> bool:
+        return _ALERTS.get(self.kind, _UNDECLARED).updates_advice
+
+    @property
+    def delay_us(self) -> int:
+        """How long it must last before it alerts."""
+        return _ALERTS.get(self.kind, _UNDECLARED).delay_s * SECOND_US
 
     @property
     def kind(self) -> str:
@@ -485,6 +496,7 @@ def _observe(facts: Facts) -> Observed:
         overwritten=overwritten,
         stopping=tuple(shutdown.find_stopping(facts)),
         clean_exits=shutdown.find_clean_exits(facts),
+        guests=sight_guests(facts, {*registry.TOPICS["down-guests"].unknown_on(facts), *shutdown.find_stopping(facts)}),
     )
 
 

@@ -12,6 +12,7 @@ from slack_sdk.errors import SlackApiError, SlackClientError
 from bot.cluster.changes.recorded_harm import MAX_JOBS
 from bot.cluster.ha.checks import AWAIT_FENCING
 from bot.cluster.health.brief import is_data_risk
+from bot.cluster.health.guests import stopped
 from bot.cluster.health.host.previous_boot import UNCLEAN_RESTART
 from bot.cluster.health.nodes.power import START_NODE
 from bot.cluster.health.open_measures import RECOVERY
@@ -42,10 +43,11 @@ from bot.slack.views.phone_height import estimate_height_px
 LINES_MAX = 20
 DEAD_NODES_MAX = 3
 _FIXES_MAX = 3
+_GUESTS_MAX = 30  # of one request
 _TEXT_MAX_BYTES = 4_000  # of chat.update
 _HEIGHT_MAX_PX = 680  # 700, less a line that the estimate may miss
 _URGENT_FIXES = frozenset({*OUTAGE_KINDS, "qdevice", "replication-reconnect", "twice"})
-_GUESTS_DOWN = frozenset({"ha-start", "ha-error", "ha-recovery", "guest-died", "start-failed"})
+_GUESTS_DOWN = frozenset({"ha-start", "ha-error", "ha-recovery", "guest-died", "start-failed", stopped.ALERT.kind})
 
 
 class _Priority(IntEnum):
@@ -338,11 +340,13 @@ def _label_commands(incident: Incident, ongoing: list[IncidentEntry]) -> dict[st
         issues[1:] = [issue for issue in issues[1:] if issue.kind in _URGENT_FIXES]
     if issues and issues[0].kind == QUORUM and issues[0].command.startswith("corosync stop"):
         issues[1:] = []  # no node may boot before that
-    commands = dict.fromkeys(issue.command for issue in issues)
+    stopped_guests = [issue for issue in issues if issue.kind == stopped.ALERT.kind]
+    commands = dict.fromkeys(issue.command for issue in issues if issue not in stopped_guests)
     fixes = [command for command in commands if command and command not in (*labels, *incident.protections.values())]
     fixes.sort(key=lambda command: not command.startswith(("expected ", "return ")))
     for command in fixes[:_FIXES_MAX]:
         labels |= _label_fix(command, incident)
+    labels |= _label_stopped_guests(stopped_guests)
     if len(dead) > 1:
         labels["impact"] = _IMPACT_OF_ALL
     elif dead and f"return {dead[0].node}" in labels:  # by now the way back matters more
@@ -360,6 +364,17 @@ def _label_protection(incident: Incident) -> dict[str, Text]:
     return {f"replication disable {','.join(jobs[:MAX_JOBS])}": _PROTECT} if jobs else {}
 
 
+def _label_stopped_guests(issues: list[HealthIssue]) -> dict[str, Text]:
+    """Join the guests, so that one request starts them all. The policy may have left an issue without its command."""
+    if not issues:
+        return {}
+    vmids = [issue.subjects[1] for issue in issues[:_GUESTS_MAX]]
+    guests = ",".join(vmids)
+    label = _START.format(vmid=guests) if len(vmids) == 1 else _START_SEVERAL.format(n=len(vmids))
+    start = {f"guest start {guests}": label} if issues[0].command else {}
+    return {**start, f"guests dismiss {guests}": _MEANT_TO_BE_OFF}
+
+
 def _label_fix(command: str, incident: Incident) -> dict[str, Text]:
     """Return the label of a command, and of its variant that overwrites nothing."""
     match command.split():
@@ -369,6 +384,8 @@ def _label_fix(command: str, incident: Incident) -> dict[str, Text]:
             if node in incident.newer_disks and any(impact.node == node for impact in incident.impacts):
                 labels[f"{command} --keep-disks"] = _RETURN_KEEPING_DISKS.format(node=node)
             return labels
+        case ["guest", "resume", guests]:
+            return {command: _RESUME_SEVERAL if "," in guests else _RESUME.format(vmid=guests)}
         case ["power", "on", node] if not node.startswith("-"):
             return {command: _POWER_ON.format(node=node)}
         case ["return", node, "--keep-disks"]:
@@ -541,6 +558,11 @@ SNOOZE_LABEL = Text("Snooze")
 IMPACT = Text("Impact of {node}")
 RECOVER = Text("Recover {node}")
 _FENCE = Text("Fence and recover {node}")
+_START = Text("Start {vmid}")
+_START_SEVERAL = Text("Start {n} guests")
+_RESUME = Text("Resume {vmid}")
+_RESUME_SEVERAL = Text("Resume the VMs")
+_MEANT_TO_BE_OFF = Text("Meant to be off")
 _PROTECT = Text("Protect newer disks")
 _IMPACT_OF_ALL = Text("Impact")
 _POWER_ON = Text("Power on {node}")

@@ -17,6 +17,7 @@ LINES = (
     "guest shutdown 100",
     "guest reboot 102",
     "guest migrate 100 pve02",
+    "guest resume 300",
     "guest unlock 200",
     "guest snapshot 100",
     "guest rollback 100 first",
@@ -26,7 +27,7 @@ LINES = (
 
 
 def gather_facts(line):
-    state = replace(PLAIN, layout=replace(PLAIN.layout, cluster="pve-lab"))
+    state = replace(PLAIN, layout=replace(PLAIN.layout, cluster="pve-lab"), paused_guests=((300, "io-error"),))
     cluster = SimulatedCluster(
         pmxcfs.write(state, "pve01", locks=((200, "backup"),), snapshots=(GuestSnapshot(100, "first", 1_798_813_269),)),
         defects=NONE,

@@ -45,6 +45,10 @@ def in_maintenance(*nodes, state=HA):
     return written(state, ha=replace(state.pve_of("pve01").ha, asked=nodes))
 
 
+def paused(word="paused", state=PLAIN):
+    return replace(state, paused_guests=((100, word),))
+
+
 def migration(config, storage=""):
     return Case("migrate 100", with_files({"storage.cfg": storage}), configs={100: config})
 
@@ -73,7 +77,10 @@ SELECTION = {
 SHARED = {
     "guest.no-quorum": [Case("start 101", ONE_OFF.with_power("pve02", Power.OFF))],
     "guest.node-offline": [
-        Case(f"start 101; {STOPS}; migrate 100; unlock 100; {CARE}", WITH_SNAPSHOT.with_power("pve01", Power.OFF))
+        Case(
+            f"start 101; {STOPS}; migrate 100; unlock 100; resume 100; {CARE}",
+            WITH_SNAPSHOT.with_power("pve01", Power.OFF),
+        )
     ],
     "evacuate.pmxcfs-read-only": [Case("start 101", edit=(".members", '"quorate": 1', '"quorate": 0'))],
     "evacuate.read-failed": [
@@ -95,6 +102,7 @@ SHARED = {
     "guest.ha-error": [Case("reboot 100", IN_ERROR)],
     "guest.ha-busy": [
         Case(STOPS, HA, ha_state("migrate")),
+        Case("resume 100", paused(state=HA), ha_state("migrate")),
         Case("start 101", HA_STOPPED, ("manager_status", '"stopped"', '"migrate"')),
     ],
     "guest.ha-lrm-stale": [Case("shutdown 100", HA, ("lrm_status", '"timestamp":', '"timestamp":1,"x":'))],
@@ -113,6 +121,18 @@ POWER = {
     "guest.reset-migrating": [Case("reboot 100 --force", edit=status("inmigrate"))],
     "guest.not-locked": [Case("unlock 100")],
     "guest.other-lock": [Case("unlock 100", locked(100, "rollback"))],
+}
+RESUME = {
+    "guest.resume-stopped": [Case("resume 101")],
+    "guest.resume-container": [Case("resume 102")],
+    "guest.resume-no-monitor": [Case("resume 100", edit=NO_MONITOR)],
+    "guest.not-paused": [Case("resume 100; resume 100,200")],
+    "guest.paused-by-task": [Case("resume 100", paused(word)) for word in ("postmigrate", "prelaunch", "save-vm")],
+    "guest.resume-halted": [Case("resume 100", paused(word)) for word in ("internal-error", "shutdown")],
+    "guest.resume-storage": [
+        Case("resume 100", replace(paused("io-error"), full_pools=frozenset({"pve01"})), configs={100: DISK})
+    ],
+    "guest.may-run-elsewhere": [Case("resume 100", paused(), (scripts.PROCESS_NAME, "absent", "?"))],
 }
 MIGRATION = {
     "guest.standalone": [Case("migrate 100", STANDALONE)],
@@ -167,7 +187,7 @@ SNAPSHOTS = {
     "guest.snapshot-reserved": [Case("snapshot 100 current")],
     "guest.container-ram": [Case("snapshot 102 --ram")],
 }
-REFUSALS = SELECTION | SHARED | POWER | MIGRATION | BACKUPS | SNAPSHOTS
+REFUSALS = SELECTION | SHARED | POWER | RESUME | MIGRATION | BACKUPS | SNAPSHOTS
 # These need a running bot or further reads. test_refusals.py checks that the file names the code.
 TESTED_SEPARATELY = {
     "guest.reset-too-late": "services/execution/test_handover.py",

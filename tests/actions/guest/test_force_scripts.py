@@ -9,7 +9,7 @@ from shlex import quote
 
 import pytest
 
-from bot.actions.guest import scripts
+from bot.actions.guest import resume, scripts
 from bot.actions.guest.reads import GuestState
 from bot.cluster.operations.reboot.guests import force
 from bot.cluster.operations.reboot.guests.scripts import HA_SHUTDOWN
@@ -197,6 +197,23 @@ def test_a_halted_vm_is_resumed_after_the_reset(node, before, after, error):
     node.write("/after-resume", f"{after}\n")
     result = reset(node)
     assert (result.exit, result.stderr, changes(node)) == (bool(error), error, ["qm reset 120", "qm resume 120"])
+
+
+@pytest.mark.parametrize(
+    ("pid", "now", "after", "error", "resumes"),
+    [
+        (None, "io-error", "running", "", 1),
+        (None, "io-error", "io-error", "ERROR: VM 120 was resumed, but its status is io-error\n", 1),
+        (None, "postmigrate", "running", "the status of VM 120 is now postmigrate, not io-error\n", 0),
+        ("1", "io-error", "running", "VM 120 has restarted or stopped since the request\n", 0),
+    ],
+)
+def test_resume_acts_only_on_the_approved_process_and_state(node, pid, now, after, error, resumes):
+    node.write("/status", f"{now}\n")
+    node.write("/after-resume", f"{after}\n")
+    pid = pid or node.path("/run/qemu-server/120.pid").read_text().strip()
+    result = node.run(("sh", "-c", resume._SCRIPT, resume.SCRIPT_NAME, "120", pid, "io-error"))
+    assert (result.exit, result.stderr, changes(node)) == (bool(error), error, ["qm resume 120"] * resumes)
 
 
 def test_a_reset_does_not_involve_ha(node):

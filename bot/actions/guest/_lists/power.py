@@ -1,11 +1,11 @@
-"""Start, shut down or reboot a list of guests."""
+"""Start, resume, shut down or reboot a list of guests."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 from typing import ClassVar
 
-from bot.actions.guest import _force, reboot, shutdown, start
+from bot.actions.guest import _force, reboot, resume, shutdown, start
 from bot.actions.guest._lists.parts import as_argument, format_labels
 from bot.actions.guest._lists.request import ListRequest
 from bot.actions.guest.facts import Selected
@@ -38,6 +38,18 @@ class StartList(ListRequest):
 
     def undo(self) -> Text:
         return RUN.format(line=suggest(f"guest shutdown {as_argument(self.parts[::-1])}"))
+
+
+class ResumeList(ListRequest):
+    SUBCOMMAND = resume.SUBCOMMAND
+    SUMMARY = resume.SUMMARY
+    DONE = Text("Resumed: {guests}")
+
+    def is_in_wanted_state(self, guest: Selected) -> bool:
+        return guest.status == RUNNING and guest.state is not None and guest.state.has_monitor
+
+    def undo(self) -> Text:
+        return resume.NO_UNDO
 
 
 class _ForcibleList(ListRequest):

@@ -26,11 +26,11 @@ from bot.cluster.pve.guest_volumes import (
     CURRENT,
     FATAL_TO_ROLLBACK,
     NEARLY_FULL,
-    GuestVolumes,
     VolumeFault,
     VolumeKind,
     VolumeState,
     fault_pattern,
+    require_no_fault,
 )
 from bot.cluster.pve.machines import Machine
 from bot.cluster.pve.pools import ThinPools
@@ -39,7 +39,6 @@ from bot.cluster.pve.storages import Storage
 from bot.core.action import Finding, Severity, blocker
 from bot.core.i18n import Text, join_texts
 from bot.core.overrides import SPACE, UNCHECKED
-from bot.core.preconditions import precondition
 
 _UNUSABLE = (VolumeState.NO_STORAGE, VolumeState.UNKNOWN)
 _CHAINS_SINCE = Machine(10, 0)  # qemu-server 9.2.6, QemuServer.pm: qemu_volume_snapshot, qemu_volume_snapshot_delete
@@ -239,21 +238,14 @@ def _storage_of(subject: GuestWithSnapshots, fault: VolumeFault) -> Storage:
 
 def require_for_rollback(subject: GuestWithSnapshots, name: str, *, accepts_space: bool) -> str:
     states = FATAL_TO_ROLLBACK if accepts_space else FATAL_TO_ROLLBACK | NEARLY_FULL
-    return _require_no_fault(subject, name, _CAN_ROLL_BACK, fault_pattern(name, VolumeKind.DISK, states))
+    return require_no_fault(subject.guest.id, name, _CAN_ROLL_BACK, fault_pattern(name, VolumeKind.DISK, states))
 
 
 def require_for_deletion(subject: GuestWithSnapshots, name: str) -> str:
     states = (*_UNUSABLE, VolumeState.MISSING, VolumeState.NO_SNAPSHOT, VolumeState.POOL_FAILED)
     current = fault_pattern(CURRENT, VolumeKind.DISK, [VolumeState.MISSING])
-    return _require_no_fault(subject, name, _HAS_DISKS, f"{current}|{fault_pattern(name, VolumeKind.DISK, states)}")
-
-
-def _require_no_fault(subject: GuestWithSnapshots, name: str, words: Text, pattern: str) -> str:
-    return precondition(
-        words,
-        f"volumes=$({join(GuestVolumes.argv(subject.guest.id, name))})",
-        f"""faults=$(printf '%s\\n' "$volumes" | grep -E {quote(pattern)} | cut -f3,5 | sort -u | tr '\\t\\n' '  ')""",
-        'is "faults of the disks" "${faults:-none}" none',
+    return require_no_fault(
+        subject.guest.id, name, _HAS_DISKS, f"{current}|{fault_pattern(name, VolumeKind.DISK, states)}"
     )
 
 

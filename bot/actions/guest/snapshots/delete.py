@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 
-from bot.actions.guest import _claims, binding, checks, outcome
+from bot.actions.guest import _claims, _paused, binding, checks, outcome
 from bot.actions.guest.facts import Facts
 from bot.actions.guest.snapshots import _storage
 from bot.actions.guest.snapshots._effects import check_health
@@ -99,11 +100,15 @@ def _summarize(args: SnapshotArgs, facts: Facts) -> Text:
     return _SUMMARY.format(name=args.snapshot, guest=guest.label, node=guest.node)
 
 
-def _report(args: SnapshotArgs, _before: Facts, after: Facts) -> Report:
+def _report(args: SnapshotArgs, before: Facts, after: Facts) -> Report:
     subject = GuestWithSnapshots.select(args, after)
     snapshot = subject.listed.find(args.snapshot)
     failure = _HALF_DELETED if snapshot and snapshot.state else _NOT_DELETED
-    return subject.conclude(args.snapshot, _DONE, is_done=snapshot is None, failure=failure)
+    result = subject.conclude(args.snapshot, _DONE, is_done=snapshot is None, failure=failure)
+    if result.level is not Severity.GOOD:
+        return result
+    waiting = _paused.offer_after_deletion(GuestWithSnapshots.select(args, before).guest, subject.guest)
+    return replace(result, findings=(*result.findings, *waiting))
 
 
 _SUMMARY = Text("Delete snapshot {name} of {guest} on {node}")

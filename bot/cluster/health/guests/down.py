@@ -1,4 +1,4 @@
-"""Check for guests that died or failed to start. While an HA resource is down, HA's checks report it."""
+"""Check for guests that died, stopped or failed to start. While an HA resource is down, HA's checks report it."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ from bot.cluster.health.declaration import NODE, Alert, InRollout, InStatus, Rea
 from bot.cluster.health.evidence import log_evidence, with_evidence
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.guests._restarted import DIED_EARLIER, RESTARTED_BY_HA, find_restarted_guests
+from bot.cluster.health.guests.stopped import ALERT, MEANT_TO_BE_OFF, STOPPED, StoppedGuest
 from bot.cluster.health.nodes.node_health import STARTUP_S
 from bot.cluster.host.kernel_log import KernelLog, OomKill
 from bot.cluster.packages.summaries import abbreviate
@@ -47,12 +48,11 @@ def _stopped_guests(facts: Facts, node: NodeName) -> dict[int, str]:
 def find_down_guests(
     facts: Facts, exits: PerNode[GuestExits], logs: PerNode[KernelLog], only: Container[int] | None = None
 ) -> Iterator[Finding]:
-    """Yield one finding for each guest that died, and one for each node's failed starts, which often share a cause."""
+    """Yield one finding for each guest that is down, but one for each node's failed starts, which often share a cause."""
     for node, evidence in sorted(exits.by_node.items()):
         stopped = {vmid: kind for vmid, kind in _stopped_guests(facts, node).items() if only is None or vmid in only}
         kills = logs.by_node.get(node, KernelLog()).oom_kills
         failed = {}
-        unexplained = {}
         for vmid, kind in sorted(stopped.items()):
             if vmid in evidence.failed_starts:
                 failed[f"{kind} {vmid}"] = evidence.failed_starts[vmid]
@@ -65,12 +65,10 @@ def find_down_guests(
                 kill = None
             if line and evidence.is_unexplained(vmid, line.at_us):
                 yield _describe_death(facts, node, kind, vmid, line, kill)
-            elif vmid in evidence.expected:
-                unexplained[vmid] = f"{kind} {vmid}"
+            elif (guest := StoppedGuest(facts, exits, node, vmid)).is_unexplained:
+                yield guest.describe()
         if failed:
             yield _link_guests(facts, _describe_failed_starts(facts, node, failed))
-        if unexplained:
-            yield _describe_unexplained_stops(node, unexplained)
         yield from find_restarted_guests(facts, node, evidence, kills, only)
 
 
@@ -81,12 +79,6 @@ def _find_fatal_kill(exits: GuestExits, kills: Sequence[OomKill], kind: str, vmi
         if kill.vmid == vmid and (has_ended or kill.process in _MAIN_PROCESSES[kind]):
             return kill
     return None
-
-
-def _describe_unexplained_stops(node: NodeName, labels: Mapping[int, str]) -> Finding:
-    text = _STOPPED.format(n=len(labels), guests=abbreviate([*labels.values()], 10), node=node)
-    fix = _START_IF_NEEDED.format(vmid=min(labels))
-    return Finding(Severity.NOTE, text, fix, subject=Subject((node,), tuple(labels)))
 
 
 def _describe_death(facts: Facts, node: NodeName, kind: str, vmid: int, line: LogLine, kill: OomKill | None) -> Finding:
@@ -160,11 +152,6 @@ _START_VM = Text(
 _START_FAILED = Text(
     "{guests} on {node} {n:is|are} set to start at boot, but {n:its|their} last start failed", code="guest.start-failed"
 )
-_STOPPED = Text(
-    "{guests} on {node} {n:is|are} set to start at boot, but stopped without a task: shut down from inside, or killed",
-    code="guest.stopped-without-task",
-)
-_START_IF_NEEDED = Text("If the guest should run: `{suggestion}`").suggest("guest start {vmid}", has_button=False)
 _TASK_ERROR = Text("{guest}, {at}: “{error}”")
 _FIX_START = Text(
     "Fix that error, then start the guest: `{suggestion}`. If it should stay off, turn off its option “Start at boot”"
@@ -179,9 +166,13 @@ CHECK = declare(
     status=InStatus.ALL,
     rollout=InRollout.HALT,
     # A reboot also tries the guests that were already unable to start, and checks by itself that the others are back.
-    rollout_for=dict.fromkeys((_START_FAILED.code, _STOPPED.code, RESTARTED_BY_HA.code), InRollout.IGNORE),
-    without_alert=(_STOPPED.code, RESTARTED_BY_HA.code),
+    rollout_for=dict.fromkeys(
+        (_START_FAILED.code, STOPPED.code, MEANT_TO_BE_OFF.code, RESTARTED_BY_HA.code), InRollout.IGNORE
+    ),
+    without_alert=(MEANT_TO_BE_OFF.code, RESTARTED_BY_HA.code),
+    advice=(MEANT_TO_BE_OFF.code,),
     alerts=(
+        ALERT,
         Alert(
             "guest-restarted",
             {(*NODE, "vmid"): (DIED_EARLIER,)},

@@ -1,40 +1,169 @@
-"""Check for VMs that QEMU has stopped because of a fault."""
+"""Check for VMs that QEMU has stopped because of a fault, and for the storage behind a disk error."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
 
-from bot.cluster.health.declaration import NODE, Alert, InRollout, InStatus, OnCard, Topic, declare, without_status
+from bot.cluster.health.declaration import (
+    NODE,
+    Alert,
+    InRollout,
+    InStatus,
+    OnCard,
+    Read,
+    Topic,
+    declare,
+    without_status,
+)
 from bot.cluster.health.facts import Facts
+from bot.cluster.health.storage.status import FULL_PERCENT, pool_name
 from bot.cluster.packages.summaries import abbreviate
+from bot.cluster.pve.guest_needs import GuestConfigs, GuestNeeds
+from bot.cluster.pve.pools import ThinPools, ZfsPools
+from bot.cluster.pve.storages import Storage
 from bot.core.action import Finding, Severity, Subject
 from bot.core.evidence_links import guest_report, link_evidence
-from bot.core.i18n import Text
+from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
+
+IO_ERROR_STATE = "io-error"
+_ENOUGH_BYTES = 1 << 30  # a large storage has room although it counts as full
+_MAX_RESUMED = 30  # of one request
+
+
+@dataclass(frozen=True)
+class StorageFault:
+    """What keeps a VM from writing to a storage. `command` opens the storage's report."""
+
+    storage: str
+    text: Text
+    command: str
+
+
+def list_storages(needs: GuestNeeds | None) -> list[str]:
+    """Return the storages to which a running VM writes."""
+    disks = [disk for disk in needs.disks if disk.is_attached and not disk.is_cdrom] if needs else []
+    return sorted({disk.storage for disk in disks if disk.storage})
+
+
+def find_storage_faults(facts: Facts, node: NodeName, needs: GuestNeeds | None) -> list[StorageFault]:
+    faults = []
+    enabled = facts.enabled_storages(node)
+    for id_ in list_storages(needs):
+        if id_ in enabled and (text := _find_fault(facts, node, id_, enabled[id_])):
+            is_common = enabled[id_].is_shared and node not in facts.standalone_hosts
+            command = f"storage {id_}" if is_common else f"storage {id_} --node {node}"
+            faults.append(StorageFault(id_, text.format(storage=id_, node=node), command))
+    return faults
+
+
+def _find_fault(facts: Facts, node: NodeName, id_: str, storage: Storage) -> Text | None:
+    if id_ in facts.inactive_storages.get(node, {}):
+        return _INACTIVE
+    zfs_state = facts.zfs_pools.by_node.get(node, ZfsPools()).states.get(pool_name(storage), "ONLINE")
+    if storage.type == "zfspool" and zfs_state not in {"ONLINE", "DEGRADED", "TRANSITIONING"}:
+        return _POOL_FAILED
+    usage = facts.active_storages.get(node, {}).get(id_)
+    percent = usage.percent if usage else 0.0
+    if thin_pool := facts.thin_pools.by_node.get(node, ThinPools()).by_name.get(pool_name(storage)):
+        if thin_pool.health in "FM":
+            return _POOL_FAILED
+        if thin_pool.health == "D":
+            return _FULL
+        percent = thin_pool.data_percent  # unlike the published figure, this shows a deletion at once
+    free_bytes = usage.total * (100 - percent) / 100 if usage else 0
+    is_full = percent >= FULL_PERCENT and free_bytes < _ENOUGH_BYTES
+    return _FULL if is_full and storage.type != "lvm" else None  # thick volumes are allocated in full
 
 
 def check(facts: Facts) -> Iterator[Finding]:
+    configs = {node: read.by_id for node, read in facts.read(GuestConfigs).by_node.items()}
+    return find_halted_vms(facts, configs)
+
+
+def find_halted_vms(facts: Facts, configs: Mapping[NodeName, Mapping[int, GuestNeeds]]) -> Iterator[Finding]:
     """Yield one finding per node and state. A node that publishes no status is reported by other checks."""
+    for (node, state), vmids in _group_halted(facts).items():
+        values = {"node": node, "state": state, "n": len(vmids), "guests": abbreviate([*map(str, vmids)], 10)}
+        subject = Subject((node,), tuple(vmids))
+        if state != IO_ERROR_STATE:
+            finding = Finding(Severity.BAD, FAILED.format(**values), RESTART.format(node=node), subject=subject)
+        elif node in configs:
+            yield _describe_disk_error(facts, subject, configs[node], values)
+            continue
+        else:
+            fix = RESUME.format(node=node, vmid=_as_argument(vmids))
+            finding = Finding(Severity.BAD, IO_ERROR.format(**values), fix, subject=subject)
+        yield link_evidence(finding, guest_report(vmids[0], node if node in facts.standalone_hosts else ""))
+
+
+def _group_halted(facts: Facts) -> dict[tuple[NodeName, str], list[int]]:
     groups: dict[tuple[NodeName, str], list[int]] = {}
     for node, usage in facts.usage_by_node.items():
         for vmid, guest in usage.guests.items() if usage.is_current(node) else ():
             if guest.node == node and guest.has_failed:
                 groups.setdefault((node, guest.state), []).append(vmid)
-    for (node, state), vmids in groups.items():
-        vmids.sort()
-        values = {"node": node, "state": state, "n": len(vmids), "guests": abbreviate([*map(str, vmids)], 10)}
-        text, fix = (IO_ERROR, RESUME) if state == "io-error" else (FAILED, RESTART)
-        finding = Finding(
-            Severity.BAD,
-            text.format(**values),
-            fix.format(node=node, vmid=vmids[0]),
-            subject=Subject((node,), tuple(vmids)),
-        )
-        yield link_evidence(finding, guest_report(vmids[0], node if node in facts.standalone_hosts else ""))
+    return {key: sorted(vmids) for key, vmids in groups.items()}
+
+
+def _describe_disk_error(
+    facts: Facts, subject: Subject, configs: Mapping[int, GuestNeeds], values: Mapping[str, object]
+) -> Finding:
+    """Name the storages that have a fault, or that hold all of a VM's disks. Offer to resume the VMs that can write."""
+    node = subject.nodes[0]
+    faults: dict[str, StorageFault] = {}
+    storages = set()
+    blocked = []
+    for vmid in subject.guests:
+        own_faults = find_storage_faults(facts, node, configs.get(vmid))
+        own_storages = list_storages(configs.get(vmid))
+        faults |= {fault.storage: fault for fault in own_faults}
+        storages.update(own_storages if len(own_storages) == 1 else (fault.storage for fault in own_faults))
+        if own_faults:
+            blocked.append(vmid)
+
+    advice = []
+    command = ""
+    if ready := [vmid for vmid in subject.guests if vmid not in blocked]:
+        advice.append(_RESUME_NOW.format(n=len(ready), vmid=_as_argument(ready)))
+        command = f"guest resume {_as_argument(ready)}"
+    if faults:
+        first = next(iter(faults.values()))
+        advice.append(advise_repair([*faults.values()], _as_argument(blocked)))
+        command = command or first.command
+    text = _IO_ERROR_ON.format(storages=", ".join(sorted(storages))) if storages else IO_ERROR
+    return Finding(Severity.BAD, text.format(**values), join_texts(advice, ". "), command=command, subject=subject)
+
+
+def advise_repair(faults: Sequence[StorageFault], guests: str) -> Text:
+    why = join_texts((fault.text for fault in faults), ". ")
+    return _REPAIR_FIRST.format(why=why, line=faults[0].command, resume=RESUME.format(vmid=guests))
+
+
+def _as_argument(vmids: Sequence[int]) -> str:
+    return ",".join(map(str, vmids[:_MAX_RESUMED]))
+
+
+def _config_reads(facts: Facts) -> dict[NodeName, tuple[str, ...]]:
+    nodes = [node for node, state in _group_halted(facts) if state == IO_ERROR_STATE]
+    return {node: GuestConfigs.argv(node) for node in nodes if node in facts.members.by_node}
 
 
 IO_ERROR = Text("{n:VM|VMs} {guests} on {node} {n:is|are} paused by a disk error (io-error)", code="guest.io-error")
-RESUME = Text("Once the storage has space and works again, resume each VM on {node}: qm resume {vmid}")
+_IO_ERROR_ON = Text(
+    "{n:VM|VMs} {guests} on {node} {n:is|are} paused by a disk error on {storages} (io-error)"
+).with_code(IO_ERROR.code)
+RESUME = Text("Once the storage has space and works again, `{suggestion}` continues without loss of data").suggest(
+    "guest resume {vmid}", has_button=False
+)
+_RESUME_NOW = Text(
+    "{n:Its|Their} storage is not reported as full or offline now. To continue without loss of data: {suggestion}"
+).suggest("guest resume {vmid}")
+_REPAIR_FIRST = Text("{why}: {suggestion}. {resume}").suggest("{line:words}")
+_FULL = Text("{storage} is full on {node}")
+_INACTIVE = Text("{storage} is inactive on {node}")
+_POOL_FAILED = Text("The pool of {storage} on {node} has failed or is read-only")
 FAILED = Text("{n:VM|VMs} {guests} on {node} stopped working ({state})", code="guest.failed")
 RESTART = Text("Look for the cause in the VM's console and in {log_command} on {node}, then reset the VM").suggest_log(
     "journalctl -e"
@@ -44,13 +173,18 @@ CHECK = declare(
     "guests",
     check,
     Topic("guests", Text("guest states"), lambda facts: (facts.metrics,), unknown=without_status),
+    reads=(Read(GuestConfigs, _config_reads),),
     status=InStatus.ALL,
     rollout=InRollout.HALT,
     is_on_cards=True,
     on_card=OnCard(for_guests=(IO_ERROR.code, FAILED.code)),
     alerts=(
         Alert(
-            "io-error", {NODE: (IO_ERROR,)}, is_severe=True, resolved=Text("No VM on {node} is paused by a disk error")
+            "io-error",
+            {NODE: (IO_ERROR,)},
+            is_severe=True,
+            updates_advice=True,
+            resolved=Text("No VM on {node} is paused by a disk error"),
         ),
         Alert("guests", {NODE: (FAILED,)}, is_severe=True, resolved=Text("No VM on {node} is in a failed state")),
     ),

@@ -1,17 +1,17 @@
-"""Simulate the reads and steps that only `guest` uses: a guest's own state, its reboot, forced stop and unlocking."""
+"""Simulate the reads and steps that only `guest` uses: a guest's own state, its reboot, resume, forced stop and unlock."""
 
 from __future__ import annotations
 
 from dataclasses import replace
 
-from bot.actions.guest import scripts
+from bot.actions.guest import resume, scripts
 from bot.cluster.operations.reboot.guests import force
 from bot.demo.cluster.handlers import ha, ha_manager
 from bot.demo.cluster.handlers.guest_power import POWER_S
 from bot.demo.cluster.handlers.shutdown_tasks import with_task
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.model import pmxcfs
-from bot.demo.cluster.model.guest_starts import start_guest
+from bot.demo.cluster.model.guest_starts import start_guest, stop_guests, unpause
 from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.output.files import guests
 from bot.demo.cluster.program import Invocation, ProcessOutput, Program, Scripts, single_stage
@@ -40,7 +40,8 @@ def _state(host: HostContext, vmid: int, file: str) -> ProcessOutput:
     if runs is None:
         return ProcessOutput("", f"Configuration file '{file.removeprefix('/etc/pve/')}' does not exist\n", 2)
     pid = _pid(host.now, host.node, vmid)
-    return ProcessOutput(f"pid: {pid}\nstatus: running\n" if runs else "status: stopped\n")
+    status = dict(host.now.paused_guests).get(vmid, "running")
+    return ProcessOutput(f"pid: {pid}\nstatus: {status}\n" if runs else "status: stopped\n")
 
 
 def _pid(state: ClusterState, node: str, vmid: int) -> int:
@@ -52,7 +53,7 @@ def _count_restart(state: ClusterState, node: str, vmid: int) -> ClusterState:
     counts = dict(state.pve_of(node).reboots)
     counts[vmid] = counts.get(vmid, 0) + 1
     state = replace(state, hung_guests=state.hung_guests - {vmid}, stalled_guests=state.stalled_guests - {vmid})
-    return pmxcfs.write(state, node, reboots=tuple(sorted(counts.items())))
+    return pmxcfs.write(unpause(state, {vmid}), node, reboots=tuple(sorted(counts.items())))
 
 
 def _reboot(invocation: Invocation) -> Program:
@@ -87,7 +88,7 @@ def _force_off(invocation: Invocation) -> Program:
                 if output.exit:
                     return output, state
         state = _count_restart(state, node, vmid)
-        return ProcessOutput(), pmxcfs.write(state, node, power=state.pve_of(node).power_with({vmid: False}))
+        return ProcessOutput(), stop_guests(state, [vmid], node)
 
     return single_stage(effect)
 
@@ -100,6 +101,17 @@ def _reset(invocation: Invocation) -> Program:
         if not _runs(state, node, vmid) or _pid(state, node, vmid) != planned_pid:
             return ProcessOutput("", _RESTARTED.format(id=vmid), 1), state
         return ProcessOutput(), _count_restart(state, node, vmid)
+
+    return single_stage(effect)
+
+
+def _resume(invocation: Invocation) -> Program:
+    vmid, planned_pid = map(int, invocation.words[:2])
+
+    def effect(state: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
+        if not _runs(state, node, vmid) or _pid(state, node, vmid) != planned_pid:
+            return ProcessOutput("", _RESTARTED.format(id=vmid), 1), state
+        return ProcessOutput(), unpause(state, {vmid})
 
     return single_stage(effect)
 
@@ -117,6 +129,7 @@ def _unlock(invocation: Invocation) -> Program:
 SCRIPTS: Scripts = {
     scripts.REBOOT_NAME: with_task(_reboot),
     scripts.UNLOCK_NAME: _unlock,
+    resume.SCRIPT_NAME: _resume,
     force.STOP_NAME: _force_off,
     force.RESET_NAME: _reset,
 }

@@ -14,7 +14,7 @@ from bot.demo.cluster.handlers.guests import MOVE_S, TOOLS, move
 from bot.demo.cluster.handlers.shutdown_tasks import with_task
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.model import pmxcfs
-from bot.demo.cluster.model.guest_starts import start_guest
+from bot.demo.cluster.model.guest_starts import start_guest, stop_guests
 from bot.demo.cluster.model.guests import MEMORY
 from bot.demo.cluster.model.reboot import Reboot
 from bot.demo.cluster.model.state import ClusterState
@@ -63,7 +63,7 @@ def _power(invocation: Invocation, *, runs: bool) -> Program:
             return replace(output, exit=0) if "retried" in invocation.words else output, state
         if _hangs(state, node, id_):
             return ProcessOutput("", _NOT_SHUT_DOWN.format(id=id_), 255), state
-        return ProcessOutput(), pmxcfs.write(state, node, power=state.pve_of(node).power_with({id_: False}))
+        return ProcessOutput(), stop_guests(state, [id_], node)
 
     return single_stage(effect, POWER_S)
 
@@ -91,7 +91,7 @@ def _shut_down_all(invocation: Invocation, *, in_background: bool = False) -> Pr
         here = {id_: runs for id_, home, _, runs in guests(state, node) if id_ in ids and home == node}
         power = {id_: runs and id_ in state.hung_guests for id_, runs in here.items()}
         errors = "".join(_NOT_SHUT_DOWN.format(id=id_) for id_ in sorted(ids) if power.get(id_, True))
-        changed = pmxcfs.write(state, node, power=state.pve_of(node).power_with(power))
+        changed = stop_guests(state, (id_ for id_, runs in power.items() if not runs), node)
         return ProcessOutput() if in_background else ProcessOutput("", errors, int(bool(errors))), changed
 
     return single_stage(effect, POWER_S)

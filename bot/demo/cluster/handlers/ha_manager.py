@@ -12,6 +12,7 @@ from bot.demo.cluster.handlers import ha
 from bot.demo.cluster.handlers.disk import FOLDERS
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.model import pmxcfs
+from bot.demo.cluster.model.guest_starts import stop_guests
 from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.output.files import guests
 from bot.demo.cluster.program import ProcessOutput, Program, single_stage
@@ -60,7 +61,7 @@ def _apply_requested_states(state: ClusterState, node: str, clock: float) -> Clu
     for sid, (_, wanted) in ha.services(state, node).items():
         vmid = int(sid.partition(":")[2])
         if wanted in {"stopped", "disabled"}:
-            state = pmxcfs.write(state, node, power=state.pve_of(node).power_with({vmid: False}))
+            state = stop_guests(state, [vmid], node)
         elif vmid not in running:
             state = ha.start_service(state, node, sid, clock)
     return state

@@ -16,7 +16,7 @@ from bot.demo.cluster.handlers.etc_pve import ROOT
 from bot.demo.cluster.handlers.guest_power import POWER_S
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.model import networks, pmxcfs
-from bot.demo.cluster.model.guest_starts import start_guest
+from bot.demo.cluster.model.guest_starts import start_guest, stop_guests
 from bot.demo.cluster.model.layout import MANAGEMENT
 from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.output.files import guest_config, guests
@@ -67,7 +67,7 @@ def _rename(source: str, home: str, note: str = "", pending: str = "") -> Progra
             return ProcessOutput("", "mv: cannot move: Permission denied\n", 1), state
         pve = state.pve_of(node)
         homes, files = tuple(sorted((dict(pve.homes) | {id_: home}).items())), _with_note(state, node, note, pending)
-        moved = pmxcfs.write(state, node, homes=homes, power=pve.power_with({id_: False}), files=files)
+        moved = pmxcfs.write(stop_guests(state, [id_], node), node, homes=homes, files=files)
         return ProcessOutput(), replace(moved, changes=state.changes)
 
     return single_stage(effect)

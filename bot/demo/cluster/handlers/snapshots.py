@@ -18,7 +18,7 @@ from bot.demo.cluster.handlers.disk import FOLDERS
 from bot.demo.cluster.handlers.guest_power import POWER_S
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.model import pmxcfs
-from bot.demo.cluster.model.guest_starts import start_guest
+from bot.demo.cluster.model.guest_starts import start_guest, stop_guests
 from bot.demo.cluster.model.pve import GuestSnapshot
 from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.output.files import guest_config, guests
@@ -76,7 +76,8 @@ def _guard_commands(host: HostContext) -> list[Argv]:
     snapshots = host.now.pve_of(host.node).snapshots
     volumes = {host.now.layout.guest(each.vmid).volume for each in snapshots}
     datasets = [VolumeSnapshots.argv([volume.replace(":", "/")]) for volume in sorted(volumes) if volume]
-    return [*datasets, *(GuestVolumes.argv(each.vmid, each.name) for each in snapshots)]
+    paused = [GuestVolumes.argv(vmid) for vmid, _ in host.now.paused_guests]
+    return [*datasets, *paused, *(GuestVolumes.argv(each.vmid, each.name) for each in snapshots)]
 
 
 def _with_parent(state: ClusterState, node: str, vmid: int, name: str) -> tuple[GuestSnapshot, ...]:
@@ -112,19 +113,17 @@ def _roll_back(invocation: Invocation) -> Program:
     vmid = int(word)
 
     def effect(state: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
+        state = stop_guests(state, [vmid], node)
         pve = state.pve_of(node)
         if _is_on_full_pool(state, node, vmid):
             state = replace(state, missing_volumes=state.missing_volumes | {state.layout.guest(vmid).volume})
-            state = pmxcfs.write(
-                state, node, locks=(*pve.locks, (vmid, "rollback")), power=pve.power_with({vmid: False})
-            )
+            state = pmxcfs.write(state, node, locks=(*pve.locks, (vmid, "rollback")))
             return ProcessOutput("", _POOL_FULL, 1), state
         reboots = dict(pve.reboots) | {vmid: dict(pve.reboots).get(vmid, 0) + 1}
         state = pmxcfs.write(
             state,
             node,
             snapshots=_with_parent(state, node, vmid, name),
-            power=pve.power_with({vmid: False}),
             reboots=tuple(sorted(reboots.items())),
         )
         if after == "running" and not by_ha:

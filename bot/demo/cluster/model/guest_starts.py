@@ -1,7 +1,8 @@
-"""Start a simulated guest. On a node that `ClusterState.unstartable` names for it, its hook script fails."""
+"""Start or stop a simulated guest. On a node that `ClusterState.unstartable` names for it, its hook script fails."""
 
 from __future__ import annotations
 
+from collections.abc import Container, Iterable
 from dataclasses import replace
 
 from bot.demo.cluster.model import pmxcfs
@@ -22,10 +23,22 @@ def run_start_task(state: ClusterState, vmid: int, node: str, clock: float) -> t
         error = f"volume '{state.layout.guest(vmid).volume}' does not exist"
     if error or any(task[0] == vmid for task in state.start_tasks):
         state = replace(state, start_tasks=(*state.start_tasks, (vmid, node, int(clock), error or "OK")))
-    return error, state
+    stopped = state.stopped_by_task | {vmid} if error else state.stopped_by_task - {vmid}
+    return error, replace(unpause(state, {vmid}), stopped_by_task=stopped)
 
 
 def start_guest(state: ClusterState, vmid: int, node: str, clock: float) -> tuple[str, ClusterState]:
     """Start or restart a guest on `node`. With an error, it is left stopped."""
     error, state = run_start_task(state, vmid, node, clock)
     return error, pmxcfs.write(state, node, power=state.pve_of(node).power_with({vmid: not error}))
+
+
+def stop_guests(state: ClusterState, vmids: Iterable[int], node: str) -> ClusterState:
+    """Stop guests on `node` by a task."""
+    power = dict.fromkeys(vmids, False)
+    state = replace(unpause(state, power), stopped_by_task=state.stopped_by_task.union(power))
+    return pmxcfs.write(state, node, power=state.pve_of(node).power_with(power))
+
+
+def unpause(state: ClusterState, vmids: Container[int]) -> ClusterState:
+    return replace(state, paused_guests=tuple(entry for entry in state.paused_guests if entry[0] not in vmids))

@@ -114,6 +114,8 @@ class ClusterState:
         freezes: The node and Unix time in seconds of each freeze, for the BMC's event log.
         unstartable: A fault: the (VMID, node) pairs where a guest cannot start.
         start_tasks: The VMID, node, Unix time in seconds and status of the starts of such guests.
+        stopped_by_task: The guests whose last task left them stopped. Any other that has stopped did so by itself.
+        paused_guests: A fault: the VMID and QEMU's run state of each VM that does not execute, such as `io-error`.
         split: The hosts on the far side of a split in the corosync networks.
         is_split_total: Whether it also divides the management network, over which the QDevice is reached.
         frozen_guests: The VMID and node of each guest that still has a process on a frozen node.
@@ -163,6 +165,8 @@ class ClusterState:
     freezes: tuple[tuple[str, float], ...] = ()
     unstartable: frozenset[tuple[int, str]] = frozenset()
     start_tasks: tuple[tuple[int, str, int, str], ...] = ()
+    stopped_by_task: frozenset[int] = field(default=frozenset(), compare=False, kw_only=True)
+    paused_guests: tuple[tuple[int, str], ...] = field(default=(), kw_only=True)
     split: frozenset[str] = frozenset()
     is_split_total: bool = False
     frozen_guests: frozenset[tuple[int, str]] = frozenset()

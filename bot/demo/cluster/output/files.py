@@ -89,9 +89,11 @@ def vmlist(now: ClusterState, node: str) -> str:
 def rrd(now: ClusterState, node: str, clock: float, offsets_s: Mapping[str, float] | None = None) -> str:
     """Render the guest lines of /etc/pve/.rrd, each stamped by its node's clock, omitting those of offline nodes."""
     ring, lines = now.last_seen(node), []
+    paused = dict(now.paused_guests)
     for id_, owner, kind, runs in guests(now, node):
         if owner in ring:
-            at_s, status = int(clock + (offsets_s or {}).get(owner, 0)), "running" if runs else "stopped"
+            at_s = int(clock + (offsets_s or {}).get(owner, 0))
+            status = paused.get(id_, "running") if runs else "stopped"
             usage = (
                 f"0.0{id_ % 7 + 1}:{MEMORY[kind]}:{MEMORY[kind] // 2}{':0' * 13}"
                 if runs

@@ -1,5 +1,7 @@
 """Subcommands shared by qm and pct."""
 
+import os
+
 from .command import CommandError, echo
 from .files import NODE, read, write
 from .guest_processes import pid_of, wait_until_followed
@@ -22,6 +24,10 @@ def run(tool: str, kind: str, args: list[str], show_all) -> int | None:
         from . import snapshots
 
         snapshots.run(subcommand, own_guest(args[1], kind), args[2], args[3:])
+    elif subcommand == "suspend":  # only the lab has `--as STATE`, for the states that no command causes
+        _set_run_state(own_guest(args[1], kind), args[3] if args[2:3] == ["--as"] else "paused")
+    elif subcommand == "resume":
+        _set_run_state(own_guest(args[1], kind), "running")
     elif subcommand == "status" and args[2:] == ["--verbose"]:
         _verbose_status(own_guest(args[1], kind))
     elif subcommand in VERBS and len(args) > 1:
@@ -74,6 +80,17 @@ def _unlock(guest) -> None:
     require_quorum()
     file = file_of(guest["vmid"], NODE, guest["type"])
     write(file, "".join(f"{line}\n" for line in read(file).splitlines() if not line.startswith("lock:")))
+
+
+def _set_run_state(guest, status: str) -> None:
+    """Keep the time of the status file, and so the guest's process."""
+    if guest["status"] == "stopped":
+        raise CommandError(f"VM {guest['vmid']} not running", 2)
+    file = status_file(guest["vmid"], NODE)
+    stamp_ns = os.stat(file).st_mtime_ns
+    write(f"{file}.next", status)
+    os.utime(f"{file}.next", ns=(stamp_ns, stamp_ns))
+    os.replace(f"{file}.next", file)
 
 
 def _become(guest, status: str) -> None:

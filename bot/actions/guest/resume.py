@@ -1,0 +1,239 @@
+"""`guest resume`: continue a VM that someone, or a disk error, has paused. Its memory and pending writes are kept."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass, field, replace
+
+from bot.actions.guest import _claims, _copies, _paused, binding, checks, outcome, start
+from bot.actions.guest.facts import BACKUP_LOCK, Args, Facts, PowerFacts, Selected, config_reads, select, state_reads
+from bot.actions.guest.reads import RUNNING, STOPPED, GuestProcess
+from bot.cluster.backups.running import check_running_backup
+from bot.cluster.health.guests.paused import IO_ERROR_STATE, advise_repair
+from bot.cluster.pve.guest_selector import GuestList
+from bot.cluster.pve.guest_state import GUEST_PID, GUEST_STATUS
+from bot.cluster.pve.guest_volumes import CURRENT, VolumeKind, fault_pattern, require_no_fault
+from bot.cluster.pve.resources import LXC
+from bot.cluster.pve.usage import RESUMABLE_STATES
+from bot.core import overrides
+from bot.core.action import (
+    NOT_QUERIED,
+    Finding,
+    FollowupReads,
+    Json,
+    PerNode,
+    Report,
+    Severity,
+    Step,
+    Subcommand,
+    blocker,
+)
+from bot.core.bmc import BmcState
+from bot.core.evidence_links import guest_report
+from bot.core.i18n import Text
+from bot.core.overrides import UNCHECKED, AcceptedRisks
+from bot.core.script_files import load_script
+
+SCRIPT_NAME = "resume-vm"
+_COMMAND = 'qm resume "$id"'
+_SCRIPT = load_script(__name__, "resume.sh", GUEST_STATUS=GUEST_STATUS, GUEST_PID=GUEST_PID, RESUME=_COMMAND)
+_TIMEOUT_S = 120  # `qm resume` gives the monitor 60 s
+_BUSY_HA_STATES = frozenset({"migrate", "relocate", "request_stop", "fence", "recovery"})
+
+
+@dataclass(frozen=True)
+class _ResumeArgs(Args):
+    guest: GuestList
+    accept: AcceptedRisks | None = field(default=None, kw_only=True)
+
+
+@dataclass(frozen=True, kw_only=True)
+class _ResumeFacts(PowerFacts):
+    power_states: PerNode[BmcState] = NOT_QUERIED
+
+
+def _followup_reads(args: Args, facts: Facts) -> FollowupReads:
+    guest = select(args, facts)
+    if facts.approved or not guest.is_reachable:
+        return state_reads(args, facts)
+    others = [node for node in guest.other_nodes if node in facts.quorum.by_node]
+    return {
+        **state_reads(args, facts),
+        **config_reads(guest),
+        "processes": dict.fromkeys(others, GuestProcess.argv(guest.id)),
+        "power_states": _copies.bmc_reads(guest),
+    }
+
+
+def _check(args: _ResumeArgs, facts: _ResumeFacts) -> list[Finding]:
+    guest = select(args, facts)
+    refused = (
+        checks.check_node(guest)
+        or [*checks.check_template(guest)]
+        or _check_lock(guest)
+        or [*_check_state(guest)]
+        or [*_check_ha(guest), *start.check_no_copy(guest), *_check_storages(guest)]
+    )
+    if refused:
+        return refused
+    findings = [*_check_unread_nodes(guest, facts.power_states), *_describe(guest)]
+    return overrides.with_offer(findings, "guest resume", args)
+
+
+def _check_lock(guest: Selected) -> list[Finding]:
+    """Allow a disk error during a backup, which pauses a VM only as `paused` or `prelaunch`."""
+    if guest.entry.lock == BACKUP_LOCK and guest.status == IO_ERROR_STATE:
+        return [*check_running_backup(guest.views, guest.id, guest.label, guest.node)]
+    return [] if guest.status == RUNNING else [*checks.check_lock(guest)]
+
+
+def _check_state(guest: Selected) -> Iterator[Finding]:
+    values = {"guest": guest.label, "status": guest.status, "node": guest.node, "vmid": guest.id}
+    details = guest_report(guest.id, guest.node if guest.is_standalone else "")
+    if guest.status == STOPPED:
+        yield checks.offer(blocker(_STOPPED.format(**values)), details)
+    elif guest.entry.kind == LXC:
+        yield blocker(_CONTAINER.format(**values))
+    elif guest.state and not guest.state.has_monitor:
+        yield checks.offer(blocker(_NO_MONITOR.format(**values)), "diagnose")
+    elif guest.status == RUNNING:
+        yield blocker(_NOT_PAUSED.format(**values))
+    elif guest.status in _paused.LEFT_BY_TASKS:
+        yield checks.offer(blocker(_BY_TASK.format(**values)), f"tasks {guest.id}")
+    elif guest.status not in RESUMABLE_STATES:
+        yield checks.offer(blocker(_HALTED.format(**values)), details)
+
+
+def _check_ha(guest: Selected) -> Iterator[Finding]:
+    """HA counts a paused VM as running, so a resume needs nothing from it."""
+    if guest.ha_state in _BUSY_HA_STATES:
+        yield checks.offer(blocker(checks.HA_BUSY.format(guest=guest.label, state=guest.ha_state)), "ha status")
+
+
+def _check_storages(guest: Selected) -> Iterator[Finding]:
+    faults = _paused.find_faults(guest)
+    if faults and guest.status == IO_ERROR_STATE:
+        text = _WOULD_PAUSE.format(guest=guest.label, storages=", ".join(fault.storage for fault in faults))
+        yield replace(blocker(text, advise_repair(faults, str(guest.id))), command=faults[0].command)
+
+
+def _check_unread_nodes(guest: Selected, power_states: PerNode[BmcState]) -> Iterator[Finding]:
+    for finding in _copies.check_unread_nodes(guest, power_states):
+        if finding.code == _copies.NOT_CHECKED.code:
+            yield finding
+        else:
+            yield blocker(finding.text, finding.fix, override=UNCHECKED)
+
+
+def _describe(guest: Selected) -> Iterator[Finding]:
+    storages = ", ".join(_paused.storages_of(guest))
+    if guest.status != IO_ERROR_STATE:
+        yield Finding(Severity.NOTE, _CONTINUES.format(guest=guest.label))
+        for fault in _paused.find_faults(guest):
+            yield Finding(Severity.WARNING, _MAY_PAUSE.format(guest=guest.label, why=fault.text))
+    elif storages and guest.node in guest.facts.health.active_storages:
+        yield Finding(Severity.NOTE, _REPEATS_WRITES.format(guest=guest.label, storages=storages))
+    else:
+        yield Finding(Severity.WARNING, _STORAGE_UNCHECKED.format(guest=guest.label))
+
+
+def _plan(args: Args, facts: Facts) -> tuple[Step, ...]:
+    guest = select(args, facts)
+    words = (str(guest.id), str(guest.state.pid if guest.state else 0), guest.status)
+    conditions = [_require_working_pools(guest)] if guest.status == IO_ERROR_STATE else []
+    step = Step(
+        guest.node,
+        _STEP.format(guest=guest.label),
+        ("sh", "-c", _SCRIPT, SCRIPT_NAME, *words),
+        binding.guard(guest, *conditions),
+        timeout_s=_TIMEOUT_S,
+        key_commands=(_COMMAND,),
+    )
+    return (step,)
+
+
+def _require_working_pools(guest: Selected) -> str:
+    """Check the pools, since a full one holds a write for a minute, and the step would not see the next pause."""
+    pattern = fault_pattern(CURRENT, VolumeKind.DISK, _paused.UNWRITABLE)
+    return require_no_fault(guest.id, CURRENT, _POOLS_WORK, pattern)
+
+
+def _preconditions(args: Args, facts: Facts) -> dict[str, Json]:
+    guest = select(args, facts)
+    return binding.describe(guest) | {"guest_pid": guest.state.pid if guest.state else 0}
+
+
+def _summarize(args: Args, facts: Facts) -> Text:
+    guest = select(args, facts)
+    return SUMMARY.format(guest=guest.label, node=guest.node)
+
+
+def _report(args: Args, _before: Facts, after: Facts) -> Report:
+    guest = select(args, after)
+    if guest.state and not guest.state.has_monitor:
+        return outcome.conclude(guest, start.STARTED, is_done=False, failure=_UNCONFIRMED)
+    return _with_cause(outcome.conclude(guest, start.STARTED, is_done=guest.status == RUNNING), guest)
+
+
+def _failure_report(args: Args, before: Facts, after: Facts, number: int) -> Report:
+    return _with_cause(outcome.failure_report(args, before, after, number), select(args, after))
+
+
+def _with_cause(result: Report, guest: Selected) -> Report:
+    if guest.status != IO_ERROR_STATE:
+        return result
+    details = guest_report(guest.id, guest.node if guest.is_standalone else "")
+    cause = checks.offer(Finding(Severity.WARNING, _STILL_PAUSED.format(guest=guest.label)), details)
+    return replace(result, findings=(cause, *result.findings))
+
+
+SUMMARY = Text("Resume {guest} on {node}")
+NO_UNDO = Text("The bot does not pause guests. To pause a VM again, use Proxmox VE")
+_STEP = Text("Resume {guest}")
+_POOLS_WORK = Text("no thin pool under its disks is full or has failed")
+_STOPPED = Text("{guest} is stopped, not paused", code="guest.resume-stopped")
+_CONTAINER = Text("{guest} is a container. Only a VM can be resumed", code="guest.resume-container")
+_NO_MONITOR = Text(
+    "The QEMU monitor of {guest} does not answer, so it cannot be resumed. Its storage may hang",
+    code="guest.resume-no-monitor",
+)
+_NOT_PAUSED = Text("{guest} is running, not paused", code="guest.not-paused")
+_BY_TASK = Text(
+    "{guest} is in a state that a migration, backup or snapshot leaves ({status}). The bot does not resume it: "
+    "it may run on another node, or be meant to stay off",
+    code="guest.paused-by-task",
+)
+_HALTED = Text("{guest} has halted ({status}), and resuming does not repair that", code="guest.resume-halted")
+_WOULD_PAUSE = Text(
+    "{guest} would pause again, because it still cannot write to {storages}", code="guest.resume-storage"
+)
+_CONTINUES = Text("{guest} continues where it was paused", code="guest.resume-continues")
+_REPEATS_WRITES = Text(
+    "{guest} continues, and repeats the writes that failed. Not full or offline now: {storages}",
+    code="guest.resume-repeats-writes",
+)
+_MAY_PAUSE = Text("{guest} may pause again when it writes. {why}", code="guest.resume-may-pause")
+_STORAGE_UNCHECKED = Text(
+    "Not checked: whether the disks of {guest} work again. If they do not, it pauses again",
+    code="guest.resume-storage-not-checked",
+)
+_UNCONFIRMED = Text("The QEMU monitor of {guest} on {node} does not answer, so the VM may not be running")
+_STILL_PAUSED = Text("{guest} is paused by a disk error. It keeps its data while it waits", code="guest.still-paused")
+
+SUBCOMMAND = Subcommand(
+    name="resume",
+    summary=Text("Resume a paused VM"),
+    args=_ResumeArgs,
+    facts=_ResumeFacts,
+    followup_reads=_followup_reads,
+    report=_report,
+    change=outcome.guest_change(
+        summary=_summarize,
+        check=_check,
+        plan=_plan,
+        preconditions=_preconditions,
+        claims=_claims.claim_selected,
+        undo=lambda _args, _facts: NO_UNDO,
+        failure_report=_failure_report,
+    ),
+)

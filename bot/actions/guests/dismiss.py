@@ -1,0 +1,90 @@
+"""`guests dismiss`: say that stopped guests are meant to be off. `bot.services.task_dismissals` stores that."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+
+from bot.actions.guests import facts as listing
+from bot.actions.guests.details import describe_state, name_guest
+from bot.cluster.health.guests.down import find_down_guests
+from bot.cluster.health.guests.stopped import MEANT_TO_BE_OFF, STOPPED, StoppedGuest
+from bot.cluster.pve.guest_selector import GuestList, resolve_guest
+from bot.core.action import Finding, FollowupReads, NodeUnreachableError, Report, Severity, Subcommand
+from bot.core.i18n import Text, UserError, join_texts
+from bot.core.names import NodeName
+
+
+@dataclass(frozen=True)
+class _Args:
+    guest: GuestList
+    reason: str | None = field(default=None, kw_only=True)
+
+
+def followup_reads(_args: _Args, facts: listing.Facts) -> FollowupReads:
+    return listing.followup_reads(listing.GuestsArgs(), facts)
+
+
+def select_guests(args: _Args, facts: listing.Facts) -> tuple[list[StoppedGuest], list[Text]]:
+    """Return the guests that can be dismissed, and why the others cannot. Raise `UserError` if there is none."""
+    sources = [source for source in facts.sources if facts.has_list(source)]
+    if not sources:
+        raise NodeUnreachableError(_UNREADABLE)
+    everyone = [guest for source in sources for guest in facts.guests_of(source)]
+    findings = find_down_guests(facts.health, facts.exits, facts.kernel_logs)
+    subjects = [finding.subject for finding in findings if finding.code in {STOPPED.code, MEANT_TO_BE_OFF.code}]
+    places = {(subject.nodes[0], subject.guests[0]) for subject in subjects}
+    # Standalone hosts can share a VMID, so look among the guests concerned first.
+    everyone.sort(key=lambda guest: (guest.node, guest.id) not in places)
+
+    selected = []
+    skipped = []
+    for guest in dict.fromkeys(resolve_guest(selector, everyone) for selector in args.guest.selectors):
+        node = NodeName(guest.node)
+        if (node, guest.id) in places:
+            selected.append(StoppedGuest(facts.health, facts.exits, node, guest.id))
+        elif node in facts.exits.errors:
+            skipped.append(_NOT_READ.format(guest=name_guest(guest), node=node, why=facts.exits.errors[node]))
+        else:
+            skipped.append(_NO_WARNING.format(guest=name_guest(guest), state=describe_state(guest, facts)))
+    if not selected:
+        raise UserError(join_texts(skipped, "\n"))
+    return selected, skipped
+
+
+def report_dismissal(guests: Sequence[StoppedGuest], skipped: Sequence[Text], note: Text) -> Report:
+    labels = ", ".join(guest.label for guest in guests)
+    return Report(
+        Severity.NOTE,
+        _DISMISSED.format(guests=labels, n=len(guests), note=note),
+        findings=tuple(Finding(Severity.NOTE, why) for why in skipped),
+        next=(_UNTIL_IT_RUNS,),
+        data={"dismissed": [guest.vmid for guest in guests]},
+    )
+
+
+def _refuse(_args: _Args, _facts: listing.Facts, _after: listing.Facts) -> Report:
+    """Where there is a database, the service answers instead."""
+    raise UserError(_NO_DATABASE)
+
+
+_DISMISSED = Text("{guests} {n:is|are} meant to be off. {note}")
+_UNTIL_IT_RUNS = Text(
+    "This holds until the guest next runs. Its node still starts it at boot, unless you turn off “Start at boot”"
+)
+_NO_WARNING = Text(
+    "{guest} is not reported as stopped without a task, so there is nothing to dismiss. State: {state}",
+    code="guest.nothing-to-dismiss",
+)
+_NOT_READ = Text("{guest} was not dismissed, because {node} was not read: {why}", code="guest.not-dismissed")
+_UNREADABLE = Text("Cannot read the list of guests")
+_NO_DATABASE = Text("A dismissal needs the bot's database")
+
+SUBCOMMAND = Subcommand(
+    name="dismiss",
+    summary=Text("Say that a stopped guest is meant to be off"),
+    args=_Args,
+    facts=listing.Facts,
+    followup_reads=followup_reads,
+    report=_refuse,
+)
