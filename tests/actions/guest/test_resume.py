@@ -1,15 +1,20 @@
 """`guest resume`, and the reports and cards that offer it."""
 
 from dataclasses import replace
+from functools import partial
 
 import pytest
 
 from bot.actions.guest import resume, scripts
+from bot.commands.gather import FactCollector
+from bot.commands.parser import parse
 from bot.core.action import Severity
 from bot.demo.cluster.model.guests import GuestSpec
 from bot.demo.cluster.model.pve import GuestSnapshot
 from tests.actions.guest.test_commands import HA, PLAIN, STANDALONE, ask, written
 from tests.actions.patch_day.harness import PatchDay
+from tests.support.in_process import ACTIONS
+from tests.support.simulated_nodes import SimulatedNodes
 
 pytestmark = pytest.mark.integration
 
@@ -61,7 +66,8 @@ def test_other_changes_lead_to_resume(line):
 
 
 def test_details_offer_to_resume_a_vm_that_someone_paused():
-    assert "guest resume 100" in [button.line for button in ask("guests 100", paused("paused")).report.buttons]
+    buttons = ask("guests 100", paused("paused")).report.buttons
+    assert "guest resume 100 --cluster lab" in [button.line for button in buttons]
 
 
 def test_full_storage_is_refused_only_after_a_disk_error():
@@ -109,8 +115,17 @@ def test_forced_card_says_that_resuming_keeps_the_data(subcommand):
 @pytest.mark.parametrize(("state", "command"), [(FREED, "guest resume 100,101"), (FULL, STORAGE)])
 def test_deleted_snapshot_leads_to_the_paused_vms(state, command):
     day = PatchDay(written(state, snapshots=(GuestSnapshot(100, "old", 1_798_813_269),)))
-    result = day.run("guest delsnapshot 100 old")
-    assert (result.level, [finding.command for finding in result.findings]) == (Severity.GOOD, [command])
+    line = "guest delsnapshot 100 old"
+    plan = day.plan(line)
+    deletion = parse(line, ACTIONS)
+    collector = FactCollector(SimulatedNodes(day.cluster))
+    before = collector.gather(deletion.verb.facts, partial(deletion.verb.followup_reads, deletion.args))
+    assert day.run_step(plan.steps[0])
+    result = day.processor.final_report(plan, before)
+    assert (result.level, [finding.command.split(" --cluster")[0] for finding in result.findings]) == (
+        Severity.GOOD,
+        [command],
+    )
 
 
 def test_pool_that_fills_after_the_approval_stops_the_step():

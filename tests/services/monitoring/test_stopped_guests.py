@@ -33,7 +33,7 @@ pytestmark = pytest.mark.integration
 
 MAIL = "guest-stopped new02 120"
 STOPPED = "guest.stopped-without-task"
-GUEST_CHANGES = (Rule(actions=frozenset({"guest"}), enabled=True),)
+GUEST_CHANGES = (Rule(actions=frozenset({"guest"}), groups=frozenset({"ops"})),)
 
 
 @dataclass
