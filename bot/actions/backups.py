@@ -13,6 +13,8 @@ from bot.cluster.backups.latest import Backup, listing_age_note, listing_age_s
 from bot.cluster.backups.status import BackupState, BackupStatusFacts, GuestBackups, StorageVerdict, followup_facts
 from bot.cluster.health.guests.locks import check_backup_locks
 from bot.cluster.health.headlines import lead_with_cause
+from bot.cluster.health.task_context import with_task_context
+from bot.cluster.host.upgrade_log import UpgradeLog
 from bot.cluster.parsing.results import select_nodes
 from bot.cluster.pve.guest_index import GuestIndex
 from bot.cluster.pve.guest_selector import GuestSelector, resolve_guest
@@ -50,11 +52,13 @@ class BackupsArgs:
 class Facts:
     backups: BackupStatusFacts
     failure_logs: PerNode[TaskLogs] = field(default=NOT_QUERIED, kw_only=True)
+    upgrades: PerNode[UpgradeLog] = field(default=NOT_QUERIED, kw_only=True)
 
     @property
     def _failures(self) -> FailureFacts:
         history: PerNode[TaskHistory] = PerNode({**self.backups.tasks.by_node}, {})
-        return FailureFacts(history, self.failure_logs, job_files=self.backups.job_files).on(self.backups.readers)
+        failures = FailureFacts(history, self.failure_logs, job_files=self.backups.job_files, upgrades=self.upgrades)
+        return failures.on(self.backups.readers)
 
 
 def report(args: BackupsArgs, gathered: Facts, _after: Facts) -> Report:
@@ -63,9 +67,9 @@ def report(args: BackupsArgs, gathered: Facts, _after: Facts) -> Report:
         errors = (*facts.index.errors.values(), *facts.members.errors.values(), *facts.storages.errors.values())
         raise NodeUnreachableError(NO_MEMBER.format(why=next(iter(errors), NOT_MOUNTED)))
     statuses = sorted(_select(args, facts), key=_worst_first)
+    failed = (*findings.check_backups(facts, statuses), *_failed_runs(gathered, statuses))
     problems = [
-        *findings.check_backups(facts, statuses),
-        *_failed_runs(gathered, statuses),
+        *with_task_context(failed, gathered._failures),
         *_stale_locks(facts, statuses),
         *findings.check_unknown(statuses, facts),
     ]
@@ -278,6 +282,7 @@ ACTION = Action(
             followup_reads=lambda _args, facts: {
                 **followup_facts(facts.backups),
                 "failure_logs": facts._failures.log_reads(),
+                "upgrades": facts._failures.upgrade_reads(),
             },
             report=report,
         ),

@@ -1,15 +1,23 @@
-"""Pick the line that explains a failure, from a task's log or a command's output."""
+"""Pick the lines that explain a failure, from a task's log or a command's output.
+
+A task's error often says only that a program failed. That program's complaint can be anywhere in the guest's part of
+the log, above statistics and cleanup. Complaints are recognized by their words, whichever program printed them.
+"""
 
 from __future__ import annotations
 
 import re
+from collections import Counter
 from collections.abc import Sequence
+from itertools import takewhile
 
 from bot.core.redact import redact_log
 
 CONTEXT_LINES = 4
-"""How far ahead of an error its cause is looked for."""
+"""How far ahead of a command's error its cause is looked for. A task's log of no more lines is quoted whole."""
 _MAX_CHARS = 480
+_MAX_COUNTED = 100  # a node may send only the first of many complaints
+_BESIDE = " · "
 
 _PREFIX = re.compile(r"^(?:\d{4}-\d\d-\d\d \d\d:\d\d:\d\d )?(?:INFO: )?")  # of migration and backup logs
 _LABEL = re.compile(r"^(?:TASK )?ERROR: ")
@@ -21,21 +29,27 @@ _ERROR = re.compile(
     r"(?:^|\s)(?:E:|(?:ERROR|Error|error|FATAL|fatal)[:!]) |^[\w./-]+: error |^can't migrate |cannot grub-install"
     r"|No space left on device|Read-only file system|Input/output error"
 )
-_HARMLESS = re.compile(
-    r"(?:^|\s)(?:W|WARN|WARNING|[Ww]arning): |checking/canceling old backup job|conntrack state migration"
+_WARNING = re.compile(r"(?:^|\s)(?:W|WARN|WARNING|[Ww]arning): ")
+_NOISE = re.compile(
+    r"checking/canceling old backup job|conntrack state migration"
     r"|^restarting vm$|^guest is online again after "  # a failed backup in stop mode logs these ahead of its error
-    r"|task started by HA|failed to connect to monitor socket"
+    r"|task started by HA"
+    r"|failed to connect to monitor socket|^lxc-info: "  # queries of a container that is already gone
     r"|unable to (?:freeze|thaw) guest fs|guest-fsfreeze-"  # the backup goes on (qemu-server, VZDump/QemuServer.pm)
+    r"|^mode failure - "  # it goes on in suspend mode (pve-manager, VZDump.pm: exec_backup_task)
 )
+_HARMLESS = re.compile(f"{_WARNING.pattern}|{_NOISE.pattern}")
 # Errors that say only that something else failed.
 _VAGUE = re.compile(
     r"(?:exit code|exit status|exited with (?:code|status)|failed with status|returned error:) -?\d+\W*$|check log$"
     r"|Can't connect to destination address using public key$|startup for container '\d+' failed$"
     r"|unable to parse option$|(?:job errors|migration (?:aborted|problems))$|Error is not recoverable"
+    r"|(?:due to|see) previous errors"
     r"|Failed to (?:run lxc\.hook|initialize container|spawn container)|unable to add node: command failed \("
 )
 # Vague too, but they tell at which stage a container's start failed.
 _LXC_STAGE = re.compile(r"Script exited with status \d+|Failed to run lxc\.hook\.[\w-]+|Failed to spawn container")
+_HOOK_OUTPUT = " produced output: "
 # These tasks log no progress, so whatever precedes the error is the output of QEMU, LXC or a hook script.
 _PROGRAM_FAILED = re.compile(r"TASK ERROR: (?:start failed: |startup for container |hookscript error )")
 # Backups and migrations repeat the label on each line of an error (pve-guest-common: VZDump/Plugin.pm, debugmsg;
@@ -48,27 +62,41 @@ _JOIN_REASONS = {
     "Check if node may join a cluster failed!": re.compile(r"\* (.+)"),
     "Cluster join aborted!": re.compile(r"(?:An error occurred on the cluster node:|!) (.+)"),
 }
-_PROGRESS = re.compile(
-    r"(?:\[[\w-]+\] |[\w-]+: )?(?:(?!missing|nothing)[a-z]+ing|found|use|start|include|exclude|successfully|transferred)\b"
-    r"(?!.*\b(?:failed|error)(?:$|[ :]))"
-    r"|[#/]|\d|status = |(?:backup mode|ionice priority|bandwidth limit|(?:VM|CT) Name|Total bytes written): "
+# The lines between the guests of a backup (pve-manager 9.2.11, VZDump.pm: exec_backup, exec_backup_task).
+_GUEST_FINISHED = "Finished Backup of VM "
+_GUEST_FAILED = "Failed at "
+_PART_BOUNDARIES = ("starting new backup job: ", "Starting Backup of VM ", _GUEST_FINISHED, _GUEST_FAILED)
+# Proxmox's account of a task. It holds names and commands, whose words mean nothing.
+_STATUS = re.compile(
+    r"#|status = |(?:backup mode|ionice priority|bandwidth limit|(?:VM|CT) Name|Total bytes written): "
     r"|(?:Backup|Finished Backup|Failed) (?:started|finished|contains|job|of|at) |ssh tunnel ver|volume '.*' is '"
-    r"|No cluster network links passed explicitly"
-    r"|filesystem type on|started backup task|create storage snapshot|migration (?:active|status)|Logical volume .* created",
+    r"|No cluster network links passed explicitly|filesystem type on|started backup task|migration (?:active|status)"
+)
+_PROGRESS = re.compile(
+    r"(?:\[[\w-]+\] |[\w-]+: )?(?:(?!missing|nothing)[a-z]+ing|found|use|start|include|exclude|transferred"
+    r"|create|clean ?up|remove|resume|suspend|backup contains)\b"
+    r"|/(?!\S*: )|\d(?!\d{3}[/-]\d\d|\d:\d\d:\d\d \D)|.*\bsuccessfully\b|Logical volume .* created",
     re.IGNORECASE,
 )
+# Not as part of a path, a name or an option, and not with a count of zero or a time limit.
 _COMPLAINT = re.compile(
-    r"\b(?:fail(?:ed|ure)|error|cannot|can't|could not|unable|no such|no space|not (?:exist|found|online|available)"
-    r"|denied|refused|timed out|timeout|invalid|unknown|busy|exceeded)\b|(?:^|\] )kvm: ",
+    r"(?<![\w/.-])(?<!\b0 )(?<!\bno )"
+    r"(?:fail(?:ed|ure)|error|fatal|cannot|(?:ca|could|did)n't|could not|unable|no (?:such|space|route)"
+    r"|not (?:exist|found|online|available|permitted|allowed|enough)|denied|refused|rejected|unreachable"
+    r"|timed out|timeout(?! in |:? \d)|invalid|unknown|busy|exceed(?:ed|s)|insufficient|corrupt(?:ed)?|is full"
+    r"|out of (?:\w+ )?(?:memory|space)|too (?:many|large|long|small)|broken pipe|reset by peer|killed)"
+    r"(?![\w/=-]|\.\w|: +0\b)|(?:^|\] )kvm: ",
     re.IGNORECASE,
 )
 _COMMAND = re.compile(r"command '(?:set -o pipefail && )?(?:lxc-usernsexec .*? -- )?([^\s']+) .{40,}' failed: ")
+_PROGRAM = re.compile(r"command '(?:[^\s']*/)?([^\s']+)")
+_VARIABLE_WORD = re.compile(r"'[^']*'|\"[^\"]*\"|(?<=: )\.?/.*?(?=: )|(?<!\S)\S*[/\d]\S*")
 
 
 def find_cause(output: str) -> str:
-    """Return the line that best explains why `output` ends in a failure, or "" if there is no output.
+    """Return the quote that best explains why `output` ends in a failure, or "" if there is no output.
 
-    That is the first error or, if none is marked, the last line. Later errors are usually its consequences.
+    It explains the first error or, if none is marked, the last line. Later errors are usually its consequences.
     """
     lines = message_lines(output)
     at = find_first_error(lines)
@@ -87,40 +115,148 @@ def message_lines(output: str) -> list[str]:
 
 
 def find_first_error(lines: Sequence[str]) -> int | None:
-    return next((at for at, line in enumerate(lines) if _ERROR.search(line) and not _HARMLESS.search(line)), None)
+    """Skip the errors in a guest's backup that went on to finish."""
+    first = None
+    for at, line in enumerate(lines):
+        if first is None and _ERROR.search(line) and not _HARMLESS.search(line):
+            first = at
+        if line.startswith(_GUEST_FINISHED):
+            first = None
+        elif first is not None and line.startswith(("ERROR: Backup of VM ", *_PART_BOUNDARIES)):
+            break
+    return first
 
 
 def explain_line(lines: Sequence[str], at: int) -> str:
-    """Return the error at `at`, or the message ahead of it if the error is no more than an exit code or a summary."""
-    context = lines[max(0, at - CONTEXT_LINES) : at]
-    if _PROGRAM_FAILED.match(lines[-1]) and len(lines) - at <= CONTEXT_LINES + 1:
-        return _explain_program(lines[max(0, min(at, len(lines) - 1 - CONTEXT_LINES)) : -1], lines[-1])
-    if continuation := _find_continuation(lines, at):
-        lines = [*lines[:at], " ".join([lines[at], *continuation])]
+    """Return the error at `at`, with the messages that give its reason."""
+    if _PROGRAM_FAILED.match(lines[-1]):
+        return _explain_program(lines[:-1], lines[-1])
+    if pattern := _JOIN_REASONS.get(without_label(lines[at])):
+        return _with_details([match[1] for match in map(pattern.match, lines[:at]) if match], lines[at])
     # dpkg gives the reason on the next line, and DKMS the module's build log.
     if lines[at].endswith(":") or "".join(lines[at + 1 : at + 2]).startswith("Consult "):
-        return shorten(" ".join(lines[at : at + 2]))
-    if pattern := _JOIN_REASONS.get(without_label(lines[at])):
-        return _with_details([match[1] for match in map(pattern.match, context) if match], lines[at])
-    if not _VAGUE.search(lines[at]):
-        return shorten(lines[at])
-    messages: list[str] = []
-    for line in reversed(context):
-        if _HARMLESS.search(line) or _VAGUE.search(line):
-            continue
-        if _PROGRESS.match(line):
-            break
-        messages.append(line)
-    if complaint := next(filter(_COMPLAINT.search, reversed(messages)), None):
+        return shorten(" ".join([lines[at], *(_find_continuation(lines, at) or lines[at + 1 : at + 2])]))
+    task_error_at = _find_task_error(lines, at)
+    if task_error_at is not None:
+        error = " ".join([lines[task_error_at], *_find_continuation(lines, task_error_at)])
+        return _explain_task(_find_part(lines[:task_error_at]), error)
+    return _explain_command(lines[max(0, at - CONTEXT_LINES) : at], lines[at])
+
+
+def _explain_command(context: Sequence[str], error: str) -> str:
+    """Look only just ahead of a vague error. In a script's output, earlier lines may be those of another command."""
+    if not _VAGUE.search(error):
+        return shorten(error)
+    messages = _find_last_messages(context)
+    if complaint := next(filter(_is_complaint, messages), None):
         return shorten(complaint)
-    # Any other message may be unrelated, so the error stays.
-    return _with_details(messages[:1] or _LXC_STAGE.findall("\n".join(context)), lines[at])
+    return _with_details(messages[-1:] or _LXC_STAGE.findall("\n".join(context)), error)
+
+
+def _find_task_error(lines: Sequence[str], at: int) -> int | None:
+    """Return where a task logged the error that the line at `at` is, or has led to."""
+    labelled = [later for later in range(at, len(lines)) if is_labelled(lines[later])]
+    # A script's own lines can have the label too. The error that names the script follows them.
+    for later in labelled:
+        if _PROGRAM.search(lines[later]):
+            return later
+        if _NEXT_ERROR.match(lines[later]) or _VAGUE.search(lines[later]):
+            break
+    return next(iter(labelled), None)
+
+
+def _find_part(lines: Sequence[str]) -> Sequence[str]:
+    """Return the last guest's lines, or the job's own after its guests. Most tasks have only one part."""
+    for at in reversed(range(len(lines))):
+        if lines[at].startswith(_GUEST_FAILED):  # what follows is the output of that guest's hook script
+            return ()
+        if lines[at].startswith((*_PART_BOUNDARIES, "migration finished successfully")):
+            return lines[at:]
+    return lines
+
+
+def _explain_task(part: Sequence[str], error: str) -> str:
+    """Quote the reasons in `part` beside the error that ends it."""
+    is_vague = _VAGUE.search(error) is not None
+    is_refusal = not (is_vague or _COMPLAINT.search(without_label(error)))  # such as "VM is locked"
+    if is_refusal and not any(_ERROR.search(line) for line in part if not _HARMLESS.search(line)):
+        return shorten(error)
+    is_short = error.startswith("TASK ") and len(part) <= CONTEXT_LINES
+    if is_short:
+        reasons = [line for line in part if not (_NOISE.search(line) or _VAGUE.search(line) or _is_progress(line))]
+    else:
+        reasons = _find_reasons(part, error)
+    reasons = [line for line in reasons if " ".join(without_label(line).split()) not in " ".join(error.split())]
+    quotes = _count_similar(reasons, part)
+    if is_vague and reasons and _is_redundant(error, reasons[-1], part):
+        return shorten("; ".join(quotes))
+    return _with_details(quotes, error)
+
+
+def _find_reasons(part: Sequence[str], error: str) -> list[str]:
+    """Return the first complaint and, since the task may have survived that, the one that is closest to the error."""
+    messages = [line for line in part if _is_message(line)]
+    complaints = [line for line in messages if _is_complaint(line)]
+    last_messages = _find_last_messages(part)
+    of_program = [line for line in messages if _is_by_failed_program(line, error)]
+    marked = [line for line in complaints if _ERROR.search(line)]
+    closest = [line for line in (*of_program, *marked, *last_messages) if _is_complaint(line)][:1]
+    if not closest and _VAGUE.search(error):
+        closest = of_program[:1] or last_messages[-2:]
+    return [*complaints[:1], *closest]
+
+
+def _is_redundant(error: str, reason: str, part: Sequence[str]) -> bool:
+    """Return whether a complaint leads straight to a vague error, which names no other program or hook."""
+    if not (_is_complaint(reason) and reason in _find_last_messages(part)):
+        return False
+    has_no_arguments = re.search(r"command '[^\s']+' ", shorten(error)) is not None  # those of a hook name its phase
+    return (has_no_arguments and _is_by_failed_program(reason, error)) or not _PROGRAM.search(error)
+
+
+def _is_by_failed_program(line: str, error: str) -> bool:
+    program = _PROGRAM.search(shorten(error))
+    return program is not None and without_label(line).partition(": ")[0].endswith(program[1])
+
+
+def _find_last_messages(lines: Sequence[str]) -> list[str]:
+    """Return those after the last sign of progress."""
+    relevant = (line for line in reversed(lines) if not (_HARMLESS.search(line) or _VAGUE.search(line)))
+    return [*takewhile(_is_message, relevant)][::-1]
+
+
+def _is_message(line: str) -> bool:
+    return not (_HARMLESS.search(line) or _VAGUE.search(line) or _is_progress(line))
+
+
+def _is_progress(line: str) -> bool:
+    return bool(_STATUS.match(line) or (_PROGRESS.match(line) and not _is_complaint(line)))
+
+
+def _is_complaint(line: str) -> bool:
+    return bool(_COMPLAINT.search(line) or _ERROR.search(line))
+
+
+def _count_similar(quoted: Sequence[str], lines: Sequence[str]) -> list[str]:
+    """Quote only the first of the lines that differ in no more than paths, names and numbers, and count the others."""
+    similar = Counter(map(_wording_of, set(lines)))
+    quotes: dict[str, str] = {}
+    for line in quoted:
+        others = similar[_wording_of(line)] - 1
+        count = f"at least {_MAX_COUNTED}" if others >= _MAX_COUNTED else others
+        suffix = f" (and {count} more like it)" if others else ""
+        quotes.setdefault(_wording_of(line), shorten(without_label(line)) + suffix)
+    return [*quotes.values()]
+
+
+def _wording_of(line: str) -> str:
+    return _VARIABLE_WORD.sub("", line)
 
 
 def _find_continuation(lines: Sequence[str], at: int) -> list[str]:
     """Return the further lines of an error that a backup or migration logged."""
     continuation: list[str] = []
-    if lines[at].startswith("ERROR: "):
+    if lines[at].startswith("ERROR: ") and not _VAGUE.search(lines[at]):
         for line in lines[at + 1 :]:
             if not line.startswith("ERROR:") or _NEXT_ERROR.match(line):
                 break
@@ -129,13 +265,19 @@ def _find_continuation(lines: Sequence[str], at: int) -> list[str]:
 
 
 def _explain_program(output: Sequence[str], error: str) -> str:
-    """Quote all that the program printed, whatever its wording. If none of it is a complaint, the error stays."""
+    """Quote what the program printed, whatever its wording: of a long output, the first complaint and the end.
+
+    If none of it is a complaint, the error stays.
+    """
     messages = []
     for line in output:
         if stage := _LXC_STAGE.search(line):
             messages.append(stage[0])
         elif not (_HARMLESS.search(line) or _VAGUE.search(line)):
             messages.append(line)
+    if len(messages) > CONTEXT_LINES:
+        first_complaint = [line for line in messages if _is_complaint(line)][:1]
+        messages = _count_similar([*first_complaint, *messages[1 - CONTEXT_LINES :]], messages)
     details = "; ".join(messages)
     if _VAGUE.search(error) and _COMPLAINT.search(details) and not _LXC_STAGE.search(details):
         return shorten(details)
@@ -143,7 +285,18 @@ def _explain_program(output: Sequence[str], error: str) -> str:
 
 
 def _with_details(details: Sequence[str], error: str) -> str:
-    return f"{shorten('; '.join(details))} · {shorten(without_label(error))}" if details else shorten(error)
+    return f"{shorten('; '.join(details))}{_BESIDE}{shorten(without_label(error))}" if details else shorten(error)
+
+
+def lacks_hook_message(quote: str) -> bool:
+    """Return whether one of LXC's hooks failed. LXC logs what they print only at the level DEBUG."""
+    return "Failed to run lxc.hook." in quote and _HOOK_OUTPUT not in quote
+
+
+def without_details(quote: str) -> str:
+    """Return the task's own error, unless that is vague. The lines quoted beside it may be about something else."""
+    error = quote.rpartition(_BESIDE)[2]
+    return quote if _VAGUE.search(error) else error
 
 
 def is_labelled(line: str) -> bool:

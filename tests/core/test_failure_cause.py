@@ -14,7 +14,8 @@ DATA = Path(__file__).parents[1] / "data" / "tasks"
 TASK = TaskEntry("UPID:pve01:00000001:00000001:00000000:qmigrate:470:root@pam:", "pve01", "qmigrate", "470", "", 0)
 NO_LINKS = "no links given but multiple links found on other nodes, fallback only supported on single-link clusters"
 RECORDED = {
-    "backup-hook": "mount: /mnt/x: special device does not exist",
+    "backup-hook": "mount: /mnt/x: special device does not exist · "
+    "Backup of VM 200 failed - command '/root/h backup-start stop 200' failed: exit code 32",
     "backup-long-command": "vma: write error - No space left on device",
     "backup-stop-mode-full": "tar: -: Wrote only 6144 of 10240 bytes · "
     "Backup of VM 200 failed - command 'tar' failed: exit code 2",
@@ -139,3 +140,89 @@ def test_long_error_keeps_both_ends():
 def test_failed_freeze_is_not_the_cause_of_a_failed_backup():
     log = "ERROR: unable to freeze guest fs - timeout\nERROR: vma_queue_write: write error - No space left on device\n"
     assert find_cause(log) == "vma_queue_write: write error - No space left on device"
+
+
+def backup(*lines, error="command 'tar' failed: exit code 2", vmid=130):
+    logged = (line if line.startswith("ERROR: ") else f"INFO: {line}" for line in lines)
+    start, end = f"INFO: Starting Backup of VM {vmid} (lxc)", f"ERROR: Backup of VM {vmid} failed - {error}"
+    return "\n".join((start, *logged, end, "INFO: Failed at 2027-01-02 01:00:40", ""))
+
+
+CLEANUP = [
+    *(f"{percent}% (1.0 GiB of 9.0 GiB) in {percent}s, read: 1 MiB/s" for percent in range(100)),
+    "Total bytes written: 9126805504 (8.5GiB, 110MiB/s)",
+    "cleanup temporary 'vzdump' snapshot",
+    '  Logical volume "snap_vm-130-disk-0_vzdump" successfully removed.',
+]
+TAR_FAILED = "Backup of VM 130 failed - command 'tar' failed: exit code 2"
+DENIED = [f"tar: ./srv/my files/{number:x}x: Cannot open: Permission denied" for number in range(5000)]
+RSYNC = 'rsync: [sender] send_files failed to open "/proc/473/root/srv/a": Permission denied (13)'
+RSYNC_SUMMARY = "rsync error: some files/attrs were not transferred (see previous errors) (code 23) at main.c(1338)"
+HOOK_FAILED = "command '/root/h backup-end stop 130' failed: exit code 1"
+IN_WHOLE_PART = {
+    "counted": (backup(*DENIED[:40], *CLEANUP), f"{DENIED[0]} (and 39 more like it) · {TAR_FAILED}"),
+    "countless": (backup(*DENIED, *CLEANUP), f"{DENIED[0]} (and at least 100 more like it) · {TAR_FAILED}"),
+    "summary marked as an error": (
+        backup(RSYNC, *CLEANUP, RSYNC_SUMMARY, "resume vm", error="command 'rsync' failed: exit code 23"),
+        f"{RSYNC} · Backup of VM 130 failed - command 'rsync' failed: exit code 23",
+    ),
+    "survived complaint": (
+        backup("curl: (6) Could not resolve host: ping.example", "creating archive", DENIED[0], *CLEANUP),
+        f"curl: (6) Could not resolve host: ping.example; {DENIED[0]} · {TAR_FAILED}",
+    ),
+    "no word of complaint": (
+        backup("tar: ./db: File shrank by 4096 bytes; padding with zeros", *CLEANUP[-3:]),
+        f"tar: ./db: File shrank by 4096 bytes; padding with zeros · {TAR_FAILED}",
+    ),
+    "script's own label": (
+        backup("INFO: ERROR: no lease", "leaving", error=HOOK_FAILED).replace("INFO: INFO: ", "INFO: "),
+        f"no lease · Backup of VM 130 failed - {HOOK_FAILED}",
+    ),
+    "shell": (
+        backup("/root/h: line 3: rclone: command not found", error=HOOK_FAILED),
+        f"/root/h: line 3: rclone: command not found · Backup of VM 130 failed - {HOOK_FAILED}",
+    ),
+    "only words": (
+        backup(
+            "CT Name: error",
+            "mode failure - some volumes do not support snapshots",
+            "including mount point mp0 ('/srv/failed') in backup",
+            "WARN: unable to add notes",
+            "checked 12 files, 0 failed",
+            *CLEANUP,
+        ),
+        TAR_FAILED,
+    ),
+    "another guest's complaints": (
+        (
+            "INFO: Starting Backup of VM 129 (lxc)\nINFO: Error: no previous manifest\n"
+            f"INFO: Finished Backup of VM 129 (00:00:01)\n{backup(*CLEANUP)}"
+        ),
+        TAR_FAILED,
+    ),
+    "migration": (
+        f"{STARTING}\n{BRIDGE}\n" + "drive-scsi0: transferred 1.0 GiB of 9.0 GiB\n" * 50 + REMOTE,
+        f"{BRIDGE} · online migrate failure - remote command failed with exit code 255",
+    ),
+    "start": (
+        "cannot reach lic01\n"
+        + "".join(f"tried {name}\n" for name in "abcdefghijklmn")
+        + "TASK ERROR: hookscript error x",
+        "cannot reach lic01; tried l; tried m; tried n · hookscript error x",
+    ),
+    "short log with a warning": (
+        (
+            '  Logical volume "vm-100-disk-0" successfully removed.\n  WARNING: Thin pool pve/data is out of data space.\n\n'
+            "TASK ERROR: lvm rollback 'pve/snap_vm-100-disk-0_pre' error: Cannot create new thin volume"
+        ),
+        (
+            "WARNING: Thin pool pve/data is out of data space. · "
+            "lvm rollback 'pve/snap_vm-100-disk-0_pre' error: Cannot create new thin volume"
+        ),
+    ),
+}
+
+
+@pytest.mark.parametrize(("log", "cause"), IN_WHOLE_PART.values(), ids=IN_WHOLE_PART)
+def test_reason_is_found_in_the_guests_whole_part(log, cause):
+    assert find_cause(log) == cause

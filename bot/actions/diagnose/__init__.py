@@ -12,11 +12,13 @@ from bot.cluster.changes.join.facts import Facts as JoinFacts
 from bot.cluster.health import registry
 from bot.cluster.health.declaration import with_reads
 from bot.cluster.health.facts import Facts, NodeArgs, followup_facts
+from bot.cluster.health.failed_tasks import tasks_of
 from bot.cluster.health.guests import backups
 from bot.cluster.health.nodes.power import power_followups
 from bot.cluster.health.reads import NO_ANSWERS
+from bot.cluster.host.upgrade_log import UpgradeLog
 from bot.cluster.pve.config_digest import ConfigDigest
-from bot.core.action import Action, Brief, NoArgs, PerNode, Report, Subcommand
+from bot.core.action import NOT_QUERIED, Action, Brief, NoArgs, PerNode, Report, Subcommand
 from bot.core.i18n import Text
 
 
@@ -24,6 +26,7 @@ from bot.core.i18n import Text
 @with_reads(registry.DIAGNOSE)
 class _AllFacts(backups.FactsWithBackups):
     digests: PerNode[ConfigDigest] = field(default=NO_ANSWERS, kw_only=True)
+    upgrades: PerNode[UpgradeLog] = field(default=NOT_QUERIED, kw_only=True)
 
 
 @dataclass(frozen=True)
@@ -46,7 +49,7 @@ class _Args:
 
 
 def _report(args: _Args, facts: _AllFacts, after: _AllFacts) -> Report:
-    diagnosis = report.report_all(NoArgs(), facts, after)
+    diagnosis = report.report_all(NoArgs(), facts, after, upgrades=facts.upgrades)
     return (
         diagnosis if args.all else replace(diagnosis, brief=Brief(full="diagnose --all", commands=report.NEXT["all"]))
     )
@@ -62,6 +65,7 @@ DIAGNOSE = Subcommand(
         **followup_facts(args, facts),
         **backups.followup_facts(facts),
         **power_followups(facts),
+        "upgrades": tasks_of(facts).upgrade_reads(),
     },
     report=_report,
 )

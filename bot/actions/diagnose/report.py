@@ -12,15 +12,18 @@ from bot.cluster.health.corosync import quorum
 from bot.cluster.health.coverage import check_names, not_checked
 from bot.cluster.health.evidence import ORDER, symptom_codes, without_evidence
 from bot.cluster.health.facts import Facts, NodeArgs
+from bot.cluster.health.failed_tasks import tasks_of
 from bot.cluster.health.nodes.absence import explain_absences
 from bot.cluster.health.nodes.power import explain_power, power_to_json, with_power_summary
 from bot.cluster.health.nodes.power_loss import check_power_loss
 from bot.cluster.health.reads import Reads
 from bot.cluster.health.repairs import offer_repairs
+from bot.cluster.health.task_context import with_task_context
+from bot.cluster.host.upgrade_log import UpgradeLog
 from bot.cluster.parsing.results import no_answer_finding
 from bot.cluster.quorum import views
 from bot.cluster.quorum.views import pmxcfs_outages
-from bot.core.action import Finding, Json, NoArgs, PerNode, Report, Severity
+from bot.core.action import NOT_QUERIED, Finding, Json, NoArgs, PerNode, Report, Severity
 from bot.core.enrollment import enroll_new_host
 from bot.core.i18n import Text, suggest
 
@@ -37,8 +40,9 @@ _SCOPES = {
 PART_CHECKS = tuple(check for part in ("quorum", "corosync", "certs") for check in _SCOPES[part])
 
 
-def report_all(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
-    return _report("all", facts, _run_checks(facts, "all"))
+def report_all(_args: NoArgs, facts: Facts, _after: Facts, *, upgrades: PerNode[UpgradeLog] = NOT_QUERIED) -> Report:
+    tasks = replace(tasks_of(facts), upgrades=upgrades)
+    return _report("all", facts, with_task_context(_run_checks(facts, "all"), tasks))
 
 
 def report_quorum(_args: NoArgs, facts: Facts, _after: Facts) -> Report:

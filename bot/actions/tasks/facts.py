@@ -10,6 +10,7 @@ from bot.cluster.backups.jobs import VzdumpJobs
 from bot.cluster.certs.facts import Certificates
 from bot.cluster.health.guests import stuck_tasks
 from bot.cluster.host.services import Daemons, Services
+from bot.cluster.host.upgrade_log import UpgradeLog
 from bot.cluster.packages.repositories import Repositories
 from bot.cluster.parsing.results import select_nodes
 from bot.cluster.pve.guest_index import GuestIndex
@@ -64,6 +65,7 @@ class Facts:
     certificates: PerNode[Certificates] = field(default=NOT_QUERIED, kw_only=True)
     services: PerNode[Services] = field(default=NOT_QUERIED, kw_only=True)
     daemons: PerNode[Daemons] = field(default=NOT_QUERIED, kw_only=True)
+    upgrades: PerNode[UpgradeLog] = field(default=NOT_QUERIED, kw_only=True)
 
     @property
     def now_s(self) -> int:
@@ -91,6 +93,7 @@ def followup_reads(args: Args, facts: Facts) -> FollowupReads:
         "targets": tasks.target_reads(),
         "job_files": tasks.job_reads(),
         "repositories": tasks.repository_reads(),
+        "upgrades": tasks.upgrade_reads(),
         "peer_history": dict.fromkeys(sorted(peers), TaskHistory.ARGV),
         "certificates": dict.fromkeys(sorted(of_certificates), Certificates.ARGV),
         "services": dict.fromkeys(sorted(of_services), Services.ARGV),
@@ -111,6 +114,7 @@ def failures_in_period(args: Args, facts: Facts) -> FailuresInPeriod:
         facts.targets,
         facts.job_files,
         facts.repositories,
+        upgrades=facts.upgrades,
         period_s=(args.days or DEFAULT_DAYS) * DAY_S,
         has_consoles=args.all,
     )

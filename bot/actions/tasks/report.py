@@ -9,6 +9,7 @@ from bot.actions.tasks.facts import (
     DEFAULT_DAYS,
     Args,
     Facts,
+    failures_in_period,
     is_backup_job,
     read_as_node,
     recent_tasks,
@@ -19,6 +20,7 @@ from bot.actions.tasks.failures import Failure, find_failures, unattributed_back
 from bot.cluster.health.guests.locks import find_stale_locks
 from bot.cluster.health.guests.stuck_tasks import find_stuck_tasks
 from bot.cluster.health.headlines import lead_with_cause
+from bot.cluster.health.task_context import with_context
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.parsing.results import no_answer_finding
 from bot.cluster.pve.task_excuses import Excuse
@@ -59,7 +61,7 @@ def report(args: Args, facts: Facts, _after: Facts) -> Report:
         pairs=tuple(_pairs(args, facts, resolved_count)),
         findings=(
             *blocked[: _MAX_WITH_ALL if args.all else _MAX_FAILURES],
-            *(describe_failure(failure, facts.now_s) for failure in shown),
+            *_describe_failures(args, facts, shown),
             *gaps,
             *_check_vmid(vmid, facts),
         ),
@@ -72,6 +74,13 @@ def report(args: Args, facts: Facts, _after: Facts) -> Report:
         data=_data(args, facts, vmid, failures, running),
     )
     return result if open_count else lead_with_cause(result)
+
+
+def _describe_failures(args: Args, facts: Facts, failures: Sequence[Failure]) -> Iterator[Finding]:
+    unresolved = failures_in_period(args, facts).unresolved
+    for failure in failures:
+        quoted = [part for part in unresolved if failure.is_open and part.key in failure.keys]
+        yield with_context(describe_failure(failure, facts.now_s), quoted)
 
 
 def _offer_dismissal(failures: Sequence[Failure]) -> Iterator[Text]:

@@ -21,6 +21,7 @@ from bot.cluster.task_failures.findings import UNRESOLVED, describe_failures, se
 from bot.cluster.task_failures.storages import find_named_storage
 from bot.cluster.task_failures.tasks import FailureFacts, TaskFailure
 from bot.core.action import Finding
+from bot.core.failure_cause import without_details
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -82,7 +83,7 @@ def _is_running(unit: str, node: NodeName, facts: Facts) -> bool:
 
 def _with_storage(failure: TaskFailure, facts: Facts) -> TaskFailure:
     storages = facts.enabled_storages(failure.node)
-    id_ = find_named_storage(failure.task, failure.error, storages) or failure.storage
+    id_ = find_named_storage(failure.task, without_details(failure.error), storages) or failure.storage
     return replace(failure, storage=id_, is_storage_shared=id_ in storages and storages[id_].is_shared)
 
 

@@ -3,22 +3,26 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Container, Iterator, Sequence
 from dataclasses import dataclass, replace
 from enum import StrEnum
 
 from bot.cluster.host.error_log import MAX_REPEATS, ErrorLine
 from bot.cluster.host.journal_entries import guest_pattern
+from bot.cluster.host.upgrade_log import PackageUpgrade
 from bot.cluster.recent_evidence.facts import EvidenceFacts, operations_scope
-from bot.cluster.recent_evidence.subjects import EvidenceRequest
+from bot.cluster.recent_evidence.subjects import EvidenceRequest, NodeEvidence
 from bot.cluster.task_failures.tasks import TaskFailure, without_numbers
+from bot.cluster.task_failures.upgrades import name_packages
 from bot.cluster.task_records.attribution import TaskOrigin, TaskRecord, attribute_tasks
 from bot.cluster.task_records.descriptions import describe_actor, describe_task
+from bot.core.failure_cause import shorten
 from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName, truncate
 
 _MAX_OPERATIONS = 3
 _MAX_LINE_LENGTH = 400
+_SAME_RUN_S = 600
 _PERL_LOCATION = re.compile(r" at /\S+ line \d+(?:, <\w+> line \d+)?\.?")
 # HA's account of its retries, which the finding about the resource sums up (pve-ha-manager 5.2.0, LRM.pm and Manager.pm).
 _HA_PROGRESS = re.compile(
@@ -33,6 +37,7 @@ class Kind(StrEnum):
     FAILED_TASK = "failed-task"
     OPERATION = "operation"
     JOURNAL = "journal"
+    UPGRADE = "upgrade"
 
 
 @dataclass(frozen=True)
@@ -69,12 +74,50 @@ def _describe_operation(record: TaskRecord) -> Text:
 
 def _describe_failure(failure: TaskFailure, records: Sequence[TaskRecord]) -> RecentEvent:
     task = failure.task
-    text = _FAILED.format(task=f"{task.type} {failure.vmid or task.id}".strip(), actor=task.user)
+    text = _FAILED.format(task=failure.name, actor=task.user)
     for record in records:
         if record.last_task == task:
             text = _FAILED.format(task=describe_task(record), actor=describe_actor(record))
     at_s = task.ended_s or task.started_s
     return RecentEvent(Kind.FAILED_TASK, at_s, failure.node, text, failure.error, 1 + len(failure.earlier))
+
+
+def find_upgrade_events(request: EvidenceRequest, facts: EvidenceFacts) -> list[RecentEvent]:
+    """Return the upgrades between a failed task's last success and its first failure, and a node's other recent ones."""
+    shown = {failure.key for failure in request.failures}
+    unresolved = replace(request.tasks, upgrades=facts.upgrades).unresolved if shown else []
+    failures = [failure for failure in unresolved if failure.key in shown]
+    events = []
+    listed: set[tuple[NodeName, PackageUpgrade]] = set()
+    for failure in failures:
+        for node, upgrades in failure.upgrades.items():
+            if (node, upgrades[-1]) not in listed:
+                text = _UPGRADE_BETWEEN.format(packages=name_packages(upgrades, failure.task.type), task=failure.name)
+                events.append(RecentEvent(Kind.UPGRADE, upgrades[-1].at_s, node, text))
+                listed.update((node, upgrade) for upgrade in upgrades)
+    if isinstance(request, NodeEvidence):
+        events += _find_other_upgrades(request, facts, listed)
+    return events
+
+
+def _find_other_upgrades(
+    request: NodeEvidence, facts: EvidenceFacts, listed: Container[tuple[NodeName, PackageUpgrade]]
+) -> Iterator[RecentEvent]:
+    for node, log in facts.upgrades.by_node.items():
+        recent = [upgrade for upgrade in log.upgrades if upgrade.at_s >= log.asked_at_s - request.PERIOD_S]
+        runs = _split_runs([upgrade for upgrade in recent if (node, upgrade) not in listed])
+        for run in runs[-_MAX_OPERATIONS:]:
+            yield RecentEvent(Kind.UPGRADE, run[-1].at_s, node, _UPGRADE.format(packages=name_packages(run)))
+
+
+def _split_runs(upgrades: Sequence[PackageUpgrade]) -> list[list[PackageUpgrade]]:
+    """Group the packages that were upgraded together."""
+    runs: list[list[PackageUpgrade]] = []
+    for upgrade in upgrades:
+        if not runs or upgrade.at_s - runs[-1][-1].at_s > _SAME_RUN_S:
+            runs.append([])
+        runs[-1].append(upgrade)
+    return runs
 
 
 def find_journal_events(request: EvidenceRequest, facts: EvidenceFacts) -> list[RecentEvent]:
@@ -88,14 +131,19 @@ def find_journal_events(request: EvidenceRequest, facts: EvidenceFacts) -> list[
     quoted = without_numbers(" ".join(failure.error for failure in request.failures))
     events: dict[tuple[str, str], RecentEvent] = {}
     for node, line in sorted(lines, key=lambda pair: pair[1].at_us, reverse=True):
-        text = _PERL_LOCATION.sub("", line.text)
+        text = shorten(_PERL_LOCATION.sub("", line.text))
         key = line.program, without_numbers(text)
         if key in events:
             events[key] = replace(events[key], count=min(events[key].count + 1, MAX_REPEATS))
-        elif key[1] not in quoted:
+        elif not _is_quoted(key[1], quoted):
             quote = verbatim(f"{line.program}: {truncate(text, _MAX_LINE_LENGTH)}")
             events[key] = RecentEvent(Kind.JOURNAL, line.at_s, node, quote, named_guest=_named_guest(request, line))
     return [*events.values()]
+
+
+def _is_quoted(line: str, quoted: str) -> bool:
+    """Ignore the words with which vzdump copies an error to the journal. Neither text has numbers."""
+    return line.removeprefix("ERROR: ").removeprefix("Backup of VM  failed - ") in quoted
 
 
 def _named_guest(request: EvidenceRequest, line: ErrorLine) -> int | None:
@@ -106,6 +154,8 @@ def _named_guest(request: EvidenceRequest, line: ErrorLine) -> int | None:
 _TO = Text("{task} to {node}")
 _BY = Text("{task} by {actor}")
 _FAILED = Text("{task} failed (by {actor})")
+_UPGRADE = Text("Upgrade of {packages}")
+_UPGRADE_BETWEEN = Text("Upgrade of {packages}, between the last success of {task} and its first failure")
 _OUTCOMES = {
     "running": Text("{task} by {actor}, not finished"),
     "requested": Text("{task} by {actor}, requested from HA"),

@@ -6,6 +6,7 @@ from collections.abc import Collection
 from dataclasses import dataclass, field, replace
 
 from bot.cluster.host.error_log import ErrorLog
+from bot.cluster.host.upgrade_log import UpgradeLog
 from bot.cluster.recent_evidence.subjects import EvidenceRequest
 from bot.cluster.task_records import facts as task_facts
 from bot.cluster.task_records.facts import TaskFacts, TaskScope
@@ -16,6 +17,7 @@ from bot.core.names import NodeName
 @dataclass(frozen=True)
 class EvidenceFacts(TaskFacts):
     errors: PerNode[ErrorLog] = field(default=NOT_QUERIED, kw_only=True)
+    upgrades: PerNode[UpgradeLog] = field(default=NOT_QUERIED, kw_only=True)
 
 
 def operations_scope(request: EvidenceRequest) -> TaskScope | None:
@@ -31,5 +33,7 @@ def followup_reads(
 ) -> FollowupReads:
     """Leave out the nodes that have not answered so far. The report says why, and must not wait for them again."""
     reads = {"errors": {node: ErrorLog.ARGV for node in request.journal_nodes if node in answering}}
+    if with_operations:
+        reads["upgrades"] = {node: UpgradeLog.ARGV for node in request.upgrade_nodes if node in answering}
     scope = operations_scope(request)
     return {**task_facts.followup_reads(scope, facts), **reads} if scope and with_operations else reads

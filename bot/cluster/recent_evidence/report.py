@@ -7,9 +7,16 @@ from dataclasses import replace
 
 from bot.cluster.host.error_log import MAX_REPEATS
 from bot.cluster.pve.task_names import log_command
-from bot.cluster.recent_evidence.events import Kind, RecentEvent, find_journal_events, find_task_events
+from bot.cluster.recent_evidence.events import (
+    Kind,
+    RecentEvent,
+    find_journal_events,
+    find_task_events,
+    find_upgrade_events,
+)
 from bot.cluster.recent_evidence.facts import EvidenceFacts
 from bot.cluster.recent_evidence.subjects import EvidenceRequest
+from bot.cluster.task_failures.findings import advise_debug_start
 from bot.core.action import CodeBlock, Finding, Json, Report, Severity
 from bot.core.ages import format_age
 from bot.core.attachments import NavButton
@@ -27,6 +34,7 @@ def add_evidence(
 ) -> tuple[Report, tuple[str, ...]]:
     """Show what the `allowed` actions could show. Return the report, and those of them that contributed to it."""
     events_by_action = {TASKS: find_task_events(request, facts), LOGS: find_journal_events(request, facts)}
+    events_by_action[TASKS] += find_upgrade_events(request, facts)  # read only for those who may see the tasks
     included = tuple(action for action, events in events_by_action.items() if events and action in allowed)
     withheld = [action for action, events in events_by_action.items() if events and action not in allowed]
     lines = events_by_action[LOGS] if LOGS in allowed else []
@@ -35,6 +43,7 @@ def add_evidence(
 
     gaps = [*_describe_gaps(request, facts)] if LOGS in allowed else []
     notes = [Finding(Severity.NOTE, _WITHHELD[action]) for action in withheld]
+    notes += [*_describe_unread_upgrades(facts), *_advise(request, report)] if TASKS in allowed else []
     is_noteworthy = bool(request.failures or gaps)
     code = (_render(events, len(lines) - _MAX_LINES, request, facts, report),) if events else ()
     offered = {finding.command for finding in report.findings}
@@ -64,6 +73,24 @@ def _describe_gaps(request: EvidenceRequest, facts: EvidenceFacts) -> Iterator[F
     for node, log in facts.errors.by_node.items():
         if log.unread_s > request.lines_since_s(log.asked_at_s):
             yield Finding(Severity.NOTE, _CUT.format(node=node, age=format_age(log.asked_at_s - log.unread_s)))
+            return
+
+
+def _describe_unread_upgrades(facts: EvidenceFacts) -> Iterator[Finding]:
+    """Leave out a node that already has a note about its journal."""
+    errors = {node: why for node, why in facts.upgrades.errors.items() if node not in facts.errors.errors}
+    if errors:
+        text = _UPGRADES_NOT_CHECKED.format(nodes=abbreviate([*errors]), why=next(iter(errors.values())))
+        yield Finding(Severity.NOTE, text)
+
+
+def _advise(request: EvidenceRequest, report: Report) -> Iterator[Finding]:
+    """Tell how to get a failed hook's message, unless a finding already does."""
+    fixes = [finding.fix.render("en") for finding in report.findings if finding.fix]
+    for failure in request.failures:
+        hint = advise_debug_start(failure.task, failure.error)
+        if hint and not any(hint.render("en") in fix for fix in fixes):
+            yield Finding(Severity.NOTE, hint.with_code("evidence.hook-message"))
             return
 
 
@@ -125,6 +152,7 @@ _TASK_LOG = Text("Task log", context="button")
 _JOURNAL = Text("Journal", context="button")
 _HISTORY = Text("History", context="button")
 _NOT_CHECKED = Text("{nodes}: errors in the journal not checked: {why}", code="evidence.not-checked")
+_UPGRADES_NOT_CHECKED = Text("{nodes}: package upgrades not checked: {why}", code="evidence.upgrades-not-checked")
 _CUT = Text("{node} logs too many errors to read them all. Some from {age} or earlier are missing", code="evidence.cut")
 _WITHHELD = {
     TASKS: Text(

@@ -60,6 +60,12 @@ class EvidenceRequest(ABC):
         return self.subject.nodes
 
     @property
+    def upgrade_nodes(self) -> Sequence[NodeName]:
+        """The nodes whose upgrades may be among the events."""
+        nodes = (node for failure in self.failures for node in (failure.node, failure.target) if node)
+        return [*dict.fromkeys(map(NodeName, nodes))]
+
+    @property
     def task_scope(self) -> TaskScope | None:
         """The operations that act on the subject, or None if none does."""
         return None
@@ -206,6 +212,10 @@ class NodeEvidence(EvidenceRequest):
     """Only lines of the current boot count, since every shutdown logs errors. A guest's lines are in its own report."""
 
     uptime_s: int = DAY_S
+
+    @property
+    def upgrade_nodes(self) -> Sequence[NodeName]:
+        return self.subject.nodes
 
     @property
     def task_scope(self) -> TaskScope:

@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 
-from bot.cluster.pve.task_history import BACKUP
+from bot.cluster.pve.task_history import BACKUP, TaskEntry
 from bot.cluster.pve.task_names import log_command, short_name
 from bot.cluster.pve.task_operations import REFRESH
 from bot.cluster.task_failures.tasks import TaskFailure, without_numbers
 from bot.core.action import Finding, Severity, Subject
 from bot.core.ages import format_age
+from bot.core.failure_cause import lacks_hook_message, without_details
 from bot.core.i18n import Text
 from bot.core.names import NodeName, abbreviate
 
@@ -32,7 +33,7 @@ def select_persistent(failures: Sequence[TaskFailure]) -> list[TaskFailure]:
 def _cause_of(failure: TaskFailure) -> object:
     if failure.is_storage_shared:
         return failure.storage
-    return (failure.node, failure.storage or without_numbers(failure.error))
+    return (failure.node, failure.storage or without_numbers(without_details(failure.error)))
 
 
 def describe_failures(failures: Iterable[TaskFailure]) -> Iterator[Finding]:
@@ -58,10 +59,18 @@ def _describe_group(failures: Sequence[TaskFailure]) -> Finding:
     if last.target:
         nodes.add(NodeName(last.target))
     subject = Subject(tuple(sorted(nodes)), tuple(guests), last.storage)
+    text = quote_failures(failures)
     if last.operation == REFRESH:
-        return Finding(Severity.WARNING, quote_failures(failures), FIX_REFRESH, command="updates", subject=subject)
-    fix = _FIX.format(task=short_name(last.task))
-    return Finding(Severity.WARNING, quote_failures(failures), fix, command=command, subject=subject)
+        return Finding(Severity.WARNING, text, FIX_REFRESH, command="updates", subject=subject)
+    fix = advise_debug_start(last.task, last.error) or _FIX.format(task=short_name(last.task))
+    return Finding(Severity.WARNING, text, fix, command=command, subject=subject)
+
+
+def advise_debug_start(task: TaskEntry, error: str) -> Text | None:
+    """Tell how to get the message of a container's failed hook, if the task's log lacks it."""
+    if task.type != "vzstart" or not lacks_hook_message(error):
+        return None
+    return _DEBUG_START.format(vmid=task.id, node=task.node)
 
 
 def quote_failures(failures: Sequence[TaskFailure]) -> Text:
@@ -91,3 +100,7 @@ _WITH_STORAGE = Text("{where} (storage {storage})")
 # The nightly run discards apt's output (pve-manager 9.2.11, bin/pveupdate).
 FIX_REFRESH = Text("The task's log omits apt's error. Repair the node's repositories, then refresh the package lists")
 _FIX = Text("Fix that error, then repeat the task. For its log: {suggestion}").suggest("tasks log {task}")
+# pve-container 6.1.10, API2/LXC/Status.pm: vm_start. Its request to HA drops the option.
+_DEBUG_START = Text(
+    "The task's log lacks the hook's message. Unless HA manages the container, `pct start {vmid} --debug` on {node} shows it"
+)

@@ -6,12 +6,13 @@ A type that the table of operations does not list is resolved by its own success
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 
 from bot.cluster.backups.attempts import Attempt
 from bot.cluster.backups.jobs import VzdumpJobs
+from bot.cluster.host.upgrade_log import PackageUpgrade, UpgradeLog
 from bot.cluster.packages.repositories import Repositories
 from bot.cluster.parsing.results import select_nodes
 from bot.cluster.pve import task_operations
@@ -31,6 +32,7 @@ from bot.cluster.pve.task_operations import (
 )
 from bot.cluster.task_failures import _backup_runs
 from bot.core.action import NOT_QUERIED, FactGroup, FollowupReads, PerNode, followups_in
+from bot.core.failure_cause import without_details
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -93,6 +95,14 @@ def _object_of(task: TaskEntry) -> object:
     return guest_of(task) or (task.node, "" if task.type == DOWNLOAD else task.id)
 
 
+def _series_of(task: TaskEntry) -> object:
+    """Return what the attempts at one thing share. A reboot starts the guest, and each new guest has another VMID."""
+    operation = operation_of(task)
+    if task.type == BACKUP or operation == CREATE:
+        return task.type, task.node
+    return START if operation == REBOOT else operation, _object_of(task)
+
+
 def _order(task: TaskEntry) -> tuple[int, str]:
     return task.started_s, task.upid
 
@@ -110,6 +120,8 @@ class TaskFailure:
         is_scheduled: Whether it may be a run of a backup job.
         excuse: Why it is no fault, if it is none.
         dismissal: Who dismissed it and why, if anyone did.
+        is_after_backup: Whether it is of a backup task that had finished its guests, as when the job's hook fails.
+        upgrades: Those between the last success and the first failure, by node. Only `unresolved` sets them.
     """
 
     task: TaskEntry
@@ -124,10 +136,16 @@ class TaskFailure:
     is_scheduled: bool = False
     excuse: Excuse | None = None
     dismissal: Text | None = None
+    is_after_backup: bool = field(default=False, kw_only=True)
+    upgrades: Mapping[NodeName, tuple[PackageUpgrade, ...]] = field(default_factory=dict, kw_only=True, compare=False)
 
     @property
     def key(self) -> str:
         return f"{self.task.upid}{self.vmid or ''}"
+
+    @property
+    def name(self) -> str:
+        return f"{self.task.type} {self.vmid or self.task.id}".strip()
 
     @property
     def node(self) -> NodeName:
@@ -147,6 +165,7 @@ class FailureFacts(FactGroup):
     targets: PerNode[MigrationTargets] = NOT_QUERIED
     job_files: PerNode[VzdumpJobs] = NOT_QUERIED
     repositories: PerNode[Repositories] = NOT_QUERIED
+    upgrades: PerNode[UpgradeLog] = field(default=NOT_QUERIED, kw_only=True)
 
     def on(self, nodes: Collection[NodeName]) -> FailureFacts:
         """Keep some nodes. Hosts that share no cluster have unrelated VMIDs."""
@@ -168,6 +187,17 @@ class FailureFacts(FactGroup):
     def repository_reads(self) -> dict[NodeName, tuple[str, ...]]:
         refreshes = (task for task in self._failed if operation_of(task) == REFRESH)
         return {NodeName(task.node): Repositories.ARGV for task in refreshes if not self._successes.resolve(task)}
+
+    def upgrade_reads(self) -> dict[NodeName, tuple[str, ...]]:
+        """Ask the nodes on which a task fails that has succeeded before. Only reports need this, and no plan."""
+        nodes = set()
+        for task in self._failed:
+            is_recent = self._now_s - (task.ended_s or 0) <= self._reported_s
+            may_be_unresolved = is_recent and (task.type == BACKUP or not self._successes.resolve(task))
+            if may_be_unresolved and _series_of(task) in self._succeeded_series:
+                start = self.starts_on_targets.get(task) or task
+                nodes |= {NodeName(task.node), NodeName(start.node)}
+        return dict.fromkeys(sorted(nodes), UpgradeLog.ARGV)
 
     def log_reads(self) -> dict[NodeName, tuple[str, ...]]:
         return {node: TaskLogs.argv(tasks) for node, tasks in self.wanted_logs().items() if tasks}
@@ -209,11 +239,13 @@ class FailureFacts(FactGroup):
             if not (failure.excuse or self.is_resolved(failure)):
                 key = failure.operation, failure.vmid or _object_of(failure.task), failure.storage
                 series.setdefault(key, []).append(failure)
-        return [
-            replace(last, earlier=tuple(failure.task.upid for failure in earlier if _repeats(last, failure)))
-            for last, *earlier in series.values()
-            if last.age_s <= self._reported_s and not last.dismissal
-        ]
+        unresolved = []
+        for last, *earlier in series.values():
+            if last.age_s <= self._reported_s and not last.dismissal:
+                repeats = tuple(failure.task.upid for failure in earlier if _repeats(last, failure))
+                first = earlier[-1] if earlier else last
+                unresolved.append(replace(last, earlier=repeats, upgrades=self._upgrades_before(first)))
+        return unresolved
 
     @cached_property
     def failures(self) -> list[TaskFailure]:
@@ -308,6 +340,57 @@ class FailureFacts(FactGroup):
         return _Successes(self.finished)
 
     @cached_property
+    def _series(self) -> dict[object, list[TaskEntry]]:
+        """All finished tasks that the nodes still list, newest first. A guest's last start can be months old."""
+        series: dict[object, list[TaskEntry]] = {}
+        tasks = (task for history in self.history.by_node.values() for task in history.tasks if not task.is_running)
+        for task in sorted(tasks, key=_order, reverse=True):
+            series.setdefault(_series_of(task), []).append(task)
+        return series
+
+    @cached_property
+    def _succeeded_series(self) -> set[object]:
+        """One guest can fail for the first time in a backup job that has always failed for another."""
+        succeeded = set()
+        for series, tasks in self._series.items():
+            if any(task.type == BACKUP or not task.has_failed for task in tasks):
+                succeeded.add(series)
+        return succeeded
+
+    def _upgrades_before(self, first: TaskFailure) -> dict[NodeName, tuple[PackageUpgrade, ...]]:
+        """Return those since the last success. `first` is the oldest of the recent unresolved failures."""
+        onset = self._find_onset(first) if self.upgrades.by_node else None
+        upgrades = {}
+        for node, log in self.upgrades.by_node.items():
+            if onset and node in {first.node, first.target} and (between := log.between(*onset)):
+                upgrades[node] = between
+        return upgrades
+
+    def _find_onset(self, failure: TaskFailure) -> tuple[int, int] | None:
+        """Return when the task last succeeded and when it first failed after that, or None if no success is listed."""
+        failed_s = failure.task.started_s
+        for task in self._series[_series_of(failure.task)]:
+            if _order(task) >= _order(failure.task) or not self._is_attempt_of(failure, task):
+                continue
+            backup = self._backups.get(task)
+            has_backed_up_guest = backup and failure.vmid in backup.finished and failure.vmid not in backup.errors
+            if has_backed_up_guest or not task.has_failed:
+                return task.started_s, failed_s
+            if not find_excuse(task, task.status):
+                failed_s = task.started_s
+        return None
+
+    def _is_attempt_of(self, failure: TaskFailure, task: TaskEntry) -> bool:
+        """Leave out a node's backups of other guests or to other storages, as far as they are known to be."""
+        if task.type != BACKUP:
+            return True
+        backup = self._backups.get(task) or Attempt.of(task, None)
+        guests = {*backup.errors, *backup.finished}
+        if backup.storage and failure.storage and backup.storage != failure.storage:
+            return False
+        return failure.vmid in guests if guests and failure.vmid else task.id == failure.task.id
+
+    @cached_property
     def _backups(self) -> dict[TaskEntry, Attempt]:
         return {task: Attempt.of(task, self._log_of(task)) for task in self.finished if task.type == BACKUP}
 
@@ -349,7 +432,8 @@ class FailureFacts(FactGroup):
             if start and start.has_failed:
                 failure = replace(failure, error=self._log_of(start).after_status(start.status), is_of_start=True)
         if not log.failed_backups:
-            yield failure
+            has_finished = task.vmid in log.finished_backups or " job-end' failed" in log.cause
+            yield replace(failure, is_after_backup=has_finished)
         for vmid, error in log.failed_backups.items():
             yield replace(failure, vmid=vmid, error=error)
 
@@ -359,7 +443,7 @@ class FailureFacts(FactGroup):
             storages = self._job_storages(failure)
             is_scheduled = _backup_runs.is_scheduled(attempt, self._log_of(task), storages)
             failure = replace(failure, storage=attempt.storage_among(storages or ()) or "", is_scheduled=is_scheduled)
-        excuse = find_excuse(task, failure.error, is_scheduled=failure.is_scheduled)
+        excuse = find_excuse(task, without_details(failure.error), is_scheduled=failure.is_scheduled)
         return replace(failure, excuse=excuse, dismissal=self._dismissals.get(failure.key))
 
     @cached_property
