@@ -118,12 +118,14 @@ def test_short_log_is_quoted_whole(site, line):
     assert f"{FULL_METADATA} · unable to create CT 1105" in run(site, line).text
 
 
-def test_other_lines_neither_excuse_a_failure_nor_blame_a_storage(site):
-    error = "clone failed: got timeout"
-    log = f"VM is locked (backup)\ncannot stat /mnt/pve/nas/x\nTASK ERROR: {error}\n"
+def test_other_lines_neither_excuse_a_failure_nor_blame_another_storage(site):
+    for state in site.others.states.values():
+        state["files"]["/etc/pve/storage.cfg"] += "\ndir: other-nas\n\tpath /mnt/pve/other-nas\n"
+    error = "clone failed: storage 'nas' got timeout"
+    log = f"VM is locked (backup)\ncannot stat /mnt/pve/other-nas/x\nTASK ERROR: {error}\n"
     for age_s in (900, 600):
         site.task("qmclone:560", age_s, error, "pve03", log=log)
-    assert run(site, "diagnose").finding("tasks.unresolved").subject.storage == ""
+    assert run(site, "diagnose").finding("tasks.unresolved").subject.storage == "nas"
 
 
 @pytest.mark.parametrize("line", REPORTS)
@@ -141,7 +143,7 @@ def test_one_failed_start_has_the_upgrade_below_it(site):
     site.upgrade(5400)
     result = run(site, "guests 560")
     assert [event["kind"] for event in result.report.data["evidence"]["events"]][:2] == ["failed-task", "upgrade"]
-    assert result.finding("evidence.hook-message").level is Severity.NOTE
+    assert result.finding("tasks.hook-message").level is Severity.NOTE
 
 
 def test_failed_start_at_boot_has_the_upgrade_and_the_debug_start(site):

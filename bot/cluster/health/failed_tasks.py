@@ -83,7 +83,8 @@ def _is_running(unit: str, node: NodeName, facts: Facts) -> bool:
 
 def _with_storage(failure: TaskFailure, facts: Facts) -> TaskFailure:
     storages = facts.enabled_storages(failure.node)
-    id_ = find_named_storage(failure.task, without_details(failure.error), storages) or failure.storage
+    in_error = find_named_storage(failure.task, without_details(failure.error), storages)
+    id_ = in_error or find_named_storage(failure.task, failure.error, storages) or failure.storage
     return replace(failure, storage=id_, is_storage_shared=id_ in storages and storages[id_].is_shared)
 
 

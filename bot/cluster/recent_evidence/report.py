@@ -86,11 +86,11 @@ def _describe_unread_upgrades(facts: EvidenceFacts) -> Iterator[Finding]:
 
 def _advise(request: EvidenceRequest, report: Report) -> Iterator[Finding]:
     """Tell how to get a failed hook's message, unless a finding already does."""
-    fixes = [finding.fix.render("en") for finding in report.findings if finding.fix]
+    advised = {part.code for finding in report.findings if finding.fix for part in finding.fix.parts()}
     for failure in request.failures:
         hint = advise_debug_start(failure.task, failure.error)
-        if hint and not any(hint.render("en") in fix for fix in fixes):
-            yield Finding(Severity.NOTE, hint.with_code("evidence.hook-message"))
+        if hint and hint.code not in advised:
+            yield Finding(Severity.NOTE, hint)
             return
 
 

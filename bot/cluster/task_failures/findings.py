@@ -102,5 +102,6 @@ FIX_REFRESH = Text("The task's log omits apt's error. Repair the node's reposito
 _FIX = Text("Fix that error, then repeat the task. For its log: {suggestion}").suggest("tasks log {task}")
 # pve-container 6.1.10, API2/LXC/Status.pm: vm_start. Its request to HA drops the option.
 _DEBUG_START = Text(
-    "The task's log lacks the hook's message. Unless HA manages the container, `pct start {vmid} --debug` on {node} shows it"
+    "The task's log lacks the hook's message. Unless HA manages the container, `pct start {vmid} --debug` on {node} shows it",
+    code="tasks.hook-message",
 )
