@@ -443,9 +443,9 @@ class FailureFacts(FactGroup):
             storages = self._job_storages(failure)
             is_scheduled = _backup_runs.is_scheduled(attempt, self._log_of(task), storages)
             failure = replace(failure, storage=attempt.storage_among(storages or ()) or "", is_scheduled=is_scheduled)
-        excuse = find_excuse(task, without_details(failure.error), is_scheduled=failure.is_scheduled)
-        if excuse is None and failure.error.startswith(task.status):  # its cause follows, maybe with details
-            excuse = find_excuse(task, task.status, is_scheduled=failure.is_scheduled)
+        cause = failure.error.removeprefix(f"{task.status}: ")
+        own_error = failure.error.removesuffix(cause) + without_details(cause)
+        excuse = find_excuse(task, own_error, is_scheduled=failure.is_scheduled)
         return replace(failure, excuse=excuse, dismissal=self._dismissals.get(failure.key))
 
     @cached_property
