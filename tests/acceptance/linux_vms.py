@@ -64,6 +64,11 @@ class LinuxVm:
         script = f"echo {word} | dd of={_DATA_DISK} conv=fsync; rm -f {_MARKER}; echo {word} >{_MARKER}"
         self.run(f"{script}; sync" if sync else script)
 
+    def begin_writing_markers(self, word: str) -> None:
+        """Return before the writes, during which the VM may pause."""
+        script = f"sleep 5; echo {word} | dd of={_DATA_DISK} conv=fsync; rm -f {_MARKER}; echo {word} >{_MARKER}; sync"
+        self.node.run(f"qm guest exec {self.vmid} --synchronous 0 -- sh -ec {shlex.quote(script)}")
+
     def expect_markers(self, word: str) -> None:
         self.wait_for_agent()
         markers = self.run(f"sync; echo 3 >/proc/sys/vm/drop_caches; cat {_MARKER}; head -n 1 {_DATA_DISK}").split()

@@ -30,6 +30,7 @@ _UNCONFIRMED = "waiting for confirmation"
 _PENDING_STATES = ("waiting for approval", _UNCONFIRMED)
 _ROUTINE_COMMANDS = (
     "guest start",
+    "guest resume",
     "guest migrate",
     "guest snapshot",
     "guest backup",
@@ -351,6 +352,10 @@ class Team:
     def read_alert(self, quote: str, since: float) -> str:
         """Wait for an alert that contains `quote`, and return its text."""
         return blocks_text(self._await_alert(quote, since)["blocks"])
+
+    def open_alert(self, quote: str, since: float) -> Reply:
+        """Wait for an alert that contains `quote`, and return it with its buttons."""
+        return Reply(self._await_alert(quote, since))
 
     def _await_alert(self, quote: str, since: float) -> dict:
         self._progress("waiting for the alert")

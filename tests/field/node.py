@@ -99,6 +99,8 @@ class Node:
             return _ok("/var/lib/dpkg/status\n") if is_found else (1, "", "")
         if "/var/log/pve/tasks/index" in args:
             return 1, "", ""
+        if args[:2] == ["-rE", "--include=*.conf"] and args[3:] == [f"/etc/pve/nodes/{self.name}"]:
+            return self._grep_own_guests(args[2], args[3])
         if "." not in args:
             return None
         names, paths = tuple(split_option(args, "--include")[0]), _paths(args)
@@ -107,6 +109,13 @@ class Node:
         _, texts, stderr = self._open(paths, "grep: {}")
         stdout = "".join(f"{path}:{line}\n" for path, text in texts.items() for line in text.splitlines() if line)
         return 2 if stderr else int(not stdout), stdout, stderr
+
+    def _grep_own_guests(self, pattern, folder):
+        configs = {path: text for path, text in self.files.items() if re.fullmatch(rf"{folder}/.*\.conf", path)}
+        lines = [
+            f"{path}:{line}\n" for path in configs for line in configs[path].splitlines() if re.search(pattern, line)
+        ]
+        return _ok("".join(lines)) if lines else None
 
     def do_find(self, args):
         if "*.conf" in args:

@@ -74,7 +74,7 @@ DETAILS = {
     "pool-not-imported": (["tank", "pve02", "no such pool available"], ["pvesm status", "zpool import"], []),
     "replication-fails": (["192-0", "9 days", "'zfs send' failed"], ["pvesr schedule-now 192-0"], []),
     "shared-storage-inactive": (["nas", "pve02, pve03"], ["pvesm status", "server"], ["zpool"]),
-    "thin-pool-full": (["vm-data", "pve02", "120, 121", "io-error"], ["thin pool", "qm resume"], []),
+    "thin-pool-full": (["vm-data", "pve02", "120, 121", "io-error"], ["thin pool", "guest resume 120,121"], []),
 }
 
 

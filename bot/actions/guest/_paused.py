@@ -48,7 +48,7 @@ def with_advice(finding: Finding, guest: Selected) -> Finding:
     if guest.status == IO_ERROR_STATE and (faults := find_faults(guest)):
         return replace(finding, fix=advise_repair(faults, str(guest.id)), command=faults[0].command)
     if guest.status == IO_ERROR_STATE and not storages_of(guest):
-        return replace(finding, fix=RESUME.format(vmid=str(guest.id)))
+        return replace(finding, fix=_FIND_CAUSE.format(resume=RESUME.format(vmid=str(guest.id))), command="diagnose")
     return replace(finding, fix=_RESUME_NOW.format(vmid=str(guest.id)), command=guest.command("resume"))
 
 
@@ -58,7 +58,7 @@ def warn_of_force(guest: Selected) -> Iterator[Finding]:
     faults = find_faults(guest) if guest.status == IO_ERROR_STATE else []
     text = _ONLY_PAUSED_BY if faults else _ONLY_PAUSED
     storages = ", ".join(fault.storage for fault in faults)
-    warning = text.format(guest=guest.label, status=guest.status, storages=storages)
+    warning = text.format(guest=guest.label, storages=storages)
     yield replace(with_advice(Finding(Severity.WARNING, warning), guest), command="")
 
 
@@ -87,7 +87,8 @@ def _list_disk_errors(guest: Selected) -> list[int]:
 
 
 _RESUME_NOW = Text("To continue without loss of data: {suggestion}").suggest("guest resume {vmid}")
-_ONLY_PAUSED = Text("{guest} is only paused ({status}). Resuming it would keep its data", code="guest.only-paused")
+_FIND_CAUSE = Text("Find the cause: {suggestion}. {resume}").suggest("diagnose")
+_ONLY_PAUSED = Text("{guest} is only paused. Resuming it would keep its data", code="guest.only-paused")
 _ONLY_PAUSED_BY = Text(
     "{guest} is only paused, by a disk error on {storages}. Resuming it would keep its data"
 ).with_code(_ONLY_PAUSED.code)

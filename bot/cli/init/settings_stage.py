@@ -351,9 +351,9 @@ _NO_DAILY = Text("To get an overview in Slack every day, run init again with --d
 _DAILY_NEEDS_WATCH = Text("--daily-overview needs the health watch. Run init again with --watch.")
 CHECKPOINT_FILE = Text("\nKeep signed checkpoints in {path}, so that a restore that drops events is noticed? [Y/n]")
 _ROUTINE = Text(
-    "\nRoutine changes stop no guest and destroy no data: starting or unlocking a guest, a live migration, a snapshot "
-    "without RAM or a guest's backup if the plan finds no risk, refreshing package lists, backing up /etc/pve, "
-    "exporting the audit log, and disabling a replication job to keep newer disks."
+    "\nRoutine changes stop no guest and destroy no data: starting, resuming or unlocking a guest, a live migration, "
+    "a snapshot without RAM or a guest's backup if the plan finds no risk, refreshing package lists, backing up "
+    "/etc/pve, exporting the audit log, and disabling a replication job to keep newer disks."
     "\nLet an operator confirm them alone? {choices}"
 )
 _DEFAULT_YES = Text("[Y/n]")

@@ -23,6 +23,7 @@ from tests.actions.guest.test_commands import (
     written,
 )
 from tests.actions.guest.test_force import FROZEN, IN_ERROR, NO_MONITOR
+from tests.actions.guest.test_resume import FULL
 from tests.support.in_process import run
 
 
@@ -129,9 +130,7 @@ RESUME = {
     "guest.not-paused": [Case("resume 100; resume 100,200")],
     "guest.paused-by-task": [Case("resume 100", paused(word)) for word in ("postmigrate", "prelaunch", "save-vm")],
     "guest.resume-halted": [Case("resume 100", paused(word)) for word in ("internal-error", "shutdown")],
-    "guest.resume-storage": [
-        Case("resume 100", replace(paused("io-error"), full_pools=frozenset({"pve01"})), configs={100: DISK})
-    ],
+    "guest.resume-storage": [Case("resume 100", FULL)],
     "guest.may-run-elsewhere": [Case("resume 100", paused(), (scripts.PROCESS_NAME, "absent", "?"))],
 }
 MIGRATION = {

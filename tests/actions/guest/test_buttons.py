@@ -58,7 +58,7 @@ def test_backup_without_a_job_asks_for_the_storage():
 
 
 def test_only_a_halted_vm_gets_the_forced_stop():
-    assert changes(ask("guests 100", PLAIN, PAUSED).report) == []  # it can resume without loss
+    assert changes(ask("guests 100", PLAIN, PAUSED).report) == ["resume 100"]
     assert changes(ask("guests 100", PLAIN, HALTED).report) == ["shutdown 100 --force"]
     assert ask("guest shutdown 100 --force", PLAIN, HALTED, status("io-error")).plan
     assert changes(ask("guests 100", locked(100, "backup"), HALTED).report) == []

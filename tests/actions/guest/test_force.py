@@ -165,7 +165,7 @@ def test_a_container_is_not_offered_a_reset():
     assert day.processor.failure_report(day.plan("guest reboot 102"), None, 0).findings == ()
 
 
-@pytest.mark.parametrize(("state", "button"), [("paused", ""), ("io-error", "diagnose")])
+@pytest.mark.parametrize(("state", "button"), [("paused", "guest resume 100"), ("io-error", "diagnose")])
 def test_a_refusal_mentions_force_without_a_button(state, button):
     result = ask("guest shutdown 100", PLAIN, status(state))
     assert "guest shutdown 100 --force" in result.text
