@@ -6,7 +6,7 @@ import re
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import KW_ONLY, dataclass, field, fields, replace
-from functools import cached_property
+from functools import cached_property, partial
 from typing import Self
 
 from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
@@ -18,7 +18,9 @@ from bot.cluster.health.host.multipath import CHECK as _MULTIPATH
 from bot.cluster.health.host.multipath import MultipathMaps
 from bot.cluster.health.listing import ListingFacts, format_bytes, with_problems, with_table
 from bot.cluster.health.reads import NO_ANSWERS
-from bot.cluster.health.storage.status import ZFS_HUNG, pool_name
+from bot.cluster.health.snapshot_list import explain_snapshots, with_snapshots
+from bot.cluster.health.storage.snapshots import ListedSnapshot, SnapshotFacts
+from bot.cluster.health.storage.status import ZFS_HUNG, find_shortages, pool_name, storages_sharing_space
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.pve.pools import StorageLog, ThinPool, ThinPools, ZfsErrors, ZfsPools
 from bot.cluster.pve.storages import Storage, Storages
@@ -42,6 +44,7 @@ from bot.core.action import (
 from bot.core.evidence_links import resolve_links
 from bot.core.i18n import Text, UserError, join_texts, verbatim
 from bot.core.names import NodeName, truncate
+from bot.core.staged_reads import StagedReads
 
 _ACTIVE, _INACTIVE, _UNKNOWN, _DISABLED = "active", "inactive", "unknown", "disabled"
 _CHECKS = registry.select("storage", "multipath")
@@ -83,6 +86,7 @@ class Facts(ListingFacts):
     multipath: PerNode[MultipathMaps] = field(default=NO_ANSWERS, kw_only=True)
     ceph: CephStorageFacts = field(default_factory=CephStorageFacts, kw_only=True)
     failures: FailureFacts = field(default_factory=FailureFacts, kw_only=True)
+    space: SnapshotFacts = field(default_factory=SnapshotFacts, kw_only=True)
 
     @cached_property
     def health(self) -> health.Facts:
@@ -124,12 +128,60 @@ class _Row:
         return int(self.thin_pool.metadata_percent) if self.thin_pool and self.thin_pool.has_usage else None
 
 
-def followup_reads(_args: StorageArgs, facts: Facts) -> FollowupReads:
+def followup_reads(args: StorageArgs, facts: Facts) -> FollowupReads:
     reads = {**facts.followups(), **facts.failures.followup_reads()}
     for config in facts.storages.by_node.values():
         if any(map(is_on_local_ceph, config.by_id.values())):
-            return {**reads, **followups_in("ceph", facts.ceph.followups())}
-    return reads
+            reads |= followups_in("ceph", facts.ceph.followups())
+            break
+    return StagedReads(reads, then=partial(_snapshot_reads, args)) if args.storage else reads
+
+
+def _snapshot_reads(args: StorageArgs, facts: Facts) -> FollowupReads:
+    crowded = _find_crowded(args, facts)
+    if not crowded:
+        return {}
+    sources = {_source_of(node, facts) for node in crowded}
+    hung = {node for node, errors in facts.zfs_errors.by_node.items() if errors.is_hung}
+    nodes = [node for node, storages in crowded.items() if node not in hung and _has_zfs(storages)]
+    return followups_in("space", SnapshotFacts.followup_reads(facts.health, sources, nodes))
+
+
+def _has_zfs(storages: Mapping[str, Storage]) -> bool:
+    return any(storage.type == "zfspool" for storage in storages.values())
+
+
+def _source_of(node: NodeName, facts: Facts) -> NodeName:
+    return node if node in facts.base.standalone_hosts else facts.member or node
+
+
+def _find_crowded(args: StorageArgs, facts: Facts) -> dict[NodeName, dict[str, Storage]]:
+    """Return the nodes where the named storage is short of space, each with the guests' storages that share it."""
+    if args.storage is None or args.node not in {None, *facts.health.active_storages}:
+        return {}
+    sources = facts.sources_for(args.node)
+    crowded = {}
+    for node in facts.health.active_storages:
+        is_listed = args.node in {None, node} and _source_of(node, facts) in sources
+        if is_listed and any(find_shortages(facts.health, node, [args.storage])):
+            sharing = storages_sharing_space(facts.health, node, args.storage)
+            crowded[node] = {id_: storage for id_, storage in sharing.items() if storage.can_hold_guests}
+    return {node: storages for node, storages in crowded.items() if storages}
+
+
+def _find_snapshots(crowded: Mapping[NodeName, Mapping[str, Storage]], facts: Facts) -> list[ListedSnapshot]:
+    """Return the snapshots that take up the space, the largest first, and those of unknown size by their age."""
+    snapshots = []
+    for source in dict.fromkeys(_source_of(node, facts) for node in crowded):
+        shared: set[str] = set()  # the guests of every node use these
+        for node, storages in crowded.items():
+            if _source_of(node, facts) == source:
+                shared.update(id_ for id_, storage in storages.items() if storage.is_shared)
+        for snapshot in facts.space.find(facts.health, source):
+            local = crowded.get(NodeName(snapshot.node), {})
+            if not snapshot.storages.isdisjoint((*shared, *local)):
+                snapshots.append(snapshot)
+    return sorted(snapshots, key=lambda snapshot: (-(snapshot.size or 0), snapshot.taken_s))
 
 
 def report(args: StorageArgs, facts: Facts, _after: Facts) -> Report:
@@ -148,10 +200,28 @@ def report(args: StorageArgs, facts: Facts, _after: Facts) -> Report:
         Severity.GOOD if rows else Severity.NOTE, _headline(rows), data={"storages": [*map(_row_to_json, rows)]}
     )
     listing = with_table(listing, COLUMNS, [*map(_format_row, ranked)], "--node, STORAGE", show_all=args.all)
+    if crowded := _find_crowded(args, facts):
+        snapshots = _find_snapshots(crowded, facts)
+        listing = _with_snapshots(listing, snapshots, facts, show_all=args.all)
+        findings += explain_snapshots(snapshots, facts.space)
     if args.storage and rows:
         listing = replace(listing, evidence_request=_request_evidence(args.storage, facts, rows))
     listing = with_problems(listing, findings, show_all=args.all)
     return resolve_links(listing, "storage ") if args.storage else listing
+
+
+def _with_snapshots(listing: Report, snapshots: Sequence[ListedSnapshot], facts: Facts, *, show_all: bool) -> Report:
+    if facts.space.index.errors:
+        return replace(listing, data={**listing.data, "snapshots": None})
+    if not snapshots:
+        pairs = () if facts.space.zfs.errors else ((_SNAPSHOTS, _NO_SNAPSHOT),)
+        return replace(listing, pairs=pairs, data={**listing.data, "snapshots": []})
+    # Slack draws only one table in a message, so the storage's rows become lines.
+    lines = []
+    for name, nodes, used, state in listing.tables[0].rows:
+        lines.append((_ROW_LABEL.format(storage=name, nodes=nodes), _ROW_VALUE.format(used=used, state=state)))
+    listing = replace(listing, pairs=tuple(lines), findings_first=True)
+    return with_snapshots(listing, snapshots, facts.space, facts.health, show_all=show_all)
 
 
 def _request_evidence(id_: str, facts: Facts, rows: Sequence[_Row]) -> StorageEvidence | None:
@@ -276,7 +346,8 @@ def _row_to_json(row: _Row) -> Json:
 SUMMARY = Text("Show the state and usage of each storage")
 HELP = Text(
     "Storages with problems come first, then the fullest. A shared storage is listed once, a local one once per node. "
-    "Usage is what pvestatd last published, so a storage that hangs does not delay the report."
+    "Usage is what pvestatd last published, so a storage that hangs does not delay the report. "
+    "If the storage that you name is short of space, the report lists its snapshots."
 )
 COLUMNS = (Text("Storage"), Text("Node"), Text("Space used"), Text("State"))
 HEADLINE = Text("Storage: {states}")
@@ -296,6 +367,8 @@ INACTIVE_ON = Text("inactive on {nodes}")
 SHARED = Text("shared")
 USED = Text("{percent}% of {total}")
 METADATA = Text("metadata {percent}%")
+_ROW_LABEL, _ROW_VALUE = Text("{storage}, {nodes}"), Text("{used}, {state}")
+_SNAPSHOTS, _NO_SNAPSHOT = Text("Snapshots"), Text("none")
 _WRITES_BLOCKED = Text("writes blocked")
 _DATA_ERRORS = Text("data errors")
 _METADATA_UNKNOWN = Text("metadata usage unknown")

@@ -29,6 +29,7 @@ from bot.cluster.operations.outage import facts as outage_facts
 from bot.cluster.pve import migration
 from bot.cluster.pve.guest_addresses import GuestAddresses
 from bot.cluster.pve.guest_config import GuestFile
+from bot.cluster.pve.guest_file_systems import GuestFileSystems
 from bot.cluster.pve.guest_freeze import FreezeLogs
 from bot.cluster.pve.guest_index import GuestEntry
 from bot.cluster.pve.guest_needs import GuestConfigs
@@ -124,6 +125,7 @@ def _guest_reads() -> Iterator[AllowedRead]:
     for by_id in (guest_reads.GuestProcess, guest_reads.GuestBackupTasks, GuestFile, GuestSnapshots):
         yield _ending_in(by_id, by_id.argv(100), _NUMBER)
     yield _ending_in(GuestAddresses, GuestAddresses.argv(100), _NUMBER)
+    yield _ending_in(GuestFileSystems, GuestFileSystems.argv(100), _NUMBER)
     yield AllowedRead(GuestVolumes, GuestVolumes.COMMAND, (_NUMBER, r"[A-Za-z][\w-]{1,39}"))
     yield _ending_in(RrdHistory, RrdHistory.argv("node", _SAMPLE), "vm|node", _NODE)
     for by_node in (migration.MoveConditions, MigrationSettings, RecoveryState):

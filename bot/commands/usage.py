@@ -188,6 +188,7 @@ FIELD_LABELS: Mapping[str, Text] = {
     "sid": Text("Guest"),
     "since": Text("Since"),
     "snapshot": Text("Snapshot"),
+    "snapshots": Text("List the snapshots"),
     "soak": Text("Time to watch the first node"),
     "if_boot": Text("Only nodes with these boot IDs"),
     "sort": Text("Sort by"),

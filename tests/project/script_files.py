@@ -79,6 +79,7 @@ PINS = (
     Pin("cluster/packages/check_esps.sh", "next_boot:_CHECK_ESPS", "67c8c260a2c0"),
     Pin("cluster/pve/guest_snapshots.pl", "guest_snapshots:_READ", "22fedf8f8184"),
     Pin("cluster/pve/guest_volumes.pl", "guest_volumes:_READ", "311306a0d9af"),
+    Pin("cluster/pve/guest_agent.pl", "guest_file_systems:_COMMAND", "f48237f59a3c"),
     Pin("cluster/pve/guest_addresses.pl", "guest_addresses:_COMMAND", "5fd3f4429f93"),
     Pin("cluster/pve/guest_freeze_status.pl", "guest_addresses:_WITH_FREEZE_STATUS", "9209825d292c"),
     Pin("cluster/pve/guest_exits.sh", "guest_exits:_SCRIPT", "84e4d15f424b"),

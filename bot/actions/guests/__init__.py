@@ -20,7 +20,14 @@ ACTION = Action(
     group="guests",
     summary=SUMMARY,
     help=HELP,
-    examples=("guests", "guests 101", "guests --tag prod", "guests --node pve02", "guests --sort cpu"),
+    examples=(
+        "guests",
+        "guests 101",
+        "guests --tag prod",
+        "guests --node pve02",
+        "guests --sort cpu",
+        "guests --snapshots",
+    ),
     subcommands=(
         Subcommand(
             name="guests", summary=SUMMARY, args=GuestsArgs, facts=Facts, followup_reads=followup_reads, report=report

@@ -48,7 +48,11 @@ def describe_addresses(guest: ListedGuest, facts: Facts, *, show_all: bool) -> D
     else:
         key, reason = ("not-checked", _NOT_CHECKED) if error else _why_not_asked(guest, facts)
     data = {"ip_addresses": None, "ip_addresses_unknown": key}
-    return Detail(_ADDRESSES, reason, data, tuple(_explain(_ADDRESSES_NOT_CHECKED, error)))
+    return Detail(_ADDRESSES, reason, data, tuple(explain_error(_ADDRESSES_NOT_CHECKED, error)))
+
+
+def describe_gap(gap: AddressGap) -> Text:
+    return _GAPS[gap]
 
 
 def _why_not_asked(guest: ListedGuest, facts: Facts) -> tuple[str, Text]:
@@ -66,7 +70,7 @@ def describe_last_backup(guest: ListedGuest, facts: Facts) -> Detail:
     if not backups.readers:  # without the storages, nothing was searched
         error = facts.storages.errors.get(guest.source)
         data: dict[str, Json] = {"last_backup": None, "last_backup_unknown": True}
-        return Detail(_LAST_BACKUP, _NOT_CHECKED, data, tuple(_explain(_BACKUPS_NOT_CHECKED, error)))
+        return Detail(_LAST_BACKUP, _NOT_CHECKED, data, tuple(explain_error(_BACKUPS_NOT_CHECKED, error)))
     latest = latest_backup(backups, guest.id)
     findings = []
     if latest.unknown:
@@ -104,7 +108,9 @@ def describe_snapshots(guest: ListedGuest, facts: Facts, *, show_all: bool) -> D
     answer = facts.guest_snapshots.by_node.get(guest.source)
     if answer is None:
         error = facts.guest_snapshots.errors.get(guest.source)
-        return Detail(_SNAPSHOTS, _NOT_CHECKED, {"snapshots": None}, tuple(_explain(_SNAPSHOTS_NOT_CHECKED, error)))
+        return Detail(
+            _SNAPSHOTS, _NOT_CHECKED, {"snapshots": None}, tuple(explain_error(_SNAPSHOTS_NOT_CHECKED, error))
+        )
     newest_first = answer.snapshots[::-1]
     shown = newest_first if show_all else newest_first[:_MAX_SNAPSHOTS]
     parts = [_describe_snapshot(snapshot, answer.asked_at_s) for snapshot in shown]
@@ -133,7 +139,7 @@ def _snapshot_to_json(snapshot: Snapshot, now_s: int) -> Json:
     }
 
 
-def _explain(text: Text, error: Text | None) -> Iterator[Finding]:
+def explain_error(text: Text, error: Text | None) -> Iterator[Finding]:
     """Leave an outdated reader to the processor, which reports it once for all reads."""
     if error and not is_reader_error(error):
         yield Finding(Severity.NOTE, text.format(why=error))

@@ -8,6 +8,8 @@ from bot.actions.guests import facts as listing
 from bot.actions.guests._causes import cause_reads
 from bot.actions.guests._frozen import freeze_reads
 from bot.actions.guests._selection import select_guests
+from bot.actions.guests._snapshots import snapshot_reads
+from bot.actions.guests._space import file_system_reads, pool_reads
 from bot.actions.guests.facts import UNKNOWN, Facts, GuestsArgs, ListedGuest
 from bot.cluster.backups import facts as backups
 from bot.cluster.backups.guest_files import BackupOptions
@@ -25,6 +27,8 @@ _LISTING_WAIT_S = 3  # pvesh takes about half of that to start
 
 
 def followup_reads(args: GuestsArgs, facts: Facts) -> FollowupReads:
+    if args.snapshots:
+        return snapshot_reads(args, facts)
     reads = listing.followup_reads(args, facts)
     if args.guest is None:
         return reads
@@ -63,8 +67,14 @@ def _reads_for_guest(args: GuestsArgs, facts: Facts) -> FollowupReads:
     backup_reads = backups.followup_facts(facts.backups_of(guest.source))
     reads = {
         **cause_reads(guest, facts),
+        **pool_reads(guest, facts),
         "addresses": {node: GuestAddresses.argv(guest.id)} if _can_ask_for_addresses(guest, facts) else {},
         "guest_snapshots": {guest.source: GuestSnapshots.argv(guest.id)},
         "listings": PromptReads(backup_reads.get(f"{backups.FIELD}.listings", {}), _LISTING_WAIT_S),
     }
-    return StagedReads(reads, then=partial(freeze_reads, guest))
+    return StagedReads(reads, then=partial(_reads_after_agent, guest))
+
+
+def _reads_after_agent(guest: ListedGuest, facts: Facts) -> FollowupReads:
+    """Only a VM whose agent has not answered can be frozen."""
+    return file_system_reads(guest, facts) or freeze_reads(guest, facts)

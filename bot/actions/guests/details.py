@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from bot.actions.guests._care import describe_addresses, describe_last_backup, describe_snapshots
+from bot.actions.guests._gateways import check_gateways
+from bot.actions.guests._space import check_storages, describe_file_systems
 from bot.actions.guests._usage import cpu_percent
 from bot.actions.guests.facts import UNKNOWN, Facts, ListedGuest
 from bot.cluster.health.listing import format_bytes
@@ -30,19 +32,21 @@ def describe_guest(guest: ListedGuest, facts: Facts, *, show_all: bool = False) 
     }
     care = (
         describe_addresses(guest, facts, show_all=show_all),
+        describe_file_systems(guest, facts, show_all=show_all),
         describe_last_backup(guest, facts),
         describe_snapshots(guest, facts, show_all=show_all),
     )
     for detail in care:
         details |= detail.data
-    answers = [(detail.label, detail.value) for detail in care]
+    answers = [(detail.label, detail.value) for detail in care if detail.value]
+    findings = [finding for detail in care for finding in detail.findings]
     figures, settings = tuple(_describe_figures(guest, needs)), tuple(_describe_settings(guest, needs, jobs))
     return Report(
         Severity.UNKNOWN if guest.state == UNKNOWN and not guest.is_template else Severity.GOOD,
         HEADLINE.format(guest=name_guest(guest), node=guest.node, state=describe_state(guest, facts)),
         pairs=(*figures, *answers, *settings),
         small_pairs=(tuple(label for label, _ in figures), _minor_labels(guest, settings)),
-        findings=tuple(finding for detail in care for finding in detail.findings),
+        findings=(*check_storages(guest, facts), *findings, *check_gateways(guest, facts)),
         data={"guests": [{**guest_to_json(guest, facts), **details}]},
     )
 

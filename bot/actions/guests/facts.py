@@ -18,11 +18,13 @@ from bot.cluster.health import facts as health
 from bot.cluster.health.guests.inquorate import InquorateFacts, InquorateGuests
 from bot.cluster.health.listing import ListingFacts
 from bot.cluster.health.reads import NO_ANSWERS
+from bot.cluster.health.storage.snapshots import SnapshotFacts
 from bot.cluster.host.guest_support import GuestSupport
 from bot.cluster.host.kernel_log import KernelLog
 from bot.cluster.parsing.results import select_nodes
 from bot.cluster.pve.guest_addresses import GuestAddresses
 from bot.cluster.pve.guest_exits import GuestExits
+from bot.cluster.pve.guest_file_systems import GuestFileSystems
 from bot.cluster.pve.guest_freeze import FreezeLogs
 from bot.cluster.pve.guest_index import GuestEntry, GuestIndex
 from bot.cluster.pve.guest_needs import GuestConfigs
@@ -30,6 +32,7 @@ from bot.cluster.pve.guest_processes import GuestProcesses
 from bot.cluster.pve.guest_selector import GuestSelector, guest_type
 from bot.cluster.pve.guest_snapshots import GuestSnapshots, UnfinishedSnapshots
 from bot.cluster.pve.guest_volumes import GuestVolumes
+from bot.cluster.pve.pools import ThinPools, ZfsPools
 from bot.cluster.pve.replication import Replication
 from bot.cluster.pve.rrd_history import RrdHistory
 from bot.cluster.pve.storages import Storages
@@ -47,6 +50,7 @@ _SAVING = "save-vm"  # QEMU's state during a snapshot
 _BAD_STATE = Text("“{word}” is not a state. Use running or stopped")
 _BAD_SORT = Text("Cannot sort by “{word}”. Use cpu or memory")
 _GRAPH_NEEDS_GUEST = Text("--graph needs a guest: /pve-cluster guests GUEST --graph")
+_NOT_WITH_SNAPSHOTS = Text("--snapshots cannot be combined with --sort or --graph")
 
 
 class _StateFilter(str):
@@ -87,8 +91,11 @@ class GuestsArgs:
     state: _StateFilter | None = None
     sort: _SortKey | None = None
     graph: bool = False
+    snapshots: bool = False
 
     def __post_init__(self) -> None:
+        if self.snapshots and (self.sort or self.graph):
+            raise UserError(_NOT_WITH_SNAPSHOTS)
         if self.graph and self.guest is None:
             raise UserError(_GRAPH_NEEDS_GUEST)
 
@@ -130,7 +137,7 @@ class ListedGuest:
 class Facts(ListingFacts):
     """The files of /etc/pve are read on the sources only.
 
-    `configs`, `replication` and the fields from `storages` on are read only to show one guest.
+    `configs`, `replication` and the fields from `storages` on are read only to show one guest, or the snapshots.
     """
 
     index: PerNode[GuestIndex] = NOT_QUERIED
@@ -163,6 +170,10 @@ class Facts(ListingFacts):
     support: PerNode[GuestSupport] = field(default=NOT_QUERIED, kw_only=True)
     freeze_logs: PerNode[FreezeLogs] = field(default=NOT_QUERIED, kw_only=True)
     task_units: PerNode[TaskUnits] = field(default=NOT_QUERIED, kw_only=True)
+    file_systems: PerNode[GuestFileSystems] = field(default=NOT_QUERIED, kw_only=True)
+    thin_pools: PerNode[ThinPools] = field(default=NOT_QUERIED, kw_only=True)
+    zfs_pools: PerNode[ZfsPools] = field(default=NOT_QUERIED, kw_only=True)
+    space: SnapshotFacts = field(default_factory=SnapshotFacts, kw_only=True)
 
     @cached_property
     def inquorate_guests(self) -> dict[str, InquorateGuests]:
@@ -177,6 +188,9 @@ class Facts(ListingFacts):
             resources=self.resources,
             rules=self.rules,
             pmxcfs=self.pmxcfs,
+            storages=self.storages,
+            thin_pools=self.thin_pools,
+            zfs_pools=self.zfs_pools,
             processes=self.processes,
             processes_again=self.processes_again,
             guest_index=PerNode({node: index for node, index in self.index.by_node.items() if node == self.member}, {}),

@@ -11,6 +11,7 @@ from bot.actions.guests._buttons import change_buttons, details_line
 from bot.actions.guests._causes import find_causes, request_evidence
 from bot.actions.guests._frozen import check_frozen
 from bot.actions.guests._selection import select_guests
+from bot.actions.guests._snapshots import report_snapshots
 from bot.actions.guests._usage import SORT_COLUMNS, format_usage, rank_by_usage
 from bot.actions.guests.details import describe_guest, describe_state, guest_to_json, name_guest
 from bot.actions.guests.facts import UNKNOWN, Facts, GuestsArgs, ListedGuest
@@ -48,6 +49,15 @@ def report(args: GuestsArgs, facts: Facts, _after: Facts) -> Report:
             return facts.unreadable_report(headline, "guests", fact)
     everyone = [guest for source in sources for guest in facts.guests_of(source)]
     guests = select_guests(args, everyone)
+    if not args.snapshots:
+        return _report_guests(args, facts, guests, everyone)
+    listing = report_snapshots(args, facts, sources, guests)
+    return listing if guests else replace(listing, next=(*listing.next, *_list_choices(args, everyone)))
+
+
+def _report_guests(
+    args: GuestsArgs, facts: Facts, guests: Sequence[ListedGuest], everyone: Sequence[ListedGuest]
+) -> Report:
     if args.graph and len(guests) == 1:
         return report_graph(name_guest(guests[0]), details_line(guests[0], facts), facts.history)
     problems = failed_tasks.without_restated([*_find_problems(args, facts, guests)])
@@ -86,7 +96,8 @@ def _report_guest(
     details = describe_guest(guest, facts, show_all=args.all)
     graph = () if guest.is_template else (graph_button(details_line(guest, facts)),)
     buttons = (*graph, *change_buttons(guest, everyone, facts, problems))
-    details = replace(details, next=_explain_locks([guest]), buttons=buttons, findings_first=bool(problems))
+    has_problems = bool(problems) or any(finding.level is not Severity.NOTE for finding in details.findings)
+    details = replace(details, next=_explain_locks([guest]), buttons=buttons, findings_first=has_problems)
     details = replace(details, evidence_request=request_evidence(guest, facts))
     return resolve_links(with_problems(details, (*problems, *details.findings), show_all=args.all), "guests ")
 

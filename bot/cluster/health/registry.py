@@ -30,7 +30,7 @@ from bot.cluster.health.nodes import (
 )
 from bot.cluster.health.reads import Reads
 from bot.cluster.health.repairs import offer_repairs
-from bot.cluster.health.storage import replication
+from bot.cluster.health.storage import container_disks, replication
 from bot.cluster.health.storage import status as storage
 from bot.core.action import Finding
 
@@ -56,6 +56,7 @@ CHECKS = (
     drained.CHECK,
     fencing.CHECK,
     storage.CHECK,
+    container_disks.CHECK,
     paused.CHECK,
     needs.CHECK,
     down.CHECK,

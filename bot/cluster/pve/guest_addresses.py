@@ -11,15 +11,18 @@ from ipaddress import IPv4Address, IPv6Address, ip_address
 from typing import Any, ClassVar, Self
 
 from bot.cluster.parsing.perl_read import perl_read
+from bot.cluster.pve._guest_agent import AGENT_SCRIPT, LIMITS
 from bot.core.action import CommandResult, ParseError
 from bot.core.masks import Masks
 from bot.core.script_files import load_script
 
-# Proxmox VE gives up on its own guest-ping after 3 s, and then skips a backup's freeze (qemu-server 9.2.6, Agent.pm).
-_LIMIT_S = 2
-_SCRIPT = load_script(__name__, "guest_addresses.pl", LIMIT_S=_LIMIT_S, MAX_BYTES=512 << 10)
-_COMMAND = perl_read("guest-addresses", _SCRIPT, ON_REFUSAL="")
-_WITH_FREEZE_STATUS = perl_read("guest-addresses", _SCRIPT, ON_REFUSAL=load_script(__name__, "guest_freeze_status.pl"))
+_PARTS = {
+    "FOR_CONTAINER": load_script(__name__, "guest_addresses.pl", **LIMITS),
+    "QUERY": "guest-network-get-interfaces",
+}
+_COMMAND = perl_read("guest-addresses", AGENT_SCRIPT, **_PARTS, ON_REFUSAL="")
+_FREEZE_STATUS = load_script(__name__, "guest_freeze_status.pl")
+_WITH_FREEZE_STATUS = perl_read("guest-addresses", AGENT_SCRIPT, **_PARTS, ON_REFUSAL=_FREEZE_STATUS)
 # The refusals of a frozen qemu-ga 7.2 and 10.0. Under an older reader, the bot has nothing else to go by.
 _FROZEN = re.compile("frozen|the command is not allowed")
 

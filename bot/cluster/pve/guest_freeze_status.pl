@@ -1,4 +1,4 @@
-## Part of guest_addresses.pl: find out whether the agent refused the query because the VM is frozen.
+## Part of guest_agent.pl: find out whether the agent refused the query because the VM is frozen.
 ## qemu-ga 10.0 then says only "the command is not allowed".
 ##
 ## Arguments: those of that script.

@@ -43,6 +43,8 @@ class GuestStatus:
         memory: The maximum, in bytes.
         cpu: The share of its CPUs that it uses, from 0 to about 1; None if none was published.
         cpu_limit: `cpus` without rounding, since a container's limit can be a fraction.
+        disk_size: The bytes of a running container's root file system. Otherwise, those of the boot disk.
+        disk_used: The bytes in use there; 0 for a VM or a stopped container.
     """
 
     node: str
@@ -57,6 +59,8 @@ class GuestStatus:
     memory_used: int = field(default=0, compare=False)
     cpu: float | None = field(default=None, compare=False, kw_only=True)
     cpu_limit: float = field(default=0, compare=False, kw_only=True)
+    disk_size: int = field(default=0, compare=False, kw_only=True)
+    disk_used: int = field(default=0, compare=False, kw_only=True)
 
     @property
     def has_failed(self) -> bool:
@@ -153,10 +157,19 @@ def _parse_guest(node: str, kind: str, row: tuple[str, ...] | None) -> GuestStat
     if row is None:
         return GuestStatus(node, kind)
     uptime, name, state, template, at_s, rest = row
-    _, cpus, cpu, memory, used, *_ = (rest + "::::").split(":", 5)
+    _, cpus, cpu, memory, used, disk_size, disk_used, *_ = (rest + "::::::").split(":", 7)
     figures = map(_to_int, (at_s, uptime, cpus, memory, used))
     return GuestStatus(
-        node, kind, state, template == "1", name, *figures, cpu=_to_float(cpu), cpu_limit=_to_float(cpus) or 0
+        node,
+        kind,
+        state,
+        template == "1",
+        name,
+        *figures,
+        cpu=_to_float(cpu),
+        cpu_limit=_to_float(cpus) or 0,
+        disk_size=_to_int(disk_size),
+        disk_used=_to_int(disk_used),
     )
 
 

@@ -23,6 +23,7 @@ _ANSWERS = {
     "nodes": f"{_OF_A_NODE} guest same_version",
     "node": f"{_OF_A_NODE} slow swap version pve_version host_fault outage guest running switched fleet bmc via_bmc",
     "guests": "guest lock config_lock tag size who",
+    "snapshots": "snapshot guest size space consumes migrate when uptime",
     "busiest": "guest load compute memory consumes who size",
     "guest": "guest running stopped switched back load compute memory consumes spare size uptime address config lock "
     "config_lock snapshot backup ha tag pool storage when fleet",
@@ -60,6 +61,10 @@ _NOT_OF_A_GUEST = frozenset({"problem", "verify", "not"})
 _USE = frozenset({"use", "uses", "used", "using", "left", "reste"})
 
 _INSIDE = Text("The bot reads a guest's state from Proxmox VE, and does not check what happens inside it.")
+_FILE_SYSTEMS = Text(
+    "The bot reads how full a container's root disk is, and a VM's file systems if its guest agent answers. It checks "
+    "nothing else inside it."
+)
 _SMART = Text(
     "The bot does not read SMART data or list physical disks. For disk errors in the kernel's log, run {suggestion}"
 ).suggest("diagnose")
@@ -77,7 +82,10 @@ _LIMITS = {
     ),
     "mains": Text("The bot does not read power supplies, UPSs or power consumption."),
     "scrub": Text("The bot reads a ZFS pool's health and usage, but not its scrubs or resilvers."),
-    "volume": Text("The bot lists storages, but not their volumes or what takes up their space."),
+    "volume": Text(
+        "The bot lists storages, but not their volumes or what takes up their space, apart from snapshots. For those, "
+        "run {suggestion}"
+    ).suggest("guests --snapshots"),
     "traffic": Text("The bot does not measure packet loss or bandwidth."),
     "cve": Text("The bot lists pending updates, and does not check for vulnerabilities."),
     "restorable": Text("The bot does not verify or test backups. It reports only a verification that has failed."),
@@ -101,6 +109,8 @@ def name_report(line: str) -> str:
     has_subject = bool(arguments) and not arguments[0].startswith("--")
     if "--graph" in arguments:
         return "graph"
+    if "--snapshots" in arguments:
+        return "snapshots"
     if action in {"guests", "nodes"} and has_subject:
         return action.removesuffix("s")
     if "--sort" in arguments:
@@ -129,7 +139,7 @@ def _answers_in_context(report: str, reading: Reading) -> set[str]:
         if report in reports.split() and not concepts.isdisjoint(companions.split()):
             answers.update(answered.split())
     if report == "guest" and concepts.isdisjoint({"load", "space", "spare", "status", "use"}):
-        answers.add("drive")  # its size, but not how full it is
+        answers.add("drive")  # its size. How full it is may be unknown, as for a VM without an agent
     return answers
 
 
@@ -138,7 +148,7 @@ def describe_limit(term: Term, report: str, reading: Reading) -> Text | None:
     if term.is_guess:
         return None
     if report == "guest" and not _IN_GUEST.isdisjoint(term.concepts):
-        return _INSIDE
+        return _INSIDE if {"space", "drive"}.isdisjoint(term.concepts) else _FILE_SYSTEMS
     if report == "tasks" and "log" in term.concepts and reading.has("GUEST"):
         return _INSIDE
     concepts = set(term.concepts) - ({"pve_version"} if report == "ceph" else set())

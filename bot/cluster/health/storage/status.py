@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import math
 import re
-from collections.abc import Iterable, Iterator
-from dataclasses import dataclass, field
+from collections.abc import Collection, Iterable, Iterator
+from dataclasses import dataclass, field, replace
 
 from bot.cluster.health._margins import is_near
 from bot.cluster.health.declaration import (
@@ -60,6 +60,35 @@ def check(facts: Facts) -> Iterator[Finding]:
     yield from _check_zfs_errors(facts)
     yield from _check_inactive(facts)
     yield from _check_space(facts)
+    yield from _check_thin_pools(facts)
+
+
+def find_shortages(facts: Facts, node: NodeName, storages: Collection[str]) -> Iterator[Finding]:
+    """Yield the findings that these storages are short of space on the node, or that their thin pool has failed."""
+    enabled = facts.enabled_storages(node)
+    for finding in _check_space(facts):
+        is_named = any(id_ in storages for id_ in str(finding.text.values["storage"]).split(", "))
+        if is_named and node in finding.subject.nodes and finding.code != ALLOCATED.code:
+            yield finding
+    pools = {pool_name(enabled[id_]) for id_ in storages if id_ in enabled}
+    for finding in _check_thin_pools(facts):
+        if node in finding.subject.nodes and finding.text.values["pool"] in pools:
+            yield finding
+
+
+def storages_sharing_space(facts: Facts, node: NodeName, id_: str) -> dict[str, Storage]:
+    """Return the node's active storages that have the same free space as this one, including it."""
+    active, enabled = facts.active_storages.get(node, {}), facts.enabled_storages(node)
+    names = {other: _name_space(other, storage, active[other]) for other, storage in enabled.items() if other in active}
+    return {other: enabled[other] for other, name in names.items() if name == names.get(id_)}
+
+
+def _name_space(id_: str, storage: Storage, usage: StorageUsage) -> object:
+    """Directories on one file system report the same size."""
+    return pool_name(storage) or (usage.total if storage.type == "dir" else f"storage {id_}")
+
+
+def _check_thin_pools(facts: Facts) -> Iterator[Finding]:
     for node, pools in facts.thin_pools.by_node.items():
         for name, pool in pools.by_name.items():
             if storage := _first_on_pool(facts, node, name):
@@ -194,13 +223,21 @@ def _check_space(facts: Facts) -> Iterator[Finding]:
         for id_, storage in facts.enabled_storages(node).items():
             usage = active.get(id_)
             if usage and usage.percent >= LOW_PERCENT and not _is_on_low_disk(facts, node, storage, usage):
-                # Directories on one file system report the same size.
-                name = pool_name(storage) or (usage.total if storage.type == "dir" else f"storage {id_}")
+                name = _name_space(id_, storage, usage)
                 is_common = storage.is_shared and node not in facts.standalone_hosts
                 pool = pools.setdefault(("" if is_common else node, name), _Pool())
                 pool.storages[id_] = storage
                 pool.nodes[node] = max(usage, pool.nodes.get(node, usage), key=lambda space: space.percent)
-    yield from map(_space_finding, pools.values())
+    for (node_name, _), pool in pools.items():
+        finding = _space_finding(pool)
+        has_guests = any(storage.can_hold_guests for storage in pool.storages.values())
+        yield _link_snapshots(finding, node_name) if has_guests and finding.fix else finding
+
+
+def _link_snapshots(finding: Finding, node: str) -> Finding:
+    """Lead to the storage's report, which lists its snapshots. There, `resolve_links` leaves only the advice."""
+    line = f"storage {finding.subject.storage} --node {node}" if node else f"storage {finding.subject.storage}"
+    return replace(finding, fix=_SEE_SNAPSHOTS.format(advice=finding.fix, line=line, then=()), command=line)
 
 
 def _is_on_low_disk(facts: Facts, node: NodeName, storage: Storage, usage: StorageUsage) -> bool:
@@ -241,7 +278,8 @@ def _check_thin_pool(name: str, pool: ThinPool, subject: Subject) -> Iterator[Fi
     elif pool.health in "FM":
         yield Finding(Severity.BAD, THIN_FAILED.format(**values), INSPECT_THIN.format(**values), subject=subject)
     elif pool.metadata_percent >= METADATA_LOW_PERCENT:
-        yield Finding(Severity.WARNING, METADATA_LOW.format(**values), GROW_METADATA.format(**values), subject=subject)
+        low = Finding(Severity.WARNING, METADATA_LOW.format(**values), GROW_METADATA.format(**values), subject=subject)
+        yield _link_snapshots(low, subject.nodes[0])
 
 
 def _storages_near(facts: Facts, limit_percent: int) -> Iterator[tuple[str, str]]:
@@ -330,6 +368,7 @@ ALLOCATED = Text(
 )
 FREE = Text("Delete unneeded snapshots, backups or disks, or enlarge the storage")
 FREE_THIN = Text("Delete unneeded snapshots or disks, or extend the thin pool if vgs shows free space")
+_SEE_SNAPSHOTS = Text("{advice}. To list its snapshots: {suggestion}").suggest("{line:words}")
 METADATA_FULL = Text(
     "The metadata of thin pool {pool} on {node} is {percent}% full: at 100%, its guests can no longer write",
     code="storage.thin-metadata-full",

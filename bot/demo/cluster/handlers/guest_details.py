@@ -1,4 +1,4 @@
-"""Answer the reads of a guest's IP addresses, and of a day of statistics that ends at the published figures."""
+"""Answer the reads of a guest's IP addresses and file systems, and of a day of statistics that ends at the published figures."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ import math
 import zlib
 
 from bot.cluster.pve.guest_addresses import GuestAddresses
+from bot.cluster.pve.guest_file_systems import GuestFileSystems
 from bot.cluster.pve.rrd_history import MINUTES, RrdHistory
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.model.guests import HOST_MEMORY_USED, MEMORY, NODE_MEMORY
@@ -20,6 +21,8 @@ _BUSY = range(900, 960)
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
     if argv[:-1] in {GuestAddresses.COMMAND, GuestAddresses.REPLACEMENT_COMMAND}:
         return ProcessOutput(_addresses(host, int(argv[-1])) + "\n")
+    if argv[:-1] == GuestFileSystems.COMMAND:
+        return ProcessOutput(_file_systems(host, int(argv[-1])) + "\n")
     if argv[:-2] in {RrdHistory.COMMAND, RrdHistory.REPLACEMENT_COMMAND}:
         return ProcessOutput(_history(host, *argv[-2:]))
     return None
@@ -33,6 +36,14 @@ def _addresses(host: HostContext, vmid: int) -> str:
     if running[vmid] == "lxc":
         return "container " + json.dumps([{"addr_info": [{"local": address} for address in addresses]}])
     return "agent " + json.dumps({"return": [{"ip-addresses": [{"ip-address": address} for address in addresses]}]})
+
+
+def _file_systems(host: HostContext, vmid: int) -> str:
+    if not _addresses(host, vmid).startswith("agent "):
+        return "stopped"
+    root = {"mountpoint": "/", "type": "ext4", "used-bytes": (vmid % 9 + 6) << 30, "total-bytes": 30 << 30}
+    snap = {"mountpoint": "/snap/core/1", "type": "squashfs", "used-bytes": 64 << 20, "total-bytes": 64 << 20}
+    return "agent " + json.dumps({"return": [snap, root]})
 
 
 def _history(host: HostContext, kind: str, name: str) -> str:

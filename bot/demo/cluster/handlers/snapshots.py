@@ -12,6 +12,7 @@ from bot.cluster.pve.guest_config import NODES_DIR
 from bot.cluster.pve.guest_snapshots import GuestSnapshots
 from bot.cluster.pve.guest_volumes import CURRENT, GuestVolumes
 from bot.cluster.pve.replicas import ReplicaSnapshots
+from bot.cluster.pve.snapshot_index import ZfsSnapshots
 from bot.cluster.pve.snapshot_support import VolumeSnapshots
 from bot.demo.cluster.handlers import ha_manager, replicas
 from bot.demo.cluster.handlers.disk import FOLDERS
@@ -34,6 +35,8 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
         return _list_snapshots(host, int(argv[-1]))
     if argv[:-2] == GuestVolumes.COMMAND:
         return _test_volumes(host, int(argv[-2]), argv[-1])
+    if argv == ZfsSnapshots.ARGV:
+        return ProcessOutput(_list_zfs_snapshots(host))
     if argv[: len(_LIST_DATASETS)] == _LIST_DATASETS:
         return ProcessOutput("".join(_list_dataset(host, dataset) for dataset in argv[len(_LIST_DATASETS) :]))
     return None
@@ -72,6 +75,19 @@ def _list_dataset(host: HostContext, dataset: str) -> str:
     return "".join((*taken, *(line for line in lines if line.startswith(f"{dataset}@"))))
 
 
+def _list_zfs_snapshots(host: HostContext) -> str:
+    """Let each snapshot grow with its age."""
+    homes = {id_: node for id_, node, _, _ in guests(host.now, host.node)}
+    times_s = {}
+    for each in host.now.pve_of(host.node).snapshots:
+        guest = host.now.layout.guest(each.vmid)
+        if guest.storage == "tank" and homes.get(each.vmid) == host.node:
+            times_s[f"{guest.volume.replace(':', '/')}@{each.name}"] = each.taken_s
+    for name in (replicas.HANDLER.answer(host, ReplicaSnapshots.ARGV) or ProcessOutput()).stdout.split():
+        times_s[name] = int(name.strip("_").rpartition("_")[2])
+    return "".join(f"{name}\t{max(0, int(host.clock) - at_s) << 10}\t{at_s}\n" for name, at_s in times_s.items())
+
+
 def _guard_commands(host: HostContext) -> list[Argv]:
     snapshots = host.now.pve_of(host.node).snapshots
     volumes = {host.now.layout.guest(each.vmid).volume for each in snapshots}
@@ -103,6 +119,8 @@ def _delete(invocation: Invocation) -> Program:
 
     def effect(state: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
         kept = tuple(each for each in state.pve_of(node).snapshots if (each.vmid, each.name) != (int(vmid), name))
+        if _is_on_full_pool(state, node, int(vmid)):
+            state = replace(state, full_pools=state.full_pools - {node})
         return ProcessOutput(), pmxcfs.write(state, node, snapshots=kept)
 
     return single_stage(effect, POWER_S)

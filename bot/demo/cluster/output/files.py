@@ -95,13 +95,18 @@ def rrd(now: ClusterState, node: str, clock: float, offsets_s: Mapping[str, floa
             at_s = int(clock + (offsets_s or {}).get(owner, 0))
             status = paused.get(id_, "running") if runs else "stopped"
             usage = (
-                f"0.0{id_ % 7 + 1}:{MEMORY[kind]}:{MEMORY[kind] // 2}{':0' * 13}"
+                f"0.0{id_ % 7 + 1}:{MEMORY[kind]}:{MEMORY[kind] // 2}:{_root_disk(id_, kind)}{':0' * 11}"
                 if runs
                 else f"U:{MEMORY[kind]}{':U' * 14}"
             )
             uptime = uptime_s(now, id_, clock) if runs else 0
             lines.append(f"pve-vm-9.0/{id_}:{uptime}:{now.layout.guest(id_).name}:{status}:0:{at_s}:2:{usage}\n")
     return "".join(lines)
+
+
+def _root_disk(vmid: int, kind: str) -> str:
+    """Render its size and use. Only a container publishes the use."""
+    return f"{32 << 30}:{(vmid % 9 + 3) << 30 if kind == 'lxc' else 0}"
 
 
 def node_metrics(now: ClusterState, node: str, clock: float, offsets_s: Mapping[str, float]) -> str:
@@ -114,7 +119,9 @@ def node_metrics(now: ClusterState, node: str, clock: float, offsets_s: Mapping[
         at_s = int(clock + offsets_s.get(name, 0))
         used = HOST_MEMORY_USED + sum(MEMORY[kind] // 2 for owner, kind in running if owner == name)
         lines.append(f"pve-node-9.0/{name}:86400::{at_s}:0.2:{NODE_CPUS}:0.02:0:{NODE_MEMORY}:{used}{':0' * 13}\n")
-        lines += [f"pve-storage-9.0/{name}/{id_}:{at_s}:{96 << 30}:{12 << 30}\n" for id_ in storages]
+        for id_ in storages:
+            used_gib = 96 if id_ == "local-lvm" and name in now.full_pools else 12
+            lines.append(f"pve-storage-9.0/{name}/{id_}:{at_s}:{96 << 30}:{used_gib << 30}\n")
     return "".join(lines)
 
 

@@ -1,0 +1,161 @@
+"""Show a list of snapshots with the buttons that delete them, for `guests --snapshots` and `storage STORAGE`."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from shlex import quote
+
+from bot.cluster.health.facts import Facts
+from bot.cluster.health.listing import MAX_ROWS, format_bytes
+from bot.cluster.health.reads import is_reader_error
+from bot.cluster.health.storage.snapshots import BlockedMigration, ListedSnapshot, SnapshotFacts, SnapshotOrigin
+from bot.cluster.pve.guest_selector import guest_type
+from bot.core.action import Cell, Finding, Json, Report, Severity, Subject, Table
+from bot.core.ages import format_age
+from bot.core.attachments import NavButton
+from bot.core.guest_label import guest_label
+from bot.core.i18n import Text, join_texts, verbatim
+from bot.core.names import NodeName, truncate
+
+_MAX_BUTTONS = 5
+
+
+def with_snapshots(
+    report: Report, snapshots: Sequence[ListedSnapshot], facts: SnapshotFacts, health: Facts, *, show_all: bool
+) -> Report:
+    """Give `report` the table of the first snapshots, and buttons for the first of those that can be deleted."""
+    now_s = max((index.asked_at_s for index in facts.index.by_node.values()), default=0)
+    shown = snapshots if show_all else snapshots[:MAX_ROWS]
+    steps = []
+    if len(shown) < len(snapshots):
+        steps.append(_MORE.format(shown=len(shown), n=len(snapshots)))
+    buttons = [*dict.fromkeys(_delete_buttons(shown, health))]
+    if len(buttons) > _MAX_BUTTONS:
+        steps.append(_DELETE_ANOTHER)
+    return replace(
+        report,
+        tables=(_build_table(shown, now_s),) if shown else (),
+        next=(*report.next, *steps),
+        buttons=(*report.buttons, *buttons[:_MAX_BUTTONS]),
+        data={**report.data, "snapshots": [_to_json(snapshot, now_s) for snapshot in snapshots]},
+    )
+
+
+def explain_snapshots(snapshots: Sequence[ListedSnapshot], facts: SnapshotFacts) -> Iterator[Finding]:
+    """Say how to remove what a deleted replication job has left, and what the list lacks. All of these are notes."""
+    leftovers = [snapshot for snapshot in snapshots if snapshot.origin is SnapshotOrigin.REMOVED_JOB]
+    if leftovers:
+        largest = max(leftovers, key=lambda snapshot: snapshot.size or 0)
+        commands = "; ".join(f"zfs destroy {quote(f'{part.dataset}@{part.name}')}" for part in largest.on_zfs)
+        text = _LEFTOVER.format(vmid=str(largest.vmid), node=largest.node, size=format_bytes(largest.size or 0))
+        fix = _DESTROY.format(node=largest.node, commands=commands)
+        yield Finding(Severity.NOTE, text, fix, subject=Subject((NodeName(largest.node),), (largest.vmid,)))
+    for read, text in ((facts.index, _NOT_READ), (facts.zfs, _ZFS_NOT_READ), (facts.replication, _JOBS_NOT_READ)):
+        for node, why in read.errors.items():
+            if not is_reader_error(why):  # the processor reports that once for all reads
+                yield Finding(Severity.NOTE, text.format(node=node, why=why), subject=Subject((node,)))
+
+
+def _delete_buttons(snapshots: Sequence[ListedSnapshot], health: Facts) -> Iterator[NavButton]:
+    for snapshot in snapshots:
+        word = _select_guest(snapshot, health) if snapshot.can_delete else ""
+        if word:
+            label = _DELETE.format(vmid=str(snapshot.vmid), name=snapshot.name)
+            yield NavButton(label, f"guest delsnapshot {word} {snapshot.name}", has_form=True)
+
+
+def _select_guest(snapshot: ListedSnapshot, health: Facts) -> str:
+    """Return the word that selects the guest, or "". Standalone hosts can share a VMID."""
+    usages = [health.cluster_usage] if health.views.ids else []
+    usages += [health.usage_by_node[host] for host in health.standalone_hosts]
+    if sum(snapshot.vmid in usage.guests for usage in usages) <= 1:
+        return str(snapshot.vmid)
+    name = snapshot.guest.name.lower() if snapshot.guest else ""
+    namesakes = sum(guest.name.lower() == name for usage in usages for guest in usage.guests.values())
+    return name if namesakes == 1 and not name.isdecimal() else ""
+
+
+def _build_table(snapshots: Sequence[ListedSnapshot], now_s: int) -> Table:
+    has_sizes = any(snapshot.size is not None for snapshot in snapshots)
+    rows = []
+    for snapshot in snapshots:
+        age: Cell = format_age(max(0, now_s - snapshot.taken_s)) if snapshot.taken_s else "?"
+        row = [_ON_NODE.format(guest=_name_guest(snapshot), node=snapshot.node), _describe(snapshot), age]
+        if has_sizes:
+            row.append("?" if snapshot.size is None else format_bytes(snapshot.size))
+        rows.append(tuple(row))
+    return Table((*_COLUMNS, _SIZE) if has_sizes else _COLUMNS, tuple(rows))
+
+
+def _name_guest(snapshot: ListedSnapshot) -> Cell:
+    guest = snapshot.guest
+    if guest is None:
+        return _NO_GUEST.format(vmid=str(snapshot.vmid))
+    return f"{guest_type(guest.kind)} {guest_label(guest.id, truncate(guest.name, 30))}"
+
+
+def _describe(snapshot: ListedSnapshot) -> Text:
+    if snapshot.origin is SnapshotOrigin.REMOVED_JOB:
+        return _OF_REMOVED_JOB
+    if snapshot.origin is SnapshotOrigin.REPLICATION:
+        return _OF_JOB
+    name = truncate(snapshot.name, 40)
+    if snapshot.origin is SnapshotOrigin.OTHER:
+        return (_OTHERS if snapshot.count > 1 else _OTHER).format(name=name, n=snapshot.count - 1)
+    lock = snapshot.guest.lock if snapshot.guest else ""
+    remarks = (
+        _BLOCKS.get(snapshot.blocks),
+        _REPLICA if snapshot.is_replica else None,
+        _WITH_RAM if snapshot.has_ram else None,
+        _UNFINISHED if snapshot.is_unfinished else None,
+        _LOCKED.format(lock=truncate(lock, 20)) if lock else None,
+    )
+    if not any(remarks):
+        return verbatim(name)
+    return join_texts((verbatim(f"{name} ("), join_texts(filter(None, remarks), ", "), verbatim(")")), "")
+
+
+def _to_json(snapshot: ListedSnapshot, now_s: int) -> Json:
+    return {
+        "guest": snapshot.vmid,
+        "node": snapshot.node,
+        "name": snapshot.name,
+        "origin": snapshot.origin.value,
+        "count": snapshot.count,
+        "time": snapshot.taken_s or None,
+        "age_s": max(0, now_s - snapshot.taken_s) if snapshot.taken_s else None,
+        "storages": [*sorted(snapshot.storages)],
+        "size_bytes": snapshot.size,
+        "ram": snapshot.has_ram,
+        "unfinished": snapshot.is_unfinished,
+        "replica": snapshot.is_replica,
+        "blocks_migration": snapshot.blocks.value if snapshot.blocks else None,
+    }
+
+
+_COLUMNS = (Text("Guest"), Text("Snapshot"), Text("Taken"))
+_SIZE = Text("Holds")
+_ON_NODE = Text("{guest} on {node}")
+_NO_GUEST = Text("{vmid} (no such guest)")
+_BLOCKS: dict[BlockedMigration | None, Text] = {
+    BlockedMigration.ANY: Text("blocks migration"),
+    BlockedMigration.LIVE: Text("blocks live migration"),
+}
+_REPLICA, _WITH_RAM, _UNFINISHED = Text("replica"), Text("with RAM"), Text("unfinished")
+_LOCKED = Text("guest locked: {lock}")
+_OF_JOB = Text("last replication")
+_OF_REMOVED_JOB = Text("replication (its job is gone)")
+_OTHER = Text("{name} (only in ZFS)")
+_OTHERS = Text("{name} and {n} newer (only in ZFS)")
+_DELETE = Text("Delete {name} of {vmid}…")
+_MORE = Text("Showing {shown} of {n} snapshots. For the others, add --all")
+_DELETE_ANOTHER = Text("To delete another: /pve-cluster guest delsnapshot GUEST SNAPSHOT")
+_LEFTOVER = Text(
+    "A replication snapshot of guest {vmid} holds {size} on {node}, and its job is gone",
+    code="storage.leftover-snapshot",
+)
+_DESTROY = Text("Proxmox VE does not list it. If its data is not needed, run on {node}: `{commands}`")
+_NOT_READ = Text("Snapshots not checked: {why}", code="storage.snapshots-not-checked")
+_ZFS_NOT_READ = Text("The ZFS snapshots on {node} and their sizes were not read: {why}", code="storage.sizes-not-read")
+_JOBS_NOT_READ = Text("The replication jobs were not read: {why}", code="storage.jobs-not-read")
