@@ -30,7 +30,7 @@ def with_snapshots(
     steps = []
     if len(shown) < len(snapshots):
         steps.append(_MORE.format(shown=len(shown), n=len(snapshots)))
-    buttons = [*dict.fromkeys(_delete_buttons(shown, health))]
+    buttons = _delete_buttons(shown, health)
     if len(buttons) > _MAX_BUTTONS:
         steps.append(_DELETE_ANOTHER)
     return replace(
@@ -57,12 +57,15 @@ def explain_snapshots(snapshots: Sequence[ListedSnapshot], facts: SnapshotFacts)
                 yield Finding(Severity.NOTE, text.format(node=node, why=why), subject=Subject((node,)))
 
 
-def _delete_buttons(snapshots: Sequence[ListedSnapshot], health: Facts) -> Iterator[NavButton]:
+def _delete_buttons(snapshots: Sequence[ListedSnapshot], health: Facts) -> list[NavButton]:
+    buttons = {}  # a replica shares the button of its original
     for snapshot in snapshots:
         word = _select_guest(snapshot, health) if snapshot.can_delete else ""
         if word:
             label = _DELETE.format(vmid=str(snapshot.vmid), name=snapshot.name)
-            yield NavButton(label, f"guest delsnapshot {word} {snapshot.name}", has_form=True)
+            line = f"guest delsnapshot {word} {snapshot.name}"
+            buttons[line] = NavButton(label, line, has_form=True)
+    return [*buttons.values()]
 
 
 def _select_guest(snapshot: ListedSnapshot, health: Facts) -> str:

@@ -235,7 +235,7 @@ def test_thousand_guests_give_a_short_report_without_further_reads():
         disk = f"scsi0: local-lvm:vm-{vmid}-disk-0,size=8G"
         sections = [line for number in range(3) for line in (f"[s{number}]", disk, f"snaptime: {NOW - vmid - number}")]
         lines += [f"/etc/pve/nodes/new02/qemu-server/{vmid}.conf:{line}\n" for line in (disk, *sections)]
-    few, many = SpaceNodes(STATE), SpaceNodes(STATE, **{INDEX: printing("".join(lines))})
+    few, many = SpaceNodes(STATE), SpaceNodes(STATE, **on_zfs(""), **{INDEX: printing("".join(lines))})
     run(few, "guests --snapshots")
     result = run(many, "guests --snapshots")
     assert (len(listed(result, "name")), len(result.report.tables[0].rows), len(deletions(result))) == (3000, 12, 5)
@@ -246,11 +246,11 @@ def test_index_prints_no_secret_and_skips_special_sections(tmp_path):
     path = tmp_path / "new01" / "qemu-server" / "100.conf"
     path.parent.mkdir(parents=True)
     path.write_text(
-        "cipassword: secret\nname: web\nscsi0: a:vm-100-disk-0\nscsi1: b:vm-100-disk-0\n\n[PENDING]\nscsi2: c:8\n\n"
-        "[special:cloudinit]\nname: web\n\n[s1]\n#secret\nscsi0: a:vm-100-disk-0\nsnaptime: 7\nvmstate: d:vm-100-state-s1\n"
+        "cipassword: hunter2\nname: web\nscsi0: a:vm-100-disk-0\nscsi1: b:vm-100-disk-0\n\n[PENDING]\nscsi2: c:8\n\n"
+        "[special:cloudinit]\nname: web\n\n[s1]\n#hunter2\nscsi0: a:vm-100-disk-0\nsnaptime: 7\nvmstate: d:vm-100-state-s1\n"
     )
     printed = subprocess.run([*SnapshotIndex.ARGV[:-1], tmp_path], capture_output=True, text=True, check=True).stdout
-    assert "secret" not in printed
+    assert "hunter2" not in printed
     index = SnapshotIndex.parse(CommandResult("new01", 0, printed.replace(str(tmp_path), SnapshotIndex.ARGV[-1])))
     (snapshot,) = index.snapshots
     assert (snapshot.guest.name, snapshot.name, snapshot.taken_s, snapshot.has_ram) == ("web", "s1", 7, True)

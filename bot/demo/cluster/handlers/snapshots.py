@@ -119,8 +119,6 @@ def _delete(invocation: Invocation) -> Program:
 
     def effect(state: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
         kept = tuple(each for each in state.pve_of(node).snapshots if (each.vmid, each.name) != (int(vmid), name))
-        if _is_on_full_pool(state, node, int(vmid)):
-            state = replace(state, full_pools=state.full_pools - {node})
         return ProcessOutput(), pmxcfs.write(state, node, snapshots=kept)
 
     return single_stage(effect, POWER_S)
