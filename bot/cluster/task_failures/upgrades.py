@@ -32,6 +32,7 @@ def name_packages(upgrades: Sequence[PackageUpgrade], task_type: str = "") -> Te
 
 
 def _rank(package: str, task_type: str) -> int:
+    prefixes: tuple[str, ...]
     if task_type.startswith("qm"):
         prefixes = (*_OF_VMS, *_OF_ALL_GUESTS)
     elif task_type.startswith("vz") and task_type != "vzdump":
