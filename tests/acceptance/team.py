@@ -202,6 +202,20 @@ class Team:
         """Press a button that requests a change, approve it and wait until it has succeeded."""
         self._press(command, reply.message["ts"], reply.button(command))
 
+    def change_through_form(self, reply: Reply, command: str) -> None:
+        """Press a button that opens the form of a change, and submit that form as it is."""
+        button = reply.button(command)
+        self._progress(f"[{button['text']['text']}]")
+
+        def submit():
+            self._act("click", ts=reply.message["ts"], action_id=button["action_id"], value=button["value"])
+            form = self._site.sim("state")["views"][-1]
+            answer = self._site.sim("submit", user=_ALICE, view_id=form["id"], values={}, wait_s=_REPLY_TIMEOUT_S)
+            assert not answer["errors"], f"the form of `{command}` was rejected: {answer['errors']}"
+            return "\n".join(blocks_text(message["blocks"]) for message in answer["messages"])
+
+        self._complete(command, submit)
+
     def read_errors(self, *words: str) -> list[str]:
         """Return the failed tasks and journal lines among the recent events of a guest, node or storage."""
         report = self.read_report(*words)

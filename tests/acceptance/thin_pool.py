@@ -63,6 +63,22 @@ command -v lvremove || exit 0
 {_FIND_POOL} | xargs -r lvremove -f""")
 
 
+def fill_with_snapshot(node: Node, vmid: int, name: str) -> None:
+    """Give a new VM a disk of most of the pool's free space, take a snapshot, and rewrite the disk until it is full."""
+    node.run(f"""# fill the suite's thin pool with a snapshot
+pool=$({_FIND_POOL})
+disk=${{pool%/*}}/vm-{vmid}-disk-0
+size_mib=$(lvs --noheadings --nosuffix --units m -o lv_size,data_percent "$pool" |
+  awk '{{ print 4 * int($1 * (100 - $2) / 100 * 0.7 / 4) }}')
+write() {{ lvchange -ay "$disk"; qemu-img bench -w --pattern=1 -f raw -t none -d 4 -s 4k -S 1M -c "$size_mib" "/dev/$disk"; }}
+pvesm alloc {STORAGE} {vmid} vm-{vmid}-disk-0 "${{size_mib}}M"
+qm create {vmid} --scsi0 {STORAGE}:vm-{vmid}-disk-0 --tags {GUEST_TAG}
+write
+qm snapshot {vmid} {name}
+write >/dev/null 2>&1 || true
+lvs --noheadings -o lv_health_status "$pool" | grep -q out_of_data""")
+
+
 def read_volumes(node: Node, vmid: int) -> dict[str, str]:
     """Return the UUIDs of a VM's disks and their snapshots, by name."""
     listing = node.run(f"lvs --noheadings -o lv_name,lv_uuid -S 'pool_lv={POOL} && lv_name=~vm-{vmid}-'")

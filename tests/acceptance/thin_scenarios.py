@@ -1,6 +1,7 @@
 """Guest care on Proxmox's default setup: LVM-thin, and Linux VMs with a guest agent."""
 
 import shlex
+import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 
@@ -21,6 +22,7 @@ from tests.acceptance.testbed import HA_LINUX_VM, Stage, Testbed
 _NEEDS = ("linux_image", "volume_group")
 _RESTORED_VM = 99982
 _CT = 99983
+_LARGE_VM = 99984
 _SID = f"vm:{HA_LINUX_VM}"
 _HA_START = f"ha set {_SID} --state started"
 _WARNING = "⚠️"
@@ -169,6 +171,51 @@ def _filling_pool(bed: Testbed) -> None:
         expect_ha_state(node, _SID, "started")
 
 
+def _paused_by_snapshots(bed: Testbed) -> None:
+    """Once the VMs are paused, the team only presses buttons."""
+    node = bed.nodes[2]
+    vmids = ",".join(str(vm.vmid) for vm in bed.linux_vms)
+    resume = f"guest resume {vmids}"
+    started = time.time()
+    for vm in bed.linux_vms:
+        vm.write_markers("saved")
+        node.run(f"qm snapshot {vm.vmid} nightly")  # so that each write needs a new block
+    with without_ha_failure(bed):
+        thin_pool.fill_with_snapshot(node, _LARGE_VM, "forgotten")
+        for vm in bed.linux_vms:
+            if vm.read_status() == "running":
+                vm.begin_writing_markers("pending")
+        for vm in bed.linux_vms:
+            node.wait_for(f"qm status {vm.vmid} | grep -q io-error")
+
+        alert = bed.team.open_alert(f"{vmids.replace(',', ', ')} on {node} are paused", since=started)
+        assert f"disk error on {thin_pool.STORAGE}" in alert.text, f"the alert does not name the storage\n{alert.text}"
+        assert resume not in alert.commands, f"the alert offers `{resume}` on a full pool"
+        bed.team.expect_refusal_code(resume, "guest.resume-storage", thin_pool.STORAGE)
+        bed.team.expect_reply(f"guest shutdown {HA_LINUX_VM} --force --dry-run", "Resuming it would keep its data")
+
+        snapshots = bed.team.follow(alert, f"storage {thin_pool.STORAGE} --node {node}")
+        bed.team.change_through_form(snapshots, f"guest delsnapshot {_LARGE_VM} forgotten")
+        assert "A disk error had paused" in bed.team.last_result, bed.team.last_result
+        bed.team.wait_for_alert("is full or offline now", since=started)
+        assert "waiting for confirmation" in bed.team.change_by_button(resume, started), "the resume is not routine"
+        for vm in bed.linux_vms:
+            node.wait_for(
+                f"qm guest exec {vm.vmid} -- grep -q pending /root/acceptance-marker | grep -q 'exitcode. : 0'"
+            )
+            vm.expect_markers("pending")
+        bed.team.wait_for_alert("is paused by a disk error", since=started)
+        expect_ha_state(node, _SID, "started")
+
+    vm, _ = bed.linux_vms
+    node.run(f"qm suspend {vm.vmid}")
+    bed.team.change_alone(f"guest resume {vm.vmid}")
+    vm.expect_markers("pending")
+    node.run(f"qm destroy {_LARGE_VM}")
+    for vm in bed.linux_vms:
+        node.run(f"qm delsnapshot {vm.vmid} nightly")
+
+
 @contextmanager
 def _without_loss_to_full_pool(bed: Testbed, vm: LinuxVm) -> Iterator[None]:
     """The block fills the pool. Free it afterwards, and require that the VM runs with its latest data."""
@@ -271,6 +318,12 @@ SCENARIOS = (
     ),
     Scenario(_full_pool, Stage.THIN, "No rollback on a full pool, also if it was requested earlier", _NEEDS),
     Scenario(_filling_pool, Stage.THIN, "A pool that fills after the approval costs no disk, in or outside HA", _NEEDS),
+    Scenario(
+        _paused_by_snapshots,
+        Stage.THIN,
+        "From the alert about a pool full of snapshots to running VMs, by buttons",
+        _NEEDS,
+    ),
     # Last, because its advice enlarges the pool.
     Scenario(
         _failed_rollback,

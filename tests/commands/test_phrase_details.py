@@ -38,6 +38,8 @@ def _interpret(processor, phrase):
         ("restart pve02 --at 2am", "reboot pve02 --at 2am"),
         ("restart pve02 at 2am --reason new kernel", "reboot pve02 --at 2am --reason 'new kernel'"),
         ("reboot pve02 as soon as possible", "reboot pve02"),
+        ("resume vm 100", "guest resume 100"),
+        ("unpause 100", "guest resume 100"),
         ("redémarre pve02 tout de suite", "reboot pve02"),
         ("patch pve01, pve02 and pve03 at midnight", "update pve01,pve02,pve03 --at midnight"),
         ("update all nodes one at a time", "update --all"),

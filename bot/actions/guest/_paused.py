@@ -10,14 +10,14 @@ from bot.cluster.health.guests.paused import (
     IO_ERROR_STATE,
     RESUME,
     StorageFault,
-    advise_repair,
+    advise_resume,
     find_storage_faults,
     list_storages,
 )
 from bot.cluster.pve.guest_volumes import CURRENT, VolumeKind, VolumeState
 from bot.cluster.pve.usage import RESUMABLE_STATES, ClusterUsage
 from bot.core.action import Finding, FollowupReads, Severity
-from bot.core.i18n import Text
+from bot.core.i18n import Text, join_texts
 
 # QEMU's states during and after a migration or a snapshot with RAM, and that of a stopped VM during its backup.
 LEFT_BY_TASKS = frozenset({"inmigrate", "finish-migrate", "postmigrate", "save-vm", "restore-vm", "prelaunch"})
@@ -46,7 +46,9 @@ def find_faults(guest: Selected) -> list[StorageFault]:
 def with_advice(finding: Finding, guest: Selected) -> Finding:
     """Offer to resume the guest, or else the report of the storage that needs a repair first."""
     if guest.status == IO_ERROR_STATE and (faults := find_faults(guest)):
-        return replace(finding, fix=advise_repair(faults, str(guest.id)), command=faults[0].command)
+        why = join_texts((fault.text for fault in faults), ". ")
+        fix = _REPAIR_FIRST.format(why=why, line=faults[0].command, resume=advise_resume(faults, str(guest.id)))
+        return replace(finding, fix=fix, command=faults[0].command)
     if guest.status == IO_ERROR_STATE and not storages_of(guest):
         return replace(finding, fix=_FIND_CAUSE.format(resume=RESUME.format(vmid=str(guest.id))), command="diagnose")
     return replace(finding, fix=_RESUME_NOW.format(vmid=str(guest.id)), command=guest.command("resume"))
@@ -87,6 +89,7 @@ def _list_disk_errors(guest: Selected) -> list[int]:
 
 
 _RESUME_NOW = Text("To continue without loss of data: {suggestion}").suggest("guest resume {vmid}")
+_REPAIR_FIRST = Text("{why}: {suggestion}. {resume}").suggest("{line:words}")
 _FIND_CAUSE = Text("Find the cause: {suggestion}. {resume}").suggest("diagnose")
 _ONLY_PAUSED = Text("{guest} is only paused. Resuming it would keep its data", code="guest.only-paused")
 _ONLY_PAUSED_BY = Text(

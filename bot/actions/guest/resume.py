@@ -9,7 +9,7 @@ from bot.actions.guest import _claims, _copies, _paused, binding, checks, outcom
 from bot.actions.guest.facts import BACKUP_LOCK, Args, Facts, PowerFacts, Selected, config_reads, select, state_reads
 from bot.actions.guest.reads import RUNNING, STOPPED, GuestProcess
 from bot.cluster.backups.running import check_running_backup
-from bot.cluster.health.guests.paused import IO_ERROR_STATE, advise_repair
+from bot.cluster.health.guests.paused import IO_ERROR_STATE
 from bot.cluster.pve.guest_selector import GuestList
 from bot.cluster.pve.guest_state import GUEST_PID, GUEST_STATUS
 from bot.cluster.pve.guest_volumes import CURRENT, VolumeKind, fault_pattern, require_no_fault
@@ -114,7 +114,7 @@ def _check_storages(guest: Selected) -> Iterator[Finding]:
     faults = _paused.find_faults(guest)
     if faults and guest.status == IO_ERROR_STATE:
         text = _WOULD_PAUSE.format(guest=guest.label, storages=", ".join(fault.storage for fault in faults))
-        yield replace(blocker(text, advise_repair(faults, str(guest.id))), command=faults[0].command)
+        yield _paused.with_advice(blocker(text), guest)
 
 
 def _check_unread_nodes(guest: Selected, power_states: PerNode[BmcState]) -> Iterator[Finding]:
@@ -188,7 +188,7 @@ def _with_cause(result: Report, guest: Selected) -> Report:
 
 
 SUMMARY = Text("Resume {guest} on {node}")
-NO_UNDO = Text("The bot does not pause guests. To pause a VM again, use Proxmox VE")
+NO_UNDO = Text("Pause the VM in Proxmox VE")
 _STEP = Text("Resume {guest}")
 _POOLS_WORK = Text("no thin pool under its disks is full or has failed")
 _STOPPED = Text("{guest} is stopped, not paused", code="guest.resume-stopped")

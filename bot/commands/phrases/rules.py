@@ -239,6 +239,7 @@ CHANGES = (
     _change(f"backup run|start guest|all|NODE|task !GUEST {_NO_NEWS}", "guest backup", read="backups"),
     _unsupported(f"ceph restart|start|stop|leave|repair|{_ALTER}", NO_STORAGE_EDIT, "ceph"),
     _unsupported(f"replication run|start|stop|{_ALTER}", _NO_JOB_EDIT, "replication [GUEST]"),
+    _change(f"resume {_GUEST} !replication !ha", "guest resume [GUEST]", read="guests [GUEST]"),
     _change(f"unlock {_GUEST}", "guest unlock [GUEST]", read="guests [GUEST]"),
     _change(f"lock remove|repair {_GUEST}", "guest unlock [GUEST]", read="guests [GUEST]"),
     _change("fence recover NODE !GUEST", "recover NODE --fence --disable-replication", read="impact NODE"),

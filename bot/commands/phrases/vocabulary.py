@@ -50,6 +50,7 @@ VERBS: Mapping[str, str] = {
     "retour_arriere",
     "repair": "repair fix resume dpkg_configure repar* corrig*",
     "disarm": "disarm* pause suspend freeze desarm* suspendre geler",
+    "resume": "resume unpause reprendre",
     "arm": "arm rearm* resume unpause unfreeze armer",
     "cancel": "cancel* abort withdraw undo never_mind nevermind annul* abandon*",
     "deny": "deny reject decline refuser refuse rejet*",

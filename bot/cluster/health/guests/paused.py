@@ -34,10 +34,11 @@ _MAX_RESUMED = 30  # of one request
 
 @dataclass(frozen=True)
 class StorageFault:
-    """What keeps a VM from writing to a storage. `command` opens the storage's report."""
+    """What keeps a VM from writing to a storage. `cure` is the state that ends it, and `command` opens its report."""
 
     storage: str
     text: Text
+    cure: Text
     command: str
 
 
@@ -52,9 +53,10 @@ def find_storage_faults(facts: Facts, node: NodeName, needs: GuestNeeds | None) 
     enabled = facts.enabled_storages(node)
     for id_ in list_storages(needs):
         if id_ in enabled and (text := _find_fault(facts, node, id_, enabled[id_])):
+            cure = _HAS_ROOM if text is _FULL else _WORKS_AGAIN
             is_common = enabled[id_].is_shared and node not in facts.standalone_hosts
             command = f"storage {id_}" if is_common else f"storage {id_} --node {node}"
-            faults.append(StorageFault(id_, text.format(storage=id_, node=node), command))
+            faults.append(StorageFault(id_, text.format(storage=id_, node=node), cure.format(storage=id_), command))
     return faults
 
 
@@ -126,19 +128,19 @@ def _describe_disk_error(
     advice = []
     command = ""
     if ready := [vmid for vmid in subject.guests if vmid not in blocked]:
-        advice.append(_RESUME_NOW.format(n=len(ready), vmid=_as_argument(ready)))
+        advice.append(
+            _RESUME_NOW.format(n=len(ready), guests=abbreviate([*map(str, ready)], 10), vmid=_as_argument(ready))
+        )
         command = f"guest resume {_as_argument(ready)}"
     if faults:
-        first = next(iter(faults.values()))
-        advice.append(advise_repair([*faults.values()], _as_argument(blocked)))
-        command = command or first.command
+        advice.append(advise_resume([*faults.values()], _as_argument(blocked)))
+        command = command or next(iter(faults.values())).command
     text = _IO_ERROR_ON.format(storages=", ".join(sorted(storages))) if storages else IO_ERROR
     return Finding(Severity.BAD, text.format(**values), join_texts(advice, ". "), command=command, subject=subject)
 
 
-def advise_repair(faults: Sequence[StorageFault], guests: str) -> Text:
-    why = join_texts((fault.text for fault in faults), ". ")
-    return _REPAIR_FIRST.format(why=why, line=faults[0].command, resume=RESUME.format(vmid=guests))
+def advise_resume(faults: Sequence[StorageFault], guests: str) -> Text:
+    return _RESUME_LATER.format(cures=join_texts((fault.cure for fault in faults), ", "), vmid=guests)
 
 
 def _as_argument(vmids: Sequence[int]) -> str:
@@ -157,10 +159,14 @@ _IO_ERROR_ON = Text(
 RESUME = Text("Once the storage has space and works again, `{suggestion}` continues without loss of data").suggest(
     "guest resume {vmid}", has_button=False
 )
+_RESUME_LATER = Text("Once {cures}, `{suggestion}` continues without loss of data").suggest(
+    "guest resume {vmid}", has_button=False
+)
 _RESUME_NOW = Text(
-    "{n:Its|Their} storage is not reported as full or offline now. To continue without loss of data: {suggestion}"
+    "No storage of {n:VM|VMs} {guests} is full or offline now. To continue without loss of data: {suggestion}"
 ).suggest("guest resume {vmid}")
-_REPAIR_FIRST = Text("{why}: {suggestion}. {resume}").suggest("{line:words}")
+_HAS_ROOM = Text("{storage} has room")
+_WORKS_AGAIN = Text("{storage} works again")
 _FULL = Text("{storage} is full on {node}")
 _INACTIVE = Text("{storage} is inactive on {node}")
 _POOL_FAILED = Text("The pool of {storage} on {node} has failed or is read-only")

@@ -1,0 +1,51 @@
+"""The alerts about stopped and paused guests, on a phone."""
+
+from dataclasses import replace
+
+from playwright.sync_api import expect
+
+from bot.demo.cluster.model.defects import NONE
+from bot.demo.cluster.simulated import SimulatedCluster
+from tests.actions.guest.test_commands import ask
+from tests.actions.guest.test_resume import FREED, FULL
+from tests.browser.conftest import post
+from tests.browser.test_gallery import layout_problems
+from tests.browser.test_guest_faults import show  # noqa: F401 - a fixture
+from tests.services.monitoring.test_stopped_guests import Watch
+
+
+def show_alert(slack, windows, picture, watch, name):
+    page = windows(slack.page_url, viewport={"width": 390, "height": 1400})
+    post(slack, *watch.messages["1.0"]["blocks"])
+    message = page.locator("#messages > li").last
+    expect(message).to_be_visible()
+    assert layout_problems(message) == []
+    picture(message, name)
+    return message
+
+
+def test_stopped_guest(slack, windows, picture, engine):
+    watch = Watch(engine)
+    watch.looks(1)
+    watch.kill(120)
+    watch.looks(6)
+    message = show_alert(slack, windows, picture, watch, "stopped-guest-alert")
+    for label in ("Start 120", "Meant to be off"):
+        expect(message.get_by_role("button", name=label)).to_be_visible()
+
+
+def test_paused_vms_get_their_button_once_the_pool_has_room(slack, windows, picture, engine):
+    watch = Watch(engine, SimulatedCluster(FULL, defects=NONE))
+    watch.looks()
+    assert "Resume the VMs" not in watch.buttons()
+    show_alert(slack, windows, picture, watch, "paused-vms-full")
+    watch.cluster.change(lambda state: replace(state, full_pools=frozenset()))
+    watch.looks()
+    assert [*watch.messages] == ["1.0"]
+    message = show_alert(slack, windows, picture, watch, "paused-vms-freed")
+    expect(message.get_by_role("button", name="Resume the VMs")).to_be_visible()
+
+
+def test_details_offer_resume_ahead_of_force(show):  # noqa: F811
+    labels = show(ask("guests 100", FREED).report, "paused-vm-details").get_by_role("button").all_inner_texts()
+    assert ("resume" in labels[0], labels[-1]) == (True, "Force off")
