@@ -74,14 +74,16 @@ def _killed_vm(bed: Testbed) -> None:
     backup = f"cd /; vzdump {_VM} --storage local"
     node.run(f"qm set {_VM} --onboot 1; {backup} --mode stop")
     _wait_until_published(node, _VM, "running")
-    time.sleep(15)  # an exit just after a backup counts as its doing
+    time.sleep(_TWO_POLLS_S)  # an exit just after a backup counts as its doing
     node.run(f"kill -9 $(cat /run/qemu-server/{_VM}.pid)")
     _expect_warning(bed, node, _VM, expected=True)
 
     bed.team.ask(f"guests dismiss {_VM}")
     node.run(backup)
     _expect_warning(bed, node, _VM, expected=False)
-    node.run(f"qm start {_VM}; qm stop {_VM}; sleep 15; {backup}")
+    node.run(f"qm start {_VM}; qm stop {_VM}")
+    time.sleep(_TWO_POLLS_S)
+    node.run(backup)
     _expect_warning(bed, node, _VM, expected=False)
     node.run(f"qm destroy {_VM}; rm -f /var/lib/vz/dump/vzdump-qemu-{_VM}-*")
 

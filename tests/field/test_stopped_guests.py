@@ -55,6 +55,7 @@ def test_reports_warn_and_offer_both_ways_on(tmp_path, line, kind, start):
         ([task("vzstart", 102, 900)], "lock: backup\nonboot: 1\n", False),
         ([task("vzstart", 102, 2, "")], ONBOOT, False),
         ([task("vzshutdown", 102, 603)], ONBOOT, False),
+        ([task("vzshutdown", 102, 660)], ONBOOT, False),
         ([task("vzstop", 102, 100)], ONBOOT, False),
         ([task("vzshutdown", 102, 900, "container did not stop")], ONBOOT, False),
         ([task("vzshutdown", 102, 9000, "container did not stop")], ONBOOT, True),

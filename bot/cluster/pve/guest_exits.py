@@ -38,6 +38,8 @@ _ENTRY = re.compile(r"(\d{1,12})\.(\d{6}) \S+ [^:]+: (.*)")
 _MIGRATION_FAILURE = "error while loading state|load of migration failed"
 _RESTART_S = 120  # from an exit until HA has started the guest again
 _SLOW_SHUTDOWN_S = 600
+EXIT_LAG_S = 120
+"""How long after its task a busy node may log the exit of a VM: qmeventd starts `qm` for that."""
 
 
 def _build_read(*files: str) -> tuple[str, ...]:
@@ -48,6 +50,7 @@ def _build_read(*files: str) -> tuple[str, ...]:
         SETTLE_S=_SETTLE_S,
         WINDOW_S=_WINDOW_S,
         RESTART_S=_RESTART_S,
+        EXIT_LAG_S=EXIT_LAG_S,
         SLOW_SHUTDOWN_S=_SLOW_SHUTDOWN_S,
         CRASH=f"{_CRASH}|^[^ ]+ [^ ]+ QEMU[^ ]*: .*({_MIGRATION_FAILURE})",
     )

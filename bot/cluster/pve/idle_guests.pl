@@ -27,7 +27,7 @@ sub is_excused {
     return 1 if $at < $history_start;
     ## A backup of a stopped VM starts and ends QEMU.
     for my $backup (grep { $is_vm{$id} and $_->{id} eq $id || $_->{id} eq "" } @backups) {
-        return 1 if $backup->{from} <= $at and $at <= $backup->{to} + @SETTLE_S@;
+        return 1 if $backup->{from} <= $at and $at <= $backup->{to} + @EXIT_LAG_S@;
     }
     ## A guest may still go down after its shutdown task has timed out.
     for my $task (grep { $_->{has_failed} && $_->{type} =~ /stop|shutdown/ } tasks_of($id)) {

@@ -9,7 +9,7 @@ from bot.cluster.health.declaration import NODE, Alert, Observed, Resolution
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.guests.sightings import GuestSightings, guest_name
 from bot.cluster.health.nodes.node_health import STARTUP_S
-from bot.cluster.pve.guest_exits import GuestExits, IdleGuest
+from bot.cluster.pve.guest_exits import EXIT_LAG_S, GuestExits, IdleGuest
 from bot.cluster.pve.guest_index import GuestIndex
 from bot.cluster.pve.guest_selector import guest_type
 from bot.core.action import Finding, PerNode, Severity, Subject
@@ -67,7 +67,8 @@ class StoppedGuest:
             return False
         histories = [self.exits.by_node[node] for node in self._possible_nodes if node in self.exits.by_node]
         last_task_s = max(history.tasks_until_s.get(self.vmid, 0) for history in histories)
-        if self.idle.ended_s > last_task_s:  # a backup in stop mode, or a rollback with RAM, starts it without a task
+        # A backup in stop mode, or a rollback with RAM, starts a guest without a task.
+        if self.idle.ended_s > last_task_s + EXIT_LAG_S:
             return True
         if evidence.is_starting_all or self.facts.started_within(self.node, STARTUP_S):
             return False
