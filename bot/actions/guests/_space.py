@@ -14,9 +14,11 @@ from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.pve.guest_addresses import AddressGap
 from bot.cluster.pve.guest_file_systems import GuestFileSystem, GuestFileSystems
 from bot.cluster.pve.guest_needs import GuestConfigs, GuestNeeds
+from bot.cluster.pve.guest_volumes import CURRENT, GuestVolumes, VolumeKind, VolumeState
 from bot.cluster.pve.pools import ThinPools
 from bot.cluster.pve.resources import LXC
 from bot.core.action import Finding, FollowupReads, Json, Severity, Subject
+from bot.core.attachments import NavButton
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import NodeName
 
@@ -28,8 +30,7 @@ _NO_DATA: dict[str, Json] = {"file_systems": None}
 def pool_reads(guest: ListedGuest, facts: Facts) -> FollowupReads:
     """Request the state of the guest's thin pools: pvestatd does not publish that of their metadata."""
     node = NodeName(guest.node)
-    storages = facts.health.enabled_storages(node)
-    is_thin = any(storages[id_].type == "lvmthin" for id_ in _storages_of(guest, facts) if id_ in storages)
+    is_thin = bool(_thin_storages_of(guest, facts))
     return {"thin_pools": {node: ThinPools.ARGV} if is_thin and node in facts.members.by_node else {}}
 
 
@@ -47,6 +48,22 @@ def check_storages(guest: ListedGuest, facts: Facts) -> Iterator[Finding]:
     for finding in find_shortages(facts.health, NodeName(guest.node), _storages_of(guest, facts)):
         is_early = finding.level is Severity.WARNING
         yield replace(finding, level=Severity.NOTE) if is_early else finding
+
+
+def drop_refused_buttons(buttons: Sequence[NavButton], guest: ListedGuest, facts: Facts) -> tuple[NavButton, ...]:
+    """Offer no snapshot or rollback on a full thin pool, where LVM refuses new volumes. Keep a lost disk's repair."""
+    shortages = find_shortages(facts.health, NodeName(guest.node), _thin_storages_of(guest, facts))
+    if all(finding.level is not Severity.BAD for finding in shortages):
+        return tuple(buttons)
+    volumes = facts.guest_volumes.by_node.get(NodeName(guest.node), GuestVolumes())
+    has_lost_disk = bool(volumes.find(CURRENT, VolumeKind.DISK, VolumeState.MISSING))
+    refused = ("guest snapshot ",) if has_lost_disk else ("guest snapshot ", "guest rollback ")
+    return tuple(button for button in buttons if not button.line.startswith(refused))
+
+
+def _thin_storages_of(guest: ListedGuest, facts: Facts) -> list[str]:
+    storages = facts.health.enabled_storages(NodeName(guest.node))
+    return [id_ for id_ in _storages_of(guest, facts) if id_ in storages and storages[id_].type == "lvmthin"]
 
 
 def _storages_of(guest: ListedGuest, facts: Facts) -> set[str]:

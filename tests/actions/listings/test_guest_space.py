@@ -10,6 +10,7 @@ from bot.app.factories.base import node_reader
 from bot.connectors.ssh import messages
 from bot.connectors.ssh.login import Login
 from bot.core.action import Severity
+from bot.demo.cluster.model.pve import GuestSnapshot
 from tests.actions.listings.test_guest_details import ADDRESSES, SAMPLE, ScriptedNodes, changed, guest, printing, shown
 from tests.cluster.pve.test_guest_file_systems import agent_reply
 from tests.support.in_process import run
@@ -108,6 +109,17 @@ def test_older_reader_leaves_the_addresses():
 def test_full_storage_under_a_guest_is_named(vmid, storage, command):
     result = run(SpaceNodes(percents={storage: 100}), f"guests {vmid}")
     assert (result.report.level, result.finding("storage.full").command) == (Severity.BAD, command)
+
+
+def test_full_thin_pool_keeps_only_the_snapshot_button_that_works():
+    state = replace(changed(snapshots=(GuestSnapshot(121, "old", 1),)), full_pools=frozenset({"new02"}))
+    offered = {button.line.split()[1] for button in run(SpaceNodes(state), "guests 121").report.buttons}
+    assert offered & {"snapshot", "rollback", "delsnapshot"} == {"delsnapshot"}
+
+
+def test_paused_vm_leads_to_its_full_storage_once():
+    nodes = SpaceNodes(replace(SAMPLE, full_pools=frozenset({"new02"})), (".rrd", "build:stopped", "build:io-error"))
+    assert [finding.command for finding in run(nodes, "guests 121").findings] == ["storage local-lvm --node new02"]
 
 
 def test_nearly_full_storage_is_a_note():

@@ -1,5 +1,6 @@
 """An alert about a limit ends only well below it, and names a shared storage once."""
 
+import json
 import re
 from dataclasses import replace
 
@@ -70,6 +71,15 @@ class Watch:
     def shown(self):
         (incident,) = self.memory.incidents
         return blocks_text(render_incident("lab", incident, "en")["blocks"])
+
+
+@pytest.mark.parametrize("percent", [91, 100])
+def test_space_alert_leads_to_the_snapshots(percent):
+    watch = Watch()
+    fill_storage(watch.nodes, "nfs", percent)
+    watch.open_kinds()
+    (incident,) = watch.memory.incidents
+    assert '"value": "storage nfs --cluster lab"' in json.dumps(render_incident("lab", incident, "en")["blocks"])
 
 
 @pytest.mark.parametrize(
