@@ -25,6 +25,7 @@ from bot.core.timeparse import TIMESTAMP_PATTERN, format_timestamp
 from bot.services.monitoring.snapshot import CERTS, LINKS, OFF, SILENT_KINDS, STATUS, HealthIssue, HealthSnapshot
 from bot.services.monitoring.snoozes import note_for
 from bot.services.overview._down_guests import list_stranded
+from bot.services.overview._faults import Fault, link_faults
 from bot.services.overview.state import OverviewState
 
 HEALTHY = frozenset({Severity.GOOD, Severity.NOTE})
@@ -51,7 +52,8 @@ def list_findings(state: OverviewState) -> list[Finding]:
         findings += _check_requests(state)
     # A note does not displace the verdict of a healthy cluster.
     findings.sort(key=lambda finding: len(ORDER) if finding.level in HEALTHY else ORDER.index(finding.level))
-    return [findings[0], *(finding for finding in findings[1:] if finding.level is not Severity.GOOD)]
+    others = (finding for finding in findings[1:] if finding.level is not Severity.GOOD)
+    return link_faults(state, [findings[0], *others])
 
 
 def is_unread(state: OverviewState) -> bool:
@@ -75,7 +77,7 @@ def is_standalone(state: OverviewState) -> bool:
 
 def _check_health(state: OverviewState, snapshot: HealthSnapshot) -> list[Finding]:
     verdict = snapshot.verdicts[STATUS]
-    findings = [Finding(verdict.level, _shorten(verdict.text), command="" if verdict.level in HEALTHY else STATUS)]
+    findings = [_restate_verdict(snapshot)]
     if verdict.level in HEALTHY and verdict.text == verdict.state and is_single_host(state):
         findings = [Finding(Severity.GOOD, _SINGLE_HOST)]
     if verdict.level is Severity.UNKNOWN and is_unread(state):
@@ -88,9 +90,7 @@ def _check_health(state: OverviewState, snapshot: HealthSnapshot) -> list[Findin
         text = _describe_issue(state, issue, verdict.text if is_headline else issue.text)
         if note := note_for(issue, state.snoozes):
             text = join_texts((text, note), " · ").with_code(text.code)
-        # An old observation is no basis for a repair.
-        has_fix = issue.command and not state.is_stale and state.may_run(issue.command)
-        finding = Finding(issue.level, text, command=issue.command if has_fix else source)
+        finding = Fault(issue.level, text, command=issue.command, report=source)
         if is_headline:
             findings[0] = replace(finding, level=min(verdict.level, issue.level, key=ORDER.index))
         elif finding not in findings:
@@ -102,8 +102,16 @@ def _check_health(state: OverviewState, snapshot: HealthSnapshot) -> list[Findin
     findings[after + 1 : after + 1] = _check_down_guests(state, findings[after].level)
     for fault in snapshot.quiet_faults:
         if not states(verdict.text, fault.text):
-            findings.append(Finding(fault.level, _shorten(fault.text), command=STATUS))
+            findings.append(Fault(fault.level, _shorten(fault.text)))
     return [*findings, *_check_other_verdicts(state, snapshot)]
+
+
+def _restate_verdict(snapshot: HealthSnapshot) -> Finding:
+    verdict = snapshot.verdicts[STATUS]
+    is_quiet_fault = any(states(verdict.text, fault.text) for fault in snapshot.quiet_faults)
+    if verdict.level is Severity.BAD or is_quiet_fault:
+        return Fault(verdict.level, _shorten(verdict.text))
+    return Finding(verdict.level, _shorten(verdict.text), command="" if verdict.level in HEALTHY else STATUS)
 
 
 def _describe_issue(state: OverviewState, issue: HealthIssue, text: Text) -> Text:

@@ -15,8 +15,8 @@ from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.timeparse import format_timestamp
 from bot.core.units import MINUTE_US
 from bot.services.monitoring.figures import NodeFigures
-from bot.services.monitoring.snapshot import STATUS
 from bot.services.overview._data import cluster_data
+from bot.services.overview._faults import DIAGNOSE, FULL_DIAGNOSIS, FULL_STATUS, Fault
 from bot.services.overview._findings import (
     BACKUPS_CODE,
     HEALTHY,
@@ -126,9 +126,14 @@ def _verdict(entries: Sequence[_Entry]) -> tuple[Severity, Text]:
 
 
 def _list_buttons(state: OverviewState, findings: Sequence[Finding]) -> tuple[NavButton, ...]:
-    lines = [finding.command for finding in findings if finding.command]
-    if findings and findings[0].level is Severity.BAD and state.may_run("diagnose"):
-        lines.insert(1, "diagnose")
+    lines = []
+    for finding in findings:
+        lines += [finding.command, finding.report] if isinstance(finding, Fault) else [finding.command]
+    lines = [line for line in dict.fromkeys(lines) if line]
+    if findings and findings[0].level is Severity.BAD and state.may_run(DIAGNOSE):
+        lines.insert(1, DIAGNOSE)
+    if FULL_DIAGNOSIS in lines:  # one button does for both
+        lines = [FULL_DIAGNOSIS if line == DIAGNOSE else line for line in lines]
     if is_standalone(state) and not is_single_host(state) and state.may_run("wizard"):
         lines.append("wizard")
     return tuple(_button(line, state.name) for line in dict.fromkeys(lines))
@@ -181,14 +186,9 @@ def _full_section(entry: _Entry, *, with_nodes: bool) -> Section:
 def _main_buttons(entry: _Entry) -> tuple[NavButton, ...]:
     """Leave the others, such as that of pending updates, to the details."""
     state = entry.state
+    buttons = _list_buttons(state, entry.shown)
     if not state.figures.responding:
-        return _list_buttons(state, entry.shown)
-    findings = entry.shown
-    if entry.level is Severity.BAD and state.may_run("diagnose"):  # which says more than `status`
-        findings = [
-            replace(finding, command="diagnose") if finding.command == STATUS else finding for finding in findings
-        ]
-    buttons = _list_buttons(state, findings)
+        return buttons
     return (*buttons[:_MAX_BUTTONS], _button(NAME, state.name))
 
 
@@ -309,7 +309,9 @@ _COLUMNS = (
 _LABELS = {
     NAME: Text("Details"),
     "status": Text("Status"),
-    "diagnose": Text("Diagnose"),
+    FULL_STATUS: Text("Status"),
+    DIAGNOSE: Text("Diagnose"),
+    FULL_DIAGNOSIS: Text("Diagnose"),
     "links status": Text("Links"),
     "certs status": Text("Certificates"),
     "impact": Text("Impact"),

@@ -1,0 +1,69 @@
+"""Choose the report that shows a health fault with its remedy, and the command that may go before it."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, field, replace
+
+from bot.cluster.health import overview, registry
+from bot.cluster.health.brief import select_findings
+from bot.core.action import Finding, Report
+from bot.services.monitoring.snapshot import STATUS
+from bot.services.overview.state import OverviewState
+
+DIAGNOSE, FULL_DIAGNOSIS, FULL_STATUS = "diagnose", "diagnose --all", "status --all"
+_LOGS = ("logs", "tasks log")
+_MAX_SHORTCUTS = 12  # a row has at most 25 buttons, and the reports must fit
+
+
+@dataclass(frozen=True)
+class Fault(Finding):
+    """A finding of the health watch. Its `command` is a repair, the page of its subject, or else its `report`."""
+
+    report: str = field(default=STATUS, kw_only=True)
+
+
+def link_faults(state: OverviewState, findings: Sequence[Finding]) -> list[Finding]:
+    """Give each `Fault` a report and a command that the reader may run, if there are any."""
+    diagnosis = _choose_diagnosis(findings)
+    shortcuts = [*dict.fromkeys(finding.command for finding in findings if _has_shortcut(state, finding))]
+    linked = []
+    for finding in findings:
+        if not isinstance(finding, Fault):
+            linked.append(finding)
+            continue
+        report = _choose_report(state, finding, diagnosis)
+        keeps_shortcut = _has_shortcut(state, finding) and finding.command in shortcuts[:_MAX_SHORTCUTS]
+        linked.append(replace(finding, command=finding.command if keeps_shortcut else report, report=report))
+    return linked
+
+
+def _choose_diagnosis(findings: Sequence[Finding]) -> str:
+    """Ask for the full report if the brief one would only count a fault, as it does with minor ones in an outage."""
+    faults = [finding for finding in findings if isinstance(finding, Fault) and finding.report == STATUS]
+    report = Report(findings[0].level, findings[0].text, findings=tuple(findings))
+    return FULL_DIAGNOSIS if select_findings(report, faults, None).minor else DIAGNOSE
+
+
+def _has_shortcut(state: OverviewState, finding: Finding) -> bool:
+    # A log shows neither the fault nor its remedy, and an old observation is no basis for a repair.
+    if not isinstance(finding, Fault) or finding.command in {"", STATUS, DIAGNOSE} or state.is_stale:
+        return False
+    is_elsewhere = finding.code.startswith("guest.") and finding.command.startswith("storage ")  # which lists no guests
+    return not (is_elsewhere or finding.command.startswith(_LOGS)) and state.may_run(finding.command)
+
+
+def _choose_report(state: OverviewState, fault: Fault, diagnosis: str) -> str:
+    """Avoid `status`, which leaves out some checks, and in Slack most remedies."""
+    if fault.report != STATUS:
+        return fault.report
+    if state.may_run(diagnosis):
+        return diagnosis
+    return FULL_STATUS if _is_in_status(fault) else ""
+
+
+def _is_in_status(fault: Fault) -> bool:
+    checks = [check for check in registry.CHECKS if check.declares(fault.code)]
+    if not checks:  # such as the headline of `status`
+        return True
+    return any(check in overview.CHECKS for check in checks) and overview.is_fault_in_status(fault)
