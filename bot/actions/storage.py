@@ -128,13 +128,13 @@ class _Row:
         return int(self.thin_pool.metadata_percent) if self.thin_pool and self.thin_pool.has_usage else None
 
 
-def followup_reads(args: StorageArgs, facts: Facts) -> FollowupReads:
+def followup_reads(_args: StorageArgs, facts: Facts) -> FollowupReads:
     reads = {**facts.followups(), **facts.failures.followup_reads()}
     for config in facts.storages.by_node.values():
         if any(map(is_on_local_ceph, config.by_id.values())):
             reads |= followups_in("ceph", facts.ceph.followups())
             break
-    return StagedReads(reads, then=partial(_snapshot_reads, args)) if args.storage else reads
+    return StagedReads(reads, then=partial(_snapshot_reads, _args)) if _args.storage else reads  # a released name
 
 
 def _snapshot_reads(args: StorageArgs, facts: Facts) -> FollowupReads:
