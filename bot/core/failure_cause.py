@@ -50,6 +50,8 @@ _VAGUE = re.compile(
 # Vague too, but they tell at which stage a container's start failed.
 _LXC_STAGE = re.compile(r"Script exited with status \d+|Failed to run lxc\.hook\.[\w-]+|Failed to spawn container")
 _HOOK_OUTPUT = " produced output: "
+# With --debug, LXC logs each of its steps, and among them what its hooks print.
+_LXC_DEBUG = re.compile(rf"(?:TRACE|DEBUG|INFO|NOTICE|WARN) +\S+ - (?:.* Script exec (\S+) .*?{_HOOK_OUTPUT}(.+))?")
 # These tasks log no progress, so whatever precedes the error is the output of QEMU, LXC or a hook script.
 _PROGRAM_FAILED = re.compile(r"TASK ERROR: (?:start failed: |startup for container |hookscript error )")
 # Backups and migrations repeat the label on each line of an error (pve-guest-common: VZDump/Plugin.pm, debugmsg;
@@ -88,7 +90,9 @@ _COMPLAINT = re.compile(
     r"(?![\w/=-]|\.\w|: +0\b)|(?:^|\] )kvm: ",
     re.IGNORECASE,
 )
-_COMMAND = re.compile(r"command '(?:set -o pipefail && )?(?:lxc-usernsexec .*? -- )?([^\s']+) .{40,}' failed: ")
+_COMMAND = re.compile(
+    r"command '(?:set -o pipefail && )?(?:lxc-usernsexec .*? -- )?([^\s']+) (?:(?!' failed: ).){40,}' failed: "
+)
 _PROGRAM = re.compile(r"command '(?:[^\s']*/)?([^\s']+)")
 _VARIABLE_WORD = re.compile(r"'[^']*'|\"[^\"]*\"|(?<=: )\.?/.*?(?=: )|(?<!\S)\S*[/\d]\S*")
 
@@ -270,11 +274,17 @@ def _explain_program(output: Sequence[str], error: str) -> str:
     If none of it is a complaint, the error stays.
     """
     messages = []
+    hook_output = []
     for line in output:
         if stage := _LXC_STAGE.search(line):
             messages.append(stage[0])
+        elif debug := _LXC_DEBUG.match(line):
+            hook_output += [f"{debug[1]}{_HOOK_OUTPUT}{debug[2]}"] if debug[1] else []
         elif not (_HARMLESS.search(line) or _VAGUE.search(line)):
             messages.append(line)
+    if hook_output and any(map(_LXC_STAGE.search, messages)):
+        messages = [*hook_output[-2:], *filter(_LXC_STAGE.search, messages)]
+    messages = [*dict.fromkeys(messages)]
     if len(messages) > CONTEXT_LINES:
         first_complaint = [line for line in messages if _is_complaint(line)][:1]
         messages = _count_similar([*first_complaint, *messages[1 - CONTEXT_LINES :]], messages)

@@ -130,6 +130,20 @@ def test_cause_of_a_failed_command(output, cause):
     assert find_cause(output) == last_message(output) == cause
 
 
+@pytest.mark.parametrize(
+    ("name", "reason", "error"),
+    [
+        ("backup-unreadable", "tar: ./srv/6f: Cannot open: Permission denied (and 6 more like it)", "'tar' failed"),
+        ("backup-job-hook", "Failed to create file system for cloud:/backups", "'/root/q910/job job-end' failed"),
+        ("start-container-debug", "produced output: the share /opt/software is not mounted; Script", "startup for"),
+    ],
+)
+def test_recorded_reason_is_quoted_beside_the_error(name, reason, error):
+    reasons, own_error = find_cause((DATA / f"{name}.log").read_text()).split(" · ")
+    assert reason in reasons
+    assert error in own_error
+
+
 def test_long_error_keeps_both_ends():
     cause = find_cause(f"TASK ERROR: unable to restore {'a/' * 300} - permission denied")
     assert cause.startswith("unable to restore")
