@@ -81,13 +81,14 @@ REPORTED = [
 ]
 
 
-def read_log(folder, log):
-    """Parse what the real grep selects from `log`."""
-    (folder / "0").mkdir()
+def read_log(folder, log, command=TaskLogs.REPLACEMENT_COMMAND):
+    """Parse what the real command selects from `log`. The second log was deleted."""
+    (folder / "0").mkdir(exist_ok=True)
     (folder / "0" / TASK.upid).write_text(log)
-    argv = [word.replace(DIRECTORY, str(folder)) for word in TaskLogs.argv([TASK])]
-    stdout = subprocess.run(argv, capture_output=True, text=True, check=True).stdout
-    return TaskLogs.parse(CommandResult("pve01", 0, stdout.replace(str(folder), DIRECTORY))).by_upid[TASK.upid]
+    argv = [*command, folder / "0" / TASK.upid, folder / "deleted"]
+    done = subprocess.run(argv, capture_output=True, text=True, check=False)
+    output = CommandResult("pve01", done.returncode, done.stdout.replace(str(folder), DIRECTORY), done.stderr)
+    return TaskLogs.parse(output).by_upid[TASK.upid]
 
 
 @pytest.mark.parametrize(
@@ -99,6 +100,7 @@ def read_log(folder, log):
 )
 def test_cause_of_a_failed_task(tmp_path, log, cause):
     assert find_cause(log) == read_log(tmp_path, log).cause == cause
+    assert read_log(tmp_path, log, TaskLogs.COMMAND) == read_log(tmp_path, log)
     assert cause in first_error(log)
     assert "…" not in first_error(log)
 
@@ -238,5 +240,28 @@ IN_WHOLE_PART = {
 
 
 @pytest.mark.parametrize(("log", "cause"), IN_WHOLE_PART.values(), ids=IN_WHOLE_PART)
-def test_reason_is_found_in_the_guests_whole_part(log, cause):
-    assert find_cause(log) == cause
+def test_reason_is_found_in_the_guests_whole_part(tmp_path, log, cause):
+    assert find_cause(log) == read_log(tmp_path, log).cause == cause
+
+
+def test_complaints_stay_with_their_guest(tmp_path):
+    log = backup(DENIED[0], *CLEANUP) + "INFO: Error: the hook for the abort failed\n" + backup(*CLEANUP, vmid=131)
+    log += "INFO: cannot notify\nERROR: Backup of VM 999 failed - unable to find VM '999'\n"
+    error = "command 'tar' failed: exit code 2"
+    assert read_log(tmp_path, log).failed_backups == {
+        130: f"{DENIED[0]} · {error}",
+        131: error,
+        999: "unable to find VM '999'",
+    }
+
+
+@pytest.mark.parametrize(
+    "notes",
+    [
+        "INFO: starting new backup job: vzdump 130 --notes-template 'it'\\''s\nINFO: if login failed: hunter2\nINFO: '",
+        "update VM 130: -description a\n" + "b\n" * 50 + "if login failed: hunter2",
+    ],
+)
+def test_notes_are_no_complaint(tmp_path, notes):
+    log = "\n".join((notes, *CLEANUP, "ERROR: Backup job failed - command '/root/h job-start' failed: exit code 1"))
+    assert "hunter2" not in read_log(tmp_path, log).cause

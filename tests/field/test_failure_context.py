@@ -95,7 +95,7 @@ def test_complaint_above_the_cleanup_is_quoted_and_the_journal_does_not_repeat_t
     site.fail_backup("job errors", UNREADABLE)
     site.log(HOUR_S - 5, 3, f"pvescheduler: ERROR: Backup of VM 560 failed - {TAR}")
     for text in (run(site, "guests 560").text, backups_of("job errors", UNREADABLE)):
-        assert "/home/app: Cannot open: Permission denied" in text
+        assert "tar: ./srv/layers/1a/home/app: Cannot open: Permission denied (and 1 more like it) · " in text
         assert "cleanup" not in text
         assert "--option" not in text
 
@@ -106,6 +106,7 @@ def test_failed_job_hook_is_quoted_with_its_phase_after_a_written_backup(site, l
     text = backups_of(JOB_ABORT, JOB_HOOK) if line == "backups" else run(site, line).text
     assert f"{NO_REMOTE} · Backup job failed - {JOB_END}" in text
     assert "The backup was written" in text
+    assert "job-abort" not in text
 
 
 @pytest.mark.parametrize("line", ["diagnose", "storage san", "tasks"])

@@ -73,7 +73,8 @@ class Site(FieldNodes):
         if not (is_of_guests or call.argv[-1].startswith(DIRECTORY)):
             return super()._answer(call)
         real, own = (NODES_DIR, self.folder / "nodes") if is_of_guests else (DIRECTORY, self.folder / call.node)
-        argv = [word.replace(real, str(own)) for word in call.argv if word == real or not word.startswith("/etc/")]
+        command = call.argv if is_of_guests else call.replacement or call.argv
+        argv = [word.replace(real, str(own)) for word in command if word == real or not word.startswith("/etc/")]
         done = subprocess.run(argv, capture_output=True, text=True, check=False, env={"PATH": "/usr/bin:/bin"})
         streams = (text.replace(str(own), real) for text in (done.stdout, done.stderr))
         return CommandResult(call.node, done.returncode, *streams, sent_at_us=NOW * 1_000_000)

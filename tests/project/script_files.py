@@ -65,6 +65,7 @@ PINS = (
     Pin("cluster/host/daemon_probe.pl", "daemon_probe:_PERL", "6b78200ee76c"),
     Pin("cluster/host/error_log.pl", "error_log:ErrorLog.ARGV", "d8b0622c15df"),
     Pin("cluster/host/journal_entries.pl", "error_log:ErrorLog.ARGV", "d8b0622c15df"),
+    Pin("cluster/pve/task_excerpt.pl", "task_history:TaskLogs.REPLACEMENT_COMMAND", "d04791f4efb7"),
     Pin("cluster/host/previous_boot.pl", "previous_boot:_PERL", "65a22b61477a"),
     Pin("cluster/host/unit_faults.pl", "unit_faults:UnitFaults.ARGV", "de608f18f81e"),
     Pin("cluster/host/unit_faults.pl", "unit_faults:_READ_0_7", "a52c581968c5"),

@@ -11,11 +11,13 @@ from dataclasses import dataclass, field
 from itertools import takewhile
 from typing import ClassVar, Self
 
+from bot.cluster.parsing.perl_read import perl_read
 from bot.cluster.pve.guest_needs import require_grep_output
 from bot.core.action import CommandResult, ParseError
 from bot.core.failure_cause import CONTEXT_LINES, find_cause, shorten
 from bot.core.i18n import Text
 from bot.core.masks import Masks
+from bot.core.script_files import load_script
 from bot.core.units import SECOND_US
 
 DIRECTORY = "/var/log/pve/tasks"
@@ -38,6 +40,7 @@ _REMOTE_NODE = re.compile(
 )
 _WARNINGS = re.compile(r"WARNINGS: \d+")
 _MAX_LOG_LINES = 1000
+_EXCERPT = load_script(__name__, "task_excerpt.pl", MAX_MATCHES=_MAX_LOG_LINES, MAX_COMPLAINTS=200, LAST_LINES=12)
 _LOG_PATH = r"[^:\n]*(?::[^:\n]*){7}:"
 _NOTE_LINES = (
     # The log of a change to a VM quotes its notes, and grep can start among them. The task's status has the error.
@@ -158,23 +161,27 @@ class TaskErrors:
         cause = " ".join(self.cause.split())  # as in the status
         if cause in status:
             return status
-        return cause if status in cause else f"{status}: {cause}"
+        # After a job has failed, the error of its hook for that event replaces the first (VZDump.pm: exec_backup).
+        is_consequence = " job-abort' failed: " in status
+        return cause if status in cause or is_consequence else f"{status}: {cause}"
 
 
 @dataclass(frozen=True)
 class TaskLogs:
     """The errors in some tasks' logs, by UPID. A log that was deleted has no entry."""
 
+    COMMAND: ClassVar[tuple[str, ...]] = ("grep", "-aHE", f"-m{_MAX_LOG_LINES}", f"-B{CONTEXT_LINES}", _LOG_PATTERN)
+    # Unlike grep, it finds a complaint that is far ahead of the error.
+    REPLACEMENT_COMMAND: ClassVar[tuple[str, ...]] = perl_read("task-logs", _EXCERPT)
     MAX_BYTES: ClassVar[int] = 32 << 20
     MASKS: ClassVar[Masks] = Masks(hidden=_NOTE_LINES, free_text=(rf"^{_LOG_PATH}[:-]\K.+",))
 
     by_upid: Mapping[str, TaskErrors] = field(default_factory=dict)
 
-    @staticmethod
-    def argv(tasks: Iterable[TaskEntry]) -> tuple[str, ...]:
+    @classmethod
+    def argv(cls, tasks: Iterable[TaskEntry]) -> tuple[str, ...]:
         """Return the command for at least one task of one node."""
-        limits = f"-m{_MAX_LOG_LINES}", f"-B{CONTEXT_LINES}"
-        return ("grep", "-aHE", *limits, _LOG_PATTERN, *(task.log_path for task in tasks))
+        return (*cls.COMMAND, *(task.log_path for task in tasks))
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
@@ -198,7 +205,9 @@ def _parse_errors(lines: list[str]) -> TaskErrors:
     finished: set[int] = set()
     start = 0  # of the lines about the current guest
     for at, line in enumerate(lines):
-        if match := _FINISHED_BACKUP.match(line):
+        if line.startswith("INFO: Starting Backup of VM "):
+            start = at
+        elif match := _FINISHED_BACKUP.match(line):
             finished.add(int(match[1]))
             start = at + 1
         elif match := _FAILED_BACKUP.match(line):

@@ -6,7 +6,7 @@ import json
 from collections.abc import Iterator
 
 from bot.cluster.pve.task_activity import RecentTasks, RunningBackups
-from bot.cluster.pve.task_history import DIRECTORY, ROOT, TaskHistory
+from bot.cluster.pve.task_history import DIRECTORY, ROOT, TaskHistory, TaskLogs
 from bot.cluster.pve.task_log import TaskLogTail
 from bot.cluster.task_records.evidence import SCOPE_PREFIX, TaskUnits
 from bot.demo.cluster.handlers import ha
@@ -94,7 +94,8 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
         return ProcessOutput("".join(f"{int(host.clock)} {path}\n" for path in argv[3:]))
     if argv[:-1] == TaskLogTail.COMMAND:
         return _log(host, argv[-1])
-    if argv[:2] == ("grep", "-aHE") and argv[-1].startswith(DIRECTORY):
+    searches_logs = argv[:2] == ("grep", "-aHE") or argv[:4] == TaskLogs.REPLACEMENT_COMMAND
+    if searches_logs and argv[-1].startswith(DIRECTORY):
         return _running_backup(host, argv[-1]) if argv[:3] == RunningBackups.argv(()) else ProcessOutput(exit=1)
     if argv[: len(TaskUnits.argv(()))] == TaskUnits.argv(()):
         return ProcessOutput("".join(_journal(host, argv[len(TaskUnits.argv(())) :])))
