@@ -2,7 +2,7 @@
 
 import gzip
 import subprocess
-from datetime import datetime
+from datetime import UTC, datetime
 from zoneinfo import ZoneInfo
 
 import pytest
@@ -10,7 +10,14 @@ import pytest
 from bot.cluster.host.upgrade_log import UpgradeLog
 from bot.cluster.pve.guest_exits import GuestExits
 from bot.commands.policy import Rule
+from bot.commands.processor import Cluster
 from bot.core.action import CommandResult, Severity
+from bot.ledger.history import HistoryQuery
+from bot.ledger.query import AuditQuery
+from bot.services.audit.history_filters import HistorySearch
+from bot.services.audit.history_task_rows import table_report
+from bot.services.audit.history_tasks import read_tasks
+from bot.services.audit.listing import DisplayContext
 from tests.cluster.health.guests.test_down import stopped
 from tests.field.node import NOW
 from tests.field.states import finding_text
@@ -251,3 +258,13 @@ def test_upgrades_need_the_permission_for_tasks(site):
     text = run_under(site, Rule(actions=frozenset({"tasks"}), groups=frozenset({"nobody"}))).text
     assert CHANGE not in text
     assert "--debug" not in text
+
+
+def test_updates_and_a_nodes_history_list_an_upgrade_from_a_shell(site):
+    site.upgrade(5400)
+    assert CHANGE in run(site, "updates").text
+    for audit, count in ((AuditQuery(node="pve03"), 1), (AuditQuery(node="pve03", since_us=(NOW - 60) * 10**6), 0)):
+        query = HistoryQuery(audit)
+        page = read_tasks([Cluster("lab", site)], query, 20)
+        report = table_report(page, HistorySearch(query, ""), DisplayContext(UTC, {}))
+        assert sum(CHANGE in finding_text(finding) for finding in report.findings) == count

@@ -18,6 +18,7 @@ ACTION = Action(
             facts=status.Facts,
             report=status.report,
             on=status.nodes_to_query,
+            followup_reads=status.followup_reads,
         ),
         Subcommand(
             name="refresh",

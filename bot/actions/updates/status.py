@@ -8,6 +8,7 @@ from dataclasses import asdict, dataclass, replace
 from bot.cluster.health.coverage import not_checked
 from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.health.reads import NO_ANSWERS
+from bot.cluster.host.upgrade_log import UpgradeLog, split_runs
 from bot.cluster.packages.checks import check_new_configs, check_packages, check_space, without_vendors
 from bot.cluster.packages.essentials import EssentialPackages, check_essentials
 from bot.cluster.packages.facts import PackageFacts
@@ -19,7 +20,9 @@ from bot.cluster.pve.members import Members
 from bot.cluster.pve.run_record import RunRecords, unfinished_runs
 from bot.cluster.quorum.quorumtool import Quorum
 from bot.cluster.quorum.votes import failure_tolerance
-from bot.core.action import Cell, CodeBlock, Finding, Json, PerNode, Report, Severity, Table
+from bot.cluster.task_failures.upgrades import name_packages
+from bot.core.action import NOT_QUERIED, Cell, CodeBlock, Finding, FollowupReads, Json, PerNode, Report, Severity, Table
+from bot.core.ages import format_age
 from bot.core.i18n import Text, join_texts, suggest, verbatim
 from bot.core.names import NodeName
 
@@ -37,10 +40,15 @@ class Facts(PackageFacts):
     records: PerNode[RunRecords]
     quorum: PerNode[Quorum] = NO_ANSWERS
     essentials: PerNode[EssentialPackages] = NO_ANSWERS
+    upgrade_logs: PerNode[UpgradeLog] = NOT_QUERIED
 
 
 def nodes_to_query(args: Args) -> tuple[NodeName, ...] | None:
     return (args.node,) if args.node else None
+
+
+def followup_reads(_args: Args, facts: Facts) -> FollowupReads:
+    return {"upgrade_logs": dict.fromkeys(facts.members.by_node, UpgradeLog.ARGV)}
 
 
 def report(args: Args, _before: Facts, facts: Facts) -> Report:
@@ -66,7 +74,7 @@ def report(args: Args, _before: Facts, facts: Facts) -> Report:
         headline,
         findings=findings,
         tables=(Table(COLUMNS, tuple(_row(facts, node) for node in nodes)),),
-        code=tuple(_package_lists(facts, nodes)),
+        code=(*_package_lists(facts, nodes), *_recent_upgrades(facts)),
         next=tuple(suggest(ask) for ask in asks),
         commands=asks,
         data={"nodes": [_data(facts, node) for node in nodes]},
@@ -176,6 +184,17 @@ def _package_lists(facts: Facts, nodes: list[NodeName]) -> Iterator[CodeBlock]:
         yield CodeBlock(PENDING_ON.format(nodes=", ".join(group)), join_texts([*map(verbatim, shown), *rest], "\n"))
 
 
+def _recent_upgrades(facts: Facts) -> Iterator[CodeBlock]:
+    """List each node's last upgrade if it is recent, also one that was made in a shell."""
+    lines = []
+    for node, log in facts.upgrade_logs.by_node.items():
+        for run in split_runs(log.between(log.asked_at_s - _RECENT_S, log.asked_at_s))[-1:]:
+            age = format_age(log.asked_at_s - run[-1].at_s)
+            lines.append(_UPGRADED.format(node=node, age=age, packages=name_packages(run)))
+    if lines:
+        yield CodeBlock(_RECENT_UPGRADES, join_texts(lines, "\n"))
+
+
 def _data(facts: Facts, node: NodeName) -> dict[str, Json]:
     kernels, count = facts.kernels.by_node.get(node), pending_count(facts, node)
     return {
@@ -210,3 +229,6 @@ COLUMNS = (
     Text("List age"),
     Text("Running kernel"),
 )
+_RECENT_S = 7 * 86_400
+_RECENT_UPGRADES = Text("Last upgrade of Proxmox's packages")
+_UPGRADED = Text("{node}, {age}: {packages}")

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import ClassVar, Self
 
@@ -26,6 +27,7 @@ for (@logs ? output_of("gzip", "-dcf", @logs) : ()) {
 print @$_ for last_of(2000, sort { $a->[0] <=> $b->[0] } @upgrades);
 print "end";
 """
+_SAME_RUN_S = 600
 _ROW = re.compile(r"(\d{1,12}) (\S+) (\S+) (\S+)")
 
 
@@ -64,3 +66,13 @@ class UpgradeLog:
 
     def between(self, after_s: int, until_s: int) -> tuple[PackageUpgrade, ...]:
         return tuple(upgrade for upgrade in self.upgrades if after_s < upgrade.at_s <= until_s)
+
+
+def split_runs(upgrades: Iterable[PackageUpgrade]) -> list[list[PackageUpgrade]]:
+    """Group the packages that were upgraded together."""
+    runs: list[list[PackageUpgrade]] = []
+    for upgrade in upgrades:
+        if not runs or upgrade.at_s - runs[-1][-1].at_s > _SAME_RUN_S:
+            runs.append([])
+        runs[-1].append(upgrade)
+    return runs

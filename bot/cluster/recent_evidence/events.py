@@ -9,7 +9,7 @@ from enum import StrEnum
 
 from bot.cluster.host.error_log import MAX_REPEATS, ErrorLine
 from bot.cluster.host.journal_entries import guest_pattern
-from bot.cluster.host.upgrade_log import PackageUpgrade
+from bot.cluster.host.upgrade_log import PackageUpgrade, split_runs
 from bot.cluster.recent_evidence.facts import EvidenceFacts, operations_scope
 from bot.cluster.recent_evidence.subjects import EvidenceRequest, NodeEvidence
 from bot.cluster.task_failures.tasks import TaskFailure, without_numbers
@@ -22,7 +22,6 @@ from bot.core.names import NodeName, truncate
 
 _MAX_OPERATIONS = 3
 _MAX_LINE_LENGTH = 400
-_SAME_RUN_S = 600
 _PERL_LOCATION = re.compile(r" at /\S+ line \d+(?:, <\w+> line \d+)?\.?")
 # HA's account of its retries, which the finding about the resource sums up (pve-ha-manager 5.2.0, LRM.pm and Manager.pm).
 _HA_PROGRESS = re.compile(
@@ -105,19 +104,9 @@ def _find_other_upgrades(
 ) -> Iterator[RecentEvent]:
     for node, log in facts.upgrades.by_node.items():
         recent = [upgrade for upgrade in log.upgrades if upgrade.at_s >= log.asked_at_s - request.PERIOD_S]
-        runs = _split_runs([upgrade for upgrade in recent if (node, upgrade) not in listed])
+        runs = split_runs([upgrade for upgrade in recent if (node, upgrade) not in listed])
         for run in runs[-_MAX_OPERATIONS:]:
             yield RecentEvent(Kind.UPGRADE, run[-1].at_s, node, _UPGRADE.format(packages=name_packages(run)))
-
-
-def _split_runs(upgrades: Sequence[PackageUpgrade]) -> list[list[PackageUpgrade]]:
-    """Group the packages that were upgraded together."""
-    runs: list[list[PackageUpgrade]] = []
-    for upgrade in upgrades:
-        if not runs or upgrade.at_s - runs[-1][-1].at_s > _SAME_RUN_S:
-            runs.append([])
-        runs[-1].append(upgrade)
-    return runs
 
 
 def find_journal_events(request: EvidenceRequest, facts: EvidenceFacts) -> list[RecentEvent]:

@@ -17,7 +17,6 @@ from bot.core.names import NodeName
 @dataclass(frozen=True)
 class EvidenceFacts(TaskFacts):
     errors: PerNode[ErrorLog] = field(default=NOT_QUERIED, kw_only=True)
-    upgrades: PerNode[UpgradeLog] = field(default=NOT_QUERIED, kw_only=True)
 
 
 def operations_scope(request: EvidenceRequest) -> TaskScope | None:

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
+from bot.cluster.host.upgrade_log import UpgradeLog
 from bot.cluster.pve.migration_targets import MigrationTargets
 from bot.cluster.pve.task_history import BACKUP, ROOT, TaskEntry, TaskHistory
 from bot.cluster.pve.task_operations import BY_TYPE, CERTIFICATE, CLONE, DOWNLOAD, REFRESH, SERVICE
@@ -42,6 +43,7 @@ class TaskFacts:
     markers: PerNode[TaskMarkers] = NOT_QUERIED
     targets: PerNode[MigrationTargets] = NOT_QUERIED
     stops: PerNode[BackupStops] = NOT_QUERIED
+    upgrades: PerNode[UpgradeLog] = field(default=NOT_QUERIED, kw_only=True)
 
 
 def examined_since_s(scope: TaskScope, facts: TaskFacts) -> float:
@@ -106,4 +108,7 @@ def followup_reads(scope: TaskScope, facts: TaskFacts) -> FollowupReads:
             markers[node] = TaskMarkers.argv(by_root)
         if migrations := [task for task in tasks if OPERATIONS[task.type] == "migrate"]:
             targets[node] = MigrationTargets.argv(migrations)
-    return {"units": units, "markers": markers, "targets": targets, "stops": stops}
+    upgrades = {
+        node: UpgradeLog.ARGV for node in facts.history.by_node if node.lower() == scope.node and not scope.vmid
+    }
+    return {"units": units, "markers": markers, "targets": targets, "stops": stops, "upgrades": upgrades}

@@ -6,8 +6,10 @@ import re
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
+from bot.cluster.host.upgrade_log import split_runs
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.pve.task_history import ROOT, TaskHistory
+from bot.cluster.task_failures.upgrades import name_packages
 from bot.cluster.task_records.attribution import TaskOrigin, TaskRecord
 from bot.cluster.task_records.descriptions import describe_actor, describe_task
 from bot.cluster.task_records.facts import TaskFacts
@@ -18,6 +20,7 @@ from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import NodeName
 from bot.core.timeparse import format_iso_utc
 from bot.core.units import SECOND_US
+from bot.ledger.history import CHANGE
 from bot.services.audit import listing
 from bot.services.audit.history_filters import HistorySearch
 from bot.services.audit.history_tasks import TaskPage, TaskRow
@@ -25,6 +28,7 @@ from bot.services.audit.listing import DisplayContext, zone_name
 
 _MAX_ERROR_LENGTH = 150
 _MAX_NAMED_NODES = 32
+_MAX_UPGRADES = 3
 _MAX_SLACK_ROWS = 25  # they must fit one message
 
 
@@ -59,9 +63,25 @@ def _report(page: TaskPage, search: HistorySearch, reader: DisplayContext) -> Re
         return Report(Severity.UNKNOWN, _UNREADABLE, findings=gaps, data=data)
     headline = _HEADLINE if page.rows else _NONE_SO_FAR if gaps or page.older_s else _NONE
     subject = f"VMID {search.query.guest}" if search.query.guest else search.query.audit.node
-    notes = tuple(Finding(Severity.NOTE, text) for text in (*_caveats(page), _coverage(page, reader)))
+    texts = (*_upgrades(page, search, reader), *_caveats(page), _coverage(page, reader))
+    notes = tuple(Finding(Severity.NOTE, text) for text in texts)
     headline = headline.format(subject=subject, zone=zone_name(reader.zone))
     return Report(Severity.NOTE, headline, findings=(*gaps, *notes), data=data)
+
+
+def _upgrades(page: TaskPage, search: HistorySearch, reader: DisplayContext) -> Iterator[Text]:
+    """Name a node's last upgrades in the period. One from a shell leaves no task."""
+    audit = search.query.audit
+    if search.query.what not in {"", CHANGE} or audit.outcomes or audit.text:
+        return
+    since_s = (audit.since_us or 0) // SECOND_US
+    for facts in page.facts.values():
+        for node, why in facts.upgrades.errors.items():
+            yield _UPGRADES_UNREAD.format(node=node, why=why)
+        for node, log in facts.upgrades.by_node.items():
+            until_s = log.asked_at_s if audit.until_us is None else audit.until_us // SECOND_US
+            for run in reversed(split_runs(log.between(since_s, until_s))[-_MAX_UPGRADES:]):
+                yield _UPGRADED.format(time=_time(run[-1].at_s, reader), node=node, packages=name_packages(run))
 
 
 def _gaps(page: TaskPage) -> Iterator[Text]:
@@ -225,3 +245,5 @@ _OUTCOMES = {
     "failed": Text("Task failed: “{error}”"),
     "requested": Text("Requested from HA"),
 }
+_UPGRADED = Text("{time}: {node} upgraded {packages}", code="history.upgrade")
+_UPGRADES_UNREAD = Text("The package upgrades of {node} were not read: {why}", code="history.upgrades-unread")
