@@ -12,9 +12,9 @@ from bot.actions.tasks import dismiss
 from bot.actions.tasks.facts import Facts
 from bot.actions.tasks.report import describe_failure
 from bot.approvals.repository import BOT
-from bot.cluster.health.guests.sightings import guest_name
 from bot.cluster.health.guests.stopped import dismissed_guest
 from bot.cluster.parsing.results import no_answer_finding
+from bot.cluster.pve.guest_sightings import guest_name
 from bot.commands import policy
 from bot.commands.gather import FactCollector
 from bot.commands.parser import Command, parse

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bot.cluster.health.guests import stopped
-from bot.cluster.health.guests.sightings import GuestSightings, guest_name
+from bot.cluster.pve.guest_sightings import GuestSightings, guest_name
 from bot.core.units import SECOND_US
 from bot.services.monitoring.incidents import MonitorState
 from bot.services.monitoring.snapshot import HealthSnapshot

@@ -8,7 +8,7 @@ import pytest
 
 from bot.app.factories.approvals import with_snoozes
 from bot.cluster.health.declaration import Observed
-from bot.cluster.health.guests.sightings import GuestSightings
+from bot.cluster.pve.guest_sightings import GuestSightings
 from bot.commands.policy import Rule
 from bot.commands.processor import CommandProcessor
 from bot.core.action import Risk, Severity
