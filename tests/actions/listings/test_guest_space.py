@@ -47,7 +47,8 @@ def outdated_reader(call):
     ("size", "used", "is_full"),
     [
         (32 * GIB, 32 * GIB, True),
-        (8_350_298_112, 7_904_026_624, True),  # an 8 GiB ext4 with only its reserved blocks left
+        (120_015_872, 110_559_232, True),  # published by pve-container 6.1.10 after "No space left on device" on ext4
+        (32 * GIB, 61 * GIB // 2, True),
         (32 * GIB, 29 * GIB, False),
         (0, 0, False),
     ],

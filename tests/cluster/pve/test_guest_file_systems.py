@@ -22,8 +22,7 @@ def parse(stdout):
 
 def test_recording():
     (root,) = GuestFileSystems.parse(recorded(GuestFileSystems)).file_systems
-    assert root.mount == "/"
-    assert 0 < root.used < root.total
+    assert root == GuestFileSystem("/", 9_183_232, 93_073_408)
 
 
 def test_linux_images_are_left_out_and_the_fullest_comes_first():
