@@ -196,9 +196,10 @@ def report(args: StorageArgs, facts: Facts, _after: Facts) -> Report:
     findings = [*_find_problems(args, facts, rows)]
     troubled = {(finding.subject.storage, node) for finding in findings for node in finding.subject.nodes}
     ranked = sorted(rows, key=lambda row: _rank(row, troubled))
-    listing = Report(
-        Severity.GOOD if rows else Severity.NOTE, _headline(rows), data={"storages": [*map(_row_to_json, rows)]}
-    )
+    level = Severity.GOOD if rows else Severity.NOTE
+    if not findings and any(row.state == _UNKNOWN for row in rows):  # pvestatd has not finished its round
+        level = Severity.UNKNOWN
+    listing = Report(level, _headline(rows), data={"storages": [*map(_row_to_json, rows)]})
     listing = with_table(listing, COLUMNS, [*map(_format_row, ranked)], "--node, STORAGE", show_all=args.all)
     if crowded := _find_crowded(args, facts):
         snapshots = _find_snapshots(crowded, facts)

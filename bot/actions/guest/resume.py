@@ -65,7 +65,7 @@ def _followup_reads(args: Args, facts: Facts) -> FollowupReads:
     }
 
 
-def _check(args: _ResumeArgs, facts: _ResumeFacts) -> list[Finding]:
+def _check(args: _ResumeArgs, facts: Facts) -> list[Finding]:
     guest = select(args, facts)
     refused = (
         checks.check_node(guest)
@@ -76,7 +76,7 @@ def _check(args: _ResumeArgs, facts: _ResumeFacts) -> list[Finding]:
     )
     if refused:
         return refused
-    findings = [*_check_unread_nodes(guest, facts.power_states), *_describe(guest)]
+    findings = [*_check_unread_nodes(guest), *_describe(guest)]
     return overrides.with_offer(findings, "guest resume", args)
 
 
@@ -117,7 +117,9 @@ def _check_storages(guest: Selected) -> Iterator[Finding]:
         yield _paused.with_advice(blocker(text), guest)
 
 
-def _check_unread_nodes(guest: Selected, power_states: PerNode[BmcState]) -> Iterator[Finding]:
+def _check_unread_nodes(guest: Selected) -> Iterator[Finding]:
+    """Refuse where `start` only warns of a second copy."""
+    power_states = guest.facts.power_states if isinstance(guest.facts, _ResumeFacts) else NOT_QUERIED
     for finding in _copies.check_unread_nodes(guest, power_states):
         if finding.code == _copies.NOT_CHECKED.code:
             yield finding

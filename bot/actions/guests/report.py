@@ -150,7 +150,7 @@ def _find_problems(args: GuestsArgs, facts: Facts, guests: Sequence[ListedGuest]
 
 def _configs_by_node(facts: Facts) -> dict[NodeName, Mapping[int, GuestNeeds]]:
     """Return those that were read, with the storages, to show one guest. A member reads those of the whole cluster."""
-    by_node = {}
+    by_node: dict[NodeName, Mapping[int, GuestNeeds]] = {}
     for source, configs in facts.configs.by_node.items():
         by_node |= dict.fromkeys(facts.base.views.ids if source == facts.member else (source,), configs.by_id)
     return by_node

@@ -115,7 +115,7 @@ def _describe_disk_error(
     """Name the storages that have a fault, or that hold all of a VM's disks. Offer to resume the VMs that can write."""
     node = subject.nodes[0]
     faults: dict[str, StorageFault] = {}
-    storages = set()
+    storages: set[str] = set()
     blocked = []
     for vmid in subject.guests:
         own_faults = find_storage_faults(facts, node, configs.get(vmid))
