@@ -54,14 +54,14 @@ class UpgradeLog:
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
         *rows, last_row = output.stdout.removesuffix("\n").split("\n")
-        if output.exit != 0 or last_row != "end":
-            raise ParseError(f"line {len(rows) + 1}: incomplete, exit code {output.exit}. {output.stderr}".strip())
         upgrades = []
         for number, row in enumerate(rows, 1):
             match = _ROW.fullmatch(row)
             if match is None:
                 raise ParseError(f"line {number}: {row[:80]!r}")
             upgrades.append(PackageUpgrade(int(match[1]), match[2], match[3], match[4]))
+        if output.exit != 0 or last_row != "end":
+            raise ParseError(f"line {len(rows) + 1}: incomplete, exit code {output.exit}. {output.stderr}".strip())
         return cls(tuple(upgrades), output.sent_at_us // SECOND_US)
 
     def between(self, after_s: int, until_s: int) -> tuple[PackageUpgrade, ...]:

@@ -164,7 +164,7 @@ def _describe_end(parts: Mapping[str, str], _guests: Sequence[int], observed: Ob
 STOPPED = Text(
     "{guest} is down on {node}, although it is set to start at boot. It may have been shut down from inside",
     code="guest.stopped-without-task",
-)
+).format(vmid=0)  # a part of the alert's key, which the text shows only within `guest`
 _NOT_STARTED = Text("{guest} is set to start at boot, but has not run since {node} booted").with_code(STOPPED.code)
 _START_OR_DISMISS = (
     Text("No recorded task stopped it. To start it: {suggestion}. If it is meant to be off: {dismiss_command}")
