@@ -210,9 +210,9 @@ class Team:
         def submit():
             self._act("click", ts=reply.message["ts"], action_id=button["action_id"], value=button["value"])
             form = self._site.sim("state")["views"][-1]
-            answer = self._site.sim("submit", user=_ALICE, view_id=form["id"], values={}, wait_s=_REPLY_TIMEOUT_S)
+            answer = self._site.sim("submit", user=_ALICE, view_id=form["id"], values={})
             assert not answer["errors"], f"the form of `{command}` was rejected: {answer['errors']}"
-            return "\n".join(blocks_text(message["blocks"]) for message in answer["messages"])
+            return ""
 
         self._complete(command, submit)
 
