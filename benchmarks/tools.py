@@ -25,6 +25,7 @@ GUEST_CASES = {
     "shutdown": (_SINGLE_AND_LIST, 2),
     "reboot": (_SINGLE_AND_LIST, 0),
     "migrate": (_SINGLE_AND_LIST, 3),
+    "resume": ({"VM": (_VM,), "HA VM": (_HA_VM,), "list": (_VM, _OTHER_VM)}, 0),
     "unlock": (_SINGLE, 0),
     "snapshot": (_SINGLE_AND_LIST, 0),
     "rollback": (_SINGLE, 5),  # one listing of backups for each storage, and one to find the card's backup again
@@ -85,6 +86,8 @@ def _cluster(line: str) -> ClusterState:
     state = ClusterState(replace(layout, files=(*layout.files, ("ha/resources.cfg", resources))))
     if line.startswith("guest unlock"):
         return pmxcfs.write(state, "pve02", locks=tuple((vmid, "backup") for vmid in kinds))
+    if line.startswith("guest resume"):
+        return replace(state, paused_guests=tuple((vmid, "io-error") for vmid in (_VM, _HA_VM, _OTHER_VM)))
     if line.endswith(_SNAPSHOT):
         return pmxcfs.write(state, "pve02", snapshots=tuple(GuestSnapshot(vmid, _SNAPSHOT, 1) for vmid in kinds))
     return state

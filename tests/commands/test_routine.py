@@ -27,6 +27,7 @@ from bot.demo.cluster.model.defects import NONE
 from bot.demo.cluster.simulated import SimulatedCluster
 from bot.slack.views.request_card import render_card
 from tests.actions.guest.test_commands import HA, ONE_OFF, TOGETHER, ask, in_ha, locked
+from tests.actions.guest.test_resume import FREED
 from tests.actions.patch_day.harness import PLAIN
 from tests.actions.recover.helpers import DEAD, FIRST, SECOND, sample_site
 from tests.actions.test_power_boot import recovered
@@ -113,6 +114,9 @@ def with_job(site, text):
         ("guest start 101,201", ONE_OFF, COLLEAGUE),
         ("guest start 101", PLAIN, ALONE),
         ("guest unlock 200", locked(200, "backup"), ALONE),
+        ("guest resume 100,101", FREED, ALONE),
+        ("guest resume 100", FREED.with_power("pve03", Power.OFF), COLLEAGUE),
+        ("guest resume 100 --accept unchecked", FREED, COLLEAGUE),
         ("pmxcfs backup", ONE_OFF, ALONE),
         ("updates refresh", PLAIN, ALONE),
         (MIGRATE, TOGETHER, COLLEAGUE),
@@ -236,6 +240,7 @@ def test_no_verdict_loosens_a_command_outside_the_list():
         "audit export",
         "history export",
         "guest start",
+        "guest resume",
         "guest unlock",
         "guest backup",
         "guest snapshot",
@@ -302,7 +307,7 @@ def test_a_requester_without_slack_asks_a_colleague():
     assert shell.current_requirements(proposal.plan) == proposal.requirements
 
 
-@pytest.mark.parametrize(("rules", "routine", "approved"), [(RULES, 5, 4), (OLD_RULES, 0, 9), ((), 0, 5)])
+@pytest.mark.parametrize(("rules", "routine", "approved"), [(RULES, 6, 4), (OLD_RULES, 0, 10), ((), 0, 5)])
 def test_help_follows_the_policy(rules, routine, approved):
     answer = replace(processor(rules=rules), actions=with_help(all_actions())).process("help guest", OPERATOR)
     text = " ".join(Result(answer).text.split())

@@ -31,6 +31,16 @@ def test_a_hung_guest_is_forced_from_the_result_of_the_clean_attempt(line, hosts
     assert ha.services(drill.site.state, "pve01")["vm:202"][1] == ("started" if hosts else "stopped")
 
 
+def test_a_paused_vm_is_resumed_alone_from_its_alert():
+    drill = play(f"3 ha routine; wait 900; pause 202; watch; press guest resume 202; {RUN}")
+    assert (drill.request.state, drill.is_self_confirmed, drill.site.state.paused_guests) == (State.SUCCEEDED, True, ())
+
+
+def test_a_vm_that_was_taken_from_a_silent_node_is_not_resumed():
+    drill = play("3; watch; unplug pve02; wait 400; watch; move 200 pve01; unlock 200; pause 200; type guest resume 200")
+    assert [finding.code for finding in drill.answer.report.findings if finding.blocks] == ["guest.may-run-elsewhere"]
+
+
 def test_only_the_snapshot_and_the_backup_are_confirmed_alone():
     drill = play(f"{CLUSTER} routine; wait 900")
     alone = []

@@ -133,7 +133,6 @@ NOT_APPLICABLE = {
         "ceph.error",
         "ceph.warning",
         "guest.backup-differs-from-job",
-        "guest.copy-not-checked",
         "guest.ha-will-start",
         "guest.ha-will-stop",
         "guest.only-paused",

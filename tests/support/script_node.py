@@ -18,6 +18,7 @@ from bot.demo.cluster import reads
 from bot.demo.cluster.changes import resolve_program
 from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.defects import NONE
+from bot.demo.cluster.model.guest_starts import unpause
 from bot.demo.cluster.output.files import guests
 from bot.demo.cluster.program import ProcessOutput
 from bot.demo.cluster.simulated import SimulatedCluster
@@ -30,6 +31,7 @@ _WRITTEN = re.compile(r"/etc/pve/(?!local/|.*[.](pem|key)$)")
 _STAND_IN = """#!/bin/sh
 case ${{0##*/}}:$* in
   perl:*-MPVE::* | perl:*"use PVE::"* | perl:*"require PVE::"*) set -- -MPVE:: ;;
+  perl:*query-status*) for socket; do :; done; exec cat "$socket" 2>/dev/null ;;
   perl:*) exec {perl} "$@" ;;
 esac
 {mkfifo} {root}/$$ && echo "$$ ${{0##*/}} $*" >{root}/calls && exec sh {root}/$$
@@ -85,6 +87,8 @@ class ScriptNode:
                 thread.join(_TIMEOUT_S)
 
     def _answer(self, argv):
+        if argv[:2] == ("qm", "resume"):
+            self._cluster.change(lambda state: unpause(state, {int(argv[2])}))
         match argv:
             case ("qm" | "pct", "status", vmid, *options):
                 return self._status(int(vmid), is_verbose=bool(options))
@@ -92,7 +96,7 @@ class ScriptNode:
                 return self._list_volumes()
             case ("lxc-info", "-n", vmid, "-p"):
                 return ProcessOutput(f"PID: {self._pid(int(vmid))}\n" if int(vmid) in self._running() else "")
-            case ("perl", *_) | ("qm" | "pct", "snapshot" | "delsnapshot", *_):
+            case ("perl", *_) | ("qm" | "pct", "resume" | "snapshot" | "delsnapshot", *_):
                 return ProcessOutput()
             case ("pvesh", "get", path, *_) if path.endswith(("/migrate", "/replication", "/content")):
                 return ProcessOutput("[]\n" if path.endswith("/content") else "{}\n")
@@ -166,6 +170,7 @@ class ScriptNode:
             if kind == "qemu":
                 pid_file = f"/run/qemu-server/{vmid}.pid"
                 files[pid_file] = f"{pid}\n"
+                files[f"/run/qemu-server/{vmid}.qmp"] = dict(self._cluster.situation.paused_guests).get(vmid, "running")
                 files[f"/proc/{pid}/cmdline"] = "\0".join(("/usr/bin/kvm", "-id", str(vmid), "-pidfile", pid_file, ""))
             else:
                 files[f"/sys/fs/cgroup/lxc/{vmid}/cgroup.events"] = "populated 1\nfrozen 0\n"

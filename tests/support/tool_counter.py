@@ -21,8 +21,8 @@ from tests.support.simulated_nodes import SimulatedNodes
 _MENTION = re.compile(rf"(?:(?<![\w./-])|(?<=bin/))(?:{'|'.join(TOOL_NAMES)})(?![\w./-]|\|\w)")
 _LOADS_PVE = re.compile(r"(?:-M|\buse |\brequire )PVE::")
 _CHANGE = re.compile(
-    r"(qm|pct) (start|shutdown|reboot|stop|reset|migrate|unlock|(del)?snapshot|rollback)|ha-manager (set|migrate|crm-command)"
-    r"|vzdump"
+    r"(qm|pct) (start|shutdown|reboot|stop|reset|resume|migrate|unlock|(del)?snapshot|rollback)"
+    r"|ha-manager (set|migrate|crm-command)|vzdump"
 )
 
 

@@ -7,10 +7,11 @@ from dataclasses import replace
 
 from bot.actions.guest.facts import Selected
 from bot.cluster.node_verdict import NodeState, NodeVerdict
-from bot.core.action import Finding, PerNode, Severity
+from bot.core.action import Finding, PerNode, Severity, blocker
 from bot.core.bmc import BmcState
 from bot.core.i18n import Text
 from bot.core.names import NodeName
+from bot.core.overrides import UNCHECKED
 
 
 def bmc_reads(guest: Selected) -> dict[NodeName, tuple[str, ...]]:
@@ -20,18 +21,33 @@ def bmc_reads(guest: Selected) -> dict[NodeName, tuple[str, ...]]:
 
 def check_unread_nodes(guest: Selected, power_states: PerNode[BmcState]) -> Iterator[Finding]:
     """Name the nodes that were not checked, and warn of each on which nothing else rules out a copy."""
-    views = replace(guest.views, bmc=power_states)
     former = _former_members(guest)
-    unread = [
-        views.verdict(node) for node in (*guest.other_nodes, *former) if node not in guest.facts.processes.by_node
-    ]
-    doubts = {verdict.node: _find_doubt(guest, verdict) for verdict in unread if not verdict.is_off}
+    doubts = {verdict.node: _find_doubt(guest, verdict) for verdict in _list_unread(guest, power_states)}
     if unchecked := [node for node, doubt in doubts.items() if doubt or node not in former]:
         yield Finding(Severity.WARNING, NOT_CHECKED.format(nodes=", ".join(unchecked)), CONFIRM_OFF)
     for node, doubt in doubts.items():
         if doubt:
             text = _MAY_RUN_ELSEWHERE.format(guest=guest.label, node=node, why=doubt)
             yield Finding(Severity.WARNING, text, _STILL_CONFIGURED.format(node=node) if node in former else None)
+
+
+def check_before_resume(guest: Selected, power_states: PerNode[BmcState]) -> Iterator[Finding]:
+    """Refuse if there is a sign of a copy. Without one, only warn: the VM has had its process here all along."""
+    for verdict in _list_unread(guest, power_states):
+        values = {"guest": guest.label, "node": verdict.node}
+        if sign := _find_sign(guest, verdict.node):
+            yield blocker(_MAY_RUN_ELSEWHERE.format(**values, why=sign), override=UNCHECKED)
+        elif doubt := _find_doubt(guest, verdict):
+            yield Finding(Severity.WARNING, _NOT_RULED_OUT.format(**values, why=doubt))
+
+
+def _list_unread(guest: Selected, power_states: PerNode[BmcState]) -> list[NodeVerdict]:
+    """Return the nodes whose processes were not read, and that are not known to be off."""
+    views = replace(guest.views, bmc=power_states)
+    nodes = [
+        node for node in (*guest.other_nodes, *_former_members(guest)) if node not in guest.facts.processes.by_node
+    ]
+    return [verdict for verdict in map(views.verdict, nodes) if not verdict.is_off]
 
 
 def _former_members(guest: Selected) -> list[NodeName]:
@@ -53,10 +69,7 @@ def _find_doubt(guest: Selected, verdict: NodeVerdict) -> Text | None:
     """Return why the node may run the guest, or None if it is known not to have had it."""
     measures = guest.views.measures
     node = verdict.node
-    taken = {entry.guest for entry in measures.recovered_from(node)}
-    taken.update(disk.guest for disk in measures.disks_on(node))
-    taken.update(vmid for change in measures.missed if change.source == node for vmid in change.guests)
-    if guest.id in taken:
+    if _was_taken_from(guest, node):
         return _WAS_THERE
     if verdict.is_on_but_silent:
         return verdict.describe(with_time=False)
@@ -65,6 +78,24 @@ def _find_doubt(guest: Selected, verdict: NodeVerdict) -> Text | None:
     if measures.forced or guest.views.verdict(node).may_be_quorate:
         return _MAY_BE_SPLIT
     return measures.unread or _check_last_guests(guest, node)
+
+
+def _find_sign(guest: Selected, node: NodeName) -> Text | None:
+    """Return the evidence that the node may run the guest, as opposed to a mere lack of knowledge."""
+    measures = guest.views.measures
+    if _was_taken_from(guest, node):
+        return _WAS_THERE
+    if node not in guest.views.ring and (measures.forced or guest.views.verdict(node).may_be_quorate):
+        return _MAY_BE_SPLIT
+    return _MAY_HAVE_BEEN_THERE if guest.id in (measures.last_guests.get(node) or ()) else None
+
+
+def _was_taken_from(guest: Selected, node: NodeName) -> bool:
+    measures = guest.views.measures
+    taken = {entry.guest for entry in measures.recovered_from(node)}
+    taken.update(disk.guest for disk in measures.disks_on(node))
+    taken.update(vmid for change in measures.missed if change.source == node for vmid in change.guests)
+    return guest.id in taken
 
 
 def _check_last_guests(guest: Selected, node: NodeName) -> Text | None:
@@ -79,6 +110,7 @@ CONFIRM_OFF = Text("If the guest was recovered from there, approve only if that 
 _MAY_RUN_ELSEWHERE = Text(
     "{guest} may be running on {node}, and a second copy would corrupt its disks. {why}", code="guest.may-run-elsewhere"
 )
+_NOT_RULED_OUT = Text("Not checked: whether {guest} also runs on {node}. {why}", code="guest.copy-not-ruled-out")
 _WAS_THERE = Text("Its configuration was moved away from that node")
 _RUNS_UNREAD = Text("That node is running, but the bot cannot read its processes")
 _MAY_BE_SPLIT = Text("That node may belong to another partition with quorum")

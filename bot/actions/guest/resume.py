@@ -31,7 +31,7 @@ from bot.core.action import (
 from bot.core.bmc import BmcState
 from bot.core.evidence_links import guest_report
 from bot.core.i18n import Text
-from bot.core.overrides import UNCHECKED, AcceptedRisks
+from bot.core.overrides import AcceptedRisks
 from bot.core.script_files import load_script
 
 SCRIPT_NAME = "resume-vm"
@@ -76,7 +76,8 @@ def _check(args: _ResumeArgs, facts: Facts) -> list[Finding]:
     )
     if refused:
         return refused
-    findings = [*_check_unread_nodes(guest), *_describe(guest)]
+    power_states = facts.power_states if isinstance(facts, _ResumeFacts) else NOT_QUERIED
+    findings = [*_copies.check_before_resume(guest, power_states), *_describe(guest)]
     return overrides.with_offer(findings, "guest resume", args)
 
 
@@ -115,16 +116,6 @@ def _check_storages(guest: Selected) -> Iterator[Finding]:
     if faults and guest.status == IO_ERROR_STATE:
         text = _WOULD_PAUSE.format(guest=guest.label, storages=", ".join(fault.storage for fault in faults))
         yield _paused.with_advice(blocker(text), guest)
-
-
-def _check_unread_nodes(guest: Selected) -> Iterator[Finding]:
-    """Refuse where `start` only warns of a second copy."""
-    power_states = guest.facts.power_states if isinstance(guest.facts, _ResumeFacts) else NOT_QUERIED
-    for finding in _copies.check_unread_nodes(guest, power_states):
-        if finding.code == _copies.NOT_CHECKED.code:
-            yield finding
-        else:
-            yield blocker(finding.text, finding.fix, override=UNCHECKED)
 
 
 def _describe(guest: Selected) -> Iterator[Finding]:

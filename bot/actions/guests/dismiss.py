@@ -29,7 +29,8 @@ def select_guests(args: _Args, facts: listing.Facts) -> tuple[list[StoppedGuest]
     """Return the guests that can be dismissed, and why the others cannot. Raise `UserError` if there is none."""
     sources = [source for source in facts.sources if facts.has_list(source)]
     if not sources:
-        raise NodeUnreachableError(_UNREADABLE)
+        errors = (*facts.members.errors.values(), *facts.base.metrics.errors.values())
+        raise NodeUnreachableError(_NO_LIST.format(why=next(iter(errors), "")))
     everyone = [guest for source in sources for guest in facts.guests_of(source)]
     findings = find_down_guests(facts.health, facts.exits, facts.kernel_logs)
     subjects = [finding.subject for finding in findings if finding.code in {STOPPED.code, MEANT_TO_BE_OFF.code}]
@@ -77,7 +78,7 @@ _NO_WARNING = Text(
     code="guest.nothing-to-dismiss",
 )
 _NOT_READ = Text("{guest} was not dismissed, because {node} was not read: {why}", code="guest.not-dismissed")
-_UNREADABLE = Text("Cannot read the list of guests")
+_NO_LIST = Text("No node listed its guests: {why}")
 _NO_DATABASE = Text("A dismissal needs the bot's database")
 
 SUBCOMMAND = Subcommand(

@@ -131,7 +131,6 @@ RESUME = {
     "guest.paused-by-task": [Case("resume 100", paused(word)) for word in ("postmigrate", "prelaunch", "save-vm")],
     "guest.resume-halted": [Case("resume 100", paused(word)) for word in ("internal-error", "shutdown")],
     "guest.resume-storage": [Case("resume 100", FULL)],
-    "guest.may-run-elsewhere": [Case("resume 100", paused(), (scripts.PROCESS_NAME, "absent", "?"))],
 }
 MIGRATION = {
     "guest.standalone": [Case("migrate 100", STANDALONE)],
@@ -189,6 +188,7 @@ SNAPSHOTS = {
 REFUSALS = SELECTION | SHARED | POWER | RESUME | MIGRATION | BACKUPS | SNAPSHOTS
 # These need a running bot or further reads. test_refusals.py checks that the file names the code.
 TESTED_SEPARATELY = {
+    "guest.may-run-elsewhere": "drills/test_guest_care.py",
     "guest.reset-too-late": "services/execution/test_handover.py",
     "guest.in-backup": "actions/guest/test_backup.py",
     "guest.backup-suspends-protected": "actions/guest/test_backup.py",

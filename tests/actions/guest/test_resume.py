@@ -11,6 +11,7 @@ from bot.commands.parser import parse
 from bot.core.action import Severity
 from bot.demo.cluster.model.guests import GuestSpec
 from bot.demo.cluster.model.pve import GuestSnapshot
+from bot.demo.cluster.model.state import Power
 from tests.actions.guest.test_commands import HA, PLAIN, STANDALONE, ask, written
 from tests.actions.patch_day.harness import PatchDay
 from tests.support.in_process import ACTIONS
@@ -93,10 +94,13 @@ def test_disk_error_during_a_backup_is_not_the_backups_pause(lock, is_refused):
     assert ask("guest resume 100", written(FREED, locks=((100, lock),))).refused == is_refused
 
 
-def test_possible_second_copy_needs_an_override_and_a_known_one_has_none():
+def test_node_that_was_not_read_is_a_warning_and_a_known_copy_has_no_override():
     unread = (scripts.PROCESS_NAME, "absent", "?")
-    assert ask("guest resume 100", FREED, unread).refused
-    assert "guest.may-run-elsewhere" in ask("guest resume 100 --accept unchecked", FREED, unread).alarms
+    for result in (
+        ask("guest resume 100", FREED, unread),
+        ask("guest resume 100", FREED.with_power("pve03", Power.OFF)),
+    ):
+        assert (result.refused, set(result.alarms)) == (False, {"guest.copy-not-ruled-out"})
     running = (scripts.PROCESS_NAME, "absent", "running")
     assert ask("guest resume 100 --accept unchecked", FREED, running).finding("guest.runs-elsewhere").blocks
 
