@@ -37,7 +37,9 @@ def test_a_paused_vm_is_resumed_alone_from_its_alert():
 
 
 def test_a_vm_that_was_taken_from_a_silent_node_is_not_resumed():
-    drill = play("3; watch; unplug pve02; wait 400; watch; move 200 pve01; unlock 200; pause 200; type guest resume 200")
+    drill = play(
+        "3; watch; unplug pve02; wait 400; watch; move 200 pve01; unlock 200; pause 200; type guest resume 200"
+    )
     assert [finding.code for finding in drill.answer.report.findings if finding.blocks] == ["guest.may-run-elsewhere"]
 
 

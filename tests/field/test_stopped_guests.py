@@ -60,6 +60,9 @@ def test_reports_warn_and_offer_both_ways_on(tmp_path, line, kind, start):
         ([task("vzshutdown", 102, 900, "container did not stop")], ONBOOT, False),
         ([task("vzshutdown", 102, 9000, "container did not stop")], ONBOOT, True),
         ([task("vzmigrate", 102, 900, "migration aborted")], ONBOOT, True),
+        ([task("vzmigrate", 102, 601, "migration aborted")], ONBOOT, True),
+        ([task("vzmigrate", 102, 300, "migration aborted")], ONBOOT, False),
+        ([task("vzreboot", 102, 640, "timeout")], ONBOOT, True),
     ],
 )
 def test_only_a_task_or_a_lock_explains_the_exit(tmp_path, tasks, config, expected):
@@ -100,6 +103,12 @@ def test_guest_that_its_node_has_not_started(tmp_path):
     finding = with_history(tmp_path, "qemu", [before_boot], ()).run("status").finding(STOPPED)
     assert "has not run since pve02 booted" in finding_text(finding)
     assert not is_reported(with_history(tmp_path, "qemu", [before_boot, task("startall", "", 60, "")], ()))
+
+
+@pytest.mark.parametrize(("status", "expected"), [("OK", False), ("cluster not ready - no quorum?", True)])
+def test_shutdown_before_a_boot_does_not_explain_a_failed_bulk_start(tmp_path, status, expected):
+    tasks = [task("qmshutdown", 102, BEFORE_BOOT_S), task("startall", "", 5000, status)]
+    assert is_reported(with_history(tmp_path, "qemu", tasks, ())) == expected
 
 
 def test_ha_decides_about_its_resources(tmp_path):

@@ -84,7 +84,7 @@ PINS = (
     Pin("cluster/pve/guest_addresses.pl", "guest_addresses:_COMMAND", "5fd3f4429f93"),
     Pin("cluster/pve/guest_freeze_status.pl", "guest_addresses:_WITH_FREEZE_STATUS", "9209825d292c"),
     Pin("cluster/pve/guest_exits.sh", "guest_exits:_SCRIPT", "84e4d15f424b"),
-    Pin("cluster/pve/idle_guests.pl", "guest_exits:_PERL_WITH_IDLE", "5e4cc18f822e"),
+    Pin("cluster/pve/idle_guests.pl", "guest_exits:_PERL_WITH_IDLE", "e06c09523f77"),
     Pin("cluster/pve/guest_exits.pl", "guest_exits:_PERL", "4cad709f4ad1"),
     Pin("cluster/pve/move_conditions.sh", "migration:SCRIPT", "f9e054ac4f91"),
     Pin("cluster/pve/move_conditions.sh", "migration:RANGE_SCRIPT", "378708a1f600"),

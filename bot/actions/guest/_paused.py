@@ -5,13 +5,15 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from bot.actions.guest.facts import BACKUP_LOCK, Selected, config_reads
+from bot.actions.guest.facts import Selected, config_reads
 from bot.cluster.health.guests.paused import (
     IO_ERROR_STATE,
+    RESUMABLE_LOCKS,
     RESUME,
     StorageFault,
     advise_resume,
     find_storage_faults,
+    has_host_disk,
     list_storages,
 )
 from bot.cluster.pve.guest_volumes import CURRENT, VolumeKind, VolumeState
@@ -26,7 +28,7 @@ UNWRITABLE = (VolumeState.DATA_FULL, VolumeState.POOL_FAILED)
 
 def can_resume(guest: Selected) -> bool:
     """Return whether its state and lock allow it. Its storage may need a repair first."""
-    locks = {"", BACKUP_LOCK} if guest.status == IO_ERROR_STATE else {""}
+    locks = RESUMABLE_LOCKS if guest.status == IO_ERROR_STATE else {""}
     return guest.status in RESUMABLE_STATES and guest.entry.lock in locks
 
 
@@ -37,6 +39,11 @@ def storage_reads(guest: Selected) -> FollowupReads:
 
 def storages_of(guest: Selected) -> list[str]:
     return list_storages(guest.facts.model.needs.get(guest.id))
+
+
+def has_unchecked_disks(guest: Selected) -> bool:
+    is_unread = guest.node not in guest.facts.health.active_storages or not storages_of(guest)
+    return is_unread or has_host_disk(guest.facts.model.needs.get(guest.id))
 
 
 def find_faults(guest: Selected) -> list[StorageFault]:
@@ -69,6 +76,7 @@ def offer_after_deletion(before: Selected, after: Selected) -> Iterator[Finding]
     needs = before.facts.model.needs
     freed = set(storages_of(before))
     vmids = [vmid for vmid in _list_disk_errors(before) if freed.intersection(list_storages(needs.get(vmid)))]
+    vmids = [vmid for vmid in vmids if needs[vmid].lock in RESUMABLE_LOCKS]
     if not vmids:
         return
     values = {"n": len(vmids), "vmid": ",".join(map(str, vmids)), "guests": ", ".join(map(str, vmids))}

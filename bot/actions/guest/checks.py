@@ -120,8 +120,8 @@ def check_responsive(guest: Selected) -> Iterator[Finding]:
     values = {"guest": guest.label, "status": guest.status}
     if guest.status in {RUNNING, STOPPED}:
         return
-    paused = _PLAINLY_PAUSED if guest.status == "paused" else PAUSED
-    refusal = blocker((FAILED if guest.status in FAILED_STATES else paused).format(**values))
+    text = _BY_STATUS.get(guest.status, FAILED if guest.status in FAILED_STATES else PAUSED)
+    refusal = blocker(text.format(**values))
     if _paused.can_resume(guest):
         yield _paused.with_advice(refusal, guest)
     elif guest.status in FAILED_STATES:
@@ -205,7 +205,10 @@ _REPEAT_ROLLBACK = Text(
 ).suggest("tasks {vmid}")
 FAILED = Text("{guest} has halted with an error ({status})", code="guest.halted")
 PAUSED = Text("{guest} is paused ({status})", code="guest.paused")
-_PLAINLY_PAUSED = Text("{guest} is paused").with_code(PAUSED.code)
+_BY_STATUS = {
+    "paused": Text("{guest} is paused").with_code(PAUSED.code),
+    "io-error": Text("{guest} is paused by a disk error (io-error)").with_code(FAILED.code),
+}
 RESUME = Text(
     "Unless {suggestion} shows a migration, backup or snapshot that has paused it, resume it in Proxmox VE"
 ).suggest("tasks {id}")

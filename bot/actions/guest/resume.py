@@ -124,7 +124,7 @@ def _describe(guest: Selected) -> Iterator[Finding]:
         yield Finding(Severity.NOTE, _CONTINUES.format(guest=guest.label))
         for fault in _paused.find_faults(guest):
             yield Finding(Severity.WARNING, _MAY_PAUSE.format(guest=guest.label, why=fault.text))
-    elif storages and guest.node in guest.facts.health.active_storages:
+    elif not _paused.has_unchecked_disks(guest):
         yield Finding(Severity.NOTE, _REPEATS_WRITES.format(guest=guest.label, storages=storages))
     else:
         yield Finding(Severity.WARNING, _STORAGE_UNCHECKED.format(guest=guest.label))

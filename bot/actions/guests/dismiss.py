@@ -12,7 +12,7 @@ from bot.cluster.health.guests.stopped import MEANT_TO_BE_OFF, STOPPED, StoppedG
 from bot.cluster.pve.guest_selector import GuestList, resolve_guest
 from bot.core.action import Finding, FollowupReads, NodeUnreachableError, Report, Severity, Subcommand
 from bot.core.i18n import Text, UserError, join_texts
-from bot.core.names import NodeName
+from bot.core.names import NodeName, truncate
 
 
 @dataclass(frozen=True)
@@ -33,10 +33,10 @@ def select_guests(args: _Args, facts: listing.Facts) -> tuple[list[StoppedGuest]
         raise NodeUnreachableError(_NO_LIST.format(why=next(iter(errors), "")))
     everyone = [guest for source in sources for guest in facts.guests_of(source)]
     findings = find_down_guests(facts.health, facts.exits, facts.kernel_logs)
-    subjects = [finding.subject for finding in findings if finding.code in {STOPPED.code, MEANT_TO_BE_OFF.code}]
-    places = {(subject.nodes[0], subject.guests[0]) for subject in subjects}
-    # Standalone hosts can share a VMID, so look among the guests concerned first.
-    everyone.sort(key=lambda guest: (guest.node, guest.id) not in places)
+    codes = {(finding.subject.nodes[0], finding.subject.guests[0]): finding.code for finding in findings}
+    places = {place for place, code in codes.items() if code in {STOPPED.code, MEANT_TO_BE_OFF.code}}
+    # Standalone hosts can share a VMID, so look among the guests with a warning first.
+    everyone.sort(key=lambda guest: codes.get((NodeName(guest.node), guest.id)) != STOPPED.code)
 
     selected = []
     skipped = []
@@ -44,6 +44,8 @@ def select_guests(args: _Args, facts: listing.Facts) -> tuple[list[StoppedGuest]
         node = NodeName(guest.node)
         if (node, guest.id) in places:
             selected.append(StoppedGuest(facts.health, facts.exits, node, guest.id))
+        elif guest.lock:
+            skipped.append(_LOCKED.format(guest=name_guest(guest), lock=truncate(guest.lock)))
         elif node in facts.exits.errors:
             skipped.append(_NOT_READ.format(guest=name_guest(guest), node=node, why=facts.exits.errors[node]))
         else:
@@ -59,7 +61,7 @@ def report_dismissal(guests: Sequence[StoppedGuest], skipped: Sequence[Text], no
         Severity.NOTE,
         _DISMISSED.format(guests=labels, n=len(guests), note=note),
         findings=tuple(Finding(Severity.NOTE, why) for why in skipped),
-        next=(_UNTIL_IT_RUNS,),
+        next=(_UNTIL_IT_RUNS.format(n=len(guests)),),
         data={"dismissed": [guest.vmid for guest in guests]},
     )
 
@@ -71,8 +73,9 @@ def _refuse(_args: _Args, _facts: listing.Facts, _after: listing.Facts) -> Repor
 
 _DISMISSED = Text("{guests} {n:is|are} meant to be off. {note}")
 _UNTIL_IT_RUNS = Text(
-    "This holds until the guest next runs. Its node still starts it at boot, unless you turn off “Start at boot”"
+    "The dismissal ends when {n:the|a} guest next runs. A boot still starts {n:it|them}, unless you turn off “Start at boot”"
 )
+_LOCKED = Text("{guest} is locked ({lock}). Try again when that task has ended", code="guest.dismissal-locked")
 _NO_WARNING = Text(
     "{guest} is not reported as stopped without a task, so there is nothing to dismiss. State: {state}",
     code="guest.nothing-to-dismiss",

@@ -158,7 +158,7 @@ _LEFTOVER = Text(
     "A replication snapshot of guest {vmid} holds {size} on {node}, and its job is gone",
     code="storage.leftover-snapshot",
 )
-_DESTROY = Text("Proxmox VE does not list it. If its data is not needed, run on {node}: `{commands}`")
+_DESTROY = Text("Proxmox VE does not list that snapshot. If its data is not needed, run on {node}: `{commands}`")
 _NOT_READ = Text("Snapshots not checked: {why}", code="storage.snapshots-not-checked")
 _ZFS_NOT_READ = Text("The ZFS snapshots on {node} and their sizes were not read: {why}", code="storage.sizes-not-read")
 _JOBS_NOT_READ = Text("The replication jobs were not read: {why}", code="storage.jobs-not-read")

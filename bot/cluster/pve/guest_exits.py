@@ -62,10 +62,17 @@ _PERL_WITH_IDLE = _build_read("guest_exits.pl", "idle_guests.pl")
 
 @dataclass(frozen=True)
 class IdleGuest:
-    """A guest with `onboot` that does not run. `ended_s` is its last exit in this boot outside a backup, or 0."""
+    """A guest with `onboot` that does not run.
+
+    Attributes:
+        ended_s: Its last exit in this boot outside a backup, or 0.
+        is_left_off: Whether a failed task should have left it running: its reboot or migration, or the node's
+            `startall` after a boot.
+    """
 
     ended_s: int = 0
     is_locked: bool = False
+    is_left_off: bool = False
 
 
 @dataclass(frozen=True)
@@ -143,7 +150,7 @@ class GuestExits:
                 frozenset(map(int, rows.get("expected", ()))),
                 is_starting_all="startall" in rows,
                 starts_s=starts_s,
-                idle={vmid: IdleGuest(at_s, bool(locked)) for vmid, at_s, locked in _parse_numbers(rows, "idle")},
+                idle=_parse_idle(rows),
                 booted_s=int(rows.get("booted", ["0"])[0]),
             )
         except ValueError as error:
@@ -165,6 +172,13 @@ def _parse_last_tasks(rows: Mapping[str, list[str]]) -> tuple[dict[int, int], di
         if kind == "start":
             starts_s[int(id_)] = int(at, 16)
     return until_s, starts_s
+
+
+def _parse_idle(rows: Mapping[str, list[str]]) -> dict[int, IdleGuest]:
+    guests = {}
+    for vmid, ended_s, is_locked, is_left_off in _parse_numbers(rows, "idle"):
+        guests[vmid] = IdleGuest(ended_s, bool(is_locked), bool(is_left_off))
+    return guests
 
 
 def _parse_starts(rows: Mapping[str, list[str]], output: CommandResult) -> dict[int, TaskEntry]:

@@ -371,7 +371,8 @@ def _label_stopped_guests(issues: list[HealthIssue]) -> dict[str, Text]:
     vmids = [issue.subjects[1] for issue in issues[:_GUESTS_MAX]]
     guests = ",".join(vmids)
     label = _START.format(vmid=guests) if len(vmids) == 1 else _START_SEVERAL.format(n=len(vmids))
-    start = {f"guest start {guests}": label} if issues[0].command else {}
+    arguments = ",".join(issue.command.split()[-1] for issue in issues[:_GUESTS_MAX] if issue.command)
+    start = {f"guest start {arguments}": label} if arguments else {}
     return {**start, f"guests dismiss {guests}": _MEANT_TO_BE_OFF}
 
 

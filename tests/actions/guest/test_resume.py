@@ -12,9 +12,10 @@ from bot.core.action import Severity
 from bot.demo.cluster.model.guests import GuestSpec
 from bot.demo.cluster.model.pve import GuestSnapshot
 from bot.demo.cluster.model.state import Power
+from tests.actions.guest.extended_configs import ExtendedNodes
 from tests.actions.guest.test_commands import HA, PLAIN, STANDALONE, ask, written
 from tests.actions.patch_day.harness import PatchDay
-from tests.support.in_process import ACTIONS
+from tests.support.in_process import ACTIONS, run
 from tests.support.simulated_nodes import SimulatedNodes
 
 pytestmark = pytest.mark.integration
@@ -77,6 +78,19 @@ def test_full_storage_is_refused_only_after_a_disk_error():
     assert "local-lvm is full on pve01" in text_of(refusal)
     assert ask("guest resume 100", paused("paused", FULL)).alarms == ["guest.resume-may-pause"]
     assert ask("guest resume 200", replace(FULL, paused_guests=((200, "io-error"),))).plan
+
+
+def test_locked_vm_is_left_out_of_the_offer():
+    finding = ask("status", written(FREED, locks=((100, "snapshot"),))).finding("guest.io-error")
+    assert finding.command == "guest resume 101"
+    assert "VM 100 cannot be resumed while it is locked" in text_of(finding)
+
+
+def test_storage_is_not_blamed_if_the_vm_has_a_passed_through_disk():
+    nodes = ExtendedNodes(paused("io-error"), {100: "scsi1: /dev/disk/by-id/ata-disk,size=4T"})
+    finding = run(nodes, "status").finding("guest.io-error")
+    assert ("local-lvm" in text_of(finding), finding.command) == (False, "guest resume 100")
+    assert run(nodes, "guest resume 100").alarms == ["guest.resume-storage-not-checked"]
 
 
 def test_offline_storage_is_refused():

@@ -110,6 +110,13 @@ def standalone_hosts(percents=(30, 30, 30), states=("running",) * 3):
     return hosts
 
 
+def test_command_names_a_guest_whose_vmid_other_hosts_have_too():
+    hosts = standalone_hosts(states=("running", "running", "io-error"))
+    hosts["pve03"]["files"]["/etc/pve/nodes/pve03/qemu-server/100.conf"] = "scsi0: data:vm-100-disk-0\n"
+    hosts["pve03"]["files"][RRD] = hosts["pve03"]["files"][RRD].replace(":web:", ":mail:")
+    assert run(FieldNodes("0-control", hosts), "diagnose").finding("guest.io-error").command == "guest resume mail"
+
+
 @pytest.mark.parametrize(
     ("hosts", "expected", "key"),
     [

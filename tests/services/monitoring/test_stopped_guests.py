@@ -25,6 +25,7 @@ from bot.services.monitoring.snapshot import HealthIssue, HealthSnapshot
 from bot.services.task_dismissals import end_guest_dismissals, with_dismissals
 from bot.slack.outbound.incidents import render_incident
 from bot.store import SqlLedger, SqlSnoozeRepository
+from tests.actions.guest.test_commands import EditedNodes
 from tests.services.monitoring.test_health_monitor import PROD, MonitorHarness
 from tests.services.monitoring.test_snooze_handler import ACTIONS, ALICE, BOB
 from tests.support.simulated_nodes import SimulatedNodes
@@ -171,6 +172,17 @@ def test_dismissal_is_audited_and_holds_until_the_guest_runs(watch):
     dismissed, ended = (json.loads(row.body) for row in rows)
     assert (dismissed["detail"]["guests"], dismissed["detail"]["reason"]) == ([120], "moved to the cloud")
     assert (ended["kind"], ended["actor"], ended["detail"]["guests"]) == ("guest.undismissed", "bot", [120])
+
+
+def test_status_that_lags_behind_a_backup_ends_no_dismissal(watch):
+    watch.kill(120)
+    watch.run("guests dismiss 120")
+    nodes = EditedNodes(watch.cluster)
+    nodes.edits = [(".rrd", "mail:stopped", "mail:running")]
+    watch.at_us += MINUTE_US
+    replace(watch.bot(), clusters={PROD: nodes.as_cluster()}).watch(PROD)
+    watch.looks(7)
+    assert (watch.told, STOPPED in watch.levels("diagnose")) == ({}, False)
 
 
 def test_dismissal_names_what_it_skips_and_follows_the_rules_for_snoozes(watch):

@@ -17,6 +17,7 @@ from bot.cluster.health.declaration import (
     without_status,
 )
 from bot.cluster.health.facts import Facts
+from bot.cluster.health.guests._arguments import guest_argument
 from bot.cluster.health.storage.status import FULL_PERCENT, pool_name
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.pve.guest_needs import GuestConfigs, GuestNeeds
@@ -28,6 +29,8 @@ from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 
 IO_ERROR_STATE = "io-error"
+RESUMABLE_LOCKS = frozenset({"", "backup"})
+"""The locks under which a VM with a disk error can be resumed. A backup pauses a VM only in other states."""
 _ENOUGH_BYTES = 1 << 30  # a large storage has room although it counts as full
 _MAX_RESUMED = 30  # of one request
 
@@ -46,6 +49,11 @@ def list_storages(needs: GuestNeeds | None) -> list[str]:
     """Return the storages to which a running VM writes."""
     disks = [disk for disk in needs.disks if disk.is_attached and not disk.is_cdrom] if needs else []
     return sorted({disk.storage for disk in disks if disk.storage})
+
+
+def has_host_disk(needs: GuestNeeds | None) -> bool:
+    """Return whether the VM uses a device or file of its node, whose state the bot does not know."""
+    return bool(needs and needs.host_paths)
 
 
 def find_storage_faults(facts: Facts, node: NodeName, needs: GuestNeeds | None) -> list[StorageFault]:
@@ -87,7 +95,7 @@ def check(facts: Facts) -> Iterator[Finding]:
 def find_halted_vms(facts: Facts, configs: Mapping[NodeName, Mapping[int, GuestNeeds]]) -> Iterator[Finding]:
     """Yield one finding per node and state. A node that publishes no status is reported by other checks."""
     for (node, state), vmids in _group_halted(facts).items():
-        values = {"node": node, "state": state, "n": len(vmids), "guests": abbreviate([*map(str, vmids)], 10)}
+        values = {"node": node, "state": state, "n": len(vmids), "guests": _list(vmids)}
         subject = Subject((node,), tuple(vmids))
         if state != IO_ERROR_STATE:
             finding = Finding(Severity.BAD, FAILED.format(**values), RESTART.format(node=node), subject=subject)
@@ -95,7 +103,7 @@ def find_halted_vms(facts: Facts, configs: Mapping[NodeName, Mapping[int, GuestN
             yield _describe_disk_error(facts, subject, configs[node], values)
             continue
         else:
-            fix = RESUME.format(node=node, vmid=_as_argument(vmids))
+            fix = RESUME.format(node=node, vmid=_as_argument(facts, node, vmids))
             finding = Finding(Severity.BAD, IO_ERROR.format(**values), fix, subject=subject)
         yield link_evidence(finding, guest_report(vmids[0], node if node in facts.standalone_hosts else ""))
 
@@ -117,34 +125,48 @@ def _describe_disk_error(
     faults: dict[str, StorageFault] = {}
     storages: set[str] = set()
     blocked = []
+    locked = []
+    ready = []
     for vmid in subject.guests:
-        own_faults = find_storage_faults(facts, node, configs.get(vmid))
-        own_storages = list_storages(configs.get(vmid))
-        faults |= {fault.storage: fault for fault in own_faults}
-        storages.update(own_storages if len(own_storages) == 1 else (fault.storage for fault in own_faults))
-        if own_faults:
+        needs = configs.get(vmid) or GuestNeeds()
+        vm_faults = find_storage_faults(facts, node, needs)
+        faults |= {fault.storage: fault for fault in vm_faults}
+        if len(list_storages(needs)) == 1 and not has_host_disk(needs):
+            storages.update(list_storages(needs))
+        if needs.lock not in RESUMABLE_LOCKS:
+            locked.append(vmid)
+        elif vm_faults:
             blocked.append(vmid)
+        else:
+            ready.append(vmid)
 
     advice = []
-    command = ""
-    if ready := [vmid for vmid in subject.guests if vmid not in blocked]:
-        advice.append(
-            _RESUME_NOW.format(n=len(ready), guests=abbreviate([*map(str, ready)], 10), vmid=_as_argument(ready))
-        )
-        command = f"guest resume {_as_argument(ready)}"
-    if faults:
-        advice.append(advise_resume([*faults.values()], _as_argument(blocked)))
-        command = command or next(iter(faults.values())).command
-    text = _IO_ERROR_ON.format(storages=", ".join(sorted(storages))) if storages else IO_ERROR
-    return Finding(Severity.BAD, text.format(**values), join_texts(advice, ". "), command=command, subject=subject)
+    commands = []
+    if ready:
+        offer = _RESUME_UNCHECKED if any(has_host_disk(configs.get(vmid)) for vmid in ready) else _RESUME_NOW
+        advice.append(offer.format(n=len(ready), guests=_list(ready), vmid=_as_argument(facts, node, ready)))
+        commands.append(f"guest resume {_as_argument(facts, node, ready)}")
+    if blocked:
+        advice.append(advise_resume([*faults.values()], _as_argument(facts, node, blocked)))
+    commands += (fault.command for fault in faults.values())
+    if locked:
+        advice.append(_LOCKED.format(n=len(locked), guests=_list(locked)))
+        commands.append("tasks")
+    names = ", ".join(sorted({*storages, *faults}))
+    text = _IO_ERROR_ON.format(storages=names) if names else IO_ERROR
+    return Finding(Severity.BAD, text.format(**values), join_texts(advice, ". "), command=commands[0], subject=subject)
 
 
 def advise_resume(faults: Sequence[StorageFault], guests: str) -> Text:
     return _RESUME_LATER.format(cures=join_texts((fault.cure for fault in faults), ", "), vmid=guests)
 
 
-def _as_argument(vmids: Sequence[int]) -> str:
-    return ",".join(map(str, vmids[:_MAX_RESUMED]))
+def _as_argument(facts: Facts, node: NodeName, vmids: Sequence[int]) -> str:
+    return ",".join(guest_argument(facts, node, vmid) for vmid in vmids[:_MAX_RESUMED])
+
+
+def _list(vmids: Sequence[int]) -> str:
+    return abbreviate([*map(str, vmids)], 10)
 
 
 def _config_reads(facts: Facts) -> dict[NodeName, tuple[str, ...]]:
@@ -165,6 +187,10 @@ _RESUME_LATER = Text("Once {cures}, `{suggestion}` continues without loss of dat
 _RESUME_NOW = Text(
     "No storage of {n:VM|VMs} {guests} is full or offline now. To continue without loss of data: {suggestion}"
 ).suggest("guest resume {vmid}")
+_RESUME_UNCHECKED = Text(
+    "The bot does not check passed-through disks. Once all disks work, continue without loss of data: {suggestion}"
+).suggest("guest resume {vmid}")
+_LOCKED = Text("{n:VM|VMs} {guests} cannot be resumed while {n:it is|they are} locked: {suggestion}").suggest("tasks")
 _HAS_ROOM = Text("{storage} has room")
 _WORKS_AGAIN = Text("{storage} works again")
 _FULL = Text("{storage} is full on {node}")

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 
 from bot.cluster.health.declaration import NODE, Alert, Observed, Resolution
 from bot.cluster.health.facts import Facts
+from bot.cluster.health.guests._arguments import guest_argument
 from bot.cluster.health.nodes.node_health import STARTUP_S
 from bot.cluster.pve.guest_exits import EXIT_LAG_S, GuestExits, IdleGuest
 from bot.cluster.pve.guest_index import GuestIndex
@@ -45,15 +46,21 @@ class StoppedGuest:
         return max(self.idle.ended_s, self.evidence.starts_s.get(self.vmid, 0))
 
     @property
+    def now_s(self) -> int:
+        """The time by its node's clock."""
+        usage = self.facts.usage_by_node[self.node]
+        return usage.asked_at_s + usage.offsets_s.get(self.node, 0)
+
+    @property
     def dismissal_key(self) -> str:
-        return f"{_DISMISSAL_PREFIX}{guest_name(self.node, self.vmid)} {self.last_ran_s}"
+        return f"{_DISMISSAL_PREFIX}{guest_name(self.node, self.vmid)} {self.now_s}"
 
     @property
     def dismissal(self) -> Text | None:
         """Who said that it is meant to be off, unless it has run since."""
         for key, note in self.evidence.dismissals.items():
-            is_own = dismissed_guest(key) == guest_name(self.node, self.vmid)
-            if is_own and self.last_ran_s <= int(key.rpartition(" ")[2]):
+            is_same_guest = dismissed_guest(key) == guest_name(self.node, self.vmid)
+            if is_same_guest and self.last_ran_s <= int(key.rpartition(" ")[2]):
                 return note
         return None
 
@@ -73,13 +80,15 @@ class StoppedGuest:
         if evidence.is_starting_all or self.facts.started_within(self.node, STARTUP_S):
             return False
         if last_task_s:
-            return self.has_not_run_since_boot and last_task_s == evidence.starts_s[self.vmid]
+            is_last_task_here = last_task_s == evidence.tasks_until_s.get(self.vmid)
+            return is_last_task_here and (self.idle.is_left_off or self._has_not_run_since_boot)
         # A node that was not read may have the task that stopped it, or may have lost it in an outage.
         return len(histories) == len(self._possible_nodes)
 
     @property
-    def has_not_run_since_boot(self) -> bool:
-        return self.vmid in self.evidence.starts_s and self.last_ran_s < self.evidence.booted_s
+    def _has_not_run_since_boot(self) -> bool:
+        should_have_started = self.vmid in self.evidence.starts_s or self.idle.is_left_off
+        return should_have_started and self.last_ran_s < self.evidence.booted_s
 
     @property
     def _possible_nodes(self) -> set[NodeName]:
@@ -95,15 +104,12 @@ class StoppedGuest:
         subject = Subject((self.node,), (self.vmid,))
         if note := self.dismissal:
             return Finding(Severity.NOTE, MEANT_TO_BE_OFF.format(**values, note=note), subject=subject)
-        text = _NOT_STARTED if self.has_not_run_since_boot else STOPPED
-        command = f"guest start {self.vmid}"
-        return Finding(
-            Severity.WARNING,
-            text.format(**values),
-            _START_OR_DISMISS.format(**values),
-            command=command,
-            subject=subject,
-        )
+        text = STOPPED if self.last_ran_s else _NO_RECORDED_START
+        if self._has_not_run_since_boot:
+            text = _NOT_STARTED
+        argument = guest_argument(self.facts, self.node, self.vmid)
+        fix = _START_OR_DISMISS.format(vmid=argument)
+        return Finding(Severity.WARNING, text.format(**values), fix, command=f"guest start {argument}", subject=subject)
 
 
 def dismissed_guest(key: str) -> str:
@@ -122,8 +128,7 @@ def sight_guests(facts: Facts, unchecked_nodes: set[str]) -> GuestSightings:
             running.add(name)
         elif state == "stopped" and node in exits.by_node:
             guest = StoppedGuest(facts, exits, node, vmid)
-            usage = facts.usage_by_node[node]
-            ended_ago_s[name] = usage.asked_at_s + usage.offsets_s.get(node, 0) - guest.last_ran_s
+            ended_ago_s[name] = guest.now_s - guest.last_ran_s
             if note := guest.dismissal:
                 dismissed[name] = note
     undecided = frozenset(guest_name(*parts) for parts in _list_undecided(facts))
@@ -135,14 +140,15 @@ def _list_onboot_guests(facts: Facts) -> Iterator[tuple[NodeName, int, str]]:
     """Yield the node, VMID and state, which is "" if it proves nothing. Without the settings, yield every guest."""
     for node, usage in facts.usage_by_node.items():
         index = facts.from_member(facts.read(GuestIndex), node) or GuestIndex()
-        processes = facts.processes.by_node[node].kinds if node in facts.processes.by_node else {}
+        processes = facts.processes.by_node.get(node)
         for vmid, guest in usage.guests.items():
             entry = index.by_id.get(vmid)
             if guest.node != node or (entry and not entry.starts_at_boot):
                 continue
             state = usage.current_state(vmid)
-            # A backup starts QEMU for a stopped VM, which can then be published as running.
-            is_in_doubt = bool(entry and entry.lock) or (state == "stopped" and vmid in processes)
+            # A backup starts QEMU for a stopped VM, which can be published as running until just after its end.
+            is_outdated = processes is not None and (state == "stopped") == (vmid in processes.kinds)
+            is_in_doubt = bool(entry and entry.lock) or is_outdated
             yield node, vmid, "" if is_in_doubt else state
 
 
@@ -165,9 +171,14 @@ STOPPED = Text(
     "{guest} is down on {node}, although it is set to start at boot. It may have been shut down from inside",
     code="guest.stopped-without-task",
 ).format(vmid=0)  # a part of the alert's key, which the text shows only within `guest`
+_NO_RECORDED_START = Text(
+    "{guest} is down on {node}, although it is set to start at boot. It may have been shut down from inside, or never started"
+).with_code(STOPPED.code)
 _NOT_STARTED = Text("{guest} is set to start at boot, but has not run since {node} booted").with_code(STOPPED.code)
 _START_OR_DISMISS = (
-    Text("No recorded task stopped it. To start it: {suggestion}. If it is meant to be off: {dismiss_command}")
+    Text(
+        "No recorded task was meant to stop it. To start it: {suggestion}. If it is meant to be off: {dismiss_command}"
+    )
     .suggest("guest start {vmid}")
     .format(dismiss_command=Suggestion("guests dismiss {vmid}"))
 )

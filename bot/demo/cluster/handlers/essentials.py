@@ -37,7 +37,7 @@ def _list_idle_guests(host: HostContext) -> Iterator[str]:
         was_started = guest.runs or vmid in dict(state.pve_of(host.node).power)
         kind = "start" if was_started and vmid not in state.stopped_by_task else "other"
         yield f"task {vmid} {kind} {_LAST_TASK_S:08X}"
-        yield f"idle {vmid} 0 {int(vmid in locks)}"
+        yield f"idle {vmid} 0 {int(vmid in locks)} 0"
         if kind == "start" and vmid not in locks:
             yield f"expected {vmid}"
 
