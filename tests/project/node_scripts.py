@@ -67,8 +67,10 @@ PERL = {
     "bot.cluster.host._kernel_log_scripts._PERL_SCRIPT",
     "bot.cluster.host.error_log._SCRIPT",
     "bot.cluster.host.unit_faults._SCRIPT",
+    "bot.cluster.host.upgrade_log._SCRIPT",
     "bot.cluster.pve.combined_reads._SCRIPT",
     "bot.cluster.pve.guest_snapshots._SCRIPT",
+    "bot.cluster.pve.task_history._EXCERPT",
     "bot.connectors.ssh.reader._TEMPLATE",
 }
 _MARKER = re.compile(r"@[A-Z_]+@")  # replaced when a plan is made
