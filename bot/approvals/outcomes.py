@@ -5,12 +5,14 @@ from __future__ import annotations
 from dataclasses import replace
 
 from bot.approvals.labels import is_done_with_warning, with_severity
+from bot.approvals.next_steps import choose_next_steps
 from bot.approvals.request import Progress, Request, State, StepRun, Transition, Trigger
 from bot.approvals.step_output import first_error, last_message
 from bot.approvals.timers import transition_for_missed_start
 from bot.core.action import NOT_YET, Finding, Report, Severity
+from bot.core.failure_cause import without_label
 from bot.core.i18n import Text, join_texts, verbatim
-from bot.core.run_result import summarize_failure, summarize_report
+from bot.core.run_result import STOPPED_KEY, RunResult, summarize_failure, summarize_report
 from bot.core.step_ticket import NODE_STATE_DIR, ticket_id
 
 
@@ -21,9 +23,8 @@ def transition_for_step(request: Request, ended: StepRun) -> Transition | None:
     if step.wait and ended.progress is Progress.FAILED and ended.exit is None:
         if request.stop_by:
             return Transition(Trigger.ABORT, WAIT_STOPPED.format(name=request.stop_by, number=ended.number + 1))
-        return Transition(
-            Trigger.FAIL, WAIT_TIMED_OUT.format(number=ended.number + 1, seconds=step.timeout_s, title=step.title)
-        )
+        why = WAIT_TIMED_OUT.format(number=ended.number + 1, seconds=step.timeout_s, title=step.title)
+        return Transition(Trigger.FAIL, _mention_later_steps(why, request, ended))
     if ended.progress is Progress.UNKNOWN and request.stop_by and plan.absence_s(ended.number):
         # The node is away as planned, which is the same situation as a Stop during the wait that follows.
         return Transition(Trigger.ABORT, WAIT_STOPPED.format(name=request.stop_by, number=ended.number + 1))
@@ -41,15 +42,19 @@ def transition_for_step(request: Request, ended: StepRun) -> Transition | None:
     if ended.progress not in moves:
         return None
     move, text = moves[ended.progress]
-    return Transition(move, text.format(**values))
+    why = text.format(**values)
+    return Transition(move, _mention_later_steps(why, request, ended) if move is Trigger.FAIL else why)
+
+
+def _mention_later_steps(why: Text, request: Request, ended: StepRun) -> Text:
+    return join_texts((why, _NO_LATER_STEP), " ") if request.has_change_after(ended.number) else why
 
 
 def transition_for_handover(request: Request, ended: StepRun, forced: Request) -> Transition:
     """End a clean shutdown or reboot whose step gave way to a forced request."""
     title = request.plan.steps[ended.number].title
     why = _OVERRULED.format(title=title, name=forced.name, line=forced.plan.line, id=forced.id)
-    is_last = ended.number == len(request.steps) - 1
-    return Transition(Trigger.ABORT, why if is_last else join_texts((why, _NO_LATER_STEP), " "))
+    return Transition(Trigger.ABORT, _mention_later_steps(why, request, ended))
 
 
 def describe_outcome(request: Request) -> Text | None:
@@ -60,15 +65,24 @@ def describe_outcome(request: Request) -> Text | None:
     run = request.current_step
     if request.why is None or run is None or run.progress in {Progress.TODO, Progress.STARTED}:
         return request.why
+    if has_task_report(request):  # it gives each guest's error
+        return request.why
     if request.plan.steps[run.number].on_bmc and run.said:
         return join_texts((request.why, verbatim(run.said)), "\n")
     is_command = run.progress is Progress.FAILED and not request.plan.steps[run.number].wait
-    if is_command and request.state is State.ABORTED and request.stop_by:  # the error is that of the handover
+    if is_command and request.was_stopped:  # the error is that of the handover
         return request.why
     if is_command and (error := first_error(run.said)):
-        return FIRST_ERROR.format(why=request.why, line=error)
+        return FIRST_ERROR.format(why=request.why, line=without_label(error))
     last = last_message(run.said)
     return LAST_OUTPUT.format(why=request.why, line=last) if last else request.why
+
+
+def has_task_report(request: Request) -> bool:
+    """Return whether the run started all its Proxmox tasks, and has ended with the report on them."""
+    run = request.current_step
+    has_started_all = run is None or request.plan.steps[run.number].wait
+    return request.is_background and has_started_all and request.result is not None and not request.is_open
 
 
 def _failure_message(ended: StepRun) -> Text:
@@ -79,26 +93,34 @@ def _failure_message(ended: StepRun) -> Text:
 
 def transition_for_report(report: Report) -> Transition:
     """Return the transition for the final report. A result that could not be confirmed counts as a failure."""
-    result = summarize_report(report)
-    if report.level is Severity.UNKNOWN:
-        return Transition(Trigger.FAIL, NOT_CONFIRMED.format(what=report.headline), result=result)
-    return Transition(Trigger.FAIL if report.level is Severity.BAD else Trigger.SUCCEED, report.headline, result=result)
+    why = NOT_CONFIRMED.format(what=report.headline) if report.level is Severity.UNKNOWN else report.headline
+    move = Trigger.FAIL if report.level in {Severity.BAD, Severity.UNKNOWN} else Trigger.SUCCEED
+    return _with_next_steps(Transition(move, why, result=summarize_report(report)), report)
 
 
 def transition_for_tasks(request: Request, report: Report) -> Transition:
     """Return the transition for a run whose Proxmox tasks have ended. A Stop that came too late changes nothing."""
-    if request.stop_by and report.level in {Severity.BAD, Severity.UNKNOWN}:
+    if request.stop_by and (report.level in {Severity.BAD, Severity.UNKNOWN} or report.data.get(STOPPED_KEY)):
         why = _TASKS_STOPPED.format(name=request.stop_by, what=report.headline)
-        return with_failure_report(Transition(Trigger.ABORT, why), report)
+        result = summarize_report(report) or RunResult(report.level)
+        return _with_next_steps(Transition(Trigger.ABORT, why, result=result), report)
     if report.level is Severity.UNKNOWN and (result := summarize_report(report)):
         # Not `Trigger.LOSE`, which would lock the cluster: no step is in doubt.
-        return Transition(Trigger.FAIL, report.headline, result=replace(result, is_unverified=True))
+        unverified = Transition(Trigger.FAIL, report.headline, result=replace(result, is_unverified=True))
+        return _with_next_steps(unverified, report)
     return transition_for_report(report)
 
 
 def with_failure_report(transition: Transition, report: Report | None) -> Transition:
     """Add the report on what a failed or stopped run has left."""
-    return replace(transition, result=summarize_failure(report)) if report else transition
+    return _with_next_steps(replace(transition, result=summarize_failure(report)), report) if report else transition
+
+
+def _with_next_steps(transition: Transition, report: Report) -> Transition:
+    if transition.move is Trigger.LOSE:  # the first step is to settle the outcome
+        return transition
+    steps = choose_next_steps(report, has_succeeded=transition.move is Trigger.SUCCEED)
+    return replace(transition, fields={**transition.fields, "next_steps": steps}) if steps else transition
 
 
 def find_worst_finding(request: Request) -> Finding | None:
@@ -161,15 +183,13 @@ def transition_for_removed_cluster(request: Request) -> Transition:
 
 FIRST_ERROR = Text("{why}\nFirst error: {line}")
 LAST_OUTPUT = Text("{why}\nLast output: {line}")
-STEP_FAILED = Text("{title}: step {number} on {node} failed with exit code {exit}. No later step was started.")
-STEP_MARKER_MISSING = Text(
-    "{title}: step {number} on {node} exited with code {exit} but did not report success. No later step was started."
-)
-STEP_TOO_SLOW = Text("{title}: step {number} on {node} was killed or timed out. No later step was started.")
+STEP_FAILED = Text("{title}: step {number} on {node} failed with exit code {exit}.")
+STEP_MARKER_MISSING = Text("{title}: step {number} on {node} exited with code {exit} but did not report success.")
+STEP_TOO_SLOW = Text("{title}: step {number} on {node} was killed or timed out.")
 STEP_REFUSED = Text(
     "{title}: {node} refused step {number}, so it never ran. A precondition failed, or the node's clock is wrong."
 )
-_BMC_UNCONFIRMED = Text("{title}: the BMC did not confirm step {number}. No later step was started.")
+_BMC_UNCONFIRMED = Text("{title}: the BMC did not confirm step {number}.")
 _BMC_REFUSED = Text("{title}: step {number} was refused, and did not change the power of {node}.")
 STEP_NOT_STARTED = Text(
     "Step {number} was not started on {node} and can no longer run. Fix the cause, then submit the request again."
@@ -188,10 +208,8 @@ CLUSTER_REMOVED = Text(
 )
 NOT_CONFIRMED = Text("Marked as failed because the result could not be verified. {what}")
 WAIT_STOPPED = Text("Stopped by {name} while waiting at step {number}")
-WAIT_TIMED_OUT = Text("Step {number} timed out after {seconds} s: {title}. No later step was started.")
-_WAIT_POWERED_OFF = Text(
-    "{title}: the BMC reports that {node} is off, so the wait at step {number} has ended. No later step was started."
-)
+WAIT_TIMED_OUT = Text("Step {number} timed out after {seconds} s: {title}.")
+_WAIT_POWERED_OFF = Text("{title}: the BMC reports that {node} is off, so the wait at step {number} has ended.")
 _OVERRULED = Text(
     "{title}: stopped for `{line}` by {name} ({id}). If that request does not run, the guest may still shut down."
 )

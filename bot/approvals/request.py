@@ -11,6 +11,7 @@ from enum import StrEnum
 from functools import lru_cache
 from typing import Any
 
+from bot.approvals.next_steps import NextStep
 from bot.approvals.requirements import ApprovalRequirements
 from bot.core.errors import BotError
 from bot.core.events import EventType
@@ -242,6 +243,7 @@ class Request:
         position: How many children the rollout had before this one, including postponed ones.
         parent: A child's rollout, read in the same transaction. None if its row is missing or corrupt.
         is_background: Whether the run only follows Proxmox tasks by now, and has released the cluster.
+        next_steps: The commands that its card offers once it has ended.
     """
 
     id: str
@@ -280,6 +282,7 @@ class Request:
     reminded_us: int | None = field(default=None, compare=False)
     result: RunResult | None = field(default=None, compare=False)
     is_background: bool = field(default=False, kw_only=True)
+    next_steps: tuple[NextStep, ...] = field(default=(), kw_only=True)
 
     @property
     def plan(self) -> Plan:
@@ -346,6 +349,15 @@ class Request:
             return self.state is State.RUNNING
         step = self.current_step
         return self.state is State.RUNNING and (self.plan.steps[step.number].wait if step else self.plan.has_waits)
+
+    @property
+    def was_stopped(self) -> bool:
+        """Whether the run ended early because a person wanted that."""
+        return self.state is State.ABORTED and bool(self.stop_by)
+
+    def has_change_after(self, number: int) -> bool:
+        """Return whether a later step changes something, rather than only waits or checks."""
+        return any(not step.wait for step in self.plan.steps[number + 1 :])
 
     def votes_for(self, verdict: Verdict) -> tuple[Vote, ...]:
         """Return every vote with this verdict, including revised ones."""

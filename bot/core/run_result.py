@@ -14,6 +14,7 @@ from bot.core.i18n import literal, per_language
 from bot.core.names import truncate
 
 RESULT_KEY = "result"  # in the event's detail
+STOPPED_KEY = "stopped"  # in the data of a report whose tasks a person's Stop has cut short
 _WORST_FIRST = (Severity.BAD, Severity.WARNING, Severity.UNKNOWN, Severity.NOTE, Severity.GOOD)
 _ALARMING = frozenset({Severity.BAD, Severity.WARNING, Severity.UNKNOWN})
 _MAX_LENGTH = 400
@@ -67,11 +68,15 @@ def summarize_report(report: Report) -> RunResult | None:
 
 
 def summarize_failure(report: Report) -> RunResult | None:
-    """Count a Problem in the headline as a finding, because the reason for the failure names only a step."""
-    if report.level is not Severity.BAD or any(finding.level is Severity.BAD for finding in report.findings):
+    """Count the headline as a finding, because the reason for the failure names only a step."""
+    worst = find_worst(report.findings)
+    if report.level is Severity.BAD and not (worst and worst.level is Severity.BAD):
+        code = "request.left-problem"
+    elif report.level is Severity.WARNING and worst is None:
+        code = "request.left-state"
+    else:
         return summarize_report(report)
-    headline = Finding(report.level, report.headline.with_code("request.left-problem"))
-    return RunResult(report.level, _first_line(headline))
+    return RunResult(report.level, _first_line(Finding(report.level, report.headline.with_code(code))))
 
 
 def find_worst(findings: Iterable[Finding]) -> Finding | None:

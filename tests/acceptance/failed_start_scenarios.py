@@ -22,13 +22,13 @@ _HA_START = f"ha set {_SID} --state started"
 _POLL_TIMEOUT_S = 240
 _MOUNT_POINT = f"/mnt/pve/{FAULTY_STORAGE}"
 _HOOKSCRIPT = f"{_MOUNT_POINT}/snippets/license.sh"
-_HOOK_MESSAGE = "no seat is left on lic01"
+HOOK_MESSAGE = "no seat is left on lic01"
 _WRITE_HOOKSCRIPT = f"""# write the hookscript
 mkdir -p {_MOUNT_POINT}/snippets
 cat >{_HOOKSCRIPT} <<'END'
 #!/bin/sh
 test "$2" = pre-start || exit 0
-echo '{_HOOK_MESSAGE}' >&2
+echo '{HOOK_MESSAGE}' >&2
 exit 3
 END
 chmod +x {_HOOKSCRIPT}"""
@@ -54,13 +54,18 @@ def _failed_starts(bed: Testbed) -> None:
     _destroy_vm(bed, node, vm)
 
 
-def _fail_in_hookscript(bed: Testbed, node: Node, vm: Vm) -> None:
+def add_failing_hookscript(node: Node) -> str:
+    """Return the volume of a hookscript that refuses every start."""
     node.run(f"mkdir -p {_MOUNT_POINT}; mount -t tmpfs tmpfs {_MOUNT_POINT}")
     add_storage(node, FAULTY_STORAGE, {"type": "dir", "path": _MOUNT_POINT, "content": "snippets", "nodes": node.name})
     node.run(_WRITE_HOOKSCRIPT)
-    node.run(f"qm set {_VM} --onboot 1 --hookscript {FAULTY_STORAGE}:snippets/license.sh")
+    return f"{FAULTY_STORAGE}:snippets/license.sh"
+
+
+def _fail_in_hookscript(bed: Testbed, node: Node, vm: Vm) -> None:
+    node.run(f"qm set {_VM} --onboot 1 --hookscript {add_failing_hookscript(node)}")
     node.run(f"pvenode startall --vms {_VM}")  # as at boot
-    _expect_in_task_log(bed.team, _find_reason(bed.team, _HOOK_MESSAGE, _START), _HOOK_MESSAGE)
+    _expect_in_task_log(bed.team, _find_reason(bed.team, HOOK_MESSAGE, _START), HOOK_MESSAGE)
     details = bed.team.open_report(_DETAILS)  # the log has replaced them
 
     node.run(f"qm set {_VM} --delete hookscript,onboot")

@@ -82,7 +82,7 @@ def _overrule(bed: Testbed, vmid: int, clean: str, forced: str) -> None:
     overruled = bed.team.begin_change(f"guest {clean} {vmid} --timeout {_SHUTDOWN_TIMEOUT_S}")
     node.wait_for(_has_pending_shutdown(vmid))
     bed.team.change(f"guest {forced} {vmid} --force", "Will stop", overruled.request_id)
-    text = overruled.becomes("aborted")
+    text = overruled.becomes("stopped")
     assert "stopped for" in text, f"the card does not say that it was overruled\n{text}"
     node.run(f"! {_has_pending_shutdown(vmid)} || exit 1")
 

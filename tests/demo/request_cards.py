@@ -29,11 +29,11 @@ class Card:
     @property
     def text(self) -> str:
         """The card's current text."""
-        return blocks_text(self._message["blocks"])
+        return blocks_text(self.message["blocks"])
 
     @property
     def request_id(self) -> str:
-        return str(self._message["blocks"][-1]["elements"][0]["value"]).split()[0]
+        return str(self.message["blocks"][-1]["elements"][0]["value"]).split()[0]
 
     def full_plan(self, user: str = "U0ALICE") -> str:
         """Open the full plan, close it, and return its text."""
@@ -46,7 +46,7 @@ class Card:
 
     @property
     def buttons(self) -> list[str]:
-        return _buttons(self._message)
+        return _buttons(self.message)
 
     @property
     def thread(self) -> list[str]:
@@ -90,7 +90,7 @@ class Card:
         return until(lambda: self.text if self.state == state else None, lambda: self.text, within_s)
 
     @property
-    def _message(self) -> dict[str, Any]:
+    def message(self) -> dict[str, Any]:
         return next(one for one in messages(self.demo) if (one["channel"], one["ts"]) == (self.channel, self.ts))
 
 

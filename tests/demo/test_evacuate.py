@@ -31,7 +31,7 @@ def test_stop_ends_evacuation_between_guests(demo: Demo) -> None:
     card = approved(demo, "evacuate pve03 --to pve02")
     until(lambda: "Step 1: started" in card.text or None)
     card.click("U0BOB", "stop")
-    card.becomes("aborted")
+    card.becomes("stopped")
     assert "Stopped by bob before step 2" in card.text
     card.tells("Migrated: 300 qemu300. Still on pve03")
 

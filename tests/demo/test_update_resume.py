@@ -16,7 +16,7 @@ def test_stop_and_finish(tmp_path):
         card.approve("U0BOB", typed="pve02")
         until(lambda: "for pve02 to boot" in card.text or None, lambda: card.text)
         card.click("U0BOB", "stop")
-        card.becomes("aborted")
+        card.becomes("stopped")
         assert "Guests still on other nodes" in card.tells("The work on pve02 is unfinished")
 
         until(lambda: "it has already rebooted" in demo.send_command("update pve02 --dry-run") or None)

@@ -87,7 +87,7 @@ def test_stop_ends_the_wait_for_a_node_that_stays_down_and_return_undoes_the_res
         card = day.approve(day.request(f"reboot {FIRST}"), FIRST)
         day.wait_until_off(FIRST, card)
         card.click(ALICE, "stop")
-        card.becomes("aborted", STOP_S)
+        card.becomes("stopped", STOP_S)
         left = card.tells("noout")
         assert [word for word in ("maintenance", "100", "101") if word not in left] == [], left
         assert day.noout() == OSDS[FIRST]

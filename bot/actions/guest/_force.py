@@ -73,7 +73,7 @@ def offer_force(result: Report, guest: Selected, subcommand: str) -> Report:
     command = _command(guest, subcommand)
     fix = _OFFER.format(command=suggest(command))
     offer = Finding(Severity.WARNING, _STILL_RUNNING.format(guest=guest.label), fix=fix, command=command)
-    return replace(result, findings=(offer, *result.findings))
+    return replace(result, headline=offer.text, findings=(offer, *result.findings))
 
 
 def _command(guest: Selected, subcommand: str) -> str:
@@ -348,6 +348,6 @@ _STOP_HA_BY_HAND = Text(
     "run `ha-manager set vm:{vmid} --state ignored` on {node}, wait 30 s, run `qm stop {vmid} --skiplock 1`, "
     "and then `ha-manager set vm:{vmid} --state stopped`"
 )
-_STILL_RUNNING = Text("{guest} has not shut down", code="guest.not-shut-down")
+_STILL_RUNNING = Text("{guest} has not shut down, and is still running", code="guest.not-shut-down")
 _OFFER = Text("Check its console. To force it, which loses unsaved data: {command}")
 _OR_FORCE = Text("{advice}. To force it, which loses unsaved data: `{command}`")

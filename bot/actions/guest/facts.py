@@ -20,6 +20,7 @@ from bot.cluster.pve.guest_needs import GuestConfigs
 from bot.cluster.pve.guest_selector import GuestList, GuestSelector, guest_type, resolve_guest
 from bot.cluster.pve.guest_volumes import GuestVolumes
 from bot.cluster.pve.resources import Resource, Resources
+from bot.cluster.pve.task_history import TaskHistory
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import NOT_QUERIED, FollowupReads, PerNode, followups_in
 from bot.core.guest_label import guest_label
@@ -208,7 +209,8 @@ def state_reads(args: Args, facts: Facts) -> FollowupReads:
     if not guest.is_reachable:
         return {}
     backups = {"backup_tasks": {guest.node: GuestBackupTasks.argv(guest.id)}} if guest.entry.lock == BACKUP_LOCK else {}
-    return {"states": {guest.node: GuestState.argv(guest.entry)}, **backups}
+    tasks = {"task_history": {guest.node: TaskHistory.ARGV}} if facts.approved else {}  # for a failed task's log
+    return {"states": {guest.node: GuestState.argv(guest.entry)}, **backups, **tasks}
 
 
 def config_reads(guest: Selected) -> FollowupReads:

@@ -168,8 +168,7 @@ def _failure_report(args: MigrateArgs, before: Facts, after: Facts, number: int)
 def _with_causes(result: Report, guest: Selected) -> Report:
     facts = guest.facts
     vmids = _guests_that_ran(guest)
-    causes = failed_moves.explain(facts.model, facts.task_history, vmids)
-    result = replace(result, findings=(*causes, *result.findings))
+    result = outcome.with_causes(result, [*failed_moves.explain(facts.model, facts.task_history, vmids)])
     target = facts.approved.get("target")
     for vmid in vmids:
         failure = failed_moves.failed_start(facts.task_history, vmid)

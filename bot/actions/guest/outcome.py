@@ -2,21 +2,24 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from functools import partial
 from typing import Any
 
 from bot.actions.guest.checks import check_lock, offer
 from bot.actions.guest.facts import Args, Facts, Selected, select
-from bot.actions.guest.reads import STOPPED
+from bot.actions.guest.reads import RUNNING, STOPPED
 from bot.cluster.health.ha.unrestored import describe_unrestored
 from bot.cluster.operations.evacuate.checks import COMMAND
+from bot.cluster.pve.task_history import TaskHistory
+from bot.cluster.pve.task_names import suggest_log
 from bot.cluster.quorum.votes import as_votes
 from bot.core.action import Change, Finding, Json, Report, Severity, Votes
 from bot.core.i18n import Text
 
 SETTLE_S = 30
+_JUST_NOW_S = 180  # covers the wait for the result to settle, and clocks that differ
 
 
 def predict_votes(args: Args, facts: Facts) -> tuple[Votes | None, Votes | None]:
@@ -41,8 +44,37 @@ def conclude(guest: Selected, success: Text, *, is_done: bool, failure: Text | N
         return Report(Severity.UNKNOWN, UNKNOWN.format(**values), next=(COMMAND.format(line="diagnose"),), data=data)
     if is_done:
         return Report(Severity.GOOD, success.format(**values), findings=tuple(_check_ha_state(guest)), data=data)
-    headline = failure.format(**values) if failure else CURRENT_STATE.format(**values, status=guest.status)
-    return Report(Severity.BAD, headline, findings=tuple(_leftovers(guest)), data=data)
+    leftovers = tuple(_leftovers(guest))
+    headline = failure.format(**values) if failure else _describe_state(guest, leftovers)
+    return Report(Severity.BAD, headline, findings=leftovers, next=tuple(_offer_log(guest)), data=data)
+
+
+def _describe_state(guest: Selected, leftovers: Sequence[Finding]) -> Text:
+    for finding in leftovers:
+        if finding.code == DOWN.code:
+            return finding.text
+    return _STATES.get(guest.status, CURRENT_STATE).format(guest=guest.label, node=guest.node, status=guest.status)
+
+
+def _offer_log(guest: Selected) -> Iterator[Text]:
+    """Offer the log of the guest's task that has just failed."""
+    history = guest.facts.task_history.by_node.get(guest.node, TaskHistory())
+    for task in history.tasks:
+        if task.vmid == guest.id and task.has_failed and history.asked_at_s - (task.ended_s or 0) <= _JUST_NOW_S:
+            yield suggest_log(task)
+            return
+
+
+def merge_down(result: Report) -> Report:
+    """Say only once that the guest is down, for a result whose headline gives the guest's status."""
+    merged = result.headline.with_code(DOWN.code)
+    findings = (replace(finding, text=merged) if finding.code == DOWN.code else finding for finding in result.findings)
+    return replace(result, findings=tuple(findings))
+
+
+def with_causes(result: Report, causes: Sequence[Finding]) -> Report:
+    """Put the quotes of failed tasks first. Each leads to its own log."""
+    return replace(result, findings=(*causes, *result.findings), next=()) if causes else result
 
 
 def failure_report(args: Args, _before: Facts, after: Facts, _number: int) -> Report:
@@ -72,6 +104,7 @@ def _leftovers(guest: Selected) -> Iterator[Finding]:
 
 UNKNOWN = Text("Cannot read the status of {guest} on {node}")
 CURRENT_STATE = Text("{guest} is on {node} with status {status}")
+_STATES = {STOPPED: Text("{guest} is stopped on {node}"), RUNNING: Text("{guest} is running on {node}")}
 HA_DISAGREES = Text("{guest} is stopped on {node}, but HA has not recorded it as stopped")
 HA_MAY_ACT = Text("HA manages {guest} and may still act on it", code="guest.ha-may-act")
 DOWN = Text("{guest} was running before the request and is now stopped", code="guest.down")

@@ -16,7 +16,7 @@ from bot.actions.guest.facts import (
     select,
     start_reads,
 )
-from bot.actions.guest.reads import RUNNING
+from bot.actions.guest.reads import RUNNING, STOPPED
 from bot.cluster.ha.checks import check_service_errors
 from bot.cluster.ha.status import MAINTENANCE
 from bot.cluster.health.failed_tasks import tasks_of
@@ -189,7 +189,9 @@ def report(args: Args, _before: Facts, after: Facts) -> Report:
 
 
 def _failure_report(args: Args, before: Facts, after: Facts, number: int) -> Report:
-    return _with_cause(outcome.failure_report(args, before, after, number), select(args, after))
+    guest = select(args, after)
+    result = _with_cause(outcome.failure_report(args, before, after, number), guest)
+    return replace(result, is_final=guest.status == STOPPED and not guest.is_ha)  # nothing else would start it
 
 
 def _with_cause(result: Report, guest: Selected) -> Report:
@@ -197,8 +199,9 @@ def _with_cause(result: Report, guest: Selected) -> Report:
     if not (guest.is_ha and isinstance(facts, _StartFacts)):
         return result
     causes = explain_failures(facts.history, facts.task_logs, {guest.id})
-    errors = (error for error in check_service_errors(facts.model.ha.status) if guest.id in error.subject.guests)
-    return replace(result, findings=(*causes, *errors, *result.findings))
+    errors = [error for error in check_service_errors(facts.model.ha.status) if guest.id in error.subject.guests]
+    others = [finding for finding in result.findings if not (errors and finding.code == outcome.HA_MAY_ACT.code)]
+    return outcome.with_causes(replace(result, findings=(*errors, *others)), [*causes])
 
 
 SUMMARY = Text("Start {guest} on {node}")

@@ -6,6 +6,7 @@ starts the guest itself, the start here is refused; after the move, the node no 
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterator
 from dataclasses import replace
 
@@ -59,10 +60,12 @@ def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
 
 
 def _phase(recovery: Recovery, move: Move) -> Text:
-    """Give each guest its own line on the card of a power cut, which shows only the phases."""
-    if not recovery.args.fence or len(recovery.moves) > _LISTED_GUESTS_MAX:
-        return RECOVERING
-    return (_START_ON if move.starts else _MOVE_TO).format(guest=move.guest.label, target=move.target.node)
+    """Say where each guest goes, because the card shows only the phases."""
+    if len(recovery.moves) <= _LISTED_GUESTS_MAX:
+        return (_START_ON if move.starts else _MOVE_TO).format(guest=move.guest.label, target=move.target.node)
+    counts = Counter(other.target.node for other in recovery.moves)
+    routes = (_GUESTS_TO.format(n=count, target=target) for target, count in sorted(counts.items()))
+    return join_texts(routes, ", ")
 
 
 def _stop_job_step(recovery: Recovery, job: ReplicationJob) -> Step:
@@ -117,7 +120,7 @@ def _abandon_step(recovery: Recovery, guest: Guest) -> Step:
         ("sh", "-c", scripts.ABANDON, scripts.ABANDON_NAME, path, path + scripts.ABANDONED),
         _guard(recovery, guest, on=executor, owner=recovery.node),
         key_commands=(scripts.MOVE_COMMAND,),
-        phase=ABANDONING,
+        phase=ABANDON.format(guest=guest.label) if len(recovery.abandoned) <= _LISTED_GUESTS_MAX else ABANDONING,
     )
 
 
@@ -243,8 +246,9 @@ _UNDO_DISABLE = Text("`return {node}` resumes replication, which overwrites the 
 _UNDO_ABANDON = Text("While an abandoned guest's ID is free, rename its ID.conf{suffix} back to ID.conf")
 _UNDO_OVERWRITES = Text("Run `return {node}`. A migration back, also by HA, overwrites the newer data there")
 _NO_RETURN = Text("{node} has been removed from the cluster, so no guest or replication job can return to it")
-_START_ON = Text("Start {guest} on {target}")
-_MOVE_TO = Text("Move {guest} to {target}")
+_START_ON = Text("{guest} → {target}")
+_MOVE_TO = Text("{guest} → {target}, stays stopped")
+_GUESTS_TO = Text("{n} {n:guest|guests} → {target}")
 _UNDO_DELETE = Text("Create the jobs again")
 _DISABLE_ONLY = Text("Disable replication to {node}")
 _AFTER_FENCING = Text("{summary}, after cutting its power")

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from bot.approvals.labels import STATE_ICONS, STATE_LABELS, state_icon, state_label
+from bot.approvals.labels import ROLLOUT_STATE_LABELS, STATE_ICONS, STATE_LABELS, state_icon, state_label
 from bot.approvals.request import Progress, Request, State
 from bot.approvals.rollout_outcomes import node_runs
 from bot.approvals.waiting import waits_for_requester
@@ -20,6 +20,8 @@ def label_state(request: Request, now_us: int | None = None) -> tuple[str, Text]
         return SCHEDULED_ICON, SCHEDULED
     if waits_for_requester(request):
         return STATE_ICONS[request.state], _UNCONFIRMED
+    if request.was_stopped:
+        return STATE_ICONS[request.state], ROLLOUT_STATE_LABELS[request.state]
     label = state_label(request.state, request.result, is_rollout=bool(request.plan.scope))
     return state_icon(request.state, request.result), label
 

@@ -34,6 +34,8 @@ class ReportStop:
         # A plan with waits expects unresponsive nodes, so only a Stop during its last command lets it finish.
         plan = self.request.plan
         if failed := self.request.current_step:
+            if self.request.is_shared and failed.progress is Progress.TODO:  # a guest may have been left stopped
+                return False
             return plan.has_waits or failed.progress is Progress.UNKNOWN
         is_new_stop = current.version != self.request.version
         return plan.has_waits and (is_new_stop or plan.steps[-1].wait)

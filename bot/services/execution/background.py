@@ -10,6 +10,7 @@ from bot.approvals.request import Progress, Request, State
 from bot.cluster.backups.running import TASKS_KEY, find_upid, follows_task
 from bot.core.action import NOT_YET, Json
 from bot.core.plan import Plan
+from bot.core.run_result import STOPPED_KEY
 
 UNFINISHED = frozenset({Progress.TODO, Progress.STARTED})
 
@@ -49,4 +50,4 @@ def with_task_results(request: Request) -> Plan:
             "has_ended": run.exit not in {None, NOT_YET},
             "has_lost_power": run.exit == NOT_YET,
         }
-    return replace(plan, preconditions={**plan.preconditions, TASKS_KEY: tasks})
+    return replace(plan, preconditions={**plan.preconditions, TASKS_KEY: tasks, STOPPED_KEY: bool(request.stop_by)})

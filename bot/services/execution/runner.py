@@ -176,7 +176,8 @@ class Runner:
         if report.level is Severity.UNKNOWN and follower.may_check_again(request):
             return False
         report = self._check_buttons(request, report)
-        self._record_end(request, outcomes.transition_for_tasks(request, report), report)
+        transition = outcomes.transition_for_tasks(request, report)
+        self._record_end(request, transition, replace(report, headline=transition.why or report.headline))
         return True
 
     def _release_cluster(self, request: Request, ended: StepRun | None = None) -> Request:
@@ -691,7 +692,7 @@ def poll_until_good(
 def poll_until_stable(
     look: Callable[[], Report | None], limit_s: float, sleep: Callable[[float], object], now_us: Clock = lambda: 0
 ) -> Report | None:
-    """Return the first report seen twice in a row, or the last within `limit_s`; None if the action has none.
+    """Return the first report that is final or seen twice in a row, or the last within `limit_s`, if there is any.
 
     systemd keeps retrying after a step fails, so a daemon that did not start may be running a second later.
     """
@@ -700,6 +701,8 @@ def poll_until_stable(
         if report == last:
             break
         last = report
+        if report and report.is_final:
+            break
     return report
 
 

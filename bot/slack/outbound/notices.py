@@ -6,15 +6,16 @@ import re
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 
-from bot.approvals.labels import is_done_with_warning, state_label, with_severity
+from bot.approvals.labels import is_done_with_warning, with_severity
 from bot.approvals.lost_step import describe_guest_lock
 from bot.approvals.messages import CARD_LINK_KEY, OutboundMessage
-from bot.approvals.outcomes import find_worst_finding
+from bot.approvals.outcomes import find_worst_finding, has_task_report
 from bot.approvals.request import Progress, Request, State, Verdict
 from bot.approvals.timers import TimerType
 from bot.cluster.health.headlines import states
 from bot.cluster.packages.checks import NEW_CONFIGS
 from bot.commands.rollout.schedule import HELD
+from bot.commands.rollout.status import label_state
 from bot.commands.suggestions import carry_reason_and_ticket
 from bot.core.action import Finding, Report, Severity
 from bot.core.i18n import Language, Text, join_texts
@@ -59,9 +60,7 @@ class RequestNotices:
             return (build_file_message(told.attachment, request.requester.user, language, self.now_us()),)
         in_thread = self._build_report(request, told, _thread_address(request), self.language)
         # After a Stop, the report can follow the message about the outcome, which then lacks its level.
-        is_late = (
-            request.state is State.ABORTED and bool(request.stop_by) and not (request.is_rollout or request.result)
-        )
+        is_late = request.was_stopped and not (request.is_rollout or request.result)
         has_problem = told.level is Severity.BAD or any(finding.level is Severity.BAD for finding in told.findings)
         direct = self._direct_reports(request, told, [request.requester.user]) if is_late and has_problem else []
         return (*in_thread, *direct)
@@ -155,6 +154,7 @@ class RequestNotices:
             persons += _user_ids(places)
         # A completed run posts its own report in the thread.
         is_reported = not request.plan.scope and all(step.progress is Progress.DONE for step in request.steps)
+        is_reported |= has_task_report(request)
         thread = f"{request.channel}#{request.parent_id or request.id}"
         here = () if is_reported else (self._build_thread_notice(request, thread, notice),)
         return (*here, *self._direct_messages(persons, notice))
@@ -262,6 +262,8 @@ def _user_ids(places: Sequence[str]) -> list[str]:
 
 def _build_notice(request: Request, worst: Finding | None) -> Finding:
     level = LEVELS.get(request.state, Severity.WARNING)
+    if request.was_stopped and (request.result or not request.may_have_begun):  # only what it has left can alarm
+        level = Severity.NOTE
     if request.result:
         level = Severity.UNKNOWN if request.result.is_unverified else worst_level(level, request.result.level)
     return Finding(level, _describe_outcome(request, worst).with_code("request.state-changed"))
@@ -274,11 +276,13 @@ def _describe_outcome(request: Request, worst: Finding | None) -> Text:
     why = WHY.format(why=join_texts(lines, "\n")) if lines else Text("")
     locked = CLUSTER_LOCKED.format(cluster=request.cluster) if request.state is State.INDETERMINATE else Text("")
     if request.state is State.INDETERMINATE and (guest_lock := describe_guest_lock(request)):
-        locked = WHY.format(why=guest_lock)
+        locked = _ON_NEW_LINE.format(text=guest_lock)
+    if request.was_stopped and not worst:  # the reason says who stopped it
+        return _STOPPED.format(id=request.id, words=request.plan.summary, why=why)
     return OUTCOME.format(
         id=request.id,
         words=request.plan.summary,
-        state=state_label(request.state, request.result),
+        state=label_state(request)[1],
         why=why,
         locked=locked,
     )
@@ -291,10 +295,12 @@ LEVELS: Mapping[State, Severity] = {
     State.INDETERMINATE: Severity.BAD,
 }
 OUTCOME = Text("Request {id}, {words} — {state}{why}{locked}")
+_STOPPED = Text("Request {id}, {words}{why}")
 WHY = Text(". {why}")
+_ON_NEW_LINE = Text("\n{text}")
 _ON_CLUSTER = Text("{cluster} · {headline}")
 _OPEN_CARD = Text("Open the card and its thread")
-CLUSTER_LOCKED = Text(". Cluster {cluster} is locked until the outcome is confirmed on the card")
+CLUSTER_LOCKED = Text("\nCluster {cluster} is locked until the outcome is confirmed on the card")
 REMINDED = Text("Still waiting for approval, expires {moment}: {words} ({id})", code="request.reminder")
 ESCALATED = Text(
     "Still waiting for approval, expires {moment}; escalated to {group}: {words} ({id})", code="request.escalated"

@@ -16,9 +16,9 @@ def is_power_cut(plan: Plan) -> bool:
     return any(cuts_power(step) for step in plan.steps)
 
 
-def render_power_cut(plan: Plan, language: Language) -> list[Block]:
+def render_power_cut(plan: Plan, language: Language, *, with_undo: bool = True) -> list[Block]:
     """Render every risk, the evidence and an outline. Ordinary notes and the scripts are left to the full plan."""
-    effects = render_effects(plan, language)
+    effects = render_effects(plan, language, with_undo=with_undo)
     findings = [*render_risks(plan, language), *render_notes(plan, language, room=0)]
     outline = "\n".join(f"{number}. {line}" for number, line in enumerate(_outline(plan, language), 1))
     return [*block_kit.merge_rich_text([*findings, *effects]), *block_kit.preformatted(block_kit.clean(outline))]

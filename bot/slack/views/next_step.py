@@ -15,7 +15,12 @@ def without_repeats(report: Report, language: Language = "en") -> Report:
     """Remove the next steps that only spell out a button."""
     commands = (*report.commands, *(finding.command for finding in report.findings))
     on_buttons = {f"{SLASH} {command}" for command in commands if label_shows(command, language)}
-    return replace(report, next=tuple(step for step in report.next if step.render("en") not in on_buttons))
+    findings = []
+    for finding in report.findings:
+        is_repeated = finding.command and finding.fix and finding.fix.render("en") in on_buttons
+        findings.append(replace(finding, fix=None) if is_repeated else finding)
+    next_steps = tuple(step for step in report.next if step.render("en") not in on_buttons)
+    return replace(report, findings=tuple(findings), next=next_steps)
 
 
 def mark_main_button(blocks: list[Block]) -> list[Block]:

@@ -67,6 +67,8 @@ def render_phase_progress(request: Request, language: Language) -> list[Block]:
 
 def _commands(plan: Plan, phase: Phase) -> list[str]:
     """Return one line for each kind of command that changes something."""
+    if plan.action == "recover":  # its phases name each guest's target, which a path would only obscure
+        return []
     steps = tuple(plan.steps[number] for number in phase.numbers if not plan.steps[number].wait)
     lines = []
     for group in group_steps(replace(plan, steps=steps)):

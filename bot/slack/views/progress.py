@@ -8,20 +8,33 @@ from dataclasses import replace
 from bot.approvals.request import Progress, Request, StepRun
 from bot.approvals.step_output import tail
 from bot.core.action import CodeBlock, Step
+from bot.core.failure_cause import message_lines, shorten, without_label
 from bot.core.i18n import Language, Text
 from bot.services.audit.history import format_elapsed
 from bot.slack.views import block_kit
 from bot.slack.views.block_kit import Block
 
 OUTPUT_MAX = 2_000  # characters, shared between the steps shown
+_LINES_MAX = 100  # more than a card shows
+_QUOTE_MIN = 8  # characters; a shorter line may be in the quote by chance
 STEPS_MAX = 10  # only the latest steps are shown
 
 
 def render_progress(
-    request: Request, language: Language, steps_max: int = STEPS_MAX, output_max: int = OUTPUT_MAX
+    request: Request,
+    language: Language,
+    steps_max: int = STEPS_MAX,
+    output_max: int = OUTPUT_MAX,
+    *,
+    quoted: Text | None = None,
 ) -> list[Block]:
-    """Render the state and the output tail of the most recently started steps."""
+    """Render the state and the output tail of the most recently started steps, without what is already `quoted`."""
     ran = [step for step in request.steps if step.progress is not Progress.TODO]
+    quote = quoted.render("en").partition("\n")[2] if quoted else ""
+    if quote and ran:
+        ran[-1] = replace(ran[-1], said=_without_quoted(ran[-1].said, quote, language))
+        if not ran[-1].said:  # the outcome names the step too
+            return []
     shown = ran[-steps_max:]
     each = max(200, output_max // max(1, len(shown)))
     of = len(request.steps)
@@ -29,6 +42,21 @@ def render_progress(
     earlier = [EARLIER.format(last=shown[0].number, of=of).render(language)] if len(ran) > len(shown) else []
     lines = [_describe_step(step, request.plan.steps[step.number], each, language) for step in shown]
     return block_kit.code(CodeBlock(STEPS, "\n".join([*earlier, *lines])), language) if ran else []
+
+
+def _without_quoted(output: str, quote: str, language: Language) -> str:
+    """Replace the lines that the quote repeats with a mark. Return "" if no other line is left."""
+    mark = _QUOTED.render(language)
+    lines: list[str] = []
+    for line in filter(str.strip, output.splitlines()[-_LINES_MAX:]):
+        message = without_label(shorten("".join(message_lines(line))))
+        if len(message) < _QUOTE_MIN or message not in quote:
+            lines.append(line)
+        elif lines[-1:] != [mark]:
+            lines.append(mark)
+    if mark not in lines:
+        return output
+    return "" if lines == [mark] else "\n".join([*output.splitlines()[:-_LINES_MAX], *lines])
 
 
 def _describe_step(step: StepRun, planned: Step, limit: int, language: Language) -> str:
@@ -49,6 +77,7 @@ def _describe_step(step: StepRun, planned: Step, limit: int, language: Language)
 
 STEPS = Text("Progress")
 OUTPUT_OMITTED = Text("… {count} {count:character|characters} omitted")
+_QUOTED = Text("(quoted above)")
 EARLIER = Text("{last} of {of} steps completed earlier")
 STEP = Text("Step {number}: {progress}")
 WAITING = Text("waiting")

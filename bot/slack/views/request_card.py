@@ -9,7 +9,7 @@ from html import unescape
 from bot.approvals.labels import with_severity
 from bot.approvals.lost_step import describe_guest_lock
 from bot.approvals.messages import InteractionType
-from bot.approvals.outcomes import find_worst_finding, with_level
+from bot.approvals.outcomes import describe_outcome, find_worst_finding, has_task_report, with_level
 from bot.approvals.repository import QueueEntry
 from bot.approvals.request import REVIEW_WAIVED, UNREVIEWED_MARKS, Progress, Request, State, StepRun, Verdict
 from bot.approvals.requirements import describe_approvers, missing_approvals
@@ -26,6 +26,7 @@ from bot.core.plan import Plan
 from bot.core.step_ticket import NODE_STATE_DIR, ticket_id, unit_name
 from bot.core.timeparse import format_timestamp
 from bot.core.units import SECOND_US
+from bot.services.execution.step_monitor import reports_silence
 from bot.services.inbox_worker import TOO_LONG
 from bot.services.waits import snapshot_freeze
 from bot.services.waits.status import OtherChange, QueueStatus
@@ -33,6 +34,8 @@ from bot.services.waits.wording import queue_rows, start_limit_rows
 from bot.slack.views import block_kit
 from bot.slack.views._power_cut import is_power_cut, render_power_cut
 from bot.slack.views._queue import render_advice, render_way_out
+from bot.slack.views._result import may_undo, render_next_steps
+from bot.slack.views._task_progress import describe_task_progress
 from bot.slack.views.block_kit import Block, Object
 from bot.slack.views.cannot_tell import CANNOT_TELL
 from bot.slack.views.modals import CONFIRM, fits_in_modal
@@ -82,7 +85,7 @@ def render_header(
     """Render the rows above the plan. Without `queue`, the request `ahead` is named only by its ID."""
     queue = queue or QueueStatus(now_us, (OtherChange(ahead),) if ahead else ())
     mark, state = label_state(request, now_us)
-    title = TITLE.format(mark=mark, state=state, words=request.plan.summary)
+    title = TITLE.format(mark=mark, state=state, words=_lead_with_progress(request))
     rows = explanation_rows(request)
     rows += [(PART_OF, request.parent_id)] if request.parent_id else []
     outcome = None if request.state is State.ACTIVE else summarize_outcome(request)
@@ -90,6 +93,7 @@ def render_header(
     rows += [
         *activity_rows(request, children, now_us),
         *_running_rows(request),
+        *_stop_rows(request),
         *_timeout_rows(request, now_us),
     ]
     timing = (*_deadlines(request, now_us, queue), *queue_rows(request, queue), *start_limit_rows(request, queue))
@@ -98,6 +102,8 @@ def render_header(
     details = [*render_byline(request, language), *block_kit.pairs(tuple(rows), language), *deadlines, *exceptions]
     worst = find_worst_of_rollout(request, children) if children else find_worst_finding(request)
     lead = block_kit.finding(worst, language) if worst else []
+    if worst and children:
+        lead += block_kit.suggestion_button(worst, request.cluster, language)
     for finding in snapshot_freeze.check_run(request, now_us):
         details += block_kit.finding(finding, language)
     details += [*render_advice(request, queue, language), *render_way_out(request, queue, language)]
@@ -105,6 +111,11 @@ def render_header(
         stop = _render_button(rollout_ahead, InteractionType.STOP, STOP_ROLLOUT, "danger", language)
         details.append(Block({"type": "actions", "elements": [stop]}, ""))
     return block_kit.merge_rich_text([*block_kit.title(title, language), *lead, *details])
+
+
+def _lead_with_progress(request: Request) -> Text:
+    progress = describe_task_progress(request)
+    return join_texts((progress, request.plan.summary), " · ") if progress else request.plan.summary
 
 
 def _to_the_minute(blocks: list[Block]) -> list[Block]:
@@ -148,14 +159,14 @@ def render_footer(request: Request, language: Language, approvers: Text | None =
     elif request.state in {State.PENDING, State.INDETERMINATE} or request.waits_for_review:
         rows.append(_approvers_row(request, approvers))
     people = _to_the_minute(block_kit.pairs(tuple(rows), language))
-    if _is_plain_success(request):
+    if _is_plain_success(request) or has_task_report(request):
         return [*people, render_reference(request, language)]
     # The output of a failure explains it, so it gets more room.
     output_max = OUTPUT_MAX if request.state in {State.FAILED, State.INDETERMINATE} else CARD_OUTPUT_MAX
     limits = (1, CARD_OUTPUT_MAX) if find_phases(request.plan) else (CARD_STEPS_MAX, output_max)
     if request.is_background:  # its tasks run side by side
         limits = (sum(step.wait for step in request.plan.steps), output_max)
-    progress = block_kit.merge_rich_text(render_progress(request, language, *limits))
+    progress = block_kit.merge_rich_text(render_progress(request, language, *limits, quoted=describe_outcome(request)))
     return [*people, *progress, render_reference(request, language)]
 
 
@@ -212,13 +223,23 @@ def _running_rows(request: Request) -> list[tuple[Text, Cell]]:
     ]
 
 
+def _stop_rows(request: Request) -> list[tuple[Text, Cell]]:
+    """Say that Stop was pressed, because its button is gone."""
+    if request.state is not State.RUNNING or not request.stop_by:
+        return []
+    if request.is_background:
+        return [(_STOPPING, _STOPPING_TASKS.format(name=request.stop_by))]
+    effect = _STOPPING_WAIT if request.stops_at_once else _STOPPING_STEPS
+    return [(_STOPPING, effect.format(name=request.stop_by))]
+
+
 def _timeout_rows(request: Request, now_us: int) -> list[tuple[Text, Cell]]:
     """Say when the current wait gives up, or that a step that is never killed is overdue."""
     run = request.current_step
     if request.state is not State.RUNNING or run is None or not run.started_us:
         return []
     if request.is_background:
-        return [(_MEANWHILE, _STOPPING_TASKS.format(name=request.stop_by) if request.stop_by else _CLUSTER_FREE)]
+        return [] if request.stop_by else [(_MEANWHILE, _CLUSTER_FREE)]
     step = request.plan.steps[run.number]
     due_us = run.started_us + step.timeout_s * SECOND_US
     if step.wait:
@@ -275,7 +296,10 @@ NOW = Text("Now")
 SINCE = Text("step {number} of {of} on {node}, since {moment}")
 _MEANWHILE = Text("Meanwhile")
 _CLUSTER_FREE = Text("other changes can run, except on these guests")
+_STOPPING = Text("Stopping")
 _STOPPING_TASKS = Text("{name} has asked to stop the task")
+_STOPPING_WAIT = Text("{name} has asked to stop waiting")
+_STOPPING_STEPS = Text("{name} has asked to stop after this step")
 WAITS_UNTIL = Text("Wait times out")
 OVERDUE_SINCE = Text("Overdue since")
 PART_OF = Text("Part of rollout")
@@ -333,6 +357,7 @@ def render_card(
     """
     plan = request.plan
     top = render_header(request, now_us, language, ahead, children=children, rollout_ahead=rollout_ahead, queue=queue)
+    top += render_next_steps(request, language)
     bottom = render_footer(request, language, approvers)
     top += [] if fits_in_modal(request) else block_kit.finding(Finding(Severity.BAD, TOO_LONG), language)
     used, has_phases = length([*top, *bottom]), bool(find_phases(plan))
@@ -341,7 +366,7 @@ def render_card(
     elif request.state in _AFTER_RUN and plan.steps:  # the warnings of an audit export, which has none, remain true
         body = _render_finished_body(request, language)
     elif is_power_cut(plan) and all(step.progress is Progress.TODO for step in request.steps):
-        body = render_power_cut(plan, language)
+        body = render_power_cut(plan, language, with_undo=may_undo(request))
     elif has_phases:
         body = _render_phased_body(request, language, PHASED_LENGTH - used)
     else:
@@ -375,7 +400,7 @@ def _render_rollout_body(request: Request, children: Sequence[Request], language
     downtime, work, effects = (
         render_downtime(plan, language),
         render_work(plan, language),
-        render_effects(plan, language),
+        render_effects(plan, language, with_undo=may_undo(request)),
     )
     room -= length([*downtime, *work, *effects])
     risks = render_first_risks(plan, language, room)
@@ -387,7 +412,8 @@ def _render_body(request: Request, language: Language, room: int) -> list[Block]
     """Render the plan's summary. Notes and advice give way to `room`, and notes go once it starts."""
     plan, is_waiting = request.plan, request.state in {State.PENDING, State.APPROVED}
     risks = render_risks(plan, language)
-    effects = [*render_diff(plan, language, is_abridged=True), *render_effects(plan, language)]
+    effects = render_diff(plan, language, is_abridged=True)
+    effects += render_effects(plan, language, with_undo=may_undo(request))
     steps = render_steps(plan, language, with_preconditions=False)
     if length([*risks, *effects, *steps]) > room + CROWDED_EXCESS:
         risks = render_risks(plan, language, is_crowded=True)
@@ -398,8 +424,7 @@ def _render_body(request: Request, language: Language, room: int) -> list[Block]
 def _render_finished_body(request: Request, language: Language) -> list[Block]:
     """Render what was done. The plan's votes and warnings were predictions, so they are left to the full plan."""
     plan, has_phases = request.plan, bool(find_phases(request.plan))
-    # The undo of a plan with phases explains how to recover from an interruption.
-    undo = [] if has_phases and request.state is State.SUCCEEDED else render_undo(plan, language)
+    undo = render_undo(plan, language) if may_undo(request) else []
     record = [
         *render_lasting_risks(plan, language),
         *render_diff(plan, language, is_abridged=True, is_over=True),
@@ -416,7 +441,7 @@ def _render_finished_body(request: Request, language: Language) -> list[Block]:
 def _render_phased_body(request: Request, language: Language, room: int) -> list[Block]:
     """Render risks, effects and phases. Once the run starts, its progress takes the place of the risks."""
     plan = request.plan
-    effects = block_kit.merge_rich_text(render_effects(plan, language))
+    effects = block_kit.merge_rich_text(render_effects(plan, language, with_undo=may_undo(request)))
     if any(step.progress is not Progress.TODO for step in request.steps):
         return [*render_lasting_risks(plan, language), *effects, *render_phase_progress(request, language)]
     risks = render_risks(plan, language)
@@ -480,8 +505,9 @@ def render_buttons(
         buttons = [] if request.stop_by else [(InteractionType.STOP, STOP_ROLLOUT, "danger")]
     if request.state is State.APPROVED and names_others:
         buttons[0] = (InteractionType.STOP, _STOP_THIS, "danger")
-    if request.stops_at_once:
-        buttons = [(InteractionType.STOP, STOP_NOW, "danger")]
+    if request.state is State.RUNNING:
+        stop = _label_stop(request)
+        buttons = [(InteractionType.STOP, stop, "danger")] if stop else []
     approve, review = APPROVE, REVIEW
     if request.state is State.PENDING and is_routine_alone(request):
         approve, review = CONFIRM, _REVIEW_AND_CONFIRM
@@ -503,6 +529,23 @@ def render_buttons(
         buttons.append(("form/plan", FULL_PLAN, ""))
     is_waiting = now_us is not None and is_scheduled(request, now_us)
     return [_render_button(request, *button, language, is_waiting=is_waiting) for button in buttons]
+
+
+def _label_stop(request: Request) -> Text | None:
+    """Name what Stop would do to a run now, or return None if it would do nothing."""
+    run = request.current_step
+    if request.stop_by:
+        return None
+    if request.stops_at_once:
+        has_more = request.is_background or (run is not None and request.has_change_after(run.number))
+        return STOP_NOW if has_more else _STOP_WAITING
+    if run is None:
+        return None
+    if run.progress is Progress.TODO or request.has_change_after(run.number):
+        return _STOP_BEFORE_NEXT
+    # The last change cannot be interrupted, but the bot can give up on a node that no longer answers.
+    is_away = request.plan.absence_s(run.number) or reports_silence(run.said)
+    return _STOP_WAITING if is_away else None
 
 
 def _render_button(
@@ -539,6 +582,8 @@ BREAK_GLASS = Text("Break-glass…")
 REVIEWED = Text("Mark as reviewed")
 _STOP_THIS = Text("Stop this request")
 STOP_NOW = Text("Stop now")
+_STOP_WAITING = Text("Stop waiting")
+_STOP_BEFORE_NEXT = Text("Stop before the next step")
 STOP_ROLLOUT = Text("Stop the rollout")
 _CONFIRM_STOP = Text("Stop rollout {id}?")
 _STOP_IS_FINAL = Text(
@@ -558,7 +603,6 @@ _BUTTONS_BY_STATE: Mapping[State, tuple[tuple[str, Text, str], ...]] = {
         (InteractionType.STOP, Text("Stop"), "danger"),
         CANCEL,
     ),
-    State.RUNNING: ((InteractionType.STOP, Text("Stop before the next step"), "danger"),),
     State.DENIED: (("form/explain", Text("Add a reason…"), ""),),
     State.EXPIRED: (ASK_AGAIN,),
     State.SUPERSEDED: (ASK_AGAIN,),

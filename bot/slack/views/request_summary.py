@@ -190,9 +190,9 @@ def render_diff(plan: Plan, language: Language, *, is_abridged: bool = False, is
     return block_kit.code(CodeBlock(verbatim(title), "\n".join(lines)), language)
 
 
-def render_effects(plan: Plan, language: Language) -> list[Block]:
+def render_effects(plan: Plan, language: Language, *, with_undo: bool = True) -> list[Block]:
     """Render the effect on quorum, unless the cluster stays quorate with the same votes, and how to undo the change."""
-    undo = render_undo(plan, language)
+    undo = render_undo(plan, language) if with_undo else []
     if not (plan.before and plan.after) or (plan.before == plan.after and plan.after.quorate):
         return undo
     return [*_line(describe_quorum(plan.before, plan.after), language), *undo]

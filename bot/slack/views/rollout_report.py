@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import takewhile
 
-from bot.approvals.labels import STATE_LABELS, state_icon
+from bot.approvals.labels import state_icon
 from bot.approvals.outcomes import describe_outcome
 from bot.approvals.request import NEVER_RAN, Progress, Request, State
 from bot.approvals.rollout_outcomes import (
@@ -161,7 +161,7 @@ def _node(child: Request) -> str:
 
 def _describe_node(parent: Request, child: Request) -> Text:
     link, run = child.plan.parent, child.current_step
-    state = MARKED.format(mark=state_icon(child.state, child.result), what=STATE_LABELS[child.state])
+    state = MARKED.format(mark=state_icon(child.state, child.result), what=label_state(child)[1])
     if link is None or not child.steps:
         return SKIPPED if child.state is State.SUCCEEDED else state
     if not child.may_have_begun:
@@ -193,11 +193,15 @@ def _causes(parent: Request, children: Sequence[Request], level: Severity) -> It
     last = children[-1] if children and children[-1].state not in _EXPLAINED else None
     error = describe_outcome(last) if last else None
     why = parent.why.render("en") if parent.why else ""
+    if parent.was_stopped and last and last.was_stopped and error:
+        yield Finding(Severity.NOTE, NODE_ERROR.format(node=_node(last), why=error))
+        return
     is_repeated = bool(last and last.why and last.why.render("en") in why)
     if parent.why and not (is_repeated and error and error.render("en") not in why):
         is_unwell = any(failed_soak(parent, child) for child in children)
         fix, command = (_DIAGNOSE, "diagnose") if is_unwell else (None, "")
-        yield Finding(level, parent.why.with_code("rollout.cause"), fix, command=command)
+        cause_level = Severity.NOTE if parent.was_stopped and not is_unwell else level
+        yield Finding(cause_level, parent.why.with_code("rollout.cause"), fix, command=command)
     if last and error and error.render("en") not in why:
         yield Finding(level, NODE_ERROR.format(node=_node(last), why=error))
 
@@ -233,7 +237,13 @@ def _leftovers(child: Request) -> Iterator[Finding]:
         elif _is_recorded(child):
             drains = child.plan.parent is None or child.plan.parent.effects.work.drains
             text = (OUT_OF_SERVICE if drains else UNFINISHED).format(node=node)
-            yield Finding(Severity.BAD, text, RETURN.format(node=node), command=f"return {node}")
+            is_orderly = child.was_stopped and not _is_finished(child)  # no reboot is under way
+            yield Finding(
+                Severity.WARNING if is_orderly else Severity.BAD,
+                text,
+                RETURN.format(node=node),
+                command=f"return {node}",
+            )
 
 
 def _is_recorded(child: Request) -> bool:

@@ -209,6 +209,7 @@ request = Table(
     Column("position", Integer, nullable=False, server_default="0"),
     Column("is_background", Boolean, nullable=False, server_default=false()),
     Column("is_shared", Boolean, nullable=False, server_default=false()),
+    Column("next_steps", Text),
     CheckConstraint(_state_in(frozenset(State)), "state"),
     Index(None, "state", "created_us"),
     Index(None, "person", "created_us"),

@@ -29,6 +29,7 @@ from sqlalchemy.exc import IntegrityError
 from bot.approvals import family, requirements, timers
 from bot.approvals.integrity import RequestEvent
 from bot.approvals.messages import OutboundMessage, merge_results
+from bot.approvals.next_steps import decode_next_steps, encode_next_steps
 from bot.approvals.queue import check_holders
 from bot.approvals.repository import (
     ClusterBusyError,
@@ -645,7 +646,10 @@ def encode_request(request: Request) -> dict[str, Any]:
 
 def encode_fields(values: Mapping[str, object]) -> dict[str, Any]:
     """Convert request fields to column values."""
-    return {COLUMN_NAMES.get(name, name): _encode_value(value) for name, value in values.items()}
+    columns = {COLUMN_NAMES.get(name, name): _encode_value(value) for name, value in values.items()}
+    if "next_steps" in columns:
+        columns["next_steps"] = encode_next_steps(columns["next_steps"])
+    return columns
 
 
 def encode_vote(request_id: str, vote: Vote) -> dict[str, Any]:
@@ -666,6 +670,7 @@ def decode_request(row: Row[Any], votes: Iterable[Row[Any]], steps: Iterable[Row
         "requester": Account(**json.loads(row.requester)),
         "demand": requirements.parse_requirements(row.demand),
         "why": literal(**json.loads(row.why)) if row.why else None,
+        "next_steps": decode_next_steps(values.get("next_steps")),
         "votes": tuple(_decode_vote(vote) for vote in votes),
         "steps": tuple(_decode_step(step) for step in steps),
     }

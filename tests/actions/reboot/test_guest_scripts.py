@@ -78,6 +78,20 @@ def test_a_start_tolerates_onboot(run, status, effect, result):
     assert run(scripts.START, "qm 100", status, qm=QM.format(effect=effect)) == result
 
 
+@pytest.mark.parametrize(
+    ("error", "result"),
+    [
+        ("hookscript error for 100 on pre-start", (1, ["qm start 100"])),
+        ("can't lock file '/var/lock/qemu-server/lock-100.conf' - got timeout", (0, ["qm start 100", "sleep 10"])),
+    ],
+)
+def test_a_failed_start_waits_only_for_another_start(run, error, result):
+    sleep = f'[ "$1" != 0 ] || exit 0; echo "sleep $1" >>calls; set -- start 100; {VM_STARTS}'
+    assert (
+        run(scripts.START, "qm 100", "stopped", qm=QM.format(effect=f'echo "{error}"; exit 255'), sleep=sleep) == result
+    )
+
+
 @pytest.mark.parametrize(("state", "code"), [("started", 0), ("starting", NOT_YET), ("error", 1)])
 def test_an_ha_start_is_awaited(run, state, code):
     assert run(scripts.STARTED, "vm:100", perl=f"echo 'service vm:100 (pve01, {state})'")[0] == code
@@ -148,8 +162,8 @@ SLEEP = 'echo "sleep $1" >>calls'
     ("words", "broken", "result"),
     [
         ("qm 100 120", 0, (0, ["start 100", "sleep 120"])),
-        ("qm 100 120", 100, (1, ["start 100", "sleep 10"])),
-        ("qm 100 120 retried", 100, (0, ["start 100", "sleep 10"])),
+        ("qm 100 120", 100, (1, ["start 100"])),
+        ("qm 100 120 retried", 100, (0, ["start 100"])),
     ],
 )
 def test_a_start_waits_for_its_delay_and_may_leave_a_failure_to_the_retry(run, words, broken, result):
@@ -165,10 +179,10 @@ def other_guests(tmp_path):
 
 
 @pytest.mark.usefixtures("other_guests")
-@pytest.mark.parametrize(("broken", "code", "delay_s"), [(0, 0, 30), (101, 1, 10)])
-def test_only_stopped_local_guests_are_started_and_one_failure_spares_the_rest(run, broken, code, delay_s):
+@pytest.mark.parametrize(("broken", "code", "delay"), [(0, 0, ["sleep 30"]), (101, 1, [])])
+def test_only_stopped_local_guests_are_started_and_one_failure_spares_the_rest(run, broken, code, delay):
     tools = {"qm": STARTS.format(broken=broken), "sleep": SLEEP}
-    calls = ["start 101", f"sleep {delay_s}", "start 100", "sleep 0"]
+    calls = ["start 101", *delay, "start 100", "sleep 0"]
     assert run(scripts.START_ALL, "qm:101:30 qm:102:60 qm:10:5 qm:100:0", "stopped", **tools) == (code, calls)
 
 

@@ -40,8 +40,9 @@ pytestmark = pytest.mark.integration
 SIGNER = Signer.of(Secret("01" * 32))
 KEYS = Keyring.of([SIGNER.public])
 # Not what anything is decided by: where it is drawn, which draft it is, when a timer rings, when it ended (its event knows).
+# The next steps only label buttons, whose commands are planned and approved like typed ones.
 # A request's own key cannot be altered while votes and steps name it.
-LEFT_OUT = {"version", "timer_us", "ended_us", "id"}
+LEFT_OUT = {"version", "timer_us", "ended_us", "id", "next_steps"}
 
 
 @dataclass(frozen=True)

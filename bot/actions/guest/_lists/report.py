@@ -11,6 +11,7 @@ from bot.actions.guest._lists.parts import STEP_COUNT_KEY, GuestPart, approved_g
 from bot.actions.guest._lists.request import ListRequest
 from bot.actions.guest._side_effects import is_done, with_side_effects
 from bot.actions.guest.facts import Facts
+from bot.cluster.health.headlines import states
 from bot.cluster.pve.guest_selector import guest_type
 from bot.core.action import Finding, Json, Report, Severity
 from bot.core.guest_label import guest_label
@@ -27,6 +28,7 @@ def report(kind: type[ListRequest], args: Any, before: Facts, after: Facts, fail
     done, left, untouched = [], [], []
     side_effects: list[Finding] = []
     rows: list[Json] = []
+    logs: list[Text] = []
     for part in parts:
         result = part.subcommand.report(part.args, before, part.facts)
         rows.append({**result.data, "done": is_done(result)})
@@ -38,7 +40,10 @@ def report(kind: type[ListRequest], args: Any, before: Facts, after: Facts, fail
         if part.facts.approved not in attempted and _can_repeat(part):
             untouched.append(part)
             continue
-        findings.append(Finding(Severity.WARNING, (result.summary or result.headline).with_code("guest.not-done")))
+        state = result.summary or result.headline
+        if not any(states(state, finding.text) for finding in result.findings):
+            findings.append(Finding(Severity.WARNING, state.with_code("guest.not-done")))
+        logs += result.next if part.guest.state else ()
         if result.summary:  # a side effect has become its headline
             side_effects += result.findings
         else:
@@ -56,7 +61,7 @@ def report(kind: type[ListRequest], args: Any, before: Facts, after: Facts, fail
         level = Severity.UNKNOWN
     names = ", ".join([*(part.guest.label for part in left), *missing])
     headline = _LEFT.format(done=len(done), total=len(parts) + len(missing), guests=names)
-    ways_on = tuple(_ways_on(args, left, untouched))
+    ways_on = (*logs[:1], *_ways_on(args, left, untouched))
     return with_side_effects(Report(level, headline, findings=tuple(findings), next=ways_on, data=data), side_effects)
 
 

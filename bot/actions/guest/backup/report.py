@@ -18,6 +18,10 @@ from bot.cluster.placement.messages import format_gib
 from bot.cluster.pve.guest_freeze import check_freeze
 from bot.core.action import Finding, Json, Report, Severity
 from bot.core.i18n import Text, join_texts
+from bot.core.run_result import STOPPED_KEY, worst_level
+
+# pve-manager 9.2.11, API2/VZDump.pm; pve-common 9.2.1, RESTEnvironment.pm and Cmd.pm.
+_INTERRUPTED = re.compile(r"interrupted by signal|received interrupt|got signal 15")
 
 
 @dataclass(frozen=True)
@@ -40,6 +44,11 @@ class _Task:
         match = re.search(rf"Finished Backup of VM {guest.id} .*, archive (\d+)", self.output)
         return int(match[1]) if match else None
 
+    def was_interrupted(self, guest: Selected) -> bool:
+        """Return whether the task ended before the guest's backup, or a signal ended that."""
+        error = self.error(guest)
+        return self.has_ended and not self.has_finished(guest) and (not error or bool(_INTERRUPTED.search(error)))
+
     def error(self, guest: Selected) -> str:
         match = re.search(rf"^ERROR: Backup of VM {guest.id} failed - (.*)", self.output, re.MULTILINE)
         return match[1] if match else ""
@@ -47,7 +56,7 @@ class _Task:
 
 def report(args: Args, _before: Facts, after: Facts) -> Report:
     tasks: Any = after.approved.get(TASKS_KEY, {})
-    done, findings, freezes = [], [], []
+    done, findings, freezes, stopped = [], [], [], []
     rows: list[Json] = []
     for backup in plan_backups(args, after):
         task = _Task(**tasks[backup.node]) if backup.node in tasks else None
@@ -58,6 +67,9 @@ def report(args: Args, _before: Facts, after: Facts) -> Report:
             if archive:
                 size = format_gib(archive.size)
                 done.append(_ARCHIVE.format(guest=guest.label, storage=backup.storage_id, size=size))
+            elif after.approved.get(STOPPED_KEY) and (task is None or task.was_interrupted(guest)):
+                stopped.append(guest.label)
+                findings += _check_leftovers(guest, task)
             else:
                 findings += [_explain(backup, guest, task), *_check_leftovers(guest, task)]
             if task and task.has_ended:
@@ -66,7 +78,17 @@ def report(args: Args, _before: Facts, after: Facts) -> Report:
     total = len(approved_guests(after) if after.approved else rows)
     if len(rows) < total:
         findings.append(Finding(Severity.BAD, _GONE.format(n=total - len(rows))))
-    return replace(with_side_effects(_conclude(done, total, findings), freezes), data={"guests": rows})
+    if not stopped:
+        return replace(with_side_effects(_conclude(done, total, findings), freezes), data={"guests": rows})
+    return replace(_conclude_stop(done, stopped, [*freezes, *findings]), data={"guests": rows, STOPPED_KEY: True})
+
+
+def _conclude_stop(done: Sequence[Text], stopped: Sequence[str], findings: Sequence[Finding]) -> Report:
+    """Report a deliberate stop as a note, unless something else went wrong."""
+    sentences = [_DONE.format(guests=join_texts(done, ", "))] if done else []
+    sentences.append(_STOPPED.format(guests=", ".join(stopped), n=len(stopped)))
+    level = worst_level(Severity.NOTE, *(finding.level for finding in findings))
+    return Report(level, join_texts(sentences, ". "), findings=tuple(findings))
 
 
 def _conclude(done: Sequence[Text], total: int, findings: Sequence[Finding]) -> Report:
@@ -105,9 +127,9 @@ def _find_archive(backup: NodeBackup, guest: Selected, task: _Task) -> BackupArc
 
 def _explain(backup: NodeBackup, guest: Selected, task: _Task | None) -> Finding:
     values = {"guest": guest.label, "node": backup.node, "storage": backup.storage_id}
-    see_tasks = f"tasks {backup.node}"
     if task is None:
         return Finding(Severity.BAD, _NOT_STARTED.format(**values))
+    see_tasks = f"tasks {backup.node}"
     if error := task.error(guest):
         return checks.offer(Finding(Severity.BAD, _FAILED.format(**values, why=error)), see_tasks)
     if not task.has_ended:
@@ -130,6 +152,7 @@ def _check_leftovers(guest: Selected, task: _Task | None) -> Iterator[Finding]:
 
 _ARCHIVE = Text("{guest} to {storage} ({size})")
 _DONE = Text("Backed up {guests}")
+_STOPPED = Text("{guests} {n:is|are} not backed up")
 _INCOMPLETE = Text("{done} of {total} {total:guest|guests} backed up")
 _UNVERIFIED = Text("Cannot verify the backup of {n} {n:guest|guests}")
 _FAILED_AND_UNVERIFIED = Text("{failed} of {total} guests not backed up, and {n} not verified")

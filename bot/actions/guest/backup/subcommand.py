@@ -98,7 +98,7 @@ _SUMMARY = Text("Back up {targets}")
 _TARGET = Text("{guests} to {storage}")
 _START = Text("Start the backup of {guests} to {storage}")
 _FOLLOW = Text("Follow the task on {node}")
-_UNDO = Text("Stop ends the task. A finished backup can be removed in Proxmox VE")
+_UNDO = Text("A finished backup can be removed in Proxmox VE")
 
 SUBCOMMAND: Subcommand[Args, Facts] = Subcommand(
     name="backup",

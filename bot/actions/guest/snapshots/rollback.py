@@ -321,7 +321,8 @@ def _report(args: _Args, before: Facts, after: Facts) -> Report:
         repairs = _describe_repairs(rollback, cast("list[str]", approved[_REPAIRS_KEY]))
         return shared.as_failure(replace(result, findings=tuple(repairs), is_final=result.level is Severity.GOOD))
     if ran or rollback.snapshot.has_ram:
-        return subject.conclude(args.snapshot, _RUNS, is_done=guest.status == RUNNING, failure=_NOT_RUNNING)
+        result = subject.conclude(args.snapshot, _RUNS, is_done=guest.status == RUNNING, failure=_NOT_RUNNING)
+        return outcome.merge_down(result)
     return subject.conclude(args.snapshot, _STOPPED, is_done=True)
 
 
@@ -349,7 +350,7 @@ def _failure_report(args: _Args, before: Facts, after: Facts, number: int) -> Re
             return result
     else:  # the facts cannot tell: the snapshot may have been the parent before, and a failed step restarts the guest
         failure = _MAY_BE_DONE if may_be_done else _FAILED
-        result = subject.conclude(args.snapshot, _RUNS, is_done=False, failure=failure)
+        result = outcome.merge_down(subject.conclude(args.snapshot, _RUNS, is_done=False, failure=failure))
         causes = (
             _storage.check_rollback(subject, rollback.snapshot, CephStorageFacts())
             if subject.guest.volumes.faults

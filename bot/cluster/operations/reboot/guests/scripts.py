@@ -60,14 +60,16 @@ OWN_SCOPE = f'${{INVOCATION_ID:+systemd-run --scope --quiet --collect --unit="{_
 """A prefix for commands that start a guest. systemd ends all processes of a step's unit with the step, including those
 of a hook script and a container's DHCP client (pve-container 6.1.10, LXC.pm: manage_dhclient)."""
 START_COMMAND = '"$tool" start "$id"'
-# With onboot, the node may be starting the guest at this moment, which makes a second start fail.
+# With onboot, the node may be starting the guest at this moment, which makes a second start fail on its lock.
+# A guest that failed to start can still have a process for a moment.
 _START = f"""{GUEST_STATUS}
 is_running() {{ [ "$(guest_status "$id")" = running ]; }}
 log=$(mktemp)
 trap 'rm -f "$log"' EXIT
+may_be_starting() {{ grep -q "can't lock file" "$log" || is_running; }}
 start() {{
   ! is_running || return 0
-  @START@ >"$log" 2>&1 || {{ sleep 10; is_running; }} || {{
+  @START@ >"$log" 2>&1 || {{ may_be_starting && sleep 10 && is_running; }} || {{
     echo "ERROR: guest $id did not start: $(grep . "$log" | tail -n 3 | tr '\\n' ' ')" >&2
     return 1
   }}

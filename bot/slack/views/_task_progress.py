@@ -1,0 +1,42 @@
+"""How far a running Proxmox task is, in a few characters for the card's headline."""
+
+from __future__ import annotations
+
+import re
+
+from bot.approvals.request import Progress, Request, State
+from bot.core.i18n import Text, join_texts, verbatim
+
+# The VMID is from follow.sh, and the rest from qemu-server 9.2.6: VZDump/QemuServer.pm, BlockJob.pm and QemuMigrate.pm.
+_BACKUP = re.compile(r"(?:^|; )(?P<vmid>\d+): +(?P<percent>\d+)%")
+_DISK_COPY = re.compile(r"transferred [\d.]+ \w+ of [\d.]+ \w+ \((?P<percent>\d+)\.\d+%\)")
+_RAM_COPY = re.compile(r"transferred (?P<done>[\d.]+ \w+) of (?P<total>[\d.]+ \w+) VM-state")
+_LAST_LINES = 3  # Proxmox follows a figure with details, such as those of the migration cache
+
+
+def describe_task_progress(request: Request) -> Text | None:
+    """Return the latest figure of each running step that prints one."""
+    if request.state is not State.RUNNING:
+        return None
+    outputs = (run.said for run in request.steps if run.progress is Progress.STARTED)
+    figures = [figure for output in outputs if (figure := _find_figure(request, output))]
+    return join_texts(figures, ", ") if figures else None
+
+
+def _find_figure(request: Request, output: str) -> Text | None:
+    for line in reversed(output.splitlines()[-_LAST_LINES:]):
+        if request.is_background and (backup := _BACKUP.search(line)):
+            guests = request.plan.preconditions.get("guest_list")
+            is_list = isinstance(guests, list) and len(guests) > 1
+            percent = _PERCENT.format(percent=backup["percent"])
+            return join_texts((verbatim(f"VM {backup['vmid']}"), percent), " ") if is_list else percent
+        if disk := _DISK_COPY.search(line):
+            return _DISK.format(percent=disk["percent"])
+        if ram := _RAM_COPY.search(line):  # no percentage, because pages that change are sent again
+            return _RAM.format(done=ram["done"], total=ram["total"])
+    return None
+
+
+_PERCENT = Text("{percent}%")
+_DISK = Text("Disk {percent}%")
+_RAM = Text("RAM {done} of {total}")
