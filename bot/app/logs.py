@@ -12,6 +12,7 @@ from dataclasses import dataclass, field
 import structlog
 from structlog.typing import EventDict, Processor
 
+from bot.core.control_characters import escape_controls
 from bot.core.redact import redact
 
 # These loggers leak request bodies and ticket URLs, or repeat every second. The bot logs its own errors.
@@ -39,6 +40,11 @@ class RepeatFilter:
         return event
 
 
+class _EscapingFormatter(logging.Formatter):
+    def format(self, record: logging.LogRecord) -> str:
+        return escape_controls(super().format(record))
+
+
 def log_to_stderr(*, as_json: bool = False) -> None:
     """Configure logging, leaving stdout for results. Call this first. `as_json` writes one object per line."""
     structlog.configure(
@@ -54,6 +60,8 @@ def log_to_stderr(*, as_json: bool = False) -> None:
     for name in MUTED_LOGGERS:
         logging.getLogger(name).addHandler(logging.NullHandler())  # instead of the handler of last resort
     logging.getLogger("asyncio").setLevel(logging.ERROR)
+    if logging.lastResort:  # prints the warnings of the other libraries
+        logging.lastResort.setFormatter(_EscapingFormatter())
 
 
 def _add_key_aliases(_logger: object, _method: str, event: EventDict) -> EventDict:
@@ -71,7 +79,7 @@ def _render_json(_logger: object, _method: str, event: EventDict) -> str:
 def _text_renderer() -> Callable[[object, str, EventDict], str]:
     # structlog's default prints the local variables of every frame.
     render = structlog.dev.ConsoleRenderer(colors=False, exception_formatter=structlog.dev.plain_traceback)
-    return lambda logger, method, event: redact(render(logger, method, event))
+    return lambda logger, method, event: escape_controls(redact(render(logger, method, event)))
 
 
 _CONSOLE_RENDERER: tuple[Processor, ...] = (_text_renderer(),)

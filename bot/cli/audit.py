@@ -19,7 +19,7 @@ from bot.cli import audit_chart, audit_checkpoint, audit_export, audit_prune, au
 from bot.cli.audit_list import COLUMNS, EVENTS, list_, select_events
 from bot.cli.audit_output import erase, load_outputs, print_outputs
 from bot.cli.options import AsJson, ConfigFile, EventSelector, LimitOption
-from bot.cli.output import language, message_keys, print_json, print_report, print_stderr
+from bot.cli.output import language, message_keys, print_json, print_line, print_report, print_stderr
 from bot.cli.progress import notice_if_slow
 from bot.core.action import Finding, Json, Report, Severity, Table
 from bot.core.i18n import Text, UserError, replace_surrogates
@@ -98,7 +98,7 @@ def _print_events(rows: list[LedgerRow], problems: Mapping[int, str], *, as_json
         print_json({"ok": not altered, **message, "events": [_event_with_hashes(row) for row in rows]})
         return
     for row in rows:
-        typer.echo(_format_json(row))
+        print_line(_format_json(row))
     for line in altered or ([] if rows else [EVENTS.format(count=0).render(language())]):
         print_stderr(line)
 
@@ -153,7 +153,7 @@ def _print_one(row: LedgerRow, problem: str | None, *, as_json: bool) -> None:
             {"ok": why is None, **(message_keys(why.render(language())) if why else {}), **_event_with_hashes(row)}
         )
         return
-    typer.echo(_format_json(row))
+    print_line(_format_json(row))
     if why:
         print_stderr(why.render(language()))
 

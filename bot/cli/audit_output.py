@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-import typer
 from sqlalchemy import Engine
 
 from bot.app.factories import signing
@@ -12,7 +11,7 @@ from bot.app.factories.configuration import load_config
 from bot.app.factories.database import LedgerSession
 from bot.app.factories.people import shell_account
 from bot.cli.options import ConfigFile, EventOrRequest, ReasonOption
-from bot.cli.output import language, print_json, print_stderr
+from bot.cli.output import language, print_json, print_raw, print_stderr
 from bot.cli.permissions import require_owner
 from bot.core.action import Json
 from bot.core.i18n import Text, UserError
@@ -49,7 +48,7 @@ def print_outputs(what: str, found: dict[LedgerRow, str], *, as_json: bool) -> N
         print_json({"ok": True, "outputs": payload})
         return
     for row, text in found.items():
-        typer.echo(text if what.isdecimal() else f"==> {row.seq} <==\n{text}")  # headers as in tail(1)
+        print_raw(text if what.isdecimal() else f"==> {row.seq} <==\n{text}")  # headers as in tail(1)
 
 
 ERASED = Text(

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-import typer
 from sqlalchemy import Engine
 
 from bot import store
@@ -14,7 +13,7 @@ from bot.app.factories.configuration import load_config
 from bot.app.factories.people import shell_account
 from bot.cli.audit_checkpoint import NO_KEY
 from bot.cli.options import AsJson, ConfigFile
-from bot.cli.output import language, message_keys, print_json
+from bot.cli.output import language, message_keys, print_json, print_line
 from bot.cli.permissions import require_owner
 from bot.config.loader import Config, database_url
 from bot.core.action import Json
@@ -39,7 +38,7 @@ def recover(config: ConfigFile, *, as_json: AsJson = False) -> None:
     if as_json:
         print_json({"ok": True, **message_keys(message), **payload})
     else:
-        typer.echo(message)
+        print_line(message)
 
 
 def _recover(config: Config, engine: Engine, signer: Signer, who: str) -> tuple[str, dict[str, Json]]:

@@ -25,7 +25,7 @@ from bot.cli._slack_setup import find_token_mistake, unsaved_proxy
 from bot.cli.check_settings import check_audit_file, check_watches
 from bot.cli.database_findings import check_anchors, check_other_logs, check_owners
 from bot.cli.options import AsJson, ConfigFile
-from bot.cli.output import format_finding, language, print_json
+from bot.cli.output import format_finding, language, print_json, print_line
 from bot.cli.progress import notice_if_slow
 from bot.commands.approval_summary import check_routine
 from bot.commands.node_reads import NodeRead
@@ -148,7 +148,7 @@ def _show(lines: list[Section], *, as_json: bool) -> None:
         return
     for part, finding in lines:
         label = "audit log" if finding.code in {LEDGER.code, BROKEN.code} else part  # JSON keeps "ledger"
-        typer.echo(f"{label:<10} {format_finding(finding, lang)}")
+        print_line(f"{label:<10} {format_finding(finding, lang)}")
 
 
 def _check_empty_groups(config: Config) -> Iterator[Section]:

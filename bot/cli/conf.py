@@ -13,14 +13,14 @@ from typing import IO, Annotated
 import typer
 
 from bot.cli.options import AsJson
-from bot.cli.output import language, print_json, print_report, print_stderr
+from bot.cli.output import language, print_json, print_raw, print_report, print_stderr
 from bot.cluster.conf.lint.engine import lint as flaws_of
 from bot.cluster.conf.lint.engine import worst_issue_severity
 from bot.cluster.conf.lint.report import issue_table, issue_to_json, summarize_issues
 from bot.cluster.conf.offline_edit import apply_settings
 from bot.config.user_files import is_utf16
 from bot.core.action import ParseError, Report, Severity
-from bot.core.i18n import Text, UserError, replace_surrogates
+from bot.core.i18n import Text, UserError
 
 app = typer.Typer(help="Check or change a corosync.conf file.", no_args_is_help=True)
 ConfFile = Annotated[Path, typer.Argument(metavar="FILE", help="Path to a corosync.conf file.")]
@@ -61,7 +61,7 @@ def set_(file: ConfFile, settings: Settings) -> None:
         new = apply_settings(_read(file), settings)
     except ParseError as bad:
         raise UserError(NOT_A_CONF.format(file=file, why=bad)) from None
-    typer.echo(replace_surrogates(new.diff))
+    print_raw(new.diff)
     for issue in new.worse:
         print_stderr(f"{issue.what.render(language())}: {issue.fix.render(language())}")
     if not new.may_be_written:

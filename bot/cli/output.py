@@ -1,4 +1,4 @@
-"""Print reports for a terminal, or JSON for scripts."""
+"""Print reports for a terminal, or JSON for scripts. Commands print through this module, which escapes controls."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ import json
 import os
 import sys
 from collections.abc import Mapping
+from typing import Any
 
 from rich.cells import cell_len
 from rich.console import Console
@@ -16,6 +17,7 @@ from rich.text import Text as Styled
 from bot.approvals.labels import with_severity
 from bot.commands.parser import SLASH
 from bot.core.action import Cell, CodeBlock, Finding, Json, Report, Section, Severity, Table
+from bot.core.control_characters import escape_controls
 from bot.core.i18n import Language, Text, replace_surrogates
 from bot.core.overrides import end_with_safe_way
 
@@ -26,6 +28,13 @@ UNBOUNDED = 100_000
 LABEL = Text("{label}: ")
 
 
+class _EscapingConsole(Console):
+    """Rich passes every string through `render_str`, also those in tables, before it adds its own styles."""
+
+    def render_str(self, text: str, **options: Any) -> Styled:
+        return super().render_str(escape_controls(text), **options)
+
+
 def language() -> Language:
     """Return the language set in the locale environment variables."""
     lang = next((os.environ[name] for name in ("LC_ALL", "LC_MESSAGES", "LANG") if os.environ.get(name)), "")
@@ -34,11 +43,21 @@ def language() -> Language:
 
 def print_stderr(line: str) -> None:
     """Print a message for the user, keeping stdout for results."""
-    Console(file=sys.stderr, soft_wrap=True, highlight=False, emoji=False, markup=False).print(line)
+    _EscapingConsole(file=sys.stderr, soft_wrap=True, highlight=False, emoji=False, markup=False).print(line)
+
+
+def print_line(line: str) -> None:
+    """Print a result for people to read."""
+    print(escape_controls(line), flush=True)  # noqa: T201
+
+
+def print_raw(content: str) -> None:
+    """Print content that a file or a pipe must receive unchanged. Only a terminal gets it escaped."""
+    print(escape_controls(content) if sys.stdout.isatty() else replace_surrogates(content), flush=True)  # noqa: T201
 
 
 def print_json(value: Mapping[str, Json]) -> None:
-    sys.stdout.write(replace_surrogates(json.dumps(value, ensure_ascii=False, indent=2)) + "\n")
+    print_line(json.dumps(value, ensure_ascii=False, indent=2))
 
 
 def message_keys(message: str | None) -> dict[str, Json]:
@@ -100,7 +119,7 @@ def _print_section(console: Console, section: Section, lang: Language) -> None:
 def _console() -> Console:
     """Return a console that does not wrap tables when stdout is a pipe."""
     wide = None if sys.stdout.isatty() else UNBOUNDED
-    return Console(soft_wrap=True, highlight=False, emoji=False, markup=False, width=wide)
+    return _EscapingConsole(soft_wrap=True, highlight=False, emoji=False, markup=False, width=wide)
 
 
 def format_finding(finding: Finding, spoken: Language) -> str:
@@ -117,7 +136,8 @@ def _format_advice(finding: Finding, spoken: Language) -> str:
 
 
 def render_cell(cell: Cell, spoken: Language) -> str:
-    return cell.render(spoken) if isinstance(cell, Text) else replace_surrogates(cell)
+    """Return the cell as it is printed, so that a table can measure it."""
+    return escape_controls(cell.render(spoken) if isinstance(cell, Text) else cell)
 
 
 def _print_table(console: Console, table: Table, lang: Language) -> None:
@@ -132,7 +152,8 @@ def _print_table(console: Console, table: Table, lang: Language) -> None:
         for number, (column, cell) in enumerate(zip(table.columns, row, strict=True)):
             if value := render_cell(cell, lang):
                 line = LABEL.format(label=column).render(lang) + value
-                console.print(Padding.indent(line, 2) if number else Styled(line, "bold"), soft_wrap=False)
+                shown = Padding.indent(line, 2) if number else console.render_str(line, style="bold")
+                console.print(shown, soft_wrap=False)
 
 
 def _column_widths(table: Table, lang: Language, available: int) -> list[int] | None:

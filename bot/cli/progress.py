@@ -11,6 +11,7 @@ from rich.console import Console
 from rich.markup import escape
 
 from bot.cli.output import language, print_stderr
+from bot.core.control_characters import escape_controls
 from bot.core.progress import WORKING
 
 NOTICE_AFTER_S = 1.2  # Starting the program takes the rest of 2 s.
@@ -39,9 +40,9 @@ def status_line() -> Iterator[StatusCallback]:
         def tell(stage: str, now: str) -> None:
             if stage not in printed:
                 printed.add(stage)
-                console.print(escape(stage))
+                console.print(escape(escape_controls(stage)))
             if status is not None:
-                status.update(escape(now))
+                status.update(escape(escape_controls(now)))
 
         yield tell
 

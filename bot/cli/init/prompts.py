@@ -8,6 +8,7 @@ from getpass import getpass
 
 from bot.cli.output import MARKS, language, print_stderr
 from bot.core.action import Severity
+from bot.core.control_characters import escape_controls
 from bot.core.i18n import Text, UserError
 
 
@@ -29,7 +30,7 @@ class Prompts:
         """Return the answer, or None if nobody can give one."""
         if self.is_unattended:
             return None
-        prompt = f"{question.render(language())} "
+        prompt = escape_controls(f"{question.render(language())} ")
         try:
             if is_secret and sys.stdin.isatty():
                 return getpass(prompt).strip()

@@ -18,6 +18,7 @@ from bot.cluster.health.evidence import is_not_broken_yet
 from bot.cluster.health.headlines import Lead
 from bot.core.action import Cell, CodeBlock, Finding, Json, Severity, Table
 from bot.core.attachments import NavButton
+from bot.core.control_characters import UNSAFE_CHARACTERS as UNSAFE_CHARACTERS  # noqa: PLC0414 - its public name
 from bot.core.i18n import Language, Text
 from bot.core.timeparse import TIMESTAMP_PATTERN, parse_timestamp
 from bot.core.units import SECOND_US
@@ -68,8 +69,6 @@ ALARM_KEY = "is_alarm"  # stored in the outbox payload, and removed before sendi
 COLUMN_WIDTH_MAX = 60
 ROWS_MAX, COLUMNS_MAX, CELLS_MAX = 100, 20, 9_000
 EMPTY = "–"  # Slack refuses an element or a cell without text
-# Control characters and lone surrogates, which JSON or Slack reject, and bidirectional text controls.
-UNSAFE_CHARACTERS = re.compile("[\x00-\x08\x0b-\x1f\x7f-\x9f\ud800-\udfff\u202a-\u202e\u2066-\u2069]")
 LABEL = Text("{label}: ")
 Object = dict[str, Json]
 
@@ -99,8 +98,8 @@ class Block:
 
 
 def escape(words: str) -> str:
-    """Escape Slack's three control characters, so that text cannot form a mention or a link."""
-    return words.replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;")
+    """Clean a top-level text, and escape Slack's three control characters so that it cannot form a mention or link."""
+    return clean(words).replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;")
 
 
 def plain(text: str) -> Object:
