@@ -152,13 +152,19 @@ def _split_quoted_command(words: list[str]) -> list[str]:
 
 
 def _print_progress(notice: Text) -> None:
-    sys.stderr.write(f"{notice.render(language())}\n")
+    print_stderr(notice.render(language()))
 
 
 def _print(answer: Response) -> None:
+    from bot.commands.planner import DryRunReport  # deferred for faster startup
+
     if answer.understood:
         print_stderr(answer.understood.render(language()))
-    if answer.report:
+    if isinstance(answer.report, DryRunReport) and answer.report.plan:
+        from bot.cli._dry_run import print_dry_run
+
+        print_dry_run(answer.report, answer.report.plan, language())
+    elif answer.report:
         print_report(answer.report, language())
         if answer.report.attachment:
             print_stderr(IN_SLACK.render(language()))

@@ -14,7 +14,7 @@ from bot.approvals.request import OPEN, Request, State
 from bot.approvals.requirements import describe_approvers
 from bot.commands import policy
 from bot.commands.parser import Command
-from bot.commands.plan_format import format_steps
+from bot.commands.plan_format import format_outline, format_steps
 from bot.commands.policy import Rule
 from bot.commands.rollout.format import describe_downtime, describe_scope, guest_labels
 from bot.commands.rollout.schedule import describe_waits
@@ -187,7 +187,8 @@ def request_report(
     headline = ONE.format(id=request.id, words=request.plan.summary)
     downtime = describe_downtime(scope, guest_labels(request.plan)) if scope else ()
     data = _data(request) | (rollout_data(request, children) if scope else {})
-    return Report(Severity.NOTE, headline, tuple(pairs), downtime, code=commands, next=(where,), data=data)
+    code = (*format_outline(request.plan), *commands)
+    return Report(Severity.NOTE, headline, tuple(pairs), downtime, code=code, next=(where,), data=data)
 
 
 def _list_results(listed: Sequence[Request]) -> list[Finding]:

@@ -8,6 +8,8 @@ from dataclasses import replace
 from itertools import zip_longest
 from typing import NamedTuple
 
+from bot.cluster.changes.conf_update import DIFF
+from bot.commands.plan_summary import fold_findings
 from bot.commands.planner import NEEDS, DryRunReport
 from bot.commands.rollout.format import describe_downtime, guest_labels
 from bot.core.action import Finding, Json, Severity
@@ -16,6 +18,7 @@ from bot.core.overrides import end_with_safe_way
 from bot.core.plan import Plan
 from bot.services.inbox_worker import TOO_LONG
 from bot.slack.views import block_kit, modals
+from bot.slack.views._finding_order import is_harmless, rank_risk
 from bot.slack.views.block_kit import Block, Object, plain
 from bot.slack.views.phases import DETAILS, find_phases, render_phases
 from bot.slack.views.plan import render_plan, render_preconditions
@@ -58,6 +61,15 @@ def render_dry_run(report: DryRunReport, id_: str, cluster: str, language: Langu
         return RenderedDryRun(blocks)
     button = block_kit.button_row(DETAILS_ACTION_ID, id_, title.render(language))
     return RenderedDryRun([*shown, button], _render_modal(title, details or blocks, language))
+
+
+def lead_findings(plan: Plan, language: Language) -> tuple[Finding, ...]:
+    """Return what a card with enough room would show, in its order: the risks and cautions, then the notes."""
+    risks = [finding for level in RISKS for finding in fold_findings(plan, level, language)]
+    notes = fold_findings(plan, Severity.NOTE, language)
+    cautions = [note for note in notes if note.code in CAUTIONS]
+    ordinary = [note for note in notes if note.code not in {DIFF.code, *CAUTIONS} and not is_harmless(note)]
+    return (*sorted([*risks, *cautions], key=rank_risk), *ordinary)
 
 
 def _render_plan(report: DryRunReport, plan: Plan, cluster: str, language: Language) -> tuple[list[Block], list[Block]]:

@@ -86,7 +86,12 @@ def _step_title(plan: Plan, number: int, step: Step) -> Text:
 
 def _render_step(step: Step, codes: tuple[CodeBlock, ...], language: Language) -> list[Block]:
     command, *guard = codes
-    blocks = block_kit.code(command, language)
+    heading, _, main_commands = command.title.render(language).partition("\n")
+    blocks = [
+        *block_kit.title(verbatim(heading), language),
+        *block_kit.paragraph(main_commands),
+        *block_kit.preformatted(block_kit.cell_text(command.lines, language)),
+    ]
     if step.secret:
         blocks += block_kit.pairs(((SECRET, step.secret),), language)
     if step.marker:
