@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from bot.cli.output import print_line, print_report
-from bot.commands.plan_format import format_outline
+from bot.commands.plan_outline import format_outline
 from bot.commands.plan_summary import describe_quorum
 from bot.core.action import CodeBlock, Report, Severity
 from bot.core.i18n import Language, Text, verbatim

@@ -1,4 +1,4 @@
-"""Format a plan's outline, commands and guards. A long script that repeats is shown once, then as a diff."""
+"""Format a plan's commands and guards. A long script that repeats is shown once, then as a diff."""
 
 from __future__ import annotations
 
@@ -8,16 +8,13 @@ from dataclasses import dataclass, replace
 
 from bot.cluster.ha import live_status
 from bot.cluster.packages.transaction import APPROVED_KEY, PackageChange
-from bot.commands.plan_summary import COMMAND_MAX, StepGroup, describe_preconditions, group_steps
-from bot.commands.step_commands import changed_files, is_scripted
-from bot.commands.whole_commands import whole_commands
+from bot.commands.step_commands import is_scripted
 from bot.core.action import CodeBlock, Step
-from bot.core.i18n import Text, join_texts, per_language, verbatim
+from bot.core.i18n import Text, join_texts, per_language
 from bot.core.plan import Plan
 
 MIN_ABBREVIATED_LENGTH = 300  # characters; shorter scripts are always shown in full
 FEW_PACKAGES = 20  # up to this many are spelled out wherever they occur
-_UNFOLDED_STEPS = 10  # an outline lists up to this many steps one by one
 MIN_SCRIPT_TO_DIFF_RATIO = 3  # show a script in full if more than a third of it differs
 
 
@@ -31,31 +28,6 @@ class ScriptDiff:
     @property
     def size(self) -> int:
         return sum(map(len, self.own.values()))
-
-
-def format_outline(plan: Plan) -> tuple[CodeBlock, ...]:
-    """List the steps with their main commands, then their preconditions in words. Repeated steps are folded."""
-    lines: list[Text] = []
-    for group in group_steps(plan, fold_above=_UNFOLDED_STEPS):
-        lines.append(_STEP.format(number=group.label, title=group.steps[0].title))
-        lines += [join_texts((_INDENT, line), "") for line in _outline_details(group)]
-    steps = (CodeBlock(_STEPS, join_texts(lines, "\n")),) if lines else ()
-    conditions = describe_preconditions(plan.steps)
-    return (*steps, CodeBlock(_ONLY_IF, conditions)) if conditions else steps
-
-
-def _outline_details(group: StepGroup) -> list[Text]:
-    step = group.steps[0]
-    if step.argv == ("true",) or (step.wait and not group.commands):  # it changes nothing
-        details = []
-    elif group.commands:
-        details = [verbatim(command) for command in group.commands]
-    elif files := changed_files(step):
-        details = [_FILE_SCRIPT.format(files=", ".join(files))]
-    else:
-        details = [_SCRIPT if is_scripted(step) else _LONG_COMMAND]
-    lines = [_ON_NODE.format(node=step.on, command=detail) for detail in details]
-    return [*lines, group.repeats] if group.repeats else lines
 
 
 def format_steps(steps: Sequence[Step], where: Callable[[int, Step], Text]) -> list[tuple[CodeBlock, ...]]:
@@ -72,6 +44,10 @@ def format_steps(steps: Sequence[Step], where: Callable[[int, Step], Text]) -> l
 
 
 def _with_main_commands(code: CodeBlock, step: Step) -> CodeBlock:
+    # Deferred for faster startup: the `audit` commands import this module.
+    from bot.commands.plan_summary import COMMAND_MAX
+    from bot.commands.whole_commands import whole_commands
+
     commands = whole_commands(step) if is_scripted(step) else ()
     if not commands or any(len(command) > COMMAND_MAX for command in commands):
         return code
@@ -160,14 +136,6 @@ def _code_block(title: Text, script: str, diff: ScriptDiff | None) -> CodeBlock:
     )
 
 
-_INDENT = verbatim("   ")
-_STEPS = Text("Steps")
-_STEP = Text("{number}. {title}")
-_ON_NODE = Text("{node}: {command}")
-_SCRIPT = Text("(shell script: see the full plan)")
-_LONG_COMMAND = Text("(long command: see the full plan)")
-_FILE_SCRIPT = Text("(script that changes {files})")
-_ONLY_IF = Text("Runs only if")
 _MAIN_COMMANDS = Text("Main {n:command|commands}: {commands}")
 PACKAGES = Text("Package versions in the plan")
 WITH_PACKAGES = Text("{title} (PACKAGES stands for the {n} listed packages)")

@@ -14,7 +14,8 @@ from bot.approvals.request import OPEN, Request, State
 from bot.approvals.requirements import describe_approvers
 from bot.commands import policy
 from bot.commands.parser import Command
-from bot.commands.plan_format import format_outline, format_steps
+from bot.commands.plan_format import format_steps
+from bot.commands.plan_outline import format_outline
 from bot.commands.policy import Rule
 from bot.commands.rollout.format import describe_downtime, describe_scope, guest_labels
 from bot.commands.rollout.schedule import describe_waits

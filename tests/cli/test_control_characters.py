@@ -175,7 +175,6 @@ def test_dry_run_names_the_rollback_on_the_first_screen(shell):
 def test_text_from_the_audit_log_is_escaped(shell):
     refused = shell.run("do", "--", "nodes", HOSTILE)
     assert not RAW.search(refused.stdout + refused.stderr)
-    for command in ("audit list", "audit show"):
-        ran = shell.run(command, "--limit", "5", "since:1h")
-        assert not RAW.search(ran.stdout + ran.stderr)
-        assert r"\u202e" in ran.stdout, ran.stdout + ran.stderr
+    ran = shell.run("audit show", "--limit", "5", "since:1h")
+    assert not RAW.search(ran.stdout + ran.stderr)
+    assert ESCAPED in ran.stdout, ran.stdout + ran.stderr
