@@ -60,6 +60,9 @@ NODE_NOT_BACK = _StoredSentence(("{node} is unreachable or has dropped out of th
 # The output of a BMC step, since 0.5.0.
 POWER_UNCHANGED = _StoredSentence(("No request was needed", "Aucune requête n'était nécessaire"))
 
+# The last line of a running step's output while its node does not answer.
+STEP_UNREADABLE = _StoredSentence(("Cannot read the status of this step: ",))
+
 # The advice of an incident: in 0.2.0, and since 0.3.0.
 FENCING_ADVICE = _StoredSentence(
     (

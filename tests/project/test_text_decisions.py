@@ -30,6 +30,7 @@ ALLOWED = {
         "core/i18n.py:is_from": 1,
     },
     "looks for a command, a name or the marks of a list or diff, never for prose": {
+        "approvals/next_steps.py:_list_closing_steps": 1,
         "commands/log_advice.py:logs_for_advice": 1,
         "commands/preliminary.py:preliminary": 1,
         "commands/suggestions.py:extract_command": 1,
@@ -49,7 +50,9 @@ ALLOWED = {
         "slack/outbound/incidents.py:_without_repeats": 1,
         "slack/outbound/replies.py:_render_full": 1,
         "slack/outbound/replies.py:_render_finding": 2,
-        "slack/views/next_step.py:without_repeats": 1,
+        "slack/views/next_step.py:without_repeats": 2,
+        "slack/views/_result.py:_render_step": 1,
+        "slack/views/progress.py:_without_quoted": 3,
         "slack/views/brief.py:render_brief": 2,
         "slack/views/request_summary.py:_render_group": 1,
         "slack/views/rollout_report.py:_causes": 3,

@@ -6,7 +6,7 @@ import re
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
 from functools import partial
-from typing import Protocol, TypeVar, cast, get_args, runtime_checkable
+from typing import Protocol, TypeVar, cast, runtime_checkable
 
 from bot.approvals.request import Progress, Request, StepRun
 from bot.approvals.step_output import last_message, tail, with_first_error_last
@@ -28,6 +28,7 @@ from bot.core.step_ticket import (
     interpret_status,
     ticket_id,
 )
+from bot.core.stored_sentences import STEP_UNREADABLE
 from bot.core.units import SECOND_US
 from bot.services.execution._silent_node import NodeOffError, PowerWatch, StopGate, expects_power_off
 from bot.services.execution.stopping import RunStoppedError, StopCheck, read_unless_stopped
@@ -39,7 +40,7 @@ _NO_TEXT = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f]")
 _INTERRUPTED = frozenset({124, 129, 137, 143})
 _PAUSE_SHARE = 1 / 60
 _POLL_GROWTH = 1.2  # a step's end is then noticed within a fifth of its run time
-_NOTE_MAX = 1_000  # characters
+_NOTE_LINES = 3  # an error of SSH can have several
 _ROUTINE_FAILURES = 2  # polls that may fail without comment, for example while sshd restarts
 PROBE_OUTPUT_MAX = 4_000  # characters
 _TASK_OUTPUT_MAX = 32_000  # several lines for each guest of a backup; a request keeps little more
@@ -418,8 +419,7 @@ class StepMonitor:
 
 def reports_silence(output: str) -> bool:
     """Return whether a step's stored output ends with the note that its node does not answer."""
-    notes = (POLL_FAILED.format(why="").render(language).rstrip() for language in get_args(Language))
-    return any(note in output[-_NOTE_MAX:] for note in notes)
+    return any(STEP_UNREADABLE.starts(line, POLL_FAILED.format(why="")) for line in output.splitlines()[-_NOTE_LINES:])
 
 
 def _find_reason_to_give_up(stop: StopGate, power: PowerWatch, poll_error: Text) -> Text | None:
