@@ -33,12 +33,14 @@ _CLIENT_DEFAULTS = {
     "tcp_user_timeout": 20_000,
 }
 # Applied after connecting, because PgBouncer 1.18 rejects the startup parameter `options`.
+# JIT compiles a query anew each time its estimated cost is high, which takes longer than the bot's queries run.
 # A setting whose source is 'client' comes from the URL's own `options`, and is kept.
 SESSION_SQL: Final = """
     SELECT pg_backend_pid(), set_config('synchronous_commit', 'on', false), count(set_config(name, value, false))
     FROM (VALUES
         ('lock_timeout', '10s'), ('statement_timeout', '30s'), ('tcp_user_timeout', '20s'),
-        ('tcp_keepalives_idle', '10'), ('tcp_keepalives_interval', '5'), ('tcp_keepalives_count', '3')
+        ('tcp_keepalives_idle', '10'), ('tcp_keepalives_interval', '5'), ('tcp_keepalives_count', '3'),
+        ('jit', 'off')
     ) AS defaults (name, value) JOIN pg_settings USING (name)
     WHERE source <> 'client'
 """

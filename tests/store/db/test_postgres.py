@@ -47,6 +47,7 @@ def test_upgrade_and_concurrent_writes_work_with_limits_in_force(empty_url, mode
                 assert show(connection, "idle_in_transaction_session_timeout", "tcp_keepalives_idle") == ["8s", "10"]
             with read_tx(engine) as connection:  # an export may wait for its consumer
                 assert show(connection, "idle_in_transaction_session_timeout", "statement_timeout") == ["0", "30s"]
+                assert show(connection, "jit") == ["off"]
             ledger = store.SqlLedger(engine, now_us)
             list(threads.map(ledger.record, [EVENT] * 40))
             assert ledger.verify() == store.VerificationResult(41)
