@@ -23,11 +23,20 @@ CHANGES, ROUNDS = 10_000, 21
 # These decode the most plans. Every update mentions pve02, and the stopped guest 301, which it leaves alone.
 SLOW_LINES = ("history pve02", "history 301", 'history text:"nobody ever said this"')
 SLOW_LIMIT = 1.25  # against the release, with a margin for noise
+_PERSON_LINE = "history who:007 until:2024-03-01"  # its estimated cost is above PostgreSQL's threshold for JIT
+# The release lacks these filters. Each change is approved by the user after its requester.
+_ROLE_LINES = (
+    "history requester:007",
+    "history approver:007",
+    "history approver:007 since:2024-01-01 until:2024-03-01",
+    "history requester:006 approver:007",
+    "history approver:008 pve99",  # decodes no plan, but fetches all that the user approved
+)
 LINES = (
     *SLOW_LINES,
     "history",
     "history 100",
-    "history who:007 until:2024-03-01",
+    _PERSON_LINE,
     "history outcome:failed",
     "history what:remove",  # this and the following match nothing
     "history pve99",
@@ -81,6 +90,16 @@ def measure(log: Log) -> Iterator[Figure]:
             search("history outcome:denied")  # connects and loads the locale, but reads no plan
         for line in LINES:
             yield from _compare(log.database, line, current, released)
+        for line in _ROLE_LINES:
+            yield _time(log.database, line, current)
+
+
+def _time(database: str, line: str, search: _Search) -> Figure:
+    times_ms, pages = zip(*(search(line) for _ in range(ROUNDS)), strict=True)
+    *rows, _older = pages[0]
+    if not rows and "pve99" not in line:
+        raise RuntimeError(f"`{line}` found nothing")
+    return Figure(f"{database}: {line}", median(times_ms), "ms", 300.0)
 
 
 def _compare(database: str, line: str, current: _Search, released: _Search) -> Iterator[Figure]:
@@ -93,7 +112,7 @@ def _compare(database: str, line: str, current: _Search, released: _Search) -> I
         times_ms.append(current_ms)
         ratios.append(current_ms / released_ms)
     yield Figure(f"{database}: {line}", median(times_ms), "ms", 300.0)
-    limit = SLOW_LIMIT if line in SLOW_LINES else None
+    limit = SLOW_LIMIT if line in {*SLOW_LINES, _PERSON_LINE} else None
     yield Figure(f"{database}: {line}, against {RELEASE}", median(ratios), "x", limit, f"first {ratios[0]:.2f}")
 
 
@@ -129,6 +148,6 @@ def _add_changes(connection: Connection) -> None:
             state = "succeeded" if number % 3000 else "failed"
             at_us = START_US + number * (EVENTS // CHANGES) * MEAN_US
             rows.append({**model, **overrides, "plan_text": plan, "state": state, "created_us": at_us})
-            votes.append({**vote, "request_id": id_, "account": _account(number + 1)})
+            votes.append({**vote, "request_id": id_, "account": _account(number + 1), "at_us": at_us})
         connection.execute(insert(request), rows)
         connection.execute(insert(request_vote), votes)

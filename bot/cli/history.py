@@ -58,7 +58,7 @@ def history(
         typer.Argument(
             metavar="[NODE|VMID] [NAME:VALUE]…",
             parser=_as_selector,
-            help="A node or VMID, a period such as today or 7d, and filters as for audit.",
+            help="A node or VMID, a period such as today or 7d, requester:NAME, approver:NAME, and filters as for audit.",
         ),
     ] = None,
     *,

@@ -20,7 +20,10 @@ FILTER_ALIASES: Mapping[str, str] = {
     **dict.fromkeys(("until", "jusque", "jusqu'a", "jusqu'à", "jusqu’à", "jusqu’a"), "until"),
     **dict.fromkeys(("request", "demande"), "request"),
     **dict.fromkeys(("text", "texte"), "text"),
+    **dict.fromkeys(("requester", "demandeur"), "requester"),
+    **dict.fromkeys(("approver", "approbateur"), "approver"),
 }
+ROLE_FILTERS = ("requester", "approver")  # only `history` takes these
 FILTER_NAMES = tuple(dict.fromkeys(FILTER_ALIASES.values()))
 _DASH = "[-\u2010-\u2015\u2212\ufe63\uff0d]"
 _NAMES = "|".join(sorted(map(re.escape, FILTER_ALIASES), key=len, reverse=True))

@@ -209,6 +209,8 @@ FIELD_LABELS: Mapping[str, Text] = {
     "what": Text("Action or event type"),
     "which": Text("Event or request"),
     "who": Text("Who"),
+    "requester": Text("Requester"),
+    "approver": Text("Approver"),
     "zone": Text("Time zone"),
     "public": Text("Show to the whole channel"),
 }

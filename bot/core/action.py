@@ -382,6 +382,7 @@ class Report:
         findings_first: Whether the findings come before `pairs`.
         summary: The overall state, if the headline names a finding instead. It follows that finding's advice.
         small_pairs: Groups of labels. Slack shows the `pairs` of each group together, in small type.
+        pair_buttons: The buttons that Slack shows below `pairs`, by the pair's index. They leave the report in place.
         brief: The shorter form for Slack, if any.
         sections: Shown before the tables.
         verdicts: The state of each node that ran none of the command's reads. The processor fills it in, also for a
@@ -407,6 +408,7 @@ class Report:
     findings_first: bool = False
     summary: Text | None = field(default=None, kw_only=True)
     small_pairs: tuple[tuple[Text, ...], ...] = field(default=(), kw_only=True)
+    pair_buttons: Mapping[int, NavButton] = field(default_factory=dict, kw_only=True)
     brief: Brief | None = field(default=None, kw_only=True)
     sections: tuple[Section, ...] = field(default=(), kw_only=True)
     verdicts: Mapping[NodeName, _NodeVerdict] = field(default_factory=dict, kw_only=True, compare=False)

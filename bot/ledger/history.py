@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import NamedTuple
 
 from bot.core.i18n import Text
@@ -106,15 +106,24 @@ class HistoryQuery:
             not used.
         what: An action, `INCIDENT`, `BREAK_GLASS`, `CHANGE` or `RUN`.
         guest: A VMID.
+        requesters: The accounts of the person who requested the change.
+        approvers: The accounts of a person who approved it, or its rollout, for somebody else. The period is then that
+            of the approval.
     """
 
     audit: AuditQuery
     what: str = ""
     guest: str = ""
+    requesters: frozenset[str] = field(default=frozenset(), kw_only=True)
+    approvers: frozenset[str] = field(default=frozenset(), kw_only=True)
+
+    @property
+    def has_role(self) -> bool:
+        return bool(self.requesters or self.approvers)
 
     @property
     def wants_incidents(self) -> bool:
-        is_by_bot = not self.audit.actors or "bot" in self.audit.actors
+        is_by_bot = not self.has_role and (not self.audit.actors or "bot" in self.audit.actors)
         has_outcome = not self.audit.outcomes or not self.audit.outcomes.isdisjoint(INCIDENT_OUTCOMES)
         return self.what in {"", INCIDENT} and is_by_bot and has_outcome and not self.audit.request
 
@@ -152,6 +161,7 @@ class HistoryPage:
         is_cut_short: Whether the search reached its limit at `older` before the page was full.
         pruned_until_us: The time of the last pruned event, if the search went back past it.
         possible_matches: The number of incidents that were left out, but may concern the guest without naming it.
+        with_trail: The rows' requests that still have an event which the user may read.
     """
 
     rows: tuple[HistoryRow, ...] = ()
@@ -159,6 +169,7 @@ class HistoryPage:
     is_cut_short: bool = False
     pruned_until_us: int | None = None
     possible_matches: int = 0
+    with_trail: frozenset[str] = field(default=frozenset(), kw_only=True)
 
 
 def _searchable(row: HistoryRow) -> str:

@@ -39,4 +39,15 @@ def test_migration_takes_one_typed_line_one_tap_and_two_messages(windows, pictur
         assert sent == [("C0OPS", False), ("C0OPS", True)]
         assert "pve02" in demo.send_command("guests 100")
         assert "confirmed alone (routine)" in demo.send_command("history")
+        assert "No matching changes" in demo.send_command("history approver:me")
+
+        type_line(page, "/pve-cluster history requester:me")
+        listing = page.locator("#messages > li", has_text="History, newest first").last
+        button = listing.get_by_role("button", name="Open ")
+        expect(button).to_be_in_viewport()
+        assert layout_problems(listing) == []
+        request_id = button.inner_text().removeprefix("Open ")
+        button.click()
+        expect(page.locator("#messages > li").last).to_contain_text(f"audit request {request_id}")
+        expect(listing).to_be_attached()
         page.close()

@@ -33,6 +33,18 @@ def test_changes_outlive_pruning(site: Deployment) -> None:  # noqa: F811
         assert [(row["action"], row["nodes"]) for row in csv.DictReader(file)] == [("create", "new01")]
 
 
+def test_roles_of_pruned_changes(site: Deployment) -> None:  # noqa: F811
+    oldest = history(site)["rows"][-1]
+    assert history(site, "requester:alice", "approver:bob")["rows"][-1] == oldest
+    assert oldest not in history(site, "approver:alice")["rows"] + history(site, "requester:bob")["rows"]
+    site.cli("history", "approver:bob", "--to", str(site.folder / "approved.csv"))
+    with (site.folder / "approved.csv").open(newline="") as file:
+        assert {row["approvers"] for row in csv.DictReader(file)} == {"bob"}
+    refused = site.shell("audit", "list", "approver:bob")
+    assert refused.returncode != 0
+    assert "history approver:bob" in refused.stderr
+
+
 def test_guest_has_its_recovery_incident_and_drain(with_rollouts: Deployment) -> None:  # noqa: F811
     found = {word: history(with_rollouts, word)["rows"] for word in ("131", "vm:130", "300", "1300")}
     actions = {word: [row["action"] for row in rows] for word, rows in found.items()}

@@ -15,9 +15,11 @@ from bot.commands.policy import Rule
 from bot.core.action import Risk
 from bot.core.events import Event, EventType
 from bot.demo.slack.server import LocalSlack
+from bot.slack.views.block_kit import COMMAND_ACTION_ID, FORM_ACTION_ID
 from tests.slack.harness import SlackHarness
 from tests.slack.outbound.test_uploads import ALICE, content, files
-from tests.slack.test_audit import OWN, page_buttons, turn_page
+from tests.slack.test_audit import OWN, page_buttons, shown, turn_page
+from tests.slack.test_audit_filters import elements
 
 pytestmark = pytest.mark.integration
 
@@ -65,6 +67,68 @@ async def test_break_glass_is_marked(break_glass_slack: SlackHarness) -> None:
         await slack.clicks("U0ALICE", "form/break_glass")
         await slack.submits("U0ALICE", {"reason": "Everything burns"})
         assert "approved by alice (break-glass)" in await slack.send_command("history what:breakglass")
+        assert "req1" in await slack.send_command("history requester:alice")
+        reply = await slack.send_command("history approver:alice")
+        assert (NOTHING in reply, "For break-glass" in reply) == (True, True)
+
+
+async def test_requester_and_approver_are_told_apart(slack: SlackHarness) -> None:
+    async with slack.open():
+        await changed(slack)
+        incident(slack)
+        for line in (
+            "history requester:me",
+            "history approver:@Carol today",
+            "history requester=alice --approver carol who:carol",
+            "history demandeur: moi approbateur: carol",
+            "history approved by carol",
+            "what did carol approve today?",
+        ):
+            reply = await slack.send_command(line)
+            assert ("req1" in reply, "offline" in reply) == (True, False), line
+        for line in ("requester:carol", "approver:me", "requester:alice approver:alice", "approver:carol yesterday"):
+            assert NOTHING in await slack.send_command(f"history {line}"), line
+        assert "Did you mean “carol”?" in await slack.send_command("history approver:carl")
+        assert "approver: is given twice" in await slack.send_command("history approver:carol approver:me")
+        assert "Did you mean “requester:”?" in await slack.send_command("history requestor:alice")
+
+
+@pytest.mark.parametrize("command", ["audit", "audit chart", "audit export"])
+async def test_audit_refers_a_role_to_history(slack: SlackHarness, command: str) -> None:
+    async with slack.open():
+        await changed(slack)
+        reply = await slack.send_command(f"{command} approver:carol")
+    assert "approver: selects changes, not events" in reply
+    assert "/pve-cluster history approver:carol" in reply
+
+
+async def test_filter_form_keeps_and_changes_roles(slack: SlackHarness) -> None:
+    async with slack.open():
+        await changed(slack)
+        await slack.send_command("history 105 requester:carol text:ops")
+        await slack.clicks("U0ALICE", FORM_ACTION_ID, shown(slack))
+        fields = elements(await slack.view("U0ALICE"))
+        filled = {name: field["initial_value"] for name, field in fields.items() if "initial_value" in field}
+        assert filled == {"filters": "105", "filters/requester": "carol", "filters/text": "ops"}
+        values = {"filters": None, "filters/requester": "alice", "filters/approver": "carol"}
+        assert not (await slack.submits("U0ALICE", values))["errors"]
+    assert "req1" in shown(slack)["text"]
+    assert page_buttons(shown(slack))["Filter…"] == "history requester:alice approver:carol text:ops"
+
+
+async def test_button_opens_the_request_and_keeps_the_list(slack: SlackHarness) -> None:
+    async with slack.open():
+        await changed(slack)
+        incident(slack)
+        await slack.send_command("history")
+        listing = shown(slack)
+        buttons = page_buttons(listing)
+        assert [*buttons] == ["Open req1", "Filter…", "Export as CSV"]
+        assert buttons["Open req1"] == "audit request req1"
+        await slack.clicks("U0ALICE", COMMAND_ACTION_ID, listing)
+        await slack.settle()
+        assert shown(slack)["ts"] != listing["ts"]
+    assert slack.events(EventType.AUDIT_READ)[-1]["detail"]["what"] == "request req1"
 
 
 async def test_older_button_keeps_filters(slack: SlackHarness) -> None:
@@ -92,7 +156,7 @@ async def test_policy_restricts_history(
     async with slack.open():
         await changed(slack)
         incident(slack)
-        for line in ("history", "history request:req1", "history export", "audit node:pve02"):
+        for line in ("history", "history request:req1", "history approver:me", "history export", "audit node:pve02"):
             reply = await slack.send_command(line, "U0CAROL")
             assert [word for word in ("OPS-7", "offline", "has matches", "rows of") if word in reply] == []
         assert "OPS-7" in await slack.send_command("history")
@@ -107,15 +171,20 @@ async def test_own_scope_shows_only_requests_taken_part_in(
         incident(slack)
         reply = await slack.send_command("history", "U0CAROL")
         assert ("OPS-7" in reply, "offline" in reply, "and no incidents" in reply) == (True, False, True)
+        assert "Open req1" in await slack.send_command("history approver:me", "U0CAROL")
+        for line in ("history requester:alice", "history requester:nobody"):
+            assert "remove the requester: filter" in await slack.send_command(line, "U0CAROL")
         assert "Aucune modification ni aucun incident" in await slack.send_command(
             "history", "U0BOB"
         )  # Bob reads French
 
 
-async def test_export_is_confirmed_recorded_and_formula_safe(slack: SlackHarness) -> None:
+@pytest.mark.parametrize("person", ["who:carol", "approver:carol", "requester:alice"])
+async def test_export_is_confirmed_recorded_and_formula_safe(slack: SlackHarness, person: str) -> None:
     async with slack.open():
         await changed(slack)
-        await slack.send_command("history who:carol")
+        incident(slack)  # only the filter keeps it out of the file
+        await slack.send_command(f"history {person}")
         await turn_page(slack, "Export as CSV")
         assert files(slack, ALICE) == []
         await slack.told("U0ALICE", "approve", slack.card(ALICE))

@@ -2,14 +2,16 @@
 
 from __future__ import annotations
 
+import shlex
 from collections import Counter
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from difflib import get_close_matches
 from typing import Protocol
 
+from bot.commands.audit_filters import ROLE_FILTERS
 from bot.core.events import EventType
-from bot.core.i18n import Text, UserError
+from bot.core.i18n import Text, UserError, suggest
 from bot.core.names import ClusterName, NodeName, truncate
 from bot.core.timeparse import Calendar, fold, parse_since, parse_time_range
 from bot.ledger.query import AuditQuery, ReadAccess, Scope
@@ -43,14 +45,15 @@ class Caller:
 
 def resolve_filters(which: ListArgs, cluster: str | None, asker: Caller, memory: FilterValues) -> AuditQuery:
     """Build the query. Raise `UserError`, suggesting a close match, for unknown or contradictory values."""
-    _require_once(which.filters)
+    require_once(which.filters)
+    _refuse_roles(which.filters)
     given = {filter_.name: filter_.value for filter_ in which.filters}
     if cluster is not None:
         _require_same(given.get("cluster"), cluster)
         given["cluster"] = cluster
     since_us, until_us = _window(given, asker.calendar)
     query = AuditQuery(
-        actors=_actors(given.get("who"), asker, memory),
+        actors=resolve_person("who", given.get("who"), asker, memory),
         outcomes=_outcomes(given.get("outcome"), memory),
         cluster=_cluster(given.get("cluster"), asker, memory),
         node=NodeName(given["node"]) if "node" in given else "",
@@ -64,10 +67,18 @@ def resolve_filters(which: ListArgs, cluster: str | None, asker: Caller, memory:
     return _only_own(query, asker) if which.mine else query
 
 
-def _require_once(filters: Sequence[Filter]) -> None:
+def require_once(filters: Sequence[Filter]) -> None:
+    """Raise `UserError` if a filter is given twice."""
     twice = [name for name, count in Counter(filter_.name for filter_ in filters).items() if count > 1]
     if twice:
         raise UserError(DUPLICATE_FILTER.format(name=twice[0]))
+
+
+def _refuse_roles(filters: Sequence[Filter]) -> None:
+    """Refer to `history`: an event has one actor, and only a change has a requester and approvers."""
+    roles = [filter_ for filter_ in filters if filter_.name in ROLE_FILTERS]
+    if roles:
+        raise UserError(_CHANGES_ONLY.format(name=roles[0].name, command=suggest(shlex.join(["history", *roles]))))
 
 
 def _require_same(named: str | None, option: str) -> None:
@@ -81,7 +92,8 @@ def _only_own(query: AuditQuery, caller: Caller) -> AuditQuery:
     return replace(query, actors=caller.accounts)
 
 
-def _actors(word: str | None, caller: Caller, values: FilterValues) -> frozenset[str]:
+def resolve_person(filter_name: str, word: str | None, caller: Caller, values: FilterValues) -> frozenset[str]:
+    """Return the accounts that a filter names. Raise `UserError` if the person is unknown or not open to the caller."""
     if word is None:
         return frozenset()
     name = fold(word).removeprefix("@")
@@ -90,7 +102,7 @@ def _actors(word: str | None, caller: Caller, values: FilterValues) -> frozenset
     people = {fold(person): accounts for person, accounts in values.people().items()}
     accounts = people.get(name) or _by_user(name, people)
     if caller.scope is Scope.OWN and not (accounts and accounts <= caller.accounts):
-        raise UserError(ONLY_YOURS)
+        raise UserError(ONLY_YOURS.format(name=filter_name))
     if not accounts:
         raise UserError(_unknown(NO_PERSON, word, name, (person for person in people if "/" not in person)))
     return accounts
@@ -201,7 +213,11 @@ NONE = Text("Remove the filter to see all events")
 DUPLICATE_FILTER = Text("{name}: is given twice. Remove one.")
 MINE_AND_OTHER = Text("--mine conflicts with a who: filter for another user. Remove one.")
 ONLY_YOURS = Text(
-    "You can only read your own events, so remove the who: filter. Access is set by [audit.reading] in the config."
+    "You can only read your own events, so remove the {name}: filter. Access is set by [audit.reading] in the config."
+)
+_CHANGES_ONLY = Text(
+    "{name}: selects changes, not events. For a person's events, use who:. For the changes, run: {command}",
+    code="audit.role-filter",
 )
 NO_PERSON = Text("No events for user “{word}”. {hint}")
 NO_OUTCOME = Text("No events with outcome “{word}”. {hint}")

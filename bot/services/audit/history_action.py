@@ -110,9 +110,9 @@ EXPORT_SUMMARY = Text("Export {count} {count:row|rows} of the history")
 AT_SHELL = Text("For a full export, run on the bot's server: `pve-cluster-bot history --to FILE{filters}`")
 HELP = Text(
     "One row per change, with its requester, approvers, reason, ticket and outcome. Incidents appear in between.\n\n"
-    "Name a node, a VMID or a period such as `today` or `7d`, and add any filter of `audit`. `who:` finds requesters "
-    "and approvers. `what:` takes an action, `change`, `incident` or `breakglass`; `what:reboot` includes the reboots "
-    "made by `update`.\n\n"
+    "Name a node, a VMID or a period such as `today` or `7d`, and add any filter of `audit`. `requester:` finds what "
+    "a person requested, `approver:` what they approved for somebody else, and `who:` both. `what:` takes an action, "
+    "`change`, `incident` or `breakglass`; `what:reboot` includes the reboots made by `update`.\n\n"
     "For a guest or a node, Proxmox's own tasks follow with their users, if you may run `tasks`.\n\n"
     "The read permissions and policies of `audit` apply."
 )
@@ -121,7 +121,13 @@ ACTION = Action(
     group="health",
     summary=Text("Show who changed what, with incidents"),
     help=HELP,
-    examples=("history", "history pve02 7d", "history what:reboot since:last month", "history export since:30d"),
+    examples=(
+        "history",
+        "history pve02 7d",
+        "history approver:me today",
+        "history what:reboot since:last month",
+        "history export since:30d",
+    ),
     subcommands=(
         Subcommand(
             name="list",

@@ -6,9 +6,11 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from difflib import get_close_matches
+from functools import cached_property
 from itertools import pairwise
 
 from bot.approvals.request import State
+from bot.commands.audit_filters import ROLE_FILTERS
 from bot.core.i18n import Text, UserError
 from bot.core.names import truncate
 from bot.core.time_grammar import calendar_names
@@ -16,7 +18,15 @@ from bot.core.timeparse import calendar_words, fold
 from bot.ledger.history import BREAK_GLASS, CHANGE, INCIDENT, INCIDENT_OUTCOMES, RUN, HistoryQuery
 from bot.ledger.query import AuditQuery, LedgerReader
 from bot.services.audit.args import Filter, ListArgs
-from bot.services.audit.filters import OUTCOMES, WHAT, Caller, FilterValues, resolve_filters
+from bot.services.audit.filters import (
+    OUTCOMES,
+    WHAT,
+    Caller,
+    FilterValues,
+    require_once,
+    resolve_filters,
+    resolve_person,
+)
 from bot.services.audit.history_action import NAME, SearchArgs, Selector
 from bot.services.audit.history_words import sort_words
 from bot.services.audit.service import format_command
@@ -112,14 +122,17 @@ def _resolve(
     filters = [*bare.period, *(Filter(word) for word in words if word.is_filter)]
     is_cluster = bool(names) and names[0] in values.clusters()
     filters = [*(Filter(f"{'cluster' if is_cluster else 'node'}:{name}") for name in names), *filters]
-    if [filter_.name for filter_ in filters].count("what") > 1:
-        resolve_filters(ListArgs(tuple(filters)), cluster, caller, values)  # raises the usual error
-    what = next((_what(filter_.value, caller, values) for filter_ in filters if filter_.name == "what"), "")
-    shared = tuple(_with_state(filter_) for filter_ in filters if filter_.name != "what")
+    require_once(filters)
+    given = {filter_.name: filter_.value for filter_ in filters}
+    what = _what(given["what"], caller, values) if "what" in given else ""
+    shared = tuple(_with_state(filter_) for filter_ in filters if filter_.name not in {"what", *ROLE_FILTERS})
     audit = resolve_filters(ListArgs(shared, mine=mine), cluster, caller, values)
-    named = cluster if all(filter_.name != "cluster" for filter_ in filters) else None
+    requesters = resolve_person("requester", given.get("requester"), caller, values)
+    approvers = resolve_person("approver", given.get("approver"), caller, values)
+    query = HistoryQuery(audit, what, "".join(guests), requesters=requesters, approvers=approvers)
+    named = None if "cluster" in given else cluster
     arguments = format_command(ListArgs(tuple(filters), mine=mine), named, audit, " ".join(["", *guests]))
-    return HistorySearch(HistoryQuery(audit, what, "".join(guests)), arguments, "" if is_cluster else "".join(names))
+    return HistorySearch(query, arguments, "" if is_cluster else "".join(names))
 
 
 def _what(word: str, caller: Caller, values: FilterValues) -> str:
@@ -147,10 +160,16 @@ class _HistoryValues:
     nodes: Collection[str]
 
     def people(self) -> Mapping[str, frozenset[str]]:
-        accounts = dict(self.audit.people())
+        return self._people
+
+    @cached_property
+    def _people(self) -> Mapping[str, frozenset[str]]:
+        """Read the people once, however many filters name one. Names are compared without case and accents."""
+        accounts = {fold(name): known for name, known in self.audit.people().items()}
         for participant in self.records.participants():
-            accounts.setdefault(participant.account, frozenset({participant.account}))
-            accounts[participant.name] = accounts.get(participant.name, frozenset()) | {participant.account}
+            name = fold(participant.name)
+            accounts.setdefault(fold(participant.account), frozenset({participant.account}))
+            accounts[name] = accounts.get(name, frozenset()) | {participant.account}
         return accounts
 
     def actions(self) -> Collection[str]:

@@ -52,6 +52,7 @@ def slack_report(
     """Build a page of short paragraphs, because a table of eight columns is unreadable on a phone."""
     buttons = [] if is_first else [NavButton(NEWEST, search.line)]
     buttons += [NavButton(listing.OLDER, f"{search.line} --before {page.older}")] if page.older else []
+    buttons.append(NavButton(listing.FILTER, search.line, has_form=True))
     buttons += [NavButton(EXPORT, f"history export{search.arguments}")] if page.rows else []
     return replace(
         _report(page, search, reader, is_first=is_first),
@@ -59,6 +60,15 @@ def slack_report(
         next=(SEE_REQUEST,) if any(row.request for row in page.rows) else (),
         buttons=tuple(buttons),
     )
+
+
+def with_request_buttons(report: Report, page: HistoryPage) -> Report:
+    """Replace the hint of the page's `slack_report` with a button below each request that can be opened."""
+    buttons = {}
+    for number, row in enumerate(page.rows):
+        if row.request in page.with_trail:
+            buttons[number] = NavButton(_OPEN.format(id=row.request), f"audit request {row.request}")
+    return replace(report, pair_buttons=buttons, next=())
 
 
 def table_report(
@@ -123,6 +133,8 @@ def _limits(page: HistoryPage, search: HistorySearch, reader: DisplayContext) ->
     if since or until:
         period = _BETWEEN if since and until else _SINCE if since else _UNTIL
         yield period.format(since=since, until=until, zone=zone_name(reader.zone))
+    if search.query.approvers:
+        yield _SECOND_PERSON
     if page.is_cut_short and page.older:
         yield listing.SEARCH_LIMITED.format(time=reader.time(page.older.at_us))
     if page.pruned_until_us is not None:
@@ -309,12 +321,17 @@ _ONLY_OWN = Text(
     "config.",
     code="history.only-own",
 )
+_SECOND_PERSON = Text(
+    "approver: finds approvals of other people's requests. For break-glass and changes confirmed alone, use requester:",
+    code="history.second-person",
+)
 _GUEST_SCOPE = Text(
     "The history holds the bot's changes and alerts. A node's outage is listed under the node.",
     code="history.guest-scope",
 )
 _NODE_SCOPE = Text("The history holds the bot's changes and alerts.", code="history.node-scope")
 NEWEST = Text("Newest")
+_OPEN = Text("Open {id}")
 EXPORT = Text("Export as CSV")
 SEE_REQUEST = Text("Votes and steps of a change: /pve-cluster audit request ID")
 PRUNED = Text(

@@ -129,6 +129,8 @@ class HistoryService:
         report = history_rows.slack_report(
             page, search, reader, is_first=args.before is None, now_us=self.audit.now_us()
         )
+        if self.exports:  # the shell has no buttons
+            report = history_rows.with_request_buttons(report, page)
         is_sentence = search.bare_node.isalpha() and sum(not word.is_filter for word in args.filters) > 1
         if is_sentence and search.is_unknown_node and not page.rows:
             raise UserError(report.headline)  # `history of last week` is then read as a phrase
@@ -233,7 +235,9 @@ class HistoryService:
         who, asked = self._exports.look_up_user(Account(team, user)), spec[NAME]
         access = replace(self.audit, audience=spec.get("channel", "")).access_for(who, _READING)
         audit = decode_query(asked["audit"], access)
-        return who, HistoryQuery(audit, asked["what"], asked["guest"])
+        requesters = frozenset(asked.get("requesters", ()))
+        approvers = frozenset(asked.get("approvers", ()))
+        return who, HistoryQuery(audit, asked["what"], asked["guest"], requesters=requesters, approvers=approvers)
 
     def _export(self, spec: Mapping[str, Any]) -> tuple[User, HistoryQuery, HistoryPage]:
         """Read the rows that the requester may see now. Raise `UserError` if there are none."""
@@ -251,7 +255,12 @@ class HistoryService:
 
 
 def _encode(query: HistoryQuery) -> dict[str, Json]:
-    return {"audit": encode_query(query.audit), "what": query.what, "guest": query.guest}
+    encoded: dict[str, Json] = {"audit": encode_query(query.audit), "what": query.what, "guest": query.guest}
+    if query.requesters:
+        encoded["requesters"] = [*sorted(query.requesters)]
+    if query.approvers:
+        encoded["approvers"] = [*sorted(query.approvers)]
+    return encoded
 
 
 IN_HISTORY = Text("The history of changes has matches: {command}", code="audit.found-in-history")

@@ -81,6 +81,8 @@ def why_no_tasks(query: HistoryQuery) -> Text | None:
     """Explain a filter that no task can match."""
     if query.audit.actors:
         return _OTHER_USERS
+    if query.has_role:
+        return _NO_ROLES
     if query.audit.request:
         return _FILTERED.format(filter="request:")
     return None if _operations(query) else _FILTERED.format(filter=f"what:{query.what}")
@@ -149,5 +151,8 @@ SHELL_HINT = Text(
 _OTHER_USERS = Text(
     "who: and --mine leave out Proxmox's tasks. To find a Proxmox user, use a filter such as text:alice@pve",
     code="history.tasks-other-users",
+)
+_NO_ROLES = Text(
+    "requester: and approver: leave out Proxmox's tasks, which have no request", code="history.tasks-no-roles"
 )
 _FILTERED = Text("To see Proxmox's tasks too, remove the filter {filter}", code="history.tasks-filtered")

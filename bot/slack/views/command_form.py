@@ -13,6 +13,7 @@ from bot.cluster.links.args import LinkAddress
 from bot.cluster.links.node_args import NodeAddress, NodeLinks
 from bot.cluster.pve.args import NodeNames
 from bot.cluster.quorum.qdevice_args import DeviceAddress
+from bot.commands.audit_filters import ROLE_FILTERS
 from bot.commands.link_owner import takes_node_from_links
 from bot.commands.parser import Command
 from bot.commands.usage import Parameter, common_options, field_label, options, positionals
@@ -21,6 +22,7 @@ from bot.core.i18n import Language, Text, UserError
 from bot.core.names import NodeName
 from bot.core.timeparse import Calendar, local_time, parse_time_range
 from bot.services.audit.args import Filter
+from bot.services.audit.history_action import Selector
 from bot.slack.views.block_kit import Object, clean, plain
 from bot.slack.views.modals import ModalMetadata
 
@@ -36,7 +38,8 @@ PER_NODE_TYPES = {NodeAddress: "ADDRESS", NodeLinks: "ADDRESS,ADDRESS…"}  # ty
 ADDRESS_TYPES = frozenset({*NODE_ADDRESS_TYPES, *PER_NODE_TYPES, DeviceAddress})
 DATE_FILTERS = ("since", "until")
 FILTERS = ("who", "what", "cluster", *DATE_FILTERS)  # other filters appear only if already typed
-EXAMPLES = {"who": "alice", "what": "remove"}
+_HISTORY_FILTERS = (*ROLE_FILTERS, "what", "node", "cluster", *DATE_FILTERS)
+EXAMPLES = {"who": "alice", "what": "remove", "requester": "alice", "approver": "me", "node": "pve02"}
 
 HostAddresses = Mapping[str, Sequence[str]]
 """The addresses of hosts, by name."""
@@ -70,8 +73,12 @@ class FormChoices:
 def render_fields(word: Parameter, given: Any, where: FormChoices, language: Language) -> Iterator[Object]:
     """Yield an argument's field, or a field per node or filter. `given` is the value already typed."""
     if word.kind is Filter:
-        filters = {**dict.fromkeys(FILTERS, ""), **{filter_.name: filter_.value for filter_ in given or ()}}
-        yield from (_filter_field(f"{word.name}/{name}", value, where, language) for name, value in filters.items())
+        yield from _filter_fields(word, FILTERS, given or (), where, language)
+    elif word.kind is Selector:
+        guest = " ".join(selector for selector in given or () if not selector.is_filter)
+        yield _field(word.name, field_label("guest").render(language), _text_input("101", guest)) | {"optional": True}
+        filters = [Filter(selector) for selector in given or () if selector.is_filter]
+        yield from _filter_fields(word, _HISTORY_FILTERS, filters, where, language)
     elif word.kind in PER_NODE_TYPES and given is None and 0 < len(where.nodes) <= FIELDS_MAX:
         yield from (_node_field(word, node, where.addresses.get(node, ()), language) for node in where.nodes)
     elif word.name == _PROBLEM and _fit_options(where.problems):
@@ -92,7 +99,7 @@ def field_tokens(word: Parameter, values: Mapping[str, str]) -> Iterator[tuple[s
 def _tokens(word: Parameter, of: str, value: str) -> list[str]:
     """Convert a field's value to tokens. `of` names its node or filter, and is empty for a plain argument."""
     if of:
-        return [f"{of}:{value}" if word.kind is Filter else f"{of}={''.join(value.split())}"]
+        return [f"{of}:{value}" if word.kind in {Filter, Selector} else f"{of}={''.join(value.split())}"]
     return value.split() if word.takes_rest else [value]
 
 
@@ -154,6 +161,14 @@ def _problems_field(choices: FormChoices, language: Language) -> Object:
     element: Object = {"type": kind, "options": options, "initial_options": options}
     hint: Object = {"hint": plain(choices.problems_hint.render(language))} if choices.problems_hint else {}
     return _field(_PROBLEM, _PROBLEMS_LABEL.render(language), element) | hint
+
+
+def _filter_fields(
+    word: Parameter, offered: Sequence[str], given: Sequence[Filter], where: FormChoices, language: Language
+) -> Iterator[Object]:
+    values = {**dict.fromkeys(offered, ""), **{filter_.name: filter_.value for filter_ in given}}
+    for name, value in values.items():
+        yield _filter_field(f"{word.name}/{name}", value, where, language)
 
 
 def _filter_field(block_id: str, given: str, where: FormChoices, language: Language) -> Object:

@@ -28,7 +28,7 @@ from bot.ledger.history import (
     Participant,
     Position,
 )
-from bot.ledger.query import AuditQuery
+from bot.ledger.query import AuditQuery, ReadAccess
 from bot.store.db.tables import IS_CHILD, audit_archive, audit_event, request, request_step, request_vote
 from bot.store.ledger._history_text import change_may_contain, incident_may_contain
 from bot.store.ledger.history_incidents import describe_incident
@@ -78,7 +78,9 @@ def search_history(
     any_guest = replace(query, guest="")
 
     def page(older: Position | None, *, is_cut_short: bool = False) -> HistoryPage:
-        return HistoryPage(tuple(rows), older, is_cut_short, _pruned_until(connection, query, older), possible)
+        pruned_until_us = _pruned_until(connection, query, older)
+        with_trail = _with_trail(connection, [row.request for row in rows if row.request], query.audit.reach)
+        return HistoryPage(tuple(rows), older, is_cut_short, pruned_until_us, possible, with_trail=with_trail)
 
     for examined in merge(*sources, key=lambda examined: examined.position, reverse=True):
         if pages is not None and last is not None and spent > pages * PAGE_BUDGET:
@@ -107,16 +109,29 @@ def _pruned_until(connection: Connection, query: HistoryQuery, reached: Position
     return last_us if last_us is not None and oldest_us <= last_us else None
 
 
+def _with_trail(connection: Connection, ids: list[str], reach: ReadAccess) -> frozenset[str]:
+    """Return the requests that `audit request` can show. Pruning removes a request's events, but not its row."""
+    events = exists().where(_e.request_id == _r.id)
+    if not reach.is_all:  # the concatenation keeps the database from using the index of actors
+        events = events.where(_r.cluster.in_(sorted(reach.clusters)) | (_e.actor + "").in_(sorted(reach.accounts)))
+    readable: set[str] = set()
+    for start in range(0, len(ids), _IDS_AT_ONCE):
+        readable.update(connection.scalars(select(_r.id).where(_r.id.in_(ids[start : start + _IDS_AT_ONCE]), events)))
+    return frozenset(readable)
+
+
 def _changes(connection: Connection, query: HistoryQuery, before: Position | None) -> Iterator[_Examined]:
     size = _FIRST_BATCH
-    for positions in _request_positions(connection, query.audit, before):
+    for positions in _request_positions(connection, query, before):
         while positions:
             yield from _load_changes(connection, query, [position.key for position in positions[:size]])
             del positions[:size]
             size = _BATCH
 
 
-def _request_positions(connection: Connection, query: AuditQuery, before: Position | None) -> Iterator[list[Position]]:
+def _request_positions(
+    connection: Connection, query: HistoryQuery, before: Position | None
+) -> Iterator[list[Position]]:
     """Yield the requests that pass the filters which need no plan, newest first."""
     newest = select(_r.created_us, _r.id).where(*_request_filters(query)).order_by(_r.created_us.desc())
     for requests in _PERIODS:
@@ -143,26 +158,28 @@ def _request_positions(connection: Connection, query: AuditQuery, before: Positi
             return
 
 
-def _recent_since_us(connection: Connection, query: AuditQuery, before: Position | None, requests: int) -> int | None:
+def _recent_since_us(connection: Connection, query: HistoryQuery, before: Position | None, requests: int) -> int | None:
     """Return the start of a period with that many successful requests, if it helps to search that first.
 
     The index is by state, then time. Without a period, PostgreSQL sorts all requests to find the newest.
     """
-    if query.actors or query.outcomes or query.request or query.since_us or query.until_us:
+    audit = query.audit
+    if query.has_role or audit.actors or audit.outcomes or audit.request or audit.since_us or audit.until_us:
         return None
     times = select(_r.created_us).where(_r.state == State.SUCCEEDED.value).order_by(_r.created_us.desc())
     times = times.where(_r.created_us < before.at_us) if before else times
     return connection.execute(times.offset(requests).limit(1)).scalar()
 
 
-def _request_filters(query: AuditQuery) -> Iterator[ColumnElement[bool]]:
+def _request_filters(search: HistoryQuery) -> Iterator[ColumnElement[bool]]:
+    query = search.audit
     yield _r.state.in_([state.value for state in State if not query.outcomes or state in query.outcomes])
     yield _r.cluster.not_in(["", *sorted(query.reach.but)])  # exports have no cluster
     if query.cluster:
         yield _r.cluster == query.cluster
     if query.request:
         yield or_(_r.id == query.request, IS_CHILD & (_r.parent_id == query.request))
-    if query.since_us is not None:
+    if query.since_us is not None and not search.approvers:
         ran_since = (_r.state == State.RUNNING.value) | ((_r.fence > 0) & (_r.ended_us >= query.since_us))
         yield _r.created_us >= query.since_us - _LONGEST_CHANGE_US
         yield (_r.created_us >= query.since_us) | ran_since
@@ -170,6 +187,10 @@ def _request_filters(query: AuditQuery) -> Iterator[ColumnElement[bool]]:
         yield _r.created_us < query.until_us
     if query.actors:
         yield _requested_or_approved(query.actors)
+    if search.requesters:
+        yield _is_one_of(_r.requester, search.requesters)
+    if search.approvers:
+        yield _approved_for_another(search.approvers, query)
     if not query.reach.is_all:
         yield or_(_r.cluster.in_(sorted(query.reach.clusters)), _is_own(query.reach.accounts))
 
@@ -178,16 +199,31 @@ def _is_own(accounts: Collection[str]) -> ColumnElement[bool]:
     """Match what the accounts requested, voted on or denied. Only the examined requests' votes and events are read."""
     is_voter = _is_one_of(_v.account, accounts)
     # The concatenations keep the database from using the indexes of types and actors, which have far more events.
-    denied = exists().where(
+    # With EXISTS, PostgreSQL may scan the whole log once instead of reading each request's events.
+    denials = select(func.count()).where(
         _e.request_id == _r.id, _e.kind + "" == EventType.REQUEST_DENIED.value, (_e.actor + "").in_(sorted(accounts))
     )
     voted = exists().where(_v.request_id.in_([_r.id, _r.parent_id]), is_voter)
-    return or_(_is_one_of(_r.requester, accounts), voted, (_r.state == State.DENIED.value) & denied)
+    denied = (_r.state == State.DENIED.value) & (denials.correlate(request).scalar_subquery() > 0)
+    return or_(_is_one_of(_r.requester, accounts), voted, denied)
 
 
 def _requested_or_approved(accounts: Collection[str]) -> ColumnElement[bool]:
     voted = select(_v.request_id).where(_is_one_of(_v.account, accounts), _v.verdict == Verdict.APPROVE.value)
     return or_(_is_one_of(_r.requester, accounts), _r.id.in_(voted), IS_CHILD & _r.parent_id.in_(voted))
+
+
+def _approved_for_another(accounts: Collection[str], period: AuditQuery) -> ColumnElement[bool]:
+    """Match what the accounts approved in the period. A confirmation and break-glass are the requester's own votes."""
+    voted_on = request.alias("voted_on")
+    voted = select(_v.request_id).join(voted_on, voted_on.c.id == _v.request_id)
+    voted = voted.where(_is_one_of(_v.account, accounts), _v.verdict == Verdict.APPROVE.value)
+    voted = voted.where(_v.person != voted_on.c.person)
+    if period.since_us is not None:
+        voted = voted.where(_v.at_us >= period.since_us)
+    if period.until_us is not None:
+        voted = voted.where(_v.at_us < period.until_us)
+    return or_(_r.id.in_(voted), IS_CHILD & _r.parent_id.in_(voted))
 
 
 def _is_one_of(column: ColumnElement[str], accounts: Collection[str]) -> ColumnElement[bool]:
