@@ -1,4 +1,4 @@
-"""Find the name of a snapshot or a storage by its place in a phrase.
+"""Find the name of a snapshot, a storage or a person by its place in a phrase.
 
 Such a name can be any word, as in `before-upgrade`, so it is taken out before the other words are read.
 """
@@ -9,6 +9,7 @@ import re
 from collections.abc import Callable
 from dataclasses import dataclass
 
+from bot.commands.aliases import fold
 from bot.commands.phrases.lexicon import concepts_of, split_words
 from bot.commands.phrases.qualifiers import split_qualifiers
 
@@ -34,6 +35,34 @@ _NO_NAME = frozenset(
     }
 )
 _RELATIVE = frozenset({"previous", "earlier", "newest", "oldest", "first", "precedent", "premier", "ancien", "taken"})
+
+_WORD = r"[^\W\d_](?:[\w.-]*\w)?"
+_PERSON = rf"@?(?P<name>{_WORD})"
+_REQUESTS = r"(?:\b(?:requests?|demandes?) )?"  # not left to the rules, whose `request` also stands for `pending`
+_SELF = frozenset({"i", "me", "j", "je", "moi"})
+
+
+@dataclass(frozen=True)
+class _RoleWords:
+    """Patterns for the words that give a person's role in a request."""
+
+    verb: str
+    participle: str
+    noun: str
+    french_participle: str
+    french_noun: str
+
+
+_ROLES = {
+    "REQUESTER": _RoleWords("request|ask for", "requested|asked for", "requests", "demand[ée]e?s?", "demandes"),
+    "APPROVER": _RoleWords(
+        "approve|sign off(?: on)?",
+        "approved|signed off(?: on)?",
+        "approvals",
+        "(?:approuv|valid)[ée]e?s?",
+        "approbations|validations",
+    ),
+}
 
 
 @dataclass(frozen=True)
@@ -91,6 +120,39 @@ def find_storage(text: str, is_name: _IsName) -> FreeName | None:
             continue
         if any(map(is_name, split_words(text[: match.start()]))):
             return _cut(match)
+    return None
+
+
+def find_people(text: str, is_name: _IsName) -> tuple[dict[str, str], str]:
+    """Return the REQUESTER and the APPROVER that a phrase asks about, and the phrase without them and their verbs."""
+    people = {}
+    for role, words in _ROLES.items():
+        if match := _find_person(text, words, is_name):
+            people[role] = "me" if match["name"].lower() in _SELF else match["name"]
+            text = f"{text[: match.start()]} {text[match.end() :]}".strip()
+    return people, text
+
+
+def _find_person(text: str, role: _RoleWords, is_name: _IsName) -> re.Match[str] | None:
+    """Match a name next to its role. A guest may be named after a person, so only a less clear place rules that out."""
+    clear = (
+        rf"\bdid @?(?P<name>{_WORD}(?: {_WORD})?) (?:{role.verb})",
+        rf"(?<!\bbe )(?<!\b[eê]tre )\b(?:(?:{role.participle}) by|{role.french_participle} par) {_PERSON}",
+        rf"\bai-(?P<name>je) {role.french_participle}",
+    )
+    less_clear = (
+        rf"(?<!\S)(?:(?:has|have) )?{_PERSON}(?: has| have|['’]ve)? (?:{role.participle})(?! by\b)",
+        rf"\b{_PERSON}(?: a(?:-t-(?:il|elle))?|['’]ai) {role.french_participle}",
+        rf"\bqu['’]a {role.french_participle} {_PERSON}",
+        rf"(?<!\S){_PERSON}['’]s {role.noun}",
+        rf"\b(?:{role.french_noun}) d(?:e |['’]){_PERSON}",
+    )
+    for pattern in (*clear, *less_clear):
+        for match in re.finditer(rf"{_REQUESTS}{pattern}\b", text, re.IGNORECASE):
+            name = fold(match["name"])
+            is_unknown = all(concepts_of(word) is None for word in name.split())
+            if name in _SELF or (is_unknown and (pattern in clear or not (_is_qualifier(name) or is_name(name)))):
+                return match
     return None
 
 

@@ -106,7 +106,7 @@ def _is_filter(term: Term, reading: Reading) -> bool:
 def _covered_concepts(rule: PhraseRule, line: str) -> set[str]:
     action = line.split(maxsplit=1)[0]
     covered = {*_WORDING, *rule_concepts(rule, line)}
-    if action == "history" and "what:" not in line:
+    if action == "history" and "what:" not in line and not rule.offers:
         is_in_task_rows = "GUEST" in _terms(rule)
         return covered if is_in_task_rows else covered - VERBS.keys()
     if not covered.isdisjoint({"UNDO", "LEAVING"}):

@@ -42,6 +42,7 @@ _COMMON_OPTIONS = frozenset({"--reason", "--ticket", "--cluster", "--dry-run"})
 _TAIL = re.compile(r"\s(?:--|[–—])(?=(?:reason|ticket|cluster|dry-run|at|until|soak|zone|duration)\b)")
 _OPTION = re.compile(r"(?<!\S)[-–—]{1,2}([a-z][\w-]*)", re.IGNORECASE)
 _TIMES = {"AT": " --at ", "DURATION": " --duration ", "SINCE": " since:", "UNTIL": " until:"}
+_SEVERAL_WORDS = frozenset({*_TIMES, "REQUESTER", "APPROVER"})
 _SCHEDULING = frozenset({"schedule", "planifie", "planifier", "planifiez", "programme", "programmer", "programmez"})
 _SYNTAX = re.compile(r"(?<!\S)(?:--|[–—])\w|\w=|\b[a-z]+ ?:|\"")
 _REMARK_START = re.compile(r"[,.!:] +| [-–—] | (?=\(|(?:because|since|so|to|for|car|parce|pour|afin) )", re.IGNORECASE)
@@ -541,9 +542,8 @@ class _Matcher:
             return
         repeated = next((name for name in _ONE_OR_MORE if name in used and len(values[name]) > 1), "")
         for value in values.get(repeated, [""]):
-            chosen = {name: _quote(values[name][0]) if name in _TIMES else values[name][0] for name in used} | {
-                repeated: value
-            }
+            chosen = {name: _quote(values[name][0]) if name in _SEVERAL_WORDS else values[name][0] for name in used}
+            chosen[repeated] = value
             yield _PLACEHOLDER.sub("{\\g<0>}", template).format_map(chosen)
 
     def _takes_guest_list(self, template: str) -> bool:

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field, replace
 
 from bot.cluster.host.cluster_units import STARTABLE
 from bot.commands.aliases import fold
-from bot.commands.phrases._free_names import FreeName, find_snapshot, find_storage
+from bot.commands.phrases._free_names import FreeName, find_people, find_snapshot, find_storage
 from bot.commands.phrases._word_names import may_name_guest
 from bot.commands.phrases.lexicon import concepts_of, concepts_of_typo, correct_typo, is_verb, split_parts, split_words
 from bot.commands.phrases.qualifiers import split_qualifiers, time_values
@@ -124,6 +124,13 @@ def read_phrase(text: str, known: KnownNames, guest_names: GuestNames) -> Readin
             return True
         return concepts_of(word) != frozenset() and word in map(str.lower, guest_names(cluster) or ())
 
+    people, rest = find_people(text, is_subject)
+    # In `qu'a approuvé carol` and `did carol approve the reboot`, only one of the two looks like an order.
+    if people and not (_has_order(text) and _has_order(rest)):
+        reading = _read_qualified(rest, cluster, known, guest_names)
+        if not (reading.has("ID") or reading.has("mine")):  # `requests` shows the votes on those
+            reading.values |= {role: [name] for role, name in people.items()}
+            return reading
     if snapshot := find_snapshot(text, is_subject):
         reading = _read_qualified(snapshot.rest, cluster, known, guest_names)
         _add_name(reading, "SNAPSHOT", snapshot, text)
@@ -133,6 +140,16 @@ def read_phrase(text: str, known: KnownNames, guest_names: GuestNames) -> Readin
         reading = _read_qualified(storage.rest, cluster, known, guest_names)
         _add_name(reading, "STORAGE", storage, text)
     return reading
+
+
+def _has_order(text: str) -> bool:
+    """Tell `reboot pve02, approved by carol` from `reboots approved by carol` and from an export."""
+    for clause in filter(_starts_with_verb, _CLAUSE_END.split(text)):
+        first = split_words(clause)[0]
+        is_plural = first.endswith("s") and is_verb(first[:-1])
+        if not is_plural and not any("export" in (concepts_of(word) or ()) for word in split_words(clause)):
+            return True
+    return False
 
 
 def _add_name(reading: Reading, placeholder: str, free_name: FreeName, text: str) -> None:

@@ -112,6 +112,8 @@ _GUEST_HISTORY = "history GUEST [node:NODE] [since:SINCE] [until:UNTIL]"
 _GUEST_EVENTS = "start|stop|stopped|down|switched|power_state|reset|migrate|remove|create"
 _NOT_OF_A_PART = "!restart !backup !replication !storage"
 _POWER_HISTORY = "history what:power [node:NODE] [since:SINCE] [until:UNTIL]"
+_ROLE = "REQUESTER|APPROVER"
+_OF_PEOPLE = "[requester:REQUESTER] [approver:APPROVER] [node:NODE] [since:SINCE] [until:UNTIL]"
 _EXPORT = "audit export [node:NODE] [since:SINCE] [until:UNTIL]"
 _SCHEDULED = "scheduled !backup !replication !cert !cancel !deny !stop !approve !howto !whatif !why !problem !who !ID"
 # What `overview` does not show, or shows less well than the topic's own command.
@@ -122,6 +124,10 @@ _NOT_IN_OVERVIEW = (
 
 # Apply however the phrase is worded.
 ALWAYS = (
+    _change(f"{_ROLE} export", f"history export [GUEST] {_OF_PEOPLE}"),
+    PhraseRule(f"{_ROLE} restart", f"history [GUEST] what:reboot {_OF_PEOPLE}"),
+    PhraseRule(f"{_ROLE} update|updates", f"history [GUEST] what:update {_OF_PEOPLE}"),
+    PhraseRule(_ROLE, f"history [GUEST] {_OF_PEOPLE}"),
     PhraseRule("who console NODE !GUEST", "history node:NODE [since:SINCE] [until:UNTIL]"),
     PhraseRule("who restore|rollback|snapshot|backup GUEST !problem", _GUEST_HISTORY),
     PhraseRule("rolled_back GUEST !whatif !howto", _GUEST_HISTORY),
@@ -386,6 +392,7 @@ READS = (
     ),
     PhraseRule("past alert", "history [GUEST] [node:NODE] [since:SINCE] [until:UNTIL]"),
     PhraseRule("request mine !updates", "requests mine"),
+    PhraseRule("past approve ask !request !need", "history [GUEST] [node:NODE] [since:SINCE] [until:UNTIL]"),
     PhraseRule("request|approve !updates !update !task !restart !backup !migrate", "requests"),
     PhraseRule("join NODE", "diagnose join NODE"),
     PhraseRule("acme", "certs acme list"),
