@@ -44,7 +44,7 @@ async def test_rows_filters_and_hint(slack: SlackHarness) -> None:
         incident(slack)
         reply = await slack.send_command("history")
         assert reply.index("pve02 is offline") < reply.index("Requested by alice · approved by carol")
-        assert "OPS-7 · req1" in reply
+        assert "OPS-7\nOpen req1" in reply
         for line in ("who:carol", "who:alice", "--mine", "what:gear", "what:run", "outcome:done", "text:ops-7"):
             reply = await slack.send_command(f"history {line}")
             assert ("req1" in reply, "offline" in reply) == (True, False), line
@@ -69,7 +69,7 @@ async def test_break_glass_is_marked(break_glass_slack: SlackHarness) -> None:
         assert "approved by alice (break-glass)" in await slack.send_command("history what:breakglass")
         assert "req1" in await slack.send_command("history requester:alice")
         reply = await slack.send_command("history approver:alice")
-        assert (NOTHING in reply, "For break-glass" in reply) == (True, True)
+        assert (NOTHING in reply, "only for their requester" in reply) == (True, True)
 
 
 async def test_requester_and_approver_are_told_apart(slack: SlackHarness) -> None:
@@ -129,6 +129,18 @@ async def test_button_opens_the_request_and_keeps_the_list(slack: SlackHarness) 
         await slack.settle()
         assert shown(slack)["ts"] != listing["ts"]
     assert slack.events(EventType.AUDIT_READ)[-1]["detail"]["what"] == "request req1"
+
+
+async def test_full_page_with_long_reasons_is_one_message(slack: SlackHarness) -> None:
+    async with slack.open():
+        for number in range(1, 12):
+            await slack.asks(f"gear turn --reason {'é' * 200} --ticket OPS-{number}")
+            await slack.send_command(f"requests cancel req{number}")
+        await slack.send_command("history requester:alice")
+        opened = [f"Open req{number}" for number in range(11, 1, -1)]
+        assert [*page_buttons(shown(slack))] == [*opened, "Older", "Filter…", "Export as CSV"]
+        older = page_buttons(await turn_page(slack, "Older"))
+    assert (older["Open req1"], older["Newest"]) == ("audit request req1", "history requester:alice")
 
 
 async def test_older_button_keeps_filters(slack: SlackHarness) -> None:

@@ -47,28 +47,36 @@ def with_nodes(page: HistoryPage, nodes: Collection[str]) -> HistoryPage:
 
 
 def slack_report(
-    page: HistoryPage, search: HistorySearch, reader: DisplayContext, *, is_first: bool, now_us: int | None = None
+    page: HistoryPage,
+    search: HistorySearch,
+    reader: DisplayContext,
+    *,
+    is_first: bool,
+    now_us: int | None = None,
+    has_buttons: bool = False,
 ) -> Report:
-    """Build a page of short paragraphs, because a table of eight columns is unreadable on a phone."""
+    """Build a page of short paragraphs, because a table of eight columns is unreadable on a phone.
+
+    If `has_buttons`, a request that can be opened gets a button, which then shows its ID.
+    """
+    pairs = []
+    pair_buttons = {}
+    for number, row in enumerate(_guest_first(page, search)):
+        has_button = has_buttons and row.request in page.with_trail
+        pairs.append(_paragraph(row, reader, now_us, shows_id=not has_button))
+        if has_button:
+            pair_buttons[number] = NavButton(_OPEN.format(id=row.request), f"audit request {row.request}")
     buttons = [] if is_first else [NavButton(NEWEST, search.line)]
     buttons += [NavButton(listing.OLDER, f"{search.line} --before {page.older}")] if page.older else []
     buttons.append(NavButton(listing.FILTER, search.line, has_form=True))
     buttons += [NavButton(EXPORT, f"history export{search.arguments}")] if page.rows else []
     return replace(
         _report(page, search, reader, is_first=is_first),
-        pairs=tuple(_paragraph(row, reader, now_us) for row in _guest_first(page, search)),
-        next=(SEE_REQUEST,) if any(row.request for row in page.rows) else (),
+        pairs=tuple(pairs),
+        pair_buttons=pair_buttons,
+        next=(SEE_REQUEST,) if not has_buttons and any(row.request for row in page.rows) else (),
         buttons=tuple(buttons),
     )
-
-
-def with_request_buttons(report: Report, page: HistoryPage) -> Report:
-    """Replace the hint of the page's `slack_report` with a button below each request that can be opened."""
-    buttons = {}
-    for number, row in enumerate(page.rows):
-        if row.request in page.with_trail:
-            buttons[number] = NavButton(_OPEN.format(id=row.request), f"audit request {row.request}")
-    return replace(report, pair_buttons=buttons, next=())
 
 
 def table_report(
@@ -145,7 +153,7 @@ def _limits(page: HistoryPage, search: HistorySearch, reader: DisplayContext) ->
         yield _ONLY_OWN
 
 
-def _paragraph(row: HistoryRow, reader: DisplayContext, now_us: int | None) -> tuple[Text, Cell]:
+def _paragraph(row: HistoryRow, reader: DisplayContext, now_us: int | None, *, shows_id: bool) -> tuple[Text, Cell]:
     icon, outcome = _status(row, reader, now_us)
     what, how = (outcome, _summary(row)) if row.action == INCIDENT else (_summary(row), outcome)
     title = join_texts((verbatim(icon), what), " ")
@@ -157,7 +165,8 @@ def _paragraph(row: HistoryRow, reader: DisplayContext, now_us: int | None) -> t
             people.format(requester=name, approvers=approvers) if approvers else UNAPPROVED.format(requester=name)
         )
         reason = f"“{_shorten(row.reason)}”" if row.reason else ""
-        lines.append(verbatim(" · ".join(filter(None, [reason, _shorten(row.ticket), row.request]))))
+        if details := " · ".join(filter(None, [reason, _shorten(row.ticket), row.request if shows_id else ""])):
+            lines.append(verbatim(details))
     return title, join_texts([*lines, verbatim("")], "\n")  # a blank line separates the rows
 
 
@@ -322,7 +331,7 @@ _ONLY_OWN = Text(
     code="history.only-own",
 )
 _SECOND_PERSON = Text(
-    "approver: finds approvals of other people's requests. For break-glass and changes confirmed alone, use requester:",
+    "Break-glass and changes confirmed alone are listed only for their requester",
     code="history.second-person",
 )
 _GUEST_SCOPE = Text(

@@ -127,10 +127,13 @@ class HistoryService:
         page = self._page(search.query, args.before, PAGE_SIZE, 1)
         reader = DisplayContext(self.audit.zone(who), {})
         report = history_rows.slack_report(
-            page, search, reader, is_first=args.before is None, now_us=self.audit.now_us()
+            page,
+            search,
+            reader,
+            is_first=args.before is None,
+            now_us=self.audit.now_us(),
+            has_buttons=self.exports is not None,
         )
-        if self.exports:  # the shell has no buttons
-            report = history_rows.with_request_buttons(report, page)
         is_sentence = search.bare_node.isalpha() and sum(not word.is_filter for word in args.filters) > 1
         if is_sentence and search.is_unknown_node and not page.rows:
             raise UserError(report.headline)  # `history of last week` is then read as a phrase
