@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import shlex
 import sys
 from collections.abc import Mapping
 from contextlib import suppress
@@ -16,7 +15,7 @@ from bot.app.factories.configuration import load_config
 from bot.app.factories.database import LedgerSession
 from bot.app.factories.people import shell_account
 from bot.cli import audit_chart, audit_checkpoint, audit_export, audit_prune, audit_recover, audit_verify
-from bot.cli.audit_list import COLUMNS, EVENTS, list_, select_events
+from bot.cli.audit_list import COLUMNS, EVENTS, SEE_SCRIPT, list_, select_events
 from bot.cli.audit_output import erase, load_outputs, print_outputs
 from bot.cli.options import AsJson, ConfigFile, EventSelector, LimitOption
 from bot.cli.output import language, message_keys, print_json, print_line, print_report, print_stderr
@@ -25,7 +24,8 @@ from bot.core.action import Finding, Json, Report, Severity, Table
 from bot.core.i18n import Text, UserError, replace_surrogates
 from bot.core.names import truncate
 from bot.services.audit.args import Filter, ListArgs
-from bot.store import LedgerRow
+from bot.services.audit.steps import RecordedStep, read_plans, read_step
+from bot.store import LedgerRow, SqlRecords
 
 app = typer.Typer(help="Search, verify, export and prune the audit log.", no_args_is_help=True)
 MAX_EVENTS = 10_000
@@ -50,17 +50,18 @@ def show(
         rows, question = _rows(session, what, limit)
         problems = {row.seq: problem for row in rows if (problem := session.ledger.problem(row))}
         outputs = load_outputs(session.ledger.engine, rows) if output else {}
+        steps = {} if as_json or output else _read_steps(session, rows)
         session.record_read(shell_account(), f"{question}{' --output' if output else ''}")
     if output and not problems:
         print_outputs(asked, outputs, as_json=as_json)
     elif isinstance(what[0], Filter):
-        _print_events(rows, problems, as_json=as_json)
+        _print_events(rows, problems, steps, as_json=as_json)
     elif not rows:
         raise UserError((NO_SUCH_EVENT if asked.isdecimal() else NO_SUCH_REQUEST).format(what=asked))
     elif asked.isdecimal():
-        _print_one(rows[0], problems.get(rows[0].seq), as_json=as_json)
+        _print_one(rows[0], problems.get(rows[0].seq), steps, as_json=as_json)
     else:
-        _print_history(asked, rows, problems, as_json=as_json)
+        _print_history(asked, rows, problems, steps, as_json=as_json)
     sys.exit(int(bool(problems)))
 
 
@@ -87,23 +88,48 @@ def _rows(session: LedgerSession, what: list[str], limit: int) -> tuple[list[Led
     return session.ledger.page(request=what[0], limit=MAX_EVENTS), f"show {what[0]}"
 
 
+def _read_steps(session: LedgerSession, rows: list[LedgerRow]) -> dict[int, RecordedStep]:
+    """Return the steps that the rows start or end, by event number."""
+    details = {row: row.detail for row in rows if isinstance(row.detail, dict) and "argv" in row.detail}
+    requests = {row.request_id for row in details if row.request_id}
+    plans = read_plans(SqlRecords(session.ledger.engine).creations(requests))
+    steps = {row.seq: read_step(detail, plans.get(row.request_id or "")) for row, detail in details.items()}
+    return {seq: step for seq, step in steps.items() if step}
+
+
+def _print_event(row: LedgerRow, steps: Mapping[int, RecordedStep]) -> None:
+    """Print the event as JSON. Its step is named on stderr, so that stdout remains JSON."""
+    print_line(_format_json(row))
+    if step := steps.get(row.seq):
+        print_stderr(_STEP.format(seq=row.seq, step=step.describe()).render(language()))
+
+
 def _problem_keys(problems: list[str]) -> dict[str, Json]:
     return {"message": "\n".join(problems), "said": [*problems]} if problems else {}
 
 
-def _print_events(rows: list[LedgerRow], problems: Mapping[int, str], *, as_json: bool) -> None:
+def _print_events(
+    rows: list[LedgerRow], problems: Mapping[int, str], steps: Mapping[int, RecordedStep], *, as_json: bool
+) -> None:
     altered = [ALTERED.format(seq=seq, problem=problem).render(language()) for seq, problem in problems.items()]
     if as_json:
         message = _problem_keys(altered)
         print_json({"ok": not altered, **message, "events": [_event_with_hashes(row) for row in rows]})
         return
     for row in rows:
-        print_line(_format_json(row))
+        _print_event(row, steps)
     for line in altered or ([] if rows else [EVENTS.format(count=0).render(language())]):
         print_stderr(line)
 
 
-def _print_history(request: str, rows: list[LedgerRow], problems: Mapping[int, str], *, as_json: bool) -> None:
+def _print_history(
+    request: str,
+    rows: list[LedgerRow],
+    problems: Mapping[int, str],
+    steps: Mapping[int, RecordedStep],
+    *,
+    as_json: bool,
+) -> None:
     altered = [ALTERED.format(seq=seq, problem=problem) for seq, problem in problems.items()]
     if as_json:
         message = _problem_keys([why.render(language()) for why in altered])
@@ -112,25 +138,29 @@ def _print_history(request: str, rows: list[LedgerRow], problems: Mapping[int, s
     findings = tuple(Finding(Severity.BAD, why) for why in altered)
     level = Severity.BAD if altered else Severity.NOTE
     report = Report(
-        level, HISTORY.format(request=request, count=len(rows)), findings=findings, tables=(_history_table(rows),)
+        level,
+        HISTORY.format(request=request, count=len(rows)),
+        findings=findings,
+        tables=(_history_table(rows, steps),),
+        next=(SEE_SCRIPT,) if steps else (),
     )
     print_report(report, language())
 
 
-def _history_table(rows: list[LedgerRow]) -> Table:
+def _history_table(rows: list[LedgerRow], steps: Mapping[int, RecordedStep]) -> Table:
     cells = tuple(
-        (str(r.seq), _format_time(r.at_us), r.kind, r.actor, r.outcome or "", _summarize_detail(r)) for r in rows
+        (str(r.seq), _format_time(r.at_us), r.kind, r.actor, r.outcome or "", _summarize_detail(r, steps.get(r.seq)))
+        for r in rows
     )
     return Table(HISTORY_COLUMNS, cells)
 
 
-def _summarize_detail(row: LedgerRow) -> str:
+def _summarize_detail(row: LedgerRow, step: RecordedStep | None) -> str:
     """Summarize an event's command line, step, exit code and reasons."""
     detail = row.detail
     if not isinstance(detail, dict):
         return ""
-    argv = detail.get("argv")
-    ran = f"{detail.get('node')}: {shlex.join(map(str, argv))}" if isinstance(argv, list) else ""
+    ran = step.describe().render(language()) if step else ""
     ended = f"exit {detail['exit']}" if detail.get("exit") is not None else ""
     words = [str(detail[key]) for key in ("line", "reason", "ticket", "statement", "why", "seen") if detail.get(key)]
     return truncate(
@@ -146,14 +176,14 @@ def _command_line(plan: object) -> str:
     return ""
 
 
-def _print_one(row: LedgerRow, problem: str | None, *, as_json: bool) -> None:
+def _print_one(row: LedgerRow, problem: str | None, steps: Mapping[int, RecordedStep], *, as_json: bool) -> None:
     why = ALTERED.format(seq=row.seq, problem=problem) if problem else None
     if as_json:
         print_json(
             {"ok": why is None, **(message_keys(why.render(language())) if why else {}), **_event_with_hashes(row)}
         )
         return
-    print_line(_format_json(row))
+    _print_event(row, steps)
     if why:
         print_stderr(why.render(language()))
 
@@ -179,6 +209,7 @@ def _format_time(at_us: int) -> str:
 
 
 ONE_OR_FILTERS = Text("expected one event number, one request ID, or only filters")
+_STEP = Text("Step in event {seq}: {step}")
 HISTORY = Text("Request {request}: {count} {count:event|events}")
 NO_SUCH_EVENT = Text("The audit log has no event {what}")
 NO_SUCH_REQUEST = Text("The audit log has no request {what}")

@@ -22,8 +22,9 @@ from bot.services.audit.args import ListArgs
 from bot.services.audit.filters import Caller, resolve_filters
 from bot.services.audit.history_action import SearchArgs, Selector
 from bot.services.audit.history_filters import HistorySearch, resolve_search
-from bot.services.audit.listing import DisplayContext
+from bot.services.audit.listing import DETAILS_COLUMN, REQUEST, DisplayContext
 from bot.services.audit.service import AuditSettings, KnownFilterValues, format_command
+from bot.services.audit.steps import read_plans, requests_with_steps
 from bot.services.clock import now_us
 
 
@@ -40,7 +41,9 @@ def list_(
     with LedgerSession.open(load_config(config)) as session:
         entries, question = select_events(session, which, limit, "list")
         session.record_read(shell_account(), question)  # afterwards, so that no search finds itself
-        reader = DisplayContext(None, store.SqlRecords(session.ledger.engine).names({entry.actor for entry in entries}))
+        records = store.SqlRecords(session.ledger.engine)
+        plans = {} if as_json else read_plans(records.creations(requests_with_steps(entries)))
+        reader = DisplayContext(None, records.names({entry.actor for entry in entries}), plans=plans)
         hint = None if entries else _history_hint(session, which)
     _show(entries, reader, as_json=as_json)
     if hint and not as_json:
@@ -51,9 +54,9 @@ def _show(entries: list[Entry], reader: DisplayContext, *, as_json: bool) -> Non
     if as_json:
         print_json({"ok": True, "events": [_event_json(entry) for entry in entries]})
     else:
-        print_report(
-            Report(Severity.NOTE, EVENTS.format(count=len(entries)), tables=(_table(entries, reader),)), language()
-        )
+        hints = (SEE_SCRIPT,) if requests_with_steps(entries) else ()
+        report = Report(Severity.NOTE, EVENTS.format(count=len(entries)), tables=(_table(entries, reader),), next=hints)
+        print_report(report, language())
 
 
 def select_events(source: LedgerSession, which: ListArgs, limit: int, verb: str) -> tuple[list[Entry], str]:
@@ -121,15 +124,23 @@ def _event_json(entry: Entry) -> dict[str, Json]:
 
 
 def _table(entries: list[Entry], reader: DisplayContext) -> Table:
-    return Table(COLUMNS, tuple(_row(entry, reader) for entry in entries))
+    return Table((*COLUMNS, REQUEST, DETAILS_COLUMN), tuple(_row(entry, reader) for entry in entries))
 
 
 def _row(entry: Entry, reader: DisplayContext) -> tuple[Cell, ...]:
-    more = (entry.cluster or "", entry.action or "", entry.outcome or "")
-    return (str(entry.seq), reader.time(entry.at_us), entry.kind, reader.name(entry.actor), *more)
+    more = (entry.cluster or "", entry.action or "", entry.outcome or "", entry.request_id or "")
+    return (
+        str(entry.seq),
+        reader.time(entry.at_us),
+        entry.kind,
+        reader.name(entry.actor),
+        *more,
+        reader.details(entry),
+    )
 
 
 EVENTS = Text("{count} {count:event|events}")
+SEE_SCRIPT = Text("A step's exact script: pve-cluster-bot audit show NUMBER")
 COLUMNS = (
     Text("No."),
     Text("When"),

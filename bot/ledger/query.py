@@ -99,6 +99,12 @@ class LedgerReader(Protocol):
     def events(self, request: str, limit: int) -> list[Entry]:
         """Return a request's events, oldest first."""
 
+    def creations(self, requests: Collection[str]) -> list[Entry]:
+        """Return the events that created these requests, oldest first. They hold the plans."""
+
+    def child_events(self, rollout: str) -> dict[str, list[Entry]]:
+        """Return the events of a rollout's children by request ID, both oldest first."""
+
     def problem(self, entry: Entry) -> str | None:
         """Verify an entry and its link to the previous one; return the error or None."""
 

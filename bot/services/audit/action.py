@@ -21,12 +21,13 @@ HELP = Text(
     "Filters for the list, `audit chart` and `audit export`: `who:` (a name, an account or `me`), `what:` (an "
     "action or event type, such as `vote`), `cluster:`, `node:`, `outcome:`, `request:` and `text:`. `since:` "
     "and `until:` accept `yesterday`, `2h`, `last week`, `monday 9:00` or a date.\n\n"
+    "`audit request` sums up a request. --timeline lists its events, and --full shows its plan with the exact scripts.\n\n"
     "Results are private unless you add --public. You see your own events and those of the clusters you can "
     "read. [audit.reading] in the config overrides this per group."
 )
 LIST = Text("List events, newest first")
 SHOW = Text("Show one event and check its integrity")
-REQUEST = Text("Show the history of a request")
+REQUEST = Text("Show who requested and approved a change, and what ran")
 VERIFY = Text("Verify the integrity of the entire audit log")
 CHART = Text("Chart activity by user and time")
 EXPORT = Text("Export events to a file (`jsonl` is verifiable)")

@@ -120,8 +120,11 @@ class ExportArgs(ChartArgs):
 
 @dataclass(frozen=True)
 class ShowArgs:
+    """The arguments of `audit show`. `full` adds the exact scripts."""
+
     which: EventOrRequestId
     public: bool = field(default=False, kw_only=True)
+    full: bool = field(default=False, kw_only=True)
 
 
 @dataclass(frozen=True)
@@ -131,8 +134,16 @@ class VerifyArgs:
 
 @dataclass(frozen=True)
 class HistoryArgs:
+    """The arguments of `audit request`. Instead of the summary, it shows the `timeline` or the `full` plan."""
+
     id: RequestIdArg
     public: bool = field(default=False, kw_only=True)
+    timeline: bool = field(default=False, kw_only=True)
+    full: bool = field(default=False, kw_only=True)
+
+    def __post_init__(self) -> None:
+        if self.timeline and self.full:
+            raise UserError(_ONE_VIEW)
 
 
 def _unknown_filter(word: str, key: str) -> Text:
@@ -158,4 +169,5 @@ TOO_LONG = Text("{name}: is limited to {most} characters")
 NOT_A_SEQ = Text("“{word}” is not an event number (1 or higher)")
 NEITHER = Text("“{word}” is neither an event number nor a request ID")
 SEVERAL = Text("“{word}” is a filter. To list matching events: {suggestion}").suggest("audit {word}")
+_ONE_VIEW = Text("Use either --timeline, for every event, or --full, for the plan and its scripts")
 NOT_A_REQUEST = Text("“{word}” is not a request ID")

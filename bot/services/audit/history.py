@@ -1,58 +1,45 @@
-"""Render a request's history: a summary, then one sentence per event. No I/O."""
+"""Render a request's timeline: one sentence per event. No I/O."""
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 
-from bot.approvals.labels import STATE_LABELS, is_done_with_warning, state_label, with_severity
+from bot.approvals.labels import with_severity
 from bot.approvals.repository import BOT
-from bot.approvals.request import State
-from bot.commands.plan_format import format_packages
-from bot.commands.rollout.format import format_scope, guest_labels
-from bot.core.action import Cell, CodeBlock, Finding, Json, Report, Severity
+from bot.core.action import Cell, Report
 from bot.core.events import EventType
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import truncate
-from bot.core.plan import Plan, parse_plan
-from bot.core.run_result import read_result
 from bot.ledger.query import Entry
-from bot.services.audit.listing import (
-    ALTERED,
-    CLUSTER,
-    MAX_DETAIL_LENGTH,
-    DisplayContext,
-    event_data,
-    has_output,
-    zone_name,
-)
+from bot.services.audit._request_views import base_report, list_work, plan_buttons, summary_button
+from bot.services.audit._trail import Trail
+from bot.services.audit.listing import CLUSTER, MAX_DETAIL_LENGTH, DisplayContext, has_output, zone_name
+from bot.services.audit.steps import RecordedPlan, read_plan, read_step
 
 MAX_TEXT_LENGTH = 600  # per quotation; the event has the full text
 
 
 def history_report(
-    request: str, events: Sequence[Entry], problems: Mapping[int, str], reader: DisplayContext
+    request: str,
+    events: Sequence[Entry],
+    problems: Mapping[int, str],
+    reader: DisplayContext,
+    *,
+    is_cut_short: bool = False,
 ) -> Report:
     """Build the report from a request's ordered, non-empty events. `problems` describes the altered ones."""
-    reader = replace(reader, names={**reader.names, **_recorded_names(events)})
-    plan = _plan(events)
-    altered = tuple(
-        Finding(Severity.BAD, ALTERED.format(seq=seq, problem=problem)) for seq, problem in problems.items()
-    )
-    return Report(
-        Severity.BAD if altered else Severity.NOTE,
-        HEADLINE.format(id=request, words=plan.summary) if plan else OF.format(id=request),
-        (*_summary_fields(events, plan, reader), *_timeline(events, reader)),
-        findings=altered,
-        code=_code_blocks(plan) if plan else (),
+    trail = Trail(request, events, is_cut_short)
+    reader = replace(reader, names={**reader.names, **trail.names})
+    plan = trail.plan
+    headline = HEADLINE.format(id=request, words=plan.summary) if plan else OF.format(id=request)
+    return replace(
+        base_report(trail, headline, problems),
+        pairs=(*_summary_fields(trail, reader), *_timeline(trail, reader)),
+        code=list_work(plan) if plan else (),
         next=(EACH.format(id=request), *_output_hints(events)),
-        data={"request": request, "events": _events(events), "problems": {str(k): v for k, v in problems.items()}},
+        buttons=(summary_button(trail), *plan_buttons(trail)),
     )
-
-
-def _code_blocks(plan: Plan) -> tuple[CodeBlock, ...]:
-    return format_scope(plan.scope, guest_labels(plan)) if plan.scope else format_packages(plan)
 
 
 def _output_hints(history: Sequence[Entry]) -> list[Text]:
@@ -61,11 +48,9 @@ def _output_hints(history: Sequence[Entry]) -> list[Text]:
     return [SEE_OUTPUT.format(seqs=truncate(", ".join(seqs), MAX_DETAIL_LENGTH))] if seqs else []
 
 
-def _events(history: Sequence[Entry]) -> list[Json]:
-    return [event_data(entry) for entry in history]
-
-
-def _summary_fields(history: Sequence[Entry], plan: Plan | None, reader: DisplayContext) -> list[tuple[Text, Cell]]:
+def _summary_fields(trail: Trail, reader: DisplayContext) -> list[tuple[Text, Cell]]:
+    history = trail.events
+    plan = trail.plan
     first, last = history[0], history[-1]
     people = dict.fromkeys(reader.name(entry.actor) for entry in history if entry.actor != BOT)
     ticket = first.detail.get("ticket")
@@ -78,46 +63,30 @@ def _summary_fields(history: Sequence[Entry], plan: Plan | None, reader: Display
         begun=reader.time(first.at_us), took=format_elapsed(last.at_us - first.at_us), zone=zone_name(reader.zone)
     )
     pairs += [(BEGUN, span)]
-    ended = next((entry.outcome for entry in reversed(history) if entry.outcome in STATE_LABELS), None)
-    if not ended:
+    if trail.state_label is None:
         return pairs
-    result = next(filter(None, (read_result(entry.detail) for entry in reversed(history))), None)
-    label = state_label(State(ended), result, is_rollout=bool(plan and plan.scope))
-    lines = [with_severity(Severity.WARNING, label) if is_done_with_warning(State(ended), result) else label]
-    if result and result.finding:
-        lines.append(with_severity(result.finding.level, result.finding.text))
+    lines = [trail.state_label]
+    if trail.result and trail.result.finding:
+        lines.append(with_severity(trail.result.finding.level, trail.result.finding.text))
     return [*pairs, (OUTCOME, join_texts(lines, "\n"))]
 
 
-def _timeline(history: Sequence[Entry], reader: DisplayContext) -> list[tuple[Text, Cell]]:
+def _timeline(trail: Trail, reader: DisplayContext) -> list[tuple[Text, Cell]]:
     """Return a line per event, showing the date only when it changes."""
     lines: list[tuple[Text, Cell]] = []
     day = ""
-    for entry in history:
+    for entry in trail.events:
         date, _, time = reader.time(entry.at_us).partition(" ")
-        lines.append(
-            (verbatim(time if date == day and time else f"{date} {time}".strip()), describe_event(entry, reader))
-        )
+        moment = verbatim(time if date == day and time else f"{date} {time}".strip())
+        lines.append((moment, describe_event(entry, reader, plan=trail.recorded_plan)))
         day = date
     return lines
 
 
-def _recorded_names(history: Sequence[Entry]) -> dict[str, str]:
-    """Return the actors' names as recorded at the time."""
-    names = {entry.actor: entry.detail.get("name") for entry in history}
-    return {actor: name for actor, name in names.items() if isinstance(name, str) and name}
-
-
-def _plan(history: Sequence[Entry]) -> Plan | None:
-    created = next((entry for entry in history if entry.kind == EventType.REQUEST_CREATED), None)
-    try:
-        return parse_plan(str(created.detail.get("plan"))) if created else None
-    except (ValueError, TypeError, LookupError, AttributeError):  # from another version, or altered
-        return None
-
-
-def describe_event(entry: Entry, reader: DisplayContext) -> Text:
-    """Describe an event in one sentence, with its actor and any stated reason."""
+def describe_event(entry: Entry, reader: DisplayContext, *, plan: RecordedPlan | None = None) -> Text:
+    """Describe an event in one sentence, with its actor and any stated reason. The `plan` names a step."""
+    if entry.kind == EventType.RUN_STARTED:
+        return _started(entry, plan)
     describe = SENTENCES.get(entry.kind)
     text = describe(entry) if describe else OTHER.format(kind=entry.kind, outcome=entry.outcome or "")
     who = THE_BOT if entry.actor == BOT else verbatim(reader.name(entry.actor))
@@ -134,8 +103,9 @@ def _with_actor(text: Text, who: Text) -> Text:
 
 def _created(entry: Entry) -> Text:
     if parent := _detail_text(entry, "parent_id"):
-        plan = _plan([entry])
-        position = plan.parent.position if plan and plan.parent else _detail_number(entry, "position")
+        recorded = read_plan(entry.detail)
+        link = recorded.plan.parent if recorded else None
+        position = link.position if link else _detail_number(entry, "position")
         return PLANNED.format(number=position + 1, id=parent)
     return _with_reason(CREATED, entry, "reason")
 
@@ -160,14 +130,15 @@ def _not_counted(entry: Entry) -> Text:
     return NOT_COUNTED.format(deed=interaction, via=_via(entry), why=_detail_text(entry, "why"))
 
 
-def _started(entry: Entry) -> Text:
+def _started(entry: Entry, plan: RecordedPlan | None = None) -> Text:
+    step = read_step(entry.detail, plan)
     argv = entry.detail.get("argv")
     words = [*map(str, argv)] if isinstance(argv, list) else []
     is_for_bmc = len(words) > 2 and words[0] == "bmc" and "://" in words[2]  # see `BmcCommand.argv`
     return (_STARTED_ON_BMC if is_for_bmc else STARTED).format(
         step=_detail_number(entry, "step") + 1,
         node=_detail_text(entry, "node"),
-        command=truncate(shlex.join(words), MAX_TEXT_LENGTH),
+        command=step.describe("\n", as_code=True) if step else "",
     )
 
 
@@ -191,7 +162,7 @@ def _with_reason(text: Text, entry: Entry, key: str) -> Text:
 
 def _detail_text(entry: Entry, key: str) -> str:
     value = entry.detail.get(key)
-    return truncate(str(value), MAX_TEXT_LENGTH) if value else ""
+    return truncate(" ".join(str(value).split()), MAX_TEXT_LENGTH) if value else ""
 
 
 def _detail_number(entry: Entry, key: str) -> int:

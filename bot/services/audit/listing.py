@@ -5,29 +5,34 @@ from __future__ import annotations
 import json
 import shlex
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from datetime import tzinfo
 
 from bot.approvals.step_output import tail
 from bot.core.action import Cell, CodeBlock, Finding, Json, Report, Severity, Table
 from bot.core.attachments import NavButton
-from bot.core.i18n import Text, join_texts, verbatim
+from bot.core.events import EventType
+from bot.core.i18n import Language, Text, join_texts, per_language, verbatim
 from bot.core.names import ClusterName, truncate
 from bot.core.timeparse import local_time
 from bot.ledger.labels import EVENT_DESCRIPTIONS
 from bot.ledger.query import Entry, Page
+from bot.services.audit._step_outline import outline_plan
+from bot.services.audit.steps import RecordedPlan, read_plan, read_step
 
 MAX_COUNT = 1000
 MAX_DETAIL_LENGTH = 120
 MAX_OUTPUT_LENGTH = 2_000
+_MAX_STEP_LENGTH = 200  # a title and a command
 
 
 @dataclass(frozen=True)
 class DisplayContext:
-    """The viewer's time zone (None for the system's) and the display names of accounts."""
+    """The viewer's time zone (None for the system's), the display names of accounts, and plans by request ID."""
 
     zone: tzinfo | None
     names: Mapping[str, str]
+    plans: Mapping[str, RecordedPlan] = field(default_factory=dict, kw_only=True)
 
     def time(self, at_us: int) -> str:
         try:
@@ -37,6 +42,14 @@ class DisplayContext:
 
     def name(self, actor: str) -> str:
         return self.names.get(actor) or actor
+
+    def details(self, entry: Entry) -> Text:
+        """Summarize an event for a row of a list."""
+        plan = self.plans.get(entry.request_id or "")
+        longest = _MAX_STEP_LENGTH if "argv" in entry.detail else MAX_DETAIL_LENGTH
+        return per_language(
+            lambda language: " ".join(summarize_detail(entry, longest, plan=plan, language=language).split())
+        )
 
 
 def page_report(
@@ -51,7 +64,7 @@ def page_report(
     shown = str(count) if count is not None and count <= MAX_COUNT else f"{MAX_COUNT}+"
     shown += "+" if page.looked_back_us is not None else ""
     headline = EVENTS.format(count=shown) if count is not None else OLDER_ONES.format(span=_span(page, reader))
-    columns = (SEQ, WHEN.format(zone=zone_name(reader.zone)), WHO, WHAT, CLUSTER, OUTCOME, DETAILS_COLUMN)
+    columns = (SEQ, WHEN.format(zone=zone_name(reader.zone)), WHO, WHAT, CLUSTER, REQUEST, OUTCOME, DETAILS_COLUMN)
     if runs:
         headline = _IN_ZONE.format(headline=headline, zone=zone_name(reader.zone))
     has_table = bool(page.entries) and not runs
@@ -78,8 +91,15 @@ def describe_hidden_clusters(closed: Mapping[ClusterName, Text], *, withholds: b
     return [*notes, Finding(Severity.NOTE, _WITHHELD)] if withholds else notes
 
 
-def event_report(entry: Entry, problem: str | None, reader: DisplayContext, printed: str | None = "") -> Report:
-    """Build the report for one event. `printed` is the output of the step that it ends."""
+def event_report(
+    entry: Entry, problem: str | None, reader: DisplayContext, printed: str | None = "", *, is_full: bool = False
+) -> Report:
+    """Build the report for one event. `printed` is the output of the step that it ends.
+
+    A step or a plan is only outlined, unless `is_full`.
+    """
+    step = read_step(entry.detail, reader.plans.get(entry.request_id or ""))
+    recorded = read_plan(entry.detail) if entry.kind == EventType.REQUEST_CREATED else None
     pairs: list[tuple[Text, Cell]] = [
         (WHEN.format(zone=zone_name(reader.zone)), reader.time(entry.at_us)),
         (WHO, format_actor(entry.actor, reader)),
@@ -87,30 +107,52 @@ def event_report(entry: Entry, problem: str | None, reader: DisplayContext, prin
     ]
     more = ((CLUSTER, entry.cluster), (ACTION, entry.action), (REQUEST, entry.request_id), (OUTCOME, entry.outcome))
     pairs += [(label, value) for label, value in more if value]
+    if step:
+        pairs.append((_STEP, step.describe("\n", as_code=True)))
+    if recorded:
+        pairs.append((_PLAN, join_texts([recorded.plan.summary, *outline_plan(recorded.plan)], "\n")))
     pairs += [(CHAIN, INTACT)] if problem is None else []
-    detail = json.dumps(entry.detail, indent=2, ensure_ascii=False) if entry.detail else entry.body
+    outlined = "argv" if step else "plan" if entry.kind == EventType.REQUEST_CREATED else ""
+    is_abridged = outlined in entry.detail and not is_full
+    shown = {**entry.detail, outlined: "…"} if is_abridged else entry.detail
+    detail = json.dumps(shown, indent=2, ensure_ascii=False) if shown else entry.body
     findings = [Finding(Severity.BAD, ALTERED.format(seq=entry.seq, problem=problem))] if problem else []
     findings += [Finding(Severity.NOTE, ERASED)] if printed == "" and has_output(entry) else []
     history = (SEE_HISTORY.format(id=entry.request_id),) if entry.request_id else ()
     return Report(
-        Severity.BAD if problem else Severity.NOTE,
+        Severity.BAD if problem or (step and step.differs) else Severity.NOTE,
         EVENT.format(seq=entry.seq, kind=entry.kind),
         tuple(pairs),
         findings=tuple(findings),
-        code=(CodeBlock(DETAIL, detail), *_output_tail(printed or "", entry.seq)),
+        code=(
+            *_exact_command(entry, is_full=is_full),
+            *_output_tail(printed or "", entry.seq),
+            CodeBlock(DETAIL, detail),
+        ),
         next=history,
+        buttons=(NavButton(_EXACT_SCRIPT if step else _EXACT_PLAN, f"audit show {entry.seq} --full"),)
+        if is_abridged
+        else (),
         data={**event_data(entry), "hash": entry.hash, "prev_hash": entry.prev_hash, "problem": problem},
     )
 
 
-def summarize_detail(entry: Entry, longest: int) -> str:
-    """Summarize an event's command, exit code and reasons in at most `longest` characters."""
+def _exact_command(entry: Entry, *, is_full: bool) -> Iterable[CodeBlock]:
+    argv = entry.detail.get("argv")
+    if is_full and isinstance(argv, list):
+        yield CodeBlock(_EXACT_SCRIPT, shlex.join(map(str, argv)))
+
+
+def summarize_detail(entry: Entry, longest: int, *, plan: RecordedPlan | None = None, language: Language = "en") -> str:
+    """Summarize an event's step, exit code and reasons in at most `longest` characters. The `plan` names the step."""
     detail = entry.detail
     if isinstance(resolution := detail.get("resolution"), dict):
         return truncate(str(resolution.get("en", "")), longest)  # `seen` is the problem that has ended
-    argv = detail.get("argv")
-    ran = f"{detail.get('node')}: {shlex.join(map(str, argv))}" if isinstance(argv, list) else ""
+    if entry.kind == EventType.REQUEST_CREATED and (created := read_plan(detail)):
+        return truncate(created.plan.summary.render(language), longest)
     ended = f"exit {detail['exit']}" if detail.get("exit") is not None else ""
+    step = read_step(detail, plan)
+    ran = truncate(step.describe().render(language), longest - len(f" · {ended}")) if step else ""
     words = [str(detail[key]) for key in ("line", "deed", "what", "statement", "why", "seen") if detail.get(key)]
     return truncate(" · ".join(filter(None, [ran, ended, *words])), longest)
 
@@ -159,8 +201,9 @@ def _row(entry: Entry, reader: DisplayContext) -> tuple[Cell, ...]:
         reader.name(entry.actor),
         entry.kind,
         entry.cluster or "",
+        entry.request_id or "",
         entry.outcome or "",
-        summarize_detail(entry, MAX_DETAIL_LENGTH),
+        reader.details(entry),
     )
 
 
@@ -168,13 +211,15 @@ def _paragraph(run: Sequence[Entry], reader: DisplayContext) -> tuple[Text, Cell
     newest = run[0]
     if len(run) > 1:
         title = join_texts((verbatim(f"#{run[-1].seq}–{newest.seq}"), _READS), " ")
-        details = [_list_distinct(entry.action for entry in run)]
+        details = [verbatim(_list_distinct(entry.action for entry in run))]
     else:
         title = verbatim(f"#{newest.seq} {newest.kind}")
-        details = [newest.outcome or "", " ".join(summarize_detail(newest, MAX_DETAIL_LENGTH).split())]
+        request = [_OF_REQUEST.format(id=newest.request_id)] if newest.request_id else []
+        details = [*request, verbatim(newest.outcome or ""), reader.details(newest)]
     people = _list_distinct(reader.name(entry.actor) for entry in run)
     clusters = _list_distinct(entry.cluster for entry in run)
-    return title, " · ".join(filter(None, [people, clusters, reader.time(newest.at_us), *details]))
+    parts = [*map(verbatim, (people, clusters, reader.time(newest.at_us))), *details]
+    return title, join_texts((part for part in parts if part.render("en")), " · ")
 
 
 def _list_distinct(values: Iterable[str | None]) -> str:
@@ -221,6 +266,11 @@ REQUEST = Text("Request")
 OUTCOME = Text("Outcome")
 DETAILS_COLUMN = Text("Details")
 DETAIL = Text("Recorded data")
+_OF_REQUEST = Text("request {id}")
+_STEP = Text("Step")
+_PLAN = Text("Plan")
+_EXACT_SCRIPT = Text("Exact command")
+_EXACT_PLAN = Text("Stored plan")
 OUTPUT = Text("Output")
 OUTPUT_TRUNCATED = Text(
     "Output (first {count} characters omitted). For the full output, run on the bot's server: pve-cluster-bot "

@@ -12,20 +12,24 @@ from bot.commands.parser import Command
 from bot.commands.policy import Rule
 from bot.core.action import Json, Report
 from bot.core.events import Event, EventType
-from bot.core.i18n import Text, UserError
+from bot.core.i18n import Text, UserError, join_texts, suggest
 from bot.core.identity import User
 from bot.core.names import ClusterName
 from bot.core.timeparse import MAX_TIME_US, Calendar, format_iso_utc
 from bot.ledger.query import AuditQuery, Entry, LedgerReader, Page, ReadAccess
 from bot.services.audit import chart_report
 from bot.services.audit._read_runs import EventRun, fetch_folded_page
+from bot.services.audit._request_summary import Relatives, summary_report
+from bot.services.audit._request_views import plan_report
+from bot.services.audit._trail import Trail
 from bot.services.audit.action import ACTION
-from bot.services.audit.args import ListArgs
+from bot.services.audit.args import HistoryArgs, ListArgs, RequestIdArg, ShowArgs
 from bot.services.audit.filters import Caller, resolve_filters
 from bot.services.audit.history import history_report
 from bot.services.audit.listing import MAX_COUNT, DisplayContext, event_report, note_hidden_clusters, page_report
 from bot.services.audit.permissions import ReadPermissions, may_read_history, resolve_access
 from bot.services.audit.restrictions import ClusterAddress, find_traces, find_withheld
+from bot.services.audit.steps import read_plans, requests_with_steps
 
 READING = Command(ACTION, ACTION.subcommands[0], ListArgs())
 PAGE_SIZE = 10
@@ -131,9 +135,9 @@ class AuditService:
                 self.record_read(who, "verify", None)
                 report = self.verify()
             case "show":
-                report = self._show_event(command.args.which, who, caller)
+                report = _with_shell_hints(self._show_event(command.args, who, caller), who)
             case _:
-                report = self._show_event(command.args.id, who, caller)
+                report = _with_shell_hints(self._show_request(command.args, who, caller), who)
         return replace(report, is_public=command.args.public)
 
     def recent(self, who: User, kinds: Collection[str], most: int, *, is_opened: bool) -> RecentEvents:
@@ -235,9 +239,10 @@ class AuditService:
             return replace(report, next=(chart_report.AT_SHELL,))
         return chart_report.with_picture(report, chart, line, (channel or "") if which.public else "")
 
-    def _show_event(self, which: str, who: User, caller: Caller) -> Report:
+    def _show_event(self, args: ShowArgs, who: User, caller: Caller) -> Report:
+        which = args.which
         if not which.isdecimal():
-            return self._history(which, who, caller)
+            return self._show_request(HistoryArgs(RequestIdArg(which), full=args.full), who, caller)
         entry = self.records.entry(int(which))
         self.record_read(who, f"show {which}", entry.cluster if entry else None)
         if entry is None:
@@ -245,9 +250,8 @@ class AuditService:
         is_permitted = caller.reach.permits(entry) or self._took_part(entry, caller.reach)
         if not is_permitted or self._has_traces(entry, caller.reach):
             raise self._refusal(which, entry, who)
-        return event_report(
-            entry, self.records.problem(entry), self._display(caller, [entry]), self.records.printed(entry)
-        )
+        reader = self._display(caller, [entry])
+        return event_report(entry, self.records.problem(entry), reader, self.records.printed(entry), is_full=args.full)
 
     def _has_traces(self, entry: Entry, access: ReadAccess) -> bool:
         """Return whether the event concerns a hidden cluster. Only a query can tell."""
@@ -269,23 +273,64 @@ class AuditService:
             return False
         return may_read_history(access, self.records.events(entry.request_id, MAX_HISTORY_EVENTS))
 
-    def _history(self, id_: str, who: User, caller: Caller) -> Report:
+    def _show_request(self, args: HistoryArgs, who: User, caller: Caller) -> Report:
+        id_ = args.id
         history = self.records.events(id_, MAX_HISTORY_EVENTS)
         self.record_read(who, f"request {id_}", history[0].cluster if history else None)
         if not history:
             raise UserError(NO_SUCH_REQUEST.format(id=id_))
-        if not may_read_history(caller.reach, history) or self._has_traces(history[0], caller.reach):
+        if not self._may_read(history, caller):
             raise self._refusal(id_, history[0], who)
-        problems = {entry.seq: problem for entry in history if (problem := self.records.problem(entry))}
-        return history_report(id_, history, problems, self._display(caller, history))
+        trail = Trail(id_, history, is_cut_short=len(history) == MAX_HISTORY_EVENTS)
+        problems = self._find_problems(history)
+        if args.full:
+            return plan_report(trail, problems)
+        if args.timeline:
+            reader = self._with_names(caller, history)
+            return history_report(id_, history, problems, reader, is_cut_short=trail.is_cut_short)
+        relatives = self._load_relatives(trail, caller)
+        # Their steps are not shown here, and a large rollout has thousands.
+        quoted = [entry for entry in relatives.events if "argv" not in entry.detail]
+        problems |= self._find_problems(quoted)
+        return summary_report(trail, relatives, problems, self._with_names(caller, [*history, *quoted]))
+
+    def _may_read(self, history: Sequence[Entry], caller: Caller) -> bool:
+        return may_read_history(caller.reach, history) and not self._has_traces(history[0], caller.reach)
+
+    def _find_problems(self, entries: Sequence[Entry]) -> dict[int, str]:
+        return {entry.seq: problem for entry in entries if (problem := self.records.problem(entry))}
+
+    def _load_relatives(self, trail: Trail, caller: Caller) -> Relatives:
+        if trail.plan and trail.plan.parent:
+            rollout_id = trail.plan.parent.parent_id
+            events = self.records.events(rollout_id, MAX_HISTORY_EVENTS)
+            return Relatives(Trail(rollout_id, events) if self._may_read(events, caller) else None)
+        if trail.plan and trail.plan.scope:
+            runs = self.records.child_events(trail.id)
+            children = [Trail(id_, events) for id_, events in runs.items() if self._may_read(events, caller)]
+            return Relatives(children=children, hidden=len(runs) - len(children))
+        return Relatives()
 
     def _display(self, caller: Caller, entries: Sequence[Entry]) -> DisplayContext:
+        """Whoever may read a step's event may read its whole request, so its plan needs no further permission."""
+        plans = read_plans(self.records.creations(requests_with_steps(entries)))
+        return replace(self._with_names(caller, entries), plans=plans)
+
+    def _with_names(self, caller: Caller, entries: Sequence[Entry]) -> DisplayContext:
         return DisplayContext(caller.calendar.zone, self.records.names({entry.actor for entry in entries}))
 
     def record_read(self, who: User, what: str, cluster: str | None) -> None:
         """Record the query, never its results. If this fails, so does the read."""
         detail: dict[str, Json] = {"what": what, "name": who.name, "via": "slack"}
         self.record(Event(EventType.AUDIT_READ, str(who.account), cluster, "audit", outcome="answered", detail=detail))
+
+
+def _with_shell_hints(report: Report, who: User) -> Report:
+    """Spell out the buttons' commands for a terminal, which shows no buttons."""
+    if who.is_member:
+        return report
+    hints = (join_texts((button.label, suggest(button.line)), ": ") for button in report.buttons)
+    return replace(report, next=(*report.next, *hints))
 
 
 def format_command(which: ListArgs, cluster: str | None, inquiry: AuditQuery, verb: str = "audit") -> str:

@@ -30,7 +30,8 @@ from bot.core.events import EventType
 from bot.ledger.history import HistoryPage, HistoryQuery, Participant, Position
 from bot.ledger.query import QUARTER_US, Activity, ActivityKey, AuditQuery, Entry, FilterColumn, Page
 from bot.store.db.engine import read_tx
-from bot.store.db.tables import audit_event
+from bot.store.db.tables import IS_CHILD, audit_event
+from bot.store.db.tables import request as request_table
 from bot.store.ledger._hidden_events import is_shown
 from bot.store.ledger.chain import LedgerRow
 from bot.store.ledger.history import load_participants, search_history
@@ -49,6 +50,11 @@ _COLUMNS = tuple(c[field.name] for field in fields(LedgerRow))
 _LATEST = (
     select(c.body).where(c.actor == bindparam("actor")).order_by(c.at_us.desc(), c.seq.desc()).limit(NAME_LOOKBACK)
 )
+# The concatenation keeps the database on the index of requests.
+_CREATIONS = select(*_COLUMNS).where(
+    c.request_id.in_(bindparam("ids", expanding=True)), (c.kind + "") == EventType.REQUEST_CREATED.value
+)
+_MAX_IDS = 10_000  # per query, below the limits on parameters; only the shell can ask for more
 
 
 @dataclass(frozen=True)
@@ -190,6 +196,24 @@ class SqlRecords:
         query = select(*_COLUMNS).where(c.request_id == request).order_by(c.seq).limit(limit)
         with read_tx(self.engine) as connection:
             return [_to_entry(LedgerRow(**row._mapping)) for row in connection.execute(query)]
+
+    def creations(self, requests: Collection[str]) -> list[Entry]:
+        entries: list[Entry] = []
+        ids = sorted(requests)
+        for start in range(0, len(ids), _MAX_IDS):
+            with read_tx(self.engine) as connection:
+                rows = connection.execute(_CREATIONS, {"ids": ids[start : start + _MAX_IDS]})
+                entries += [_to_entry(LedgerRow(**row._mapping)) for row in rows]
+        return sorted(entries, key=lambda entry: entry.seq)
+
+    def child_events(self, rollout: str) -> dict[str, list[Entry]]:
+        children = select(request_table.c.id).where(IS_CHILD, request_table.c.parent_id == rollout)
+        with read_tx(self.engine) as connection:
+            rows = connection.execute(select(*_COLUMNS).where(c.request_id.in_(children))).all()
+        events: dict[str, list[Entry]] = {}
+        for row in sorted(rows, key=lambda row: row.seq):
+            events.setdefault(row.request_id, []).append(_to_entry(LedgerRow(**row._mapping)))
+        return events
 
     def problem(self, entry: Entry) -> str | None:
         ledger = SqlLedger(self.engine, _no_clock)
