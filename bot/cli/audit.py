@@ -101,7 +101,7 @@ def _print_event(row: LedgerRow, steps: Mapping[int, RecordedStep]) -> None:
     """Print the event as JSON. Its step is named on stderr, so that stdout remains JSON."""
     print_line(_format_json(row))
     if step := steps.get(row.seq):
-        print_stderr(_STEP.format(seq=row.seq, step=step.describe()).render(language()))
+        print_stderr(_STEP.format(seq=row.seq, step=step.as_row()).render(language()))
 
 
 def _problem_keys(problems: list[str]) -> dict[str, Json]:
@@ -160,7 +160,7 @@ def _summarize_detail(row: LedgerRow, step: RecordedStep | None) -> str:
     detail = row.detail
     if not isinstance(detail, dict):
         return ""
-    ran = step.describe().render(language()) if step else ""
+    ran = step.as_row().render(language()) if step else ""
     ended = f"exit {detail['exit']}" if detail.get("exit") is not None else ""
     words = [str(detail[key]) for key in ("line", "reason", "ticket", "statement", "why", "seen") if detail.get(key)]
     return truncate(

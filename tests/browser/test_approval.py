@@ -72,7 +72,7 @@ def test_audit_shows_requester_approver_and_steps(page: Page, pending_card: Loca
     page.fill("#line", f"/pve-cluster audit request {request_id}")
     page.press("#line", "Enter")
     entry = page.locator("#messages > li:not(.reply)", has_text="Only visible to you").filter(has_text=request_id).last
-    for text in ("alice created the request", "carol approved it", "pve01: pvecm expected 2"):
+    for text in ("Requested by: alice", "Approved by: carol", "pve01: pvecm expected 2"):
         expect(entry).to_contain_text(text)
 
 

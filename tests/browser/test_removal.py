@@ -41,7 +41,7 @@ def test_removal_is_reviewed_run_and_audited(windows, picture, tmp_path):
         page.set_viewport_size({"width": 1180, "height": 900})
 
         type_line(page, f"/pve-cluster audit request {request_id}")
-        for fact in ("alice created the request", "carol approved it", "pvecm delnode pve04"):
+        for fact in ("Requested by: alice", "Approved by: carol", "pvecm delnode pve04"):
             expect(messages.last).to_contain_text(fact)
         picture(messages.last, "audit")
         type_line(page, "/pve-cluster audit verify")

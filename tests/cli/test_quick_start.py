@@ -113,7 +113,7 @@ def test_init_leads_from_a_slash_command_to_its_audit_trail(
             card = submit_request(site, "expected 2")
             card.approve("U0BOB")
             card.becomes("done")
-            trail = site.send_command(f"audit request {card.request_id}")
+            trail = site.send_command(f"audit request {card.request_id} --view timeline")
     for sentence in ("alice created the request", "bob approved it", "The run succeeded"):
         assert sentence in trail
     assert shell.here(capsys, "audit verify").code == 0

@@ -60,7 +60,7 @@ def test_audit_lists_actors_and_actions(demo: Demo, done: str) -> None:
 def test_request_history_is_chronological_and_readable(
     demo: Demo, done: str, user: str, sentences: tuple[str, ...]
 ) -> None:
-    reply = demo.send_command(f"audit request {done}", user=user)
+    reply = demo.send_command(f"audit request {done} --view timeline", user=user)
     for sentence in sentences:
         assert sentence in reply
     assert "run." not in reply

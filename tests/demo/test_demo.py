@@ -310,7 +310,7 @@ def test_dead_node_is_removed_in_a_fresh_demo(tmp_path: Path) -> None:
         assert card.request_id in card.becomes("done")
         team = Team(demo, OPS)
         entry = team.type(f"audit request {card.request_id}")
-        for fact in ("alice created the request", "carol approved it", "pvecm delnode pve04"):
+        for fact in ("Requested by: alice", "Approved by: carol", "pvecm delnode pve04"):
             assert fact in entry
         assert "intact" in team.type("audit verify")
 

@@ -24,7 +24,8 @@ def test_step_output_can_be_read_and_erased(tmp_path: Path) -> None:
         seq, id_ = str(events[-1]["seq"]), events[-1]["request_id"]
 
         assert PRINTED in demo.send_command(f"audit show {seq}")
-        assert f"audit show NUMBER, with one of these numbers: {seq}" in demo.send_command(f"audit request {id_}")
+        timeline = demo.send_command(f"audit request {id_} --view timeline")
+        assert f"audit show NUMBER, with one of these numbers: {seq}" in timeline
         whole = demo.shell("audit", "show", seq, "--output")
         assert (whole.returncode, PRINTED in whole.stdout) == (0, True)
         assert demo.shell("audit", "show", id_, "--output").stdout == f"==> {seq} <==\n{whole.stdout}"

@@ -94,7 +94,10 @@ def update(day: PatchDay, card: Card, node: str) -> float:
 def assert_audited(day: PatchDay, card: Card) -> None:
     for kind, user in (("request.created", ALICE), ("request.approved", BOB)):
         assert [event["actor"] for event in day.events(card, kind)] == [f"T0LOCAL/{user}"]
-    shown, old = day.ask(f"audit request {card.request_id}"), {one.name: one.version for one in INSTALLED}
+    shown, old = (
+        day.ask(f"audit request {card.request_id} --view timeline"),
+        {one.name: one.version for one in INSTALLED},
+    )
     assert "bob" in shown.lower()
     for package in UPDATES:
         assert f"{package.name} {old.get(package.name, '(none)')} -> {package.version}" in shown

@@ -211,8 +211,8 @@ async def test_request_history_is_shown_in_both_languages(slack: SlackHarness) -
         await slack.asks('gear typed --reason "the gear is hot"')
         await slack.told("U0CAROL", "approve")
         await slack.send_command("requests deny req1 --reason no", "U0BOB")
-        english = await slack.send_command("audit request req1")
-        french = await slack.send_command("audit show req1", "U0BOB")
+        english = await slack.send_command("audit request req1 --view timeline")
+        french = await slack.send_command("audit show req1 --view timeline", "U0BOB")
     assert "History of request req1: Turn the gear" in english
     for words in ("Participants: ", "alice created the request: “the gear is hot”", "Command: gear typed"):
         assert words in english
@@ -228,8 +228,9 @@ async def test_own_scope_user_sees_full_history_of_own_request(
         await slack.asks()
         await slack.told("U0CAROL", "approve")
         reply = await slack.send_command("audit request req1")
-        assert "approved it on the card" in reply
-        assert "approved it on the card" in await slack.send_command("audit request req1", "U0CAROL")
+        assert "Approved by: carol" in reply
+        assert "approved it on the card" in await slack.send_command("audit request req1 --view timeline", "U0CAROL")
+        assert "pas accès à req1" in await slack.send_command("audit request req1 --view full", "U0BOB")
         assert "Vous n'avez pas accès à req1" in await slack.send_command("audit request req1", "U0BOB")
 
 
@@ -277,6 +278,7 @@ async def test_invalid_query_gets_clear_error(slack: SlackHarness) -> None:
         "audit show nosuch": "The audit log has no request nosuch",
         "audit show 999": "The audit log has no event 999",
         "audit show 0": "is not an event number",
+        "audit show 1 --view timeline": "A single event has no timeline",
         "audit 12": "/pve-cluster audit show 12",
         "audit lst": "Did you mean “audit list”?",
     }

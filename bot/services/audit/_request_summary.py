@@ -22,7 +22,7 @@ from bot.services.audit import history
 from bot.services.audit._request_views import base_report, plan_buttons, timeline_button
 from bot.services.audit._step_outline import outline_plan, outline_run
 from bot.services.audit._trail import Trail, step_number
-from bot.services.audit.listing import CLUSTER, OUTCOME, REQUEST, DisplayContext, has_output, zone_name
+from bot.services.audit.listing import CLUSTER, OUTCOME, WHEN, DisplayContext, has_output, zone_name
 
 _Row = tuple[Text, Cell]
 _MAX_NODE_BUTTONS = 6  # a row has at most ten navigation buttons
@@ -73,8 +73,7 @@ def summary_report(trail: Trail, relatives: Relatives, problems: Mapping[int, st
         *references,
     ]
     title = trail.plan.summary if trail.plan else history.OF.format(id=trail.id)
-    state = None if trail.is_cut_short else trail.state_label
-    report = base_report(trail, join_texts((title, state), " — ") if state else title, problems)
+    report = base_report(trail, _with_state(title, trail), problems)
     deviations = [finding for child in relatives.children for finding in child.find_deviations()]
     return replace(
         report,
@@ -86,25 +85,26 @@ def summary_report(trail: Trail, relatives: Relatives, problems: Mapping[int, st
     )
 
 
+def _with_state(title: Text, trail: Trail) -> Text:
+    return join_texts((title, trail.state_label), " — ") if trail.state_label else title
+
+
 def _request_rows(trail: Trail, reader: DisplayContext) -> list[_Row]:
     if trail.created is None:
         return []
-    return [
-        (_REQUESTED_BY, f"{reader.name(trail.created.actor)}, {_format_minute(trail.created, reader)}"),
-        (_REASON, _quote(trail.created, "reason") or _NO_REASON),
-        (history.TICKET, _quote(trail.created, "ticket")),
-    ]
+    name, reason = reader.name(trail.created.actor), _quote(trail.created, "reason")
+    request = history.BECAUSE.format(told=name, why=reason) if reason else _NO_REASON.format(name=name)
+    return [(_REQUESTED_BY, request)]
 
 
 def _reference_rows(trail: Trail, reader: DisplayContext) -> list[_Row]:
-    claims, end = trail.of_kind(EventType.RUN_CLAIMED), trail.last_transition
-    has_ended = claims and end and trail.state in {State.SUCCEEDED, State.FAILED, State.ABORTED}
+    first = trail.events[0]
+    notes = sum(finding.level is Severity.NOTE for finding in trail.plan.findings) if trail.plan else 0
     return [
-        (CLUSTER, trail.events[0].cluster or ""),
-        (history.COMMAND, truncate(trail.plan.line, history.MAX_TEXT_LENGTH) if trail.plan else ""),
-        (_DURATION, history.format_elapsed(end.at_us - claims[0].at_us) if end and has_ended else ""),
-        (_TIME_ZONE, zone_name(reader.zone)),
-        (REQUEST, trail.id),
+        (CLUSTER, first.cluster or ""),
+        (WHEN.format(zone=zone_name(reader.zone)), _format_minute(first, reader)),
+        (history.TICKET, _quote(first, "ticket")),
+        (_NOTES, str(notes or "")),
     ]
 
 
@@ -115,12 +115,10 @@ def _risk_rows(plan: Plan) -> list[_Row]:
     if plan.scope:
         others = [*describe_downtime(plan.scope, guest_labels(plan)), *others]
     warnings = _list_risks(replace(plan, findings=tuple(others)))
-    notes = sum(finding.level is Severity.NOTE for finding in others)
-    lines = [*warnings, *([_NOTES.format(n=notes)] if notes else [])]
     label = _NODE_WARNINGS if plan.parent else _WARNINGS
     return [
         (_ACCEPTED, _as_block(_list_risks(accepted))),
-        (label, _as_block(lines) if warnings else join_texts([_NONE, *lines], " · ")),
+        (label, _as_block(warnings) or _NONE),
     ]
 
 
@@ -145,11 +143,13 @@ def _approval_rows(trail: Trail, rollout: Trail | None, reader: DisplayContext) 
     approvals = _approvals(trail)
     votes = [_describe_vote(vote, trail, reader) for vote in approvals]
     if uses := trail.of_kind(EventType.BREAKGLASS_OPENED):
-        bypass = _BYPASSED.format(name=reader.name(uses[0].actor), reason=_quote(uses[0], "reason"))
-        return [
-            (_BREAK_GLASS, join_texts((bypass, _describe_review(trail, reader)), "; ")),
-            (_VOTES, _one_per_line(votes)),
-        ]
+        # Its vote is the last one, because it approves the request at once.
+        bypass = _BYPASSED.format(
+            vote=votes.pop() if votes else reader.name(uses[0].actor),
+            reason=_quote(uses[0], "reason"),
+            review=_describe_review(trail, reader),
+        )
+        return [(_APPROVED_BY, _one_per_line(votes)), (_BREAK_GLASS, bypass)]
     if trail.created is None:
         return [(_APPROVED_BY, _one_per_line(votes))]
     if not trail.of_kind(EventType.REQUEST_APPROVED):
@@ -196,7 +196,9 @@ def _list_children(nodes: Sequence[str], relatives: Relatives) -> list[Text]:
     lines = []
     for child in relatives.children:
         title = child.plan.summary if child.plan else verbatim("?")
-        lines.append(_CHILD.format(title=title, state=child.state_label or "?", id=child.id))
+        line = join_texts((verbatim("•"), _with_state(title, child)), " ")
+        has_button = child in relatives.children[-_MAX_NODE_BUTTONS:]
+        lines.append(line if has_button else join_texts((line, verbatim(child.id)), " · "))
         if child.result and child.result.finding:
             lines.append(with_severity(child.result.finding.level, child.result.finding.text))
     if relatives.hidden:
@@ -286,13 +288,12 @@ def _as_block(lines: Sequence[Text]) -> Cell:
 
 
 _REQUESTED_BY = Text("Requested by")
-_REASON = Text("Reason")
-_NO_REASON = Text("none given")
+_NO_REASON = Text("{name}, without a reason")
 _ACCEPTED = Text("Risks accepted")
 _WARNINGS = Text("Warnings shown")
 _NODE_WARNINGS = Text("Warnings for this node")
-_NONE = Text("no warnings")
-_NOTES = Text("{n} {n:note|notes} in the full plan")
+_NONE = Text("no warning")
+_NOTES = Text("Notes in the full plan")
 _APPROVED_BY = Text("Approved by")
 _ROLLOUT_APPROVED_BY = Text("Rollout approved by")
 _CONFIRMED_BY = Text("Confirmed by")
@@ -301,20 +302,16 @@ _ALONE_AS_ROUTINE = Text("alone, as a routine change")
 _NOBODY = Text("nobody")
 _TOO_FEW = Text("(not enough approvals)")
 _BREAK_GLASS = Text("Break-glass")
-_BYPASSED = Text("⚠️ {name} bypassed approval: “{reason}”")
-_VOTES = Text("Signed off by")
+_BYPASSED = Text("⚠️ {vote}\nApproval was bypassed: “{reason}” ({review})")
 _REVIEWED_BY = Text("reviewed by {name}")
 _UNREVIEWED = Text("awaiting review")
 _NO_REVIEW = Text("nothing ran, so it needs no review")
 _STEPS = Text("What ran")
 _PLANNED = Text("Planned, but not started")
 _NODES = Text("Nodes")
-_CHILD = Text("{title} — {state} ({id})")
 _HIDDEN_CHILDREN = Text("{n} {n:run is|runs are} hidden by [audit.reading] in the config")
 _UNSTARTED = Text("Not started: {nodes}")
 _NOTABLE = Text("Also recorded")
 _MORE_EVENTS = Text("{n} similar {n:event|events} in the timeline")
-_DURATION = Text("Duration")
-_TIME_ZONE = Text("Time zone")
 _STEP_OUTPUT = Text("Output of step {step}")
 _ROLLOUT = Text("Rollout")

@@ -45,11 +45,11 @@ def summary_button(trail: Trail) -> NavButton:
 
 
 def timeline_button(trail: Trail) -> NavButton:
-    return NavButton(_TIMELINE, f"audit request {trail.id} --timeline")
+    return NavButton(_TIMELINE, f"audit request {trail.id} --view timeline")
 
 
 def plan_buttons(trail: Trail) -> list[NavButton]:
-    return [NavButton(_FULL_PLAN, f"audit request {trail.id} --full")] if trail.plan else []
+    return [NavButton(_FULL_PLAN, f"audit request {trail.id} --view full")] if trail.plan else []
 
 
 def list_work(plan: Plan) -> tuple[CodeBlock, ...]:
@@ -97,4 +97,4 @@ _PRUNED = Text(
 _UNREADABLE = Text(
     "The request's plan cannot be read: it is from another version of the bot, or was altered. Its text: {suggestion}",
     code="audit.plan-unreadable",
-).suggest("audit show {seq} --full")
+).suggest("audit show {seq} --view full")

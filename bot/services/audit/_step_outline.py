@@ -42,20 +42,20 @@ def outline_run(trail: Trail) -> list[Text]:
 
 
 def _fold(plan: Plan, numbers: Collection[int]) -> tuple[dict[int, Text], int]:
-    """Return a line for each group of similar steps, by its first number, and how many checks were left out."""
+    """Return the lines by step number, and how many checks were left out. Many similar steps share a line."""
     lines: dict[int, Text] = {}
     checks = 0
-    for whole in group_steps(plan, fold_above=_UNFOLDED_MAX):
+    for whole in group_steps(plan):
         members = tuple(number for number in whole.numbers if number in numbers)
-        if not members:
-            continue
-        group = StepGroup(members, tuple(plan.steps[number - 1] for number in members))
-        step = outline_step(group.steps[0])
-        changes_nothing = group.steps[0].wait or not step.commands
-        if changes_nothing and len(plan.steps) > _UNFOLDED_MAX:
-            checks += len(members)
+        steps = tuple(plan.steps[number - 1] for number in members)
+        if len(plan.steps) > _UNFOLDED_MAX and all(step.wait or step.argv == ("true",) for step in steps):
+            checks += len(steps)
+        elif len(steps) > _UNFOLDED_MAX:
+            group = StepGroup(members, steps)
+            lines[members[0]] = _format_step(group.label, outline_step(steps[0]), group.repeats)
         else:
-            lines[members[0]] = _format_step(group.label, step, group.repeats)
+            for number, step in zip(members, steps, strict=True):
+                lines[number] = _format_step(str(number), outline_step(step), None)
     return lines, checks
 
 
@@ -64,7 +64,7 @@ def _join_lines(lines: Mapping[int, Text], checks: int) -> list[Text]:
 
 
 def _format_step(label: str, step: RecordedStep, remark: Text | None) -> Text:
-    line = join_texts((verbatim(f"{label}."), step.describe("\n", as_code=True)), " ")
+    line = join_texts((verbatim(f"{label}."), step.as_lines()), " ")
     return join_texts((line, remark), "\n") if remark else line
 
 

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import cached_property
 
-from bot.approvals.labels import is_done_with_warning, state_label, with_severity
+from bot.approvals.labels import is_done_with_warning, state_label
 from bot.approvals.request import STATE_EVENTS, State
 from bot.core.action import Finding, Severity
 from bot.core.events import EventType
@@ -56,10 +56,10 @@ class Trail:
 
     @property
     def state_label(self) -> Text | None:
-        if self.state is None:
+        if self.state is None or self.is_cut_short:
             return None
         label = state_label(self.state, self.result, is_rollout=bool(self.plan and self.plan.scope))
-        return with_severity(Severity.WARNING, label) if is_done_with_warning(self.state, self.result) else label
+        return _DONE_WITH_WARNING if is_done_with_warning(self.state, self.result) else label
 
     @property
     def names(self) -> dict[str, str]:
@@ -90,7 +90,8 @@ def step_number(entry: Entry) -> int:
     return index + 1 if isinstance(index, int) else 1
 
 
+_DONE_WITH_WARNING = Text("done, with a warning")
 _DEVIATES = Text(
     "Step {step} of request {id} differs from the approved plan. The recorded command: {suggestion}",
     code="audit.step-differs",
-).suggest("audit show {seq} --full")
+).suggest("audit show {seq} --view full")

@@ -21,7 +21,7 @@ HELP = Text(
     "Filters for the list, `audit chart` and `audit export`: `who:` (a name, an account or `me`), `what:` (an "
     "action or event type, such as `vote`), `cluster:`, `node:`, `outcome:`, `request:` and `text:`. `since:` "
     "and `until:` accept `yesterday`, `2h`, `last week`, `monday 9:00` or a date.\n\n"
-    "`audit request` sums up a request. --timeline lists its events, and --full shows its plan with the exact scripts.\n\n"
+    "`audit request` sums up a request. `--view timeline` lists its events, and `--view full` shows its exact scripts.\n\n"
     "Results are private unless you add --public. You see your own events and those of the clusters you can "
     "read. [audit.reading] in the config overrides this per group."
 )

@@ -71,6 +71,16 @@ class Format(StrEnum):
     CEF = "cef"
 
 
+class View(StrEnum):
+    """How to show a request or an event. Only `full` has the exact scripts."""
+
+    SHOWN = nonmember("summary|timeline|full")
+    LABEL = nonmember(Text("View"))
+    SUMMARY = "summary"
+    TIMELINE = "timeline"
+    FULL = "full"
+
+
 class RequestIdArg(str):
     """A request ID, as shown on its card."""
 
@@ -120,11 +130,13 @@ class ExportArgs(ChartArgs):
 
 @dataclass(frozen=True)
 class ShowArgs:
-    """The arguments of `audit show`. `full` adds the exact scripts."""
-
     which: EventOrRequestId
     public: bool = field(default=False, kw_only=True)
-    full: bool = field(default=False, kw_only=True)
+    view: View = field(default=View.SUMMARY, kw_only=True)
+
+    def __post_init__(self) -> None:
+        if self.which.isdecimal() and self.view is View.TIMELINE:
+            raise UserError(_NO_TIMELINE)
 
 
 @dataclass(frozen=True)
@@ -134,16 +146,9 @@ class VerifyArgs:
 
 @dataclass(frozen=True)
 class HistoryArgs:
-    """The arguments of `audit request`. Instead of the summary, it shows the `timeline` or the `full` plan."""
-
     id: RequestIdArg
     public: bool = field(default=False, kw_only=True)
-    timeline: bool = field(default=False, kw_only=True)
-    full: bool = field(default=False, kw_only=True)
-
-    def __post_init__(self) -> None:
-        if self.timeline and self.full:
-            raise UserError(_ONE_VIEW)
+    view: View = field(default=View.SUMMARY, kw_only=True)
 
 
 def _unknown_filter(word: str, key: str) -> Text:
@@ -169,5 +174,5 @@ TOO_LONG = Text("{name}: is limited to {most} characters")
 NOT_A_SEQ = Text("“{word}” is not an event number (1 or higher)")
 NEITHER = Text("“{word}” is neither an event number nor a request ID")
 SEVERAL = Text("“{word}” is a filter. To list matching events: {suggestion}").suggest("audit {word}")
-_ONE_VIEW = Text("Use either --timeline, for every event, or --full, for the plan and its scripts")
+_NO_TIMELINE = Text("A single event has no timeline. Give a request ID, or leave out --view.")
 NOT_A_REQUEST = Text("“{word}” is not a request ID")

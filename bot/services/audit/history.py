@@ -138,7 +138,7 @@ def _started(entry: Entry, plan: RecordedPlan | None = None) -> Text:
     return (_STARTED_ON_BMC if is_for_bmc else STARTED).format(
         step=_detail_number(entry, "step") + 1,
         node=_detail_text(entry, "node"),
-        command=step.describe("\n", as_code=True) if step else "",
+        command=step.as_lines() if step else "",
     )
 
 

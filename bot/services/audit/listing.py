@@ -108,13 +108,13 @@ def event_report(
     more = ((CLUSTER, entry.cluster), (ACTION, entry.action), (REQUEST, entry.request_id), (OUTCOME, entry.outcome))
     pairs += [(label, value) for label, value in more if value]
     if step:
-        pairs.append((_STEP, step.describe("\n", as_code=True)))
+        pairs.append((_STEP, step.as_lines()))
     if recorded:
         pairs.append((_PLAN, join_texts([recorded.plan.summary, *outline_plan(recorded.plan)], "\n")))
     pairs += [(CHAIN, INTACT)] if problem is None else []
     outlined = "argv" if step else "plan" if entry.kind == EventType.REQUEST_CREATED else ""
     is_abridged = outlined in entry.detail and not is_full
-    shown = {**entry.detail, outlined: "…"} if is_abridged else entry.detail
+    shown = {**entry.detail, outlined: "…"} if is_abridged or step else entry.detail
     detail = json.dumps(shown, indent=2, ensure_ascii=False) if shown else entry.body
     findings = [Finding(Severity.BAD, ALTERED.format(seq=entry.seq, problem=problem))] if problem else []
     findings += [Finding(Severity.NOTE, ERASED)] if printed == "" and has_output(entry) else []
@@ -130,7 +130,7 @@ def event_report(
             CodeBlock(DETAIL, detail),
         ),
         next=history,
-        buttons=(NavButton(_EXACT_SCRIPT if step else _EXACT_PLAN, f"audit show {entry.seq} --full"),)
+        buttons=(NavButton(_EXACT_SCRIPT if step else _EXACT_PLAN, f"audit show {entry.seq} --view full"),)
         if is_abridged
         else (),
         data={**event_data(entry), "hash": entry.hash, "prev_hash": entry.prev_hash, "problem": problem},
@@ -152,7 +152,7 @@ def summarize_detail(entry: Entry, longest: int, *, plan: RecordedPlan | None = 
         return truncate(created.plan.summary.render(language), longest)
     ended = f"exit {detail['exit']}" if detail.get("exit") is not None else ""
     step = read_step(detail, plan)
-    ran = truncate(step.describe().render(language), longest - len(f" · {ended}")) if step else ""
+    ran = truncate(step.as_row().render(language), longest - len(f" · {ended}")) if step else ""
     words = [str(detail[key]) for key in ("line", "deed", "what", "statement", "why", "seen") if detail.get(key)]
     return truncate(" · ".join(filter(None, [ran, ended, *words])), longest)
 

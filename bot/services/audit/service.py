@@ -23,7 +23,7 @@ from bot.services.audit._request_summary import Relatives, summary_report
 from bot.services.audit._request_views import plan_report
 from bot.services.audit._trail import Trail
 from bot.services.audit.action import ACTION
-from bot.services.audit.args import HistoryArgs, ListArgs, RequestIdArg, ShowArgs
+from bot.services.audit.args import HistoryArgs, ListArgs, RequestIdArg, ShowArgs, View
 from bot.services.audit.filters import Caller, resolve_filters
 from bot.services.audit.history import history_report
 from bot.services.audit.listing import MAX_COUNT, DisplayContext, event_report, note_hidden_clusters, page_report
@@ -242,7 +242,7 @@ class AuditService:
     def _show_event(self, args: ShowArgs, who: User, caller: Caller) -> Report:
         which = args.which
         if not which.isdecimal():
-            return self._show_request(HistoryArgs(RequestIdArg(which), full=args.full), who, caller)
+            return self._show_request(HistoryArgs(RequestIdArg(which), view=args.view), who, caller)
         entry = self.records.entry(int(which))
         self.record_read(who, f"show {which}", entry.cluster if entry else None)
         if entry is None:
@@ -251,7 +251,9 @@ class AuditService:
         if not is_permitted or self._has_traces(entry, caller.reach):
             raise self._refusal(which, entry, who)
         reader = self._display(caller, [entry])
-        return event_report(entry, self.records.problem(entry), reader, self.records.printed(entry), is_full=args.full)
+        return event_report(
+            entry, self.records.problem(entry), reader, self.records.printed(entry), is_full=args.view is View.FULL
+        )
 
     def _has_traces(self, entry: Entry, access: ReadAccess) -> bool:
         """Return whether the event concerns a hidden cluster. Only a query can tell."""
@@ -283,9 +285,9 @@ class AuditService:
             raise self._refusal(id_, history[0], who)
         trail = Trail(id_, history, is_cut_short=len(history) == MAX_HISTORY_EVENTS)
         problems = self._find_problems(history)
-        if args.full:
+        if args.view is View.FULL:
             return plan_report(trail, problems)
-        if args.timeline:
+        if args.view is View.TIMELINE:
             reader = self._with_names(caller, history)
             return history_report(id_, history, problems, reader, is_cut_short=trail.is_cut_short)
         relatives = self._load_relatives(trail, caller)

@@ -34,13 +34,25 @@ class RecordedStep:
     commands: tuple[Text, ...]
     differs: bool = False
 
-    def describe(self, separator: str = " · ", *, as_code: bool = False) -> Text:
-        """Return the title, then the node and its commands."""
-        parts = [_DIFFERS] if self.differs else [self.title] if self.title else []
-        if self.commands:
-            commands = join_texts((verbatim(f"{self.node}: "), join_texts(self.commands, "; ")), "")
-            parts.append(join_texts((verbatim("`"), commands, verbatim("`")), "") if as_code else commands)
-        return join_texts(parts, separator)
+    def as_row(self) -> Text:
+        """Return the title, the node and its commands on one line."""
+        return join_texts((*self._heading, self._code), " · ")
+
+    def as_lines(self) -> Text:
+        """Return the title, and below it any commands as code."""
+        code = join_texts((verbatim("`"), self._code, verbatim("`")), "")
+        return join_texts((*self._heading, code) if self.commands else self._heading, "\n")
+
+    @property
+    def _heading(self) -> tuple[Text, ...]:
+        if self.differs:
+            return (_DIFFERS,)
+        return (self.title,) if self.title else ()
+
+    @property
+    def _code(self) -> Text:
+        node = verbatim(self.node)
+        return join_texts((node, join_texts(self.commands, "; ")), ": ") if self.commands else node
 
 
 @dataclass(frozen=True)
