@@ -47,7 +47,7 @@ def child(engine):
 def test_rollout_and_child_lead_to_each_other(engine, child):
     refuse_vote(engine, child)
     rollout = answer(engine, "audit request all")
-    for fact in ("— running", "Not started: pve02", "pve01 · ", "was refused: “not yours”"):
+    for fact in ("— running", "Not started: pve2, pve3", "pve1 · ", "was refused: “not yours”"):
         assert fact in text_of(rollout)
     assert rollout.buttons[-1].line == f"audit request {child.id}"
     assert answer(engine, f"audit request {child.id}").buttons[-1].line == "audit request all"
