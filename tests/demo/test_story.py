@@ -55,7 +55,13 @@ def test_a_cluster_is_built_loses_a_node_and_gets_it_back(demo: Demo) -> None:
     until(lambda: "has quorum: 3 of 3 votes" in status(demo) or None, lambda: status(demo))
 
     story = demo.shell("audit", "show", _id(removed)).stdout
-    for words in ("request.created", "vote.recorded", "Confirm that new03 is still off", "pvecm delnode new03", "run.succeeded"):
+    for words in (
+        "request.created",
+        "vote.recorded",
+        "Confirm that new03 is still off",
+        "pvecm delnode new03",
+        "run.succeeded",
+    ):
         assert words in story
     events = demo.ask("audit", "show", "--json", _id(removed))["events"]
     assert ["bmc", "confirm-off"] in [event["detail"].get("argv", [])[:2] for event in events]

@@ -8,9 +8,7 @@ from dataclasses import dataclass, replace
 
 from bot.approvals.labels import with_severity
 from bot.approvals.request import REVIEW_WAIVED, Progress, State, Verdict
-from bot.commands.plan_summary import fold_findings
 from bot.commands.rollout.format import describe_downtime, guest_labels, list_nodes
-from bot.commands.routine import is_routine
 from bot.core.action import Cell, Finding, Report, Severity
 from bot.core.attachments import NavButton
 from bot.core.events import EventType
@@ -123,6 +121,8 @@ def _risk_rows(plan: Plan) -> list[_Row]:
 
 
 def _list_risks(plan: Plan) -> list[Text]:
+    from bot.commands.plan_summary import fold_findings  # deferred for faster startup
+
     def format_lines(language: Language) -> str:
         risks = [risk for level in _RISK_ICONS for risk in fold_findings(plan, level, language)]
         return "\n".join(_format_risk(risk, language) for risk in risks)
@@ -137,6 +137,8 @@ def _format_risk(risk: Finding, language: Language) -> str:
 
 
 def _approval_rows(trail: Trail, rollout: Trail | None, reader: DisplayContext) -> list[_Row]:
+    from bot.commands.routine import is_routine  # deferred for faster startup
+
     if trail.plan and trail.plan.parent:
         votes = [_describe_vote(vote, trail, reader) for vote in _approvals(rollout)] if rollout else []
         return [(history.PART_OF, trail.plan.parent.parent_id), (_ROLLOUT_APPROVED_BY, _one_per_line(votes))]
@@ -245,12 +247,14 @@ def _is_notable(entry: Entry, trail: Trail) -> bool:
 
 def _describe_outcome(trail: Trail) -> Cell:
     """Return why the request ended, which after a run is what the bot observed, and the worst finding."""
+    from bot.cluster.health.headlines import states  # deferred for faster startup
+
     if trail.last_transition is None or trail.state in {State.APPROVED, State.ACTIVE, State.RUNNING}:
         return ""
     why = _quote(trail.last_transition, "why")
     lines = [verbatim(why)] if why else []
     finding = trail.result.finding if trail.result else None
-    if finding and finding.text.render("en") not in why:
+    if finding and not states(verbatim(why), finding.text):
         lines.append(with_severity(finding.level, finding.text))
     return _one_per_line(lines)
 

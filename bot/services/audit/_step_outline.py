@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 
 from bot.approvals.request import Progress
-from bot.commands.plan_summary import StepGroup, group_steps
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.plan import Plan
 from bot.ledger.query import Entry
@@ -43,6 +42,8 @@ def outline_run(trail: Trail) -> list[Text]:
 
 def _fold(plan: Plan, numbers: Collection[int]) -> tuple[dict[int, Text], int]:
     """Return the lines by step number, and how many checks were left out. Many similar steps share a line."""
+    from bot.commands.plan_summary import StepGroup, group_steps  # deferred for faster startup
+
     lines: dict[int, Text] = {}
     checks = 0
     for whole in group_steps(plan):

@@ -8,15 +8,15 @@ from dataclasses import dataclass
 from hashlib import sha256
 from itertools import pairwise
 
-from bot.commands.plan_summary import COMMAND_MAX
 from bot.commands.step_commands import changed_files
-from bot.commands.whole_commands import whole_commands
 from bot.core.action import Json, Step
 from bot.core.events import EventType
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import truncate
 from bot.core.plan import Plan, hash_plan, parse_plan
 from bot.ledger.query import Entry
+
+_MAX_COMMAND_LENGTH = 240  # the longest that a card shows
 
 
 @dataclass(frozen=True)
@@ -104,6 +104,8 @@ def read_step(detail: Mapping[str, Json], recorded: RecordedPlan | None) -> Reco
 
 
 def outline_step(step: Step) -> RecordedStep:
+    from bot.commands.whole_commands import whole_commands  # deferred for faster startup
+
     commands = tuple(map(_format_command, whole_commands(step)))
     if step.argv == ("true",) or (step.wait and not commands):
         return RecordedStep(step.on, step.title, ())
@@ -122,7 +124,7 @@ def _find_planned(detail: Mapping[str, Json], recorded: RecordedPlan) -> Step | 
 
 
 def _format_command(command: str) -> Text:
-    return verbatim(truncate(command.replace("\n", " ↵ "), COMMAND_MAX))
+    return verbatim(truncate(command.replace("\n", " ↵ "), _MAX_COMMAND_LENGTH))
 
 
 _SCRIPT = Text("(shell script)")
