@@ -207,6 +207,7 @@ FIELD_LABELS: Mapping[str, Text] = {
     "use_ssh": Text("Use SSH instead of the API"),
     "votes": Text("Votes"),
     "what": Text("Action or event type"),
+    "view": Text("View"),
     "which": Text("Event or request"),
     "who": Text("Who"),
     "requester": Text("Requester"),

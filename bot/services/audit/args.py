@@ -75,7 +75,6 @@ class View(StrEnum):
     """How to show a request or an event. Only `full` has the exact scripts."""
 
     SHOWN = nonmember("summary|timeline|full")
-    LABEL = nonmember(Text("View"))
     SUMMARY = "summary"
     TIMELINE = "timeline"
     FULL = "full"
