@@ -102,8 +102,8 @@ def transition_for_tasks(request: Request, report: Report) -> Transition:
     """Return the transition for a run whose Proxmox tasks have ended. A Stop that came too late changes nothing."""
     if request.stop_by and (report.level in {Severity.BAD, Severity.UNKNOWN} or report.data.get(STOPPED_KEY)):
         why = _TASKS_STOPPED.format(name=request.stop_by, what=report.headline)
-        result = summarize_report(report) or RunResult(report.level)
-        return _with_next_steps(Transition(Trigger.ABORT, why, result=result), report)
+        stopped = Transition(Trigger.ABORT, why, result=summarize_report(report) or RunResult(report.level))
+        return _with_next_steps(stopped, report)
     if report.level is Severity.UNKNOWN and (result := summarize_report(report)):
         # Not `Trigger.LOSE`, which would lock the cluster: no step is in doubt.
         unverified = Transition(Trigger.FAIL, report.headline, result=replace(result, is_unverified=True))

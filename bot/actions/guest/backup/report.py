@@ -56,7 +56,8 @@ class _Task:
 
 def report(args: Args, _before: Facts, after: Facts) -> Report:
     tasks: Any = after.approved.get(TASKS_KEY, {})
-    done, findings, freezes, stopped = [], [], [], []
+    done, freezes, stopped = [], [], []
+    findings: list[Finding] = []
     rows: list[Json] = []
     for backup in plan_backups(args, after):
         task = _Task(**tasks[backup.node]) if backup.node in tasks else None
