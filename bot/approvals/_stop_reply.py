@@ -15,7 +15,9 @@ def describe_stop(request: Request, before_next_step: Text) -> Text:
         return before_next_step
     effect = _LAST_STEP if run.number == len(request.steps) - 1 else before_next_step
     step = request.plan.steps[run.number]
-    if step.on_bmc or step.until_silent:
+    if step.on_bmc:
+        return _AT_BMC
+    if step.until_silent:
         return effect
     if_silent = _IF_AWAY if request.plan.absence_s(run.number) else _IF_SILENT
     return join_texts((effect, if_silent.format(node=step.on)), " ")
@@ -23,5 +25,6 @@ def describe_stop(request: Request, before_next_step: Text) -> Text:
 
 _CHECKING = Text("All steps have run. The bot still checks the result, unless the node is silent.")
 _LAST_STEP = Text("The last step cannot be interrupted. If it finishes, its result stands.")
+_AT_BMC = Text("The bot sends nothing more to the BMC. What the BMC has already accepted still happens.")
 _IF_SILENT = Text("If {node} is silent, the bot stops waiting in about 2 minutes at most, and the outcome is unknown.")
 _IF_AWAY = Text("If {node} is silent, the bot stops waiting now.")

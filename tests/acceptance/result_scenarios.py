@@ -38,7 +38,8 @@ def _failed_cards(bed: Testbed) -> None:
     for tool, vmid in (("qm", _VM), ("pct", _CT)):
         node.run(f"{tool} set {vmid} --hookscript {hookscript}")
         _expect_failed_start(bed, vmid)
-        node.run(f"{tool} set {vmid} --delete hookscript")
+    _expect_failed_backup(bed)
+    node.run(f"qm set {_VM} --delete hookscript; pct set {_CT} --delete hookscript")
     remove_storage(node, FAULTY_STORAGE)
     node.run(f"qm destroy {_VM}")
     bed.destroy_container(node, _CT)
@@ -50,17 +51,34 @@ def _expect_failed_start(bed: Testbed, vmid: int) -> None:
     for text in (card.text, card.tells("is stopped")):
         assert text.count("did not start") == 1, f"the error is not given once\n{text}"
         assert "Undo" not in text, f"nothing happened that could be undone\n{text}"
-    shown = Reply(card.message)
-    commands = [command for command in shown.commands if command.startswith("tasks log ")]
-    assert commands, f"the card does not offer the task's log\n{card.text}"
-    log = bed.team.follow(shown, commands[0]).text
-    assert "TASK ERROR" in log, f"this is not the failed task's log\n{log}"
+    log = _open_task_log(bed, card)
     assert vmid == _CT or HOOK_MESSAGE in log, log  # LXC keeps a hook's output to itself
 
     events = bed.team.read_report("audit", "request", card.request_id)["data"]["events"]
     (took_us,) = (event["detail"]["took_us"] for event in events if event["kind"] == "run.finished")
     bed.progress(f"the start of {vmid} failed after {took_us / 1e6:.1f} s")
     assert took_us < _SLEEP_S * 1e6, "the failed start has slept"
+
+
+def _expect_failed_backup(bed: Testbed) -> None:
+    """vzdump has to start a stopped VM, which its hookscript refuses."""
+    node = bed.nodes[0]
+    add_storage(node, BACKUP_STORAGE, {"type": "dir", "path": BACKUP_PATH, "content": "backup", "nodes": node})
+    line = f"guest backup {_VM} --storage {BACKUP_STORAGE}"
+    bed.team.wait_until_allowed(line)
+    card = _await_end(bed.team.begin_change(line), "failed")
+    assert card.text.count("hookscript error") == 1, f"the error is not given once\n{card.text}"
+    assert "vzdump" in _open_task_log(bed, card)
+    remove_storage(node, BACKUP_STORAGE)
+
+
+def _open_task_log(bed: Testbed, card: Card) -> str:
+    shown = Reply(card.message)
+    commands = [command for command in shown.commands if command.startswith("tasks log ")]
+    assert commands, f"the card does not offer the task's log\n{card.text}"
+    log = bed.team.follow(shown, commands[0]).text
+    assert "TASK ERROR" in log, f"this is not the failed task's log\n{log}"
+    return log
 
 
 def _stopped_backup(bed: Testbed) -> None:
@@ -120,7 +138,7 @@ SCENARIOS = (
     Scenario(
         _failed_cards,
         Stage.CLUSTER,
-        "The card of a failed shutdown leads to force, and that of a failed start to the task's log",
+        "The card of a failed shutdown leads to force, and that of a failed start or backup to the task's log",
         needs=("vms",),
     ),
     Scenario(_stopped_backup, Stage.CLUSTER, "A backup's progress, and its result after Stop", needs=("vms",)),

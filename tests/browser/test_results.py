@@ -42,7 +42,7 @@ def test_rollback(site, show):
     site.change(unstartable=frozenset())
     site.finish("guest start 300")
     stopped = site.stop_at(line, before_stop=lambda id_: show(id_, "rollback-running", "running"))
-    show(stopped, "rollback-stopped", "Run: guest start 300")
+    show(stopped, "rollback-stopped", "is rolled back to first")
 
 
 def test_backup(site, show):

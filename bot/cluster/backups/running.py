@@ -16,6 +16,7 @@ FOLLOW_NAME = BACKGROUND_WAIT_NAME
 """The name of a wait that runs in the background. Its probe also gets the UPID and, after a Stop, the word `STOP`."""
 STOP = "stop"
 TASKS_KEY = "backup_tasks"
+STOPPED_NODES_KEY = "stopped_nodes"  # after a Stop, the nodes whose task it may have ended or prevented
 """What the final report finds among the approved preconditions: by node, the task's `upid` and its last `output`."""
 _STARTED = re.compile(r"^started task (UPID:[\w.-]+(?::[0-9A-F]{8,9}){3}:vzdump:\d*:root@pam:)$", re.MULTILINE)
 

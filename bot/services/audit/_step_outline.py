@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 
 from bot.approvals.request import Progress
+from bot.core.events import EventType
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.plan import Plan
 from bot.ledger.query import Entry
@@ -32,7 +33,7 @@ def outline_run(trail: Trail) -> list[Text]:
         if entry.outcome == Progress.DONE and step.title and number not in deviating:
             succeeded.add(number)
         else:
-            lines[number] = _format_step(str(number), deviating.get(number, step), _describe_progress(entry))
+            lines[number] = _format_step(str(number), deviating.get(number, step), _describe_progress(entry, trail))
     if trail.plan is None or not latest:
         return _join_lines(lines, 0)
     folded, checks = _fold(trail.plan, succeeded)
@@ -69,9 +70,12 @@ def _format_step(label: str, step: RecordedStep, remark: Text | None) -> Text:
     return join_texts((line, remark), "\n") if remark else line
 
 
-def _describe_progress(entry: Entry) -> Text | None:
+def _describe_progress(entry: Entry, trail: Trail) -> Text | None:
     if entry.outcome == Progress.DONE:
         return None
+    stops = trail.of_kind(EventType.RUN_STOPPING)
+    if entry.outcome == Progress.FAILED and trail.was_stopped and stops[0].seq < entry.seq:
+        return _STOPPED
     if entry.outcome == Progress.FAILED and entry.detail.get("exit") is not None:
         return _EXITED.format(exit=entry.detail["exit"])
     return _PROGRESS.get(entry.outcome or "", verbatim(entry.outcome or ""))
@@ -79,6 +83,7 @@ def _describe_progress(entry: Entry) -> Text | None:
 
 _CHECKS = Text("+ {n} {n:wait or check|waits and checks}")
 _UNSTARTED = Text("{n} {n:step was|steps were} not started")
+_STOPPED = Text("↳ ended after the Stop")
 _EXITED = Text("↳ failed with exit code {exit}")
 _PROGRESS: Mapping[str, Text] = {
     Progress.STARTED: Text("↳ started; no end is recorded"),

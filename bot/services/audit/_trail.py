@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import cached_property
 
-from bot.approvals.labels import is_done_with_warning, state_label
+from bot.approvals.labels import ROLLOUT_STATE_LABELS, is_done_with_warning, state_label
 from bot.approvals.request import STATE_EVENTS, State
 from bot.core.action import Finding, Severity
 from bot.core.events import EventType
@@ -55,9 +55,15 @@ class Trail:
         return next(filter(None, (read_result(entry.detail) for entry in reversed(self.events))), None)
 
     @property
+    def was_stopped(self) -> bool:
+        return self.state is State.ABORTED and bool(self.of_kind(EventType.RUN_STOPPING))
+
+    @property
     def state_label(self) -> Text | None:
         if self.state is None or self.is_cut_short:
             return None
+        if self.was_stopped:
+            return ROLLOUT_STATE_LABELS[self.state]
         label = state_label(self.state, self.result, is_rollout=bool(self.plan and self.plan.scope))
         return _DONE_WITH_WARNING if is_done_with_warning(self.state, self.result) else label
 

@@ -18,11 +18,13 @@ class ReportStop:
     Attributes:
         request: The run when the report began.
         reload: Returns the stored request, or raises after a takeover.
+        is_awaited: Returns whether another change may be waiting for the cluster.
     """
 
     request: Request
     reload: Callable[[], Request]
     monitor: StepMonitor
+    is_awaited: Callable[[], bool]
     _probe_due_us: int = 0
 
     def check(self) -> None:
@@ -34,8 +36,8 @@ class ReportStop:
         # A plan with waits expects unresponsive nodes, so only a Stop during its last command lets it finish.
         plan = self.request.plan
         if failed := self.request.current_step:
-            if self.request.is_shared and failed.progress is Progress.TODO:  # a guest may have been left stopped
-                return False
+            if failed.progress is Progress.TODO:  # between two steps, where the card should say what is left
+                return plan.has_waits and self.is_awaited()
             return plan.has_waits or failed.progress is Progress.UNKNOWN
         is_new_stop = current.version != self.request.version
         return plan.has_waits and (is_new_stop or plan.steps[-1].wait)

@@ -7,12 +7,12 @@ from typing import Any
 
 from bot.approvals.repository import RequestRepository
 from bot.approvals.request import Progress, Request, State
-from bot.cluster.backups.running import TASKS_KEY, find_upid, follows_task
+from bot.cluster.backups.running import STOPPED_NODES_KEY, TASKS_KEY, find_upid, follows_task
 from bot.core.action import NOT_YET, Json
 from bot.core.plan import Plan
-from bot.core.run_result import STOPPED_KEY
 
 UNFINISHED = frozenset({Progress.TODO, Progress.STARTED})
+_UNFAILED = frozenset({Progress.TODO, Progress.DONE})
 
 
 def find_tasks(request: Request) -> dict[int, str]:
@@ -50,4 +50,8 @@ def with_task_results(request: Request) -> Plan:
             "has_ended": run.exit not in {None, NOT_YET},
             "has_lost_power": run.exit == NOT_YET,
         }
-    return replace(plan, preconditions={**plan.preconditions, TASKS_KEY: tasks, STOPPED_KEY: bool(request.stop_by)})
+    results: dict[str, Json] = {TASKS_KEY: tasks}
+    if request.stop_by:
+        starts = (run for run in request.steps if not plan.steps[run.number].wait)
+        results[STOPPED_NODES_KEY] = [plan.steps[run.number].on for run in starts if run.progress in _UNFAILED]
+    return replace(plan, preconditions={**plan.preconditions, **results})

@@ -35,6 +35,7 @@ from bot.core.claims import Claims, conflicts
 from bot.core.errors import BotError
 from bot.core.i18n import Text, UserError
 from bot.core.plan import Plan
+from bot.core.run_result import UNSENT_KEY
 from bot.core.time_windows import is_within
 from bot.core.units import SECOND_US
 from bot.services.approval_service import LookupFactory, UserDirectory
@@ -229,7 +230,7 @@ class Runner:
     def _after_run(self, request: Request, work: Callable[[], object]) -> None:
         """Do work that may read a dead node. On PostgreSQL, the cluster's next job waits until this one returns."""
         if request.plan.has_waits or request.stop_by or request.state is State.INDETERMINATE:
-            finish_or_detach(work, lambda: bool(self.requests.find({State.APPROVED}, cluster=request.cluster, limit=1)))
+            finish_or_detach(work, partial(self._is_awaited, request))
         else:
             work()
 
@@ -471,7 +472,14 @@ class Runner:
         """Read from nodes for a report, unless a Stop interrupts that."""
         if request.is_background or not request.steps:
             return read()
-        return read_unless_stopped(read, ReportStop(request, partial(self._reload, request), self.step_monitor).check)
+        stop = ReportStop(
+            request, partial(self._reload, request), self.step_monitor, partial(self._is_awaited, request)
+        )
+        return read_unless_stopped(read, stop.check)
+
+    def _is_awaited(self, request: Request) -> bool:
+        """Return whether another change may be waiting for the cluster."""
+        return bool(self.requests.find({State.APPROVED}, cluster=request.cluster, limit=1))
 
     def _boot_id(self, request: Request, number: int) -> str:
         """Read the boot ID. An earlier step may have restarted sshd or pmxcfs, so later steps retry for a while."""
@@ -554,7 +562,7 @@ class Runner:
     ) -> Request:
         """Build the report before `end` stores the failure, so that a worker taking over here also reports it.
 
-        A Stop reverses the order, because an urgent change may be waiting for the cluster.
+        A Stop may reverse the order, because an urgent change may be waiting for the cluster.
         """
         query = partial(self._query_failure_report, request, number, before)
         limit_s = self.workflow.settle_s(request.plan)
@@ -719,7 +727,9 @@ def _poll(query: Callable[[], T], limit_s: float, sleep: Callable[[float], objec
 
 
 def _plan_for_report(request: Request) -> Plan:
-    return with_snapshot_logs(request.plan, [run.said for run in request.steps])
+    plan = with_snapshot_logs(request.plan, [run.said for run in request.steps])
+    is_unsent = request.current_step is not None and request.current_step.progress is Progress.TODO
+    return replace(plan, preconditions={**plan.preconditions, UNSENT_KEY: True}) if is_unsent else plan
 
 
 def _choose_end(stale: Text) -> Callable[[Request, Text], Transition]:

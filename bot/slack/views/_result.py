@@ -12,6 +12,7 @@ from bot.core.i18n import Language, Text
 from bot.slack.views import block_kit
 from bot.slack.views.block_kit import Block
 from bot.slack.views.button_labels import clarify_buttons
+from bot.slack.views.phases import find_phases
 
 _TASK_LOG_COMMAND = "tasks log "
 
@@ -37,21 +38,26 @@ def _render_step(request: Request, step: NextStep, language: Language) -> list[B
 
 def may_undo(request: Request) -> bool:
     """Return whether the plan's Undo applies. It describes the whole change, so a run that ended early may not fit."""
-    plan, last = request.plan, request.current_step
-    has_phases = any(step.phase for step in plan.steps)
+    last = request.current_step
     if request.is_open:
         return True
     if request.state is State.SUCCEEDED:
-        return not has_phases  # their undo explains how to recover from an interruption
+        return not find_phases(request.plan)  # their undo explains how to recover from an interruption
     if not request.may_have_begun or (request.did is False and last is not None and last.number == 0):
         return False
-    if has_phases or request.state is State.RECONCILED:
-        return True
-    changes = [run for run in request.steps if not plan.steps[run.number].wait]
+    return request.state is State.RECONCILED or _has_changed_enough(request)
+
+
+def _has_changed_enough(request: Request) -> bool:
+    plan = request.plan
+    changes = [run for run in request.steps if not (plan.steps[run.number].wait or plan.steps[run.number].on_bmc)]
     done = sum(run.progress is Progress.DONE for run in changes)
+    if find_phases(plan) or not changes:
+        return done > 0
     if plan.action == "guest":  # the guest that failed is not as Undo assumes, but earlier ones of a list are
         return 0 < done < len(changes) and plan.verb != "snapshot"  # its Undo names each guest's snapshot
-    return done > 0 or is_scripted(plan.steps[0])  # a script may have got halfway
+    is_halfway = changes[-1].progress is Progress.FAILED and is_scripted(plan.steps[changes[-1].number])
+    return done == len(changes) or is_halfway
 
 
 _TASK_LOG = Text("Task log")

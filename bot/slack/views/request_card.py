@@ -537,15 +537,25 @@ def _label_stop(request: Request) -> Text | None:
     if request.stop_by:
         return None
     if request.stops_at_once:
-        has_more = request.is_background or (run is not None and request.has_change_after(run.number))
+        has_more = request.is_background or (run is not None and _has_further_change(request, run.number))
         return STOP_NOW if has_more else _STOP_WAITING
     if run is None:
         return None
-    if run.progress is Progress.TODO or request.has_change_after(run.number):
+    if request.is_unstarted or _has_further_change(request, run.number):
         return _STOP_BEFORE_NEXT
+    if request.plan.steps[run.number].on_bmc:  # the bot may still be trying to reach it
+        return STOP_NOW
     # The last change cannot be interrupted, but the bot can give up on a node that no longer answers.
     is_away = request.plan.absence_s(run.number) or reports_silence(run.said)
     return _STOP_WAITING if is_away else None
+
+
+def _has_further_change(request: Request, number: int) -> bool:
+    """Ignore the steps that only complete a change to one guest, such as the replication after its rollback."""
+    plan = request.plan
+    is_one_guest = plan.action == "guest" and "guest_list" not in plan.preconditions
+    has_begun = any(not step.wait for step in plan.steps[: number + 1])
+    return request.has_change_after(number) and not (is_one_guest and has_begun)
 
 
 def _render_button(

@@ -214,15 +214,20 @@ def _postponement(child: Request) -> Finding:
 
 def _outage(parent: Request, child: Request) -> Iterator[Finding]:
     """Name a node that dropped out during its soak, or whose run failed while it rebooted."""
-    node, steps, run = _node(child), child.plan.steps, child.current_step
+    node = _node(child)
     if failed_soak(parent, child):
         text = _DOWN if NODE_NOT_BACK.occurs_in(parent.why, OFFLINE.format(node=node)) else None
     else:
-        rebooting = [step.phase for step in steps if _REBOOT_COMMAND in step.key_commands]
-        has_failed = child.state is State.FAILED and _is_finished(child)
-        text = _MAY_BE_DOWN if has_failed and run and steps[run.number].phase in rebooting else None
+        text = _MAY_BE_DOWN if child.state is State.FAILED and _is_rebooting(child) else None
     if text:
         yield Finding(Severity.BAD, text.format(node=node), _IMPACT.format(node=node), command=f"impact {node}")
+
+
+def _is_rebooting(child: Request) -> bool:
+    """Return whether the run ended after it had sent the reboot, and before the node was back."""
+    steps, run = child.plan.steps, child.current_step
+    rebooting = [step.phase for step in steps if _REBOOT_COMMAND in step.key_commands]
+    return run is not None and steps[run.number].phase in rebooting and _is_finished(child)
 
 
 def _leftovers(child: Request) -> Iterator[Finding]:
@@ -237,7 +242,7 @@ def _leftovers(child: Request) -> Iterator[Finding]:
         elif _is_recorded(child):
             drains = child.plan.parent is None or child.plan.parent.effects.work.drains
             text = (OUT_OF_SERVICE if drains else UNFINISHED).format(node=node)
-            is_orderly = child.was_stopped and not _is_finished(child)  # no reboot is under way
+            is_orderly = child.was_stopped and not _is_rebooting(child)
             yield Finding(
                 Severity.WARNING if is_orderly else Severity.BAD,
                 text,

@@ -4,9 +4,9 @@ import pytest
 
 from bot.approvals.messages import InteractionType
 from bot.approvals.repository import RequestUpdate
-from bot.approvals.request import State
+from bot.approvals.request import Progress, State, StepRun, Trigger
 from bot.demo.cluster.model.state import Power
-from bot.services.execution.step_monitor import POLL_FAILED
+from bot.services.execution.step_monitor import POLL_FAILED, StepMonitor
 from tests.demo.request_cards import blocks_text
 from tests.slack.views.results import site as site  # noqa: PLC0414 - a fixture
 from tests.support.builders import ALICE
@@ -75,15 +75,50 @@ def test_rollback_that_does_not_start_says_that_it_was_rolled_back(site):
     assert "guest start 300 --cluster pve-prod" in site.buttons(id_).values()
 
 
-def test_stopped_rollback_offers_the_start(site):
+def test_stop_cannot_interrupt_a_rollback(site):
     site.finish("guest snapshot 300 first")
-    id_ = site.stop_at("guest rollback 300 first")
-    assert "is rolled back to first, but has status stopped" in site.text(id_)
-    assert site.get(site.finish(site.buttons(id_)["Run: guest start 300"])).state is State.SUCCEEDED
+    buttons = []
+    id_ = site.stop_at("guest rollback 300 first", before_stop=lambda id_: buttons.extend(stop_buttons(site, id_)))
+    assert buttons == []
+    assert "is rolled back to first and is running" in site.text(id_)
 
 
-def test_stopped_rollout_offers_the_return_of_its_node(site):
-    id_ = site.stop_at("update --all", step=3)
+def test_stopped_list_offers_no_force_for_an_untouched_guest(site):
+    id_ = site.stop_at("guest shutdown 200,300")
+    assert "300 --force" not in site.text(id_) + site.thread(id_)
+    assert "Run: guest shutdown 300" in site.buttons(id_)
+
+
+def test_stopped_reboot_says_what_is_left(site):
+    id_ = site.stop_at("reboot pve03", step=2)
+    assert "maintenance" in site.get(id_).result.finding.text.render("en")
+    assert site.get(site.finish(site.buttons(id_)["Run: return pve03"])).state is State.SUCCEEDED
+
+
+@pytest.mark.parametrize("is_stopped", [False, True])
+def test_error_of_a_backup_task_is_quoted(site, monkeypatch, is_stopped):
+    error = "could not activate storage 'nfs'"
+    id_ = site.start("guest backup 100")
+    monkeypatch.setattr(StepMonitor, "probe_task", lambda *_: (1, f"TASK ERROR: {error}"))
+    if is_stopped:
+        site.act(InteractionType.STOP, id_, ALICE)
+    site.run_to_end(id_, step_s=1)
+    for text in (site.text(id_), site.thread(id_)):
+        assert (text.count(error), "Problem" in text) == (1, True), text
+    assert site.buttons(id_)["Task log"].startswith("tasks log pve01-")
+
+
+def test_no_undo_after_a_failed_check(site):
+    id_ = site.hold("reboot pve03")
+    site.bot.requests.change(id_, lambda *_: RequestUpdate(step=StepRun(0, Progress.FAILED, exit=1)))
+    site.move(id_, Trigger.FAIL)
+    assert "Undo" not in site.text(id_)
+
+
+@pytest.mark.parametrize("step", [3, 6])
+def test_stopped_rollout_offers_the_return_of_its_node(site, step):
+    id_ = site.stop_at("update --all", step=step)
+    assert "Problem" not in site.text(id_) + site.thread(id_)
     assert site.thread(id_).count("Stopped by alice") == 1
     assert site.get(site.finish(site.buttons(id_)["Run: return pve02"])).state is State.SUCCEEDED
 

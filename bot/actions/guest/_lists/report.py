@@ -17,6 +17,7 @@ from bot.core.action import Finding, Json, Report, Severity
 from bot.core.guest_label import guest_label
 from bot.core.i18n import Text, suggest
 from bot.core.introspect import format_line
+from bot.core.run_result import UNSENT_KEY
 
 
 def report(kind: type[ListRequest], args: Any, before: Facts, after: Facts, failed_step: int | None = None) -> Report:
@@ -68,6 +69,8 @@ def report(kind: type[ListRequest], args: Any, before: Facts, after: Facts, fail
 def _attempted_guests(facts: Facts, failed_step: int | None) -> list[dict[str, Any]]:
     attempted = []
     first_step = 0
+    if failed_step is not None and facts.approved.get(UNSENT_KEY):
+        failed_step -= 1
     for approved in approved_guests(facts):
         if failed_step is None or first_step <= failed_step:
             attempted.append(approved)

@@ -13,9 +13,11 @@ from bot.actions.guest._side_effects import with_side_effects
 from bot.actions.guest.backup.facts import Args, Facts, NodeBackup, plan_backups
 from bot.actions.guest.backup.reads import BackupArchive
 from bot.actions.guest.facts import Selected
-from bot.cluster.backups.running import TASKS_KEY
+from bot.cluster.backups.running import STOPPED_NODES_KEY, TASKS_KEY
 from bot.cluster.placement.messages import format_gib
 from bot.cluster.pve.guest_freeze import check_freeze
+from bot.cluster.pve.task_history import BACKUP, TaskEntry
+from bot.cluster.pve.task_names import log_command
 from bot.core.action import Finding, Json, Report, Severity
 from bot.core.i18n import Text, join_texts
 from bot.core.run_result import STOPPED_KEY, worst_level
@@ -45,9 +47,15 @@ class _Task:
         return int(match[1]) if match else None
 
     def was_interrupted(self, guest: Selected) -> bool:
-        """Return whether the task ended before the guest's backup, or a signal ended that."""
-        error = self.error(guest)
+        """Return whether a signal ended the guest's backup, or the task before it got there."""
+        error = self.error(guest) or self.own_error
         return self.has_ended and not self.has_finished(guest) and (not error or bool(_INTERRUPTED.search(error)))
+
+    @property
+    def own_error(self) -> str:
+        """The error of the task as a whole. One that was killed has none."""
+        match = re.search(r"^TASK ERROR: (.*)", self.output, re.MULTILINE)
+        return match[1] if match else ""
 
     def error(self, guest: Selected) -> str:
         match = re.search(rf"^ERROR: Backup of VM {guest.id} failed - (.*)", self.output, re.MULTILINE)
@@ -56,6 +64,7 @@ class _Task:
 
 def report(args: Args, _before: Facts, after: Facts) -> Report:
     tasks: Any = after.approved.get(TASKS_KEY, {})
+    stopped_nodes: Any = after.approved.get(STOPPED_NODES_KEY, ())
     done, freezes, stopped = [], [], []
     findings: list[Finding] = []
     rows: list[Json] = []
@@ -68,7 +77,7 @@ def report(args: Args, _before: Facts, after: Facts) -> Report:
             if archive:
                 size = format_gib(archive.size)
                 done.append(_ARCHIVE.format(guest=guest.label, storage=backup.storage_id, size=size))
-            elif after.approved.get(STOPPED_KEY) and (task is None or task.was_interrupted(guest)):
+            elif backup.node in stopped_nodes and (task is None or task.was_interrupted(guest)):
                 stopped.append(guest.label)
                 findings += _check_leftovers(guest, task)
             else:
@@ -131,15 +140,17 @@ def _explain(backup: NodeBackup, guest: Selected, task: _Task | None) -> Finding
     if task is None:
         return Finding(Severity.BAD, _NOT_STARTED.format(**values))
     see_tasks = f"tasks {backup.node}"
+    see_log = log_command(TaskEntry(task.upid, backup.node, BACKUP, "", "", 0)) if task.upid else see_tasks
     if error := task.error(guest):
-        return checks.offer(Finding(Severity.BAD, _FAILED.format(**values, why=error)), see_tasks)
+        return checks.offer(Finding(Severity.BAD, _FAILED.format(**values, why=error)), see_log)
     if not task.has_ended:
         text, command = (_MAY_RUN, see_tasks) if guest.node == backup.node else (_NODE_LOST, "backups")
         if task.has_lost_power:
             text, command = _POWER_LOST.with_code(_NODE_LOST.code), "backups"
         return checks.offer(Finding(Severity.UNKNOWN, text.format(**values)), command)
     if not task.has_finished(guest):
-        return checks.offer(Finding(Severity.BAD, _UNFINISHED.format(**values).with_code(_MISSING.code)), see_tasks)
+        text = _TASK_FAILED.format(**values, why=task.own_error) if task.own_error else _UNFINISHED.format(**values)
+        return checks.offer(Finding(Severity.BAD, text.with_code(_MISSING.code)), see_log)
     if backup.archives is None:
         why = backup.facts.archives.errors.get(backup.node, _NOT_ASKED)
         return checks.offer(Finding(Severity.UNKNOWN, _NOT_VERIFIED.format(**values, why=why)), "backups")
@@ -158,6 +169,7 @@ _INCOMPLETE = Text("{done} of {total} {total:guest|guests} backed up")
 _UNVERIFIED = Text("Cannot verify the backup of {n} {n:guest|guests}")
 _FAILED_AND_UNVERIFIED = Text("{failed} of {total} guests not backed up, and {n} not verified")
 _UNFINISHED = Text("The task on {node} ended before it had backed up {guest}")
+_TASK_FAILED = Text("The task on {node} failed before it had backed up {guest}: {why}")
 _NODE_LOST = Text(
     "{node} stopped answering during the backup, and {guest} has left it. Do not rely on this backup",
     code="guest.backup-node-lost",
