@@ -110,19 +110,21 @@ def _stopped_backup(bed: Testbed) -> None:
 
 def _migration_progress(bed: Testbed) -> None:
     node, target, _ = bed.nodes
-    bed.add_shared_storage()
-    create_vm(node, _VM, SHARED_STORAGE)
+    add_storage(node, BACKUP_STORAGE, {"type": "dir", "path": BACKUP_PATH, "content": "images"})  # local to each node
+    vm = create_vm(node, _VM, BACKUP_STORAGE)
+    node.run(f"dd if=/dev/urandom of={vm.disk_path} bs=1M seek=1 count=3 conv=notrunc,fsync")
     node.run(f"pvesh set /cluster/options --bwlimit migration={_MIGRATION_KIB_S}")
     try:
         line = f"guest migrate {_VM} {target}"
         bed.team.wait_until_allowed(line)
         card = bed.team.begin_change(line)
-        _await_headline(card, r"RAM [\d.]+ \w+ of [\d.]+ \w+ · ")
+        _await_headline(card, r"Disk \d+% · ")
         assert "stop" not in card.buttons, f"Stop cannot interrupt a migration\n{card.text}"
         bed.team.await_success(line, card)
     finally:
         node.run("pvesh set /cluster/options --delete bwlimit")
     target.run(f"qm stop {_VM}; qm destroy {_VM}")
+    remove_storage(node, BACKUP_STORAGE)
 
 
 def _await_headline(card: Card, pattern: str) -> None:

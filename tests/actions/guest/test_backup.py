@@ -158,7 +158,8 @@ def test_stop_ends_the_task_and_reports_what_was_finished(site):
     site.tick()
     site.tick()
     request = site.get(id_)
-    assert (request.state, request.why.render("en")) == (State.ABORTED, "Stopped by alice. 1 of 3 guests backed up")
+    outcome = "Stopped by alice. Backed up VM 100 web to nfs (3 GiB). VM 101 db, VM 103 old are not backed up"
+    assert (request.state, request.why.render("en")) == (State.ABORTED, outcome)
     assert (site.cluster.situation.tasks, site.cluster.situation.pve_of("pve01").locks) == ((), ())
 
 
