@@ -52,7 +52,7 @@ def _expect_failed_start(bed: Testbed, vmid: int) -> None:
         assert text.count("did not start") == 1, f"the error is not given once\n{text}"
         assert "Undo" not in text, f"nothing happened that could be undone\n{text}"
     log = _open_task_log(bed, card)
-    assert vmid == _CT or HOOK_MESSAGE in log, log  # LXC keeps a hook's output to itself
+    assert HOOK_MESSAGE in log, log
 
     events = bed.team.read_report("audit", "request", card.request_id)["data"]["events"]
     (took_us,) = (event["detail"]["took_us"] for event in events if event["kind"] == "run.finished")
