@@ -3,24 +3,31 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from itertools import zip_longest
 
 from bot.commands.parser import SLASH
-from bot.core.action import Report
+from bot.core.action import Finding, Report
 from bot.core.i18n import Language
 from bot.slack.views.block_kit import COMMAND_ACTION_ID, Block
 from bot.slack.views.button_labels import label_shows
 
 
 def without_repeats(report: Report, language: Language = "en") -> Report:
-    """Remove the next steps that only spell out a button."""
+    """Remove the next steps that only spell out a button, and a finding that the next one says with advice."""
     commands = (*report.commands, *(finding.command for finding in report.findings))
     on_buttons = {f"{SLASH} {command}" for command in commands if label_shows(command, language)}
     findings = []
-    for finding in report.findings:
+    for finding, following in zip_longest(report.findings, report.findings[1:]):
+        if following and not (finding.fix or finding.command) and _says_again(following, finding):
+            continue
         is_repeated = finding.command and finding.fix and finding.fix.render("en") in on_buttons
         findings.append(replace(finding, fix=None) if is_repeated else finding)
     next_steps = tuple(step for step in report.next if step.render("en") not in on_buttons)
     return replace(report, findings=tuple(findings), next=next_steps)
+
+
+def _says_again(following: Finding, finding: Finding) -> bool:
+    return following.level is finding.level and following.text == finding.text.with_code(following.code)
 
 
 def mark_main_button(blocks: list[Block]) -> list[Block]:

@@ -125,7 +125,9 @@ def test_stopped_rollout_offers_the_return_of_its_node(site, step):
 
 def test_undo_of_half_a_list_works(site):
     site.change(hung_guests=frozenset({300}))
-    assert "Undo: Run /pve-cluster guest start 300,200" in site.text(site.finish("guest shutdown 200,300"))
+    id_ = site.finish("guest shutdown 200,300")
+    assert site.thread(id_).count("still running") == 1
+    assert "Undo: Run /pve-cluster guest start 300,200" in site.text(id_)
     assert site.get(site.finish("guest start 300,200")).state is State.SUCCEEDED
     assert "guest migrate 100,102 pve01" in site.text(site.stop_at("guest migrate 100,102 pve02"))
     assert site.get(site.finish("guest migrate 100,102 pve01")).state is State.SUCCEEDED

@@ -11,7 +11,6 @@ from bot.actions.guest._lists.parts import STEP_COUNT_KEY, GuestPart, approved_g
 from bot.actions.guest._lists.request import ListRequest
 from bot.actions.guest._side_effects import is_done, with_side_effects
 from bot.actions.guest.facts import Facts
-from bot.cluster.health.headlines import states
 from bot.cluster.pve.guest_selector import guest_type
 from bot.core.action import Finding, Json, Report, Severity
 from bot.core.guest_label import guest_label
@@ -41,9 +40,7 @@ def report(kind: type[ListRequest], args: Any, before: Facts, after: Facts, fail
         if part.facts.approved not in attempted and _can_repeat(part):
             untouched.append(part)
             continue
-        state = result.summary or result.headline
-        if not any(states(state, finding.text) for finding in result.findings):
-            findings.append(Finding(Severity.WARNING, state.with_code("guest.not-done")))
+        findings.append(Finding(Severity.WARNING, (result.summary or result.headline).with_code("guest.not-done")))
         logs += result.next if part.guest.state else ()
         if result.summary:  # a side effect has become its headline
             side_effects += result.findings
