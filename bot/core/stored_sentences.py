@@ -61,7 +61,7 @@ NODE_NOT_BACK = _StoredSentence(("{node} is unreachable or has dropped out of th
 POWER_UNCHANGED = _StoredSentence(("No request was needed", "Aucune requête n'était nécessaire"))
 
 # The last line of a running step's output while its node does not answer.
-STEP_UNREADABLE = _StoredSentence(("Cannot read the status of this step: ",))
+STEP_UNREADABLE = _StoredSentence(("Cannot read the status of this step: {why}",))
 
 # The advice of an incident: in 0.2.0, and since 0.3.0.
 FENCING_ADVICE = _StoredSentence(

@@ -9,6 +9,7 @@ from bot.cluster.operations.reboot import leftovers, phases
 from bot.core import stored_sentences as table
 from bot.core.bmc import NOT_NEEDED
 from bot.core.i18n import Text, join_texts, literal, verbatim
+from bot.services.execution.step_monitor import POLL_FAILED
 
 CURRENT = {
     table.REBOOT_PHASE: phases.REBOOT,
@@ -16,6 +17,7 @@ CURRENT = {
     table.SOAK_NOT_PASSED: _SOAK_NOT_PASSED,
     table.NODE_NOT_BACK: leftovers.OFFLINE,
     table.POWER_UNCHANGED: NOT_NEEDED,
+    table.STEP_UNREADABLE: POLL_FAILED,
     table.FENCING_ADVICE: AWAIT_FENCING,
     table.POWER_ON_ADVICE: START_NODE,
 }
