@@ -30,6 +30,7 @@ def test_any_operator_stops_a_backup(windows, picture, tmp_path):
         page.get_by_role("button", name="Stop now").click()
         expect(page.locator("#messages")).to_contain_text(REPLY, timeout=RUN_MS)
         expect(page.get_by_role("button", name="Stop now")).to_be_hidden(timeout=RUN_MS)
+        expect(page.locator("#messages")).to_contain_text("VM 100 qemu100 is not backed up", timeout=RUN_MS)
         picture(page, "backup-stopped")
 
         start_backup(200)
@@ -37,5 +38,6 @@ def test_any_operator_stops_a_backup(windows, picture, tmp_path):
         stopped = demo.shell("do", f"requests stop {request['id']}")
         assert stopped.returncode == 0, stopped
         expect(page.get_by_role("button", name="Stop now")).to_be_hidden(timeout=RUN_MS)
+        expect(page.locator("#messages")).to_contain_text("VM 200 qemu200 is not backed up", timeout=RUN_MS)
         assert demo.shell("audit", "verify").returncode == 0
         page.close()
