@@ -49,6 +49,7 @@ from bot.slack.handlers.command_form import CommandFormHandler, register_form_ha
 from bot.slack.handlers.commands import CommandReceiver, register_command_handlers
 from bot.slack.handlers.conf_editor import ConfEditor, register_editor_handlers
 from bot.slack.handlers.dry_run import DryRunDetails, register_dry_run_handler
+from bot.slack.handlers.guest_search import register_search_handler
 from bot.slack.handlers.recorder import InboxRecorder
 from bot.slack.handlers.wizard.controller import Wizard
 from bot.slack.handlers.wizard.listeners import register_wizard_handlers
@@ -204,6 +205,7 @@ def _assemble(
     _register_handlers(
         app,
         services,
+        homes,
         CommandReceiver(recorder, now_us, settings.language, language_of=services.language_of, told=metrics.record_ack),
     )
     slack = SocketConnection(app, settings.app_token) if settings.app_token else None
@@ -273,7 +275,9 @@ def _build_app_home(
     return HomePublisher(client, loader, changed, refresh, refresh_pool, now_us, handler.language)
 
 
-def _register_handlers(app: AsyncApp, services: ApprovalServices, receiver: CommandReceiver) -> None:
+def _register_handlers(
+    app: AsyncApp, services: ApprovalServices, homes: HomePublisher, receiver: CommandReceiver
+) -> None:
     """Register the Slack handlers for commands, buttons and forms."""
     flow, who = services.handler.workflow, services.users.who
     wizard = Wizard(app, receiver, flow.actions, services.ask, services.drafts, flow.resolve_line)
@@ -289,9 +293,12 @@ def _register_handlers(app: AsyncApp, services: ApprovalServices, receiver: Comm
             (wizard.open, editor.open, filler.open),
             ChartRenderer().png,
             has_form=lambda line: any(form.has_form(line, "") for form in (wizard, editor, filler)),
+            reset_home=homes.reset,
         )
     )
     register_dry_run_handler(app, receiver, DryRunDetails(flow, who, store.SqlOutbox(services.requests.engine).dry_run))
+    if services.overview:
+        register_search_handler(app, services.overview, who)
     register_editor_handlers(editor)
     register_form_handlers(filler)
     register_wizard_handlers(wizard)

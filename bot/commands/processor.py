@@ -76,6 +76,7 @@ from bot.core.enrollment import enroll_new_host, for_cluster
 from bot.core.i18n import Text, UserError, join_texts
 from bot.core.identity import MembershipStatus, User
 from bot.core.introspect import field_types
+from bot.core.menus import Menu, MenuSpec
 from bot.core.names import ClusterName, NodeName
 from bot.core.plan import Host, Plan
 from bot.core.step_ticket import START_WITHIN_S
@@ -381,6 +382,11 @@ class CommandProcessor:
             return command
 
         return ButtonCheck(collector, parse_change, partial(self._collector, cluster))
+
+    def load_menu(self, spec: MenuSpec, begun: Command, cluster: ClusterName) -> Menu:
+        """Read what a form offers. The caller authorizes the user. Raise `UserError` if the facts are unavailable."""
+        collector = self._collector(self.clusters[cluster], begun)
+        return spec.build(begun.args, collector.gather(begun.verb.facts, partial(spec.followup_reads, begun.args)))
 
     def check_window(self, command: Command, user: User, channel: str | None) -> None:
         """Raise `UserError` if the command is a rollout whose times would be refused."""

@@ -117,7 +117,7 @@ def field_label(name: str) -> Text:
 NUMBERED = Text("{label} {number}")
 FIELD_LABELS: Mapping[str, Text] = {
     "abandon": Text("Guests to give up"),
-    "accept": Text("Risks to accept, as named by a refusal"),
+    "accept": Text("Risks to accept"),
     "account": Text("ACME account"),
     "address": Text("QDevice host address"),
     "addresses": Text("Address of each node on this link"),

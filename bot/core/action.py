@@ -11,6 +11,7 @@ from bot.core.attachments import Attachment, NavButton
 from bot.core.claims import Claims
 from bot.core.errors import BotError
 from bot.core.i18n import Text, UserError
+from bot.core.menus import MenuSpec
 from bot.core.names import NodeName, truncate
 from bot.core.redact import redact
 
@@ -500,6 +501,7 @@ class Subcommand(Generic[A, F]):
         rollout: The form for several nodes or a later time. A list of nodes or an option in `ROLLOUT_OPTIONS` selects
             it. It has the same name, so the same policy applies.
         whole_cluster: The form that `--all` selects, if that is no rollout. It has the same name too.
+        menu: What its form offers for one argument, once the guest is known.
     """
 
     name: str
@@ -514,6 +516,7 @@ class Subcommand(Generic[A, F]):
     keywords: tuple[str, ...] = ()
     rollout: Subcommand[Any, Any] | None = None
     whole_cluster: Subcommand[Any, Any] | None = None
+    menu: MenuSpec | None = None
 
     @property
     def forms(self) -> tuple[Subcommand[Any, Any], ...]:

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from bot.actions.guest import unlock
+from dataclasses import replace
+
+from bot.actions.guest import _menus, unlock
 from bot.actions.guest._lists.migration import MigrationList
 from bot.actions.guest._lists.power import RebootList, ResumeList, ShutdownList, StartList
 from bot.actions.guest._lists.subcommands import with_lists
@@ -13,6 +15,9 @@ from bot.cluster.operations.ha_effects import with_ha_effects
 from bot.core.action import Action
 from bot.core.i18n import Text
 
+_MIGRATE = with_ha_effects(with_lists(MigrationList), "guest migrate", lambda _args, facts: facts.ha_facts)
+_ROLLBACK = with_ha_effects(rollback.SUBCOMMAND, "guest rollback", lambda _args, facts: facts.ha_facts)
+
 ACTION = Action(
     name="guest",
     group="guests",
@@ -22,12 +27,12 @@ ACTION = Action(
         with_ha_effects(with_lists(ShutdownList), "guest shutdown", lambda _args, facts: facts.ha_facts),
         with_lists(RebootList),
         with_lists(ResumeList),
-        with_ha_effects(with_lists(MigrationList), "guest migrate", lambda _args, facts: facts.ha_facts),
+        _menus.with_target_menu(_MIGRATE),
         unlock.SUBCOMMAND,
         with_lists(SnapshotList),
-        with_ha_effects(rollback.SUBCOMMAND, "guest rollback", lambda _args, facts: facts.ha_facts),
-        delete.SUBCOMMAND,
-        backup.SUBCOMMAND,
+        replace(_ROLLBACK, menu=_menus.ROLLBACK_POINTS),
+        replace(delete.SUBCOMMAND, menu=_menus.SNAPSHOTS),
+        replace(backup.SUBCOMMAND, menu=_menus.STORAGES),
     ),
     help=Text(
         "GUEST is the VMID or name of a VM or container. HA resources start and migrate through HA. Without NODE, "

@@ -43,7 +43,7 @@ def change_buttons(
         buttons = [*_resume_buttons(guest, word), *_force_buttons(guest, word, facts)]
     else:
         names = _fitting_subcommands(guest, facts)
-        buttons = [NavButton(_LABELS[name], f"guest {name} {word}", has_form=name == "migrate") for name in names]
+        buttons = [NavButton(_LABELS[name], f"guest {name} {word}", has_form=name != "start") for name in names]
         if not guest.lock:
             buttons += (*_backup_buttons(guest, word, facts), *_snapshot_buttons(guest, word, facts))
     codes = {finding.code for finding in findings}
@@ -151,6 +151,6 @@ _BACK_UP, _BACK_UP_TO = Text("Back up", context="button"), Text("Back up…")
 _LABELS = {
     "start": Text("Start", context="button"),
     "migrate": Text("Migrate…"),
-    "reboot": Text("Reboot", context="button"),
-    "shutdown": Text("Shut down", context="button"),
+    "reboot": Text("Reboot…"),
+    "shutdown": Text("Shut down…"),
 }

@@ -7,7 +7,7 @@ import { mrkdwn } from "./mrkdwn.js";
 import { picture, pictureBlock } from "./picture.js";
 import { rich } from "./rich.js";
 
-// `context`: {names(id) → string, act(action_id, value), confirm(object) → whether it was confirmed}
+// `context`: {place, names(id) → string, act(action_id, value), suggest(action_id, text), confirm(object) → whether it was confirmed}
 export function blocks(list, context) {
   return (list ?? []).map((block) => {
     const draw = BLOCKS[block.type] ?? unknown;

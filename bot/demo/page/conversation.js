@@ -6,7 +6,7 @@ import { language, say } from "./language.js";
 import { confirmed } from "./modal.js";
 import { mrkdwn } from "./mrkdwn.js";
 import { picture } from "./picture.js";
-import { HOME, doing, fileAddress, here, names, onChange, state } from "./sim.js";
+import { HOME, ask, doing, fileAddress, here, names, onChange, state } from "./sim.js";
 
 const list = document.getElementById("messages");
 const IS_PICTURE = /\.(png|jpe?g|gif|webp)$/i;
@@ -91,7 +91,8 @@ function file(one) {
 function acting(where) {
   const channel = here.channel === HOME ? undefined : here.channel;
   const act = (action_id, value) => doing(say("Click", "Clic"), "/sim/click", { user: here.user, channel, ...where, action_id, value });
-  return { names, act, confirm: confirmed };
+  const suggest = (action_id, value) => ask("/sim/suggest", { user: here.user, channel, ...where, action_id, value });
+  return { place: `${here.user} ${where.ts ?? where.view_id}`, names, act, suggest, confirm: confirmed };
 }
 
 onChange(drawConversation);

@@ -1,10 +1,11 @@
 // Block Kit's interactive elements. In a message or home each change is an action; in a modal values.js reads them.
 
 import { element } from "./dom.js";
+import { searchMenu } from "./search.js";
 import { state } from "./sim.js";
 
 export function control(one, blockId, context) {
-  const drawn = (ELEMENTS[one.type] ?? unknown)(one, context);
+  const drawn = (ELEMENTS[one.type] ?? unknown)(one, context, blockId);
   Object.assign(drawn.dataset, { block: blockId ?? "", action: one.action_id ?? "", type: one.type });
   if (one.focus_on_load) drawn.autofocus = true;
   return drawn;
@@ -102,6 +103,7 @@ const ELEMENTS = {
   button,
   static_select: staticMenu,
   multi_static_select: staticMenu,
+  external_select: searchMenu,
   overflow: staticMenu,
   users_select: listed(people, "initial_user"),
   multi_users_select: listed(people, "initial_users"),

@@ -34,11 +34,12 @@ function drawModal() {
 
 function formOf(view) {
   const act = (action_id, value) => doing(say("Click", "Clic"), "/sim/click", { user: here.user, view_id: view.id, action_id, value });
+  const suggest = (action_id, value) => ask("/sim/suggest", { user: here.user, view_id: view.id, action_id, value });
   const form = element(
     "form",
     { noValidate: true },
     element("h2", { id: "modal-title", textContent: view.title.text, tabIndex: -1, autofocus: true }), // focus the title, so that the content is read before the buttons
-    element("div", { className: "body", tabIndex: 0 }, ...blocks(view.blocks, { names, act, confirm: confirmed })),
+    element("div", { className: "body", tabIndex: 0 }, ...blocks(view.blocks, { place: view.id, names, act, suggest, confirm: confirmed })),
     element("p", { className: "error", role: "alert" }),
     element("footer", {}, closing(view), view.submit && element("button", { className: "primary", textContent: view.submit.text })),
   );

@@ -19,7 +19,7 @@ const READ = {
   datetimepicker: (node) => ({ selected_date_time: node.value ? Date.parse(node.value) / 1000 : null }),
 };
 const typed = (node) => ({ value: node.value || null });
-const NOT_FILLED = ["button", "overflow"];
+const NOT_FILLED = ["button", "overflow", "external_select"];
 const filled = (form) => [...form.querySelectorAll("[data-action]")].filter((node) => !NOT_FILLED.includes(node.dataset.type));
 
 export function values(form) {

@@ -29,6 +29,15 @@ def build_action(blocks: list[Object], action_id: str, value: Any, ts: str) -> O
     raise NoSuchElementError(f"no such element: {action_id!r}")
 
 
+def find_external_menu(blocks: list[Object], action_id: str) -> Object:
+    """Return the block that holds the menu, or raise `NoSuchElementError`."""
+    for block in blocks:
+        for element in elements_of(block):
+            if (element["type"], element.get("action_id")) == ("external_select", action_id):
+                return block
+    raise NoSuchElementError(f"no such menu: {action_id!r}")
+
+
 def store_state(view: View, entry: Object) -> None:
     """Store a selection in the view's state."""
     kept = view.values.get(entry["block_id"], {})
@@ -69,6 +78,9 @@ def state_value(element: Object, value: Any) -> Any:
 def option(element: Object, value: Any) -> Object:
     """Return the element's option with this value, or raise `NoSuchElementError`."""
     wanted = value.get("value") if isinstance(value, dict) else value
+    if element["type"] == "external_select":  # its options are not in the element
+        label = value.get("text") if isinstance(value, dict) else None
+        return {"text": label or {"type": "plain_text", "text": wanted}, "value": wanted}
     groups = element.get("option_groups") or [{"options": element.get("options", [])}]
     for group in groups:
         for candidate in group["options"]:

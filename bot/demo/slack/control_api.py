@@ -55,6 +55,7 @@ class ControlApi:
         posts: dict[str, Callable[[Object], Awaitable[Object]]] = {
             "slash": self._slash,
             "click": self._click,
+            "suggest": lambda body: self.acts.suggest(body["user"], body, body["action_id"], body.get("value", "")),
             "submit": lambda body: self.acts.submit(body["user"], body["view_id"], body.get("values") or {}),
             "close": lambda body: self.acts.close(body["user"], body["view_id"]),
             "open_home": lambda body: self.acts.open_home(body["user"], **_wait(body)),

@@ -72,6 +72,12 @@ def click_in_view(person: Person, view: View, action: Object) -> Object:
     }
 
 
+def suggestion(click: Object, block_id: str, action_id: str, typed: str) -> Object:
+    """Build a block_suggestion payload, which names its place as the payload of a `click` there does."""
+    place = {key: value for key, value in click.items() if key not in {"actions", "state"}}
+    return place | {"type": "block_suggestion", "block_id": block_id, "action_id": action_id, "value": typed}
+
+
 def submission(person: Person, view: View) -> Object:
     return _interaction("view_submission", person) | {"view": modals.to_json(view), "response_urls": []}
 

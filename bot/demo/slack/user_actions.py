@@ -11,6 +11,7 @@ from bot.demo.slack import block_actions, modals, payloads, view_submission
 from bot.demo.slack._card_watch import CardWatch, request_of
 from bot.demo.slack.delivery import ACK_S, Ack, Delivery
 from bot.demo.slack.dispatcher import DeliveryDispatcher
+from bot.demo.slack.kit.elements import SUGGESTIONS
 from bot.demo.slack.methods.call import App, MethodError
 from bot.demo.slack.people import SLACKBOT, Channel, Object, Person
 from bot.demo.slack.response_urls import ResponseUrls, check_message, post_reply
@@ -74,16 +75,29 @@ class UserActions:
         person = self._person(user)
         if where.get("view_id"):
             return await self._click_in_view(person, self._view(person, where["view_id"]), (action_id, value), wait_s)
-        channel = self._channel(where.get("channel"))
-        message = self.workspace.find(channel.id, str(where.get("ts")))
-        if message is None or message.ephemeral_to not in (None, person.id):
-            raise ImpossibleActionError("no such message on this person's screen")
+        channel, message = self._message(person, where)
         action = block_actions.build_action(message.blocks, action_id, value, self.workspace.new_ts())
         payload = payloads.click_in_message(person, channel, message, action)
         payload["trigger_id"] = self.workspace.new_trigger(person.id)
         payload["response_url"] = self.urls.new(person.id, channel.id, message)
         self._clicks[payload["response_url"]] = _Click(person.id, message, action_id, action["action_ts"])
         return await self._interact(person, channel, payload, wait_s)
+
+    async def suggest(self, user: str, where: Object, action_id: str, typed: str) -> Object:
+        """Type into a menu with an external data source, and return the bot's options. `where` is as in `click`."""
+        person = self._person(user)
+        if where.get("view_id"):
+            view = self._view(person, where["view_id"])
+            blocks, click = view.body["blocks"], payloads.click_in_view(person, view, {})
+        else:
+            channel, message = self._message(person, where)
+            blocks, click = message.blocks, payloads.click_in_message(person, channel, message, {})
+        block = block_actions.find_external_menu(blocks, action_id)
+        payload = payloads.suggestion(click, block["block_id"], action_id, typed)
+        ack = await self.post.send(Delivery("interactive", payload))
+        answer = ack.body or {}
+        error = ack.error or next(SUGGESTIONS(answer, ""), None)
+        return {"ack": ack_json(Ack(error=error, took_s=ack.took_s)), "options": [] if error else answer["options"]}
 
     async def submit(self, user: str, view_id: str, values: Object) -> Object:
         """Fill in `values` and submit. Input that fails Slack's own validation never reaches the bot."""
@@ -234,6 +248,13 @@ class UserActions:
         if channel not in self.workspace.channels:
             raise ImpossibleActionError(f"no such channel: {channel!r}")
         return self.workspace.channels[channel]
+
+    def _message(self, person: Person, where: Object) -> tuple[Channel, Message]:
+        channel = self._channel(where.get("channel"))
+        message = self.workspace.find(channel.id, str(where.get("ts")))
+        if message is None or message.ephemeral_to not in (None, person.id):
+            raise ImpossibleActionError("no such message on this person's screen")
+        return channel, message
 
     def _view(self, person: Person, view_id: str) -> View:
         view = self.workspace.views.get(view_id)

@@ -22,6 +22,7 @@ from bot.core.names import ClusterName
 from bot.core.units import MINUTE_US
 from bot.services.monitoring.figures import Figures
 from bot.services.monitoring.snapshot import OFF, HealthSnapshot
+from bot.services.overview._guest_search import offer_lookup, search_guests
 from bot.services.overview.action import NAME
 from bot.services.overview.hourly_facts import (
     HourlyFactRepository,
@@ -31,7 +32,7 @@ from bot.services.overview.hourly_facts import (
     read_hourly_facts,
 )
 from bot.services.overview.report import build_report
-from bot.services.overview.state import OverviewState
+from bot.services.overview.state import GuestMatch, OverviewState
 from bot.services.requests_command import is_listed
 
 if TYPE_CHECKING:
@@ -125,13 +126,34 @@ class OverviewService:
 
     def known_guests(self, name: ClusterName) -> dict[int, str]:
         """Return the names by VMID as last seen, without contacting a node."""
-        snapshot = self.monitor.snapshots.last().get(name)
-        if snapshot and snapshot.figures.responding:
-            lines = snapshot.figures.guest_names
-        else:
-            lines = self._load_hourly_facts().get(name, HourlyFacts()).guest_names
+        lines = self._load_guest_lists([name], self.monitor.snapshots.last())[name]
         rows = (line.partition(" ") for line in lines.split("\n") if line)
         return {int(vmid): guest for vmid, _, guest in rows}
+
+    def find_guests(self, who: User, query: str, channel: str, limit: int) -> list[GuestMatch]:
+        """Search the clusters whose guests the user may list, without contacting a node."""
+        may_run = self.permissions_of(who)
+        names = [name for name in self.processor.clusters if may_run("guests", name)]
+        snapshots = self.monitor.snapshots.last()
+        lists = self._load_guest_lists(names, snapshots)
+        matches = search_guests(lists, query, self.processor.known_names(channel or None).default, limit)
+        outdated = [name for name in names if self._is_stale(name, snapshots.get(name))]
+        lookups = [offer_lookup(name, query) for name in outdated if not (matches and lists[name])]
+        return [*matches, *lookups][:limit]
+
+    def _load_guest_lists(
+        self, names: Sequence[ClusterName], snapshots: Mapping[str, HealthSnapshot]
+    ) -> dict[ClusterName, str]:
+        """Fall back on the last hourly read for a cluster that does not respond."""
+        hourly_facts = cache(self._load_hourly_facts)
+        lists = {}
+        for name in names:
+            snapshot = snapshots.get(name)
+            if snapshot and snapshot.figures.responding:
+                lists[name] = snapshot.figures.guest_names
+            else:
+                lists[name] = hourly_facts().get(name, HourlyFacts()).guest_names
+        return lists
 
     def list_due_refreshes(self) -> dict[str, Callable[[], None]]:
         """Return a job for each watched cluster whose hourly facts are due, or lag behind its last poll."""

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 
 from bot.approvals.request import Request
 from bot.cluster.pve.node_usage import NodeUsage
+from bot.core.i18n import Text
 from bot.core.names import ClusterName
 from bot.core.units import SECOND_US
 from bot.services.monitoring.figures import Figures, NodeFigures
@@ -78,6 +79,15 @@ class OverviewState:
             "reboots": reboots.count(True),
             "unknown": sum(None in pair for pair in zip(counts, reboots, strict=True)),
         }
+
+
+@dataclass(frozen=True)
+class GuestMatch:
+    """A result of the search for a guest. `line` is the command that shows it."""
+
+    label: Text
+    cluster: ClusterName
+    line: str
 
 
 def sum_usage(nodes: Sequence[NodeFigures]) -> NodeUsage | None:

@@ -18,7 +18,7 @@ from bot.slack.api.settings import SlackSettings
 
 def check(client: WebClient, settings: SlackSettings) -> list[Finding]:
     """Run all checks. A failed call becomes a finding and does not stop the checks that are independent of it."""
-    return [*_check_bot(client, settings), *_check_socket_mode(client, settings)]
+    return [*_check_bot(client, settings), *_check_socket_mode(client, settings), *_check_options_url(settings)]
 
 
 def check_tokens(client: WebClient, settings: SlackSettings) -> list[Finding]:
@@ -65,6 +65,12 @@ def _check_socket_mode(client: WebClient, settings: SlackSettings) -> Iterator[F
         yield Finding(Severity.GOOD, SOCKET_FINE)
     except FAILURES as error:
         yield _failure_finding(error, NO_SOCKET, NO_SOCKET_FIX, client)
+
+
+def _check_options_url(settings: SlackSettings) -> Iterator[Finding]:
+    """Only a configuration token can read an app's manifest. Socket Mode needs no such URL."""
+    if settings.app_token is None:
+        yield Finding(Severity.NOTE, _OPTIONS_URL, _OPTIONS_URL_FIX)
 
 
 def _check_channel(client: WebClient, id_: str, *, bot: str) -> Finding:
@@ -139,4 +145,11 @@ GROUP_FINE = Text("User group {group}: {count} {count:person|people}", code="sla
 NO_GROUP = Text("User group {group}: {reason}", code="slack.group-unavailable")
 NO_GROUP_FIX = Text(
     "Use the group's ID (S…). User groups need a paid Slack plan; without one, list the members in the config."
+)
+_OPTIONS_URL = Text(
+    "The menu “Find a guest” needs an Options Load URL, which the bot cannot check. Manifests before 0.10.0 have none",
+    code="slack.options-url-unchecked",
+)
+_OPTIONS_URL_FIX = Text(
+    "If the menu stays empty, open the app's settings, Interactivity & Shortcuts > Select Menus, and enter the Request URL"
 )

@@ -49,7 +49,7 @@ def manifest(url: str | None, action_names: Iterable[str] = ()) -> dict[str, Jso
         },
         "features": _features({"url": events} if events else {}, _usage_hint(action_names)),
         "oauth_config": {"scopes": {"bot": list(BOT_SCOPES)}},
-        "settings": _settings({"request_url": events} if events else {}, over_socket=url is None),
+        "settings": _settings(events),
     }
 
 
@@ -84,12 +84,14 @@ def _usage_hint(action_names: Iterable[str]) -> str:
     return " | ".join([HINT, *others])
 
 
-def _settings(request: dict[str, Json], *, over_socket: bool) -> dict[str, Json]:
+def _settings(events_url: str | None) -> dict[str, Json]:
+    request: dict[str, Json] = {"request_url": events_url} if events_url else {}
+    options: dict[str, Json] = {"message_menu_options_url": events_url} if events_url else {}
     return {
         "event_subscriptions": {"bot_events": ["app_home_opened"], **request},
-        "interactivity": {"is_enabled": True, **request},
+        "interactivity": {"is_enabled": True, **request, **options},
         "org_deploy_enabled": False,
-        "socket_mode_enabled": over_socket,
+        "socket_mode_enabled": events_url is None,
         "token_rotation_enabled": False,
     }
 

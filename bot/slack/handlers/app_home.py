@@ -88,6 +88,14 @@ class HomePublisher:
             if health.snapshot is None or self.now_us() - health.snapshot.at_us > SNAPSHOT_MAX_AGE_US:
                 self._start_health_check(health.cluster)
 
+    def reset(self, user: str) -> None:
+        """Empty the menu on a visitor's tab, so that the same guest can be selected again."""
+        if visitor := self._visitors.get(user):
+            visitor.came_us = self.now_us()
+            visitor.drawn_us = 0
+            visitor.is_behind = True
+            self.news.set()
+
     async def run(self) -> None:
         """Republish stale tabs until cancelled."""
         while True:
@@ -130,7 +138,7 @@ class HomePublisher:
             visitor.is_behind = False
             data = await asyncio.to_thread(self.source.load_home, visitor.account, is_opened=is_opened)
             language = data.who.language if data.who else self.language
-            view = render_home(data, calendar_of(data.who, self.now_us()), language)
+            view = render_home(data, calendar_of(data.who, self.now_us()), language, visitor.came_us)
             shown = json.dumps(view)
             if is_opened or shown != visitor.shown:
                 visitor.shown = shown if await self._publish(visitor, view) else ""

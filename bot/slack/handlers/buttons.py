@@ -43,7 +43,7 @@ from bot.slack.handlers.payloads import (
     with_thread,
 )
 from bot.slack.outbound.plan_files import PlanFiles
-from bot.slack.views import answer_modal, cannot_tell, modals
+from bot.slack.views import answer_modal, cannot_tell, guest_search, modals
 from bot.slack.views.block_kit import PAGE_ACTION_IDS, SHARE_ACTION_ID, escape
 from bot.slack.views.checkpoints import RECEIPT_ACTION_ID, render_receipt_modal
 from bot.slack.views.modals import (
@@ -81,6 +81,7 @@ class ButtonHandler:
         opens: Callbacks that open the modal of a command that has one.
         png: Renders a chart, if charts are available.
         has_form: Returns whether one of `opens` opens a modal for a command line that has no channel.
+        reset_home: Publishes a user's Home tab again, which empties its menu.
     """
 
     app: AsyncApp
@@ -91,6 +92,7 @@ class ButtonHandler:
     opens: tuple[ModalOpener, ...] = ()
     png: Callable[[str], bytes] | None = None
     has_form: Callable[[str], bool] = lambda _line: False
+    reset_home: Callable[[str], None] = lambda _user: None
 
     async def find(self, value: str) -> Request:
         """Load the request that a button refers to. Raise `UserError` if it is missing or the database is slow."""
@@ -296,12 +298,15 @@ def _register_reply_buttons(app: AsyncApp, handler: ButtonHandler) -> None:
         if problem:
             await handler.reply(body, respond, problem)
 
+    @app.action(guest_search.ACTION_ID)
     @app.action(COMMAND_ACTION_IDS)
     async def on_command_button(ack: AsyncAck, body: Body, action: Body, respond: AsyncRespond) -> None:
         command = parse_command_button(body, action, receiver.now_us())
         if body.get("view") and not handler.has_form(command.line):  # a trigger opens only one modal
             await ack()
             problem = await view_buttons.run(body, command)
+            if action.get("selected_option"):
+                handler.reset_home(command.account.user)
         else:
             problem = await receiver.receive(command)
             await ack()

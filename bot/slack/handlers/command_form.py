@@ -15,6 +15,7 @@ from bot.commands.gather import FactCollector
 from bot.commands.parser import Command, IncompleteCommandError
 from bot.commands.processor import CommandProcessor
 from bot.core.action import NOT_QUERIED, PerNode
+from bot.core.guest_label import guest_label
 from bot.core.i18n import Text, UserError
 from bot.core.identity import Account, User
 from bot.core.names import ClusterName, truncate
@@ -29,6 +30,7 @@ from bot.slack.handlers.payloads import (
     account_of,
     channel_of,
     command_from_form,
+    form_thread,
     is_in_modal,
     metadata_of,
     thread_of,
@@ -38,6 +40,7 @@ from bot.slack.views.block_kit import FORM_ACTION_IDS
 from bot.slack.views.command_form import (
     ADDRESS_TYPES,
     CALLBACK_ID,
+    GUEST_CALLBACK_ID,
     CommandMetadata,
     FormChoices,
     build_command_line,
@@ -100,6 +103,9 @@ class CommandFormHandler:
         resolved = self.workflow.resolve_line(line, channel)
         command = self.parse_partial(resolved) if resolved else None
         if command is None:
+            if modal.view_id:  # nothing else would replace the first page's placeholder
+                problem = self.parse_error(line) or NOT_OPENED
+                await modal.show(render_error_modal(problem, await modal.language(LANGUAGE_TIMEOUT_S)))
             return None
 
         def authorize() -> tuple[User, FormChoices]:
@@ -111,10 +117,15 @@ class CommandFormHandler:
             if choices.nodes and any(word.kind in ADDRESS_TYPES for word in form_arguments(command)):
                 await modal.show(render_loading(command, who.language))
                 choices = await modal.load(partial(self._with_addresses, choices))
+            if command.action.name == "guest" and command.args.get("guest") and choices.nodes:
+                choices = await modal.load(partial(self._with_guest, command, choices), _READING)
             render = partial(
                 render_command_form, _with_link_owner(command, choices), choices, channel=channel, language=who.language
             )
-            await modal.show(with_thread(await modal.load(render), thread))
+            if dead_end := _find_dead_end(command, choices):
+                await modal.show(render_error_modal(dead_end, who.language))
+            else:
+                await modal.show(with_thread(await modal.load(render), thread))
         except UserError as error:
             return error.text
         except CALL_ERRORS as error:
@@ -130,7 +141,8 @@ class CommandFormHandler:
             return incomplete.begun
         except UserError:
             return None
-        return replace(command, args={name: given for name, given in vars(command.args).items() if given})
+        common = {"reason": command.reason, "ticket": command.ticket, "dry_run": command.dry_run}
+        return replace(command, args={name: given for name, given in (common | vars(command.args)).items() if given})
 
     def parse_error(self, typed: str) -> Text | None:
         """Return why a command line does not parse, or None. The processor takes a missing node from its links."""
@@ -150,6 +162,22 @@ class CommandFormHandler:
             choices, addresses=_reachable_addresses(facts.addresses), outside=_reachable_addresses(facts.outside)
         )
 
+    def _with_guest(self, begun: Command, choices: FormChoices) -> FormChoices:
+        """Settle the guest, and read its menu. If that fails, the fields stay open: the command may still work."""
+        cluster, selector, spec = ClusterName(choices.clusters[0]), begun.args["guest"], begun.verb.menu
+        try:
+            menus = {spec.argument: self.workflow.load_menu(spec, begun, cluster)} if spec else {}
+        except UserError as error:
+            return replace(choices, notice=error.text)
+        name = self.workflow.known_guests(cluster).get(selector.id, "")
+        return replace(choices, guest=guest_label(selector.id, name) if name else str(selector), menus=menus)
+
+    async def on_guest_chosen(self, body: Body, view: Body, line: str, channel: str) -> None:
+        """Replace the first page of a form with the second."""
+        account = account_of(body)
+        modal = replace(self._modal(body["trigger_id"], account, is_stacked=False), view_id=view["id"])
+        await self._open(modal, line, account, channel, form_thread(view))
+
     def _authorized_choices(self, command: Command, who: User, channel: str) -> FormChoices:
         """Return the form's choices. Raise `UserError` for unauthorized users, who must not see node names."""
         policy.authorize(who, command, None, self.workflow.rules)
@@ -167,6 +195,15 @@ class CommandFormHandler:
             return FormChoices(tuple(self.workflow.clusters))
         policy.authorize(who, command, cluster.name, self.workflow.rules)
         return FormChoices((cluster.name,), cluster.nodes.names)
+
+
+def _find_dead_end(begun: Command, choices: FormChoices) -> Text | None:
+    """Return why a required argument has no possible value, if that is so."""
+    for word in form_arguments(begun):
+        menu = choices.menus.get(word.name)
+        if menu and not menu.labels and not word.optional:
+            return menu.hint
+    return None
 
 
 def _problem_choices(snoozes: SnoozeHandler, begun: Command, who: User, channel: str) -> FormChoices:
@@ -195,6 +232,20 @@ def register_form_handlers(filler: CommandFormHandler) -> None:
     async def on_submit(ack: AsyncAck, body: Body, view: Body) -> None:
         await ack(**await _handle_submission(filler, body, view))
 
+    @filler.app.view(GUEST_CALLBACK_ID)
+    async def on_first_page(ack: AsyncAck, body: Body, view: Body) -> None:
+        language = await filler.receiver.user_language(account_of(body).user, LANGUAGE_TIMEOUT_S)
+        form, values = _read_form(filler, view), read_inputs(view)
+        if form is None:
+            await ack(**replace_modal(render_error_modal(OUTDATED_FORM, language)))
+            return
+        metadata, command = form
+        if errors := validate_inputs(command, values, language):
+            await ack(response_action="errors", errors=errors)
+            return
+        await ack(**replace_modal(render_loading(command, language, _READING)))
+        await filler.on_guest_chosen(body, view, build_command_line(metadata, command, values), metadata.channel)
+
     @filler.app.action(FORM_ACTION_IDS)
     async def on_modal_button(ack: AsyncAck, body: Body, action: Body, respond: AsyncRespond) -> None:
         await ack()
@@ -206,13 +257,10 @@ async def _handle_submission(handler: CommandFormHandler, body: Body, view: Body
     """Record the command. Return the ack's arguments: empty on success, otherwise the errors to show."""
     receiver, values = handler.receiver, read_inputs(view)
     language = await receiver.user_language(account_of(body).user, LANGUAGE_TIMEOUT_S)
-    try:
-        metadata = CommandMetadata.read(metadata_of(view))
-    except (ValueError, TypeError):
+    form = _read_form(handler, view)
+    if form is None:
         return replace_modal(render_error_modal(OUTDATED_FORM, language))
-    command = handler.parse_partial(metadata.words)
-    if command is None:
-        return replace_modal(render_error_modal(OUTDATED_FORM, language))
+    metadata, command = form
     if errors := validate_inputs(command, values, language):
         return {"response_action": "errors", "errors": errors}
     if link_owner.takes_node_from_links(command) and not any(
@@ -226,10 +274,21 @@ async def _handle_submission(handler: CommandFormHandler, body: Body, view: Body
     return {"response_action": "errors", "errors": {_first_input_id(view): problem.render(language)}} if problem else {}
 
 
+def _read_form(handler: CommandFormHandler, view: Body) -> tuple[CommandMetadata, Command] | None:
+    """Return None for a form that this version does not understand."""
+    try:
+        metadata = CommandMetadata.read(metadata_of(view))
+    except (ValueError, TypeError):
+        return None
+    command = handler.parse_partial(metadata.words)
+    return (metadata, command) if command else None
+
+
 def _first_input_id(view: Body) -> str:
     """Return the field that displays errors about the command as a whole."""
     return next(str(block["block_id"]) for block in view["blocks"] if block["type"] == "input")
 
 
+_READING = Text("Reading the cluster…")
 NODE_OR_LINK = Text("Choose the node or one of its link addresses")
 OUTDATED_FORM = Text("This form is from another version of the bot, so nothing was done. Run the command again.")

@@ -48,7 +48,7 @@ def command_from_form(
 ) -> InboundCommand:
     """Build the command for a submitted form. A redelivery gets the same key."""
     key = _dedup_key("form", body["user"]["id"], view["id"], view["hash"])
-    thread = str(view.get("private_metadata") or "").partition("\n")[2]
+    thread = form_thread(view)
     # A form that was opened from an answer closes onto that modal, which then shows the form's own answer.
     view_id = "" if channel or act else str(view.get("previous_view_id") or "")
     return replace(_build_command(body, key, line, now_us, act, channel=channel), thread=thread, view_id=view_id)
@@ -66,6 +66,11 @@ def metadata_of(view: dict[str, Any]) -> str:
     return str(view.get("private_metadata") or "").partition("\n")[0]
 
 
+def form_thread(view: dict[str, Any]) -> str:
+    """Return the thread that a form was opened from, or ""."""
+    return str(view.get("private_metadata") or "").partition("\n")[2]
+
+
 def parse_resubmit(body: dict[str, Any], action: dict[str, Any], request: Request, now_us: int) -> InboundCommand:
     """Repeat a request's command in the clicking user's name, to be planned again. A double click counts once."""
     moment = int(float(action["action_ts"])) // DOUBLE_CLICK_S
@@ -76,8 +81,9 @@ def parse_resubmit(body: dict[str, Any], action: dict[str, Any], request: Reques
 
 
 def parse_command_button(body: dict[str, Any], action: dict[str, Any], now_us: int) -> InboundCommand:
-    """Parse a button's command as if the user had typed it. A double click counts once."""
-    line = truncate_line(clean(str(action.get("value") or "")))
+    """Parse the command of a button or of a menu's option as if the user had typed it. A double click counts once."""
+    pressed = action.get("selected_option") or action
+    line = truncate_line(clean(str(pressed.get("value") or "")))
     moment = int(float(action["action_ts"])) // DOUBLE_CLICK_S
     return _build_command(body, _dedup_key("ask", body["user"]["id"], line, str(moment)), line, now_us, None)
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from hashlib import sha256
 from itertools import chain, zip_longest
@@ -23,16 +24,18 @@ from bot.core.action import Finding, Json, Report, Severity
 from bot.core.i18n import Language, Text
 from bot.core.identity import User
 from bot.core.names import truncate
-from bot.core.overrides import end_with_safe_way
+from bot.core.overrides import CAN_ACCEPT, end_with_safe_way
 from bot.core.timeparse import format_timestamp
 from bot.services.monitoring.snoozes import ACK
 from bot.services.sharing import is_shareable
 from bot.slack.views import block_kit
+from bot.slack.views.accept_risks import render_accept_button
 from bot.slack.views.answer_modal import render_answer_modal, render_notice_modal
 from bot.slack.views.block_kit import EMPTY, FORM_ACTION_ID, SHARE_ACTION_ID, VALUE_MAX, Block, escape
 from bot.slack.views.brief import render_brief
 from bot.slack.views.button_labels import clarify_buttons, label_shows
 from bot.slack.views.dry_run import render_dry_run
+from bot.slack.views.guest_search import needs_search_menu, render_search_menu
 from bot.slack.views.overview import render_sections
 from bot.slack.views.request_submitted import render_submitted
 from bot.slack.views.small_type import render_pairs
@@ -70,7 +73,8 @@ def build_replies(answer: Response, asked: InboundCommand, who: User) -> list[Ou
     can_share = is_shareable(answer) and bool(asked.channel) and not str(asked.channel).startswith(DM_PREFIXES)
     share = [_share_button(answer, asked, who.language)] if can_share else []
     offers = [block for line in answer.offers for block in block_kit.command_button(line, "", who.language)]
-    blocks = [*body, *clarify_buttons(offers, who.language), *follows, *share, *understood, footer]
+    search = [render_search_menu(who.language)] if needs_search_menu(answer) else []
+    blocks = [*body, *clarify_buttons(offers, who.language), *search, *follows, *share, *understood, footer]
     deferred = answer.report.deferred if answer.report else ""
     is_public = answer.report is not None and answer.report.is_public
     if deferred and not is_public:
@@ -184,7 +188,7 @@ def _build_interim(answer: Response, command: InboundCommand, language: Language
 
 def _render_response(answer: Response, command: InboundCommand, language: Language) -> list[Block]:
     if answer.report is not None:
-        return render_report(answer.report, language, answer.cluster or "")
+        return render_report(answer.report, language, answer.cluster or "", render_accept_button(answer, language))
     if answer.submitted and answer.said:
         return render_submitted(answer.submitted, answer.said, language)
     if answer.refusal is None and answer.said is not None:
@@ -211,13 +215,14 @@ def _form_button(line: str, language: Language) -> Block:
     return Block({"type": "actions", "elements": [button]}, label)
 
 
-def render_report(told: Report, language: Language, cluster: str) -> list[Block]:
-    """Render a report. `cluster`, if not empty, is added to the commands of its buttons."""
-    blocks = render_brief(told, told.brief, language, cluster) if told.brief else _render_full(told, language, cluster)
-    return clarify_buttons(blocks, language)
+def render_report(told: Report, language: Language, cluster: str, override: Sequence[Block] = ()) -> list[Block]:
+    """Render a report. `cluster`, if not empty, is added to its buttons. `override` follows the offer of `--accept`."""
+    if told.brief:
+        return clarify_buttons(render_brief(told, told.brief, language, cluster), language)
+    return clarify_buttons(_render_full(told, language, cluster, override), language)
 
 
-def _render_full(report: Report, language: Language, cluster: str) -> list[Block]:
+def _render_full(report: Report, language: Language, cluster: str, override: Sequence[Block]) -> list[Block]:
     blocks = block_kit.headline(report.level, report.headline, language)
     lead, others = split_lead(report, language)
     code = [block for lines in report.code for block in block_kit.code(lines, language)]
@@ -234,6 +239,7 @@ def _render_full(report: Report, language: Language, cluster: str) -> list[Block
     ordered = end_with_safe_way(others)
     for finding, following in zip_longest(ordered, ordered[1:]):
         findings += _render_finding(finding, following, cluster, language)
+        findings += override if finding.code == CAN_ACCEPT.code else ()
     blocks += findings + pairs if report.findings_first else pairs + findings
     blocks += render_sections(report.sections, language)
     for number, table in enumerate(report.tables):

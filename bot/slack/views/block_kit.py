@@ -67,6 +67,7 @@ TEXT_MAX = 2_900  # of one element; Slack documents 3,000 for a section and noth
 MESSAGE_JSON_MAX = 12_400
 ALARM_KEY = "is_alarm"  # stored in the outbox payload, and removed before sending
 COLUMN_WIDTH_MAX = 60
+CHECKBOXES_MAX = 10
 ROWS_MAX, COLUMNS_MAX, CELLS_MAX = 100, 20, 9_000
 EMPTY = "–"  # Slack refuses an element or a cell without text
 LABEL = Text("{label}: ")

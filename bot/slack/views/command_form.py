@@ -6,7 +6,7 @@ import shlex
 import textwrap
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any
+from typing import Any, cast
 
 from bot.cluster.changes.join.facts import Peer
 from bot.cluster.links.args import LinkAddress
@@ -19,11 +19,15 @@ from bot.commands.parser import Command
 from bot.commands.usage import Parameter, common_options, field_label, options, positionals
 from bot.core.action import Json
 from bot.core.i18n import Language, Text, UserError
-from bot.core.names import NodeName
+from bot.core.menus import Menu
+from bot.core.names import NodeName, truncate
+from bot.core.overrides import AcceptedRisks
 from bot.core.timeparse import Calendar, local_time, parse_time_range
 from bot.services.audit.args import Filter
 from bot.services.audit.history_action import Selector
-from bot.slack.views.block_kit import Object, clean, plain
+from bot.slack.views._form_titles import FORM_TITLES
+from bot.slack.views.accept_risks import render_risk_checkboxes
+from bot.slack.views.block_kit import CHECKBOXES_MAX, HEADER_MAX, Object, clean, plain
 from bot.slack.views.modals import ModalMetadata
 
 CHOICES_MAX = 100
@@ -31,7 +35,7 @@ FIELDS_MAX = 80  # of the 100 blocks of a form
 VALUE_MAX = 500
 OPTION_MAX = 75
 _OPTION_VALUE_MAX = 150
-_CHECKBOXES_MAX = 10
+_HINT_MAX = 2_000
 _PROBLEM = "problem"
 NODE_ADDRESS_TYPES = (Peer, LinkAddress)  # these take an existing address of a node
 PER_NODE_TYPES = {NodeAddress: "ADDRESS", NodeLinks: "ADDRESS,ADDRESS…"}  # typed as NODE=…, once for each
@@ -58,6 +62,9 @@ class FormChoices:
         calendar: The user's time zone and current time.
         problems: The description of each problem that a snooze names, by its code and subjects.
         problems_hint: Says which names match no problem.
+        guest: The label of the guest, if it is settled. It then gets no field.
+        menus: What exists for that guest, by argument.
+        notice: Why there is no menu.
     """
 
     clusters: Sequence[str] = ()
@@ -68,6 +75,9 @@ class FormChoices:
     calendar: Calendar | None = None
     problems: Mapping[str, Text] = field(default_factory=dict)
     problems_hint: Text | None = None
+    guest: str = ""
+    menus: Mapping[str, Menu] = field(default_factory=dict)
+    notice: Text | None = None
 
 
 def render_fields(word: Parameter, given: Any, where: FormChoices, language: Language) -> Iterator[Object]:
@@ -83,6 +93,8 @@ def render_fields(word: Parameter, given: Any, where: FormChoices, language: Lan
         yield from (_node_field(word, node, where.addresses.get(node, ()), language) for node in where.nodes)
     elif word.name == _PROBLEM and _fit_options(where.problems):
         yield _problems_field(where, language)
+    elif word.name in where.menus and len(where.menus[word.name].labels) <= CHOICES_MAX:
+        yield _menu_field(word, given, where.menus[word.name], language)
     else:
         shown = (getattr(word.kind, "LABEL", None) or field_label(word.name)).render(language)
         yield _field(word.name, shown, _element(word, given, where, language)) | {"optional": word.optional}
@@ -107,6 +119,8 @@ def _element(word: Parameter, given: Any, where: FormChoices, language: Language
     if word.is_flag:
         yes = option("yes", YES.render(language))
         return {"type": "checkboxes", "options": [yes], **({"initial_options": [yes]} if given else {})}
+    if isinstance(given, AcceptedRisks):
+        return render_risk_checkboxes(given, language)
     choices = _choices(word, where)
     chosen = str(given).split(",") if word.kind is NodeNames and given else [str(given)] if given else []
     if choices and len(choices) <= CHOICES_MAX and {*chosen} <= choices.keys():
@@ -130,6 +144,20 @@ def _choices(word: Parameter, where: FormChoices) -> Mapping[str, str]:
     return (
         {choice: choice for choice in word.metavar.split("|")} if word.metavar.islower() and "|" in word.metavar else {}
     )
+
+
+def _menu_field(word: Parameter, given: Any, menu: Menu, language: Language) -> Object:
+    """Render the menu, or only the reason why it is empty."""
+    label, default = _MENU_LABELS.get(word.name, (field_label(word.name), None))
+    is_gone = bool(given) and str(given) not in menu.labels
+    notes = (_NOT_AVAILABLE.format(value=str(given)) if is_gone else None, default if menu.labels else None, menu.hint)
+    hint = truncate("\n".join(note.render(language) for note in notes if note), _HINT_MAX)
+    if not menu.labels:
+        return {"type": "section", "text": plain(hint or _NOTHING_TO_CHOOSE.render(language))}
+    labels = {value: text.render(language) for value, text in menu.labels.items()}
+    element = _menu(labels, [str(given)] if given and not is_gone else [])
+    block = _field(word.name, label.render(language), element) | {"optional": word.optional}
+    return block | {"hint": plain(hint)} if hint else block
 
 
 def _node_field(word: Parameter, node: str, known: Sequence[str], language: Language) -> Object:
@@ -157,7 +185,7 @@ def _problems_field(choices: FormChoices, language: Language) -> Object:
         sentence = clean(text.render(language).partition("\n")[0])
         label, *rest = textwrap.wrap(sentence, OPTION_MAX, max_lines=2, placeholder=" …", break_on_hyphens=False)
         options.append(option(name, label) | ({"description": plain(rest[0])} if rest else {}))
-    kind = "checkboxes" if len(options) <= _CHECKBOXES_MAX else "multi_static_select"
+    kind = "checkboxes" if len(options) <= CHECKBOXES_MAX else "multi_static_select"
     element: Object = {"type": kind, "options": options, "initial_options": options}
     hint: Object = {"hint": plain(choices.problems_hint.render(language))} if choices.problems_hint else {}
     return _field(_PROBLEM, _PROBLEMS_LABEL.render(language), element) | hint
@@ -224,12 +252,25 @@ NODE_ADDRESS_LABEL = Text("Address of {node}")
 ADDRESS_HINT = Text("Available: {addresses}")
 YES = Text("Yes")
 _PROBLEMS_LABEL = Text("Problems to silence")
+_MENU_LABELS = {
+    "node": (Text("Target node"), Text("Leave empty to let the bot choose.")),
+    "storage": (field_label("storage"), Text("Leave empty to use the storage of the guest's backup job.")),
+}
+_NOT_AVAILABLE = Text("{value} cannot be chosen.")
+_NOTHING_TO_CHOOSE = Text("There is nothing to choose from")
+_FORCE_CHOICES = {
+    "guest shutdown": Text("Stop it at once. Unsaved data is lost"),
+    "guest reboot": Text("Reset it at once. Unsaved data is lost"),
+}
 
 
 CALLBACK_ID = "filled"
+GUEST_CALLBACK_ID = "filled-guest"
+_GUEST = "guest"
 CLUSTER = "cluster"
 EXTRA_LINKS = frozenset({f"link{number}" for number in range(2, 8)})  # eight fields would hide the others
 PAGING_OPTIONS = frozenset({"before", "after"})  # set by the paging buttons
+_ONLY_IF_TYPED = EXTRA_LINKS | PAGING_OPTIONS | {"accept"}
 
 
 @dataclass(frozen=True)
@@ -242,40 +283,61 @@ class CommandMetadata(ModalMetadata):
 
 
 def render_command_form(begun: Command, where: FormChoices, channel: str, language: Language) -> Object:
-    """Render a view for views.open, prefilled with the arguments already typed."""
+    """Render a view for views.open, prefilled with the arguments already typed.
+
+    A menu depends on the guest and its cluster, so a first page asks for those if they are missing.
+    """
     cluster = begun.cluster or (where.clusters[0] if len(where.clusters) == 1 else "")
     # On submission, these words must select the same arguments again.
-    metadata = CommandMetadata(command_name(begun) + (" --all" if _is_rollout(begun) else ""), cluster, channel)
-    blocks = [] if cluster or not where.clusters else [_cluster_field(where.clusters, language)]
-    for word in form_arguments(begun):
+    words = command_name(begun) + (" --all" if _is_rollout(begun) else "")
+    arguments = form_arguments(begun)
+    blocks = [_section(begun.verb.summary, language)]
+    if where.guest:
+        words += f" {begun.args[_GUEST]}"
+        arguments = tuple(word for word in arguments if word.name != _GUEST)
+        blocks = [{"type": "header", "text": plain(truncate(f"{where.guest} · {cluster}", HEADER_MAX))}]
+    is_first_page = begun.verb.menu is not None and not (cluster and begun.args.get(_GUEST))
+    if is_first_page:
+        arguments = tuple(word for word in arguments if word.name == _GUEST or word.name in begun.args)
+    blocks += [_section(where.notice, language)] if where.notice else []
+    blocks += [] if cluster or not where.clusters else [_cluster_field(where.clusters, language)]
+    for word in arguments:
         fields = render_fields(word, begun.args.get(word.name), where, language)
+        if word.name == "force" and (choice := _FORCE_CHOICES.get(command_name(begun))):
+            fields = (_relabel_checkbox(block, choice.render(language)) for block in fields)
         if word.kind is NodeName and takes_node_from_links(begun):
             fields = (block | {"optional": True, "hint": plain(NODE_HINT.render(language))} for block in fields)
         if _is_rollout(begun) and (label := _ROLLOUT_LABELS.get(word.name)):
             fields = (block | {"label": plain(label.render(language))} for block in fields)
         blocks += fields
     sent: Object = {
-        "callback_id": CALLBACK_ID,
-        "private_metadata": metadata.text,
-        "submit": plain(_TITLES.get(command_name(begun), SEND).render(language)),
+        "callback_id": GUEST_CALLBACK_ID if is_first_page else CALLBACK_ID,
+        "private_metadata": CommandMetadata(words, cluster, channel).text,
+        "submit": plain(_SUBMIT_LABELS.get(command_name(begun), SEND).render(language)),
     }
-    return _modal(begun, [_section(begun.verb.summary, language), *blocks], language) | sent
+    return _modal(begun, blocks, language) | sent
+
+
+def _relabel_checkbox(block: Object, label: str) -> Object:
+    element = cast("Object", block["element"])
+    choice: list[Json] = [option("yes", label)]
+    return block | {"element": element | {key: choice for key in ("options", "initial_options") if key in element}}
 
 
 def _is_rollout(command: Command) -> bool:
     return any(command.verb is form for subcommand in command.action.subcommands for form in subcommand.forms[1:])
 
 
-def render_loading(begun: Command, language: Language) -> Object:
-    """Render the placeholder shown while the nodes' addresses are read."""
-    return _modal(begun, [_section(LOADING, language)], language)
+def render_loading(begun: Command, language: Language, activity: Text | None = None) -> Object:
+    """Render the placeholder shown during a read, by default that of the nodes' addresses."""
+    return _modal(begun, [_section(activity or LOADING, language)], language)
 
 
 def _modal(command: Command, blocks: Sequence[Object], language: Language) -> Object:
     name = command_name(command)
     return {
         "type": "modal",
-        "title": plain((_TITLES[name].render(language) if name in _TITLES else name)[:24]),
+        "title": plain((FORM_TITLES[name].render(language) if name in FORM_TITLES else name)[:24]),
         "close": plain(CLOSE.render(language)),
         "blocks": [*blocks],
     }
@@ -288,9 +350,9 @@ def command_name(begun: Command) -> str:
 
 
 def form_arguments(begun: Command) -> tuple[Parameter, ...]:
-    """Return the arguments that get a field. Links above 1 and paging options appear only if already typed."""
+    """Return the arguments that get a field. Links above 1, paging options and risks appear only if already typed."""
     every = (*positionals(begun.verb), *options(begun.verb), *common_options(begun.verb))
-    return tuple(word for word in every if word.name not in EXTRA_LINKS | PAGING_OPTIONS or word.name in begun.args)
+    return tuple(word for word in every if word.name not in _ONLY_IF_TYPED or word.name in begun.args)
 
 
 def read_inputs(view: Mapping[str, Any]) -> dict[str, str]:
@@ -365,7 +427,7 @@ def _value(state: Mapping[str, Any], *, separator: str) -> str:
 NODE_HINT = Text("Leave empty to use the node that has the link addresses")
 LOADING = Text("Reading the nodes' addresses…")
 # The forms that take effect at once, so that "Continue" would mislead.
-_TITLES = {"snooze set": Text("Snooze"), "ack set": Text("Acknowledge")}
+_SUBMIT_LABELS = {name: FORM_TITLES[name] for name in ("snooze set", "ack set")}
 SEND = Text("Continue")
 CLOSE = Text("Close")
 NOT_VALID = Text("This is not a valid {name}")

@@ -19,6 +19,7 @@ from bot.services.overview.report import build_report
 from bot.services.overview.state import OverviewState
 from bot.slack.views import block_kit
 from bot.slack.views.block_kit import Block
+from bot.slack.views.guest_search import render_search_menu
 from bot.slack.views.home_data import ActionableRequest, ClusterOverview, HomeData
 from bot.slack.views.overview import DIVIDER, render_sections
 from bot.slack.views.request_card import render_buttons
@@ -28,14 +29,16 @@ _BLOCKS_MAX = 100  # Slack's limit for a view
 _STALE_US = 300 * SECOND_US
 
 
-def render_home(data: HomeData, calendar: Calendar, language: Language) -> dict[str, Json]:
-    """Render a view for views.publish at the time of `calendar`."""
+def render_home(data: HomeData, calendar: Calendar, language: Language, menu_version: int = 0) -> dict[str, Json]:
+    """Render a view for views.publish at the time of `calendar`. A new `menu_version` empties the menu."""
     if data.refused is not None:
         refusal = Finding(Severity.BAD, data.refused.with_code("home.access-denied"))
         return _view([*block_kit.headline(Severity.NOTE, TITLE, language), *block_kit.finding(refusal, language)])
     above = [block_kit.context(NOTHING_NEEDS_YOU.render(language))]
     if data.waiting:
         above = [*_render_requests(NEEDS_YOU, data.waiting, language), DIVIDER]
+    if data.can_find_guests:
+        above.insert(0, render_search_menu(language, menu_version))
     below = []
     for title, offers in ((ROLLOUTS, data.rollouts), (YOURS, data.mine)):
         below += [DIVIDER, *_render_requests(title, offers, language)] if offers else []

@@ -77,6 +77,7 @@ class HomeData:
         rollouts: The approved rollouts, whoever requested them.
         overview: The report on the clusters. Without it, one is built from `healths`.
         activity: The newest rows of `history`, without the requests above.
+        can_find_guests: Whether the user may list the guests of any cluster.
     """
 
     who: User | None = None
@@ -88,6 +89,7 @@ class HomeData:
     rollouts: tuple[ActionableRequest, ...] = ()
     overview: Report | None = None
     activity: tuple[tuple[Text, Cell], ...] = ()
+    can_find_guests: bool = False
 
 
 @dataclass(frozen=True)
@@ -123,12 +125,13 @@ class HomeLoader:
         waiting, rollouts, mine = self._load_requests(who) if self._may_run(who, "requests") else ((), (), ())
         shown = frozenset(offer.request.id for offer in (*waiting, *rollouts, *mine))
         activity = HistoryService(self.audit).recent(who, EVENTS_MAX, is_opened=is_opened, without=shown)
-        report = None
-        if self.overview:
-            report = self.overview.stored_report(
-                self.workflow.clusters, self.overview.permissions_of(who), shown_requests=shown
-            )
-        return HomeData(who, clusters, waiting, mine, rollouts=rollouts, overview=report, activity=activity)
+        data = HomeData(who, clusters, waiting, mine, rollouts=rollouts, activity=activity)
+        if self.overview is None:
+            return data
+        may_run = self.overview.permissions_of(who)
+        report = self.overview.stored_report(self.workflow.clusters, may_run, shown_requests=shown)
+        can_find_guests = any(may_run("guests", name) for name in self.workflow.clusters)
+        return replace(data, overview=report, can_find_guests=can_find_guests)
 
     def _load_cluster(self, who: User, name: ClusterName, snapshot: HealthSnapshot | None) -> ClusterOverview:
         if self.overview:  # the snapshot then only tells the publisher whether to refresh it

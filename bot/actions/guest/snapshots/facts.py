@@ -155,11 +155,11 @@ def check_guest(subject: GuestWithSnapshots) -> list[Finding]:
     return (
         checks.check_node(guest)
         or [*checks.check_template(guest), *checks.check_lock(guest), *start.check_no_copy(guest)]
-        or [*_check_read(subject)]
+        or [*check_snapshots_read(subject)]
     )
 
 
-def _check_read(subject: GuestWithSnapshots) -> Iterator[Finding]:
+def check_snapshots_read(subject: GuestWithSnapshots) -> Iterator[Finding]:
     node = subject.guest.node
     for fact, what in ((subject.facts.snapshots, _WHICH_SNAPSHOTS), (subject.facts.storages, _WHICH_STORAGES)):
         if node in fact.errors:

@@ -178,14 +178,18 @@ def _describe_repairs(rollback: _Rollback, commands: list[str]) -> Iterator[Find
         )
 
 
+def is_incomplete(subject: GuestWithSnapshots, snapshot: Snapshot) -> bool:
+    """Include the temporary snapshot of a container's backup, which leaves some mount points out."""
+    return bool(snapshot.state) or (snapshot.name == "vzdump" and subject.guest.entry.kind == LXC)
+
+
 def _check_snapshot(rollback: _Rollback) -> Iterator[Finding]:
     subject, snapshot = rollback.subject, rollback.snapshot
     node, on_zfs = subject.guest.node, subject.facts.volume_snapshots
     values = {"guest": subject.guest.label, "name": snapshot.name}
     listed = on_zfs.by_node.get(node, VolumeSnapshots())
     newer = [*find_newer_blockers(subject.listed, snapshot, subject.storages), *listed.newer_than(snapshot.name)]
-    # A container's backup leaves some mount points out of its temporary snapshot.
-    if snapshot.state or (snapshot.name == "vzdump" and subject.guest.entry.kind == LXC):
+    if is_incomplete(subject, snapshot):
         yield blocker(_INCOMPLETE.format(**values))
     elif newer:
         yield blocker(_NOT_NEWEST.format(**values, newer=format_list([*dict.fromkeys(newer)])), _KEEPS_NEWER)

@@ -43,6 +43,9 @@ def _menu(initial: dict[str, Rule]) -> Rule:
     return check
 
 
+SUGGESTIONS = shape({"options": list_of(_in_menu, MAX_OPTIONS, least=0)})
+
+
 def _pattern(pattern: str, what: str) -> Rule:
     def check(value: Any, at: str) -> Iterator[str]:
         if not isinstance(value, str) or not re.fullmatch(pattern, value):
@@ -72,6 +75,7 @@ INTERACTIVE_ELEMENTS: dict[str, Rule] = {
     "button": button,
     "static_select": _menu({"initial_option": _in_menu}),
     "multi_static_select": _menu({"initial_options": list_of(_in_menu, MAX_OPTIONS), **_several}),
+    "external_select": shape({}, {**_select, "initial_option": _in_menu, "min_query_length": number(0, 9_999)}),
     "overflow": shape({"options": list_of(_in_menu, 5)}, {**_ID, "confirm": confirm}),
     "checkboxes": shape({"options": list_of(_in_list, 10)}, _ticks),
     "radio_buttons": shape({"options": list_of(_in_list, 10)}, {**_common, "initial_option": _in_list}),

@@ -1,0 +1,134 @@
+"""The snapshots, targets and storages that the forms of `guest` offer."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from dataclasses import replace
+from typing import cast
+
+from bot.actions.guest import checks
+from bot.actions.guest.backup import facts as backup
+from bot.actions.guest.facts import Args, Facts, MigrateArgs, select
+from bot.actions.guest.snapshots.facts import GuestWithSnapshots, check_snapshots_read
+from bot.actions.guest.snapshots.rollback import is_incomplete
+from bot.cluster.health.listing import format_bytes
+from bot.cluster.pve.guest_snapshots import GuestSnapshots, Snapshot
+from bot.cluster.pve.snapshot_support import find_newer_blockers
+from bot.core.action import AnySubcommand, Change, Finding, FollowupReads
+from bot.core.ages import format_age
+from bot.core.i18n import Text, UserError, join_texts, verbatim
+from bot.core.menus import Menu, MenuSpec, TypedArguments
+from bot.core.names import NodeName
+
+_MAX_REASONS = 3
+
+
+def _snapshot_reads(typed: TypedArguments, facts: Facts) -> FollowupReads:
+    guest = select(Args(typed["guest"]), facts)
+    return {"snapshots": {guest.node: GuestSnapshots.argv(guest.id)}} if guest.is_reachable else {}
+
+
+def _select_snapshots(typed: TypedArguments, facts: Facts) -> GuestWithSnapshots:
+    """Raise `UserError` if the guest's snapshots are unknown."""
+    subject = GuestWithSnapshots.select(Args(typed["guest"]), facts)
+    if not subject.guest.is_reachable:
+        raise UserError(checks.check_node(subject.guest)[0].text)
+    for refusal in check_snapshots_read(subject):
+        raise UserError(refusal.text)
+    return subject
+
+
+def _label_snapshots(subject: GuestWithSnapshots, snapshots: Iterable[Snapshot]) -> dict[str, Text]:
+    labels = {}
+    for snapshot in sorted(snapshots, key=lambda snapshot: -snapshot.taken_s):
+        age = format_age(subject.listed.asked_at_s - snapshot.taken_s)
+        labels[snapshot.name] = join_texts((verbatim(snapshot.name), age), " · ")
+    return labels
+
+
+def _list_deletable(typed: TypedArguments, facts: Facts) -> Menu:
+    subject = _select_snapshots(typed, facts)
+    labels = _label_snapshots(subject, subject.listed.snapshots)
+    return Menu(labels, None if labels else _NO_SNAPSHOTS.format(guest=subject.guest.label))
+
+
+def _list_rollback_points(typed: TypedArguments, facts: Facts) -> Menu:
+    subject = _select_snapshots(typed, facts)
+    if not subject.listed.snapshots:
+        return Menu({}, _NO_SNAPSHOTS.format(guest=subject.guest.label))
+    possible, reasons = [], []
+    for snapshot in reversed(subject.listed.snapshots):
+        if is_incomplete(subject, snapshot):
+            reasons.append(_INCOMPLETE.format(name=snapshot.name))
+        elif find_newer_blockers(subject.listed, snapshot, subject.storages):
+            reasons.append(_NOT_NEWEST)
+        else:
+            possible.append(snapshot)
+    return Menu(_label_snapshots(subject, possible), _join_reasons(reasons))
+
+
+def with_target_menu(migrate: AnySubcommand) -> AnySubcommand:
+    """Offer the nodes that pass the checks of `migrate` itself. Its reads are the same for every target."""
+    change = cast("Change[MigrateArgs, Facts]", migrate.change)
+
+    def parse(typed: TypedArguments) -> MigrateArgs:
+        return MigrateArgs(typed["guest"], accept=typed.get("accept"))
+
+    def list_targets(typed: TypedArguments, facts: Facts) -> Menu:
+        guests = [select(Args(selector), facts) for selector in typed["guest"].selectors]
+        homes = {guest.node for guest in guests}
+        labels, reasons = {}, []
+        for node in sorted(guests[0].views.ids):
+            if homes == {node}:
+                continue
+            refusal = _first_refusal(change.check(replace(parse(typed), node=NodeName(node)), facts))
+            if refusal:
+                reasons.append(refusal)
+            else:
+                labels[str(node)] = verbatim(node)
+        return Menu(labels, _join_reasons(reasons))
+
+    def followup_reads(typed: TypedArguments, facts: Facts) -> FollowupReads:
+        return migrate.followup_reads(parse(typed), facts)
+
+    return replace(migrate, menu=MenuSpec(argument="node", build=list_targets, followup_reads=followup_reads))
+
+
+def _first_refusal(findings: Iterable[Finding]) -> Text | None:
+    return next((finding.text for finding in findings if finding.blocks), None)
+
+
+def _list_storages(typed: TypedArguments, facts: backup.Facts) -> Menu:
+    """Offer the storages that hold backups on every node concerned, with the free space that the first node sees."""
+    first, *others = map(_label_storages, backup.plan_backups(backup.Args(typed["guest"]), facts))
+    labels = {id_: label for id_, label in first.items() if all(id_ in storages for storages in others)}
+    return Menu(labels, None if labels else _NO_STORAGE)
+
+
+def _label_storages(task: backup.NodeBackup) -> Mapping[str, Text]:
+    active = task.active_storages
+    if active is None:  # pvestatd has published nothing, which does not stop a backup
+        return {id_: verbatim(id_) for id_ in task.usable_storages}
+    labels = {}
+    for id_, usage in active.items():
+        if id_ in task.usable_storages:
+            free = format_bytes(usage.total - usage.used)
+            labels[id_] = _STORAGE.format(storage=id_, free=free) if usage.total else verbatim(id_)
+    return labels
+
+
+def _join_reasons(reasons: Iterable[Text]) -> Text | None:
+    distinct = [*{reason.render("en"): reason for reason in reasons}.values()]
+    more = [verbatim("…")] if len(distinct) > _MAX_REASONS else []
+    return join_texts([*distinct[:_MAX_REASONS], *more], "\n") if distinct else None
+
+
+_NO_SNAPSHOTS = Text("{guest} has no snapshots")
+_INCOMPLETE = Text("Snapshot {name} is incomplete")
+_NOT_NEWEST = Text("Older snapshots are not listed: this storage rolls back only to the newest")
+_NO_STORAGE = Text("No active storage holds backups")
+_STORAGE = Text("{storage} · {free} free")
+
+ROLLBACK_POINTS = MenuSpec(argument="snapshot", build=_list_rollback_points, followup_reads=_snapshot_reads)
+SNAPSHOTS = MenuSpec(argument="snapshot", build=_list_deletable, followup_reads=_snapshot_reads)
+STORAGES = MenuSpec(argument="storage", build=_list_storages)

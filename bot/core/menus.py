@@ -1,0 +1,32 @@
+"""The values that a form offers for an argument, where those depend on the cluster's state."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass
+from typing import Any
+
+from bot.core.i18n import Text
+
+TypedArguments = Mapping[str, Any]
+"""The arguments of a possibly incomplete command, by name."""
+
+
+@dataclass(frozen=True)
+class Menu:
+    """The label of each possible value, in display order. `hint` says what was left out, and why."""
+
+    labels: Mapping[str, Text]
+    hint: Text | None = None
+
+
+@dataclass(frozen=True, kw_only=True)
+class MenuSpec:
+    """How to find the menu of one argument. Both functions are pure, and take the subcommand's facts.
+
+    A menu is only a convenience: the command that the form submits is checked like a typed one.
+    """
+
+    argument: str
+    build: Callable[[TypedArguments, Any], Menu]
+    followup_reads: Callable[[TypedArguments, Any], Mapping[str, Any]] = lambda _typed, _facts: {}
