@@ -22,6 +22,7 @@ import pytest
 import tomlkit
 
 from bot.demo.cluster.model.defects import NONE
+from bot.demo.cluster.model.guests import GuestSpec
 from bot.demo.cluster.model.state import ClusterState, Layout
 from bot.demo.cluster.simulated import SimulatedCluster
 from bot.demo.cluster.workloads import with_shared_disks
@@ -34,6 +35,7 @@ from tests.demo.request_cards import blocks_text
 from tests.lab.kernel import CLONE, enter_network, libc, sh
 
 _STALLED_S = 300
+_ROLES = ("web", "db", "mail", "cache", "build")
 _ON_CALL = "S0PVEOPS"
 _FIREWALL = """table inet fleet {
     set cut { type inet_service; }
@@ -44,11 +46,12 @@ _FIREWALL = """table inet fleet {
 
 @dataclass(frozen=True)
 class Site:
-    """A cluster of three to five nodes with ten guests each, and the channel of its alerts."""
+    """A cluster of three to five nodes, by default with ten guests each, and the channel of its alerts."""
 
     number: int
     channel: str = "C0OPS"
     token_ms: int | None = None
+    guest_count: int | None = None
 
     @property
     def name(self) -> str:
@@ -208,7 +211,14 @@ def _simulate(site: Site) -> SimulatedCluster:
     layout = Layout(
         site.name, site.nodes, has_qdevice=False, prefix=f"10.{site.number}", guests_per_node=10, token_ms=site.token_ms
     )
+    if site.guest_count:
+        layout = replace(layout, guests=tuple(_name_guest(site, number) for number in range(site.guest_count)))
     return SimulatedCluster(ClusterState(with_shared_disks(layout)), defects=NONE)
+
+
+def _name_guest(site: Site, number: int) -> GuestSpec:
+    name = f"{_ROLES[number % len(_ROLES)]}-{site.name}-{number:03d}"
+    return GuestSpec(100 + number, "qemu", name, site.nodes[number % len(site.nodes)], runs=number < 30)
 
 
 def _record_posts(slack: LocalSlack) -> list[Post]:

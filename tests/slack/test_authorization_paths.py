@@ -30,6 +30,7 @@ from bot.slack.handlers.conf_editor import CALLBACK_ID, CONF, EditorMetadata
 from bot.slack.views.answer_modal import CALLBACK_ID as ANSWER_CALLBACK_ID
 from bot.slack.views.block_kit import FORM_ACTION_ID
 from bot.slack.views.command_form import CALLBACK_ID as COMMAND_FORM_CALLBACK_ID
+from bot.slack.views.command_form import GUEST_CALLBACK_ID
 from bot.slack.views.modals import KINDS, RequestMetadata
 from bot.store.db.tables import audit_event
 from bot.store.repositories.requests import SqlRequestRepository
@@ -46,6 +47,7 @@ PRESSES = [
     *(f"form/{kind}" for kind in KINDS),
     "again",
     "ask",
+    "find-guest",
     "turn/1",
     "share",
     "receipt",
@@ -148,7 +150,7 @@ def _payloads(user: str) -> Iterator[Callable[[Request], dict[str, Any]]]:
         for what in ("view_submission", "view_closed"):
             yield partial(_form, user, kind, what)
     yield partial(_editor_submission, user)
-    for page in ("wizard/hosts", "wizard/ask", "wizard/qdevice", COMMAND_FORM_CALLBACK_ID):
+    for page in ("wizard/hosts", "wizard/ask", "wizard/qdevice", COMMAND_FORM_CALLBACK_ID, GUEST_CALLBACK_ID):
         yield partial(_form_submission, user, page)
     for page in ("wizard/hosts", ANSWER_CALLBACK_ID):
         yield partial(_form_closed, user, page)

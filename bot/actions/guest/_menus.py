@@ -40,7 +40,7 @@ def _select_snapshots(typed: TypedArguments, facts: Facts) -> GuestWithSnapshots
 
 def _label_snapshots(subject: GuestWithSnapshots, snapshots: Iterable[Snapshot]) -> dict[str, Text]:
     labels = {}
-    for snapshot in sorted(snapshots, key=lambda snapshot: -snapshot.taken_s):
+    for snapshot in snapshots:
         age = format_age(subject.listed.asked_at_s - snapshot.taken_s)
         labels[snapshot.name] = join_texts((verbatim(snapshot.name), age), " · ")
     return labels
@@ -48,7 +48,7 @@ def _label_snapshots(subject: GuestWithSnapshots, snapshots: Iterable[Snapshot])
 
 def _list_deletable(typed: TypedArguments, facts: Facts) -> Menu:
     subject = _select_snapshots(typed, facts)
-    labels = _label_snapshots(subject, subject.listed.snapshots)
+    labels = _label_snapshots(subject, reversed(subject.listed.snapshots))
     return Menu(labels, None if labels else _NO_SNAPSHOTS.format(guest=subject.guest.label))
 
 

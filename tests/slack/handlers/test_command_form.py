@@ -15,6 +15,7 @@ from bot.commands.usage import field_label
 from bot.demo.cluster.simulated import SimulatedCluster
 from bot.services.audit.action import ACTION as AUDIT
 from bot.services.requests_command import ACTION as REQUESTS
+from bot.slack.views._form_titles import FORM_TITLES
 from bot.slack.views.block_kit import FORM_ACTION_ID, Object
 from bot.slack.views.command_form import (
     CommandMetadata,
@@ -61,15 +62,25 @@ def every_incomplete() -> list[str]:
 def test_every_command_with_arguments_has_a_form_field_for_each(typed: str, language: Any) -> None:
     wanted = incomplete_command(typed)
     view = render_command_form(wanted, WHERE, "C0OPS", language)
+    if wanted.verb.menu:  # it depends on the guest
+        assert [*elements(view)] == ["guest"]
+        view = render_command_form(replace(wanted, args={"guest": "100"}), WHERE, "C0OPS", language)
     assert [*dict.fromkeys(name.partition("/")[0] for name in elements(view))] == [
         word.name for word in form_arguments(wanted)
     ]
+    assert view["title"]["text"] == FORM_TITLES[typed].render(language)
+    assert "accept" not in elements(view)
     assert CommandMetadata.read(str(view["private_metadata"])).words == typed
     assert all(field_label(word.name).render(language) for word in form_arguments(wanted))
 
 
 def test_some_commands_have_forms() -> None:
     assert {"join", "remove", "links add", "qdevice setup", "expected set"} <= set(every_incomplete())
+
+
+@pytest.mark.parametrize("language", ["en", "fr"])
+def test_titles_fit_a_modal(language):
+    assert [title.render(language) for title in FORM_TITLES.values() if len(title.render(language)) > 24] == []
 
 
 def test_typed_arguments_prefill_form() -> None:

@@ -21,6 +21,7 @@ UNRECORDED = {
     "on_receipt_button",
     "on_file_button",
     "on_dry_run_button",
+    "on_first_page",
     "on_input",
     "on_close",
     "on_answer_closed",
