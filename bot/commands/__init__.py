@@ -3,7 +3,7 @@
 `processor` ties the stages together. Nodes are reached only through the protocols in `gather`. Individual commands
 belong in `bot.actions`.
 
-A line that is no command goes to `phrases`, which matches it to a read or to buttons. `read_log` collects a command's
+A line that is no command goes to `phrases`, which matches it to a command or to buttons. `read_log` collects a command's
 reads for its audit event, and `bot.services._audited_reads` condenses them.
 
 The commands that a report suggests are values, which `suggestions` turns into buttons

@@ -49,6 +49,8 @@ def healthy(real):
 
 
 def describe(answer):
+    if answer.action == "guest" and "--dry-run" not in answer.line:
+        return f"change {answer.line}"
     if answer.report is None:
         message = answer.refusal.render("en")
         is_offer = message.startswith("Nothing was run.") or answer.is_incomplete

@@ -1,4 +1,4 @@
-"""Lines that are not commands: reads are run, and changes are only offered."""
+"""Lines that are not commands: reads are run, and changes are offered, unless the order is exact."""
 
 from dataclasses import replace
 from pathlib import Path
@@ -75,7 +75,7 @@ def test_a_different_word_never_offers_a_destructive_command(processor, word):
 
 def test_rules_use_known_concepts():
     known = {*vocabulary.VERBS, *vocabulary.TOPICS, *vocabulary.MOODS, "object", "via_bmc", "dead_node", "yes_or_no"}
-    known |= {"take_snapshot", "take_backup"}
+    known |= {"take_snapshot", "take_backup", "off_and_on", "culprit"}
     terms = " ".join(rule.when for rule in (*rules.ALWAYS, *rules.CHANGES, *rules.READS))
     assert {term for term in terms.replace("!", "").replace("|", " ").split() if not term.isupper()} <= known
 

@@ -16,7 +16,7 @@ from tests.commands.phrase_helpers import demo_processor
 from tests.support.builders import ALICE
 
 HERE = "C0OPS"
-GUESTS = {"east": {901: "ledger1", 902: "kiwi", 903: "twin", 101: "namesake"}, "west": {903: "twin"}}
+GUESTS = {"east": {901: "ledger1", 902: "kiwi", 903: "twin", 904: "build", 101: "namesake"}, "west": {903: "twin"}}
 
 
 @pytest.fixture(scope="module")
@@ -140,6 +140,13 @@ def test_foreign_name_gets_the_same_command_as_a_button(processor, line):
         ("where is kiwi?", ["guests kiwi --cluster east"]),
         ("restart ledger1", ["guests ledger1 --cluster east"]),
         ("où est la vm 901 ?", ["guests 901 --cluster east"]),
+        ("start build", ["guest start build --cluster east"]),
+        ("back up kiwi", ["guest backup kiwi --cluster east"]),
+        ("snapshot 901 before lunch", ["guest snapshot 901 --reason 'before lunch' --cluster east"]),
+        ("start twin", ["guests twin --cluster east", "guests twin --cluster west"]),
+        ("restart build", ["guests build --cluster east"]),
+        ("build is down", ["guests build --cluster east"]),
+        ("guests build", ["guests build --cluster east"]),
         ("restart east1", ["reboot east1 --cluster east"]),
         ("guests 101", []),
         ("nodes north1", []),
@@ -172,7 +179,9 @@ def test_name_answers_which_cluster(processor):
     assert answer_line(processor, "nodes west1", ALICE).offers == ("nodes west1 --cluster west",)
 
 
-@pytest.mark.parametrize("line", ["nodes east1", "reboot east1", "guests 901", "where is kiwi?", "is east1 ok?"])
+@pytest.mark.parametrize(
+    "line", ["nodes east1", "reboot east1", "guests 901", "where is kiwi?", "is east1 ok?", "start build"]
+)
 def test_forbidden_cluster_is_not_revealed(processor, line):
     closed = Rule(clusters=frozenset({"east"}), groups=frozenset({"nobody"}))
     answer = answer_line(replace(processor, rules=(*processor.rules, closed)), line, ALICE, HERE)

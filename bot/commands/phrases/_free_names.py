@@ -1,4 +1,4 @@
-"""Find the name of a snapshot, a storage or a person by its place in a phrase.
+"""Find the name of a snapshot, a storage or a person, or a reason, by its place in a phrase.
 
 Such a name can be any word, as in `before-upgrade`, so it is taken out before the other words are read.
 """
@@ -7,11 +7,12 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from bot.commands.aliases import fold
 from bot.commands.phrases.lexicon import concepts_of, split_words
 from bot.commands.phrases.qualifiers import split_qualifiers
+from bot.core.timeparse import mentions_time
 
 _IsName = Callable[[str], bool]
 
@@ -35,6 +36,20 @@ _NO_NAME = frozenset(
     }
 )
 _RELATIVE = frozenset({"previous", "earlier", "newest", "oldest", "first", "precedent", "premier", "ancien", "taken"})
+_BEFORE = frozenset({"before", "avant"})
+
+# A reason ends where an option, a condition or another order may begin.
+_AFTER_REASON = (
+    "and|then|but|if|unless|only|after|once|when|except|with|without|as|named|called|now|please|pls|thanks|"
+    r"et|puis|mais|si|apr[èe]s|quand|sauf|avec|sans|nomm[ée]|appel[ée]|maintenant|stp|svp|merci|-+\w+"
+)
+_REASON = re.compile(
+    rf"(?:^| )(?P<cut>(?P<name>(?:before|avant|because|car|parce) .+?))(?= ?[,.!?](?: |$)| (?:{_AFTER_REASON})\b|$)",
+    re.IGNORECASE,
+)
+_PLACE = re.compile(r" (?:(?:on|in|sur|dans) |(?=\S+$))(?P<word>[\w.-]*\w)", re.IGNORECASE)
+_BACKUP = re.compile(r"\bback|vzdump|sauvegard", re.IGNORECASE)
+_CLOCK = re.compile(r"^\d|\b(?:at|a|by|vers) \d|\d:\d")
 
 _WORD = r"[^\W\d_](?:[\w.-]*\w)?"
 _PERSON = rf"@?(?P<name>{_WORD})"
@@ -67,10 +82,32 @@ _ROLES = {
 
 @dataclass(frozen=True)
 class FreeName:
-    """A name as typed, and the phrase without it."""
+    """A name as typed, and the phrase without it. It `is_guess` if it may be an ordinary word."""
 
     name: str
     rest: str
+    is_guess: bool = False
+
+
+def find_reason(text: str, is_cluster: _IsName) -> FreeName | None:
+    """Find `before the upgrade` or `because it crashed`, but not a deadline or news such as `before it failed`."""
+    match = _REASON.search(text, endpos=_find_places(text, is_cluster))
+    if match is None:
+        return None
+    first, *event = split_words(re.sub(r"\b[àa] jour\b", "", match["name"]))
+    is_news = any({"problem", "past", "progress"}.intersection(concepts_of(word) or ()) for word in event)
+    has_time = any(map(mentions_time, event)) or _CLOCK.search(" ".join(event))
+    return None if has_time or (first in _BEFORE and is_news) else _cut(match)
+
+
+def _find_places(text: str, is_cluster: _IsName) -> int:
+    """Return where the words begin that no reason may swallow: a cluster, or a backup's storage at the end."""
+    reason = _REASON.search(text)
+    start = reason.start() if reason else len(text)
+    clusters = (place.start() for place in _PLACE.finditer(text, start) if is_cluster(place["word"]))
+    end = next(clusters, len(text))
+    storages = _STORAGE.finditer(text, start, end) if _BACKUP.search(text) else ()
+    return next((storage.start() for storage in storages if storage.end() == end), end)
 
 
 def find_snapshot(text: str, is_name: _IsName) -> FreeName | None:
@@ -80,7 +117,8 @@ def find_snapshot(text: str, is_name: _IsName) -> FreeName | None:
     for pattern in (_CALLED, _AFTER_NOUN, _BEFORE_NOUN, _AFTER_TO, _AFTER_GUEST):
         for match in pattern.finditer(text):
             if not is_name(match["name"].lower()) and _is_snapshot(match, is_name):
-                return _cut(match)
+                is_marked = pattern is _CALLED or bool(match["quote"])
+                return replace(_cut(match), is_guess=match["name"].isalpha() and not is_marked)
     return None
 
 
@@ -89,6 +127,8 @@ def _is_snapshot(match: re.Match[str], is_name: _IsName) -> bool:
     before = split_words(match.string[: match.start("cut")])
     if match.re is _CALLED or match["quote"]:
         return True
+    if word in _BEFORE and match.end() == len(match.string):  # no event follows, so it is no time
+        return any(map(is_name, before))
     if match.re is _AFTER_GUEST:
         # `rollback wiki complete` is news.
         is_plain_name = concepts_of(word) is None and not _DESTROYS.search(match.string)

@@ -12,6 +12,7 @@ from dataclasses import dataclass
 
 from bot.commands import parser
 from bot.commands.aliases import fold
+from bot.commands.phrases.lexicon import concepts_of
 from bot.commands.phrases.reading import Reading, Term
 from bot.commands.phrases.vocabulary import VERBS
 from bot.commands.policy import RISKS
@@ -124,6 +125,16 @@ class Sentence:
         """Whether the phrase is a request, and every word of it is understood."""
         starts = (0, *self._after_remark(0))
         return any(self._is_rest_understood(end) for start in starts for end in self._after_order(start))
+
+    @property
+    def is_exact(self) -> bool:
+        """Whether the phrase is one order and nothing else, without a word that had to be corrected or guessed."""
+        words = (term.words for term in self._terms if not term.words[0].isupper())
+        has_typo = any(concepts_of("_".join(expression)) is None for expression in words)
+        if has_typo or any(term.is_guess for term in self.reading.terms):
+            return False
+        has_other_object = self.reading.has("daemon") or self.reading.has("node")  # `start the service on wiki`
+        return len(self._terms) in self._after_order(0) and not (has_other_object or self.reading.has("howto"))
 
     @property
     def has_order(self) -> bool:

@@ -4,15 +4,17 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from functools import cache
+from functools import cache, partial
 
 from bot.commands import parser, policy
 from bot.commands.gather import OutputDigest
 from bot.commands.phrases._claims import lead_with, lead_with_free_memory, lead_with_node
+from bot.commands.phrases._coverage import name_report
 from bot.commands.phrases._grammar import is_disruptive
 from bot.commands.phrases.lexicon import concepts_of, split_words
 from bot.commands.phrases.matcher import MAX_OFFERS, Interpretation, has_word_as_name, interpret
 from bot.commands.phrases.other_clusters import Locator
+from bot.commands.phrases.reading import GuestNames
 from bot.commands.planner import DryRunReport
 from bot.commands.processor import WHICH_CLUSTER, CollectorHook, CommandProcessor
 from bot.commands.resolver import KnownNames
@@ -29,14 +31,17 @@ def answer_line(
 ) -> Response:
     """Process a line. If it is no command, run the read that it means, or return `Response.offers` with a refusal.
 
-    Only a line that is a valid command can create a request.
+    Only a valid command creates a request, or an exact order to start, snapshot or back up a guest.
     """
     response = processor.process(line, who, channel, track)
     asker = _Asker(processor, who, channel, split_words(line))
     if not _may_be_phrase(processor, response, channel):
         return asker.locator.complete_command(asker.with_overview(response), line)
     guest_names = cache(asker.guest_names)
-    meaning = interpret(line, processor.actions, asker.visible_names(), guest_names)
+    meaning = asker.interpret(line, guest_names)
+    is_about_guest = response.refusal is not None and response.refusal.code.startswith("guest.")
+    if meaning and response.action and is_about_guest and not _is_understood(meaning):
+        meaning = None  # `guests stopped` is a phrase, but `guests build` may name a guest
     answer = asker.answer(response, meaning, track) if meaning else response
     answer = asker.locator.complete_phrase(answer, line, guest_names)
     return replace(answer, outputs=(*asker.outputs, *answer.outputs))
@@ -77,6 +82,10 @@ def _may_be_phrase(processor: CommandProcessor, response: Response, channel: str
     return has_word_as_name(response.line, processor.actions, processor.known_names(channel))
 
 
+def _is_understood(meaning: Interpretation) -> bool:
+    return not (meaning.note or meaning.unused)
+
+
 @dataclass(frozen=True)
 class _Asker:
     """Runs and offers commands with one user's permissions. `outputs` collects what looking up names has read."""
@@ -100,6 +109,21 @@ class _Asker:
             if not any(self._may_run(f"{read} --cluster {name}") for read in ("nodes", "status", "guests")):
                 hosts[name] = {}
         return replace(known, hosts=hosts)
+
+    def interpret(self, line: str, guest_names: GuestNames) -> Interpretation | None:
+        """Read a phrase. If only a guest that this cluster lacks makes sense of it, let a command say so."""
+        read = partial(interpret, line, self.processor.actions, self.visible_names())
+        meaning = read(guest_names)
+        if meaning and _is_understood(meaning):
+            return meaning
+        watched = self._watched_names()
+        candidates = watched or (self.words[-1:] if meaning is None else ())
+        retried = read(lambda cluster: [*candidates, *(guest_names(cluster) or ())]) if candidates else None
+        if retried is None or not _is_understood(retried):
+            return meaning
+        if retried.is_exact or (watched and retried.reads):
+            return retried
+        return Interpretation((f"guests {watched[0]}",)) if len(watched) == 1 else meaning
 
     def with_overview(self, response: Response) -> Response:
         """Read `status --all` as all clusters where none applies. Elsewhere, it stays that cluster's full report."""
@@ -182,6 +206,8 @@ class _Asker:
             return self._run(refused, meaning, offers, track)
         if not offers:
             return Response(refused.line, refusal=meaning.note or denial)
+        if meaning.is_exact and refused.action is None:
+            return replace(self.processor.process(offers[0], self.who, self.channel, track), is_resolved=True)
         if blocked := self._find_better_recovery(offers):
             return replace(blocked, is_resolved=True, unused=meaning.unused)
         question = _choose(len(offers), meaning.unused)
@@ -221,14 +247,20 @@ class _Asker:
             meaning = replace(meaning, limits=(_NOT_WHETHER,))
         elif meaning.reads[0].startswith("logs") and response.action == "diagnose":
             meaning = replace(meaning, limits=(_NO_LOGS,))
-        report = response.report and self._adapt(response.report, response.action or "", meaning)
+        report = response.report
+        if report and name_report(line) != "guest":  # a guest's details keep their buttons, however they were reached
+            report = self._without_unasked_changes(report, response.action or "", meaning)
+        report = report and self._adapt(report, meaning)
         return replace(response, report=report, is_resolved=True, offers=offers, unused=meaning.unused)
 
-    def _adapt(self, report: Report, action: str, meaning: Interpretation) -> Report:
+    def _without_unasked_changes(self, report: Report, action: str, meaning: Interpretation) -> Report:
         if meaning.is_description:
             report = self._without_disruption(report, action)
         if meaning.is_later:
             report = _keep_section_buttons(keep_buttons(report, lambda _line: False), self._is_read)
+        return report
+
+    def _adapt(self, report: Report, meaning: Interpretation) -> Report:
         if meaning.claim == "memory":
             report = lead_with_free_memory(report)
         elif meaning.claim:
@@ -238,8 +270,10 @@ class _Asker:
             report = _without_ok(report, meaning.unused)
         if meaning.order and not self._denial(meaning.order):
             return lead_with(report, _ORDER_ALONE.format(words=meaning.unused[0], line=meaning.order))
-        if meaning.note or meaning.limits:
-            return lead_with(report, meaning.note or join_texts(meaning.limits, "\n"))
+        if meaning.note:
+            return lead_with(report, _point_to_button(report, meaning.note))
+        if meaning.limits:
+            return lead_with(report, join_texts(meaning.limits, "\n"))
         if was_ok and report.level is Severity.NOTE and self._may_be_question(meaning.unused):
             return lead_with(report, _MAY_NOT_ANSWER)
         return report
@@ -295,6 +329,15 @@ def _keep_section_buttons(report: Report, is_wanted: Callable[[str], bool]) -> R
     return replace(report, sections=tuple(sections))
 
 
+def _point_to_button(report: Report, note: Text) -> Text:
+    """Replace the advice to type a snapshot's name if the report has a button that asks for it."""
+    prefix, _, subcommand = note.code.rpartition(".")
+    for button in report.buttons if prefix == "phrase.incomplete" else ():
+        if button.line.startswith(f"guest {subcommand} "):
+            return _CHOOSE_SNAPSHOT.format(button=button.label)
+    return note
+
+
 def _choose(count: int, unused: tuple[str, ...]) -> Text:
     question = CHOOSE.format(n=count)
     return join_texts((question, describe_unused(unused)), " ") if unused else question
@@ -309,6 +352,7 @@ def _without_ok(report: Report, unused: tuple[str, ...]) -> Report:
 
 
 CHOOSE = Text("Nothing was run. Did you mean {n:this command|one of these commands}?")
+_CHOOSE_SNAPSHOT = Text("To choose the snapshot, press “{button}”")
 _ONE_CLUSTER = Text("This covers only {cluster}, not every cluster.")
 _NOT_WHETHER = Text("This report does not say whether the change is possible or safe.")
 _NO_LOGS = Text("The log was not read. This report shows the health checks instead.")

@@ -10,6 +10,7 @@ from difflib import get_close_matches
 from itertools import pairwise, takewhile
 from typing import Literal
 
+from bot.cluster.pve.args import NodeNames
 from bot.cluster.pve.guest_selector import GuestList, GuestSelector
 from bot.commands import parser
 from bot.commands.aliases import expand_alias, fold, translate_action
@@ -52,6 +53,9 @@ _NOT_CLUSTERS = frozenset({"guest", "snapshot", "user", "backup", "storage", "ce
 _ONE_OR_MORE = ("GUEST", "VMID", "SID", "SOURCE", "NODE", "DAEMON")
 _GUEST_LIST = re.compile(r"GUEST(?: (?:and |et )?(?:vm |ct )?GUEST)+")
 _NAME_KINDS = {NodeName: "NODE", GuestSelector: "GUEST", GuestList: "GUEST"}
+# The changes that an exact order requests at once. None of them stops a guest.
+_DIRECT = ("guest start ", "guest snapshot ", "guest backup ")
+_COPY_WORDS = frozenset({"snapshot", "back up", "backup", "sauvegarde", "instantane", "with", "avec"})
 
 
 @dataclass(frozen=True)
@@ -72,6 +76,7 @@ class Interpretation:
         limits: What the phrase asks about and the bot does not read. The report must say so first.
         asks_whether: Whether the phrase asks if a change could be made, which only a dry run or `impact` answers.
         is_for_all_clusters: Whether the phrase is about every cluster, whatever its commands cover.
+        is_exact: Whether the one offer is so plainly what was ordered that Slack runs it without asking.
     """
 
     reads: tuple[str, ...] = ()
@@ -87,6 +92,7 @@ class Interpretation:
     limits: tuple[Text, ...] = ()
     asks_whether: bool = False
     is_for_all_clusters: bool = False
+    is_exact: bool = False
 
 
 def interpret(
@@ -130,7 +136,7 @@ def interpret(
 
 
 def _read(text: str, known: KnownNames, guest_names: GuestNames) -> Reading:
-    reading = read_phrase(text, known, guest_names)
+    reading = read_phrase(text.strip(), known, guest_names)
     reading.concepts |= find_directions(reading)
     is_limited = any(map(reading.has, ("NODE", "GUEST", "CLUSTER", "cluster")))
     if reading.has("everything") and len(known.hosts) > 1 and not is_limited:
@@ -251,10 +257,11 @@ def has_word_as_name(line: str, actions: Mapping[str, Action], known: KnownNames
 def _has_time(action: Action, subcommand: AnySubcommand, arguments: list[str], known: KnownNames) -> bool:
     if subcommand.change is None and not (action.name in {"snooze", "ack"} and subcommand.is_bare):
         return False
-    takes_guest = positionals(subcommand)[0].kind in {GuestSelector, GuestList}
-    after_guest = arguments[takes_guest:]  # a guest may be called monday
-    plain = " ".join(takewhile(lambda word: not word.startswith("-"), after_guest))
-    return bool(split_qualifiers(plain, known.is_node).time)
+    words = list(takewhile(lambda word: not word.startswith("-"), arguments))
+    if subcommand.change:  # a guest may be called monday, and a snapshot before
+        names = takewhile(lambda parameter: parameter.kind not in {NodeName, NodeNames}, positionals(subcommand))
+        words = words[len(list(names)) :]
+    return bool(split_qualifiers(" ".join(words), known.is_node).time)
 
 
 def _starts_with_word(action: Action, subcommand: AnySubcommand, rest: list[str], known: KnownNames) -> bool:
@@ -332,8 +339,20 @@ class _Matcher:
         if opposite and not meaning.note:
             return self._refuse_opposite(rule, ", ".join(meaning.unused) or opposite)
         if not any(is_disruptive(line, self.actions) for line in lines):
-            return self._as_read(meaning)
+            return replace(self._as_read(meaning), is_exact=self._is_exact(rule, meaning))
         return self._guard_disruption(rule, meaning, lines)
+
+    def _is_exact(self, rule: PhraseRule, meaning: Interpretation) -> bool:
+        """Recognize a plain order to start, snapshot or back up one guest of the channel's cluster."""
+        values = self.reading.values
+        if meaning.reads or meaning.note or meaning.unused or len(meaning.offers) != 1:
+            return False
+        line = meaning.offers[0]
+        if not line.startswith(_DIRECT) or not self._fits("start|take_snapshot|take_backup"):
+            return False
+        is_here = all(cluster == self.known.default for cluster in values.get("CLUSTER", ()))
+        sentence = Sentence(self.reading, meaning.offers, rule_concepts(rule, line), _COPY_WORDS)
+        return is_here and len(values.get("GUEST", ())) == 1 and sentence.is_exact
 
     def _guard_disruption(self, rule: PhraseRule, meaning: Interpretation, lines: Sequence[str]) -> Interpretation:
         """Let a disruptive change through only for a request that is fully understood."""
@@ -465,13 +484,21 @@ class _Matcher:
     def _keeps_time(self, line: str) -> bool:
         return any(self.reading.has(name) and option in line for name, option in _TIMES.items())
 
+    def _is_about_last_backups(self, line: str) -> bool:
+        """`backups` reports each guest's latest backup, which is what `last night's backups` asks for."""
+        return line.startswith("backups") and self.reading.values.get("SINCE") in (["yesterday"], ["today"])
+
+    def _keeps_reason(self, line: str) -> bool:
+        return f"{line} ".startswith(_DIRECT) and not any(word.startswith("--reason") for word in self.tail)
+
     def _with_unused(self, meaning: Interpretation, rule: PhraseRule, lines: Sequence[str]) -> Interpretation:
         reading, is_change = self.reading, self._takes_dry_run(lines[0]) or (bool(rule.offers) and not meaning.reads)
-        time = "" if self._keeps_time(lines[0]) else reading.time
+        time = "" if self._keeps_time(lines[0]) or self._is_about_last_backups(lines[0]) else reading.time
+        reason = "" if self._keeps_reason(lines[0]) else reading.reason
         options = "" if is_change else " ".join(self.tail)
         exception = "" if is_change else reading.exception
         words = [word for word in find_unused(reading, rule, lines) if word not in reading.exception]
-        unused = tuple(filter(None, (*words, exception, time, options)))
+        unused = tuple(filter(None, (*words, exception, time, reason, options)))
         is_later = bool(time or (unused and any(map(is_verb, reading.words))))
         return replace(meaning, unused=unused, is_later=is_later, limits=find_limits(reading, rule, lines))
 
@@ -493,7 +520,9 @@ class _Matcher:
         return limited
 
     def _with_tail(self, line: str) -> str:
-        return resolve(f"{line} {shlex.join(self.tail)}", self.actions, self.known) if self.tail else line
+        reason = ("--reason", self.reading.reason) if self.reading.reason and self._keeps_reason(line) else ()
+        tail = (*self.tail, *reason)
+        return resolve(f"{line} {shlex.join(tail)}", self.actions, self.known) if tail else line
 
     def _as_dry_run(self, line: str) -> str:
         return line if "--dry-run" in self.tail else f"{line} --dry-run"

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field, replace
 
 from bot.cluster.host.cluster_units import STARTABLE
 from bot.commands.aliases import fold
-from bot.commands.phrases._free_names import FreeName, find_people, find_snapshot, find_storage
+from bot.commands.phrases._free_names import FreeName, find_people, find_reason, find_snapshot, find_storage
 from bot.commands.phrases._word_names import may_name_guest
 from bot.commands.phrases.lexicon import concepts_of, concepts_of_typo, correct_typo, is_verb, split_parts, split_words
 from bot.commands.phrases.qualifiers import split_qualifiers, time_values
@@ -17,7 +17,6 @@ from bot.commands.resolver import KnownNames
 from bot.commands.spelling import closest
 from bot.core.durations import NUMBER_WORDS
 from bot.core.names import ClusterName
-from bot.core.timeparse import mentions_time
 
 GuestNames = Callable[[ClusterName | None], Collection[str] | None]
 """Return the names of a cluster's guests, or None if they cannot be read."""
@@ -54,7 +53,12 @@ _BEFORE_BACK_UP = frozenset(
     ["NODE", "GUEST", "is", "are", "came", "its", "it", "them", "all", "everything", "cluster", "nodes", "vms"]
 )
 # What the parts of a split expression no longer mean.
-_OVERRIDDEN = {"remove": {"restart"}, "drain": {"ask"}, "via_bmc": {"object"}}
+_OVERRIDDEN = {
+    "remove": {"restart"},
+    "drain": {"ask"},
+    "via_bmc": {"object"},
+    "off_and_on": {"stop", "start", "restart"},
+}
 _BMC = "|".join(TOPICS["bmc"].split())
 _A_GUEST = r"(the |la |le |vm |vms |ct |guest |container |conteneur )*GUEST"
 _TAKE_A = (
@@ -69,7 +73,8 @@ class Term:
     """A word or expression that is not filler, with its concepts or the value that it gives. Unknown words have none.
 
     Attributes:
-        is_guess: Whether the concepts are those of a word that only looks alike, as `fire` does to `fibre`.
+        is_guess: Whether the concepts are those of a word that only looks alike, as `fire` does to `fibre`, or
+            the value is a name that may be an ordinary word.
     """
 
     words: tuple[str, ...]
@@ -93,6 +98,7 @@ class Reading:
         exception: The words that leave something out.
         excluded: The reading of `exception`.
         sequence: All of `text` in order, with its filler, and with placeholders for the names and numbers.
+        reason: The remark that says why a guest is to be started or copied. `text` lacks it.
     """
 
     words: list[str]
@@ -106,6 +112,7 @@ class Reading:
     excluded: Reading | None = None
     dates_event: bool = False
     sequence: list[Term] = field(default_factory=list)
+    reason: str = ""
 
     def has(self, concept: str) -> bool:
         return concept in self.concepts or concept in self.values
@@ -124,6 +131,10 @@ def read_phrase(text: str, known: KnownNames, guest_names: GuestNames) -> Readin
             return True
         return concepts_of(word) != frozenset() and word in map(str.lower, guest_names(cluster) or ())
 
+    if reason := find_reason(text, lambda word: known.cluster(word) is not None):
+        order = read_phrase(reason.rest.strip(" ,"), known, guest_names)
+        if _takes_reason(order, reason.name):
+            return replace(order, reason=reason.name)
     people, rest = find_people(text, is_subject)
     # In `qu'a approuvé carol` and `did carol approve the reboot`, only one of the two looks like an order.
     if people and not (_has_order(text) and _has_order(rest)):
@@ -154,7 +165,7 @@ def _has_order(text: str) -> bool:
 
 def _add_name(reading: Reading, placeholder: str, free_name: FreeName, text: str) -> None:
     words = (part for word in split_words(free_name.name) for part in split_parts(word))
-    reading.terms.append(Term(tuple(words), value=free_name.name))
+    reading.terms.append(Term(tuple(words), value=free_name.name, is_guess=free_name.is_guess))
     reading.values[placeholder] = [free_name.name]
     reading.text = text
     if _is_for_some_guests(reading, free_name.name):
@@ -170,12 +181,14 @@ def _is_for_some_guests(reading: Reading, name: str) -> bool:
     return name.lower() in between or any(word not in guests and concepts_of(word) is None for word in between)
 
 
-def _is_precaution(reading: Reading, time: str) -> bool:
-    """Recognize `snapshot 101 before the upgrade`, which means now."""
-    first, *event = split_words(time) or [""]
-    has_clock = any(mentions_time(word) or word[0].isdecimal() for word in event)
-    takes_copy = reading.has("take_snapshot") or reading.has("take_backup")
-    return takes_copy and first in {"before", "avant"} and not has_clock
+def _takes_reason(order: Reading, reason: str) -> bool:
+    """`snapshot 101 before the upgrade` means now. For a start, `before` may give an order of events."""
+    if order.reason or any(map(order.has, ("ask", "past", "not", "why", "problem"))):
+        return False
+    if order.has("take_snapshot") or order.has("take_backup"):
+        return True
+    starts_guest = order.has("start") and order.has("GUEST") and _starts_with_verb(order.text)
+    return starts_guest and split_words(reason)[0] not in {"before", "avant"}
 
 
 def _read_qualified(text: str, cluster: ClusterName | None, known: KnownNames, guest_names: GuestNames) -> Reading:
@@ -190,15 +203,13 @@ def _read_qualified(text: str, cluster: ClusterName | None, known: KnownNames, g
 
     qualifiers = split_qualifiers(text, is_name)
     reading = _read_order(qualifiers.rest, known, guest_names)
-    if _is_precaution(reading, qualifiers.time.replace("à jour", "").replace("a jour", "")):
-        qualifiers = replace(qualifiers, time="", dates_event=False)
     reading.time, reading.exception, reading.dates_event = qualifiers.time, qualifiers.exception, qualifiers.dates_event
     if _DROPS_NODE.match(fold(text)) and "," not in text:
         reading.concepts.add("postpone")
     if qualifiers.exception:
         reading.excluded = _read(f"{qualifiers.exception} {cluster or ''}", known, guest_names)
     if qualifiers.time:
-        words = split_words(qualifiers.time)
+        words = split_words(re.sub(r"['’]s$", "", qualifiers.time))
         period = next((since for name, since in _PERIODS.items() if " ".join(words).endswith(name)), None)
         values = time_values(qualifiers.time)
         if period:
@@ -220,6 +231,8 @@ def _read_order(text: str, known: KnownNames, guest_names: GuestNames) -> Readin
     if len(clauses) < 2 or not orders:
         return whole
     order = next((clause for clause in orders if clause.has("NODE") or clause.has("GUEST") or clause.has("all")), None)
+    if whole.has("off_and_on") and len(whole.values["GUEST"]) == 1:
+        order = None  # `stop wiki and start it again` is one order
     if order and _PRONOUNS.isdisjoint(order.words) and (len(orders) > 1 or not whole.has("whatif")):
         order.concepts |= whole.concepts & {"QUESTION", "whatif", "mains"}
         order.values |= {name: whole.values[name] for name in whole.values.keys() & {"CLUSTER"}}
@@ -466,6 +479,17 @@ def _add_split_verbs(words: list[str], reading: Reading) -> None:
         (rf"\broll {_A_GUEST} back\b", "rollback"),
         (rf"\brolled {_A_GUEST} back\b", "rolled_back"),
         (rf"\bforce {_A_GUEST} off\b", "power_cut"),
+        (
+            (
+                rf"^(?=.*GUEST).*\b(kill|stop|shutdown|shut down|power off|tue|arrete|eteins) (it|la|le|{_A_GUEST}) "
+                r"(and |then |et |puis )*(start|restart|boot|demarre|redemarre|relance) (it|la|le)( again)?( please)?$"
+            ),
+            "off_and_on",
+        ),
+        (
+            r"\b(what|whats|who|whos|qui) (is )?(eat\w*|consum\w+|hog\w*|using|consomme|bouffe|mange|utilise)\b",
+            "culprit",
+        ),
         (r"^(sudo )?(qm|pct) stop\b", "force"),
         (rf"{_TAKE_A}(snapshot|snap|instantane|cliche)\b|\b(snapshot|snap) {_A_GUEST}", "take_snapshot"),
         (rf"{_TAKE_A}(backup|vzdump|sauvegarde)\b|\bback {_A_GUEST} up\b", "take_backup"),

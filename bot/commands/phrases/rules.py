@@ -82,8 +82,13 @@ _NAME_GUESTS = (
 _STOP_BACKUP = Text("To stop a backup that the bot started, use the button on its card. Stop any other in Proxmox VE.")
 _WHICH_GUEST = Text("Name a guest to see or change its snapshots.")
 _ONLY_GUESTS = Text("Only a guest can be rolled back, to one of its snapshots.")
-_ROLL_BACK_TO = Text("To roll back, name one of the guest's snapshots: /pve-cluster guest rollback GUEST SNAPSHOT")
-_DELETE_WHICH = Text("To delete a snapshot, name it: /pve-cluster guest delsnapshot GUEST SNAPSHOT")
+_ROLL_BACK_TO = Text(
+    "To roll back, name one of the guest's snapshots: /pve-cluster guest rollback GUEST SNAPSHOT",
+    code="phrase.incomplete.rollback",
+)
+_DELETE_WHICH = Text(
+    "To delete a snapshot, name it: /pve-cluster guest delsnapshot GUEST SNAPSHOT", code="phrase.incomplete.delsnapshot"
+)
 
 _NAME_THE_GUEST = Text("Which guest? Ask again with its name or VMID.")
 _ONE_AT_A_TIME = Text(
@@ -284,6 +289,8 @@ CHANGES = (
     _change("migrate GUEST !storage", "guest migrate GUEST [TARGET]", read="guests GUEST"),
     _change("drain !GUEST !storage !log", "evacuate [SOURCE] [--to OTHER]", read="impact [SOURCE]"),
     _change("migrate SOURCE guest|all|down !object", "evacuate SOURCE [--to OTHER]", read="impact SOURCE"),
+    _change("GUEST off_and_on force", "guest reboot GUEST --force", read="guests GUEST"),
+    _change("GUEST off_and_on", "guest reboot GUEST", read="guests GUEST"),
     _change("GUEST stop force", "guest shutdown GUEST --force", read="guests GUEST"),
     _change("GUEST power_cut", "guest shutdown GUEST --force", read="guests GUEST"),
     _change("GUEST restart force", "guest reboot GUEST --force", read="guests GUEST"),
@@ -358,6 +365,8 @@ READS = (
     PhraseRule("compute|consumes guest !GUEST !memory !spare !storage !link !down", "guests [--node NODE] --sort cpu"),
     PhraseRule("memory consumes !GUEST !NODE !node !ceph", "guests --sort memory"),
     PhraseRule("compute consumes !GUEST !NODE !node !ceph", "guests --sort cpu"),
+    PhraseRule("culprit memory NODE !GUEST !ceph", "guests --node NODE --sort memory"),
+    PhraseRule("culprit compute|consumes NODE !GUEST !ceph !storage !link !swap", "guests --node NODE --sort cpu"),
     PhraseRule("memory spare !NODE !GUEST !ceph", "nodes"),
     PhraseRule("slow|compute NODE !GUEST !ceph !backup !replication !migrate !link !task !corosync !log", "nodes NODE"),
     PhraseRule("load NODE why|problem|who !GUEST !storage !link", "nodes NODE"),

@@ -69,7 +69,7 @@ VERBS: Mapping[str, str] = {
 TOPICS: Mapping[str, str] = {
     "status": "rien_a_signaler status state health healthy ok okay fine good alive overview summary sitrep dashboard look looking "
     "doing going up_and_running green vert stat st online info information detail describe etat statut sante ca_va va "
-    "vont resume_du bilan apercu en_ligne roule marche fonctionne operational happy situation how_are how_is hows",
+    "vont resume_du bilan apercu en_ligne roule marche fonctionne operational happy succeed* success* reussi* situation how_are how_is hows",
     "problem": "problem issue wrong broken broke error fail* trouble* diagnos* diag debug doctor investigate warning "
     "on_its_own red loop looping boucle outage fire happening going_on matter sick unhealthy degraded slow weird bad critical healthcheck health_check "
     "not_working probleme souci erreur panne echec echou* casse cloche ne_va_pas va_pas marche_pas se_passe anomalie "

@@ -79,9 +79,21 @@ def test_no_button_unless_a_policy_enables_the_command():
 
 
 @pytest.mark.parametrize("edits", [(), (HALTED,)])
-def test_a_symptom_gets_no_disruptive_button(edits):
+@pytest.mark.parametrize("phrase", ["vm 100 is frozen", "100 is hung since 2am", "restart 100 anon", "rollback 100"])
+def test_details_keep_their_buttons_after_a_phrase(phrase, edits):
     nodes = ScriptedNodes(PLAIN)
     nodes.edits = edits
-    report = answer_line(build_processor(nodes), "vm 100 is frozen", ALICE).report
-    assert report.data["guests"][0]["id"] == 100
-    assert {line.split()[0] for line in changes(report)} <= {"backup", "snapshot"}
+    processor = build_processor(nodes)
+    answer = answer_line(processor, phrase, ALICE)
+    assert answer.proposal is None
+    assert answer.report.buttons == processor.process("guests 100", ALICE).report.buttons
+    assert any(line.startswith("shutdown 100") for line in changes(answer.report))
+
+
+@pytest.mark.parametrize(
+    ("phrase", "label"), [("rollback db", "Roll back…"), ("delete the snapshot of db", "Delete snapshot…")]
+)
+def test_order_without_a_snapshot_points_to_its_button(phrase, label):
+    report = answer_line(build_processor(ScriptedNodes(changed(snapshots=TWO_SNAPSHOTS))), phrase, ALICE).report
+    assert report.headline.render("en") == f"To choose the snapshot, press “{label}”"
+    assert label in [button.label.render("en") for button in report.buttons]
