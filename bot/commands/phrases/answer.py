@@ -331,7 +331,7 @@ def _keep_section_buttons(report: Report, is_wanted: Callable[[str], bool]) -> R
 
 def _point_to_button(report: Report, note: Text) -> Text:
     """Replace the advice to type a snapshot's name if the report has a button that asks for it."""
-    prefix, _, subcommand = note.code.rpartition(".")
+    prefix, _, subcommand = note.code.rpartition("-")
     for button in report.buttons if prefix == "phrase.incomplete" else ():
         if button.line.startswith(f"guest {subcommand} "):
             return _CHOOSE_SNAPSHOT.format(button=button.label)

@@ -84,10 +84,10 @@ _WHICH_GUEST = Text("Name a guest to see or change its snapshots.")
 _ONLY_GUESTS = Text("Only a guest can be rolled back, to one of its snapshots.")
 _ROLL_BACK_TO = Text(
     "To roll back, name one of the guest's snapshots: /pve-cluster guest rollback GUEST SNAPSHOT",
-    code="phrase.incomplete.rollback",
+    code="phrase.incomplete-rollback",
 )
 _DELETE_WHICH = Text(
-    "To delete a snapshot, name it: /pve-cluster guest delsnapshot GUEST SNAPSHOT", code="phrase.incomplete.delsnapshot"
+    "To delete a snapshot, name it: /pve-cluster guest delsnapshot GUEST SNAPSHOT", code="phrase.incomplete-delsnapshot"
 )
 
 _NAME_THE_GUEST = Text("Which guest? Ask again with its name or VMID.")
