@@ -143,6 +143,13 @@ def test_over_http_there_is_no_app_token_to_check(local_slack: LocalSlack) -> No
     assert "Socket Mode is available" not in lines(local_slack, app_token=None)[0]
 
 
+@pytest.mark.parametrize("over_http", [True, False])
+def test_only_http_needs_the_options_load_url(local_slack, over_http):
+    settings = replace(settings_of(local_slack), app_token=None if over_http else Secret(local_slack.app_token))
+    notes = [finding.code for finding in check(sync_client(settings), settings) if finding.level is Severity.NOTE]
+    assert notes == (["slack.options-url-unchecked"] if over_http else [])
+
+
 @pytest.mark.parametrize(("paid", "group"), [(False, "S0PVEOPS"), (True, "S0NONE")])
 def test_unreadable_user_group_is_reported(local_slack: LocalSlack, *, paid: bool, group: str) -> None:
     local_slack.workspace.paid = paid

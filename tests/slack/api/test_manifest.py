@@ -61,6 +61,7 @@ def test_http_manifest_urls_point_to_bot() -> None:
     assert app_manifest["settings"]["socket_mode_enabled"] is False
     assert app_manifest["settings"]["event_subscriptions"]["request_url"] == events
     assert app_manifest["settings"]["interactivity"]["request_url"] == events
+    assert app_manifest["settings"]["interactivity"]["message_menu_options_url"] == events
     assert [slash["url"] for slash in app_manifest["features"]["slash_commands"]] == [events]
 
 
