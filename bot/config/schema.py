@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from pathlib import Path
 from typing import Annotated, Literal
+from urllib.parse import urlsplit
 from zoneinfo import ZoneInfo, ZoneInfoNotFoundError
 
 from pydantic import AfterValidator, BaseModel, ConfigDict, Field, ValidationInfo
@@ -25,6 +26,8 @@ REFERENCE = re.compile(r"(env|file|credential):(.+)", re.DOTALL)
 NAMED_REFERENCES = re.compile(r"(?:[A-Za-z_]\w*=(?:env|file|credential):[^\n]+(?:\n(?!$)|$))+", re.ASCII)
 # SQLAlchemy accepts a password before the host, and libpq as a query parameter.
 _HOLDS_PASSWORD = re.compile(r"[\w+]+://[^:/]*:[^@]+@|[?&](ssl)?password=")
+_WEB_URL = re.compile(r"(?i:https?)://([\w-][\w.-]*|\[[0-9A-Fa-f:.]+])(:[1-9][0-9]*)?(/[\w.~%/-]*)?", re.ASCII)
+_MAX_WEB_URL_LENGTH = 500
 
 
 def _validate_reference(value: str) -> str:
@@ -47,6 +50,24 @@ def _validate_proxy(value: str) -> str:
     if normalize_proxy(value) is None:
         raise PydanticCustomError("proxy", "")
     return value
+
+
+def _validate_web_url(value: str) -> str:
+    if has_credentials(value):
+        raise PydanticCustomError("login_in_web_url", "")
+    if "?" in value or "#" in value:
+        raise PydanticCustomError("query_in_web_url", "")
+    if value and not _is_web_url(value):
+        raise PydanticCustomError("web_url", "")
+    return value
+
+
+def _is_web_url(value: str) -> bool:
+    try:
+        _ = urlsplit(value).port  # checks the port's range and an IPv6 address
+    except ValueError:
+        return False
+    return len(value) <= _MAX_WEB_URL_LENGTH and _WEB_URL.fullmatch(value) is not None
 
 
 def _validate_account(value: str) -> str:
@@ -315,6 +336,7 @@ class ClusterTable(Table):
         watch: Enables health monitoring.
         acme: Credentials of ACME DNS plugins, by plugin ID and variable name.
         protected_guests: The VMIDs of guests that no command may stop or restart, such as the VM that runs the bot.
+        web_url: Where people open its web interface. By default, links lead to port 8006 of an online node.
     """
 
     nodes: tuple[NodeTable, ...]
@@ -329,6 +351,7 @@ class ClusterTable(Table):
     protected_guests: frozenset[Vmid] = frozenset()
     backup_exempt: BackupExemptTable = BackupExemptTable()
     bmc: dict[Node, BmcTable] = {}
+    web_url: Annotated[str, AfterValidator(_validate_web_url)] = ""
 
     @property
     def watch_channel(self) -> str:

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Any, ClassVar, Generic, Literal, Protocol, Self, TypeAlias, TypeVar
 
-from bot.core.attachments import Attachment, NavButton
+from bot.core.attachments import Attachment, NavButton, WebLink, WebTarget
 from bot.core.claims import Claims
 from bot.core.errors import BotError
 from bot.core.i18n import Text, UserError
@@ -392,6 +392,8 @@ class Report:
         evidence_request: The guest, node or storage whose recent evidence the processor adds. It is not shown or stored.
         code_first: Whether `code` follows the headline, before any button.
         is_final: Whether this result of a change cannot improve, so that the bot does not wait for `Change.settle_s`.
+        web_target: What to link to in Proxmox VE. It is not shown or stored.
+        links: Those links, in the result of a run. The processor fills them in. A reply has `Response.links`.
     """
 
     level: Severity
@@ -417,6 +419,14 @@ class Report:
     evidence_request: _EvidenceRequest | None = field(default=None, kw_only=True, compare=False, repr=False)
     code_first: bool = field(default=False, kw_only=True)
     is_final: bool = field(default=False, kw_only=True, compare=False, repr=False)
+    web_target: WebTarget | None = field(default=None, kw_only=True, compare=False, repr=False)
+    links: tuple[WebLink, ...] = field(default=(), kw_only=True, compare=False, repr=False)
+
+    @property
+    def refers_to_web(self) -> bool:
+        """Whether it tells the reader to go to Proxmox VE. A brief report may leave that advice out."""
+        fixes = () if self.brief else (finding.fix for finding in self.findings if finding.fix)
+        return any(text.refers_to_web for text in (self.headline, *fixes, *self.next))
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -1,4 +1,4 @@
-"""Navigation buttons and files that accompany a report."""
+"""Navigation buttons, links and files that accompany a report."""
 
 from __future__ import annotations
 
@@ -24,6 +24,34 @@ class NavButton:
     label: Text
     line: str
     has_form: bool = field(default=False, kw_only=True)
+
+
+@dataclass(frozen=True, kw_only=True)
+class WebTarget:
+    """What a link opens in Proxmox VE's web interface: a guest, else a node, else the cluster.
+
+    Attributes:
+        node: The node, or the guest's node.
+        kind: The guest's type, "qemu" or "lxc".
+        via: An online node whose web interface shows it, if one is known.
+        is_standalone: Whether `via` belongs to no cluster.
+    """
+
+    node: str = ""
+    vmid: int | None = None
+    kind: str = ""
+    has_console: bool = False
+    via: str = ""
+    is_standalone: bool = False
+
+
+@dataclass(frozen=True)
+class WebLink:
+    """A link to Proxmox VE, built by `bot.cluster.pve.web_interface`."""
+
+    kind: Literal["page", "console"]
+    label: Text
+    url: str
 
 
 @dataclass(frozen=True)

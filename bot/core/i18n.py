@@ -41,6 +41,7 @@ class Text:
         context: Tells apart equal English messages that need different translations.
         is_literal: Whether to omit French no-break spaces, for text that may contain a command to copy.
         code: The stable name of the message, such as `ha.master-stale`. The text of every finding has one.
+        has_web_link: See `with_web_link`.
     """
 
     en: str
@@ -48,6 +49,7 @@ class Text:
     values: Mapping[str, object] = field(default_factory=dict)
     is_literal: bool = field(default=False, kw_only=True)
     code: str = field(default="", kw_only=True, compare=False)
+    has_web_link: bool = field(default=False, kw_only=True, compare=False, repr=False)
     context: InitVar[str] = field(default="", kw_only=True)
 
     def __post_init__(self, context: str) -> None:
@@ -88,6 +90,14 @@ class Text:
     def with_code(self, code: str) -> Text:
         """Return this text under `code`, for a text that is composed at run time or wraps another."""
         return replace(self, code=code)
+
+    def with_web_link(self) -> Text:
+        """Mark advice to use Proxmox VE, so that the reply that shows it gets a link. The text itself has no URL."""
+        return replace(self, has_web_link=True)
+
+    @property
+    def refers_to_web(self) -> bool:
+        return any(part.has_web_link for part in self.parts())
 
     @property
     def placeholders(self) -> frozenset[str]:

@@ -312,3 +312,36 @@ def test_invalid_or_missing_file_is_reported(tmp_path: Path) -> None:
     broken.write_text("[slack\n", encoding="utf-8")
     with pytest.raises(ConfigError, match="is not valid TOML"):
         load(broken)
+
+
+def with_web_url(url: str) -> dict[str, Any]:
+    return changed(clusters={"p": {"nodes": NODES, "web_url": url}})
+
+
+@pytest.mark.parametrize(
+    "url", ["", "https://pve.example.com", "http://10.0.1.11:8080/", "https://[2001:db8::1]:8006", "https://a.b/pve/"]
+)
+def test_web_url_is_accepted(url: str) -> None:
+    assert parse(with_web_url(url), Path("/etc/bot")).clusters["p"].web_url == url
+
+
+@pytest.mark.parametrize(
+    ("url", "cause"),
+    [
+        ("https://root:hunter2@pve", "must not contain a user or password"),
+        ("https://pve/?ticket=hunter2", "must not contain a query or fragment"),
+        ("https://pve:8006/#v1:0:18", "must not contain a query or fragment"),
+        *(
+            (url, "must be an http:// or https:// URL")
+            for url in (
+                *("pve:8006", "ftp://pve", "javascript:alert(1)", "https://", "https://pve:0", "https://pve:65536"),
+                *("https://2001:db8::1", "https://[1]", "https://pve/a b", "https://pve|x>", "https://pve\\x"),
+                *("https://pve\n", f"https://pve/{'a' * 500}"),
+            )
+        ),
+    ],
+)
+def test_bad_web_url_is_named_without_its_value(url: str, cause: str) -> None:
+    (error,) = validation_errors(with_web_url(url))
+    assert error.startswith(f"clusters.p.web_url: {cause}")
+    assert "hunter2" not in error
