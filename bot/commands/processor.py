@@ -22,6 +22,7 @@ from bot.cluster.host.clock import Clock
 from bot.cluster.operations.outage.record import POWERED_OFF_KEY
 from bot.cluster.operations.rollout.child import ChildFacts
 from bot.cluster.operations.rollout.command import RolloutChange
+from bot.cluster.pve.web_interface import WebInterface
 from bot.commands import _broken_nodes, link_owner, parser, planner, policy, routine
 from bot.commands._backup_overlap import with_backup_overlap
 from bot.commands._cut_evidence import with_cut_evidence
@@ -103,6 +104,7 @@ class Cluster:
         bmcs: The nodes' BMCs, if any is configured.
         load_measures: Loads the record of its open measures.
         load_dismissals: Loads who dismissed which failed tasks and stopped guests.
+        web_url: The address of its web interface, if one is configured.
     """
 
     name: ClusterName
@@ -120,6 +122,11 @@ class Cluster:
     bmcs: BmcClient | None = None
     load_measures: Callable[[], LoadedMeasures] | None = None
     load_dismissals: Callable[[], Mapping[str, Text]] = field(default=dict, kw_only=True)
+    web_url: str = field(default="", kw_only=True)
+
+    @property
+    def web_interface(self) -> WebInterface:
+        return WebInterface(self.name, {node: self.hosts.get(node, node) for node in self.nodes.names}, self.web_url)
 
     def background_collector(self) -> FactCollector:
         """Return a collector for the health watch, which starts slow reads but never waits for them."""
@@ -582,7 +589,7 @@ class CommandProcessor:
         report = command.verb.report(command.args, after if before is None else before, after)
         if approved.parent:
             report = with_newer_packages(report, approved, after)
-        return self._with_buttons(report, command, cluster.name)
+        return self._with_buttons(cluster.web_interface.link_result(report, approved), command, cluster.name)
 
     def failure_report(self, approved: Plan, before: Any, number: int) -> Report | None:
         """Describe the state left by unsuccessful step `number`; return None if the action has no such report."""
@@ -592,6 +599,7 @@ class CommandProcessor:
             return None
         after = _gather(self._collector(cluster, command, approved), command)
         report = left(command.args, after if before is None else before, after, number)
+        report = cluster.web_interface.link_result(report, approved)
         return self._with_buttons(planner.with_last_step(report, approved, number), command, cluster.name)
 
     def watch_s(self, approved: Plan) -> int:

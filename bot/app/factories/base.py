@@ -97,6 +97,7 @@ def open_clusters(config: Config, connect: Connect | None = None) -> Iterator[Ma
                 BackupExemptions(**dict(table.backup_exempt)),
                 ReadCache(nodes[name].submit),
                 ClusterBmcs(bindings) if (bindings := bmc_bindings(config, table)) else None,
+                web_url=table.web_url,
             )
             for name, table in config.clusters.items()
         }
