@@ -57,6 +57,7 @@ from bot.core.action import (
     Table,
     followups_in,
 )
+from bot.core.attachments import WebTarget
 from bot.core.bmc import Bmcs, BmcState
 from bot.core.i18n import Text, UserError, suggest
 from bot.core.names import NodeName
@@ -192,19 +193,29 @@ def report(args: Args, facts: Facts, _after: Facts) -> Report:
         tables=(Table(COLUMNS, tuple(_row(node, facts, usage[node]) for node in nodes)),),
         next=tuple(suggest(command) for command in ("status", "links status", "certs status")),
         data={"nodes": [_data(node, facts, usage[node]) for node in usage]},
+        web_target=_web_target(args.node, facts) if args.node else None,
     )
     if args.node and not answered and (verdict := facts.views.verdict(args.node)).bmc and not verdict.is_running:
         finding = _with_verdict(replace(silent[0], level=Severity.BAD), facts)
         if verdict.is_on_but_silent:  # the reply about a named node gets the power cuts themselves
             finding = replace(finding, fix=None)
         headline = without_evidence(finding.text)
-        return Report(Severity.BAD, headline, findings=(finding,), next=result.next[:1], data=result.data)
+        result = Report(Severity.BAD, headline, findings=(finding,), next=result.next[:1], data=result.data)
+        return replace(result, web_target=WebTarget(node=args.node))
     if args.node and answered:
         result = with_load(result, _load(args.node, facts))
         pairs = (*result.pairs, *_describe_node(args.node, facts))
         result = replace(result, pairs=pairs, buttons=(graph_button(f"nodes {args.node}"),))
         result = replace(result, evidence_request=_request_evidence(args.node, facts))
     return lead_with_cause(result) if answered else result
+
+
+def _web_target(node: NodeName, facts: Facts) -> WebTarget:
+    """Without /etc/pve, the node's own web interface does not work, so another node has to be found."""
+    members = facts.members.by_node.get(node)
+    if members is None or not members.mounted:
+        return WebTarget(node=node)
+    return WebTarget(node=node, via=node, is_standalone=not members.cluster)
 
 
 def _absent_hosts(facts: Facts) -> set[NodeName]:

@@ -24,7 +24,7 @@ from bot.approvals.outcomes import describe_outcome, with_result
 from bot.approvals.repository import RequestRepository
 from bot.approvals.request import Progress, Request, State
 from bot.cli.options import AsJson, ConfigFile
-from bot.cli.output import language, message_keys, print_json, print_report, print_stderr
+from bot.cli.output import LABEL, language, message_keys, print_json, print_line, print_report, print_stderr
 from bot.cli.progress import notice_if_slow, status_line
 from bot.cluster.health.nodes.power_loss import NO_POWER
 from bot.cluster.quorum.standalone import is_cluster_only
@@ -170,6 +170,9 @@ def _print(answer: Response) -> None:
             print_stderr(IN_SLACK.render(language()))
     elif message := answer.refusal or answer.said:
         print_stderr(message.render(language()))
+    print_link = print_line if answer.report else print_stderr
+    for link in answer.links:
+        print_link(f"→ {LABEL.format(label=link.label).render(language())}{link.url}")
 
 
 def _follow_with_progress(requests: RequestRepository, asked: Request) -> Request:
@@ -259,6 +262,7 @@ def _json(done: HandledCommand, lang: Language = "en") -> dict[str, Json]:
         **message_keys(message.render(lang) if message else None),
         "findings": [_finding(finding, lang) for finding in answer.report.findings] if answer.report else [],
         "data": dict(answer.report.data) if answer.report else {},
+        "links": {link.kind: link.url for link in answer.links},
     }
 
 

@@ -10,6 +10,7 @@ from bot.approvals.request import Request
 from bot.approvals.requirements import ApprovalRequirements
 from bot.commands.read_log import OutputDigest
 from bot.core.action import Report
+from bot.core.attachments import WebLink
 from bot.core.i18n import Text, join_texts
 from bot.core.names import ClusterName, truncate
 from bot.core.plan import Plan
@@ -66,6 +67,7 @@ class Response:
         submitted: The request that `said` announces.
         logged_cluster: The cluster that an answer from the bot's own data concerns, for its audit event.
         includes: The other reads, by action name, whose content the report shows under their permissions.
+        links: The links to Proxmox VE that follow the report or the refusal.
     """
 
     line: str
@@ -89,6 +91,7 @@ class Response:
     logged_cluster: ClusterName | None = None
     submitted: Request | None = None
     includes: tuple[str, ...] = ()
+    links: tuple[WebLink, ...] = ()
 
     @property
     def understood(self) -> Text | None:

@@ -46,6 +46,8 @@ def _changes_by_default(action: Action) -> bool:
 
 
 DID_YOU_MEAN = Text("Did you mean “{near}”?")
-GUEST_SCOPE = Text("To create, clone, edit, delete or restore a guest, use Proxmox VE. See {suggestion}.").suggest(
-    "help guest"
+GUEST_SCOPE = (
+    Text("To create, clone, edit, delete or restore a guest, use Proxmox VE. See {suggestion}.")
+    .suggest("help guest")
+    .with_web_link()
 )

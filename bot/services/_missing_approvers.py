@@ -44,4 +44,4 @@ _ADD_TO_RESTRICTED_GROUP = Text(
 )
 _GLASS_IN_SLACK = Text("In an emergency, type the command in Slack and press Break-glass on its card.")
 _GLASS_BY_OTHERS = Text("In an emergency, a member of {group} who may request it can use break-glass.")
-_BY_HAND = Text("Or make the change in Proxmox VE itself, without the bot's checks and audit log.")
+_BY_HAND = Text("Or make the change in Proxmox VE itself, without the bot's checks and audit log.").with_web_link()

@@ -30,6 +30,7 @@ from bot.commands.read_log import LoggedRead, collecting_reads
 from bot.commands.result import Proposal, Response
 from bot.commands.rollout.schedule import require_free_window
 from bot.commands.submission import Submission, build_request
+from bot.commands.web_links import add_links, needs_links
 from bot.core import progress
 from bot.core.action import Json
 from bot.core.events import Event, EventType
@@ -157,6 +158,9 @@ class CommandHandler:
     def handle(self, asked: InboundCommand, track: CollectorHook | None = None) -> HandledCommand:
         with collecting_reads() as logged:
             answer, who, kind, submission = self._handle(asked, track)
+            if needs_links(answer):
+                link = partial(add_links, self.workflow, answer, asked.line, who, asked.channel)
+                answer = refine_or_keep(link, answer)
         event = self._build_event(kind, asked, answer, who, merge_reads(answer.outputs, logged))
         return HandledCommand(answer, who, event, submission)
 

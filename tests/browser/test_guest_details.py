@@ -1,5 +1,7 @@
 """A guest's details on a phone: they fit one screen, and their buttons lead on."""
 
+import re
+
 import pytest
 from playwright.sync_api import expect
 
@@ -36,5 +38,21 @@ def test_details_lead_to_the_graph_and_back(demo, windows, picture, user, graph,
     reply = messages.filter(has=page.locator("table")).filter(has_text="--sort cpu").last
     expect(reply).to_be_visible(timeout=REPLY_MS)
     picture(reply, f"guests-sorted-{user}")
+    assert layout_problems(reply) == []
+    page.close()
+
+
+@pytest.mark.parametrize("line", ["guests 100", "restore 100"])
+def test_reply_links_to_the_guest_and_its_console(demo, windows, picture, line):
+    page = windows(demo.about["page"], viewport=PHONE)
+    page.select_option("#person", "U0ALICE")
+    type_line(page, f"/pve-cluster {line}")
+    reply = page.locator("#messages > li").filter(has_text=line).filter(has=page.get_by_role("link")).last
+    guest = reply.get_by_role("link", name="VM 100 in Proxmox VE")
+    expect(guest).to_have_attribute("href", re.compile(r"/\?mobile=0#v1:0:=qemu%2F100$"), timeout=REPLY_MS)
+    console = reply.get_by_role("link", name="Console")
+    expect(console).to_have_attribute("href", re.compile(r"/\?console=kvm&novnc=1&vmid=100&node=pve01"))
+    picture(reply, f"links-{line.split()[0]}")
+    assert guest.bounding_box()["y"] == console.bounding_box()["y"]
     assert layout_problems(reply) == []
     page.close()

@@ -134,6 +134,13 @@ def test_a_quoted_command_is_split(shell: Shell, capsys: pytest.CaptureFixture[s
     assert (ran.code, ran.json["resolved_command"]) == (0, "nodes pve01 --cluster pve-prod")
 
 
+def test_links_are_shown_as_urls(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
+    url = "https://pve01:8006/?mobile=0#v1:0:=qemu%2F100"
+    assert shell.here(capsys, "do", "--json", "--cluster", "pve-prod", "guests 100").json["links"]["page"] == url
+    assert f"VM 100 in Proxmox VE: {url}\n" in shell.here(capsys, "do", "--cluster", "pve-prod", "guests 100").stdout
+    assert url in shell.here(capsys, "do", "--cluster", "pve-prod", "guest clone 100").stderr
+
+
 def test_oversized_reason_is_refused_and_not_stored(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     ran = shell.here(capsys, "do", "--json", "--", "requests", "deny", "x", "--reason", "é" * 100_000)
     assert (ran.json["ok"], ran.code) == (False, 1)

@@ -68,5 +68,7 @@ _CUSTOM = Text(
     "pve-ssl.pem, which browsers may not trust",
     code="cert.custom-archived",
 )
-_INSTALL_AGAIN = Text("Afterwards, upload or order the certificate again in the web interface of {node}")
+_INSTALL_AGAIN = Text(
+    "Afterwards, upload or order the certificate again in the web interface of {node}"
+).with_web_link()
 _KEPT = Text("Only these files are kept, in {archives}….tar on {node}: {files}")

@@ -18,6 +18,7 @@ from bot.cluster.placement.checks import check_balancer
 from bot.cluster.pve.resources import LXC
 from bot.cluster.pve.usage import FAILED_STATES
 from bot.core.action import Finding, FollowupReads, Json, Report, Severity, Step, blocker
+from bot.core.attachments import WebTarget
 from bot.core.evidence_links import guest_report, link_evidence
 from bot.core.i18n import Text, UserError, suggest
 
@@ -73,7 +74,15 @@ def offer_force(result: Report, guest: Selected, subcommand: str) -> Report:
     command = _command(guest, subcommand)
     fix = _OFFER.format(command=suggest(command))
     offer = Finding(Severity.WARNING, _STILL_RUNNING.format(guest=guest.label), fix=fix, command=command)
-    return replace(result, headline=offer.text, findings=(offer, *result.findings))
+    target = WebTarget(
+        node=guest.node,
+        vmid=guest.id,
+        kind=guest.entry.kind,
+        has_console=True,
+        via=guest.node,
+        is_standalone=guest.is_standalone,
+    )
+    return replace(result, headline=offer.text, findings=(offer, *result.findings), web_target=target)
 
 
 def _command(guest: Selected, subcommand: str) -> str:

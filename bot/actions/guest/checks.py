@@ -196,8 +196,10 @@ BACKUP_RUNNING = Text(
 STALE_LOCK = Text("{guest} has a backup lock, but no backup is running", code="guest.stale-lock")
 LOCKED = Text("{guest} is locked ({lock})", code="guest.locked")
 WAIT_FOR_TASK = Text("Wait for the task to finish. See {suggestion}").suggest("tasks")
-SEE_TASKS = Text("Check {suggestion}. If the task has failed, clean up and unlock the guest in Proxmox VE").suggest(
-    "tasks"
+SEE_TASKS = (
+    Text("Check {suggestion}. If the task has failed, clean up and unlock the guest in Proxmox VE")
+    .suggest("tasks")
+    .with_web_link()
 )
 _REPEAT_ROLLBACK = Text(
     "If {suggestion} shows that the rollback has ended, run `{tool} unlock {vmid}` on {node}. Then request the rollback "
@@ -209,9 +211,11 @@ _BY_STATUS = {
     "paused": Text("{guest} is paused").with_code(PAUSED.code),
     "io-error": Text("{guest} is paused by a disk error (io-error)").with_code(FAILED.code),
 }
-RESUME = Text(
-    "Unless {suggestion} shows a migration, backup or snapshot that has paused it, resume it in Proxmox VE"
-).suggest("tasks {id}")
+RESUME = (
+    Text("Unless {suggestion} shows a migration, backup or snapshot that has paused it, resume it in Proxmox VE")
+    .suggest("tasks {id}")
+    .with_web_link()
+)
 HA_DISARMED = Text("HA manages {guest} and is disarmed, so it would not act", code="guest.ha-disarmed")
 REARM = Text("Once the work that needed this is done: {suggestion}").suggest("ha arm")
 _HA_WILL_START = Text(

@@ -220,7 +220,7 @@ CHANGE_RULE = Text("Change the HA rule or group in Datacenter > HA first")
 # These replace the fixes that name options of `evacuate`.
 _FIXES = {
     refusals.HA_PINNED.code: CHANGE_RULE,
-    refusals.CDROM_IN_SNAPSHOT.code: Text("Delete the snapshot in Proxmox VE"),
+    refusals.CDROM_IN_SNAPSHOT.code: Text("Delete the snapshot in Proxmox VE").with_web_link(),
     refusals.DEVICES.code: Text("Remove the devices, or use resource mappings"),
     refusals.NO_ELIGIBLE_TARGET.code: Text("Fix this on the target, or choose another node"),
     refusals.TOO_LITTLE_MEMORY.code: Text("Free memory on the target, or choose another node"),

@@ -14,6 +14,7 @@ from bot.cluster.pve.guest_needs import Disk, GuestNeeds
 from bot.cluster.pve.guest_selector import guest_type
 from bot.cluster.pve.replication import ReplicationJob
 from bot.core.action import Cell, Json, Report, Severity
+from bot.core.attachments import WebTarget
 from bot.core.guest_label import guest_label
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import truncate
@@ -48,6 +49,19 @@ def describe_guest(guest: ListedGuest, facts: Facts, *, show_all: bool = False) 
         small_pairs=(tuple(label for label, _ in figures), _minor_labels(guest, settings)),
         findings=(*check_storages(guest, facts), *findings, *check_gateways(guest, facts)),
         data={"guests": [{**guest_to_json(guest, facts), **details}]},
+        web_target=_web_target(guest, facts),
+    )
+
+
+def _web_target(guest: ListedGuest, facts: Facts) -> WebTarget:
+    """Use the node that listed the guest. The same one for every guest spares the reader a login to each node."""
+    return WebTarget(
+        node=guest.node,
+        vmid=guest.id,
+        kind=guest.kind,
+        has_console=not guest.is_template and not facts.is_offline(guest.node),
+        via=guest.source,
+        is_standalone=guest.source in facts.base.standalone_hosts,
     )
 
 

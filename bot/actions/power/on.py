@@ -118,7 +118,7 @@ _NO_WAY = Text("Neither a BMC nor a Wake-on-LAN address is configured for {node}
 _SET_MAC = Text(
     "Power it on by hand. If its firmware has Wake-on-LAN enabled, you can instead set its address in Proxmox VE, "
     "under {node} > System > Options, and try again"
-)
+).with_web_link()
 _WAKES = Text(
     "{node} has no BMC, so the bot cannot tell whether it is off. The packet goes to {mac}, and works only if "
     "Wake-on-LAN is enabled there",

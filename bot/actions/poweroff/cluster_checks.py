@@ -280,7 +280,7 @@ _KEEPS_WATCHDOG = Text(
 )
 _UNKNOWN = Text("Cannot tell whether these guests run: {guests}", code="poweroff.guests-unknown")
 _CANNOT_SHUT_DOWN = Text("These guests cannot shut down in their state: {guests}", code="poweroff.guests-stuck")
-_RESUME_OR_STOP = Text("Wait for their tasks, or resume or stop them in Proxmox VE")
+_RESUME_OR_STOP = Text("Wait for their tasks, or resume or stop them in Proxmox VE").with_web_link()
 _EARLIER = Text(
     "These guests have been stopped since request {id}. `return --all` will start them too: {guests}",
     code="poweroff.guests-recorded-earlier",

@@ -417,7 +417,7 @@ MAY_FAIL = Text("These guests may fail to start: {guests}", code="recover.may-fa
 RESUMES = Text("An earlier run moved these guests, so only their start remains: {guests}", code="recover.resumes")
 UNLOCKS = Text("The plan clears the lock of an interrupted backup: {guests}", code="recover.unlocks")
 LOCKED = Text("These guests are locked by an interrupted operation and stay stopped: {guests}", code="recover.locked")
-CHECK_LOCKED = Text("Check their disks and tasks in Proxmox VE before you unlock them")
+CHECK_LOCKED = Text("Check their disks and tasks in Proxmox VE before you unlock them").with_web_link()
 STAYS_STOPPED = Text("These guests move but stay stopped: {guests}", code="recover.stays-stopped")
 CHOOSE_STARTS = Text("Only guests with onboot start by default. To start others, use --start all or --start ID,ID")
 IGNORED = Text(

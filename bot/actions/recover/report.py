@@ -271,7 +271,7 @@ CHECK_UPTIME = Text(
 )
 STILL_THERE = Text("These guests are still on {node}: {guests}", code="recover.still-there")
 FINISH = Text("Fix the cause, then finish the rest: {command}")
-RESTORE = Text("If the abandoned guests have backups, restore them in Proxmox VE")
+RESTORE = Text("If the abandoned guests have backups, restore them in Proxmox VE").with_web_link()
 _RETURN_LATER = Text("Once {node} is back, finish the recovery with `return {node}`")
 MAY_RETURN = Text("If {node} boots while the cluster is running, it learns of the moves before it starts any guest")
 RETURN_ALONE = Text(

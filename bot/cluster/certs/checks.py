@@ -241,7 +241,7 @@ CA_FIRST = Text("Fix the CA first: it cannot sign a new certificate")
 QUORUM_FIRST = Text("Restore quorum on {node}, then renew the certificate")
 ALL_NODES_FIRST = Text("Bring all nodes online, then renew the CA")
 STANDALONE_FIX = Text("On {node}: pvecm updatecerts --force; systemctl reload-or-restart pveproxy")
-STANDALONE_CUSTOM_FIX = Text("Upload or order a new certificate in the web interface of {node}")
+STANDALONE_CUSTOM_FIX = Text("Upload or order a new certificate in the web interface of {node}").with_web_link()
 STANDALONE_CA_FIX = Text(
     "On {node}, move /etc/pve/pve-root-ca.pem aside if it exists, then run: pvecm updatecerts --force; "
     "systemctl reload-or-restart pveproxy"

@@ -183,7 +183,7 @@ def _check_next_kernel(kernels: Kernels, node: NodeName) -> Iterator[Finding]:
         yield Finding(Severity.NOTE, PINNED.format(node=node, pinned=kernels.pinned, newest=kernels.newest))
 
 
-EDIT_SOURCES = Text("Check {node} > Updates > Repositories in the web interface")
+EDIT_SOURCES = Text("Check {node} > Updates > Repositories in the web interface").with_web_link()
 NO_PROXMOX = Text("{node} has no Proxmox VE repository enabled", code="packages.no-proxmox-repository")
 MIXED_SUITES = Text(
     "{node} runs Debian {codename}, but has repositories for another release: {suites}", code="packages.mixed-suites"

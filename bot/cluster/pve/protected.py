@@ -21,4 +21,6 @@ def check_migration(protected: frozenset[int], sids: Iterable[str]) -> Iterator[
 
 SHUTDOWN = Text("Protected guests cannot be shut down: {guests}", code="guests.protected-shutdown")
 RESTART = Text("Migration would restart these protected containers: {guests}", code="guests.protected-restart")
-UNPROTECT = Text("Handle these guests in Proxmox VE, or remove them from protected_guests in the bot's configuration")
+UNPROTECT = Text(
+    "Handle these guests in Proxmox VE, or remove them from protected_guests in the bot's configuration"
+).with_web_link()

@@ -41,17 +41,21 @@ def _unsupported(when: str, note: Text, *offers: str) -> PhraseRule:
 
 
 NO_POWER = Text("To power on one node, use `power on NODE`. After `poweroff`, use `return NODE` or `return --all`.")
-NO_RESTORE = Text("The bot does not restore backups. Use Proxmox VE for that.")
-NO_BACKUP = Text("The bot does not edit or delete backups or their jobs. Use Proxmox VE for that.")
-NO_CONSOLE = Text("The bot does not open consoles or run shell commands. Use Proxmox VE or SSH for that.")
-NO_USERS = Text("The bot does not manage users, passwords or permissions. Use Proxmox VE for that.")
-NO_FIREWALL = Text("The bot does not manage the firewall or network interfaces. Use Proxmox VE for that.")
+NO_RESTORE = Text("The bot does not restore backups. Use Proxmox VE for that.").with_web_link()
+NO_BACKUP = Text("The bot does not edit or delete backups or their jobs. Use Proxmox VE for that.").with_web_link()
+NO_CONSOLE = Text(
+    "The bot does not open consoles or run shell commands. Use Proxmox VE or SSH for that."
+).with_web_link()
+NO_USERS = Text("The bot does not manage users, passwords or permissions. Use Proxmox VE for that.").with_web_link()
+NO_FIREWALL = Text(
+    "The bot does not manage the firewall or network interfaces. Use Proxmox VE for that."
+).with_web_link()
 NO_HARDWARE = Text("The bot does not manage hardware, images or subscriptions.")
-NO_GUEST_EDIT = Text("The bot does not create, clone, edit or delete guests. Use Proxmox VE for that.")
-NO_STORAGE_EDIT = Text("The bot does not change storage or Ceph. Use Proxmox VE for that.")
+NO_GUEST_EDIT = Text("The bot does not create, clone, edit or delete guests. Use Proxmox VE for that.").with_web_link()
+NO_STORAGE_EDIT = Text("The bot does not change storage or Ceph. Use Proxmox VE for that.").with_web_link()
 _NO_JOB_EDIT = Text(
     "To pause or resume a job, use `replication disable JOB` or `replication enable JOB`. For other changes, use Proxmox VE."
-)
+).with_web_link()
 NO_SERVICE = Text(
     "The bot starts and restarts only corosync and the services in {suggestion}, and stops only corosync."
 ).suggest("help daemon")
@@ -79,7 +83,9 @@ _NAME_GUESTS = (
     .suggest("evacuate")
     .format(recover_command=Suggestion("recover", has_button=False))
 )
-_STOP_BACKUP = Text("To stop a backup that the bot started, use the button on its card. Stop any other in Proxmox VE.")
+_STOP_BACKUP = Text(
+    "To stop a backup that the bot started, use the button on its card. Stop any other in Proxmox VE."
+).with_web_link()
 _WHICH_GUEST = Text("Name a guest to see or change its snapshots.")
 _ONLY_GUESTS = Text("Only a guest can be rolled back, to one of its snapshots.")
 _ROLL_BACK_TO = Text(

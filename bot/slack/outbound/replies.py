@@ -68,6 +68,7 @@ def build_replies(answer: Response, asked: InboundCommand, who: User) -> list[Ou
     if isinstance(answer.report, DryRunReport):
         body, details = render_dry_run(answer.report, _share_id(asked), answer.cluster or "", who.language)
         body = clarify_buttons(body, who.language)
+    body = block_kit.with_web_links(body, answer.links, who.language)
     if answer.unused:  # the reader must learn this before trusting the report
         body, understood = [*understood, *body], []
     can_share = is_shareable(answer) and bool(asked.channel) and not str(asked.channel).startswith(DM_PREFIXES)
@@ -166,7 +167,7 @@ def _build_shared(answer: Response, byline: Text, command: InboundCommand, langu
     words = block_kit.cell_text(byline, language)
     heading = block_kit.rich(*block_kit.localize_dates(words), text=words)
     first, *rest = answer.shared
-    first = {"text": f"{escape(words)}\n{first['text']}", "blocks": [heading.block, *first["blocks"]]}
+    first = {**first, "text": f"{escape(words)}\n{first['text']}", "blocks": [heading.block, *first["blocks"]]}
     route = _ReplyRoute(command, {"response_type": "in_channel"})
     failure = _NOT_SHARED if not rest else _PART_NOT_SHARED
     notice = _build_message(render_refusal(failure, language), route)
@@ -218,8 +219,10 @@ def _form_button(line: str, language: Language) -> Block:
 def render_report(told: Report, language: Language, cluster: str, override: Sequence[Block] = ()) -> list[Block]:
     """Render a report. `cluster`, if not empty, is added to its buttons. `override` follows the offer of `--accept`."""
     if told.brief:
-        return clarify_buttons(render_brief(told, told.brief, language, cluster), language)
-    return clarify_buttons(_render_full(told, language, cluster, override), language)
+        blocks = render_brief(told, told.brief, language, cluster)
+    else:
+        blocks = _render_full(told, language, cluster, override)
+    return block_kit.with_web_links(clarify_buttons(blocks, language), told.links, language)
 
 
 def _render_full(report: Report, language: Language, cluster: str, override: Sequence[Block]) -> list[Block]:
@@ -310,11 +313,7 @@ def _choose_route(command: InboundCommand, number: int, *, is_public: bool) -> _
 
 
 def _build_message(message: list[Block], route: _ReplyRoute) -> OutboundMessage:
-    payload: dict[str, Json] = {
-        "text": escape("\n".join(part.text for part in message)),
-        "blocks": [part.block for part in message],
-    }
-    return _address(payload, route)
+    return _address(block_kit.message_payload(message), route)
 
 
 def _address(payload: dict[str, Json], route: _ReplyRoute) -> OutboundMessage:

@@ -9,7 +9,7 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Iterator
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from itertools import chain
 
 from bot.approvals.labels import with_severity
@@ -17,7 +17,7 @@ from bot.approvals.messages import OutboundMessage
 from bot.cluster.health.evidence import is_not_broken_yet
 from bot.cluster.health.headlines import Lead
 from bot.core.action import Cell, CodeBlock, Finding, Json, Severity, Table
-from bot.core.attachments import NavButton
+from bot.core.attachments import NavButton, WebLink
 from bot.core.control_characters import UNSAFE_CHARACTERS as UNSAFE_CHARACTERS  # noqa: PLC0414 - its public name
 from bot.core.i18n import Language, Text
 from bot.core.timeparse import TIMESTAMP_PATTERN, parse_timestamp
@@ -80,6 +80,7 @@ class Block:
 
     block: Object
     text: str
+    has_links: bool = field(default=False, kw_only=True)
 
     @property
     def is_table(self) -> bool:
@@ -109,8 +110,16 @@ def plain(text: str) -> Object:
 
 def build_message(to: str, drawn: list[Block], at_us: int) -> OutboundMessage:
     """Build one outbox message from blocks."""
-    text = escape("\n".join(part.text for part in drawn))
-    return OutboundMessage("message", to, {"text": text, "blocks": [part.block for part in drawn]}, at_us)
+    return OutboundMessage("message", to, message_payload(drawn), at_us)
+
+
+def message_payload(blocks: list[Block]) -> Object:
+    """Return a message's content. Slack is told not to fetch its links for a preview."""
+    text = escape("\n".join(part.text for part in blocks))
+    payload: Object = {"text": text, "blocks": [part.block for part in blocks]}
+    if any(part.has_links for part in blocks):
+        payload |= {"unfurl_links": False, "unfurl_media": False}
+    return payload
 
 
 def fit_message(blocks: list[Block]) -> list[Block]:
@@ -213,6 +222,21 @@ def navigation_buttons(wanted: tuple[NavButton, ...], language: Language) -> lis
         for number, turn in enumerate(wanted)
     ]
     return [Block({"type": "actions", "elements": buttons}, " · ".join(labels))]
+
+
+def with_web_links(blocks: list[Block], links: tuple[WebLink, ...], language: Language) -> list[Block]:
+    """Add a line of links above the closing buttons."""
+    if not links:
+        return blocks
+    labels = [clean(link.label.render(language)) for link in links]
+    spans: list[Object] = []
+    for link, label in zip(links, labels, strict=True):
+        spans += [_span(" · "), {"type": "link", "url": link.url, "text": label}]
+    line = replace(rich(*spans[1:], text=" · ".join(labels)), has_links=True)
+    end = len(blocks)
+    while end and blocks[end - 1].block["type"] == "actions":
+        end -= 1
+    return [*blocks[:end], line, *blocks[end:]]
 
 
 def button_row(action_id: str, value: str, label: str) -> Block:

@@ -12,6 +12,7 @@ from bot.commands.routine import is_routine
 from bot.commands.step_commands import main_commands
 from bot.core.action import Severity
 from bot.demo.cluster.handlers import ha
+from bot.slack.outbound.replies import render_report
 from bot.slack.views._finding_order import rank_risk
 from tests.actions.guest.test_commands import (
     HA,
@@ -158,6 +159,16 @@ def test_a_list_offers_to_force_only_the_guest_that_hung():
     day = PatchDay(replace(PLAIN, hung_guests=frozenset({100})))
     report = day.processor.failure_report(day.plan("guest shutdown 100,102"), None, 0)
     assert [finding.command for finding in report.findings if finding.command] == ["guest shutdown 100 --force"]
+
+
+@pytest.mark.parametrize("line", ["shutdown 100", "reboot 100", "shutdown 100,102"])
+def test_the_offer_to_force_links_to_the_console(line):
+    day = PatchDay(replace(PLAIN, hung_guests=frozenset({100})))
+    plan = day.plan(f"guest {line}")
+    report = day.processor.failure_report(plan, None, 0)
+    assert report.links[-1].url == "https://pve01:8006/?console=kvm&novnc=1&vmid=100&node=pve01&resize=scale"
+    assert any(block.has_links for block in render_report(report, "en", ""))
+    assert "8006" not in repr(plan)
 
 
 def test_a_container_is_not_offered_a_reset():

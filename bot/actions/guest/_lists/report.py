@@ -29,6 +29,7 @@ def report(kind: type[ListRequest], args: Any, before: Facts, after: Facts, fail
     side_effects: list[Finding] = []
     rows: list[Json] = []
     logs: list[Text] = []
+    web_target = None
     for part in parts:
         result = part.subcommand.report(part.args, before, part.facts)
         rows.append({**result.data, "done": is_done(result)})
@@ -41,6 +42,7 @@ def report(kind: type[ListRequest], args: Any, before: Facts, after: Facts, fail
             untouched.append(part)
             continue
         findings.append(Finding(Severity.WARNING, (result.summary or result.headline).with_code("guest.not-done")))
+        web_target = web_target or result.web_target
         logs += result.next if part.guest.state else ()
         if result.summary:  # a side effect has become its headline
             side_effects += result.findings
@@ -60,7 +62,8 @@ def report(kind: type[ListRequest], args: Any, before: Facts, after: Facts, fail
     names = ", ".join([*(part.guest.label for part in left), *missing])
     headline = _LEFT.format(done=len(done), total=len(parts) + len(missing), guests=names)
     ways_on = (*logs[:1], *_ways_on(args, left, untouched))
-    return with_side_effects(Report(level, headline, findings=tuple(findings), next=ways_on, data=data), side_effects)
+    unfinished = Report(level, headline, findings=tuple(findings), next=ways_on, data=data, web_target=web_target)
+    return with_side_effects(unfinished, side_effects)
 
 
 def _attempted_guests(facts: Facts, failed_step: int | None) -> list[dict[str, Any]]:

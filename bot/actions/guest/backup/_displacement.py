@@ -193,7 +193,9 @@ _MAY_DISPLACE = Text(
     "There is already a manual backup of {guests}. Another may displace a further backup when the server prunes",
     code="guest.backup-may-displace",
 )
-_PROTECT = Text("To keep a backup, protect it in Proxmox VE: storage {storage}, Backups, Change Protection")
+_PROTECT = Text(
+    "To keep a backup, protect it in Proxmox VE: storage {storage}, Backups, Change Protection"
+).with_web_link()
 _SECOND_PERSON = Text(
     "A backup that may displace a further scheduled one needs a second person under every policy",
     code="guest.backup-needs-second-person",  # `commands/policy.py` enforces it

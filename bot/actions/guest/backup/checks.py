@@ -110,9 +110,11 @@ _PROTECTED = Text(
     "{guest} is protected, and a backup would suspend it: its storage cannot take snapshots",
     code="guest.backup-suspends-protected",
 )
-_UNPROTECT = Text("Back it up in Proxmox VE, or remove it from protected_guests in the bot's configuration")
+_UNPROTECT = Text(
+    "Back it up in Proxmox VE, or remove it from protected_guests in the bot's configuration"
+).with_web_link()
 _CHOOSE = Text("Choose a storage with --storage. For backups, {node} has: {storages}")
-_NO_STORAGE = Text("No storage on {node} holds backups. Add one in Proxmox VE")
+_NO_STORAGE = Text("No storage on {node} holds backups. Add one in Proxmox VE").with_web_link()
 _NO_JOB = Text("No backup job gives a storage for {guests}", code="guest.backup-no-job")
 _SEVERAL_STORAGES = Text(
     "The jobs of {guests} use different storages, and {node} runs one backup task at a time",
