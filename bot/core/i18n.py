@@ -41,7 +41,6 @@ class Text:
         context: Tells apart equal English messages that need different translations.
         is_literal: Whether to omit French no-break spaces, for text that may contain a command to copy.
         code: The stable name of the message, such as `ha.master-stale`. The text of every finding has one.
-        has_web_link: See `with_web_link`.
     """
 
     en: str
@@ -49,7 +48,6 @@ class Text:
     values: Mapping[str, object] = field(default_factory=dict)
     is_literal: bool = field(default=False, kw_only=True)
     code: str = field(default="", kw_only=True, compare=False)
-    has_web_link: bool = field(default=False, kw_only=True, compare=False, repr=False)
     context: InitVar[str] = field(default="", kw_only=True)
 
     def __post_init__(self, context: str) -> None:
@@ -93,11 +91,11 @@ class Text:
 
     def with_web_link(self) -> Text:
         """Mark advice to use Proxmox VE, so that the reply that shows it gets a link. The text itself has no URL."""
-        return replace(self, has_web_link=True)
+        return self.format(has_web_link=True)  # a value, because earlier releases cannot load a new field
 
     @property
     def refers_to_web(self) -> bool:
-        return any(part.has_web_link for part in self.parts())
+        return any("has_web_link" in part.values for part in self.parts())
 
     @property
     def placeholders(self) -> frozenset[str]:
