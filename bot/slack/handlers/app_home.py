@@ -73,6 +73,7 @@ class HomePublisher:
     language: Language = "en"
     news: asyncio.Event = field(default_factory=asyncio.Event)
     _visitors: dict[str, Visitor] = field(default_factory=dict)
+    _menu_versions: dict[str, int] = field(default_factory=dict, init=False)  # a new visit must not close the menu
     _looking: dict[ClusterName, Future[None]] = field(default_factory=dict)
     _seen: object = None
     failures: ItemFailures = field(default_factory=ItemFailures, init=False)
@@ -90,8 +91,8 @@ class HomePublisher:
 
     def reset(self, user: str) -> None:
         """Empty the menu on a visitor's tab, so that the same guest can be selected again."""
+        self._menu_versions[user] = self.now_us()
         if visitor := self._visitors.get(user):
-            visitor.came_us = self.now_us()
             visitor.drawn_us = 0
             visitor.is_behind = True
             self.news.set()
@@ -138,7 +139,8 @@ class HomePublisher:
             visitor.is_behind = False
             data = await asyncio.to_thread(self.source.load_home, visitor.account, is_opened=is_opened)
             language = data.who.language if data.who else self.language
-            view = render_home(data, calendar_of(data.who, self.now_us()), language, visitor.came_us)
+            menu_version = self._menu_versions.get(visitor.account.user, 0)
+            view = render_home(data, calendar_of(data.who, self.now_us()), language, menu_version)
             shown = json.dumps(view)
             if is_opened or shown != visitor.shown:
                 visitor.shown = shown if await self._publish(visitor, view) else ""

@@ -86,3 +86,26 @@ async def test_change_during_publishing_reaches_all_viewers() -> None:
         slow.at_us += REFRESH_INTERVAL_US
         await homes.catch_up()
     assert slow.published == {"U1": [0, 1], "U2": [0, 1]}
+
+
+@dataclass
+class HomeWithMenu(ChangingHome):
+    menu_ids: list[str] = field(default_factory=list)
+
+    async def views_publish(self, *, user_id, view):
+        self.menu_ids.append(view["blocks"][0]["block_id"])
+
+    def load_home(self, _account, *, is_opened=False):
+        return HomeData(can_find_guests=True)
+
+
+async def test_only_a_selection_replaces_the_menu():
+    home, visitor = HomeWithMenu(), Account("T1", "U1")
+    homes = HomePublisher(home, home, lambda: None, lambda _name: None, None, lambda: home.at_us)
+    await homes.opened(visitor)
+    home.at_us += SECOND_US
+    await homes.opened(visitor)
+    homes.reset(visitor.user)
+    await homes.catch_up()
+    first_visit, second_visit, after_selection = home.menu_ids
+    assert first_visit == second_visit != after_selection
