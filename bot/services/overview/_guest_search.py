@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass
 from heapq import nsmallest
+from typing import NamedTuple
 
 from bot.cluster.pve.guest_selector import GuestSelector
 from bot.core.guest_label import given_name, guest_label
@@ -14,8 +13,7 @@ from bot.core.names import ClusterName
 from bot.services.overview.state import GuestMatch
 
 
-@dataclass(frozen=True, order=True)
-class _Hit:
+class _Hit(NamedTuple):
     """The fields are in the order of the ranking."""
 
     distance: int
@@ -39,13 +37,11 @@ def search_guests(
     """
     words = query.lower().split()
     hits = (hit for cluster, lines in lists.items() for hit in _search(cluster, lines, words, here))
-    best = nsmallest(limit, hits)
-    uses = {cluster: _count_vmids(lists[cluster]) for cluster in {hit.cluster for hit in best}}
     matches = {}
-    for hit in best:
-        # Standalone hosts can share a VMID.
-        is_shared = uses[hit.cluster][str(hit.vmid)] > 1 and _is_selector(given_name(hit.vmid, hit.name))
-        line = f"guests {hit.name if is_shared else hit.vmid} --cluster {hit.cluster}"
+    for hit in nsmallest(limit, hits):
+        is_id_shared = f"\n{lists[hit.cluster]}".count(f"\n{hit.vmid} ") > 1  # on standalone hosts
+        needs_name = is_id_shared and _is_selector(given_name(hit.vmid, hit.name))
+        line = f"guests {hit.name if needs_name else hit.vmid} --cluster {hit.cluster}"
         matches[line] = GuestMatch(verbatim(guest_label(hit.vmid, hit.name)), hit.cluster, line)
     return [*matches.values()]
 
@@ -66,10 +62,6 @@ def _distance(word: str, vmid: str, name: str) -> int:
     if word and word in {vmid, name}:
         return 0
     return 1 if vmid.startswith(word) or name.startswith(word) else 2
-
-
-def _count_vmids(lines: str) -> Counter[str]:
-    return Counter(line.partition(" ")[0] for line in lines.splitlines())
 
 
 def _is_selector(word: str) -> bool:
