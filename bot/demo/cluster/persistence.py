@@ -11,7 +11,9 @@ from typing import Any
 
 from pydantic import TypeAdapter
 
+from bot.demo.cluster.model.layout import Layout
 from bot.demo.cluster.model.pmxcfs import make_standalone
+from bot.demo.cluster.model.pve import PveFilesystem
 from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.units import TicketFiles
 
@@ -54,7 +56,17 @@ def _restore_state(begin: ClusterState, kept: dict[str, Any]) -> ClusterState:
         files = dict(begin.layout.files)
         copies = ((node, replace(pve, files=tuple((dict(pve.files) | files).items()))) for node, pve in state.pve)
         state = replace(state, pve=tuple(copies))
+    state = replace(state, pve=tuple((node, _with_new_storages(pve, begin.layout)) for node, pve in state.pve))
     return reduce(make_standalone, kept.get(LEGACY_SEPARATED_KEY, ()), state)
+
+
+def _with_new_storages(pve: PveFilesystem, layout: Layout) -> PveFilesystem:
+    """Add the storages that the layout has gained since the state was saved, because its guests may use them."""
+    files = dict(pve.files)
+    initial = dict(layout.files).get("storage.cfg", "")
+    if pve.conf is None or "storage.cfg" not in files or not initial.startswith(files["storage.cfg"]):
+        return pve
+    return replace(pve, files=tuple((files | {"storage.cfg": initial}).items()))
 
 
 STATE_ADAPTER = TypeAdapter(ClusterState)

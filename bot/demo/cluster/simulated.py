@@ -40,7 +40,7 @@ from bot.demo.cluster.persistence import SavedState
 from bot.demo.cluster.program import ProcessOutput, ProgramExitError, Stage
 from bot.demo.cluster.tickets import Stdin
 from bot.demo.cluster.units import StageResult, TicketFiles, UnitManager
-from bot.demo.cluster.workloads import SAMPLE_GUESTS, with_shared_disks
+from bot.demo.cluster.workloads import SAMPLE_GUESTS, with_ceph_disks, with_shared_disks
 
 FENCE_S = 15  # real HA takes 2 to 3 minutes
 _BURST_S = 0.01
@@ -49,7 +49,8 @@ _BURST_S = 0.01
 def pve_prod(*, ceph: bool = False, disks: bool = False) -> ClusterState:
     """Return the default demo cluster: 4 of 5 votes, with pve04 off and empty so that it can be reset."""
     layout = Layout(empty=frozenset({"pve04"}), ceph=("pve01", "pve02", "pve03") if ceph else ())
-    layout = with_shared_disks(layout) if disks else layout
+    if disks:
+        layout = with_ceph_disks(layout) if ceph else with_shared_disks(layout)
     return ClusterState(layout, outside=QnetdHostState(signed=(layout.cluster,))).with_power("pve04", Power.OFF)
 
 

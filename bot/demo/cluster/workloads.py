@@ -5,12 +5,13 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from bot.demo.cluster.model.guests import NFS, GuestSpec
+from bot.demo.cluster.model.guests import CEPH, NFS, GuestSpec
 from bot.demo.cluster.model.layout import Layout
 from bot.demo.cluster.model.pve import STORAGE
 from bot.demo.cluster.model.state import ClusterState
 
 _NFS = f"\nnfs: {NFS}\n\texport /pve\n\tpath /mnt/pve/{NFS}\n\tserver nas.example.com\n\tcontent iso,images,rootdir,backup\n"
+_RBD = f"\nrbd: {CEPH}\n\tcontent images,rootdir\n\tkrbd 0\n\tpool rbd\n"
 _ZFS = "\nzfspool: tank\n\tpool tank\n\tcontent images,rootdir\n\tmountpoint /tank\n"
 _BACKUP_JOB = f"vzdump: backup-nightly\n\tschedule 02:00\n\tall 1\n\tenabled 1\n\tmode snapshot\n\tstorage {NFS}\n\n"
 _ROLES = (("web", "production"), ("test", "staging"), ("dns", "production"))
@@ -39,6 +40,15 @@ def with_shared_disks(layout: Layout) -> Layout:
         for tag, pool in (_ROLES[guest.id % 100 % len(_ROLES)],)
     )
     files = {"jobs.cfg": _BACKUP_JOB, "storage.cfg": STORAGE + _NFS, "user.cfg": _pools(guests)}
+    return replace(layout, guests=guests, files=tuple(files.items()))
+
+
+def with_ceph_disks(layout: Layout) -> Layout:
+    """Like `with_shared_disks`, but with the disks on Ceph RBD, where every guest can have quick snapshots."""
+    layout = with_shared_disks(layout)
+    guests = tuple(replace(guest, storage=CEPH, image_format="raw") for guest in layout.guests)
+    files = dict(layout.files)
+    files["storage.cfg"] += _RBD
     return replace(layout, guests=guests, files=tuple(files.items()))
 
 

@@ -14,6 +14,7 @@ NODE_MEMORY = 64 << 30
 HOST_MEMORY_USED = 6 << 30
 NODE_CPUS = 16
 NFS = "nfs"
+CEPH = "ceph"
 
 
 @dataclass(frozen=True)
@@ -44,7 +45,7 @@ class GuestSpec:
         """The volume ID of its disk, or empty."""
         if self.storage == NFS:
             return f"{NFS}:{self.id}/vm-{self.id}-disk-0.{self.image_format}"
-        prefix = "subvol" if self.kind == "lxc" else "vm"
+        prefix = "subvol" if self.kind == "lxc" and self.storage != CEPH else "vm"
         return f"{self.storage}:{prefix}-{self.id}-disk-0" if self.storage else ""
 
     @property
