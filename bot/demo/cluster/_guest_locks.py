@@ -13,7 +13,7 @@ from bot.cluster.operations.evacuate.scripts import RETRY_NAME
 from bot.cluster.operations.rollback import ROLLBACK_NAME
 from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.state import ClusterState
-from bot.demo.cluster.program import Effect, ProcessOutput, Program, ProgramExitError, Stage
+from bot.demo.cluster.program import Effect, ProcessOutput, Program, ProgramExitError, Stage, unless_slow
 
 _LOCKS = {
     create.SCRIPT_NAME: "snapshot",
@@ -35,7 +35,8 @@ def with_guest_lock(argv: tuple[str, ...], program: Program) -> Program:
             return program
     slowest = max(program.stages, key=lambda stage: stage.takes_s)
     at = program.stages.index(slowest)
-    locked = Stage(lock.take), replace(slowest, effect=partial(lock.release_and_apply, slowest.effect))
+    release = partial(lock.release_and_apply, slowest.effect)
+    locked = Stage(lock.take), replace(slowest, effect=release, ready=unless_slow(lock.vmid))
     return Program((*program.stages[:at], *locked, *program.stages[at + 1 :]))
 
 

@@ -87,3 +87,8 @@ def no_effect(now: ClusterState, _node: str, _clock: float) -> tuple[ProcessOutp
 def is_writable(now: ClusterState, node: str, clock: float) -> bool:
     """Return whether /etc/pve is writable; for use as `Stage.ready`."""
     return now.can_write(node, clock)
+
+
+def unless_slow(vmid: int) -> Ready:
+    """Return a `Stage.ready` that waits while the guest is one of `slow_guests`."""
+    return lambda state, _node, _clock: vmid not in state.slow_guests

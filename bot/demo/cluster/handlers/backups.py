@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+
 from bot.cluster.backups.guest_files import ChangeTimes
 from bot.cluster.backups.jobs import CRON_FILE, JOBS_FILE, parse_jobs
 from bot.cluster.backups.listing import NAME
-from bot.cluster.backups.status import DAY_S, BackupTasks
-from bot.cluster.pve.task_history import DIRECTORY
+from bot.cluster.backups.status import DAY_S
 from bot.demo.cluster.handlers.disk import FOLDERS, NODES
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.output.files import guests
@@ -15,15 +16,22 @@ from bot.demo.cluster.program import ProcessOutput
 _STARTS_S = 2 * 3600  # the time of day of the demo's job, in UTC
 
 
-def format_listing(host: HostContext, storage: str) -> str:
+def list_archives(host: HostContext, storage: str) -> Iterator[tuple[int, str, int, bool]]:
+    """Yield the VMID, type and time of each backup, and whether it is a manual one."""
     config = dict(host.now.pve_of(host.node).files).get("jobs.cfg", "")
     jobs = [job for job in parse_jobs(config) if job.is_enabled and job.storage == storage]
     last_run_s = (int(host.clock) - _STARTS_S - 1800) // DAY_S * DAY_S + _STARTS_S
-    return "".join(
-        f"{id_} {kind} {last_run_s + id_ % 10 * 120} 0\n"
-        for id_, _, kind, _ in guests(host.now, host.node)
-        if any(job.selects(id_, host.now.layout.guest(id_).pool) for job in jobs)
-    )
+    for vmid, _, kind, _ in guests(host.now, host.node):
+        if any(job.selects(vmid, host.now.layout.guest(vmid).pool) for job in jobs):
+            yield vmid, kind, last_run_s + vmid % 10 * 120, False
+    for task in host.now.backup_tasks:
+        if task.storage == storage:
+            yield from ((vmid, host.now.layout.guest(vmid).kind, task.started_s, True) for vmid in task.finished)
+
+
+def format_listing(host: HostContext, storage: str) -> str:
+    newest_s = {(vmid, kind): at_s for vmid, kind, at_s, _ in sorted(list_archives(host, storage))}
+    return "".join(f"{vmid} {kind} {at_s} 0\n" for (vmid, kind), at_s in newest_s.items())
 
 
 def _change_times(host: HostContext) -> str:
@@ -37,8 +45,6 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
             return ProcessOutput(format_listing(host, storage))
         case ChangeTimes.ARGV:
             return ProcessOutput(_change_times(host), f"find: '{CRON_FILE}': No such file or directory\n", 1)
-        case BackupTasks.ARGV:
-            return ProcessOutput("", f"grep: {DIRECTORY}/index.1: No such file or directory\n", 2)
     return None
 
 

@@ -9,16 +9,13 @@ from bot.actions.guest.backup.reads import VzdumpDefaults
 from bot.cluster.backups.jobs import parse_arguments
 from bot.cluster.backups.running import FOLLOW_NAME, STOP
 from bot.core.action import NOT_YET
+from bot.demo.cluster._backup_log import ARCHIVE_GIB, GUEST_S, INTERRUPTED, POWER_LOST, log_lines
 from bot.demo.cluster.handlers import backups
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.backup_task import VzdumpTask
 from bot.demo.cluster.model.state import ClusterState, Power
 from bot.demo.cluster.program import Invocation, ProcessOutput, Program, Scripts, single_stage
-
-_GUEST_S = 20
-_ARCHIVE_BYTES = 3 << 30
-_INTERRUPTED, _POWER_LOST = "interrupted by signal", "the task ended without a result"
 
 
 def _start(invocation: Invocation) -> Program:
@@ -48,7 +45,7 @@ def _update(state: ClusterState, old: VzdumpTask, new: VzdumpTask) -> ClusterSta
     state = replace(state, backup_tasks=tuple(new if task == old else task for task in state.backup_tasks))
     if not new.is_running:
         state = replace(state, tasks=tuple(task for task in state.tasks if task != (new.node, "vzdump", new.id)))
-    if new.error == _POWER_LOST:  # the lock stays
+    if new.error == POWER_LOST:  # the lock stays
         return state
     return _move_lock(state, new.node, old.current, new.current if new.is_running else None)
 
@@ -59,45 +56,48 @@ def advance(state: ClusterState, clock: float, pace: float) -> ClusterState:
         if not task.is_running:
             continue
         if state.power_of(task.node) is not Power.ON:
-            state = _update(state, task, replace(task, error=_POWER_LOST))
+            state = _update(state, task, replace(task, error=POWER_LOST))
+            continue
+        if task.current in state.slow_guests:
             continue
         total = 100 * len(task.vmids)
-        percent = int(10 * (clock - task.started_s) / (_GUEST_S * pace)) * 10 if pace else total
-        state = _update(state, task, replace(task, percent=max(0, min(percent, total))))
+        percent = int(10 * (clock - task.started_s) / (GUEST_S * pace)) * 10 if pace else total
+        percent = max(0, min(percent, total))
+        if percent != task.percent:
+            state = _update(state, task, replace(task, percent=percent, updated_s=int(clock)))
     return state
 
 
 def stop_if_asked(state: ClusterState, probe: Argv) -> ClusterState:
     for task in state.backup_tasks:
         if task.is_running and probe[3:] == (FOLLOW_NAME, task.upid, STOP):
-            return _update(state, task, replace(task, error=_INTERRUPTED))
+            return _update(state, task, replace(task, error=INTERRUPTED))
     return state
 
 
 def follow(host: HostContext, words: tuple[str, ...]) -> ProcessOutput:
     task = next((task for task in host.now.backup_tasks if task.upid == words[0]), None)
     if task is None:
-        return ProcessOutput(f"ERROR: {_POWER_LOST}\n", exit=1)
+        return ProcessOutput(f"ERROR: {POWER_LOST}\n", exit=1)
     if task.is_running:
         return ProcessOutput(f"{task.current}: {task.percent % 100}%\n", exit=NOT_YET)
-    ending = f"(00:00:{_GUEST_S}), archive {task.started_s}"
-    log = "".join(f"INFO: Finished Backup of VM {vmid} {ending}\n" for vmid in task.finished)
-    if task.error == _POWER_LOST:
-        return ProcessOutput(f"{log}ERROR: {task.error}\n", exit=1)
-    if task.error:
-        log += f"ERROR: Backup of VM {task.current} failed - {task.error}\nTASK ERROR: {task.error}\n"
-        return ProcessOutput(log, exit=1)
-    return ProcessOutput(f"{log}TASK OK\n")
+    summary = ""
+    for line in log_lines(task, host.now.layout):
+        if line.startswith("INFO: Finished Backup of VM "):
+            summary += f"{line}, archive {task.started_s}\n"
+        elif line.startswith(("ERROR: ", "TASK ")):
+            summary += f"{line}\n"
+    if task.error == POWER_LOST:
+        summary += f"ERROR: {POWER_LOST}\n"
+    return ProcessOutput(summary, exit=int(bool(task.error)))
 
 
 def _archives(host: HostContext, storage: str, vmids: list[str]) -> str:
-    scheduled = (line.split() for line in backups.format_listing(host, storage).splitlines())
-    rows = [(vmid, kind, at_s, "") for vmid, kind, at_s, _ in scheduled]
-    for task in host.now.backup_tasks:
-        if task.storage == storage:
-            rows += [(str(vmid), host.now.layout.guest(vmid).kind, str(task.started_s), "m") for vmid in task.finished]
-    lines = (f"{vmid} {kind} {at_s} {_ARCHIVE_BYTES} {flags}.\n" for vmid, kind, at_s, flags in rows if vmid in vmids)
-    return "offset 0\n" + "".join(lines)
+    lines = ["offset 0\n"]
+    for vmid, kind, at_s, is_manual in backups.list_archives(host, storage):
+        if str(vmid) in vmids:
+            lines.append(f"{vmid} {kind} {at_s} {ARCHIVE_GIB << 30} {'m' * is_manual}.\n")
+    return "".join(lines)
 
 
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:

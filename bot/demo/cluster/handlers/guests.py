@@ -19,7 +19,7 @@ from bot.demo.cluster.handlers.replication import migrate_disk
 from bot.demo.cluster.host import Argv, Files, HostContext, ReadHandler
 from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.guest_starts import run_start_task, start_guest
-from bot.demo.cluster.model.guests import HOST_MEMORY_USED, MEMORY, NODE_CPUS, NODE_MEMORY, GuestSpec
+from bot.demo.cluster.model.guests import CEPH, HOST_MEMORY_USED, MEMORY, NODE_CPUS, NODE_MEMORY, GuestSpec
 from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.output.files import guest_config, guests
 from bot.demo.cluster.program import (
@@ -32,6 +32,7 @@ from bot.demo.cluster.program import (
     Stage,
     print_effect,
     single_stage,
+    unless_slow,
 )
 
 _GIB = 1024**3
@@ -97,6 +98,9 @@ def _rows(host: HostContext) -> Iterator[dict[str, object]]:
         storage: dict[str, object] = {"id": f"storage/{node}/nfs", "type": "storage", "storage": "nfs", "node": node}
         storage |= {"plugintype": "nfs", "content": "images,rootdir", "shared": 1, "status": "unknown"}
         yield storage | (NFS if node in online else {})
+        if any(guest.spec.storage == CEPH for guest in known):
+            pool = storage | {"id": f"storage/{node}/{CEPH}", "storage": CEPH, "plugintype": "rbd"}
+            yield pool | (NFS if node in online else {})
         for id_ in sorted(_LOCAL_TYPES.keys() & {guest.spec.storage for guest in known}):
             local = storage | {"id": f"storage/{node}/{id_}", "storage": id_, "plugintype": _LOCAL_TYPES[id_]}
             yield local | (NFS if node in online else {}) | {"shared": 0}
@@ -181,7 +185,11 @@ def move(state: ClusterState, node: str, clock: float, id_: int, target: str) ->
 
 def _migrate_by_ha(invocation: Invocation) -> Program:
     target, *sids = invocation.words
-    return Program(tuple(Stage(partial(_request_move, sid, target), MOVE_S / len(sids)) for sid in sids))
+    stages = []
+    for sid in sids:
+        vmid = int(sid.partition(":")[2])
+        stages.append(Stage(partial(_request_move, sid, target), MOVE_S / len(sids), unless_slow(vmid)))
+    return Program(tuple(stages))
 
 
 def _request_move(

@@ -16,7 +16,7 @@ _Factory = Callable[[Invocation], Program]
 
 
 def with_task(script: _Factory, *, releases_ha: bool = False) -> _Factory:
-    """Make the script wait while its guest is one of `stalled_guests`."""
+    """Make the script wait while its guest is one of `stalled_guests` or `slow_guests`."""
 
     def build(invocation: Invocation) -> Program:
         task = _Task(int(invocation.words[1]), invocation.words[-1] if releases_ha else "")
@@ -32,14 +32,14 @@ class _Task:
         self._has_begun = False
 
     def begin(self, state: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
-        if self._vmid not in state.stalled_guests:
+        if not self._must_wait(state):
             return ProcessOutput(), state
         self._has_begun = True
         state = replace(state, shutdown_tasks=state.shutdown_tasks | {self._vmid})
         return ProcessOutput(), self._request("ignored", state, node, clock)
 
     def has_ended(self, state: ClusterState, _node: str, _clock: float) -> bool:
-        return self._vmid not in state.stalled_guests & state.shutdown_tasks
+        return not (self._must_wait(state) and self._vmid in state.shutdown_tasks)
 
     def end(self, state: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
         if not self._has_begun:
@@ -48,6 +48,9 @@ class _Task:
         if self._vmid not in state.shutdown_tasks:
             return ProcessOutput("", "received interrupt\n", 255), state
         return ProcessOutput(), replace(state, shutdown_tasks=state.shutdown_tasks - {self._vmid})
+
+    def _must_wait(self, state: ClusterState) -> bool:
+        return self._vmid in state.stalled_guests | state.slow_guests
 
     def _request(self, wanted: str, state: ClusterState, node: str, clock: float) -> ClusterState:
         if not self._sid:

@@ -20,13 +20,18 @@ from bot.demo.cluster.handlers.guest_power import POWER_S
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.guest_starts import start_guest, stop_guests
+from bot.demo.cluster.model.guests import GuestSpec
 from bot.demo.cluster.model.pve import GuestSnapshot
 from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.output.files import guest_config, guests
 from bot.demo.cluster.program import Invocation, ProcessOutput, Program, Scripts, single_stage
 
 _SHOWN = re.compile(r"(?!(args|cipassword|sshkeys|startup|tags):).")
-_POOL_FULL = "Cannot create new thin volume, free space in thin pool pve/data reached threshold.\n"
+_DISK_REMOVED = '  Logical volume "{disk}" successfully removed.\n  WARNING: Thin pool pve/data is out of data space.\n'
+_POOL_FULL = (
+    "lvm rollback 'pve/snap_{disk}_{name}' error:   "
+    "Cannot create new thin volume, free space in thin pool pve/data reached threshold.\n"
+)
 _LIST_DATASETS = VolumeSnapshots.argv(())
 
 
@@ -101,6 +106,14 @@ def _with_parent(state: ClusterState, node: str, vmid: int, name: str) -> tuple[
     return tuple(replace(each, is_parent=each.name == name) if each.vmid == vmid else each for each in snapshots)
 
 
+def _snapshot_log(guest: GuestSpec, name: str) -> str:
+    """Return the output for a guest whose agent, if it is a VM, answers."""
+    log = f"snapshotting 'drive-scsi0' ({guest.volume})\n" if guest.kind == "qemu" and guest.volume else ""
+    if guest.storage == "local-lvm":
+        log += f'  Logical volume "snap_{guest.volume.partition(":")[2]}_{name}" created.\n'
+    return log
+
+
 def _take(invocation: Invocation, *, has_ram: bool) -> Program:
     _tool, vmid, name, description = invocation.words
 
@@ -109,7 +122,8 @@ def _take(invocation: Invocation, *, has_ram: bool) -> Program:
         if any((each.vmid, each.name) == (int(vmid), name) for each in earlier):
             return ProcessOutput("", f"snapshot name '{name}' already used\n", 255), state
         snapshot = GuestSnapshot(int(vmid), name, int(clock), description, has_ram)
-        return ProcessOutput(), pmxcfs.write(state, node, snapshots=(*earlier, snapshot))
+        log = _snapshot_log(state.layout.guest(int(vmid)), name)
+        return ProcessOutput(log), pmxcfs.write(state, node, snapshots=(*earlier, snapshot))
 
     return single_stage(effect, POWER_S)
 
@@ -119,6 +133,10 @@ def _delete(invocation: Invocation) -> Program:
 
     def effect(state: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
         kept = tuple(each for each in state.pve_of(node).snapshots if (each.vmid, each.name) != (int(vmid), name))
+        if kept == state.pve_of(node).snapshots:
+            return ProcessOutput("", f"snapshot '{name}' does not exist\n", 255), state
+        if _is_on_full_pool(state, node, int(vmid)):
+            state = replace(state, full_pools=state.full_pools - {node})
         return ProcessOutput(), pmxcfs.write(state, node, snapshots=kept)
 
     return single_stage(effect, POWER_S)
@@ -129,12 +147,14 @@ def _roll_back(invocation: Invocation) -> Program:
     vmid = int(word)
 
     def effect(state: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
-        state = stop_guests(state, [vmid], node)
+        state = stop_guests(replace(state, hung_guests=state.hung_guests - {vmid}), [vmid], node)
         pve = state.pve_of(node)
         if _is_on_full_pool(state, node, vmid):
-            state = replace(state, missing_volumes=state.missing_volumes | {state.layout.guest(vmid).volume})
+            volume = state.layout.guest(vmid).volume
+            disk = volume.partition(":")[2]
+            state = replace(state, missing_volumes=state.missing_volumes | {volume})
             state = pmxcfs.write(state, node, locks=(*pve.locks, (vmid, "rollback")))
-            return ProcessOutput("", _POOL_FULL, 1), state
+            return ProcessOutput(_DISK_REMOVED.format(disk=disk), _POOL_FULL.format(disk=disk, name=name), 1), state
         reboots = dict(pve.reboots) | {vmid: dict(pve.reboots).get(vmid, 0) + 1}
         state = pmxcfs.write(
             state,

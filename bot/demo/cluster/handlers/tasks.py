@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Iterator
 
-from bot.cluster.pve.task_activity import RecentTasks, RunningBackups
-from bot.cluster.pve.task_history import DIRECTORY, ROOT, TaskHistory, TaskLogs
+from bot.cluster.backups.status import BackupTasks
+from bot.cluster.pve.task_activity import RecentTasks
+from bot.cluster.pve.task_history import BACKUP, DIRECTORY, ROOT, TaskHistory, TaskLogs
 from bot.cluster.pve.task_log import TaskLogTail
 from bot.cluster.task_records.evidence import SCOPE_PREFIX, TaskUnits
+from bot.demo.cluster._backup_log import log_lines, task_status
 from bot.demo.cluster.handlers import ha
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.program import ProcessOutput
@@ -16,6 +19,7 @@ from bot.demo.cluster.program import ProcessOutput
 _HOUR_S = 3600
 _DAY_S = 24 * _HOUR_S
 _ADMINISTRATOR = "dana@pve"
+_NOT_ROTATED = f"grep: {DIRECTORY}/index.1: No such file or directory\n"
 
 
 def _upid(node: str, pid: int, started_s: int, type_: str, id_: str, user: str = ROOT) -> str:
@@ -27,6 +31,14 @@ def _starts(host: HostContext, flag: str) -> Iterator[str]:
         if node == host.node:
             type_ = "vzstart" if host.now.layout.guest(vmid).kind == "lxc" else "qmstart"
             yield f"{_upid(node, 5000 + number, at_s, type_, str(vmid))}{flag} {at_s:08X} {status}\n"
+
+
+def _backups(host: HostContext, flag: str) -> Iterator[str]:
+    for task in host.now.backup_tasks:
+        if task.node != host.node:
+            continue
+        ended_s = max(task.started_s, task.updated_s)
+        yield f"{task.upid} 0\n" if task.is_running else f"{task.upid}{flag} {ended_s:08X} {task_status(task)}\n"
 
 
 def _by_hand(host: HostContext) -> Iterator[str]:
@@ -42,34 +54,39 @@ def _by_hand(host: HostContext) -> Iterator[str]:
 
 def _history(host: HostContext, *, with_index: bool) -> ProcessOutput:
     hour_s = int(host.clock) // _HOUR_S * _HOUR_S
+    own_backups = {(task.node, BACKUP, task.id) for task in host.now.backup_tasks if task.is_running}
     running = [
         f"{_upid(node, 4000 + number, hour_s, type_, id_)} 0\n"
         for number, (node, type_, id_) in enumerate(host.now.tasks)
-        if node == host.node
+        if node == host.node and (node, type_, id_) not in own_backups
     ]
     started_s = hour_s - 9 * _HOUR_S
     finished = f"{_upid(host.node, 2000, started_s, 'aptupdate', '')} {started_s + 4:08X} OK\n"
     finished = "".join(_by_hand(host)) + finished
-    missing = f"grep: {DIRECTORY}/index.1: No such file or directory\n"
-    return ProcessOutput(
-        "".join([*running, *_starts(host, flag="" if with_index else " 1")]) + finished * with_index, missing, 2
-    )
+    flag = "" if with_index else " 1"
+    recent = "".join([*running, *_starts(host, flag), *_backups(host, flag)])
+    return ProcessOutput(recent + finished * with_index, _NOT_ROTATED, 2)
 
 
 def _journal(host: HostContext, matches: Argv) -> Iterator[str]:
     """Log a start as HA's for its resources, else as the bot's: the state does not keep who started a guest."""
     managed = {sid.partition(":")[2] for sid in ha.services(host.now, host.node)}
+    own_scope = f"{SCOPE_PREFIX}{host.boot_id}.scope"
     for match in matches:
         type_, vmid = match.split(":")[5:7]
         unit = "pvedaemon.service"
         if type_ in {"qmstart", "vzstart"}:
-            unit = "pve-ha-lrm.service" if vmid in managed else f"{SCOPE_PREFIX}{host.boot_id}.scope"
+            unit = "pve-ha-lrm.service" if vmid in managed else own_scope
+        elif any(task.upid in match for task in host.now.backup_tasks):
+            unit = own_scope
         yield json.dumps({"MESSAGE": match.removeprefix("MESSAGE="), "_SYSTEMD_UNIT": unit}) + "\n"
 
 
 def _log(host: HostContext, path: str) -> ProcessOutput:
-    """Answer with the task's result: the state keeps no more of a log."""
+    """Answer with a backup's log. Of any other task, the state keeps only the result."""
     text = f"==> {path} <==\n"
+    if lines := _backup_log(host, path):
+        return ProcessOutput(text + "".join(f"{line}\n" for line in lines))
     for line in _history(host, with_index=True).stdout.splitlines():
         upid, _, result = line.partition(" ")
         if path.endswith(upid) and (status := result.partition(" ")[2]):
@@ -77,26 +94,36 @@ def _log(host: HostContext, path: str) -> ProcessOutput:
     return ProcessOutput(text)
 
 
-def _running_backup(host: HostContext, path: str) -> ProcessOutput:
-    for task in host.now.backup_tasks:
-        if task.node == host.node and task.is_running and task.current:
-            command = f"vzdump {' '.join(map(str, task.vmids))} --storage {task.storage}"
-            guest = f"VM {task.current} ({host.now.layout.guest(task.current).kind})"
-            lines = (f"starting new backup job: {command}", f"Starting Backup of {guest}")
-            return ProcessOutput("".join(f"{path}:INFO: {line}\n" for line in lines))
-    return ProcessOutput(exit=1)
+def _backup_log(host: HostContext, path: str) -> list[str]:
+    task = next((task for task in host.now.backup_tasks if path.endswith(task.upid)), None)
+    return list(log_lines(task, host.now.layout)) if task else []
+
+
+def _search_logs(host: HostContext, argv: Argv) -> ProcessOutput:
+    """Search the logs of backups, without context lines."""
+    paths = [word for word in argv if word.startswith(f"{DIRECTORY}/")]
+    pattern = argv[-len(paths) - 1] if argv[0] == "grep" else TaskLogs.COMMAND[-1]
+    matches = [f"{path}:{line}\n" for path in paths for line in _backup_log(host, path) if re.search(pattern, line)]
+    return ProcessOutput("".join(matches), exit=int(not matches))
 
 
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
-    if argv in {TaskHistory.ARGV, RecentTasks.ARGV}:
-        return _history(host, with_index=argv == TaskHistory.ARGV)
+    match argv:
+        case TaskHistory.ARGV | RecentTasks.ARGV:
+            return _history(host, with_index=argv == TaskHistory.ARGV)
+        case BackupTasks.ARGV:
+            return ProcessOutput("".join(_backups(host, flag="")), _NOT_ROTATED, 2)
+    return _read_logs(host, argv)
+
+
+def _read_logs(host: HostContext, argv: Argv) -> ProcessOutput | None:
     if argv[:1] == ("stat",) and argv[-1].startswith(DIRECTORY):
         return ProcessOutput("".join(f"{int(host.clock)} {path}\n" for path in argv[3:]))
     if argv[:-1] == TaskLogTail.COMMAND:
         return _log(host, argv[-1])
     searches_logs = argv[:2] == ("grep", "-aHE") or argv[:4] == TaskLogs.REPLACEMENT_COMMAND
     if searches_logs and argv[-1].startswith(DIRECTORY):
-        return _running_backup(host, argv[-1]) if argv[:3] == RunningBackups.argv(()) else ProcessOutput(exit=1)
+        return _search_logs(host, argv)
     if argv[: len(TaskUnits.argv(()))] == TaskUnits.argv(()):
         return ProcessOutput("".join(_journal(host, argv[len(TaskUnits.argv(())) :])))
     return None

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 
 @dataclass(frozen=True)
 class VzdumpTask:
-    """`percent` counts 100 for each guest. `error` is why the task ended early."""
+    """`percent` counts 100 for each guest. `error` is why the task ended early. `updated_s` is its last progress."""
 
     node: str
     storage: str
@@ -16,6 +16,7 @@ class VzdumpTask:
     number: int
     percent: int = 0
     error: str = ""
+    updated_s: int = field(default=0, kw_only=True)
 
     @property
     def id(self) -> str:

@@ -19,8 +19,10 @@ def run_start_task(state: ClusterState, vmid: int, node: str, clock: float) -> t
     """Return the task's error, or "". A guest's tasks are logged from its first failure on."""
     error = _HOOK_ERROR.format(vmid=vmid) if (vmid, node) in state.unstartable else ""
     copies = state.disks.writes_of(vmid)
-    if (copies and node not in copies) or state.layout.guest(vmid).volume in state.missing_volumes:
-        error = f"volume '{state.layout.guest(vmid).volume}' does not exist"
+    volume = state.layout.guest(vmid).volume
+    if (copies and node not in copies) or volume in state.missing_volumes:
+        storage, _, disk = volume.partition(":")
+        error = f"no such logical volume pve/{disk}" if storage == "local-lvm" else f"volume '{volume}' does not exist"
     if error or any(task[0] == vmid for task in state.start_tasks):
         state = replace(state, start_tasks=(*state.start_tasks, (vmid, node, int(clock), error or "OK")))
     stopped = state.stopped_by_task | {vmid} if error else state.stopped_by_task - {vmid}

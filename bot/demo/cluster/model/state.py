@@ -109,6 +109,7 @@ class ClusterState:
         has_noout: Whether Ceph's cluster-wide noout flag is set.
         hung_guests: A fault: guests that do not shut down with the cluster.
         stalled_guests: A fault: guests whose shutdown or reboot task waits until it is ended.
+        slow_guests: A fault: guests whose start, shutdown, reboot, migration, snapshot tasks and backup wait.
         shutdown_tasks: The guests that have such a task.
         frozen: Nodes that have power, but count as off in `power` because nothing runs on them.
         freezes: The node and Unix time in seconds of each freeze, for the BMC's event log.
@@ -160,6 +161,7 @@ class ClusterState:
     has_noout: bool = False
     hung_guests: frozenset[int] = frozenset()
     stalled_guests: frozenset[int] = field(default=frozenset(), kw_only=True)
+    slow_guests: frozenset[int] = field(default=frozenset(), kw_only=True)
     shutdown_tasks: frozenset[int] = field(default=frozenset(), kw_only=True)
     frozen: frozenset[str] = frozenset()
     freezes: tuple[tuple[str, float], ...] = ()
