@@ -1,4 +1,4 @@
-"""SSH endpoints for the simulated clusters, with controls for power and links."""
+"""SSH endpoints for the simulated clusters, with controls for power, links, services and guests."""
 
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ from typing import Self
 
 import paramiko
 
+from bot.demo._guest_faults import list_guests, with_fault
 from bot.demo.cluster.model.state import QNETD, ClusterState, Power, Service
 from bot.demo.cluster.output.files import guests
 from bot.demo.cluster.simulated import SimulatedCluster
@@ -26,7 +27,7 @@ REBOOT_POLL_S = 0.1
 
 @dataclass(frozen=True)
 class SimulatedNodes:
-    """The running simulated hosts. Node names are unique across `clusters`.
+    """The running simulated hosts. Node names and VMIDs are unique across `clusters`.
 
     `outside` holds the QDevice host. Each cluster simulates that host for itself, so it has an endpoint per cluster;
     they share a host key and a power switch.
@@ -128,9 +129,20 @@ class SimulatedNodes:
         """Start or stop a node's service. Raise `ValueError` if it is not simulated."""
         self._cluster_of(node).service(node, name, runs=runs)
 
+    def guest_fault(self, vmid: int, name: str, is_on: bool) -> None:  # noqa: FBT001 - as the local Slack calls it
+        """Switch a guest's fault. Raise `ValueError` for an unknown guest or fault."""
+        for cluster in self.clusters:
+            if any(guest["vmid"] == vmid for guest in list_guests(cluster.situation)):
+                cluster.change(lambda state: with_fault(state, vmid, name, is_on=is_on))
+                return
+        raise ValueError(f"no guest {vmid}")
+
     def state(self) -> dict[str, object]:
-        """Return each host's power state, links, services, number of guests and configured cluster, for the demo page."""
-        return {"nodes": [host for cluster in self.clusters for host in self._host_states(cluster)]}
+        """Return each host's power state, links, services, number of guests and cluster, and each guest's faults."""
+        return {
+            "nodes": [host for cluster in self.clusters for host in self._host_states(cluster)],
+            "guests": [guest for cluster in self.clusters for guest in list_guests(cluster.situation)],
+        }
 
     def _host_states(self, cluster: SimulatedCluster) -> Iterator[dict[str, object]]:
         now = cluster.situation

@@ -142,6 +142,7 @@ def demo(wanted: DemoOptions, say: Callable[[str], None]) -> None:
             add_guests,
             nodes.service,
             allow_routine,
+            nodes.guest_fault,
         )
         state_file = folder / "slack.json"
         slack = stack.enter_context(

@@ -1,7 +1,8 @@
-// The tour for the first visit, one about routine work, and two about a dead and a frozen node. Each step explains an action and can perform it.
+// The tour for the first visit, one about guest care, one about routine work, and two about a dead and a frozen node. Each step explains an action and can perform it.
 
 import { send } from "./composer.js";
 import { element } from "./dom.js";
+import { switchGuestFault } from "./guests.js";
 import { say } from "./language.js";
 import { switchService } from "./services.js";
 import { become, doing, go, onChange, state } from "./sim.js";
@@ -34,6 +35,7 @@ function untilRecovered() {
   const hasGuests = state.cluster?.nodes.find((node) => node.name === "new03").guests > 0;
   return untilDone() || (hasGuests && say("Waiting until HA has restarted its guest…", "En attente du redémarrage de l'invité par HA…"));
 }
+const untilConfirmed = () => (hasCard(PENDING) ? say("Confirm the card first.", "Confirmez d'abord la carte.") : untilDone());
 function untilAlerted() {
   const isOffered = posts().flatMap(buttons).some((button) => button.value === REPAIR);
   return !isOffered && say("Waiting for the alert…", "En attente de l'alerte…");
@@ -50,6 +52,7 @@ const approval = (text, label = () => say("Review as carol", "Examiner en tant q
 });
 const oneTapApproval = (text) => approval(text, () => say("Approve as carol", "Approuver en tant que carol"));
 const createSampleCluster = () => doing("pve-new", "/sim/guests", { cluster: "pve-new" });
+const allowRoutine = () => doing("routine", "/sim/routine", {});
 
 const EVERYDAY = [
   request(
@@ -193,7 +196,7 @@ const ROUTINE = [
     title: () => say("Routine changes", "Modifications courantes"),
     text: () => say("A policy can let an operator confirm routine changes alone, such as a live migration. This adds such a rule for alice, bob and carol.", "Une politique peut autoriser un opérateur à confirmer seul les modifications courantes, comme une migration à chaud. Ceci ajoute une telle règle pour alice, bob et carol."),
     label: () => say("Switch it on", "L'activer"),
-    act: () => doing("routine", "/sim/routine", {}),
+    act: allowRoutine,
   },
   request(
     () => say("One line and one tap", "Une ligne et un clic"),
@@ -215,9 +218,60 @@ const ROUTINE = [
   ),
 ];
 
+const GUEST_CARE = [
+  request(
+    () => say("Find any guest", "Trouver un invité"),
+    () => say("The overview, the guest list and the Home tab have a menu that searches all your clusters. Try it with 200.", "La vue d'ensemble, la liste des invités et l'onglet Accueil ont un menu qui cherche dans tous vos clusters. Essayez avec 200."),
+    () => say("Show the overview", "Afficher la vue d'ensemble"),
+    "overview",
+  ),
+  {
+    title: () => say("Before an upgrade", "Avant une mise à jour"),
+    text: () => say("Take a snapshot of VM 200. This also adds a rule that lets alice, bob and carol confirm such routine changes alone.", "Prenez un instantané de la VM 200. Ceci ajoute aussi une règle qui permet à alice, bob et carol de confirmer seuls ces modifications courantes."),
+    label: () => say("Take a snapshot", "Prendre un instantané"),
+    act: async () => {
+      await allowRoutine();
+      await send("/pve-cluster guest snapshot 200");
+    },
+  },
+  request(
+    () => say("Back it up too", "Sauvegardez-la aussi"),
+    () => say("A snapshot shares its guest's storage. A backup goes elsewhere, and its card shows the progress.", "Un instantané partage le stockage de son invité. Une sauvegarde part ailleurs, et sa carte en montre la progression."),
+    () => say("Back up VM 200", "Sauvegarder la VM 200"),
+    "guest backup 200",
+    untilConfirmed,
+  ),
+  request(
+    () => say("The guest at a glance", "L'invité en un coup d'œil"),
+    () => say("Its details show its last good backup and its snapshots, with a button for each change.", "Ses détails montrent sa dernière sauvegarde valide et ses instantanés, avec un bouton pour chaque modification."),
+    () => say("Show VM 200", "Afficher la VM 200"),
+    "guests 200",
+    untilConfirmed,
+  ),
+  {
+    title: () => say("The VM hangs", "La VM se fige"),
+    text: () => say("A hung VM ignores a clean reboot, so tick Force in the form. The Guests panel offers more faults.", "Une VM figée ignore un redémarrage normal : cochez donc Forcer dans le formulaire. Le panneau Invités propose d'autres pannes."),
+    label: () => say("Hang it and press Reboot…", "La figer et cliquer sur Redémarrer…"),
+    act: async () => {
+      await switchGuestFault(200, "hung", true);
+      press('[value*="guest reboot 200"]');
+    },
+  },
+  approval(() => say("A reset loses unsaved data, so it is never routine. One approval is enough.", "Une réinitialisation fait perdre les données non enregistrées : elle n'est donc jamais courante. Une approbation suffit.")),
+  {
+    title: () => say("Undo the upgrade", "Annuler la mise à jour"),
+    text: () => say("The form lists the VM's snapshots. The card then says which writes are lost, and how old the last backup is.", "Le formulaire liste les instantanés de la VM. La carte indique ensuite quelles écritures sont perdues, et l'âge de la dernière sauvegarde."),
+    label: () => say("Press Roll back…", "Cliquer sur Retour arrière…"),
+    waits: untilDone,
+    act: () => press('[value*="guest rollback 200"]'),
+  },
+  approval(() => say("The bot stops the VM, rolls it back, starts it and checks that it runs.", "Le bot arrête la VM, la ramène à l'instantané, la démarre et vérifie qu'elle fonctionne.")),
+];
+
 const inChannel = (channel, steps) => steps.map((step) => ({ ...step, channel }));
 const TOURS = {
   basics: [...inChannel(OPS, EVERYDAY), ...inChannel(SPARE, REPAIR_AND_PATCH)],
+  care: inChannel(OPS, GUEST_CARE),
   routine: inChannel(OPS, ROUTINE),
   recovery: inChannel(SPARE, RECOVERY),
   fencing: inChannel(SPARE, FENCING),
@@ -276,6 +330,7 @@ function begin(name) {
 }
 
 document.getElementById("again").addEventListener("click", () => begin("basics"));
+document.getElementById("care").addEventListener("click", () => begin("care"));
 document.getElementById("routine").addEventListener("click", () => begin("routine"));
 document.getElementById("recovery").addEventListener("click", () => begin("recovery"));
 document.getElementById("fencing").addEventListener("click", () => begin("fencing"));

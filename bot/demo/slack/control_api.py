@@ -36,6 +36,7 @@ class NodeControls:
     add_guests: Callable[[str], None] | None = None
     service: Callable[[str, str, bool], None] | None = None
     allow_routine: Callable[[], None] | None = None
+    guest_fault: Callable[[int, str, bool], None] | None = None
 
 
 @dataclass
@@ -64,6 +65,7 @@ class ControlApi:
             "link": self._link,
             "service": self._service,
             "guests": self._guests,
+            "guest_fault": self._guest_fault,
             "routine": self._routine,
         }
         routes: list[BaseRoute] = [
@@ -180,6 +182,12 @@ class ControlApi:
         if self.nodes.add_guests is None:
             raise ImpossibleActionError("there are no simulated nodes here")
         await asyncio.to_thread(self.nodes.add_guests, body["cluster"])
+        return self._cluster()
+
+    async def _guest_fault(self, body: Object) -> Object:
+        if self.nodes.guest_fault is None:
+            raise ImpossibleActionError("there are no simulated nodes here")
+        await asyncio.to_thread(self.nodes.guest_fault, int(body["vmid"]), body["name"], bool(body["on"]))
         return self._cluster()
 
     async def _routine(self, _body: Object) -> Object:

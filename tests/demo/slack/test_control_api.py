@@ -103,6 +103,7 @@ async def test_file_type_is_sniffed_as_image_and_never_html(local_slack, content
         ("click", {"user": "U0ALICE", "channel": "C0OPS", "ts": "1.2", "action_id": "x"}, 404),
         ("submit", {"user": "U0ALICE", "view_id": "V1"}, 404),
         ("node", {"node": "pve01", "power": "off"}, 404),
+        ("guest_fault", {"vmid": 100, "name": "hung", "on": True}, 404),
     ],
 )
 def test_impossible_action_is_refused(local_slack, what, body, status):
@@ -114,6 +115,14 @@ def test_service_control_is_forwarded():
     with running_slack(nodes=NodeControls(service=lambda *words: calls.append(words))) as slack:
         sim(slack, "service", {"node": "pve02", "name": "chrony", "runs": False})
     assert calls == [("pve02", "chrony", False)]
+
+
+def test_guest_fault_is_forwarded():
+    calls: list[tuple[object, ...]] = []
+    with running_slack(nodes=NodeControls(guest_fault=lambda *words: calls.append(words))) as slack:
+        sim(slack, "guest_fault", {"vmid": 100, "name": "hung", "on": True})
+        assert sim(slack, "guest_fault", {"vmid": "web", "name": "hung", "on": True})["status"] == 400
+    assert calls == [(100, "hung", True)]
 
 
 def test_node_and_link_controls_are_forwarded():
