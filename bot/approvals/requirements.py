@@ -225,5 +225,5 @@ CONTAINS_SECRET = Text(
     "Your input appears to contain a password, token or key, which would stay in the audit log permanently. "
     "Remove it and try again."
 )
-REASON_REQUIRED = Text('The policy requires a reason: add --reason "…"')
-TICKET_REQUIRED = Text("The policy requires a ticket matching {pattern}: add --ticket …")
+REASON_REQUIRED = Text('The policy requires a reason: add --reason "…"', code="policy.reason-required")
+TICKET_REQUIRED = Text("The policy requires a ticket matching {pattern}: add --ticket …", code="policy.ticket-required")

@@ -503,9 +503,11 @@ class FactCollector:
         else:
             calls = [replace(call, timeout_s=kind.TIMEOUT_S) for _, call in named]
             wait_s = self.cache_policy.wait_s
+            max_age_s = self.cache_policy.max_age_s
             if isinstance(request, PromptReads):
                 wait_s = min(wait_s, request.wait_s)
-            outputs = self.cache.ask(calls, self.cache_policy.max_age_s, wait_s)
+                max_age_s = min(max_age_s, request.max_age_s)
+            outputs = self.cache.ask(calls, max_age_s, wait_s)
             self._note(calls, outputs)
         parts: dict[NodeName, dict[str, Any]] = {}
         for (name, call), output in zip(named, outputs, strict=True):

@@ -176,6 +176,7 @@ class CommandProcessor:
         is_read_only: Whether every change to a cluster is refused.
         shell_only: The people without a Slack account. They cannot confirm, so none of their requests is routine.
         known_guests: Returns the names of a cluster's guests by VMID, as last observed. It asks no node.
+        known_silent: Returns the nodes that did not respond to a recent poll. It asks no node.
         schedule_of: Returns a cluster's approved rollouts.
     """
 
@@ -194,6 +195,7 @@ class CommandProcessor:
     shell_only: frozenset[str] = frozenset()
     known_guests: Callable[[ClusterName], Mapping[int, str]] = lambda _cluster: {}
     schedule_of: Callable[[ClusterName], RolloutSchedule] = lambda _cluster: RolloutSchedule()
+    known_silent: Callable[[ClusterName], Collection[str]] = lambda _cluster: ()
 
     def process(self, line: str, who: User, channel: str | None = None, track: CollectorHook | None = None) -> Response:
         """Process a command line. Refusals are returned as responses; any exception is a bug."""

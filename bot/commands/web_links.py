@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+import re
+from collections.abc import Collection, Iterator
 from dataclasses import dataclass, replace
 from functools import cached_property
 
@@ -19,6 +20,8 @@ from bot.core.attachments import WebTarget
 from bot.core.identity import User
 from bot.core.names import ClusterName, NodeName
 
+_QUANTITY = re.compile(r" (?:to|by|à) \d+\b", re.IGNORECASE)  # as in `resize the disk of web to 100`
+
 
 def needs_links(response: Response) -> bool:
     if response.report:
@@ -33,7 +36,7 @@ def add_links(processor: CommandProcessor, response: Response, typed: str, who: 
     if name is None:
         return response
     cluster = processor.clusters[name]
-    lookup = _Lookup(cluster, _nodes_to_ask(cluster, response))
+    lookup = _Lookup(cluster, _nodes_to_ask(cluster, response, processor.known_silent(name)))
     if target := response.report and response.report.web_target:
         target = target if target.via else lookup.find_node(target.node)
         return replace(response, links=cluster.web_interface.links(target)) if target else response
@@ -44,7 +47,7 @@ def add_links(processor: CommandProcessor, response: Response, typed: str, who: 
     if not any(map(may_read, ("guests", "nodes", "status"))):  # a link reveals a node's address
         return response
     may_see_guests = may_read("guests")
-    words = typed.partition(" --")[0]  # a reason may name other guests
+    words = _QUANTITY.sub("", typed.partition(" --")[0])  # a reason may name other guests
     reading = read_phrase(
         words, replace(known, default=name), lambda _cluster: lookup.guest_names if may_see_guests else None
     )
@@ -60,9 +63,9 @@ def _named_cluster(typed: str, known: KnownNames) -> ClusterName | None:
     return ClusterName(clusters[0]) if clusters else None
 
 
-def _nodes_to_ask(cluster: Cluster, response: Response) -> tuple[NodeName, ...]:
-    """Do not wait again for a node that has just been silent."""
-    asked = {read.node for read in response.outputs}
+def _nodes_to_ask(cluster: Cluster, response: Response, silent: Collection[str]) -> tuple[NodeName, ...]:
+    """Do not wait again for a node that was silent for this command, or else for the last poll."""
+    asked = {*silent, *(read.node for read in response.outputs)}
     answered = {read.node for read in response.outputs if read.exit is not None}
     return tuple(node for node in cluster.nodes.names if node in answered or node not in asked)
 

@@ -18,8 +18,14 @@ class StagedReads(dict[str, Mapping[NodeName, tuple[str, ...]]]):
 
 
 class PromptReads(dict[NodeName, tuple[str, ...]]):
-    """One `SlowFact` field of `FollowupReads`, with a shorter wait. The reads go on in the background."""
+    """One `SlowFact` field of `FollowupReads`, with a shorter wait. The reads go on in the background.
 
-    def __init__(self, reads: Mapping[NodeName, tuple[str, ...]], wait_s: float) -> None:
+    `max_age_s` can shorten the time for which the cache reuses a result.
+    """
+
+    def __init__(
+        self, reads: Mapping[NodeName, tuple[str, ...]], wait_s: float, max_age_s: float = float("inf")
+    ) -> None:
         super().__init__(reads)
         self.wait_s = wait_s
+        self.max_age_s = max_age_s

@@ -38,6 +38,7 @@ def test_tour_leads_from_a_snapshot_to_its_rollback(windows, picture, tmp_path):
             picture(page, "care-card")
             messages.get_by_role("button", name="Confirm", exact=True).click()
             last_card(demo).becomes("done")
+            demo.send_command("guests 200")  # the first call caches the list of backups
 
         take_step("Show VM 200")
         details = messages.locator("> li", has_text="Last good backup").last

@@ -24,16 +24,15 @@ def processor():
         ("start qemu101", "guest start qemu101"),
         ("can you start vm 101 now?", "guest start 101"),
         ("start 101 on pve-prod", "guest start 101 --cluster pve-prod"),
-        ("start 101 because the client asked", "guest start 101 --reason 'because the client asked'"),
         ("snapshot qemu200", "guest snapshot qemu200"),
         ("snapshot 200 pre-upgrade --ticket 12", "guest snapshot 200 pre-upgrade --ticket 12"),
         ("snapshot 200 named before", "guest snapshot 200 before"),
         ("snapshot 200 before the upgrade please", "guest snapshot 200 --reason 'before the upgrade'"),
         ("before the upgrade, snapshot 200", "guest snapshot 200 --reason 'before the upgrade'"),
-        ("snapshot 200 before moving to trixie 13", "guest snapshot 200 --reason 'before moving to trixie 13'"),
         ("snapshot 200 before the upgrade with ram", "guest snapshot 200 --ram --reason 'before the upgrade'"),
         ("back up qemu200 to local", "guest backup qemu200 --storage local"),
-        ("back up 200 before lunch to local", "guest backup 200 --storage local --reason 'before lunch'"),
+        ("back up 200 before patching to local please", "guest backup 200 --storage local --reason 'before patching'"),
+        ("back up 200 before patching to local.", "guest backup 200 --storage local --reason 'before patching'"),
     ],
 )
 def test_exact_order_is_requested_in_slack_but_not_in_the_shell(processor, phrase, command):
@@ -44,7 +43,7 @@ def test_exact_order_is_requested_in_slack_but_not_in_the_shell(processor, phras
     assert script.refusal
 
 
-@pytest.mark.parametrize("reason", ["before the upgrade", "avant l'arrêt de qemu100"])
+@pytest.mark.parametrize("reason", ["before the upgrade", "avant la mise à jour"])
 def test_remark_is_the_requests_reason(processor, reason):
     assert answer_line(processor, f"snapshot qemu200 {reason}", ALICE).proposal.reason == reason
 
@@ -65,6 +64,8 @@ def test_remark_is_the_requests_reason(processor, reason):
         ("qemu101 is down, start it", "guest start qemu101"),
         ("start 101 and 301", "guest start 101,301"),
         ("start 101 --cluster east", "guest start 101 --cluster east"),
+        ("start 101 because the client asked", "guest start 101 --reason 'because the client asked'"),
+        ("snapshot 200 before moving to trixie 13", "guest snapshot 200 --reason 'before moving to trixie 13'"),
         ("snapshot 200 complete", "guest snapshot 200 complete"),
         ("snapshot 200 before lunch and reboot it", "guest snapshot 200 --reason 'before lunch'"),
         ("snapshot 200 before lunch on east", "guest snapshot 200 --cluster east --reason 'before lunch'"),
@@ -80,6 +81,21 @@ def test_other_order_keeps_its_button(processor, phrase, offer):
     "phrase", ["start qemu101?", "start 101 --dry-run", "don't start 101", "101 won't start", "qemu200 back up"]
 )
 def test_question_or_symptom_creates_no_request(processor, phrase):
+    answer = answer_line(processor, phrase, ALICE)
+    assert (answer.proposal, answer.blocked) == (None, False)
+
+
+@pytest.mark.parametrize(
+    "phrase",
+    [
+        *(f"snapshot 200 before the upgrade {news}" for news in ("is missing", "is corrupt", "disappeared", "hangs")),
+        *(f"snapshot 200 before the upgrade {more}" for more in ("dry run", "(dry run)", "plus 201", "(east)")),
+        *(f"snapshot qemu200 {news}" for news in ("timed-out", "disk-full", "read-only", "avant la maj a disparu")),
+        "backup 200 before the upgrade is stuck",
+        "snapshot 200 before every backup",
+    ],
+)
+def test_remark_that_may_be_news_or_an_instruction_creates_no_request(processor, phrase):
     answer = answer_line(processor, phrase, ALICE)
     assert (answer.proposal, answer.blocked) == (None, False)
 

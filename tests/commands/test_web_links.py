@@ -60,6 +60,8 @@ def linked(line, processor=None, via="slack"):
         ("nodes pve02", ["pve02 node/pve02"]),
         ("nodes pve04", ["pve01 node/pve04"]),  # it is off
         ("restore 100", ["pve01 qemu/100", "console"]),
+        ("resize the disk of qemu200 to 100", ["pve01 qemu/200", "console"]),
+        ("increase the memory of vm nginx to 200", ["pve01 root"]),
         ("open the console of qemu100", ["pve01 qemu/100", "console"]),
         ("guest clone 102", ["pve01 lxc/102", "console"]),
         ("edit the firewall of pve03", ["pve01 node/pve03"]),
@@ -108,6 +110,12 @@ def test_details_and_a_configured_url_cost_no_read():
 
 def test_the_reads_for_a_link_are_audited():
     assert len(handle("add a user").event.detail["outputs"]) == len(pve_prod().layout.nodes)
+
+
+def test_a_link_does_not_wait_for_a_node_that_the_watch_found_silent():
+    processor = replace(processor_for(), known_silent=lambda _cluster: ["pve01"])
+    assert linked("add a user", processor) == ["pve02 root"]
+    assert "pve01" not in {call.node for call in processor.clusters["pve-prod"].nodes.asked}
 
 
 def test_a_barred_user_gets_no_link_and_causes_no_read():

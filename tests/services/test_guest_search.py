@@ -36,6 +36,9 @@ def lines(fleet, query, who=ALICE):
         ("prod", None, ["lab 110 prod-db"]),
         ("prod web", None, ["prod 200 web", "prod 100 web-2"]),
         ("old web", None, ["lab 101 old-web"]),
+        ("VM 201", None, ["prod 201 db"]),
+        ("ct:201", None, ["prod 201 db"]),
+        ("200 web · prod", None, ["prod 200 web"]),
         (".*", None, []),
     ],
 )
@@ -78,6 +81,7 @@ def test_a_cluster_that_went_down_keeps_its_guests(engine):
         lab.cluster.power(node, Power.OFF)
     fleet.poll()
     assert lines(fleet, "web") == ["guests 100 --cluster lab"]
+    assert fleet.service.known_silent("lab") == [*lab.names]
 
 
 def test_an_outdated_list_offers_to_ask_the_cluster(engine):

@@ -8,7 +8,7 @@ from typing import cast
 
 from bot.actions.guest import checks
 from bot.actions.guest.backup import facts as backup
-from bot.actions.guest.facts import Args, Facts, MigrateArgs, select
+from bot.actions.guest.facts import Args, Facts, MigrateArgs, Selected, select
 from bot.actions.guest.snapshots.facts import GuestWithSnapshots, check_snapshots_read
 from bot.actions.guest.snapshots.rollback import is_incomplete
 from bot.cluster.health.listing import format_bytes
@@ -28,11 +28,15 @@ def _snapshot_reads(typed: TypedArguments, facts: Facts) -> FollowupReads:
     return {"snapshots": {guest.node: GuestSnapshots.argv(guest.id)}} if guest.is_reachable else {}
 
 
+def _require_reachable(guest: Selected) -> None:
+    if not guest.is_reachable:
+        raise UserError(checks.check_node(guest)[0].text)
+
+
 def _select_snapshots(typed: TypedArguments, facts: Facts) -> GuestWithSnapshots:
     """Raise `UserError` if the guest's snapshots are unknown."""
     subject = GuestWithSnapshots.select(Args(typed["guest"]), facts)
-    if not subject.guest.is_reachable:
-        raise UserError(checks.check_node(subject.guest)[0].text)
+    _require_reachable(subject.guest)
     for refusal in check_snapshots_read(subject):
         raise UserError(refusal.text)
     return subject
@@ -106,6 +110,7 @@ def _list_storages(typed: TypedArguments, facts: backup.Facts) -> Menu:
 
 
 def _label_storages(task: backup.NodeBackup) -> Mapping[str, Text]:
+    _require_reachable(task.guests[0])
     active = task.active_storages
     if active is None:  # pvestatd has published nothing, which does not stop a backup
         return {id_: verbatim(id_) for id_ in task.usable_storages}

@@ -18,6 +18,7 @@ from bot.cluster.pve.guest_addresses import GuestAddresses
 from bot.cluster.pve.guest_snapshots import GuestSnapshots
 from bot.cluster.pve.rrd_history import RrdHistory
 from bot.cluster.pve.storages import Storages
+from bot.cluster.pve.task_history import BACKUP
 from bot.core.action import FollowupReads
 from bot.core.i18n import UserError
 from bot.core.names import NodeName
@@ -65,14 +66,22 @@ def _reads_for_guest(args: GuestsArgs, facts: Facts) -> FollowupReads:
         readers = [reader for reader in dict.fromkeys((node, guest.source, *peers)) if reader in facts.members.by_node]
         return {"history": dict.fromkeys(readers[:2], RrdHistory.argv("vm", str(guest.id)))}
     backup_reads = backups.followup_facts(facts.backups_of(guest.source))
+    listings = backup_reads.get(f"{backups.FIELD}.listings", {})
     reads = {
         **cause_reads(guest, facts),
         **pool_reads(guest, facts),
         "addresses": {node: GuestAddresses.argv(guest.id)} if _can_ask_for_addresses(guest, facts) else {},
         "guest_snapshots": {guest.source: GuestSnapshots.argv(guest.id)},
-        "listings": PromptReads(backup_reads.get(f"{backups.FIELD}.listings", {}), _LISTING_WAIT_S),
+        "listings": PromptReads(listings, _LISTING_WAIT_S, _time_since_backup_s(guest, facts)),
     }
     return StagedReads(reads, then=partial(_reads_after_agent, guest))
+
+
+def _time_since_backup_s(guest: ListedGuest, facts: Facts) -> float:
+    """A listing that is older than this lacks the guest's last backup."""
+    now_s = facts.backups_of(guest.source).now_s
+    ends_s = [task.ended_s for task in facts.tasks_of(guest) if task.type == BACKUP and task.ended_s]
+    return max(0, now_s - max(ends_s) - 1) if ends_s else float("inf")
 
 
 def _reads_after_agent(guest: ListedGuest, facts: Facts) -> FollowupReads:

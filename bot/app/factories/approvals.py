@@ -479,7 +479,12 @@ def _with_overview(processor: CommandProcessor, service: Callable[[], OverviewSe
         return service().answer(command, who, channel)
 
     handlers = {_OVERVIEW.name: answer, **processor.own}
-    return replace(processor, own=handlers, known_guests=lambda cluster: service().known_guests(cluster))
+    return replace(
+        processor,
+        own=handlers,
+        known_guests=lambda cluster: service().known_guests(cluster),
+        known_silent=lambda cluster: service().known_silent(cluster),
+    )
 
 
 def _build_shell_overview(

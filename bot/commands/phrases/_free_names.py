@@ -41,12 +41,22 @@ _BEFORE = frozenset({"before", "avant"})
 # A reason ends where an option, a condition or another order may begin.
 _AFTER_REASON = (
     "and|then|but|if|unless|only|after|once|when|except|with|without|as|named|called|now|please|pls|thanks|"
+    "dry|including|plus|"
     r"et|puis|mais|si|apr[èe]s|quand|sauf|avec|sans|nomm[ée]|appel[ée]|maintenant|stp|svp|merci|-+\w+"
 )
 _REASON = re.compile(
-    rf"(?:^| )(?P<cut>(?P<name>(?:before|avant|because|car|parce) .+?))(?= ?[,.!?](?: |$)| (?:{_AFTER_REASON})\b|$)",
+    rf"(?:^| )(?P<cut>(?P<name>(?:before|avant|because|car|parce) .+?))(?= ?[,.!?](?: |$)| ?\(| (?:{_AFTER_REASON})\b|$)",
     re.IGNORECASE,
 )
+# Any other remark may hide a symptom or an instruction, as in `before the upgrade is missing`.
+_PLANNED_WORK = re.compile(
+    r"(?:before|avant) (?:(?:the|an?|my|our|this|la|le|les|une?) |l['’])?(?:(?:kernel|os|system|database|db) )?"
+    r"(?:upgrad(?:e|ing)|updat(?:e|ing)|patch(?:ing)?|migration|maintenance|deploy(?:ment|ing)?|release|install(?:ation)?"
+    r"|change|test(?:ing)?|maj|mise [àa] (?:jour|niveau)|d[ée]ploiement)s?",
+    re.IGNORECASE,
+)
+_PLANNED_NAME = re.compile(r"(?:before|pre|avant)[-_].*|.*\d.*", re.IGNORECASE)  # unlike `timed-out`
+_CLOSING_WORDS = re.compile(r"[\s,.!]*(?:(?:now|please|pls|thanks|stp|svp|merci)[\s,.!]*)*", re.IGNORECASE)
 _PLACE = re.compile(r" (?:(?:on|in|sur|dans) |(?=\S+$))(?P<word>[\w.-]*\w)", re.IGNORECASE)
 _BACKUP = re.compile(r"\bback|vzdump|sauvegard", re.IGNORECASE)
 _CLOCK = re.compile(r"^\d|\b(?:at|a|by|vers) \d|\d:\d")
@@ -97,7 +107,9 @@ def find_reason(text: str, is_cluster: _IsName) -> FreeName | None:
     first, *event = split_words(re.sub(r"\b[àa] jour\b", "", match["name"]))
     is_news = any({"problem", "past", "progress"}.intersection(concepts_of(word) or ()) for word in event)
     has_time = any(map(mentions_time, event)) or _CLOCK.search(" ".join(event))
-    return None if has_time or (first in _BEFORE and is_news) else _cut(match)
+    if has_time or (first in _BEFORE and is_news):
+        return None
+    return replace(_cut(match), is_guess=not _PLANNED_WORK.fullmatch(match["name"]))
 
 
 def _find_places(text: str, is_cluster: _IsName) -> int:
@@ -107,7 +119,7 @@ def _find_places(text: str, is_cluster: _IsName) -> int:
     clusters = (place.start() for place in _PLACE.finditer(text, start) if is_cluster(place["word"]))
     end = next(clusters, len(text))
     storages = _STORAGE.finditer(text, start, end) if _BACKUP.search(text) else ()
-    return next((storage.start() for storage in storages if storage.end() == end), end)
+    return next((storage.start() for storage in storages if _CLOSING_WORDS.fullmatch(text, storage.end(), end)), end)
 
 
 def find_snapshot(text: str, is_name: _IsName) -> FreeName | None:
@@ -118,7 +130,7 @@ def find_snapshot(text: str, is_name: _IsName) -> FreeName | None:
         for match in pattern.finditer(text):
             if not is_name(match["name"].lower()) and _is_snapshot(match, is_name):
                 is_marked = pattern is _CALLED or bool(match["quote"])
-                return replace(_cut(match), is_guess=match["name"].isalpha() and not is_marked)
+                return replace(_cut(match), is_guess=not (is_marked or _PLANNED_NAME.fullmatch(match["name"])))
     return None
 
 

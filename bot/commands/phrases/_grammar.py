@@ -131,7 +131,7 @@ class Sentence:
         """Whether the phrase is one order and nothing else, without a word that had to be corrected or guessed."""
         words = (term.words for term in self._terms if not term.words[0].isupper())
         has_typo = any(concepts_of("_".join(expression)) is None for expression in words)
-        if has_typo or any(term.is_guess for term in self.reading.terms):
+        if has_typo or self.reading.is_reason_guessed or any(term.is_guess for term in self.reading.terms):
             return False
         has_other_object = self.reading.has("daemon") or self.reading.has("node")  # `start the service on wiki`
         return len(self._terms) in self._after_order(0) and not (has_other_object or self.reading.has("howto"))

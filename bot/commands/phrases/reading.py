@@ -113,6 +113,7 @@ class Reading:
     dates_event: bool = False
     sequence: list[Term] = field(default_factory=list)
     reason: str = ""
+    is_reason_guessed: bool = False
 
     def has(self, concept: str) -> bool:
         return concept in self.concepts or concept in self.values
@@ -134,7 +135,7 @@ def read_phrase(text: str, known: KnownNames, guest_names: GuestNames) -> Readin
     if reason := find_reason(text, lambda word: known.cluster(word) is not None):
         order = read_phrase(reason.rest.strip(" ,"), known, guest_names)
         if _takes_reason(order, reason.name):
-            return replace(order, reason=reason.name)
+            return replace(order, reason=reason.name, is_reason_guessed=reason.is_guess)
     people, rest = find_people(text, is_subject)
     # In `qu'a approuvé carol` and `did carol approve the reboot`, only one of the two looks like an order.
     if people and not (_has_order(text) and _has_order(rest)):

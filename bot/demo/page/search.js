@@ -35,6 +35,7 @@ function build(one, context) {
     const { options = [] } = await context.suggest(one.action_id, input.value).catch(() => ({}));
     if (mine !== latest) return;
     results.replaceChildren(...(options.length ? options.map(result) : [element("small", { textContent: say("No results", "Aucun résultat") })]));
+    results.scrollIntoView({ block: "nearest" });
   }
 
   input.addEventListener("click", search);

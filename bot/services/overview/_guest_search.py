@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Mapping
 from heapq import nsmallest
 from typing import NamedTuple
@@ -11,6 +12,8 @@ from bot.core.guest_label import given_name, guest_label
 from bot.core.i18n import Text, UserError, verbatim
 from bot.core.names import ClusterName
 from bot.services.overview.state import GuestMatch
+
+_DECORATION = re.compile(r"^(?:vm|ct)[: ]+(?=\d)|·")  # as the bot itself writes a guest
 
 
 class _Hit(NamedTuple):
@@ -35,7 +38,7 @@ def search_guests(
         here: The cluster whose guests win a tie.
         limit: The number of matches to return.
     """
-    words = query.lower().split()
+    words = _DECORATION.sub(" ", query.lower()).split()
     hits = (hit for cluster, lines in lists.items() for hit in _search(cluster, lines, words, here))
     matches = {}
     for hit in nsmallest(limit, hits):

@@ -130,6 +130,12 @@ class OverviewService:
         rows = (line.partition(" ") for line in lines.split("\n") if line)
         return {int(vmid): guest for vmid, _, guest in rows}
 
+    def known_silent(self, name: ClusterName) -> list[str]:
+        snapshot = self.monitor.snapshots.last().get(name)
+        if snapshot is None or self._is_stale(name, snapshot):
+            return []
+        return [node.name for node in snapshot.figures.nodes if not node.responds]
+
     def find_guests(self, who: User, query: str, channel: str, limit: int) -> list[GuestMatch]:
         """Search the clusters whose guests the user may list, without contacting a node."""
         may_run = self.permissions_of(who)

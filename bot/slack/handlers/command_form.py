@@ -194,7 +194,10 @@ class CommandFormHandler:
                 raise
             return FormChoices(tuple(self.workflow.clusters))
         policy.authorize(who, command, cluster.name, self.workflow.rules)
-        return FormChoices((cluster.name,), cluster.nodes.names)
+        demands = policy.requirements_for(command, cluster.name, self.workflow.rules) if command.verb.change else None
+        required = ["reason"] if demands and demands.needs_reason else []
+        required += ["ticket"] if demands and demands.tickets else []
+        return FormChoices((cluster.name,), cluster.nodes.names, required=required)
 
 
 def _find_dead_end(begun: Command, choices: FormChoices) -> Text | None:

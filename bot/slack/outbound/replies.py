@@ -29,7 +29,6 @@ from bot.core.timeparse import format_timestamp
 from bot.services.monitoring.snoozes import ACK
 from bot.services.sharing import is_shareable
 from bot.slack.views import block_kit
-from bot.slack.views.accept_risks import render_accept_button
 from bot.slack.views.answer_modal import render_answer_modal, render_notice_modal
 from bot.slack.views.block_kit import EMPTY, FORM_ACTION_ID, SHARE_ACTION_ID, VALUE_MAX, Block, escape
 from bot.slack.views.brief import render_brief
@@ -37,6 +36,7 @@ from bot.slack.views.button_labels import clarify_buttons, label_shows
 from bot.slack.views.dry_run import render_dry_run
 from bot.slack.views.guest_search import needs_search_menu, render_search_menu
 from bot.slack.views.overview import render_sections
+from bot.slack.views.refusal_forms import render_accept_button, render_reason_button
 from bot.slack.views.request_submitted import render_submitted
 from bot.slack.views.small_type import render_pairs
 
@@ -201,7 +201,7 @@ def _render_response(answer: Response, command: InboundCommand, language: Langua
             *block_kit.headline(Severity.NOTE, INCOMPLETE.format(line=truncate(command.line, 60)), language),
             _form_button(command.line, language),
         ]
-    return render_refusal(answer.refusal, language)
+    return [*render_refusal(answer.refusal, language), *render_reason_button(answer, language)]
 
 
 def _form_button(line: str, language: Language) -> Block:

@@ -26,9 +26,9 @@ from bot.core.timeparse import Calendar, local_time, parse_time_range
 from bot.services.audit.args import Filter
 from bot.services.audit.history_action import Selector
 from bot.slack.views._form_titles import FORM_TITLES
-from bot.slack.views.accept_risks import render_risk_checkboxes
 from bot.slack.views.block_kit import CHECKBOXES_MAX, HEADER_MAX, Object, clean, plain
 from bot.slack.views.modals import ModalMetadata
+from bot.slack.views.refusal_forms import render_risk_checkboxes
 
 CHOICES_MAX = 100
 FIELDS_MAX = 80  # of the 100 blocks of a form
@@ -65,6 +65,7 @@ class FormChoices:
         guest: The label of the guest, if it is settled. It then gets no field.
         menus: What exists for that guest, by argument.
         notice: Why there is no menu.
+        required: The options that the policy demands.
     """
 
     clusters: Sequence[str] = ()
@@ -78,6 +79,7 @@ class FormChoices:
     guest: str = ""
     menus: Mapping[str, Menu] = field(default_factory=dict)
     notice: Text | None = None
+    required: Collection[str] = ()
 
 
 def render_fields(word: Parameter, given: Any, where: FormChoices, language: Language) -> Iterator[Object]:
@@ -303,6 +305,8 @@ def render_command_form(begun: Command, where: FormChoices, channel: str, langua
     blocks += [] if cluster or not where.clusters else [_cluster_field(where.clusters, language)]
     for word in arguments:
         fields = render_fields(word, begun.args.get(word.name), where, language)
+        if word.name in where.required:
+            fields = (block | {"optional": False} for block in fields)
         if word.name == "force" and (choice := _FORCE_CHOICES.get(command_name(begun))):
             fields = (_relabel_checkbox(block, choice.render(language)) for block in fields)
         if word.kind is NodeName and takes_node_from_links(begun):

@@ -88,3 +88,10 @@ def test_only_storages_that_hold_backups_are_offered():
     (label,) = menu(cluster(), "backup", "web,dns").labels.values()
     assert label.render("en").startswith("local · ")
     assert label.render("en").endswith(" free")
+
+
+def test_a_dead_node_is_the_cause_of_missing_storages():
+    day = cluster()
+    day.cluster.power("pve01", Power.OFF)
+    with pytest.raises(UserError, match="pve01"):
+        menu(day, "backup", "web")

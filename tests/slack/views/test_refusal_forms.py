@@ -1,9 +1,13 @@
-"""A refusal that can be overridden leads to the form, where its risks are unticked."""
+"""A guest command's refusal leads to the form, if a reason or an override can resolve it."""
+
+from dataclasses import replace
+from types import SimpleNamespace
 
 import pytest
 
 from bot.approvals.messages import InboundCommand
 from bot.commands.parser import parse
+from bot.commands.policy import Rule
 from bot.demo.cluster.model.guests import GuestSpec
 from bot.demo.cluster.model.state import ClusterState, Layout
 from bot.slack.handlers.command_form import CommandFormHandler
@@ -25,7 +29,7 @@ def day():
 
 def override_lines(day, line):
     answer = day.processor.process(line, ALICE)
-    assert answer.blocked
+    assert answer.blocked or answer.refusal
     (message,) = build_replies(answer, InboundCommand("key", line, ALICE.account, "slack", 0, "C0OPS"), ALICE)
     rows = [block["elements"] for block in message.payload["blocks"] if block["type"] == "actions"]
     return [button["value"] for row in rows for button in row if button["action_id"] == "fill"]
@@ -48,3 +52,15 @@ def test_the_form_keeps_the_request_and_accepts_only_what_is_ticked(day, more):
 @pytest.mark.parametrize("line", ["guest migrate web pve01", "evacuate pve01 --to pve02"])
 def test_other_refusals_have_no_such_button(day, line):
     assert override_lines(day, line) == []
+
+
+@pytest.mark.parametrize(("rule", "field"), [(Rule(reason=True), "reason"), (Rule(ticket="OPS-[0-9]+"), "ticket")])
+def test_what_the_policy_demands_is_a_required_field(day, rule, field):
+    day.processor = replace(day.processor, rules=(*day.processor.rules, rule))
+    (line,) = override_lines(day, "guest shutdown web --force")
+    handler = CommandFormHandler(None, SimpleNamespace(), day.processor, None)
+    begun = handler.parse_partial(line)
+    view = render_command_form(begun, handler._authorized_choices(begun, ALICE, "C0OPS"), "C0OPS", "en")
+    inputs = [block for block in view["blocks"] if block["type"] == "input"]
+    assert [block["block_id"] for block in inputs if not block["optional"]] == ["guest", field]
+    assert elements(view)["force"]["initial_options"]

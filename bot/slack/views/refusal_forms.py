@@ -1,9 +1,10 @@
-"""Accept a risk without typing: a button on the refusal opens the form, where each risk must be ticked."""
+"""Buttons that lead from a guest command's refusal back to its form, to give a reason or to tick each risk."""
 
 from __future__ import annotations
 
 import shlex
 
+from bot.approvals.requirements import REASON_REQUIRED, TICKET_REQUIRED
 from bot.commands.result import Response
 from bot.commands.tokenizer import tokenize
 from bot.core import overrides
@@ -21,11 +22,25 @@ def render_accept_button(answer: Response, language: Language) -> list[Block]:
     if answer.action != "guest" or not answer.blocked or answer.report is None:
         return []
     risks = dict.fromkeys(finding.override for finding in answer.report.findings if finding.override)
-    words = _without_option(_without_option(tokenize(answer.line), _OPTION), "--cluster")
-    line = shlex.join([*words, _OPTION, ",".join(risks), "--cluster", str(answer.cluster)])
-    if not risks or len(line) > VALUE_MAX:
+    if not risks:
         return []
-    return block_kit.navigation_buttons((NavButton(_OVERRIDE, line, has_form=True),), language)
+    words = _without_option(tokenize(answer.line), _OPTION)
+    return _render_form_button(_OVERRIDE, [*words, _OPTION, ",".join(risks)], answer, language)
+
+
+def render_reason_button(answer: Response, language: Language) -> list[Block]:
+    """Offer the form if the policy demands a reason or a ticket, which a button or a phrase cannot supply."""
+    code = answer.refusal.code if answer.refusal else ""
+    if answer.action != "guest" or code not in {REASON_REQUIRED.code, TICKET_REQUIRED.code}:
+        return []
+    return _render_form_button(_FILL_IN, tokenize(answer.line), answer, language)
+
+
+def _render_form_button(label: Text, words: list[str], answer: Response, language: Language) -> list[Block]:
+    line = shlex.join([*_without_option(words, "--cluster"), "--cluster", str(answer.cluster)])
+    if len(line) > VALUE_MAX:
+        return []
+    return block_kit.navigation_buttons((NavButton(label, line, has_form=True),), language)
 
 
 def _without_option(words: list[str], option: str) -> list[str]:
@@ -48,6 +63,7 @@ def render_risk_checkboxes(offered: overrides.AcceptedRisks, language: Language)
 
 
 _OVERRIDE = Text("Override…")
+_FILL_IN = Text("Fill in the form")
 # Those that a change to a guest can have.
 _RISKS = {
     overrides.MEMORY: Text("A node may run out of memory"),
