@@ -78,7 +78,7 @@ def _reads_for_guest(args: GuestsArgs, facts: Facts) -> FollowupReads:
 
 
 def _time_since_backup_s(guest: ListedGuest, facts: Facts) -> float:
-    """A listing that is older than this lacks the guest's last backup."""
+    """Return the age beyond which a listing lacks the guest's last backup."""
     now_s = facts.backups_of(guest.source).now_s
     ends_s = [task.ended_s for task in facts.tasks_of(guest) if task.type == BACKUP and task.ended_s]
     return max(0, now_s - max(ends_s) - 1) if ends_s else float("inf")
