@@ -9,8 +9,8 @@ export NO_MKDOCS_2_WARNING := 1
 BIN := .venv/bin
 # Integration and lab tests often wait, so more files run at once than in the fast tier.
 SLOW_WORKERS = $${WORKERS:-$$(($$(nproc) < 4 ? 2 * $$(nproc) + 1 : 8))}
-# As root, CI fails unless these suites ran. Ubuntu has no usable Chromium package.
-SUITES = lab postgres shellcheck $(shell grep -qs '^ID=ubuntu' /etc/os-release || echo browser)
+# As root, CI fails unless these suites ran. Ubuntu has no usable Chromium package, but GitHub's image brings one.
+SUITES = lab postgres shellcheck $(shell grep -qs '^ID=ubuntu' /etc/os-release && ! command -v chromium >/dev/null || echo browser)
 REQUIRED_SUITES = $(if $(filter 0,$(shell id -u)),$(SUITES:%=--require-suite=%))
 
 .PHONY: help setup demo docs quick test ci ci-fast ci-slow test-lab test-all acceptance check static lint image bench chaos drills pictures translations clean
@@ -54,7 +54,7 @@ test-lab: setup .venv/.test-packages ## run the lab tests; K=remove selects by n
 	WORKERS=$(SLOW_WORKERS) scripts/test -m lab -k '$(K)' tests/lab tests/contract tests/chaos
 
 test-all: ci .venv/.peers ## run every test this machine supports
-	WORKERS=$(SLOW_WORKERS) scripts/test --tier full
+	WORKERS=$(SLOW_WORKERS) scripts/test --tier full $(filter %=lab %=browser,$(REQUIRED_SUITES))
 
 acceptance: setup ## run the bot against disposable Proxmox VE hosts: HOSTS=hosts.toml; S="links certs" selects scenarios
 	$(if $(and $(HOSTS),$(filter command,$(origin HOSTS))),,$(error Name the inventory: make acceptance HOSTS=hosts.toml. See docs/acceptance.md))

@@ -24,3 +24,15 @@ jobs:
           name: test-results-${{ github.run_attempt }}
           path: dist/test-results
           retention-days: 14
+
+  python-3-13: # the version of Debian 13
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-python@v6
+        with:
+          python-version: "3.13"
+      - run: make test PYTHON=python3.13

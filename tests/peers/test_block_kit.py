@@ -16,7 +16,7 @@ from bot.core.action import Report
 from tests.slack.large_samples import messages, views
 from tests.slack.report_strategies import REPORTS, blocks_of, replies_for
 
-pytestmark = pytest.mark.peer
+pytestmark = [pytest.mark.peer, pytest.mark.smoke]
 Object = dict[str, Any]
 
 

@@ -12,7 +12,7 @@ from bot.core.action import Json
 from bot.slack.api.manifest import BOT_SCOPES, SCOPES, manifest
 from tests.peers.slack_data import manifest_schema, methods
 
-pytestmark = pytest.mark.peer
+pytestmark = [pytest.mark.peer, pytest.mark.smoke]
 
 
 def validation_errors(made: dict[str, Json]) -> list[str]:

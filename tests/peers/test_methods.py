@@ -13,7 +13,7 @@ from bot.demo.slack.methods.registry import METHODS
 from tests.demo.slack.helpers import call, running_slack
 from tests.peers.slack_data import methods
 
-pytestmark = pytest.mark.peer
+pytestmark = [pytest.mark.peer, pytest.mark.smoke]
 # Every method may answer these (docs.slack.dev, each method's page under "common errors").
 COMMON = {
     "invalid_arguments",

@@ -16,7 +16,7 @@ from slack_events.validation import get_adapter
 
 from tests.demo.slack.helpers import BUTTON, Person, app_of, connected, sim
 
-pytestmark = pytest.mark.peer
+pytestmark = [pytest.mark.peer, pytest.mark.smoke]
 MODAL = {
     "type": "modal",
     "notify_on_close": True,
