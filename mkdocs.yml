@@ -127,5 +127,6 @@ nav:
       - development/clock.md
       - development/evidence.md
       - development/testing.md
+      - development/benchmarks.md
       - acceptance.md
       - development/releases.md
