@@ -17,9 +17,21 @@ from bot.demo.nodes import LAG_S
 from tests.demo.demo_process import START_S, Demo, running_demo
 from tests.demo.recovery_flow import Team
 from tests.demo.request_cards import OPS, submit_request
-from tests.support.doc_commands import readme_example
+from tests.support.doc_commands import readme_example, slash_commands
 
 pytestmark = pytest.mark.integration
+
+# The rule that `init` writes, for the demo's users.
+ROUTINE_POLICY = """
+[groups.operators]
+people = ["T0LOCAL/U0ALICE", "T0LOCAL/U0CAROL"]
+
+[[policy]]
+risks = ["change", "destructive"]
+groups = ["operators"]
+approvals = [{ group = "operators" }]
+self_confirm_routine = true
+"""
 
 
 @pytest.fixture(scope="module")
@@ -300,6 +312,21 @@ def test_readme_example_works_as_typed_in_a_fresh_demo(tmp_path: Path) -> None:
         for fact in ("alice", "carol", "100"):
             assert fact in changes
         assert "intact" in team.type(verify)
+
+
+def test_trial_looks_around_and_starts_a_guest_in_a_fresh_demo(tmp_path: Path) -> None:
+    reports = ("6/9 guests running", "3 stopped", "No snapshots", "4 of 5 votes", "pve04", "Losing pve02")
+    expected = (*reports, "Reboot pve02", "Reboot 3 nodes")
+    (change,) = slash_commands("docs/trial.md", "A first change")
+    (tmp_path / "policy.toml").write_text(ROUTINE_POLICY)
+    with running_demo(tmp_path) as demo:
+        for line, words in zip(slash_commands("docs/trial.md", "Look around"), expected, strict=True):
+            assert words in demo.send_command(line)
+        card = submit_request(demo, change)
+        card.click("U0ALICE", "approve")
+        card.becomes("done")
+        assert "qemu101 on pve01: running" in demo.send_command("guests 101")
+        assert submit_request(demo, "guest shutdown 101").state == "waiting for approval"
 
 
 def test_dead_node_is_removed_in_a_fresh_demo(tmp_path: Path) -> None:

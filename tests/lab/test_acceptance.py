@@ -18,12 +18,12 @@ from tests.demo.request_cards import OPS, request_cards, submit_request, until
 from tests.lab import removal
 from tests.lab.bot_host import ADMIN, HOST, UNIT, BotHost, bot_host, wheel_folder
 from tests.lab.conftest import TOKEN_MS
+from tests.lab.evacuate_cases import NODE, reset_guests
 from tests.lab.lab import Lab
 from tests.lab.reinstall import reinstall
 from tests.lab.story import Story
-from tests.lab.test_pmxcfs_backup import CREATE_DATABASE
 from tests.lab.wizard_driver import CountingSite, run_wizard
-from tests.support.doc_commands import ROOT, commands
+from tests.support.doc_commands import ROOT, commands, slash_commands
 
 REINSTALLED, OTHER_CLUSTER = "pve03", "pve05"
 
@@ -150,9 +150,7 @@ def test_an_unattended_setup_keeps_its_audit_log_through_an_upgrade_and_a_reinst
 
 
 def test_a_read_only_trial_leads_to_an_approved_change(host: BotHost) -> None:
-    site, change = host.site, slash_commands("A first change")[0]
-    for node in host.lab.members:  # the pmxcfs stand-in keeps no database
-        host.lab.exec(node, "bash", "-ec", CREATE_DATABASE, check=True)
+    site, change = host.site, slash_commands("docs/trial.md", "A first change")[0]
     host.run(commands("docs/operating.md", "From a wheel"))
     assert "the bot's key has no root access" in host.run(commands("docs/trial.md", "Start the trial"))
     process = main_pid(host)
@@ -167,11 +165,12 @@ def test_a_read_only_trial_leads_to_an_approved_change(host: BotHost) -> None:
     assert "uid=0" in run_with_bot_key(host, "root", "pve02", "id")
     assert "Permission denied" in run_with_bot_key(host, "pvebot", "pve02", "id")
     until(lambda: any(event["kind"] == "policy.changed" for event in events(host)) or None, host.journal)
+    reset_guests(host.lab)
+    wait_for_reply(host, f"{change} --dry-run", "Dry run")
     Story(host.lab, site).run_request(change, approver="U0ALICE")  # a routine change
-    for node in host.lab.members:
-        assert host.lab.exec(node, "ls", "/var/backups/pmxcfs", check=True).stdout.startswith(f"pmxcfs-{node}-")
+    assert "running" in host.lab.exec(NODE, "qm", "status", "101", check=True).stdout
 
-    pending = submit_request(site, change)
+    pending = submit_request(site, "guest shutdown 101")
     assert "any command as root" in host.run(commands("docs/trial.md", "Turn changes off again"))
     until(lambda: "--no-read-only" in pending.text or None, lambda: pending.text)
     assert [event["kind"] for event in events(host)].count("run.claimed") == 1
@@ -194,16 +193,12 @@ def assert_no_root_access(host: BotHost) -> None:
 
 
 def assert_trial_works(host: BotHost) -> None:
-    expected = ("3 of 3 votes", "on 3 nodes of 3", "Losing pve02", "Reboot pve02", "Reboot 3 nodes")
-    for line, words in zip(slash_commands("Look around"), expected, strict=True):
+    reports = ("Checked", "no guests", "No snapshots", "3 of 3 votes", "on 3 nodes of 3", "Losing pve02")
+    expected = (*reports, "Reboot pve02", "Reboot 3 nodes")
+    for line, words in zip(slash_commands("docs/trial.md", "Look around"), expected, strict=True):
         assert words in host.site.send_command(line)
     assert "--no-read-only" in host.site.send_command("updates refresh")
     assert "--no-read-only" in host.run(f"sudo {UNIT} do reboot pve02", code=1)
-
-
-def slash_commands(heading: str) -> list[str]:
-    section = (ROOT / "docs/trial.md").read_text().split(f"## {heading}\n")[1].partition("\n## ")[0]
-    return re.findall(r"^/pve-cluster (.+)$", section, re.MULTILINE)
 
 
 def run_with_bot_key(host: BotHost, user: str, node: str, command: str) -> str:

@@ -42,3 +42,9 @@ def sections(page: str) -> dict[str, list[str]]:
 def commands(page: str, heading: str) -> str:
     """Return the shell blocks under a heading as one script."""
     return "".join(sections(page)[heading])
+
+
+def slash_commands(page: str, heading: str) -> list[str]:
+    """Return the Slack commands in the code blocks under a heading, without `/pve-cluster`."""
+    section = (ROOT / page).read_text(encoding="utf-8").split(f"## {heading}\n")[1].partition("\n## ")[0]
+    return re.findall(r"^/pve-cluster (.+)$", section, re.MULTILINE)
