@@ -142,7 +142,7 @@ def test_foreign_name_gets_the_same_command_as_a_button(processor, line):
         ("où est la vm 901 ?", ["guests 901 --cluster east"]),
         ("start build", ["guest start build --cluster east"]),
         ("back up kiwi", ["guest backup kiwi --cluster east"]),
-        ("snapshot 901 before lunch", ["guest snapshot 901 --reason 'before lunch' --cluster east"]),
+        ("snapshot 901 before patching", ["guest snapshot 901 --reason 'before patching' --cluster east"]),
         ("start twin", ["guests twin --cluster east", "guests twin --cluster west"]),
         ("restart build", ["guests build --cluster east"]),
         ("build is down", ["guests build --cluster east"]),
