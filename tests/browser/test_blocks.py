@@ -132,7 +132,7 @@ def test_dangerous_button_requires_confirmation(slack: LocalSlack, window: Page)
 def test_button_keeps_focus_when_messages_arrive(slack: LocalSlack, window: Page) -> None:
     button = {"type": "button", "text": plain("Look"), "action_id": "look"}
     post(slack, {"type": "actions", "elements": [button]})
-    window.get_by_role("button", name="Look").focus()
+    window.get_by_role("button", name="Look", exact=True).focus()
     post(slack, {"type": "section", "text": plain("Somebody else")})
     expect(window.locator("#messages")).to_contain_text("Somebody else")
-    expect(window.get_by_role("button", name="Look")).to_be_focused()
+    expect(window.get_by_role("button", name="Look", exact=True)).to_be_focused()
