@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 
 from bot.cluster.backups import findings
 from bot.cluster.backups.facts import Location
-from bot.cluster.backups.jobs import VzdumpJob
+from bot.cluster.backups.failed_tasks import without_judged
 from bot.cluster.backups.latest import Backup, listing_age_note, listing_age_s
 from bot.cluster.backups.status import BackupState, BackupStatusFacts, GuestBackups, StorageVerdict, followup_facts
 from bot.cluster.health.guests.locks import check_backup_locks
@@ -19,7 +19,7 @@ from bot.cluster.parsing.results import select_nodes
 from bot.cluster.pve.guest_index import GuestIndex
 from bot.cluster.pve.guest_selector import GuestSelector, resolve_guest
 from bot.cluster.pve.task_history import TaskHistory, TaskLogs
-from bot.cluster.task_failures.backups import without_judged
+from bot.cluster.pve.vzdump_jobs import VzdumpJob
 from bot.cluster.task_failures.findings import describe_failures, select_persistent
 from bot.cluster.task_failures.tasks import FailureFacts
 from bot.core.action import (

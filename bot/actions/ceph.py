@@ -16,7 +16,6 @@ from bot.cluster.host.addresses import Addresses
 from bot.cluster.host.file_systems import FileSystems
 from bot.cluster.host.root_disk import RootDisk
 from bot.cluster.host.unit_faults import UnitFaults
-from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.pve.ceph import Ceph
 from bot.cluster.pve.networks import ConfiguredNetworks
 from bot.cluster.pve.storages import Storages
@@ -46,7 +45,7 @@ from bot.core.action import (
     Subcommand,
 )
 from bot.core.i18n import Text, join_texts, verbatim
-from bot.core.names import truncate
+from bot.core.names import abbreviate, truncate
 
 _MAX_PG_STATES = 4
 _NAMED_IN_TEXT = frozenset({"OSD_DOWN", "OSD_HOST_DOWN", "MON_DOWN"})

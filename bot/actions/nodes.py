@@ -16,8 +16,8 @@ from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.health.host.multipath import MultipathMaps
 from bot.cluster.health.listing import format_bytes
 from bot.cluster.health.load import Load, with_load
+from bot.cluster.health.node_health import NodeHealth
 from bot.cluster.health.nodes import packages, shutdown
-from bot.cluster.health.nodes.node_health import NodeHealth
 from bot.cluster.health.nodes.packages import check_major_versions, check_support
 from bot.cluster.health.nodes.power import PowerReading, with_power
 from bot.cluster.health.overview import OverviewFacts

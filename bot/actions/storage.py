@@ -21,7 +21,6 @@ from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.health.snapshot_list import explain_snapshots, with_snapshots
 from bot.cluster.health.storage.snapshots import ListedSnapshot, SnapshotFacts
 from bot.cluster.health.storage.status import ZFS_HUNG, find_shortages, pool_name, storages_sharing_space
-from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.pve.pools import StorageLog, ThinPool, ThinPools, ZfsErrors, ZfsPools
 from bot.cluster.pve.storages import Storage, Storages
 from bot.cluster.pve.usage import StorageUsage
@@ -43,7 +42,7 @@ from bot.core.action import (
 )
 from bot.core.evidence_links import resolve_links
 from bot.core.i18n import Text, UserError, join_texts, verbatim
-from bot.core.names import NodeName, truncate
+from bot.core.names import NodeName, abbreviate, truncate
 from bot.core.staged_reads import StagedReads
 
 _ACTIVE, _INACTIVE, _UNKNOWN, _DISABLED = "active", "inactive", "unknown", "disabled"

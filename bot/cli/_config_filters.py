@@ -13,10 +13,10 @@ from collections.abc import Callable, Collection, Iterator, Mapping
 from itertools import accumulate
 from typing import TypeAlias
 
-from bot.cluster.backups import cron
-from bot.cluster.backups.jobs import parse_arguments
 from bot.cluster.conf import schema
 from bot.cluster.host.ssh_keys import parse_key
+from bot.cluster.pve import vzdump_cron
+from bot.cluster.pve.vzdump_jobs import parse_arguments
 from bot.core.action import Json
 from bot.core.redact import MASK
 
@@ -172,7 +172,7 @@ def crontab(keys: Keys) -> Filter:
     """Filter vzdump.cron by writing each job anew."""
 
     def reduce(text: str, hide: Hide) -> str:
-        line = next(cron.parse_lines(text), None)
+        line = next(vzdump_cron.parse_lines(text), None)
         if line is None:
             return "#"
         arguments = "$hidden" if line.arguments is None else vzdump_arguments(line.arguments, keys, hide)

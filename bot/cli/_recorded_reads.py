@@ -11,10 +11,10 @@ import shlex
 from bot.actions.logs.journal import Journal, drop_note_lines
 from bot.cli import _config_filters as config
 from bot.cli._config_filters import Filter, Hide, Keys, after, document, each_line, files, sections, setting, whole
-from bot.cluster.backups.jobs import CRON_FILE, JOBS_FILE
 from bot.cluster.host import boot_state, identity
 from bot.cluster.pve import key_lists
 from bot.cluster.pve.task_history import TaskLogs
+from bot.cluster.pve.vzdump_jobs import CRON_FILE, JOBS_FILE
 from bot.commands.reader_masks import BACKUP_KEYS, STORAGE_KEYS, declared_masks
 
 

@@ -26,7 +26,7 @@ from bot.approvals.request import Progress, Request, State
 from bot.cli.options import AsJson, ConfigFile
 from bot.cli.output import LABEL, language, message_keys, print_json, print_line, print_report, print_stderr
 from bot.cli.progress import notice_if_slow, status_line
-from bot.cluster.health.nodes.power_loss import NO_POWER
+from bot.cluster.health.corosync.power_loss import NO_POWER
 from bot.cluster.quorum.standalone import is_cluster_only
 from bot.commands.result import Response
 from bot.commands.rollout.status import describe_activity, label_state, rollout_data

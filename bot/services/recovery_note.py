@@ -9,12 +9,11 @@ from typing import Any
 from bot.actions.impact.data import STOPPED_ELSEWHERE
 from bot.approvals.repository import RequestRepository
 from bot.cluster.measures import OpenMeasures
-from bot.cluster.packages.summaries import abbreviate
 from bot.commands.parser import Command
 from bot.core.action import Finding, Json, Report, Severity, Subject
 from bot.core.guest_label import guest_label
 from bot.core.i18n import Text, UserError
-from bot.core.names import ClusterName, NodeName
+from bot.core.names import ClusterName, NodeName, abbreviate
 from bot.core.units import SECOND_US
 from bot.services._measure_record import load_record
 

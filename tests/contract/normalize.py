@@ -12,7 +12,6 @@ from typing import Any
 
 import bot.cluster
 from bot.cluster.backups.guest_files import BackupOptions, ChangeTimes
-from bot.cluster.backups.jobs import VzdumpJobs
 from bot.cluster.backups.status import BackupTasks
 from bot.cluster.certs.ca import EMPTY_DIGEST, AuthorityDigest
 from bot.cluster.certs.facts import Certificates, CertificateTexts
@@ -26,7 +25,7 @@ from bot.cluster.corosync.service import CorosyncPackage, CorosyncUnit
 from bot.cluster.ha.log import FenceLog
 from bot.cluster.ha.package import HaPackage
 from bot.cluster.ha.status import Ha, Lrms
-from bot.cluster.health.nodes.pinned_host_keys import PinnedHostKeys
+from bot.cluster.health.pinned_host_keys import PinnedHostKeys
 from bot.cluster.host.addresses import Addresses
 from bot.cluster.host.boot_state import BootState
 from bot.cluster.host.candidates import Candidates
@@ -34,6 +33,7 @@ from bot.cluster.host.clock import Clock
 from bot.cluster.host.hardware import Interfaces, Processor
 from bot.cluster.host.identity import Identity
 from bot.cluster.host.mounts import Mounts
+from bot.cluster.host.repositories import Repositories, SourceOrigins
 from bot.cluster.host.root_disk import RootDisk, RootInodes
 from bot.cluster.host.services import Daemons, RestartableDaemons, Services
 from bot.cluster.host.shutdown_jobs import ShutdownJobs
@@ -45,7 +45,6 @@ from bot.cluster.links.state import LinkStats
 from bot.cluster.packages.boot_path import BootPath
 from bot.cluster.packages.dpkg import DpkgState
 from bot.cluster.packages.kernels import Kernels
-from bot.cluster.packages.repositories import Repositories, SourceOrigins
 from bot.cluster.packages.space import PackageSpace, UpgradeSize
 from bot.cluster.packages.transaction import PendingUpgrade
 from bot.cluster.pve.config_digest import ConfigDigest
@@ -62,6 +61,7 @@ from bot.cluster.pve.resources import Resources
 from bot.cluster.pve.storages import Storages
 from bot.cluster.pve.task_history import TaskHistory
 from bot.cluster.pve.usage import ClusterUsage
+from bot.cluster.pve.vzdump_jobs import VzdumpJobs
 from bot.cluster.quorum.qdevice import QdeviceDaemon, QdeviceLog
 from bot.cluster.quorum.quorumtool import Quorum
 from bot.commands.gather import NodeReader

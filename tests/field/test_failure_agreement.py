@@ -9,7 +9,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from bot.cluster.packages.repositories import LISTS, REFRESH_OK, Repositories
+from bot.cluster.host.repositories import LISTS, REFRESH_OK, Repositories
 from bot.cluster.pve.task_history import TaskHistory
 from bot.commands.processor import Cluster
 from bot.core.action import Severity

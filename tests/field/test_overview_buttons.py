@@ -11,7 +11,6 @@ from pathlib import Path
 
 import pytest
 
-from bot.cluster.backups.jobs import VzdumpJobs
 from bot.cluster.health import overview as shown_in_status
 from bot.cluster.health import registry
 from bot.cluster.health.declaration import InStatus
@@ -19,6 +18,7 @@ from bot.cluster.health.evidence import symptom_codes, without_evidence
 from bot.cluster.health.guests import backups, paused
 from bot.cluster.packages.transaction import PendingUpgrade
 from bot.cluster.pve.task_history import TaskHistory
+from bot.cluster.pve.vzdump_jobs import VzdumpJobs
 from bot.commands.parser import parse
 from bot.connectors.ssh import messages
 from bot.core.action import Finding, Severity

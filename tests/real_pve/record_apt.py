@@ -9,11 +9,11 @@ import sys
 import tempfile
 from pathlib import Path
 
+from bot.cluster.host.repositories import Repositories, SourceOrigins
 from bot.cluster.packages.boot_path import BootPath
 from bot.cluster.packages.dpkg import DpkgState
 from bot.cluster.packages.kernels import Kernels
 from bot.cluster.packages.last_install import LastInstall
-from bot.cluster.packages.repositories import Repositories, SourceOrigins
 from bot.cluster.packages.scripts import INSTALL_ARGV, REFRESH_ARGV
 from bot.cluster.packages.space import PackageSpace, UpgradeSize
 from bot.cluster.packages.transaction import PendingRepair, PendingUpgrade

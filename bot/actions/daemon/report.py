@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from bot.actions.daemon import _start_report
 from bot.actions.daemon.facts import Args, Facts
-from bot.cluster.health.nodes.node_health import STALE_S
+from bot.cluster.health.node_health import STALE_S
 from bot.cluster.host.daemon_probe import PORTS
 from bot.cluster.host.services import PMXCFS, PVESTATD
 from bot.core.action import Finding, Report, Severity

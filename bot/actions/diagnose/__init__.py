@@ -12,10 +12,10 @@ from bot.cluster.changes.join.facts import Facts as JoinFacts
 from bot.cluster.health import registry
 from bot.cluster.health.declaration import with_reads
 from bot.cluster.health.facts import Facts, NodeArgs, followup_facts
-from bot.cluster.health.failed_tasks import tasks_of
 from bot.cluster.health.guests import backups
 from bot.cluster.health.nodes.power import power_followups
 from bot.cluster.health.reads import NO_ANSWERS
+from bot.cluster.health.task_reads import tasks_of
 from bot.cluster.host.upgrade_log import UpgradeLog
 from bot.cluster.pve.config_digest import ConfigDigest
 from bot.core.action import NOT_QUERIED, Action, Brief, NoArgs, PerNode, Report, Subcommand

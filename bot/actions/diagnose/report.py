@@ -9,16 +9,16 @@ from bot.cluster.changes.join.messages import NOT_LISTED
 from bot.cluster.health import registry
 from bot.cluster.health.causes import group_by_cause
 from bot.cluster.health.corosync import quorum
+from bot.cluster.health.corosync.power_loss import check_power_loss
 from bot.cluster.health.coverage import check_names, not_checked
 from bot.cluster.health.evidence import ORDER, symptom_codes, without_evidence
 from bot.cluster.health.facts import Facts, NodeArgs
-from bot.cluster.health.failed_tasks import tasks_of
 from bot.cluster.health.nodes.absence import explain_absences
 from bot.cluster.health.nodes.power import explain_power, power_to_json, with_power_summary
-from bot.cluster.health.nodes.power_loss import check_power_loss
 from bot.cluster.health.reads import Reads
 from bot.cluster.health.repairs import offer_repairs
 from bot.cluster.health.task_context import with_task_context
+from bot.cluster.health.task_reads import tasks_of
 from bot.cluster.host.upgrade_log import UpgradeLog
 from bot.cluster.parsing.results import no_answer_finding
 from bot.cluster.quorum import views

@@ -9,13 +9,12 @@ from bot.cluster.changes.guest_runs import warn_of_interruption
 from bot.cluster.changes.off_proof import check_power
 from bot.cluster.changes.power import confirm_off_step, power_off_step
 from bot.cluster.operations.fencing import check_bmc, check_protected_guests, describe_ceph_impact
-from bot.cluster.packages.summaries import abbreviate
 from bot.core import overrides
 from bot.core.action import Finding, Severity, Step, blocker
 from bot.core.bmc import Power
 from bot.core.guest_label import guest_label
 from bot.core.i18n import Text, join_texts
-from bot.core.names import NodeName
+from bot.core.names import NodeName, abbreviate
 
 FENCED_KEY = "fenced_nodes"
 _MAX_GUESTS = 12

@@ -14,7 +14,6 @@ from bot.cluster.ha.status import Ha
 from bot.cluster.ha.watchdog import armed_nodes
 from bot.cluster.host.repair_advice import START_PMXCFS_FIRST
 from bot.cluster.node_verdict import NodeState
-from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.parsing.results import worst_severity
 from bot.cluster.quorum import qdevice_votes
 from bot.cluster.quorum.forcing import advise_from_power
@@ -33,7 +32,7 @@ from bot.core import overrides
 from bot.core.action import Finding, Json, RecheckedPreconditions, Report, Severity, Step, Votes, blocker
 from bot.core.i18n import Text, UserError, join_texts, suggest, verbatim
 from bot.core.introspect import format_line
-from bot.core.names import NodeName
+from bot.core.names import NodeName, abbreviate
 from bot.core.preconditions import precondition
 
 SETTLE_S = 15

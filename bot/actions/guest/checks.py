@@ -12,8 +12,8 @@ from bot.cluster.backups.running import check_running_backup
 from bot.cluster.fitness import Part
 from bot.cluster.ha.status import ERROR
 from bot.cluster.health.changes import Dependencies, check_dependencies
-from bot.cluster.health.failed_tasks import tasks_of
-from bot.cluster.health.guests.inquorate import warn_of_forcing
+from bot.cluster.health.inquorate_guests import warn_of_forcing
+from bot.cluster.health.task_reads import tasks_of
 from bot.cluster.operations.evacuate import refusals
 from bot.cluster.operations.evacuate.checks import COMMAND, STATUS, WAIT, WHERE_SERVICES, WHICH_SERVICES
 from bot.cluster.placement.obstacles import host_obstacle

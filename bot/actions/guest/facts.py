@@ -10,7 +10,7 @@ from bot.actions.guest.reads import GuestBackupTasks, GuestProcess, GuestState
 from bot.cluster.ha.balancer import LoadBalancer
 from bot.cluster.ha.facts import service_id
 from bot.cluster.health import changes
-from bot.cluster.health.guests.inquorate import InquorateFacts
+from bot.cluster.health.inquorate_guests import InquorateFacts
 from bot.cluster.operations.reboot.guests import facts as guests
 from bot.cluster.operations.reboot.guests.status import seen_from
 from bot.cluster.operations.reboot.guests.steps import TOOLS

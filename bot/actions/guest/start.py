@@ -19,9 +19,9 @@ from bot.actions.guest.facts import (
 from bot.actions.guest.reads import RUNNING, STOPPED
 from bot.cluster.ha.checks import check_service_errors
 from bot.cluster.ha.status import MAINTENANCE
-from bot.cluster.health.failed_tasks import tasks_of
 from bot.cluster.health.ha.unrestored import warn_of_half_rollback
 from bot.cluster.health.reads import NO_ANSWERS
+from bot.cluster.health.task_reads import tasks_of
 from bot.cluster.operations.evacuate.plan import RUN
 from bot.cluster.operations.reboot.guests import steps
 from bot.cluster.placement.capacity import Intake

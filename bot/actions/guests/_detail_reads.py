@@ -13,12 +13,12 @@ from bot.actions.guests._space import file_system_reads, pool_reads
 from bot.actions.guests.facts import UNKNOWN, Facts, GuestsArgs, ListedGuest
 from bot.cluster.backups import facts as backups
 from bot.cluster.backups.guest_files import BackupOptions
-from bot.cluster.backups.jobs import VzdumpJobs
 from bot.cluster.pve.guest_addresses import GuestAddresses
 from bot.cluster.pve.guest_snapshots import GuestSnapshots
 from bot.cluster.pve.rrd_history import RrdHistory
 from bot.cluster.pve.storages import Storages
 from bot.cluster.pve.task_history import BACKUP
+from bot.cluster.pve.vzdump_jobs import VzdumpJobs
 from bot.core.action import FollowupReads
 from bot.core.i18n import UserError
 from bot.core.names import NodeName

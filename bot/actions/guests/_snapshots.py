@@ -6,13 +6,13 @@ from collections.abc import Iterator, Sequence
 from functools import partial
 
 from bot.actions.guests.facts import Facts, GuestsArgs, ListedGuest
-from bot.cluster.backups.jobs import PoolMembers
 from bot.cluster.health.listing import with_problems
 from bot.cluster.health.snapshot_list import explain_snapshots, with_snapshots
 from bot.cluster.health.storage.snapshots import ListedSnapshot, SnapshotFacts
 from bot.cluster.pve.guest_index import GuestIndex
 from bot.cluster.pve.pools import ThinPools, ZfsPools
 from bot.cluster.pve.storages import Storages
+from bot.cluster.pve.vzdump_jobs import PoolMembers
 from bot.core.action import FollowupReads, Report, Severity, followups_in
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName

@@ -10,7 +10,6 @@ from bot.actions.guests.facts import Facts, ListedGuest
 from bot.cluster.health.listing import format_bytes
 from bot.cluster.health.storage.container_disks import check_root_disks
 from bot.cluster.health.storage.status import FULL_PERCENT, find_shortages
-from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.pve.guest_addresses import AddressGap
 from bot.cluster.pve.guest_file_systems import GuestFileSystem, GuestFileSystems
 from bot.cluster.pve.guest_needs import GuestConfigs, GuestNeeds
@@ -20,7 +19,7 @@ from bot.cluster.pve.resources import LXC
 from bot.core.action import Finding, FollowupReads, Json, Severity, Subject
 from bot.core.attachments import NavButton
 from bot.core.i18n import Text, join_texts, verbatim
-from bot.core.names import NodeName
+from bot.core.names import NodeName, abbreviate
 
 _MAX_SHOWN = 3
 _MAX_IN_ALL = 50  # a guest can report any number

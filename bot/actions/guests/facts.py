@@ -9,13 +9,12 @@ from typing import Self
 
 from bot.cluster.backups.facts import BackupFacts
 from bot.cluster.backups.guest_files import BackupOptions, ChangeTimes
-from bot.cluster.backups.jobs import PoolMembers, VzdumpJobs
 from bot.cluster.backups.listing import BackupListings
 from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
 from bot.cluster.ha.config import HaResources, HaRules
 from bot.cluster.ha.status import Ha, Lrms
 from bot.cluster.health import facts as health
-from bot.cluster.health.guests.inquorate import InquorateFacts, InquorateGuests
+from bot.cluster.health.inquorate_guests import InquorateFacts, InquorateGuests
 from bot.cluster.health.listing import ListingFacts
 from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.health.storage.snapshots import SnapshotFacts
@@ -39,6 +38,7 @@ from bot.cluster.pve.storages import Storages
 from bot.cluster.pve.task_activity import RecentTasks
 from bot.cluster.pve.task_history import BACKUP, TaskEntry, TaskHistory
 from bot.cluster.pve.usage import ClusterUsage, GuestStatus
+from bot.cluster.pve.vzdump_jobs import PoolMembers, VzdumpJobs
 from bot.cluster.task_failures.tasks import FailureFacts
 from bot.cluster.task_records.evidence import TaskUnits
 from bot.core.action import NOT_QUERIED, FollowupReads, PerNode, ProtectedGuests, followups_in

@@ -24,7 +24,6 @@ from bot.cluster.health.guests.paused import find_halted_vms
 from bot.cluster.health.host.container_volumes import find_damaged_containers
 from bot.cluster.health.host.kernel_log import covering_damage
 from bot.cluster.health.listing import MAX_ROWS, with_problems, with_table
-from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.pve.guest_index import GuestIndex
 from bot.cluster.pve.guest_needs import GuestNeeds
 from bot.cluster.pve.guest_selector import guest_type
@@ -34,7 +33,7 @@ from bot.core.action import Cell, Finding, Json, PerNode, Report, Severity, Tabl
 from bot.core.evidence_links import resolve_links
 from bot.core.guest_label import guest_label
 from bot.core.i18n import Text, join_texts
-from bot.core.names import NodeName, truncate
+from bot.core.names import NodeName, abbreviate, truncate
 
 _T = TypeVar("_T")
 _CHECKS = registry.select("ha", "guest-copies")

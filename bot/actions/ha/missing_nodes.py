@@ -18,10 +18,9 @@ from bot.cluster.ha import checks
 from bot.cluster.ha.config import HaResources
 from bot.cluster.ha.status import IGNORE_MODE, Ha
 from bot.cluster.node_verdict import NodeVerdict
-from bot.cluster.packages.summaries import abbreviate
 from bot.core.action import Finding, FollowupReads, NoArgs, Severity, blocker
 from bot.core.i18n import Text, join_texts
-from bot.core.names import NodeName
+from bot.core.names import NodeName, abbreviate
 
 _MAX_LISTED = 12
 

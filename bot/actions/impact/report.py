@@ -11,7 +11,7 @@ from bot.cluster.changes.return_offers import offer_return
 from bot.cluster.ha.checks import advise_config_move
 from bot.cluster.ha.recovery import expects_master
 from bot.cluster.ha.status import ERROR
-from bot.cluster.health.nodes.long_absence import advise_removal
+from bot.cluster.health.long_absence import advise_removal
 from bot.cluster.impact.absent_nodes import AbsentNodeFacts
 from bot.cluster.impact.old_volumes import report_old_volumes, warn_of_old_volumes
 from bot.cluster.impact.outage import Outage, RecoveredGuest
@@ -20,7 +20,6 @@ from bot.cluster.impact.storage import check_manager
 from bot.cluster.impact.summary import severity, summarize
 from bot.cluster.impact.verdicts import GuestImpact, Verdict
 from bot.cluster.operations.replica_nodes import offer_replica_nodes
-from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.placement.checks import note_unread_hardware, note_unread_options
 from bot.cluster.placement.guest import Guest
 from bot.cluster.quorum.checks import check_forced_quorum, check_margin
@@ -29,6 +28,7 @@ from bot.core.action import NOT_QUERIED, Finding, Json, PerNode, Report, Severit
 from bot.core.ages import format_age
 from bot.core.bmc import BmcState
 from bot.core.i18n import Text, join_texts, suggest, verbatim
+from bot.core.names import abbreviate
 
 _MAX_ROWS, _MAX_GROUPS, _MAX_REASONS, _MAX_BUTTONS = 12, 6, 3, 3
 

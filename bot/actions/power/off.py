@@ -20,14 +20,13 @@ from bot.cluster.operations.fencing import (
     describe_ceph,
     find_witness,
 )
-from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.placement.messages import format_guests
 from bot.cluster.quorum.rival_check import check_rivals
 from bot.cluster.quorum.votes import as_votes
 from bot.core.action import Finding, Json, Severity, Votes, blocker
 from bot.core.bmc import Power
 from bot.core.i18n import Text
-from bot.core.names import NodeName
+from bot.core.names import NodeName, abbreviate
 from bot.core.overrides import BROKEN_NODE
 from bot.core.silence import is_silence
 

@@ -8,13 +8,13 @@ from dataclasses import replace
 from bot.actions.remove import refusals, resources
 from bot.actions.remove.ceph import CephRemoval
 from bot.actions.remove.facts import Args, Removal
-from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.pveceph.copies import estimate_copies
 from bot.cluster.pveceph.health import CHECK_MONITORS, REPAIR_CONF, check_monitor_count
 from bot.cluster.pveceph.remains import CephRemains
 from bot.core.action import Finding, Severity, blocker
 from bot.core.i18n import Text, join_texts
 from bot.core.introspect import format_line
+from bot.core.names import abbreviate
 
 _MAX_NAMES = 12
 

@@ -12,13 +12,12 @@ from shlex import join, quote
 from bot.actions.remove.ceph import COPIES_KEY, CephRemoval
 from bot.actions.remove.facts import Removal
 from bot.cluster.changes import guards
-from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.pveceph import conf
 from bot.cluster.pveceph.remains import CephRemains
 from bot.cluster.pveceph.scripts import DATA_SURVIVES
 from bot.core.action import Json, Step
 from bot.core.i18n import Text
-from bot.core.names import NodeName
+from bot.core.names import NodeName, abbreviate
 from bot.core.preconditions import precondition
 
 _TIMEOUT_S = 180

@@ -6,12 +6,11 @@ from dataclasses import dataclass, field, replace
 from typing import Self
 
 from bot.cluster.backups.guest_files import ChangeTimes
-from bot.cluster.backups.jobs import VzdumpJobs
 from bot.cluster.certs.facts import Certificates
 from bot.cluster.health.guests import stuck_tasks
+from bot.cluster.host.repositories import Repositories
 from bot.cluster.host.services import Daemons, Services
 from bot.cluster.host.upgrade_log import UpgradeLog
-from bot.cluster.packages.repositories import Repositories
 from bot.cluster.parsing.results import select_nodes
 from bot.cluster.pve.guest_index import GuestIndex
 from bot.cluster.pve.guest_selector import GuestSelector, resolve_guest
@@ -22,6 +21,7 @@ from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.cluster.pve.task_activity import RunningBackups, TaskLogTimes
 from bot.cluster.pve.task_history import BACKUP, CONSOLE_TYPES, TaskEntry, TaskErrors, TaskHistory, TaskLogs
 from bot.cluster.pve.task_operations import CERTIFICATE, SERVICE
+from bot.cluster.pve.vzdump_jobs import VzdumpJobs
 from bot.cluster.task_failures.tasks import FailuresInPeriod
 from bot.core.action import NOT_QUERIED, FollowupReads, PerNode
 from bot.core.i18n import Text, UserError

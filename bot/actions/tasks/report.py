@@ -21,7 +21,6 @@ from bot.cluster.health.guests.locks import find_stale_locks
 from bot.cluster.health.guests.stuck_tasks import find_stuck_tasks
 from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.health.task_context import with_context
-from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.parsing.results import no_answer_finding
 from bot.cluster.pve.task_excuses import Excuse
 from bot.cluster.pve.task_history import BACKUP, TaskEntry, TaskErrors
@@ -31,7 +30,7 @@ from bot.cluster.pve.usage import ClusterUsage
 from bot.cluster.task_failures.findings import FIX_REFRESH
 from bot.core.action import Finding, Json, Report, Severity, Subject, Table
 from bot.core.i18n import Text, join_texts
-from bot.core.names import NodeName
+from bot.core.names import NodeName, abbreviate
 
 _MAX_FAILURES, _MAX_RUNNING, _MAX_WITH_ALL = 5, 8, 100
 _HOUR_S = 3600

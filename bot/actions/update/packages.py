@@ -12,11 +12,10 @@ from bot.cluster.packages.dpkg import check_dpkg, require_dpkg_clean
 from bot.cluster.packages.facts import PackageFacts
 from bot.cluster.packages.next_boot import NextBoot
 from bot.cluster.packages.overview import next_boot
-from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.packages.transaction import APPROVED_KEY, PackageChange, PendingUpgrade
 from bot.core.action import Finding, Json, Severity, Step
 from bot.core.i18n import Text
-from bot.core.names import NodeName
+from bot.core.names import NodeName, abbreviate
 
 
 @dataclass(frozen=True)

@@ -13,12 +13,12 @@ from bot.cluster.operations.reboot.facts import Facts, followup_facts
 from bot.cluster.operations.reboot.plan import NodeRun, declare_change
 from bot.cluster.operations.rollout.args import Args as RebootRolloutArgs
 from bot.cluster.operations.rollout.command import with_rollout
-from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.packages.transaction import APPROVED_KEY
 from bot.cluster.quorum.rival_check import VOTE_CONTESTED
 from bot.core.action import Finding, Report, Severity, Subcommand, blocker
 from bot.core.i18n import Text
 from bot.core.introspect import format_command, format_line
+from bot.core.names import abbreviate
 
 _NO_MARGIN = (LOSES_QUORUM.code, gates.NODES_OFFLINE.code, VOTE_CONTESTED.code)
 

@@ -8,9 +8,9 @@ from bot.actions.updates import status
 from bot.actions.updates.status import Args
 from bot.actions.updates.votes import unchanged_votes
 from bot.cluster.changes.guards import build_guard, require_hostname
+from bot.cluster.host.repositories import REFRESH_S
 from bot.cluster.packages import scripts
 from bot.cluster.packages.checks import without_vendors
-from bot.cluster.packages.repositories import REFRESH_S
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import NOT_QUERIED, ApprovedPreconditions, Change, Finding, Json, Report, Severity, Step, blocker
 from bot.core.i18n import Text

@@ -13,14 +13,13 @@ from bot.cluster.packages.checks import check_boot_warnings, check_new_configs, 
 from bot.cluster.packages.dpkg import FIX_GRUB, UNREADABLE, DpkgState, check_dpkg, describe_fix
 from bot.cluster.packages.last_install import LastInstall
 from bot.cluster.packages.next_boot import describe_grub_devices
-from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.packages.transaction import APPROVED_KEY, PackageChange, PendingRepair
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.run_record import RunRecords
 from bot.cluster.quorum.quorumtool import Quorum
 from bot.core.action import Change, Finding, Json, PerNode, Report, Severity, Step, blocker
 from bot.core.i18n import Text, suggest
-from bot.core.names import NodeName
+from bot.core.names import NodeName, abbreviate
 
 
 @dataclass(frozen=True)

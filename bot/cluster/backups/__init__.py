@@ -1,1 +1,1 @@
-"""Backup jobs, the backups on each storage, and what they mean for each guest."""
+"""The backups on each storage, and what they, the jobs (`pve.vzdump_jobs`) and failed tasks mean for each guest."""

@@ -8,7 +8,6 @@ from functools import cached_property
 from typing import Any, TypeVar
 
 from bot.cluster.backups.guest_files import BackupOptions
-from bot.cluster.backups.jobs import VzdumpJob, VzdumpJobs
 from bot.cluster.backups.listing import BackupListings, Listing
 from bot.cluster.conf.model import CorosyncConf
 from bot.cluster.pve.guest_index import GuestEntry, GuestIndex
@@ -16,6 +15,7 @@ from bot.cluster.pve.members import Members
 from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.cluster.pve.storages import Storage, Storages
 from bot.cluster.pve.usage import ClusterUsage
+from bot.cluster.pve.vzdump_jobs import VzdumpJob, VzdumpJobs
 from bot.cluster.quorum.quorumtool import Quorum
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import NOT_QUERIED, BackupExemptions, FactGroup, FollowupReads, PerNode, followups_in

@@ -10,16 +10,16 @@ from itertools import chain
 from typing import Any, ClassVar
 
 from bot.cluster.backups import facts as base
-from bot.cluster.backups.attempts import Attempt
 from bot.cluster.backups.facts import FIELD, INACTIVE, NOT_LISTED, BackupFacts, Location
 from bot.cluster.backups.guest_files import ChangeTimes
-from bot.cluster.backups.jobs import USERS_FILE, PoolMembers, VzdumpJob
 from bot.cluster.backups.latest import UNLISTED, LatestBackup, latest_backup, latest_backup_on
 from bot.cluster.backups.listing import Listing
 from bot.cluster.parsing.results import select_nodes
 from bot.cluster.pve.guest_index import GuestEntry
 from bot.cluster.pve.storages import Storage
 from bot.cluster.pve.task_history import BACKUP, TaskEntry, TaskHistory, TaskLogs
+from bot.cluster.pve.vzdump_jobs import USERS_FILE, PoolMembers, VzdumpJob
+from bot.cluster.task_failures.backup_attempts import Attempt
 from bot.cluster.task_failures.tasks import FailureFacts, FailuresInPeriod, TaskFailure
 from bot.core.action import NOT_QUERIED, FollowupReads, PerNode, followups_in
 from bot.core.i18n import Text

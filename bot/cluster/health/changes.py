@@ -13,9 +13,10 @@ from bot.cluster.health import failed_tasks, overview, registry
 from bot.cluster.health.causes import group_by_cause
 from bot.cluster.health.coverage import check_names
 from bot.cluster.health.declaration import InRollout, with_reads
+from bot.cluster.health.dpkg_status import DpkgStatus
 from bot.cluster.health.evidence import symptom_codes, without_evidence
 from bot.cluster.health.facts import Facts, quick_followups
-from bot.cluster.health.nodes.dpkg_status import DpkgStatus
+from bot.cluster.health.task_reads import tasks_of
 from bot.cluster.pve.node_dirs import NodeFolders
 from bot.cluster.pve.run_record import RunRecords
 from bot.cluster.pve.storages import Storages
@@ -58,7 +59,7 @@ class CardFacts(Facts):
 
     @cached_property
     def _failures(self) -> list[TaskFailure]:
-        return failed_tasks.find_persistent(self, failed_tasks.tasks_of(self))
+        return failed_tasks.find_persistent(self, tasks_of(self))
 
 
 @dataclass(frozen=True)

@@ -22,6 +22,8 @@ EVERYWHERE = ""
 """In place of a node: nothing is known for the whole cluster."""
 NODE = ("node",)
 """The parts of the key of an alert about one node."""
+OFF = "off"
+"""The kind of the alert about an offline node, which explains the alerts of many checks."""
 
 Unknown = Callable[[Facts], Iterable[str]]
 """Return the nodes, or `EVERYWHERE`, where the absence of a finding is no evidence of health."""
@@ -344,3 +346,8 @@ def without_ha_view(facts: Facts) -> Iterator[str]:
     readers = (views.ring.keys() & facts.ha.by_node.keys() & facts.lrm.by_node.keys()) - facts.health.unavailable
     if not (readers and views.best and views.best.quorate):
         yield EVERYWHERE
+
+
+def node_fault_keys(parts: Sequence[str]) -> list[str]:
+    """Return the keys of the alerts that explain another alert about the node in `parts[0]`."""
+    return [f"{cause} {parts[0]}" for cause in (OFF, "files", "disk-full", "inodes-full")]

@@ -23,11 +23,11 @@ from bot.cluster.ha.log import FenceLog
 from bot.cluster.ha.selection import HaScheduler
 from bot.cluster.ha.status import Ha, Lrms
 from bot.cluster.health.cause_facts import CauseFacts, cause_followups
-from bot.cluster.health.guests.inquorate import InquorateFacts
-from bot.cluster.health.nodes.dpkg_status import DpkgStatus
-from bot.cluster.health.nodes.long_absence import LongAbsenceFacts
-from bot.cluster.health.nodes.node_health import NodeHealth
-from bot.cluster.health.nodes.pinned_host_keys import PinnedHostKeys
+from bot.cluster.health.dpkg_status import DpkgStatus
+from bot.cluster.health.inquorate_guests import InquorateFacts
+from bot.cluster.health.long_absence import LongAbsenceFacts
+from bot.cluster.health.node_health import NodeHealth
+from bot.cluster.health.pinned_host_keys import PinnedHostKeys
 from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.host.addresses import Addresses
 from bot.cluster.host.bonds import Bonds, LacpRates

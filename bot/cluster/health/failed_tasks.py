@@ -5,18 +5,18 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from bot.cluster.backups.jobs import VzdumpJobs
+from bot.cluster.backups.failed_tasks import without_judged
 from bot.cluster.health.declaration import InRollout, InStatus, Read, Topic, declare
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.guests.backups import FactsWithBackups
 from bot.cluster.health.ha.migrations import last_attempts
 from bot.cluster.health.nodes.renewals import REPAIR_FIRST, is_replaced
-from bot.cluster.health.task_reads import recent_tasks
-from bot.cluster.packages.repositories import Repositories
+from bot.cluster.health.task_reads import recent_tasks, tasks_of
+from bot.cluster.host.repositories import Repositories
 from bot.cluster.pve.migration_targets import MigrationTargets
 from bot.cluster.pve.task_history import BACKUP, TaskHistory, TaskLogs
 from bot.cluster.pve.task_operations import CERTIFICATE, CLONE, CREATE, MIGRATE, SERVICE, START
-from bot.cluster.task_failures.backups import without_judged
+from bot.cluster.pve.vzdump_jobs import VzdumpJobs
 from bot.cluster.task_failures.findings import UNRESOLVED, describe_failures, select_persistent
 from bot.cluster.task_failures.storages import find_named_storage
 from bot.cluster.task_failures.tasks import FailureFacts, TaskFailure
@@ -28,16 +28,6 @@ from bot.core.names import NodeName
 TOPIC = "failed-tasks"
 # The findings that quote a guest's failed task themselves, by operation.
 _QUOTED_BY = {START: "guest.start-failed", MIGRATE: "ha.migration-loop"}
-
-
-def tasks_of(facts: Facts) -> FailureFacts:
-    return FailureFacts(
-        facts.read(TaskHistory),
-        facts.read(TaskLogs),
-        facts.read(MigrationTargets),
-        facts.read(VzdumpJobs),
-        facts.read(Repositories),
-    )
 
 
 def find_persistent(facts: Facts, tasks: FailureFacts) -> list[TaskFailure]:

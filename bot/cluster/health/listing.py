@@ -13,7 +13,6 @@ from bot.cluster.health.evidence import ORDER, rank_findings
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.host.clock import Clock
-from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.parsing.results import no_answer_finding
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.node_metrics import FullMetrics, NodeMetrics
@@ -32,7 +31,7 @@ from bot.core.action import (
     Table,
 )
 from bot.core.i18n import Text, UserError
-from bot.core.names import NodeName
+from bot.core.names import NodeName, abbreviate
 
 MAX_ROWS, MAX_FINDINGS = 12, 5
 

@@ -27,11 +27,10 @@ from bot.cluster.health.declaration import (
 )
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.storage.disk_protection import OVERWRITTEN, offer_protection, report_overwrite
-from bot.cluster.packages.summaries import abbreviate
 from bot.core.action import Finding, Severity, Subject
 from bot.core.guest_label import guest_label
 from bot.core.i18n import Text, join_texts
-from bot.core.names import NodeName
+from bot.core.names import NodeName, abbreviate
 
 RECOVERY = "recovery"
 

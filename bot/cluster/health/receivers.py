@@ -20,12 +20,12 @@ from bot.cluster.health.facts import Facts, quick_followups
 from bot.cluster.health.ha.fencing import FENCED
 from bot.cluster.health.host.mtus import MTU_DIFFERS, migration_nodes_of
 from bot.cluster.health.host.multipath import MultipathMaps
-from bot.cluster.health.nodes.pinned_host_keys import PinnedHostKeys
+from bot.cluster.health.pinned_host_keys import PinnedHostKeys
 from bot.cluster.health.reads import NO_ANSWERS
+from bot.cluster.health.task_reads import tasks_of
 from bot.cluster.host.addresses import Addresses
 from bot.cluster.host.ssh_keys import HostKeys
 from bot.cluster.host.versions import PveVersion
-from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.pve.guest_processes import GuestProcesses
 from bot.cluster.pve.node_dirs import NodeFolders
 from bot.cluster.pve.run_record import RunRecords
@@ -33,7 +33,7 @@ from bot.cluster.pve.task_history import TaskHistory
 from bot.cluster.pveceph.health import CephStatus
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, PerNode, Severity
 from bot.core.i18n import Text
-from bot.core.names import NodeName
+from bot.core.names import NodeName, abbreviate
 
 # Every other check of `status` counts, so a new one reaches the cards by default.
 _LEFT_OUT = registry.select(
@@ -88,7 +88,7 @@ def check_receivers(facts: ReceiverFacts, nodes: Collection[NodeName], shown: Se
 def check_tasks(
     facts: FactsWithTasks, nodes: Collection[NodeName], guests: tuple[int, ...], shown: Sequence[Finding]
 ) -> list[Finding]:
-    unresolved = failed_tasks.find_persistent(facts, failed_tasks.tasks_of(facts))
+    unresolved = failed_tasks.find_persistent(facts, tasks_of(facts))
     return check_failures(facts, unresolved, Dependencies(min(nodes), guests=guests, targets=tuple(nodes)), shown)
 
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from dataclasses import replace
 
-from bot.cluster.health.corosync.file_repairs import restore_certificates, restore_corosync
 from bot.cluster.health.evidence import without_evidence
 from bot.cluster.health.facts import Facts
+from bot.cluster.health.nodes.file_repairs import restore_certificates, restore_corosync
 from bot.cluster.health.nodes.service_repairs import (
     Repair,
     down_units,

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 
 from bot.cluster.health.declaration import Observed, Resolution
-from bot.cluster.packages.summaries import abbreviate
 from bot.core.i18n import Text, join_texts
+from bot.core.names import abbreviate
 
 
 def describe_quorum(_parts: Mapping[str, str], _guests: Sequence[int], observed: Observed) -> Resolution:

@@ -1,4 +1,4 @@
-"""The nodes' recent tasks, which the checks of locks, stuck tasks and HA migrations share."""
+"""The nodes' recent and failed tasks, which several checks share."""
 
 from __future__ import annotations
 
@@ -6,8 +6,12 @@ from dataclasses import replace
 
 from bot.cluster.health.declaration import members
 from bot.cluster.health.facts import Facts
+from bot.cluster.host.repositories import Repositories
+from bot.cluster.pve.migration_targets import MigrationTargets
 from bot.cluster.pve.task_activity import RecentTasks
-from bot.cluster.pve.task_history import TaskHistory
+from bot.cluster.pve.task_history import TaskHistory, TaskLogs
+from bot.cluster.pve.vzdump_jobs import VzdumpJobs
+from bot.cluster.task_failures.tasks import FailureFacts
 from bot.core.names import NodeName
 from bot.core.units import SECOND_US
 
@@ -23,3 +27,13 @@ def recent_tasks(facts: Facts, kind: type[TaskHistory] = RecentTasks) -> dict[No
 
 def without_tasks(facts: Facts) -> set[NodeName]:
     return members(facts) - (facts.read(RecentTasks).by_node.keys() & facts.readers)
+
+
+def tasks_of(facts: Facts) -> FailureFacts:
+    return FailureFacts(
+        facts.read(TaskHistory),
+        facts.read(TaskLogs),
+        facts.read(MigrationTargets),
+        facts.read(VzdumpJobs),
+        facts.read(Repositories),
+    )

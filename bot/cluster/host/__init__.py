@@ -1,1 +1,1 @@
-"""Operating system facts and commands: network, disk, clock, packages, systemd and SSH."""
+"""Operating system facts and commands: network, disk, clock, packages, repositories, systemd and SSH."""

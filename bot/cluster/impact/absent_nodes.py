@@ -6,8 +6,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from functools import cached_property
 
-from bot.cluster.health.guests.inquorate import InquorateFacts, InquorateGuests
-from bot.cluster.health.nodes.long_absence import LongAbsenceFacts
+from bot.cluster.health.inquorate_guests import InquorateFacts, InquorateGuests
+from bot.cluster.health.long_absence import LongAbsenceFacts
 from bot.cluster.impact.facts import ImpactFacts
 from bot.core.action import FollowupReads, followups_in
 from bot.core.names import NodeName

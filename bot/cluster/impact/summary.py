@@ -7,9 +7,9 @@ from collections.abc import Iterator, Sequence
 from bot.cluster.ha.status import ERROR
 from bot.cluster.impact.outage import Outage
 from bot.cluster.impact.verdicts import GuestImpact, Verdict
-from bot.cluster.packages.summaries import abbreviate
 from bot.core.action import Severity
 from bot.core.i18n import Text, join_texts
+from bot.core.names import abbreviate
 
 _LEVELS = (Severity.BAD, Severity.WARNING, Severity.UNKNOWN, Severity.GOOD)
 _MAX_NAMES = 2  # an alert's headline has to fit a phone's notification

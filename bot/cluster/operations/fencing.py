@@ -12,13 +12,12 @@ from bot.cluster.host.dmi import Dmi
 from bot.cluster.impact.facts import ImpactFacts
 from bot.cluster.impact.storage import CephImpact, assess_ceph
 from bot.cluster.node_verdict import NodeVerdict
-from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.pve.protected import check_shutdown
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import NOT_QUERIED, FactGroup, Finding, FollowupReads, PerNode, Severity, Step, blocker
 from bot.core.bmc import Bmcs, BmcState, Power
 from bot.core.i18n import Text
-from bot.core.names import NodeName
+from bot.core.names import NodeName, abbreviate
 
 
 @dataclass(frozen=True)

@@ -6,11 +6,10 @@ from collections.abc import Iterable, Iterator
 
 from bot.cluster.changes.way_back import can_return
 from bot.cluster.impact.facts import ImpactFacts
-from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text
-from bot.core.names import NodeName
+from bot.core.names import NodeName, abbreviate
 
 
 def offer_replica_nodes(stranded_ids: Iterable[int], facts: ImpactFacts, views: ClusterViews) -> Iterator[Finding]:

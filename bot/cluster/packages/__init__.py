@@ -1,1 +1,1 @@
-"""Pending updates, repositories, dpkg and kernels: facts, checks and scripts."""
+"""Pending updates, dpkg and kernels: facts, checks and scripts."""

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from shlex import join
 from typing import ClassVar, Self
 
-from bot.cluster.packages.sections import build_read, split_sections
+from bot.cluster.parsing.sections import build_read, split_sections
 from bot.core.action import CommandResult
 
 DKMS_TREE, GRUB_CFG, ESP_LIST = "/var/lib/dkms", "/boot/grub/grub.cfg", "/etc/kernel/proxmox-boot-uuids"

@@ -6,16 +6,15 @@ import re
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
+from bot.cluster.host.repositories import Repositories, Repository, SourceOrigins, Subscription
 from bot.cluster.packages.dpkg import APT_FAILS, UNREADABLE, DpkgState, check_dpkg
 from bot.cluster.packages.facts import PackageFacts
 from bot.cluster.packages.kernels import Kernels
 from bot.cluster.packages.last_install import LastInstall
-from bot.cluster.packages.repositories import Repositories, Repository, SourceOrigins, Subscription
-from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.packages.transaction import PendingUpgrade
 from bot.core.action import Finding, Severity, blocker
 from bot.core.i18n import Text
-from bot.core.names import NodeName
+from bot.core.names import NodeName, abbreviate
 from bot.core.overrides import SPACE
 
 DAY_S = 86_400

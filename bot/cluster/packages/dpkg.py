@@ -7,13 +7,13 @@ from dataclasses import dataclass
 from shlex import join
 from typing import ClassVar, Self
 
+from bot.cluster.host.repositories import first_error
 from bot.cluster.packages.last_install import Cause, LastInstall
-from bot.cluster.packages.sections import build_read, match_line, split_sections
-from bot.cluster.packages.summaries import abbreviate, first_error
 from bot.cluster.packages.transaction import PackageChange
+from bot.cluster.parsing.sections import build_read, match_line, split_sections
 from bot.core.action import CommandResult, Finding, PerNode, blocker
 from bot.core.i18n import Text
-from bot.core.names import NodeName
+from bot.core.names import NodeName, abbreviate
 from bot.core.preconditions import precondition
 
 # The status has three characters: the selection, the state and an error flag (dpkg-query(1)).

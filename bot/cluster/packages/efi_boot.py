@@ -8,8 +8,8 @@ from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
 from bot.cluster.packages.boot_path import ESP_LIST
-from bot.cluster.packages.sections import match_line
 from bot.cluster.parsing.perl_read import perl_read
+from bot.cluster.parsing.sections import match_line
 from bot.core.action import CommandResult, ParseError
 from bot.core.masks import NO_SECRETS, Masks
 from bot.core.script_files import load_script

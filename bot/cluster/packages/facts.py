@@ -5,12 +5,12 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import Any
 
+from bot.cluster.host.repositories import Repositories, SourceOrigins, Subscription
 from bot.cluster.packages.boot_path import BootPath
 from bot.cluster.packages.dpkg import DpkgState
 from bot.cluster.packages.efi_boot import EfiBoot
 from bot.cluster.packages.kernels import Kernels
 from bot.cluster.packages.last_install import LastInstall
-from bot.cluster.packages.repositories import Repositories, SourceOrigins, Subscription
 from bot.cluster.packages.space import PackageSpace, UpgradeSize
 from bot.cluster.packages.transaction import PendingUpgrade
 from bot.core.action import FollowupReads, PerNode

@@ -7,8 +7,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from typing import ClassVar, Self
 
-from bot.cluster.packages.sections import build_read, match_line, split_sections
 from bot.cluster.packages.transaction import PackageChange
+from bot.cluster.parsing.sections import build_read, match_line, split_sections
 from bot.core.action import CommandResult
 
 _RELEASE = re.compile(r"\d[\w.+~-]{0,63}", re.ASCII)  # uname(2) has 64 characters for it

@@ -7,8 +7,8 @@ from dataclasses import dataclass
 from enum import StrEnum
 from typing import ClassVar, Self
 
-from bot.cluster.packages.sections import build_read, split_sections
-from bot.cluster.packages.summaries import first_error
+from bot.cluster.host.repositories import first_error
+from bot.cluster.parsing.sections import build_read, split_sections
 from bot.core.action import CommandResult
 
 INSTALL_LOG = "/var/lib/apt/pve-cluster-bot.log"

@@ -12,11 +12,10 @@ from bot.cluster.changes.guards import build_guard, require_hostname
 from bot.cluster.packages.boot_path import DKMS_TREE, ESP_LIST, GRUB_CFG, LIST_BOOT, LIST_DKMS, BootPath, DkmsModule
 from bot.cluster.packages.facts import BootFacts
 from bot.cluster.packages.loader_check import check_loader
-from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.packages.transaction import PackageChange
 from bot.core.action import Finding, Severity, Step, blocker
 from bot.core.i18n import Text
-from bot.core.names import NodeName
+from bot.core.names import NodeName, abbreviate
 from bot.core.overrides import BOOT, DKMS, AcceptedRisks, accepts
 from bot.core.preconditions import precondition
 from bot.core.script_files import load_script

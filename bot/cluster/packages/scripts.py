@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from bot.cluster.host.apt import LOCK_S
+from bot.cluster.host.repositories import REFRESH_FAILED, REFRESH_OK, REFRESH_S
 from bot.cluster.packages.dpkg import require_dpkg_clean
 from bot.cluster.packages.kernels import NEEDS_REBOOT
 from bot.cluster.packages.last_install import INSTALL_LOG, REBOOT_MARKER
-from bot.cluster.packages.repositories import REFRESH_FAILED, REFRESH_OK, REFRESH_S
 
 INSTALL_S = 1800
 REFRESH_COMMAND = "apt-get update --error-on=any"

@@ -7,7 +7,7 @@ import re
 from dataclasses import dataclass
 from typing import ClassVar, Self
 
-from bot.cluster.packages.sections import build_read, split_sections
+from bot.cluster.parsing.sections import build_read, split_sections
 from bot.core.action import CommandResult, ParseError
 
 _ROW = re.compile(r"^ *(-?\d{1,18})M +(/\S*) +(/.*)$", re.MULTILINE)

@@ -10,8 +10,8 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import ClassVar, Self
 
-from bot.cluster.packages.sections import match_line
-from bot.cluster.packages.summaries import first_error
+from bot.cluster.host.repositories import first_error
+from bot.cluster.parsing.sections import match_line
 from bot.core.action import CommandResult, Json, ParseError
 
 APT_ERROR = 100

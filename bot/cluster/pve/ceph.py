@@ -57,3 +57,8 @@ def _by_node(document: Any) -> dict[str, tuple[str, ...]]:
         for node, daemons in listed.items():
             by_node[str(node)] = (*by_node.get(str(node), ()), *(f"{kind}.{daemon}" for daemon in daemons))
     return by_node
+
+
+@dataclass(frozen=True)
+class OsdHosts(Ceph):
+    """The same read under its own name, because another check requests `Ceph` for other reasons."""

@@ -5,9 +5,9 @@ from __future__ import annotations
 import shlex
 from collections.abc import Collection, Iterable, Sequence
 
-from bot.cluster.backups.attempts import Attempt
-from bot.cluster.backups.jobs import VzdumpJob, parse_arguments
 from bot.cluster.pve.task_history import ROOT, TaskErrors
+from bot.cluster.pve.vzdump_jobs import VzdumpJob, parse_arguments
+from bot.cluster.task_failures.backup_attempts import Attempt
 
 _UNATTENDED_S = 3600  # a job waits 3 hours for the node's backup lock
 

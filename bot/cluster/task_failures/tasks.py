@@ -10,10 +10,8 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 
-from bot.cluster.backups.attempts import Attempt
-from bot.cluster.backups.jobs import VzdumpJobs
+from bot.cluster.host.repositories import Repositories
 from bot.cluster.host.upgrade_log import PackageUpgrade, UpgradeLog
-from bot.cluster.packages.repositories import Repositories
 from bot.cluster.parsing.results import select_nodes
 from bot.cluster.pve import task_operations
 from bot.cluster.pve.migration_targets import MigrationTargets
@@ -30,7 +28,9 @@ from bot.cluster.pve.task_operations import (
     START,
     STOP,
 )
+from bot.cluster.pve.vzdump_jobs import VzdumpJobs
 from bot.cluster.task_failures import _backup_runs
+from bot.cluster.task_failures.backup_attempts import Attempt
 from bot.core.action import NOT_QUERIED, FactGroup, FollowupReads, PerNode, followups_in
 from bot.core.failure_cause import without_details
 from bot.core.i18n import Text

@@ -7,10 +7,10 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from datetime import datetime
 from zoneinfo import ZoneInfo, ZoneInfoNotFoundError
 
-from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.packages.transaction import PackageChange
 from bot.core.action import Cell, CodeBlock, Finding, Severity
 from bot.core.i18n import Text, format_date, join_texts, per_language, verbatim
+from bot.core.names import abbreviate
 from bot.core.plan import Plan
 from bot.core.rollout import NodeScope, Scope
 from bot.core.units import SECOND_US

@@ -5,10 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
-from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.pve.guest_selector import AMBIGUOUS
 from bot.core.i18n import UserError
-from bot.core.names import ClusterName
+from bot.core.names import ClusterName, abbreviate
 
 
 class NamedGuest(NamedTuple):

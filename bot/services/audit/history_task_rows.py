@@ -7,7 +7,6 @@ from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
 from bot.cluster.host.upgrade_log import split_runs
-from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.pve.task_history import ROOT, TaskHistory
 from bot.cluster.task_failures.upgrades import name_packages
 from bot.cluster.task_records.attribution import TaskOrigin, TaskRecord
@@ -17,7 +16,7 @@ from bot.core.action import Cell, Finding, Json, Report, Severity, Table
 from bot.core.attachments import NavButton
 from bot.core.failure_cause import cut_middle
 from bot.core.i18n import Text, join_texts, verbatim
-from bot.core.names import NodeName
+from bot.core.names import NodeName, abbreviate
 from bot.core.timeparse import format_iso_utc
 from bot.core.units import SECOND_US
 from bot.ledger.history import CHANGE

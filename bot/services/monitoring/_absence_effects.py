@@ -8,7 +8,7 @@ from dataclasses import replace
 
 from bot.cluster.ha.checks import MASTER_OFFLINE
 from bot.cluster.health.host.previous_boot import UNCLEAN_RESTART
-from bot.cluster.health.nodes.node_health import PMXCFS_ERROR
+from bot.cluster.health.node_health import PMXCFS_ERROR
 from bot.cluster.health.nodes.shutdown import SHUTDOWN
 from bot.cluster.pveceph.health import CLOCK_SKEW, RESTART_EFFECTS
 from bot.core.action import Severity

@@ -13,13 +13,12 @@ from bot.cluster.impact.facts import ImpactFacts, followup_facts
 from bot.cluster.impact.outage import Outage, assess_outages
 from bot.cluster.impact.outlook import group_by_outlook
 from bot.cluster.impact.summary import summarize_failure
-from bot.cluster.packages.summaries import abbreviate
 from bot.commands import policy
 from bot.commands.processor import Cluster
 from bot.core.action import NOT_QUERIED, PerNode, Risk
 from bot.core.bmc import BmcState, Power
 from bot.core.i18n import Text
-from bot.core.names import ClusterName, NodeName
+from bot.core.names import ClusterName, NodeName, abbreviate
 from bot.core.units import SECOND_US
 from bot.services.monitoring.incidents import Incident, IncidentEntry, MonitorState, NodeImpact
 from bot.services.monitoring.snapshot import OFF, HealthSnapshot, freeze_text

@@ -11,7 +11,7 @@ from bot.actions import links
 from bot.approvals.request import NEVER_RAN, Request
 from bot.cluster.ha import checks as ha_checks
 from bot.cluster.health.corosync.membership import WAITING_GUESTS
-from bot.cluster.health.nodes.node_health import PMXCFS_ERROR
+from bot.cluster.health.node_health import PMXCFS_ERROR
 from bot.cluster.operations.reboot import phases
 from bot.commands.parser import parse
 from bot.core.action import Step

@@ -15,9 +15,10 @@ from bot.actions.links import status as links
 from bot.approvals.request import BUSY, Request
 from bot.cluster.changes.return_offers import explain_unkept
 from bot.cluster.ha.status import Lrms
-from bot.cluster.health import registry
+from bot.cluster.health import declaration, registry
 from bot.cluster.health.ceph import status as ceph
 from bot.cluster.health.corosync import membership
+from bot.cluster.health.corosync.power_loss import NO_POWER
 from bot.cluster.health.declaration import EVERYWHERE, Alert, InStatus, Observed, with_reads
 from bot.cluster.health.evidence import impact_rank, without_evidence
 from bot.cluster.health.facts import quick_followups
@@ -34,7 +35,6 @@ from bot.cluster.health.nodes.power import (
     power_readings,
     reading_of,
 )
-from bot.cluster.health.nodes.power_loss import NO_POWER
 from bot.cluster.health.open_measures import find_overwrites, find_protection
 from bot.cluster.health.overview import OverviewFacts, check_overview
 from bot.cluster.health.reads import NO_ANSWERS, NO_READER, reader_finding
@@ -635,7 +635,7 @@ def _worse(kind: str, names: list[str]) -> str:
     return " ".join([WORSE.get(kind, ""), *names])
 
 
-OFF, MARGIN, QUORUM, ENDS, CEPH = membership.OFF, membership.MARGIN, membership.QUORUM, certs_check.ENDS, ceph.CEPH
+OFF, MARGIN, QUORUM, ENDS, CEPH = declaration.OFF, membership.MARGIN, membership.QUORUM, certs_check.ENDS, ceph.CEPH
 SILENT_KINDS = frozenset({OFF, "unheard"})
 _ALERTS = {kind: alert for kind, (_, alert) in registry.ALERTS.items()}
 _UNDECLARED = Alert("", {})  # a kind that only another release knows

@@ -9,7 +9,6 @@ from typing import TypeVar
 
 from bot.approvals.messages import OutboundMessage
 from bot.cluster.health.evidence import symptom_codes
-from bot.cluster.packages.summaries import abbreviate
 from bot.commands import policy
 from bot.commands.parser import Command, parse
 from bot.commands.processor import Cluster, CommandProcessor
@@ -18,7 +17,7 @@ from bot.core.attachments import NavButton
 from bot.core.events import Event, EventType
 from bot.core.i18n import Text, UserError, join_texts, verbatim
 from bot.core.identity import User
-from bot.core.names import ClusterName, truncate
+from bot.core.names import ClusterName, abbreviate, truncate
 from bot.core.units import SECOND_US
 from bot.services.monitoring import snapshot
 from bot.services.monitoring.repository import SnapshotRepository

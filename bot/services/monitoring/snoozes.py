@@ -8,10 +8,10 @@ from dataclasses import dataclass
 from typing import Protocol
 
 from bot.approvals.messages import OutboundMessage
-from bot.cluster.packages.summaries import abbreviate
 from bot.core.action import Json, Severity
 from bot.core.events import Event
 from bot.core.i18n import Text, join_texts, verbatim
+from bot.core.names import abbreviate
 from bot.core.timeparse import format_timestamp
 from bot.services.monitoring.snapshot import WATCHED, HealthIssue
 

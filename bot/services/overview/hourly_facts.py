@@ -9,9 +9,10 @@ from typing import Protocol
 from bot.cluster.health import failed_tasks
 from bot.cluster.health.declaration import with_reads
 from bot.cluster.health.guests import interrupted as interrupted_guests
+from bot.cluster.health.task_reads import tasks_of
+from bot.cluster.host.repositories import Subscription
 from bot.cluster.packages.facts import PackageFacts, subscription_reads
 from bot.cluster.packages.overview import is_reboot_due, pending_count
-from bot.cluster.packages.repositories import Subscription
 from bot.cluster.packages.space import PackageSpace, UpgradeSize
 from bot.commands.gather import FactCollector
 from bot.core.action import NOT_QUERIED, PerNode, Severity
@@ -133,7 +134,7 @@ def read_hourly_facts(collector: FactCollector, figures: Figures, at_us: int) ->
         updates={node: pending_count(packages, NodeName(node)) for node in figures.responding},
         reboots={node: is_reboot_due(packages, NodeName(node)) for node in figures.responding},
         failures=len(list(failed_tasks.CHECK.run(health))),
-        tasks_read=tuple(map(str, failed_tasks.tasks_of(health).history.by_node)),
+        tasks_read=tuple(map(str, tasks_of(health).history.by_node)),
         guest_names=figures.guest_names,
         down=read_down_guests(collector, figures),
         interruptions=_describe_interruptions(health),

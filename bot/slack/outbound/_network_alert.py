@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from bot.cluster.packages.summaries import abbreviate
 from bot.core.action import Severity
 from bot.core.i18n import Language, Text
+from bot.core.names import abbreviate
 from bot.core.units import MINUTE_US
 from bot.services.monitoring.incidents import Incident
 from bot.services.monitoring.network_alert import cluster_of

@@ -17,12 +17,12 @@ from bot.cluster.health.host.previous_boot import UNCLEAN_RESTART
 from bot.cluster.health.nodes.power import START_NODE
 from bot.cluster.health.open_measures import RECOVERY
 from bot.cluster.impact.outlook import describe_outlook
-from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.pveceph.health import SEE_DETAIL
 from bot.core.action import Finding, Severity
 from bot.core.attachments import NavButton
 from bot.core.bmc import Power
 from bot.core.i18n import Language, Text, UserError
+from bot.core.names import abbreviate
 from bot.core.stored_sentences import FENCING_ADVICE, POWER_ON_ADVICE
 from bot.core.units import SECOND_US
 from bot.services.monitoring.health_monitor import MessageNotEditableError

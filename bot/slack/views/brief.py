@@ -8,11 +8,11 @@ from typing import cast
 from bot.cluster.health.brief import Selection, is_data_risk, needs_evidence, select_findings
 from bot.cluster.health.evidence import ceph_check_of, evidence_of, without_evidence
 from bot.cluster.health.headlines import split_lead
-from bot.cluster.packages.summaries import abbreviate
 from bot.commands.parser import SLASH
 from bot.core.action import Brief, Finding, Json, Report, Severity
 from bot.core.attachments import NavButton
 from bot.core.i18n import Language, Text, literal
+from bot.core.names import abbreviate
 from bot.slack.views import block_kit
 from bot.slack.views.block_kit import Block
 from bot.slack.views.button_labels import label_shows

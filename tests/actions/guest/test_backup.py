@@ -11,10 +11,10 @@ from bot.actions.guest.backup.retention import find_displaced, parse_retention
 from bot.approvals.messages import InteractionType
 from bot.approvals.request import Progress, State
 from bot.approvals.requirements import ApproverQuota
-from bot.cluster.backups.jobs import parse_arguments
 from bot.cluster.backups.running import TASKS_KEY
 from bot.cluster.measures import Origin, RecoveredGuest
 from bot.cluster.pve.tasks import BackupJobs
+from bot.cluster.pve.vzdump_jobs import parse_arguments
 from bot.commands.routine import is_routine
 from bot.core import bmc
 from bot.core.action import CommandResult, ParseError

@@ -10,11 +10,11 @@ from bot.actions.guest.backup.reads import VzdumpDefaults
 from bot.approvals.messages import InteractionType
 from bot.approvals.request import Progress, State
 from bot.cluster.backups.guest_files import BackupOptions
-from bot.cluster.backups.jobs import parse_arguments
 from bot.cluster.host.mounts import Mounts
 from bot.cluster.pve.guest_snapshots import GuestSnapshots
 from bot.cluster.pve.task_activity import RunningBackups
 from bot.cluster.pve.tasks import BackupJobs
+from bot.cluster.pve.vzdump_jobs import parse_arguments
 from bot.commands.routine import is_routine
 from bot.core.timeparse import format_timestamp
 from bot.core.units import SECOND_US

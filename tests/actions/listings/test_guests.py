@@ -5,10 +5,10 @@ from dataclasses import replace
 
 import pytest
 
-from bot.cluster.backups.jobs import PoolMembers
 from bot.cluster.health.listing import MAX_ROWS
 from bot.cluster.pve.guest_index import GuestIndex
 from bot.cluster.pve.node_metrics import FullMetrics, NodeMetrics
+from bot.cluster.pve.vzdump_jobs import PoolMembers
 from bot.core.action import CommandResult, ParseError, Severity
 from bot.demo.cluster.model.state import ClusterState, Layout
 from bot.demo.cluster.simulated import SimulatedCluster

@@ -6,10 +6,10 @@ import pytest
 
 from bot.actions.update.packages import NodeUpdate
 from bot.actions.updates import refresh, repair, status
+from bot.cluster.host.repositories import Repository
 from bot.cluster.packages.boot_path import DkmsModule
 from bot.cluster.packages.facts import subscription_reads
 from bot.cluster.packages.overview import next_request
-from bot.cluster.packages.repositories import Repository
 from bot.cluster.packages.transaction import PackageChange
 from bot.commands.gather import FactCollector
 from bot.core.action import PerNode, Severity

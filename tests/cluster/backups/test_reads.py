@@ -7,9 +7,9 @@ from pathlib import Path
 
 import pytest
 
-from bot.cluster.backups.jobs import PoolMembers, parse_jobs
 from bot.cluster.backups.listing import LIMIT_S, BackupListings, Newest
 from bot.cluster.pve.schedule import daily_gaps_s, max_interval_s
+from bot.cluster.pve.vzdump_jobs import PoolMembers, parse_jobs
 from bot.core.action import CommandResult
 
 DATA = Path(__file__).parents[2] / "data" / "backups"

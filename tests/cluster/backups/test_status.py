@@ -3,10 +3,10 @@
 import pytest
 
 from bot.actions.backups import Facts
-from bot.cluster.backups.jobs import PoolMembers, VzdumpJobs
 from bot.cluster.backups.latest import latest_backup
 from bot.cluster.backups.status import followup_facts
 from bot.cluster.pve.node_metrics import NodeMetrics
+from bot.cluster.pve.vzdump_jobs import PoolMembers, VzdumpJobs
 from bot.commands.gather import FactCollector
 from bot.connectors.ssh import messages
 from bot.core.action import BackupExemptions, Severity

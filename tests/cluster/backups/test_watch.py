@@ -5,8 +5,8 @@ from dataclasses import replace
 
 import pytest
 
-from bot.cluster.backups.jobs import VzdumpJobs
 from bot.cluster.backups.status import BackupTasks
+from bot.cluster.pve.vzdump_jobs import VzdumpJobs
 from bot.commands.parser import parse
 from bot.commands.processor import Cluster, CommandProcessor
 from bot.connectors.ssh import messages

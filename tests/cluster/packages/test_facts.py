@@ -6,9 +6,9 @@ from dataclasses import replace
 
 import pytest
 
+from bot.cluster.host.repositories import Repositories, Subscription
 from bot.cluster.packages.dpkg import DpkgState
 from bot.cluster.packages.kernels import Kernels
-from bot.cluster.packages.repositories import Repositories, Subscription
 from bot.cluster.packages.space import PackageSpace
 from bot.cluster.packages.transaction import PackageChange, PendingRepair, PendingUpgrade
 from bot.core.action import CommandResult, ParseError

@@ -11,8 +11,8 @@ from bot.cluster.packages.boot_path import GRUB_CFG, LIST_BOOT, LIST_DKMS, BootP
 from bot.cluster.packages.facts import BootFacts
 from bot.cluster.packages.kernels import Kernels
 from bot.cluster.packages.next_boot import NextBoot
-from bot.cluster.packages.sections import split_sections
 from bot.cluster.packages.transaction import PackageChange
+from bot.cluster.parsing.sections import split_sections
 from bot.core.action import CommandResult, PerNode, Severity
 from bot.core.i18n import verbatim
 from bot.core.overrides import AcceptedRisks

@@ -13,8 +13,8 @@ from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
 
 import pytest
 
+from bot.cluster.host.repositories import Repositories, SourceOrigins
 from bot.cluster.packages.checks import check_repositories
-from bot.cluster.packages.repositories import Repositories, SourceOrigins
 from bot.cluster.packages.scripts import REFRESH_ARGV
 from bot.cluster.packages.space import UpgradeSize
 from bot.core.action import CommandResult

@@ -9,7 +9,7 @@ from bot.actions.guest.backup.facts import NodeBackup
 from bot.actions.guest.backup.reads import GuestArchives
 from bot.actions.guest.backup.retention import find_displaced, find_kept, format_retention, parse_retention
 from bot.actions.guest.facts import Selected
-from bot.cluster.backups.jobs import VzdumpJob
+from bot.cluster.pve.vzdump_jobs import VzdumpJob
 from bot.core.action import Finding, Severity
 from bot.core.i18n import Text, join_texts
 from bot.core.redact import MASK

@@ -13,8 +13,8 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from bot.actions.guest.backup.facts import NodeBackup
 from bot.actions.guest.facts import Selected
 from bot.actions.guest.reads import STOPPED
-from bot.cluster.backups.jobs import EXCLUDE_PATH, VzdumpJob
 from bot.cluster.pve.resources import LXC, QEMU
+from bot.cluster.pve.vzdump_jobs import EXCLUDE_PATH, VzdumpJob
 from bot.core.action import Finding, Severity
 from bot.core.i18n import Text
 from bot.core.redact import MASK

@@ -12,13 +12,13 @@ from bot.actions.guest.backup._space import check_space
 from bot.actions.guest.backup.facts import Args, Facts, NodeBackup, plan_backups
 from bot.actions.guest.facts import Selected
 from bot.actions.guest.reads import STOPPED
-from bot.cluster.backups.jobs import CRON_FILE
 from bot.cluster.operations.evacuate import refusals
 from bot.cluster.placement.start_volumes import check_volumes
 from bot.cluster.pve.guest_volumes import GuestVolumes
 from bot.cluster.pve.resources import LXC
 from bot.cluster.pve.task_history import BACKUP
 from bot.cluster.pve.usage import FAILED_STATES
+from bot.cluster.pve.vzdump_jobs import CRON_FILE
 from bot.core.action import Finding, Severity, blocker
 from bot.core.i18n import Text
 

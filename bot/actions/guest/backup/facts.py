@@ -15,7 +15,6 @@ from bot.actions.guest.backup.reads import GuestArchives, VzdumpDefaults
 from bot.actions.guest.facts import Selected
 from bot.actions.guest.reads import STOPPED
 from bot.cluster.backups.guest_files import BackupOptions
-from bot.cluster.backups.jobs import PoolMembers, VzdumpJob, VzdumpJobs, parse_command
 from bot.cluster.host.file_systems import FileSystems
 from bot.cluster.host.mounts import Mounts
 from bot.cluster.pve.guest_index import GuestEntry
@@ -31,6 +30,7 @@ from bot.cluster.pve.task_activity import RecentTasks, RunningBackups
 from bot.cluster.pve.task_history import BACKUP
 from bot.cluster.pve.tasks import BackupJobs
 from bot.cluster.pve.usage import StorageUsage
+from bot.cluster.pve.vzdump_jobs import PoolMembers, VzdumpJob, VzdumpJobs, parse_command
 from bot.core.action import NOT_QUERIED, FollowupReads, PerNode
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName, truncate

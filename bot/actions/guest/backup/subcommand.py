@@ -7,8 +7,8 @@ from bot.actions.guest._lists.parts import LIST_KEY, split
 from bot.actions.guest.backup import checks, report, scripts
 from bot.actions.guest.backup._job_settings import choose_excluded_paths, choose_options
 from bot.actions.guest.backup.facts import STORAGE_KEY, Args, Facts, NodeBackup, followup_reads, plan_backups
-from bot.cluster.backups.jobs import EXCLUDE_PATH
 from bot.cluster.backups.running import FOLLOW_NAME
+from bot.cluster.pve.vzdump_jobs import EXCLUDE_PATH
 from bot.core.action import Change, Json, Step, Subcommand, Votes
 from bot.core.claims import Claims
 from bot.core.i18n import Text, join_texts

@@ -10,7 +10,7 @@ from dataclasses import replace
 from bot.actions.guest._freezing import STOP_FIRST, allows_fuse
 from bot.actions.guest.snapshots.facts import GuestWithSnapshots
 from bot.cluster.health.changes import Dependencies, check_dependencies
-from bot.cluster.health.nodes.node_health import LOW_PERCENT
+from bot.cluster.health.node_health import LOW_PERCENT
 from bot.cluster.placement import refusals
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.messages import format_gib

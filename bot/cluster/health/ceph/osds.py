@@ -4,30 +4,23 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass
 from typing import Any
 
 from bot.cluster.health.ceph.margin import MARGIN_READS
 from bot.cluster.health.declaration import EVERYWHERE, Alert, InRollout, InStatus, Read, Topic, declare
 from bot.cluster.health.facts import Facts
-from bot.cluster.health.nodes.node_health import STARTUP_S
+from bot.cluster.health.node_health import STARTUP_S
 from bot.cluster.host.unit_faults import UnitFaults
-from bot.cluster.packages.summaries import abbreviate
-from bot.cluster.pve.ceph import Ceph
+from bot.cluster.pve.ceph import Ceph, OsdHosts
 from bot.cluster.pveceph.health import CephStatus, cluster_status
 from bot.cluster.pveceph.health_detail import PATIENT
 from bot.cluster.pveceph.osds import OsdStates
 from bot.core.action import Finding, PerNode, Severity, Subject
 from bot.core.ages import format_age
 from bot.core.i18n import Text, join_texts
-from bot.core.names import NodeName
+from bot.core.names import NodeName, abbreviate
 
 _OSD_DOWN = "OSD_DOWN"  # counts only the OSDs that are still in
-
-
-@dataclass(frozen=True)
-class OsdHosts(Ceph):
-    """The same read under its own name, because another check requests `Ceph` for other reasons."""
 
 
 def _unreported(status: CephStatus | None) -> int:

@@ -2,16 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from dataclasses import replace
 from typing import Any
 
 from bot.cluster.changes.way_back import describe_forced_quorum
-from bot.cluster.health.declaration import NODE, Alert, InRollout, InStatus, Topic, declare, without_ha_view
+from bot.cluster.health.corosync.power_loss import NO_POWER, check_power_loss
+from bot.cluster.health.declaration import NODE, OFF, Alert, InRollout, InStatus, Topic, declare, without_ha_view
 from bot.cluster.health.facts import Facts
-from bot.cluster.health.guests.inquorate import WAITING, WITHOUT_QUORUM
 from bot.cluster.health.guests.quorum_effects import with_guest_state
-from bot.cluster.health.nodes.power_loss import NO_POWER, check_power_loss
+from bot.cluster.health.inquorate_guests import WAITING, WITHOUT_QUORUM
 from bot.cluster.health.reads import NO_READER
 from bot.cluster.health.resolutions import describe_node, describe_quorum
 from bot.cluster.links import checks as link_checks
@@ -48,11 +48,6 @@ def check(facts: Facts) -> Iterator[Finding]:
         yield from check_qdevice_vote(views, best)
 
 
-def node_fault_keys(parts: Sequence[str]) -> list[str]:
-    """Return the keys of the alerts that explain another alert about the node in `parts[0]`."""
-    return [f"{cause} {parts[0]}" for cause in (OFF, "files", "disk-full", "inodes-full")]
-
-
 def _reads(facts: Facts) -> tuple[PerNode[Any], ...]:
     has_no_cluster = facts.standalone_hosts and not facts.views.best
     return (facts.quorum, facts.members) if has_no_cluster else (facts.quorum, facts.members, facts.conf)
@@ -63,7 +58,7 @@ def _unknown_waiting(facts: Facts) -> set[NodeName]:
     return unread | facts.inquorate.unassessed(facts.views)
 
 
-OFF, MARGIN, QUORUM = "off", "margin", "quorum"
+MARGIN, QUORUM = "margin", "quorum"
 WAITING_GUESTS = "waiting-guests"
 TOPIC = Topic(
     "quorum",

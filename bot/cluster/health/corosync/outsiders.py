@@ -6,10 +6,9 @@ from collections.abc import Iterator
 
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.guests import copies as guest_copies
-from bot.cluster.packages.summaries import abbreviate
 from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text, join_texts
-from bot.core.names import NodeName
+from bot.core.names import NodeName, abbreviate
 
 _MAX_COMMANDS = 12
 

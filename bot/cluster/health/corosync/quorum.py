@@ -13,7 +13,7 @@ from bot.cluster.health.corosync.service import STARTING
 from bot.cluster.health.declaration import Alert, InRollout, InStatus, OnCard, Topic, declare
 from bot.cluster.health.evidence import with_evidence
 from bot.cluster.health.facts import Facts
-from bot.cluster.health.guests.inquorate import WAITING
+from bot.cluster.health.inquorate_guests import WAITING
 from bot.cluster.quorum import qdevice_checks, qdevice_votes, views
 from bot.cluster.quorum.checks import (
     FIND_OUT,

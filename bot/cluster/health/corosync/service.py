@@ -12,7 +12,7 @@ from bot.cluster.health.corosync import network
 from bot.cluster.health.declaration import InRollout, InStatus, Topic, declare
 from bot.cluster.health.evidence import log_evidence, unit_evidence, with_evidence
 from bot.cluster.health.facts import Facts
-from bot.cluster.health.nodes.pmxcfs import ALSO_ENABLE, explain_outage
+from bot.cluster.health.pmxcfs import ALSO_ENABLE, explain_outage
 from bot.cluster.host.services import COROSYNC, Service
 from bot.cluster.parsing.journal import LogLine, lines_after
 from bot.core.action import Finding, Severity, Subject

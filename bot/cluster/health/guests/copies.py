@@ -16,12 +16,11 @@ from bot.cluster.health.declaration import (
     without_ha_view,
 )
 from bot.cluster.health.facts import Facts
-from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.pve.guest_processes import GuestProcesses
 from bot.cluster.pve.resources import LXC
 from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text
-from bot.core.names import NodeName
+from bot.core.names import NodeName, abbreviate
 
 _MAX_LISTED = 12
 

@@ -9,9 +9,8 @@ from bot.cluster.health.evidence import log_evidence, with_evidence
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.guests._restarted import DIED_EARLIER, RESTARTED_BY_HA, find_restarted_guests
 from bot.cluster.health.guests.stopped import ALERT, MEANT_TO_BE_OFF, STOPPED, StoppedGuest
-from bot.cluster.health.nodes.node_health import STARTUP_S
+from bot.cluster.health.node_health import STARTUP_S
 from bot.cluster.host.kernel_log import KernelLog, OomKill
-from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.parsing.journal import LogLine
 from bot.cluster.pve.guest_exits import GuestExits
 from bot.cluster.pve.guest_selector import guest_type
@@ -20,7 +19,7 @@ from bot.core.action import Finding, PerNode, Severity, Subject
 from bot.core.ages import format_age
 from bot.core.evidence_links import guest_report, link_evidence
 from bot.core.i18n import Text
-from bot.core.names import NodeName
+from bot.core.names import NodeName, abbreviate
 from bot.core.timeparse import format_timestamp
 from bot.core.units import SECOND_US
 

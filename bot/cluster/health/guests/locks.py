@@ -10,14 +10,13 @@ from bot.cluster.backups.status import BackupTasks
 from bot.cluster.health.declaration import EVERYWHERE, NODE, Alert, InRollout, InStatus, Read, Topic, declare
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.task_reads import recent_tasks, without_tasks
-from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.pve.guest_index import GuestEntry, GuestIndex
 from bot.cluster.pve.guest_snapshots import UnfinishedSnapshots
 from bot.cluster.pve.task_activity import RecentTasks
 from bot.cluster.pve.task_history import BACKUP, CONSOLE_TYPES, TaskEntry, TaskHistory
 from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text
-from bot.core.names import NodeName
+from bot.core.names import NodeName, abbreviate
 
 _SETTLE_S = 60  # the locks and the tasks are not read at the same moment
 # The locks and their holders follow qemu-server 9.2.6, pve-container 6.1.10 and pve-guest-common 6.0.2.

@@ -6,10 +6,9 @@ from collections.abc import Iterator
 
 from bot.cluster.health.declaration import InRollout, InStatus, Read, Topic, declare
 from bot.cluster.health.facts import Facts
-from bot.cluster.health.failed_tasks import tasks_of
+from bot.cluster.health.task_reads import tasks_of
 from bot.cluster.host.guest_support import GuestSupport, explain_missing_kvm
 from bot.cluster.host.hardware import Processor
-from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.placement.start_needs import ENABLE_KVM, PROVIDE_PATH, describe_paths
 from bot.cluster.pve.guest_selector import guest_type
 from bot.cluster.pve.resources import QEMU
@@ -17,7 +16,7 @@ from bot.cluster.pve.task_operations import START
 from bot.cluster.pve.usage import ClusterUsage
 from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text
-from bot.core.names import NodeName
+from bot.core.names import NodeName, abbreviate
 
 _MAX_LISTED = 10
 

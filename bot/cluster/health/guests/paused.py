@@ -19,14 +19,13 @@ from bot.cluster.health.declaration import (
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.guests._arguments import guest_argument
 from bot.cluster.health.storage.status import FULL_PERCENT, pool_name
-from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.pve.guest_needs import GuestConfigs, GuestNeeds
 from bot.cluster.pve.pools import ThinPools, ZfsPools
 from bot.cluster.pve.storages import Storage
 from bot.core.action import Finding, Severity, Subject
 from bot.core.evidence_links import guest_report, link_evidence
 from bot.core.i18n import Text, join_texts
-from bot.core.names import NodeName
+from bot.core.names import NodeName, abbreviate
 
 IO_ERROR_STATE = "io-error"
 RESUMABLE_LOCKS = frozenset({"", "backup"})

@@ -7,10 +7,9 @@ from dataclasses import replace
 from bot.cluster.ha.status import WATCHDOG_STATES, Ha
 from bot.cluster.ha.watchdog import armed_nodes
 from bot.cluster.health.facts import Facts
-from bot.cluster.packages.summaries import abbreviate
 from bot.core.action import Finding
 from bot.core.i18n import Text, join_texts
-from bot.core.names import NodeName
+from bot.core.names import NodeName, abbreviate
 
 _NONE_RUNNING = Text("No guest is running on {nodes}")
 _ALL_DOWN = Text("All guests on {nodes} are down: {guests}")

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from bot.cluster.health.declaration import NODE, Alert, Observed, Resolution
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.guests._arguments import guest_argument
-from bot.cluster.health.nodes.node_health import STARTUP_S
+from bot.cluster.health.node_health import STARTUP_S
 from bot.cluster.pve.guest_exits import EXIT_LAG_S, GuestExits, IdleGuest
 from bot.cluster.pve.guest_index import GuestIndex
 from bot.cluster.pve.guest_selector import guest_type

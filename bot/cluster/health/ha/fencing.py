@@ -11,11 +11,11 @@ from bot.cluster.health.declaration import InRollout, InStatus, Topic, declare
 from bot.cluster.health.evidence import is_recurring
 from bot.cluster.health.facts import Facts
 from bot.cluster.host.previous_boot import PreviousBoot
-from bot.cluster.packages.summaries import abbreviate
 from bot.core.action import Finding, PerNode, Severity, Subject
 from bot.core.ages import format_age
 from bot.core.clock_times import as_age
 from bot.core.i18n import Text, join_texts
+from bot.core.names import abbreviate
 from bot.core.timeparse import format_timestamp
 from bot.core.units import SECOND_US
 

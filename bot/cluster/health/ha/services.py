@@ -10,7 +10,6 @@ from bot.cluster.ha import checks, watchdog
 from bot.cluster.ha.commands import UNPROCESSED, check_commands
 from bot.cluster.ha.config import HaResources
 from bot.cluster.ha.status import Ha, Lrms
-from bot.cluster.health.corosync.membership import node_fault_keys
 from bot.cluster.health.declaration import (
     EVERYWHERE,
     NODE,
@@ -20,6 +19,7 @@ from bot.cluster.health.declaration import (
     OnCard,
     Topic,
     declare,
+    node_fault_keys,
     without_ha_view,
 )
 from bot.cluster.health.evidence import with_evidence
@@ -27,14 +27,13 @@ from bot.cluster.health.facts import Facts
 from bot.cluster.health.guests.copies import stray_copies
 from bot.cluster.health.ha.recovery import STUCK, check_moved_configs
 from bot.cluster.health.ha.unrestored import NOT_RESTORED, check_unrestored
+from bot.cluster.health.node_health import ENABLE, STARTUP_S
 from bot.cluster.health.nodes.drained import is_in_run_maintenance
-from bot.cluster.health.nodes.node_health import ENABLE, STARTUP_S
 from bot.cluster.health.resolutions import describe_ha_services
 from bot.cluster.host.services import CRM, WATCHDOG_MUX
-from bot.cluster.packages.summaries import abbreviate
 from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text, verbatim
-from bot.core.names import NodeName
+from bot.core.names import NodeName, abbreviate
 
 
 def check_ha(facts: Facts) -> Iterator[Finding]:

@@ -9,9 +9,9 @@ from typing import ClassVar, Self
 
 from bot.cluster.health.declaration import InRollout, declare_per_node
 from bot.cluster.health.facts import Facts, failed_pairs, link_interfaces
-from bot.cluster.health.nodes.node_health import STARTUP_S
-from bot.cluster.packages.sections import build_read, match_line, split_sections
+from bot.cluster.health.node_health import STARTUP_S
 from bot.cluster.parsing.perl_read import perl_read
+from bot.cluster.parsing.sections import build_read, match_line, split_sections
 from bot.core.action import CommandResult, Finding, Severity
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName

@@ -9,10 +9,9 @@ from bot.cluster.health.declaration import NODE, Alert, InRollout, Topic, declar
 from bot.cluster.health.evidence import log_evidence, with_evidence
 from bot.cluster.health.facts import Facts
 from bot.cluster.host.kernel_log import WINDOW_H, FaultKind, HardwareFault, KernelLog, OomKill
-from bot.cluster.packages.summaries import abbreviate
 from bot.core.action import Finding, PerNode, Severity, Subject
 from bot.core.i18n import Text, verbatim
-from bot.core.names import NodeName
+from bot.core.names import NodeName, abbreviate
 from bot.core.timeparse import format_timestamp
 
 

@@ -15,13 +15,12 @@ from bot.cluster.health.facts import Facts
 from bot.cluster.host.addresses import Addresses, Interface, Network
 from bot.cluster.links.preflight import MTU_FIX
 from bot.cluster.links.state import most_common_mtu
-from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.pve.networks import ConfiguredNetworks
 from bot.cluster.pve.storages import Storages
 from bot.cluster.pveceph.conf import hosts_of
 from bot.core.action import Finding, PerNode, Severity, Subject
 from bot.core.i18n import Text, join_texts
-from bot.core.names import NodeName
+from bot.core.names import NodeName, abbreviate
 
 _SERVER_OPTIONS = ("server", "portal", "monhost")
 _MAX_USES = 4

@@ -12,13 +12,12 @@ from typing import ClassVar, Self
 from bot.cluster.health.declaration import InRollout, declare_per_node
 from bot.cluster.health.evidence import with_evidence
 from bot.cluster.health.facts import Facts
-from bot.cluster.health.nodes.node_health import STARTUP_S
+from bot.cluster.health.node_health import STARTUP_S
 from bot.cluster.host.kernel_log import scsi_disk_name
-from bot.cluster.packages.sections import build_read, match_line, split_sections
-from bot.cluster.packages.summaries import abbreviate
+from bot.cluster.parsing.sections import build_read, match_line, split_sections
 from bot.core.action import CommandResult, Finding, ParseError, Severity
 from bot.core.i18n import Text, join_texts
-from bot.core.names import NodeName
+from bot.core.names import NodeName, abbreviate
 
 _STATUS = re.compile(r"(.+): \d+ \d+ multipath (.*)")
 _WWID = re.compile(r"mpath-(\S+) (.+)")

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import re
 
-from bot.cluster.health.ceph.osds import OsdHosts
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.nodes._unit_effects import unescape_unit
 from bot.cluster.host.unit_faults import UnitFault
+from bot.cluster.pve.ceph import OsdHosts
 from bot.cluster.pve.pools import ZfsPools
 from bot.cluster.pve.storages import Storage
 from bot.cluster.pveceph.osds import OsdStates

@@ -7,11 +7,11 @@ from collections.abc import Iterator
 from bot.cluster.certs import checks, faults
 from bot.cluster.certs.checks import check_certificates
 from bot.cluster.certs.facts import NODE, Certificates
-from bot.cluster.health import failed_tasks
 from bot.cluster.health.declaration import Alert, InRollout, InStatus, Topic, declare, unread
 from bot.cluster.health.evidence import with_evidence
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.nodes.renewals import explain_expiry, failed_orders
+from bot.cluster.health.task_reads import tasks_of
 from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text
 from bot.core.names import NodeName
@@ -20,7 +20,7 @@ from bot.core.names import NodeName
 def check(facts: Facts) -> Iterator[Finding]:
     by_node = facts.certificates.by_node
     findings = check_certificates(by_node, facts.acme, members=facts.members)
-    yield from explain_expiry(findings, failed_orders(failed_tasks.tasks_of(facts), by_node))
+    yield from explain_expiry(findings, failed_orders(tasks_of(facts), by_node))
     for node, certs in by_node.items():
         yield from _check_served(facts, node, certs)
         yield from _check_not_before(node, certs)

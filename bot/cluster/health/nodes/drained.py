@@ -6,15 +6,13 @@ from collections.abc import Iterator
 
 from bot.cluster.ha.checks import master_problem
 from bot.cluster.ha.status import Ha
-from bot.cluster.health.corosync.membership import OFF
-from bot.cluster.health.declaration import NODE, Alert, InRollout, InStatus, Topic, declare, members
+from bot.cluster.health.declaration import NODE, OFF, Alert, InRollout, InStatus, Topic, declare, members
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.nodes.absence import CEPH_PLACEMENT
-from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.pve.run_record import IF_ENDED, RunRecord
 from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text, join_texts
-from bot.core.names import NodeName
+from bot.core.names import NodeName, abbreviate
 
 _MAX_GUESTS_SHOWN = 12
 

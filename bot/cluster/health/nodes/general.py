@@ -6,8 +6,7 @@ from collections.abc import Iterator
 from ipaddress import ip_address
 
 from bot.cluster.changes.join import messages
-from bot.cluster.health import _margins
-from bot.cluster.health.corosync.membership import node_fault_keys
+from bot.cluster.health import _margins, node_health
 from bot.cluster.health.declaration import (
     NODE,
     Alert,
@@ -16,16 +15,15 @@ from bot.cluster.health.declaration import (
     OnCard,
     Topic,
     declare,
+    node_fault_keys,
     unread,
     without_ha_view,
 )
 from bot.cluster.health.evidence import with_evidence
 from bot.cluster.health.facts import Facts
-from bot.cluster.health.ha.services import check_ha
-from bot.cluster.health.nodes import node_health
-from bot.cluster.health.nodes.pinned_host_keys import STALE, stale_keys
-from bot.cluster.health.nodes.pmxcfs import hosts_fix
 from bot.cluster.health.nodes.stuck_sync import SYNC_STUCK, check_sync
+from bot.cluster.health.pinned_host_keys import STALE, stale_keys
+from bot.cluster.health.pmxcfs import hosts_fix
 from bot.cluster.host.addresses import Addresses
 from bot.cluster.host.resolver import OwnName
 from bot.cluster.host.services import CRM
@@ -35,11 +33,6 @@ from bot.core.names import NodeName
 from bot.core.units import SECOND_US
 
 MAX_CLOCK_SKEW_US = 1_000_000  # pvecm.adoc requires synchronized clocks; Proxmox VE's notes say within 1 s
-
-
-def check(facts: Facts) -> Iterator[Finding]:
-    for each in (check_names, check_clocks, check_nodes, check_host_keys, check_ha, check_leftovers):
-        yield from each(facts)
 
 
 def check_names(facts: Facts) -> Iterator[Finding]:

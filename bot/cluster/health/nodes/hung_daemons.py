@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from bot.cluster.health.declaration import InRollout, declare_per_node
 from bot.cluster.health.facts import Facts
-from bot.cluster.health.nodes.node_health import IMPACT
+from bot.cluster.health.node_health import IMPACT
 from bot.cluster.host.daemon_probe import WAIT_S, DaemonProbe, DaemonProcess
 from bot.core.action import Finding, Severity
 from bot.core.i18n import Text

@@ -12,11 +12,10 @@ from bot.cluster.host.clock import Clock
 from bot.cluster.host.versions import PveVersion
 from bot.cluster.packages.dpkg import UNFINISHED, check_dpkg
 from bot.cluster.packages.essentials import NO_META, REMOVED, EssentialPackages, check_essentials
-from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.quorum.views import format_by_value
 from bot.core.action import Finding, PerNode, Severity, Subject
 from bot.core.i18n import Text
-from bot.core.names import NodeName
+from bot.core.names import NodeName, abbreviate
 from bot.core.units import SECOND_US
 
 # The last month of support by major version (pve-docs of 2026-04-30, pve-faq.adoc). None is announced for 9.

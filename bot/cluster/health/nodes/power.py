@@ -11,12 +11,11 @@ from bot.cluster.ha.status import Lrms
 from bot.cluster.health.evidence import evidence_of, with_evidence, without_evidence
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.headlines import split_lead
+from bot.cluster.health.long_absence import LongAbsenceFacts, advise_removal
 from bot.cluster.health.nodes.absence import POWERED_OFF
-from bot.cluster.health.nodes.long_absence import LongAbsenceFacts, advise_removal
 from bot.cluster.health.nodes.service_repairs import repair_hang_first
 from bot.cluster.health.storage.replication import find_overwriting_jobs
 from bot.cluster.node_verdict import POWER_STATEMENTS, POWER_UNKNOWN, with_reading_time
-from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.parsing.results import NO_ANSWER
 from bot.cluster.quorum.checks import NO_MARGIN, OFFLINE, POWER
 from bot.cluster.quorum.views import UNREACHABLE
@@ -24,7 +23,7 @@ from bot.core.action import Finding, FollowupReads, Json, Report, followups_in
 from bot.core.ages import format_age
 from bot.core.bmc import BmcState, Power
 from bot.core.i18n import Text, join_texts, verbatim
-from bot.core.names import NodeName, truncate
+from bot.core.names import NodeName, abbreviate, truncate
 
 _SILENCE = (POWERED_OFF.code, OFFLINE.code, UNREACHABLE.code, NO_ANSWER.code)  # the most specific first
 _CURRENT_S = 10

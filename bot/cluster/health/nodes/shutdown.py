@@ -5,8 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Iterator
 
 from bot.cluster.ha.status import MAINTENANCE
-from bot.cluster.health.corosync.membership import OFF
-from bot.cluster.health.declaration import NODE, Alert
+from bot.cluster.health.declaration import NODE, OFF, Alert
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.resolutions import describe_node
 from bot.cluster.host.unit_faults import UnitFaults

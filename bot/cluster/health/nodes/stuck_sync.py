@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from bot.cluster.corosync.pmxcfs_log import UnfinishedSync
-from bot.cluster.health.corosync.file_repairs import restore_corosync
 from bot.cluster.health.facts import Facts
+from bot.cluster.health.nodes.file_repairs import restore_corosync
 from bot.cluster.health.nodes.service_repairs import Repair, protect_newer_disks, restart_pmxcfs
 from bot.cluster.quorum.views import PMXCFS_HANGS, pmxcfs_outages
 from bot.core.action import Finding, Severity, Subject

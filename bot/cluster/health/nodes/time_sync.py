@@ -8,7 +8,7 @@ from typing import ClassVar, Self
 
 from bot.cluster.health.declaration import InRollout, declare_per_node
 from bot.cluster.health.facts import Facts
-from bot.cluster.health.nodes.node_health import STARTUP_S
+from bot.cluster.health.node_health import STARTUP_S
 from bot.core.action import CommandResult, Finding, ParseError, Severity
 from bot.core.i18n import Text
 from bot.core.names import NodeName

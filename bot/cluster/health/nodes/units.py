@@ -19,11 +19,10 @@ from bot.cluster.health.nodes._unit_effects import alert_keys_of_effects, find_e
 from bot.cluster.host.cluster_units import RRDCACHED
 from bot.cluster.host.services import COROSYNC, DAEMONS, HA_UNITS, PMXCFS
 from bot.cluster.host.unit_faults import UnitFault, UnitFaults
-from bot.cluster.packages.summaries import abbreviate
 from bot.core.action import Finding, Severity, Subject
 from bot.core.ages import format_age
 from bot.core.i18n import Text
-from bot.core.names import NodeName
+from bot.core.names import NodeName, abbreviate
 from bot.core.units import SECOND_US
 
 _QDEVICE = "corosync-qdevice"

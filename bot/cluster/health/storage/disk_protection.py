@@ -6,11 +6,10 @@ from collections.abc import Iterable, Sequence
 
 from bot.cluster.changes.recorded_harm import MAX_JOBS
 from bot.cluster.measures import NewerDisk, OpenMeasures
-from bot.cluster.packages.summaries import abbreviate
 from bot.core.action import Finding, Severity, Subject
 from bot.core.guest_label import guest_label
 from bot.core.i18n import Text, join_texts
-from bot.core.names import NodeName
+from bot.core.names import NodeName, abbreviate
 
 
 def offer_protection(measures: OpenMeasures, node: NodeName) -> Finding | None:

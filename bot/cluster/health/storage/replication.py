@@ -6,8 +6,8 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
-from bot.cluster.health.corosync.membership import OFF
 from bot.cluster.health.declaration import (
+    OFF,
     Alert,
     InRollout,
     InStatus,
@@ -20,13 +20,12 @@ from bot.cluster.health.declaration import (
 )
 from bot.cluster.health.evidence import without_evidence
 from bot.cluster.health.facts import Facts
-from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.pve.remedies import replication_remedy
 from bot.cluster.pve.replication import JobState, ReplicationJob
 from bot.core.action import Finding, Severity, Subject
 from bot.core.ages import format_age
 from bot.core.i18n import Text, join_texts
-from bot.core.names import NodeName
+from bot.core.names import NodeName, abbreviate
 
 _HOUR_S, _DAY_S = 3600, 86_400
 CATCH_UP_S = 600  # a failed job is retried 5 minutes later, once its target is online (ReplicationState.pm, job_status)

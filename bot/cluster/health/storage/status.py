@@ -22,7 +22,7 @@ from bot.cluster.health.declaration import (
 )
 from bot.cluster.health.evidence import log_evidence, with_evidence
 from bot.cluster.health.facts import Facts
-from bot.cluster.health.nodes.node_health import LOW_KIB, LOW_PERCENT, STARTUP_S
+from bot.cluster.health.node_health import LOW_KIB, LOW_PERCENT, STARTUP_S
 from bot.cluster.host.file_systems import FileSystems
 from bot.cluster.placement.messages import format_gib
 from bot.cluster.pve.pools import ThinPool, ZfsErrors, ZfsPools

@@ -11,12 +11,12 @@ from bot.cluster.fitness import Part
 from bot.cluster.ha.config import HaRules
 from bot.cluster.health import changes as health_checks
 from bot.cluster.host.kernel_log import KernelLog
+from bot.cluster.host.repositories import SourceOrigins, Subscription
 from bot.cluster.host.versions import PveVersion
 from bot.cluster.operations import failed_moves
 from bot.cluster.operations.reboot import gates, guests, stalled
 from bot.cluster.operations.reboot.pending_sdn import PendingSdn
 from bot.cluster.packages.facts import PackageFacts, subscription_reads
-from bot.cluster.packages.repositories import SourceOrigins, Subscription
 from bot.cluster.packages.space import PackageSpace, UpgradeSize
 from bot.cluster.packages.transaction import PendingUpgrade
 from bot.cluster.parsing.results import exclude_nodes

@@ -8,11 +8,10 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import ClassVar, Self
 
-from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.parsing.section_config import MAX_FILE_BYTES, split_head_output
 from bot.core.action import CommandResult, Finding, ParseError, PerNode, Severity
 from bot.core.i18n import Text
-from bot.core.names import NodeName
+from bot.core.names import NodeName, abbreviate
 
 # The applied state is JSON, with the sections of each file under KIND.ids (pve-network 1.3.0, compile_running_cfg).
 _RUNNING = "/etc/pve/sdn/.running-config"

@@ -18,7 +18,6 @@ from bot.cluster.operations.rollout.effects import shape_of
 from bot.cluster.operations.rollout.obstacles import BACKUP_DUE, REFRESHING, UNREAD
 from bot.cluster.packages.dpkg import check_dpkg
 from bot.cluster.packages.overview import is_reboot_due
-from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.packages.transaction import PackageChange, PendingUpgrade, PinnedUpgrade
 from bot.cluster.pve.schedule import daily_gaps_s
 from bot.cluster.pve.tasks import BackupJob, BackupJobs, Tasks
@@ -26,7 +25,7 @@ from bot.cluster.quorum.qnetd_choice import rival_power_reads
 from bot.core import scope_check
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, PerNode, Severity, blocker
 from bot.core.i18n import Text
-from bot.core.names import NodeName
+from bot.core.names import NodeName, abbreviate
 from bot.core.rollout import NodeScope, Scope
 
 BACKUP_DUE_S = 1800

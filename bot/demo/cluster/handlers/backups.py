@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from bot.cluster.backups.guest_files import ChangeTimes
-from bot.cluster.backups.jobs import CRON_FILE, JOBS_FILE, parse_jobs
 from bot.cluster.backups.listing import NAME
 from bot.cluster.backups.status import DAY_S
+from bot.cluster.pve.vzdump_jobs import CRON_FILE, JOBS_FILE, parse_jobs
 from bot.demo.cluster.handlers.disk import FOLDERS, NODES
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.output.files import guests

@@ -6,8 +6,8 @@ from dataclasses import replace
 
 from bot.actions.guest.backup import scripts
 from bot.actions.guest.backup.reads import VzdumpDefaults
-from bot.cluster.backups.jobs import parse_arguments
 from bot.cluster.backups.running import FOLLOW_NAME, STOP
+from bot.cluster.pve.vzdump_jobs import parse_arguments
 from bot.core.action import NOT_YET
 from bot.demo.cluster._backup_log import ARCHIVE_GIB, GUEST_S, INTERRUPTED, POWER_LOST, log_lines
 from bot.demo.cluster.handlers import backups

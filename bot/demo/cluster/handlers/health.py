@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from bot.cluster.health.nodes.dpkg_status import DpkgStatus
+from bot.cluster.health.dpkg_status import DpkgStatus
 from bot.cluster.pve.pools import StorageLog, ThinPools, ZfsErrors, ZfsPools
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.program import ProcessOutput

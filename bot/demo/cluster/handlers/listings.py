@@ -6,8 +6,8 @@ import json
 import re
 from typing import Any
 
-from bot.cluster.backups.jobs import PoolMembers
 from bot.cluster.pve.replication import ReplicationStates
+from bot.cluster.pve.vzdump_jobs import PoolMembers
 from bot.demo.cluster.handlers.replication import replication_jobs
 from bot.demo.cluster.host import Argv, Files, HostContext, ReadHandler
 from bot.demo.cluster.output.files import guests

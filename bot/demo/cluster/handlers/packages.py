@@ -5,13 +5,13 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Any
 
+from bot.cluster.host.repositories import LISTS, REFRESH_FAILED, Repositories, SourceOrigins, Subscription
 from bot.cluster.packages import dpkg, scripts
 from bot.cluster.packages.boot_path import DKMS_TREE, LIST_BOOT, LIST_DKMS, BootPath
 from bot.cluster.packages.efi_boot import EfiBoot
 from bot.cluster.packages.kernels import NEEDS_REBOOT, Kernels
 from bot.cluster.packages.last_install import REBOOT_MARKER, LastInstall
 from bot.cluster.packages.next_boot import ESP_CHECK_NAME
-from bot.cluster.packages.repositories import LISTS, REFRESH_FAILED, Repositories, SourceOrigins, Subscription
 from bot.cluster.packages.space import PackageSpace, UpgradeSize
 from bot.cluster.packages.transaction import APT_ERROR, PackageChange, PendingRepair, PendingUpgrade, PinnedUpgrade
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler

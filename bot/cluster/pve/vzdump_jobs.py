@@ -9,8 +9,8 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import ClassVar, Self
 
-from bot.cluster.backups import cron
 from bot.cluster.parsing.section_config import MAX_FILE_BYTES, ConfigSection, parse_sections, split_head_output
+from bot.cluster.pve import vzdump_cron
 from bot.cluster.pve.guest_needs import require_grep_output
 from bot.cluster.pve.schedule import max_interval_s
 from bot.core.action import CommandResult, ParseError
@@ -52,7 +52,11 @@ class VzdumpJob:
 
     @cached_property
     def max_interval_s(self) -> int | None:
-        return max_interval_s(self.schedule) if self.cron_schedule is None else cron.longest_gap_s(self.cron_schedule)
+        return (
+            max_interval_s(self.schedule)
+            if self.cron_schedule is None
+            else vzdump_cron.longest_gap_s(self.cron_schedule)
+        )
 
     @property
     def has_unknown_schedule(self) -> bool:
@@ -80,7 +84,7 @@ class VzdumpJobs:
     def parse(cls, output: CommandResult) -> Self:
         current, legacy = split_head_output(output, (JOBS_FILE, CRON_FILE)).values()
         return cls(
-            (*parse_jobs(current), *map(_parse_cron_job, cron.parse_lines(legacy))),
+            (*parse_jobs(current), *map(_parse_cron_job, vzdump_cron.parse_lines(legacy))),
             output.sent_at_us // SECOND_US,
         )
 
@@ -112,7 +116,7 @@ def _vmids(text: str) -> frozenset[int]:
     return frozenset(map(int, re.findall(r"[0-9]{1,9}", text)))
 
 
-def _parse_cron_job(line: cron.CronLine) -> VzdumpJob:
+def _parse_cron_job(line: vzdump_cron.CronLine) -> VzdumpJob:
     keys = {**parse_arguments(line.arguments or ()), "schedule": line.display_schedule}
     pairs = tuple(_split_arguments(line.arguments or ())[0])
     job = _parse_job(ConfigSection("vzdump", f"vzdump.cron:{line.number}", line.number, keys, pairs=pairs), CRON_FILE)

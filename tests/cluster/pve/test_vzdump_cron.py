@@ -2,7 +2,7 @@
 
 import pytest
 
-from bot.cluster.backups.cron import longest_gap_s, parse_lines
+from bot.cluster.pve.vzdump_cron import longest_gap_s, parse_lines
 from bot.core.action import Severity
 from tests.support.backup_site import DAY, HOUR, Site, job
 from tests.support.in_process import run

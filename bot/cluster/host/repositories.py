@@ -13,9 +13,9 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import ClassVar, Self
 
-from bot.cluster.packages.sections import build_read, match_line, split_sections
-from bot.cluster.packages.summaries import first_error
+from bot.cluster.parsing.sections import build_read, match_line, split_sections
 from bot.core.action import CommandResult, ParseError
+from bot.core.names import truncate
 from bot.core.redact import redact, redact_log
 
 LISTS = "/var/lib/apt/lists"
@@ -139,6 +139,13 @@ class Repositories:
     def missed(self) -> list[str]:
         """The repositories that the latest refresh is not known to have reached."""
         return sorted({source.label for source in self.sources if source.refreshed_s < max(1, self.attempted_s)})
+
+
+def first_error(text: str) -> str:
+    """Return apt's first error. Later ones mislead: after a 401, apt also calls the repository unsigned."""
+    lines = text.strip().splitlines() or [""]
+    line = next((line.removeprefix("E: ") for line in lines if line.startswith("E: ")), lines[0])
+    return truncate(redact_log(" ".join(line.split())), 200)
 
 
 def _blame(sources: Sequence[Repository], errors: str) -> list[Repository]:
