@@ -187,3 +187,4 @@ WAITS_TO_SETTLE = Text("request {id}, {state}. Resolve it first: {suggestion}").
 BEHIND_ROLLOUT = Text("one node's run in rollout {id}. Wait for that node, or stop the rollout")
 SECONDS = Text("{seconds} s")
 WITHIN = Text("{minutes} min")
+SIZE_IN_GIB = Text("{size} GiB")

@@ -36,7 +36,7 @@ from bot.core.action import (
     Table,
 )
 from bot.core.i18n import Text, UserError, join_texts, verbatim
-from bot.core.names import NodeName, truncate
+from bot.core.names import NodeName, abbreviate, truncate
 
 MAX_ROWS, MIN_ROWS = 10, 4
 _ORDER = tuple(BackupState)
@@ -175,7 +175,7 @@ def _notes(facts: BackupStatusFacts, statuses: Sequence[GuestBackups], *, is_sin
     notes = [listing_age_note(facts)]
     if partial := [status for status in covered if status.latest.excluded_disks]:
         disks = [f"{status.guest.id} ({', '.join(status.latest.excluded_disks)})" for status in partial]
-        notes.append(EXCLUDED.format(disks=findings.first_few(disks)))
+        notes.append(EXCLUDED.format(disks=abbreviate(disks)))
     if local := [
         status for status in covered if status.latest.backup and status.latest.backup.node == status.guest.node
     ]:

@@ -10,7 +10,7 @@ from bot.cluster.health.ceph.osds import find_down_osds
 from bot.cluster.health.coverage import not_checked
 from bot.cluster.health.evidence import ceph_check_of, with_evidence
 from bot.cluster.health.host.mtus import check_ceph_mtus
-from bot.cluster.health.listing import format_bytes, with_problems
+from bot.cluster.health.listing import with_problems
 from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.host.addresses import Addresses
 from bot.cluster.host.file_systems import FileSystems
@@ -46,6 +46,7 @@ from bot.core.action import (
 )
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import abbreviate, truncate
+from bot.core.sizes import format_bytes
 
 _MAX_PG_STATES = 4
 _NAMED_IN_TEXT = frozenset({"OSD_DOWN", "OSD_HOST_DOWN", "MON_DOWN"})

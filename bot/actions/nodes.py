@@ -14,7 +14,6 @@ from bot.cluster.health.evidence import rank_findings, without_evidence
 from bot.cluster.health.facts import field_of, quick_followups
 from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.health.host.multipath import MultipathMaps
-from bot.cluster.health.listing import format_bytes
 from bot.cluster.health.load import Load, with_load
 from bot.cluster.health.node_health import NodeHealth
 from bot.cluster.health.nodes import packages, shutdown
@@ -61,6 +60,7 @@ from bot.core.attachments import WebTarget
 from bot.core.bmc import Bmcs, BmcState
 from bot.core.i18n import Text, UserError, suggest
 from bot.core.names import NodeName
+from bot.core.sizes import format_bytes
 
 CLOCK_LIMIT_US = 1_000_000  # certificates, HA and Ceph need less than 1 s of skew between nodes
 RECENT_S = 600

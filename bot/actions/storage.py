@@ -16,7 +16,7 @@ from bot.cluster.health.ceph.storages import CephStorageFacts, is_on_local_ceph
 from bot.cluster.health.declaration import with_reads
 from bot.cluster.health.host.multipath import CHECK as _MULTIPATH
 from bot.cluster.health.host.multipath import MultipathMaps
-from bot.cluster.health.listing import ListingFacts, format_bytes, with_problems, with_table
+from bot.cluster.health.listing import ListingFacts, with_problems, with_table
 from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.health.snapshot_list import explain_snapshots, with_snapshots
 from bot.cluster.health.storage.snapshots import ListedSnapshot, SnapshotFacts
@@ -43,6 +43,7 @@ from bot.core.action import (
 from bot.core.evidence_links import resolve_links
 from bot.core.i18n import Text, UserError, join_texts, verbatim
 from bot.core.names import NodeName, abbreviate, truncate
+from bot.core.sizes import format_bytes
 from bot.core.staged_reads import StagedReads
 
 _ACTIVE, _INACTIVE, _UNKNOWN, _DISABLED = "active", "inactive", "unknown", "disabled"

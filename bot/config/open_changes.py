@@ -10,6 +10,7 @@ from bot.config.schema import PolicyTable
 from bot.core.action import Finding, Risk, Severity
 from bot.core.declared_command import RUN_ACTION, policy_name
 from bot.core.i18n import Text
+from bot.core.names import abbreviate
 from bot.core.opt_in import enables, names_action, needs_enabling
 
 MAX_LISTED = 4
@@ -44,7 +45,7 @@ def check_open_changes(
             (open_approvals, OPEN_APPROVALS, OPEN_APPROVALS_FIX),
         ):
             if actions:
-                listed = ", ".join(sorted(actions)[:MAX_LISTED]) + (", …" if len(actions) > MAX_LISTED else "")
+                listed = abbreviate(sorted(actions), MAX_LISTED)
                 yield Finding(Severity.WARNING, text.format(cluster=cluster, actions=listed), fix)
 
 

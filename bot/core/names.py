@@ -70,8 +70,14 @@ class Secret(str):
 
 
 def abbreviate(names: Sequence[str], limit: int = 5) -> str:
+    """List the first names, and count the others: `a, b (+3)`."""
     rest = f" (+{len(names) - limit})" if len(names) > limit else ""
     return ", ".join(names[:limit]) + rest
+
+
+def format_list(what: Sequence[str]) -> str:
+    """Abbreviate a list that a decision rests on, such as the guests on a card, and so show more of it."""
+    return abbreviate(what, 12)
 
 
 def truncate(word: str, most: int = 60) -> str:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 
 from bot.core.i18n import Text
+from bot.core.names import abbreviate
 from bot.core.plan import Host, Plan
 from bot.core.rollout import (
     PLANNER_VERSION,
@@ -125,8 +126,7 @@ def _check_warnings(scope: Scope, effects: Effects, plan: Plan) -> Iterator[Text
 
 
 def _list(names: Iterable[str]) -> str:
-    ordered = sorted(names)
-    return ", ".join(ordered[:_MAX_LISTED]) + (", …" if ordered[_MAX_LISTED:] else "")
+    return abbreviate(sorted(names), _MAX_LISTED)
 
 
 NOT_A_CHILD = Text("The plan is not part of this rollout", code="scope.not-a-child")

@@ -11,7 +11,6 @@ from bot.actions.guest.backup import facts as backup
 from bot.actions.guest.facts import Args, Facts, MigrateArgs, Selected, select
 from bot.actions.guest.snapshots.facts import GuestWithSnapshots, check_snapshots_read
 from bot.actions.guest.snapshots.rollback import is_incomplete
-from bot.cluster.health.listing import format_bytes
 from bot.cluster.pve.guest_snapshots import GuestSnapshots, Snapshot
 from bot.cluster.pve.snapshot_support import find_newer_blockers
 from bot.core.action import AnySubcommand, Change, Finding, FollowupReads
@@ -19,6 +18,7 @@ from bot.core.ages import format_age
 from bot.core.i18n import Text, UserError, join_texts, verbatim
 from bot.core.menus import Menu, MenuSpec, TypedArguments
 from bot.core.names import NodeName
+from bot.core.sizes import format_bytes
 
 _MAX_REASONS = 3
 

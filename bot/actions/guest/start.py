@@ -27,7 +27,6 @@ from bot.cluster.operations.reboot.guests import steps
 from bot.cluster.placement.capacity import Intake
 from bot.cluster.placement.checks import check_balancer
 from bot.cluster.placement.ha_moves import check_ha_moves
-from bot.cluster.placement.messages import format_gib
 from bot.cluster.placement.start_volumes import check_volumes
 from bot.cluster.pve.guest_selector import GuestList
 from bot.cluster.pve.power_failures import explain_failures, failed_tasks, quote_failure
@@ -39,6 +38,7 @@ from bot.core.bmc import BmcState
 from bot.core.claims import Claims
 from bot.core.i18n import Text, suggest
 from bot.core.overrides import AcceptedRisks
+from bot.core.sizes import format_bytes
 
 _TIMEOUT_S = 600
 
@@ -145,7 +145,7 @@ def _describe(guest: Selected) -> Iterator[Finding]:
         yield Finding(Severity.WARNING, _MEMORY_UNREAD.format(**values))
     elif placed.memory > free:
         yield Finding(
-            Severity.WARNING, LOW_MEMORY.format(**values, free=format_gib(free), most=format_gib(placed.memory))
+            Severity.WARNING, LOW_MEMORY.format(**values, free=format_bytes(free), most=format_bytes(placed.memory))
         )
 
 

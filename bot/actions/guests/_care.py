@@ -15,7 +15,7 @@ from bot.cluster.pve.task_history import BACKUP
 from bot.core.action import Cell, Finding, Json, Severity
 from bot.core.ages import format_age
 from bot.core.i18n import Text, join_texts, verbatim
-from bot.core.names import NodeName
+from bot.core.names import NodeName, abbreviate
 
 _MAX_ADDRESSES, _MAX_SNAPSHOTS = 4, 3
 _MAX_ADDRESSES_IN_ALL = 100  # a guest can report any number
@@ -37,10 +37,9 @@ def describe_addresses(guest: ListedGuest, facts: Facts, *, show_all: bool) -> D
     answer = facts.addresses.by_node.get(node)
     if answer and not answer.gap:
         addresses = answer.addresses[:_MAX_ADDRESSES_IN_ALL]
-        shown = addresses if show_all else addresses[:_MAX_ADDRESSES]
-        more = f" (+{len(answer.addresses) - len(shown)})" if len(shown) < len(answer.addresses) else ""
+        shown = abbreviate(answer.addresses, _MAX_ADDRESSES_IN_ALL if show_all else _MAX_ADDRESSES)
         data: dict[str, Json] = {"ip_addresses": [*addresses], "ip_addresses_unknown": None}
-        return Detail(_ADDRESSES, ", ".join(shown) + more if shown else _NO_ADDRESS, data)
+        return Detail(_ADDRESSES, shown or _NO_ADDRESS, data)
     error = facts.addresses.errors.get(node)
     if answer and answer.gap:
         is_container_silent = answer.gap is AddressGap.NO_ANSWER and guest.kind == "lxc"

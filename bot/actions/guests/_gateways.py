@@ -6,20 +6,20 @@ import re
 from collections.abc import Iterator, Mapping
 
 from bot.actions.guests.facts import Facts, ListedGuest
+from bot.cluster.parsing.property_string import parse_boolean, parse_properties
 from bot.cluster.pve.resources import LXC
 from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
 _FAMILIES = {"gw": "IPv4", "gw6": "IPv6"}
-_DISCONNECTED = re.compile(r"(?:^|,)link_down=(?:1|on|yes|true)(?:,|$)")
 
 
 def check_gateways(guest: ListedGuest, facts: Facts) -> Iterator[Finding]:
     listed = facts.guest_snapshots.by_node.get(guest.source)
     interfaces = _address_settings(guest, listed.current.options) if listed else {}
     for option, family in _FAMILIES.items():
-        keys = [key for key, value in interfaces.items() if re.search(rf"(?:^|,){option}=[^,]", value)]
+        keys = [key for key, value in interfaces.items() if parse_properties(value).get(option)]
         if len(keys) > 1:
             text = _SEVERAL.format(keys=", ".join(keys), family=family)
             yield Finding(Severity.NOTE, text, _KEEP_ONE, subject=Subject((NodeName(guest.node),), (guest.id,)))
@@ -32,7 +32,7 @@ def _address_settings(guest: ListedGuest, options: Mapping[str, str]) -> dict[st
     settings = {}
     for key, value in options.items():
         nic = re.fullmatch(r"net(\d+)", key)
-        if nic and not _DISCONNECTED.search(value):
+        if nic and not parse_boolean(parse_properties(value).get("link_down")):
             address_key = key if guest.kind == LXC else f"ipconfig{nic[1]}"
             settings[address_key] = options.get(address_key, "")
     return settings

@@ -7,7 +7,6 @@ from dataclasses import replace
 
 from bot.actions.guests._care import Detail, describe_gap, explain_error
 from bot.actions.guests.facts import Facts, ListedGuest
-from bot.cluster.health.listing import format_bytes
 from bot.cluster.health.storage.container_disks import check_root_disks
 from bot.cluster.health.storage.status import FULL_PERCENT, find_shortages
 from bot.cluster.pve.guest_addresses import AddressGap
@@ -20,6 +19,7 @@ from bot.core.action import Finding, FollowupReads, Json, Severity, Subject
 from bot.core.attachments import NavButton
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import NodeName, abbreviate
+from bot.core.sizes import format_bytes
 
 _MAX_SHOWN = 3
 _MAX_IN_ALL = 50  # a guest can report any number

@@ -9,7 +9,6 @@ from bot.actions.guests._gateways import check_gateways
 from bot.actions.guests._space import check_storages, describe_file_systems
 from bot.actions.guests._usage import cpu_percent
 from bot.actions.guests.facts import UNKNOWN, Facts, ListedGuest
-from bot.cluster.health.listing import format_bytes
 from bot.cluster.pve.guest_needs import Disk, GuestNeeds
 from bot.cluster.pve.guest_selector import guest_type
 from bot.cluster.pve.replication import ReplicationJob
@@ -18,6 +17,7 @@ from bot.core.attachments import WebTarget
 from bot.core.guest_label import guest_label
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import truncate
+from bot.core.sizes import format_bytes
 
 _MAX_DISKS = 6
 

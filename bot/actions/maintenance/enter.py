@@ -20,7 +20,6 @@ from bot.cluster.operations.maintenance.impact import (
     MigrationForecast,
     evacuate_args,
     format_guest,
-    format_list,
     may_run,
     pinned_warning,
     suggest_evacuate,
@@ -43,7 +42,7 @@ from bot.core.action import (
 )
 from bot.core.bmc import BmcState
 from bot.core.i18n import Text, UserError, verbatim
-from bot.core.names import NodeName
+from bot.core.names import NodeName, format_list
 
 
 def check(args: Args, facts: Facts) -> list[Finding]:

@@ -8,12 +8,13 @@ from bot.actions.maintenance.reporting import STATE_UNKNOWN, build_report
 from bot.cluster.fitness import Part
 from bot.cluster.operations.maintenance import checks, impact, messages, steps
 from bot.cluster.operations.maintenance.facts import Args, Facts
-from bot.cluster.operations.maintenance.impact import arriving_services, format_list, no_failback_note
+from bot.cluster.operations.maintenance.impact import arriving_services, no_failback_note
 from bot.cluster.placement.ha_moves import check_arrivals
 from bot.cluster.pve import protected
 from bot.core import overrides
 from bot.core.action import Finding, Json, Report, Severity, Step, blocker
 from bot.core.i18n import Text
+from bot.core.names import format_list
 
 
 def check(args: Args, facts: Facts) -> list[Finding]:

@@ -4,12 +4,9 @@ from __future__ import annotations
 
 from bot.cluster.operations.maintenance import messages
 from bot.cluster.operations.maintenance.facts import Args, Facts
-from bot.cluster.operations.maintenance.impact import (
-    format_list,
-)
 from bot.core.action import Cell, Finding, Json, Report, Severity, Table
 from bot.core.i18n import Text
-from bot.core.names import NodeName
+from bot.core.names import NodeName, format_list
 
 SETTLE_S = 30  # HA's manager writes every 10 s
 

@@ -9,12 +9,12 @@ from bot.actions.maintenance.reporting import node_table, report_data
 from bot.cluster.ha.log import HaLog
 from bot.cluster.operations.maintenance import checks, messages
 from bot.cluster.operations.maintenance.facts import Facts as MaintenanceFacts
-from bot.cluster.operations.maintenance.impact import format_list, no_failback_note
+from bot.cluster.operations.maintenance.impact import no_failback_note
 from bot.cluster.parsing.results import no_answer_finding
 from bot.cluster.quorum.standalone import NO_HA, report_cluster_only
 from bot.core.action import Finding, NoArgs, PerNode, Report, Severity
 from bot.core.i18n import Text
-from bot.core.names import NodeName
+from bot.core.names import NodeName, format_list
 from bot.core.timeparse import format_timestamp
 
 

@@ -8,7 +8,6 @@ from bot.actions.poweroff import confirmation
 from bot.actions.poweroff.cluster_checks import check_nodes, check_workloads, needs_disarming
 from bot.cluster.impact.storage_guests import serves
 from bot.cluster.node_verdict import NodeState
-from bot.cluster.operations.maintenance.impact import format_list
 from bot.cluster.operations.outage.facts import Facts, find_leftovers, followup_facts
 from bot.cluster.operations.outage.record import OUTAGE_KEY, Outage, StoppedGuest
 from bot.cluster.operations.outage.steps import down_steps, is_hyperconverged
@@ -36,7 +35,7 @@ from bot.core.action import (
 from bot.core.bmc import Bmcs, BmcState
 from bot.core.i18n import Text, suggest
 from bot.core.introspect import format_line
-from bot.core.names import NodeName
+from bot.core.names import NodeName, format_list
 
 _LEFT_OUT_KEY = "silent_nodes"
 

@@ -11,7 +11,6 @@ from bot.cluster.ha.shutdown import check_policy
 from bot.cluster.ha.status import DISARMED, IGNORE_MODE, Ha
 from bot.cluster.node_verdict import NodeState
 from bot.cluster.operations.corosync_service import checks as corosync
-from bot.cluster.operations.maintenance.impact import format_list
 from bot.cluster.operations.outage.facts import Facts
 from bot.cluster.operations.outage.record import Outage
 from bot.cluster.operations.reboot import gates
@@ -24,6 +23,7 @@ from bot.cluster.pveceph.health import CHECK_MONITORS, SEE_DETAIL
 from bot.core.action import NOT_QUERIED, Finding, PerNode, Severity, blocker
 from bot.core.bmc import BmcState
 from bot.core.i18n import Text
+from bot.core.names import format_list
 
 
 def needs_disarming(facts: Facts) -> bool:

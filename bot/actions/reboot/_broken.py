@@ -11,7 +11,7 @@ from bot.cluster.fitness import NodeFault, Part
 from bot.cluster.ha.facts import service_id
 from bot.cluster.ha.shutdown import check_released
 from bot.cluster.health.changes import Dependencies, check_dependencies
-from bot.cluster.operations.maintenance.impact import format_list, may_run
+from bot.cluster.operations.maintenance.impact import may_run
 from bot.cluster.operations.reboot import boot, gates, phases
 from bot.cluster.operations.reboot.args import MAX_MINUTES, Args
 from bot.cluster.operations.reboot.facts import Facts
@@ -26,7 +26,7 @@ from bot.cluster.pveceph import steps as ceph
 from bot.core import overrides
 from bot.core.action import Finding, Json, Report, Severity, Step, blocker
 from bot.core.i18n import Text
-from bot.core.names import NodeName
+from bot.core.names import NodeName, format_list
 
 FAULT_KEY = "node_fault"
 

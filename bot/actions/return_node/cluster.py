@@ -9,7 +9,6 @@ from typing import ClassVar
 from bot.actions.return_node import power
 from bot.actions.return_node.left_out import LeftOut, StorageNames
 from bot.cluster.node_verdict import NodeVerdict
-from bot.cluster.operations.maintenance.impact import format_list
 from bot.cluster.operations.outage.facts import Facts, find_leftovers, followup_facts
 from bot.cluster.operations.outage.record import Outage
 from bot.cluster.operations.outage.scripts import CEPH_ACTIVE_NAME
@@ -28,7 +27,7 @@ from bot.core.action import Change, Finding, FollowupReads, Json, Report, Severi
 from bot.core.bmc import Power
 from bot.core.i18n import Text, suggest
 from bot.core.introspect import format_line
-from bot.core.names import NodeName
+from bot.core.names import NodeName, format_list
 
 
 @dataclass(frozen=True)

@@ -7,12 +7,11 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import Any, ClassVar, Self
 
-from bot.cluster.operations.maintenance.impact import format_list
 from bot.cluster.operations.outage.facts import Facts
 from bot.cluster.operations.outage.record import OUTAGE_KEY, Outage, StoppedGuest
 from bot.core.action import Finding, Json, Severity, blocker
 from bot.core.i18n import Text, UserError
-from bot.core.names import NodeName, truncate
+from bot.core.names import NodeName, format_list, truncate
 
 _KEY = "left_out"
 _STORAGE = re.compile(r"([A-Za-z0-9-]+/)?[A-Za-z][A-Za-z0-9_.-]*")  # JSONSchema.pm, pve-storage-id

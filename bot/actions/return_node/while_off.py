@@ -12,7 +12,6 @@ from bot.actions.return_node.power import PowerFacts, planned_nodes
 from bot.cluster.changes import guards
 from bot.cluster.ha.log import FenceLog
 from bot.cluster.operations.boot_check import check_boot
-from bot.cluster.operations.maintenance.impact import format_list
 from bot.cluster.operations.outage.record import OUTAGE_KEY, RECOVERED_KEY, StoppedGuest
 from bot.cluster.operations.outage.steps import start_guests_steps
 from bot.cluster.operations.reboot import boot, phases, record
@@ -28,7 +27,7 @@ from bot.cluster.pve.run_record import RunRecord, record_path
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import NOT_QUERIED, Finding, PerNode, Severity, Step, Subject, blocker
 from bot.core.i18n import Text
-from bot.core.names import NodeName
+from bot.core.names import NodeName, format_list
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -13,10 +13,9 @@ from bot.core.action import Finding, Severity, Subject
 from bot.core.ages import format_age
 from bot.core.guest_label import guest_label
 from bot.core.i18n import Text, join_texts
-from bot.core.names import NodeName
+from bot.core.names import NodeName, abbreviate
 
 _Group = list[tuple[GuestBackups, StorageVerdict]]
-_MAX_NAMED = 5
 _SUDO_REFUSED = "ssh.sudo-refused"
 
 
@@ -129,7 +128,7 @@ def _task_findings(facts: BackupStatusFacts, statuses: Sequence[GuestBackups]) -
         nodes, first = tuple(NodeName(failure.task.node) for failure in failures), failures[0]
         text = (_TASK_FAILED_ON if storage else TASK_FAILED).with_code(TASK_FAILED.code)
         when = format_age(facts.now_s - first.task.started_s)
-        text = text.format(nodes=first_few(nodes), storage=storage, when=when, error=first.error)
+        text = text.format(nodes=abbreviate(nodes), storage=storage, when=when, error=first.error)
         yield Finding(Severity.WARNING, text, _failure_fix(facts, first), subject=Subject(nodes, storage=storage))
 
 
@@ -139,11 +138,7 @@ def _subject(group: Sequence[GuestBackups], storage: str = "") -> Subject:
 
 
 def name_guests(group: Sequence[GuestBackups]) -> str:
-    return first_few([guest_label(status.guest.id, status.guest.name) for status in group])
-
-
-def first_few(names: Sequence[str]) -> str:
-    return ", ".join(names[:_MAX_NAMED]) + (f" (+{len(names) - _MAX_NAMED})" if len(names) > _MAX_NAMED else "")
+    return abbreviate([guest_label(status.guest.id, status.guest.name) for status in group])
 
 
 def format_backup_age(facts: BackupStatusFacts, backup: Backup | None) -> Text:

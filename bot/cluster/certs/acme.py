@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from hashlib import sha256
 from typing import ClassVar, Self
 
+from bot.cluster.parsing.property_string import parse_properties
 from bot.core.action import CommandResult, ParseError
 
 _ACME_DIR = "/etc/pve/priv/acme"
@@ -106,10 +107,10 @@ class NodeAcme:
         if output.exit != 0 and "No such file or directory" not in output.stderr:
             raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
         settings = dict(_parse_settings(output.stdout))
-        acme = _parse_property_string(settings.get("acme", ""), "account")
+        acme = parse_properties(settings.get("acme", ""), "account")
         old = {domain: STANDALONE for domain in acme.get("domains", "").split(";") if domain}
         slots = tuple(sorted(filter(_SLOT.fullmatch, settings)))
-        entries = [_parse_property_string(settings[slot], "domain") for slot in slots]
+        entries = [parse_properties(settings[slot], "domain") for slot in slots]
         new = {entry.get("domain", "").lower(): entry.get("plugin", STANDALONE) for entry in entries}
         alias = {entry.get("domain", "").lower(): entry["alias"] for entry in entries if entry.get("alias")}
         written = {key: settings[key] for key in ("acme", *slots) if key in settings}
@@ -125,9 +126,3 @@ def _parse_settings(text: str) -> Iterator[tuple[str, str]]:
             if match is None:
                 raise ParseError(f"line {number}: {line[:80]!r}")
             yield match[1], match[2]
-
-
-def _parse_property_string(value: str, default: str) -> dict[str, str]:
-    """Parse `a=b,c=d`. A value without a key belongs to `default` (JSONSchema.pm)."""
-    pairs = (part.partition("=") for part in value.split(",") if part)
-    return {key if equals else default: right if equals else key for key, equals, right in pairs}

@@ -5,10 +5,9 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
+from bot.cluster.parsing.property_string import parse_boolean, parse_properties
 from bot.cluster.pve.guest_needs import require_grep_output
 from bot.core.action import CommandResult, ParseError
-
-_TRUE = frozenset({"1", "on", "yes", "true"})
 
 
 @dataclass(frozen=True)
@@ -25,7 +24,7 @@ class LoadBalancer:
         key, _, value = output.stdout.strip().partition(":")
         if key not in {"", "crs"}:
             raise ParseError(f"line 1: {output.stdout[:80]!r}")
-        options = dict(part.partition("=")[::2] for part in value.strip().split(","))
-        is_enabled = options.get("ha-auto-rebalance") in _TRUE
-        moves_on_start = options.get("ha-rebalance-on-start") in _TRUE
+        options = parse_properties(value)
+        is_enabled = parse_boolean(options.get("ha-auto-rebalance")) is True
+        moves_on_start = parse_boolean(options.get("ha-rebalance-on-start")) is True
         return cls(is_enabled and options.get("ha") in {"static", "dynamic"}, moves_on_start)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from typing import TypeVar
 
@@ -17,14 +17,13 @@ from bot.core.action import NOT_QUERIED, Finding, PerNode, Severity, Subject
 from bot.core.clock_times import as_age
 from bot.core.evidence_links import guest_report, link_evidence
 from bot.core.i18n import Text, UserError
-from bot.core.names import NodeName
+from bot.core.names import NodeName, format_list
 from bot.core.suggestion import Suggestion
 from bot.core.units import SECOND_US
 
 T = TypeVar("T")
 STALE_S = 30  # pve-ha-manager 5.2.0, API2/HA/Status.pm
 _TAKEOVER_S = 150  # the manager lock expires after 120 s; the next master then needs a round to write
-_MAX_LISTED = 12
 
 
 def check_ha(
@@ -162,7 +161,7 @@ def _check_recovery(views: ClusterViews, ha: Ha, configured: HaResources, rules:
         text, fix = (RECOVERY_BLOCKED.format(rules=blocking), WIDEN_RULE) if blocking else (IN_RECOVERY, CHECK_RECOVERY)
         yield Finding(
             Severity.BAD,
-            text.format(node=node, services=_format_services(sids)),
+            text.format(node=node, services=format_list(sids)),
             fix.format(node=node),
             subject=ha_subject(node, sids),
         )
@@ -185,7 +184,7 @@ def _check_lost_nodes(views: ClusterViews, ha: Ha, *, has_master: bool) -> Itera
             fix = AWAIT_FENCING
         yield Finding(
             Severity.BAD,
-            text.format(node=node, services=_format_services([*states])),
+            text.format(node=node, services=format_list([*states])),
             fix.format(node=node),
             subject=ha_subject(node, states),
         )
@@ -207,10 +206,6 @@ def ha_subject(node: str, sids: Iterable[str] = ()) -> Subject:
         return Subject((NodeName(node),), guests)
     except UserError:
         return Subject(guests=guests)
-
-
-def _format_services(sids: Sequence[str]) -> str:
-    return ", ".join(sids[:_MAX_LISTED]) + (f" … (+{len(sids) - _MAX_LISTED})" if len(sids) > _MAX_LISTED else "")
 
 
 def _format_age(age_s: int) -> Text:

@@ -24,6 +24,7 @@ from typing import ClassVar, Self
 
 from bot.cluster.ha.status import INACTIVE_STATES, LRM_FILE, Ha
 from bot.cluster.host.shutdown_jobs import LIST_JOBS, WATCHDOG_MARKER
+from bot.cluster.parsing.property_string import parse_properties
 from bot.cluster.pve.guest_config import NODES_DIR
 from bot.cluster.pve.guest_needs import require_grep_output
 from bot.core.action import CommandResult, Finding, ParseError, PerNode, blocker
@@ -55,8 +56,7 @@ class ShutdownPolicy:
         key, _, value = output.stdout.strip().rpartition("\n")[2].strip().partition(":")
         if output.stdout.strip() and key != "ha":
             raise ParseError(f"line 1: {output.stdout[:80]!r}")
-        options = dict(part.strip().partition("=")[::2] for part in value.split(","))
-        return cls(options.get("shutdown_policy") or _DEFAULT)
+        return cls(parse_properties(value).get("shutdown_policy") or _DEFAULT)
 
 
 def check_policy(policy: PerNode[ShutdownPolicy]) -> Iterator[Finding]:

@@ -152,13 +152,6 @@ def with_table(
     return replace(report, tables=(Table(columns, tuple(shown)),) if rows else (), next=(*cut, *report.next))
 
 
-def format_bytes(size: int) -> Text:
-    for unit, power in ((TIB, 4), (GIB, 3)):
-        if size >= 1024**power:
-            return unit.format(n=size / 1024**power)
-    return MIB.format(n=size / 1024**2)
-
-
 def _problem_to_json(finding: Finding) -> Json:
     return {
         "code": finding.code,
@@ -179,4 +172,3 @@ NOT_PUBLISHING = Text(
 )
 MORE_PROBLEMS = Text("{n} more {n:finding|findings}: add --all")
 MORE_ROWS = Text("Showing {shown} of {n}, problems first. Narrow the list with {narrow}, or add --all")
-TIB, GIB, MIB = Text("{n} TiB"), Text("{n} GiB"), Text("{n} MiB")

@@ -7,7 +7,7 @@ from dataclasses import replace
 from shlex import quote
 
 from bot.cluster.health.facts import Facts
-from bot.cluster.health.listing import MAX_ROWS, format_bytes
+from bot.cluster.health.listing import MAX_ROWS
 from bot.cluster.health.reads import is_reader_error
 from bot.cluster.health.storage.snapshots import BlockedMigration, ListedSnapshot, SnapshotFacts, SnapshotOrigin
 from bot.cluster.pve.guest_selector import guest_type
@@ -17,6 +17,7 @@ from bot.core.attachments import NavButton
 from bot.core.guest_label import guest_label
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import NodeName, truncate
+from bot.core.sizes import format_bytes
 
 _MAX_BUTTONS = 5
 

@@ -16,9 +16,9 @@ from bot.cluster.impact.old_volumes import OldVolumes, forecast_old_volumes
 from bot.cluster.impact.targets import Options, TargetFinder
 from bot.cluster.placement.capacity import Intake
 from bot.cluster.placement.guest import Guest
-from bot.cluster.placement.messages import format_gib
 from bot.core.i18n import Text
 from bot.core.names import NodeName
+from bot.core.sizes import format_bytes
 
 # The memory that a target keeps for itself: this share, up to this size.
 _HEADROOM_SHARE, _MAX_HEADROOM = 0.05, 4 * 1024**3
@@ -242,7 +242,7 @@ class GuestAssessor:
             # The guest itself, and an even share of the others that may go to the same node.
             needed = self._memory_shares[tightest] + guest.expected_memory * (1 - 1 / len(recovery.candidates))
             if needed > (free := self._free_memory[tightest]):
-                yield LOW_MEMORY.format(target=tightest, needed=format_gib(needed), free=format_gib(free))
+                yield LOW_MEMORY.format(target=tightest, needed=format_bytes(needed), free=format_bytes(free))
 
     def _judge_candidates(self, candidates: tuple[NodeName, ...]) -> tuple[list[Text], NodeName | None]:
         """Return why some are not ready, and which of the others has the least memory to spare."""

@@ -13,19 +13,19 @@ from bot.cluster.placement.capacity import Intake, Shortage
 from bot.cluster.placement.failed_targets import check_earlier_moves
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.ha_moves import warn_of_balanced_overwrites
-from bot.cluster.placement.messages import DETAIL, format_gib, format_guests
+from bot.cluster.placement.messages import DETAIL, format_guests
 from bot.cluster.placement.model import ClusterModel
 from bot.cluster.placement.obstacles import host_obstacle, identity_obstacle, migration_obstacle
 from bot.core.action import Finding, Severity, Subject, blocker
 from bot.core.i18n import Text, join_texts, verbatim
-from bot.core.names import NodeName
+from bot.core.names import NodeName, format_list
 from bot.core.overrides import MEMORY, REPLICATION, SPACE
+from bot.core.sizes import format_bytes
 
 Move = tuple[Guest, NodeName, NodeName]
 """A guest, the node that it leaves and a node that it may go to."""
 
 _MAX_DETAILS = 3
-_MAX_GUESTS = 12
 _OVS_DATAPATH = "ovs-system"  # the interface that a node with Open vSwitch bridges has
 
 
@@ -234,30 +234,25 @@ def check_balancer(model: ClusterModel, without: Collection[str] = (), *, arms: 
         return
     yield from warn_of_balanced_overwrites(model, sids)
     if containers:
-        yield Finding(Severity.WARNING, _REBALANCES_CONTAINERS.format(guests=_shorten(containers)), PAUSE_BALANCER)
+        yield Finding(Severity.WARNING, _REBALANCES_CONTAINERS.format(guests=format_list(containers)), PAUSE_BALANCER)
     if vms:
-        yield Finding(Severity.WARNING, REBALANCES.format(guests=_shorten(vms)), PAUSE_BALANCER)
-
-
-def _shorten(labels: Sequence[str]) -> str:
-    more = f" … (+{len(labels) - _MAX_GUESTS})" if len(labels) > _MAX_GUESTS else ""
-    return ", ".join(labels[:_MAX_GUESTS]) + more
+        yield Finding(Severity.WARNING, REBALANCES.format(guests=format_list(vms)), PAUSE_BALANCER)
 
 
 def check_memory(intake: Intake) -> Iterator[Finding]:
     """Refuse if the node has less free than the guests are expected to use."""
     if intake.expected_memory > intake.free_memory:
-        needed, free = format_gib(intake.expected_memory), format_gib(intake.free_memory)
+        needed, free = format_bytes(intake.expected_memory), format_bytes(intake.free_memory)
         text = refusals.TOO_LITTLE_MEMORY.format(target=intake.node, needed=needed, free=free)
         arriving = intake.model.arriving_memory(intake.node)
-        yield blocker(text, _RESERVED.format(size=format_gib(arriving)) if arriving else None, override=MEMORY)
+        yield blocker(text, _RESERVED.format(size=format_bytes(arriving)) if arriving else None, override=MEMORY)
 
 
 def check_memory_limits(intake: Intake) -> Iterator[Finding]:
     """Warn if the guests fit only as long as they do not use all their memory."""
     if intake.expected_memory <= intake.free_memory < intake.memory_limits:
         sizes = {"needed": intake.expected_memory, "limits": intake.memory_limits, "free": intake.free_memory}
-        text = MEMORY_LIMITS.format(target=intake.node, **{name: format_gib(size) for name, size in sizes.items()})
+        text = MEMORY_LIMITS.format(target=intake.node, **{name: format_bytes(size) for name, size in sizes.items()})
         yield Finding(Severity.WARNING, text)
 
 
@@ -270,7 +265,7 @@ def check_thin_space(intake: Intake) -> Iterator[Finding]:
 
 
 def describe_shortage(text: Text, intake: Intake, shortage: Shortage) -> Text:
-    sizes = {"free": format_gib(shortage.free), "size": format_gib(shortage.needed)}
+    sizes = {"free": format_bytes(shortage.free), "size": format_bytes(shortage.needed)}
     return text.format(storage=shortage.storage, target=intake.node, guests=format_guests(shortage.guests), **sizes)
 
 

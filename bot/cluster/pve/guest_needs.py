@@ -9,6 +9,7 @@ from functools import cached_property, partial
 from typing import ClassVar, Self
 
 from bot.cluster.host.bridges import vlan_range
+from bot.cluster.parsing.property_string import parse_boolean, parse_properties
 from bot.cluster.pve.resources import LXC, QEMU
 from bot.core.action import CommandResult, ParseError
 from bot.core.lazy import LazyValues
@@ -37,7 +38,6 @@ _SIZE = re.compile(r"(\d{1,15}(?:\.\d+)?)([KMGT]?)")
 _RELEASE = re.compile(r"^([0-9]{1,4})\.([0-9]{1,4})")
 _UNALLOCATED = re.compile(r"[^:]+:[\d.]+")  # a pending mount point such as local-lvm:8
 _FACTORS = {"": 1, "K": 1024, "M": 1024**2, "G": 1024**3, "T": 1024**4}
-_TRUE = frozenset({"1", "on", "yes", "true"})
 _PENDING = frozenset({"pending", "pve:pending"})
 
 
@@ -191,13 +191,13 @@ def parse_needs(kind: str, lines: Sequence[str]) -> GuestNeeds:
     """Parse the lines of a configuration file. Unknown keys are ignored."""
     entries = [*_entries(lines)]
     now = {key: value for section, key, value in entries if not section}
-    nics = [_options(value) for key, value in now.items() if _NIC_KEY.fullmatch(key)]
-    disks, meta = _disks(kind, entries), _options(now.get("meta", ""))
+    nics = [parse_properties(value) for key, value in now.items() if _NIC_KEY.fullmatch(key)]
+    disks, meta = _disks(kind, entries), parse_properties(now.get("meta", ""))
     needs = GuestNeeds(
         lock=now.get("lock", ""),
         disks=disks,
         bridges=tuple(sorted({nic["bridge"] for nic in nics if nic.get("bridge")})),
-        has_firewall=any(nic.get("firewall") in _TRUE for nic in nics),
+        has_firewall=any(parse_boolean(nic.get("firewall")) for nic in nics),
         memory=_number(_main(now.get("memory", ""), "current"), 0) * 1024**2,
         snippets=_snippets(now, has_cloudinit=any(disk.is_cloudinit and disk.is_attached for disk in disks)),
         addresses=_addresses(now),
@@ -222,7 +222,7 @@ def _nics(kind: str, devices: Iterable[Mapping[str, str]]) -> tuple[Nic, ...]:
             device["bridge"],
             _vlans(device.get("tag")),
             _vlans(device.get("trunks")),
-            device.get("link_down") not in _TRUE,
+            not parse_boolean(device.get("link_down")),
         )
         for device in devices
         if device.get("bridge")
@@ -241,18 +241,18 @@ def _vlans(value: str | None) -> int:
 
 def _snippets(now: Mapping[str, str], *, has_cloudinit: bool) -> tuple[str, ...]:
     """Count `cicustom` only if the VM has a cloud-init image (qemu-server 9.2.6, Cloudinit.pm)."""
-    custom = _options(now.get("cicustom", "")).values() if has_cloudinit else ()
+    custom = parse_properties(now.get("cicustom", "")).values() if has_cloudinit else ()
     return tuple(dict.fromkeys(filter(None, (now.get("hookscript"), *custom))))
 
 
 def _boot_disk(now: Mapping[str, str], disks: Sequence[Disk]) -> str:
-    order = (*_options(now.get("boot", "")).get("order", "").split(";"), now.get("bootdisk", ""), "rootfs")
+    order = (*parse_properties(now.get("boot", "")).get("order", "").split(";"), now.get("bootdisk", ""), "rootfs")
     keys = {disk.key for disk in disks if disk.is_attached and disk.holds_data}
     return next((key for key in order if key in keys), "")
 
 
 def _addresses(now: Mapping[str, str]) -> tuple[str, ...]:
-    interfaces = (_options(value) for key, value in now.items() if key.startswith(("net", "ipconfig")))
+    interfaces = (parse_properties(value) for key, value in now.items() if key.startswith(("net", "ipconfig")))
     values = (options.get(key, "") for options in interfaces for key in ("ip", "ip6"))
     return tuple(value.partition("/")[0].lower() for value in values if "/" in value)
 
@@ -288,15 +288,15 @@ def _disks(kind: str, entries: Sequence[tuple[str, str, str]]) -> tuple[Disk, ..
 
 
 def _disk(key: str, value: str, *, is_attached: bool) -> Disk:
-    options, volume = _options(value), _volume(value)
+    options, volume = parse_properties(value), _volume(value)
     size = _SIZE.fullmatch(options.get("size", ""))
     return Disk(
         volume,
         int(float(size[1]) * _FACTORS[size[2]]) if size else 0,
         is_cdrom=(options.get("media") == "cdrom" or volume == "cdrom") and not _CLOUDINIT.search(volume),
-        replicate=options.get("replicate", "1") in _TRUE,
+        replicate=parse_boolean(options.get("replicate", "1")) is True,
         is_attached=is_attached,
-        is_shared=volume.startswith("/") and options.get("shared") in _TRUE,
+        is_shared=volume.startswith("/") and parse_boolean(options.get("shared")) is True,
         discards=options.get("discard") == "on",
         key=key,
     )
@@ -305,10 +305,10 @@ def _disk(key: str, value: str, *, is_attached: bool) -> Disk:
 def is_excluded_from_backups(key: str, value: str) -> bool:
     """Follow get_backup_volumes in qemu-server's QemuConfig.pm and pve-container's LXC/Config.pm."""
     disk = _disk(key, value, is_attached=True)
-    backup = _options(value).get("backup")
+    backup = parse_properties(value).get("backup")
     if key.startswith("mp"):
-        return not disk.storage or backup not in _TRUE
-    return backup is not None and backup not in _TRUE and not (disk.is_cdrom or disk.is_cloudinit)
+        return not disk.storage or not parse_boolean(backup)
+    return backup is not None and not parse_boolean(backup) and not (disk.is_cdrom or disk.is_cloudinit)
 
 
 def _local_paths(entries: Iterable[tuple[str, str]]) -> tuple[str, ...]:
@@ -358,24 +358,12 @@ def _is_emulated(key: str, value: str) -> bool:
 
 def _mapping(key: str, value: str) -> tuple[str, str] | None:
     type_ = _MAPPING_TYPES.get(key.rstrip("0123456789"), "")
-    name = _main(value, "dirid") if type_ == "directory" else _options(value).get("mapping")
+    name = _main(value, "dirid") if type_ == "directory" else parse_properties(value).get("mapping")
     return (type_, name) if type_ and name else None
 
 
-def _options(value: str) -> dict[str, str]:
-    """Parse a property string. The value without a key is stored under ""."""
-    options = {}
-    for part in value.split(","):
-        key, equals, option = part.partition("=")
-        if key and equals:
-            options[key] = option
-        elif key:
-            options[""] = key
-    return options
-
-
 def _main(value: str, *default_keys: str) -> str:
-    options = _options(value)
+    options = parse_properties(value)
     for key in ("", *default_keys):
         if key in options:
             return options[key]

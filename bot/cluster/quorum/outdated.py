@@ -14,9 +14,7 @@ from bot.cluster.quorum.views import ClusterViews
 from bot.core import overrides
 from bot.core.action import Finding, blocker
 from bot.core.i18n import Text
-from bot.core.names import NodeName
-
-_MAX_GUESTS = 12
+from bot.core.names import NodeName, format_list
 
 
 def check_current(views: ClusterViews) -> Iterator[Finding]:
@@ -35,7 +33,7 @@ def check_record_read(views: ClusterViews) -> Iterator[Finding]:
 
 
 def refuse_outdated(nodes: Collection[NodeName], change: MissedChange, views: ClusterViews) -> Finding:
-    guests = _format_guests(change)
+    guests = format_list([*map(str, change.guests)])
     text = _MISSED_RECOVERY if change.guests else _MISSED_QUORUM
     fix, command = advise_way_back(change, views)
     what = change.describe()
@@ -56,7 +54,7 @@ def check_early_start(node: NodeName, views: ClusterViews) -> Iterator[Finding]:
     """
     for change in reversed(views.measures.missed):
         if views.ids.get(node) in change.informed_ids and _ends_wait(node, change, views):
-            values = {"node": node, "source": change.source, "guests": _format_guests(change)}
+            values = {"node": node, "source": change.source, "guests": format_list([*map(str, change.guests)])}
             text = _STARTS_EARLY.format(**values, origin=change.origin.describe())
             fix = _STOP_FIRST if change.source in views.by_node else _POWER_OFF_FIRST
             yield blocker(text, fix.format(**values), override=overrides.OUTDATED)
@@ -88,11 +86,6 @@ def _ends_wait(node: NodeName, change: MissedChange, views: ClusterViews) -> boo
     if view.quorate or view.member_ids.intersection(change.informed_ids):
         return False
     return can_gain_quorum([node, *views.names_of(view.member_ids)], views.file)
-
-
-def _format_guests(change: MissedChange) -> str:
-    guests = ", ".join(map(str, change.guests[:_MAX_GUESTS]))
-    return f"{guests}…" if len(change.guests) > _MAX_GUESTS else guests
 
 
 def advise_way_back(change: MissedChange, views: ClusterViews) -> tuple[Text, str]:

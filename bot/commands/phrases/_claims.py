@@ -5,11 +5,11 @@ from __future__ import annotations
 from dataclasses import replace
 
 from bot.cluster.health.coverage import FAILED, REFUSED
-from bot.cluster.health.listing import format_bytes
 from bot.cluster.health.nodes.power import reading_of
 from bot.core.action import Report
 from bot.core.ages import format_age
 from bot.core.i18n import Text, join_texts
+from bot.core.sizes import format_bytes
 
 _UNCLEAN = "node.unclean-restart"
 _UNCLEAN_REPORTED_S = 7 * 86_400  # older restarts are not reported, so silence says nothing about them

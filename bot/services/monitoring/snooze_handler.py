@@ -314,7 +314,7 @@ def _name(problem: HealthIssue | Snooze) -> str:
 
 
 def _names(problems: Sequence[HealthIssue | Snooze]) -> str:
-    return ", ".join([*map(_name, problems[:MAX_SHOWN]), *["…"] * (len(problems) > MAX_SHOWN)])
+    return abbreviate([*map(_name, problems)], MAX_SHOWN)
 
 
 def _event(kind: EventType, who: User, snoozes: Sequence[Snooze], **detail: Json) -> Event:

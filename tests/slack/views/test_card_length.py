@@ -94,7 +94,7 @@ def test_card_names_the_first_of_many_guests_and_counts_the_others():
     guests = request.plan.preconditions["outage"]["guests"]
     named = ", ".join(f"{guest['id']} {guest['name']}" for guest in guests[:12])
     text = card_text(request)
-    assert f"{named} … (+{len(guests) - 12})" in text
+    assert f"{named} (+{len(guests) - 12})" in text
     assert f"qm shutdown 100 (+{sum(guest['tool'] == 'qm' for guest in guests) - 1})" in text
 
 

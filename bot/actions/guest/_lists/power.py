@@ -12,9 +12,10 @@ from bot.actions.guest.facts import Selected
 from bot.actions.guest.reads import RUNNING, STOPPED
 from bot.cluster.operations.evacuate.plan import RUN
 from bot.cluster.placement.capacity import Intake
-from bot.cluster.placement.messages import format_gib, format_guests
+from bot.cluster.placement.messages import format_guests
 from bot.core.action import Finding, Severity
 from bot.core.i18n import Text, suggest
+from bot.core.sizes import format_bytes
 
 
 class StartList(ListRequest):
@@ -33,7 +34,7 @@ class StartList(ListRequest):
             needed = sum(guest.memory for guest in guests)
             free = Intake(model, node).free_memory
             if len(guests) > 1 and node in model.resources.nodes and needed > free:
-                sizes = {"free": format_gib(free), "most": format_gib(needed)}
+                sizes = {"free": format_bytes(free), "most": format_bytes(needed)}
                 yield Finding(Severity.WARNING, _LOW_MEMORY.format(node=node, guests=format_guests(guests), **sizes))
 
     def undo(self) -> Text:

@@ -13,13 +13,13 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from bot.actions.guest.backup.facts import NodeBackup
 from bot.actions.guest.facts import Selected
 from bot.actions.guest.reads import STOPPED
+from bot.cluster.parsing.property_string import parse_boolean, parse_properties
 from bot.cluster.pve.resources import LXC, QEMU
 from bot.cluster.pve.vzdump_jobs import EXCLUDE_PATH, VzdumpJob
 from bot.core.action import Finding, Severity
 from bot.core.i18n import Text
 from bot.core.redact import MASK
 
-_TRUE = frozenset({"1", "on", "yes", "true"})
 _FORMAT_KEYS = ("compress", "pigz", "zstd", "pbs-change-detection-mode")
 _NOTIFICATION_KEYS = ("mailto", "mailnotification", "notification-mode")  # each changes the meaning of the others
 _ONLY_FOR = {"fleecing": QEMU, "tmpdir": LXC, "stdexcludes": LXC, "pbs-change-detection-mode": LXC}
@@ -33,9 +33,8 @@ def _number(value: str, default: int, prefix: str = "^") -> int:
 
 def fleecing_storage(value: str) -> str:
     """Return the storage in a `fleecing` option, or "" if fleecing is off."""
-    is_enabled = any(part.removeprefix("enabled=") in _TRUE for part in value.split(","))
-    storage = re.search(r"storage=([^,]+)", value)
-    return storage[1] if is_enabled and storage else ""
+    fleecing = parse_properties(value, "enabled")
+    return fleecing.get("storage", "") if parse_boolean(fleecing.get("enabled")) else ""
 
 
 # For each safeguard, a sort key that puts the most cautious value first. "" stands for vzdump's default.
@@ -45,7 +44,7 @@ _CAUTION: Mapping[str, Callable[[str], float]] = {
     "performance": lambda value: _number(value, 16, "max-workers="),
     "fleecing": lambda value: not fleecing_storage(value),
     "tmpdir": lambda value: not value,
-    "stdexcludes": lambda value: not value or value in _TRUE,
+    "stdexcludes": lambda value: not value or parse_boolean(value) is True,
 }
 
 
@@ -148,7 +147,7 @@ def _find_differences(backup: NodeBackup, guest: Selected, job: VzdumpJob, optio
             yield f"{key} {wanted}"
     for path in _lost_exclusions(backup, guest, job):
         yield f"{EXCLUDE_PATH} {path}"
-    if job.options.get("protected") in _TRUE:  # no retention would ever remove it
+    if parse_boolean(job.options.get("protected")):  # no retention would ever remove it
         yield "protected 1"
     if backup.mode_of(job) == "suspend" and guest.status != STOPPED and not backup.suspends(guest):
         yield "mode suspend"

@@ -8,12 +8,12 @@ from bot.actions.guest.backup._job_settings import effective_option, fleecing_st
 from bot.actions.guest.backup.facts import NodeBackup
 from bot.actions.guest.facts import Selected
 from bot.cluster.host.mounts import Mount
-from bot.cluster.placement.messages import format_gib
 from bot.cluster.pve.resources import QEMU
 from bot.cluster.pve.storages import Storage
 from bot.cluster.pve.usage import StorageUsage
 from bot.core.action import Finding, Severity
 from bot.core.i18n import Text
+from bot.core.sizes import format_bytes
 
 _CROWDED_PERCENT = 85
 _GROWTH = 1.25  # of an archive, since the last one
@@ -39,7 +39,11 @@ def _is_crowded(usage: StorageUsage, needed: float) -> bool:
 
 
 def _figures(usage: StorageUsage, needed: float) -> dict[str, object]:
-    return {"percent": round(usage.percent), "free": format_gib(usage.total - usage.used), "needed": format_gib(needed)}
+    return {
+        "percent": round(usage.percent),
+        "free": format_bytes(usage.total - usage.used),
+        "needed": format_bytes(needed),
+    }
 
 
 def _check_target(writers: Sequence[NodeBackup]) -> Iterator[Finding]:

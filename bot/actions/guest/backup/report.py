@@ -14,13 +14,13 @@ from bot.actions.guest.backup.facts import Args, Facts, NodeBackup, plan_backups
 from bot.actions.guest.backup.reads import BackupArchive
 from bot.actions.guest.facts import Selected
 from bot.cluster.backups.running import STOPPED_NODES_KEY, TASKS_KEY
-from bot.cluster.placement.messages import format_gib
 from bot.cluster.pve.guest_freeze import check_freeze
 from bot.cluster.pve.task_history import BACKUP, TaskEntry
 from bot.cluster.pve.task_names import log_command
 from bot.core.action import Finding, Json, Report, Severity
 from bot.core.i18n import Text, join_texts
 from bot.core.run_result import STOPPED_KEY, worst_level
+from bot.core.sizes import format_bytes
 
 # pve-manager 9.2.11, API2/VZDump.pm; pve-common 9.2.1, RESTEnvironment.pm and Cmd.pm.
 _INTERRUPTED = re.compile(r"interrupted by signal|received interrupt|got signal 15")
@@ -75,7 +75,7 @@ def report(args: Args, _before: Facts, after: Facts) -> Report:
             row: dict[str, Json] = {"vmid": guest.id, "node": backup.node, "storage": backup.storage_id}
             rows.append({**row, "done": bool(archive), "upid": task.upid if task else None})
             if archive:
-                size = format_gib(archive.size)
+                size = format_bytes(archive.size)
                 done.append(_ARCHIVE.format(guest=guest.label, storage=backup.storage_id, size=size))
             elif backup.node in stopped_nodes and (task is None or task.was_interrupted(guest)):
                 stopped.append(guest.label)

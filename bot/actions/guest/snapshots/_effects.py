@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
@@ -11,9 +10,9 @@ from bot.actions.guest._freezing import STOP_FIRST, allows_fuse
 from bot.actions.guest.snapshots.facts import GuestWithSnapshots
 from bot.cluster.health.changes import Dependencies, check_dependencies
 from bot.cluster.health.node_health import LOW_PERCENT
+from bot.cluster.parsing.property_string import parse_boolean, parse_properties
 from bot.cluster.placement import refusals
 from bot.cluster.placement.guest import Guest
-from bot.cluster.placement.messages import format_gib
 from bot.cluster.placement.model import ClusterModel
 from bot.cluster.placement.obstacles import departure_obstacles
 from bot.cluster.pve.guest_needs import Disk
@@ -23,10 +22,10 @@ from bot.cluster.pve.storages import Storage
 from bot.core.action import Finding, Severity, Subject, blocker
 from bot.core.i18n import Text
 from bot.core.names import NodeName
+from bot.core.sizes import format_bytes
 
 _DEVICE_STATE_BYTES = 500 << 20
-_AGENT_ON = re.compile(r"(?:^|,)(?:enabled=)?(?:1|on|yes|true)\b", re.IGNORECASE)
-_FREEZE_OFF = re.compile(r"(?:freeze-fs(?:-on-backup)?|guest-fsfreeze)=(?:0|off|no|false)\b", re.IGNORECASE)
+_FREEZE_KEYS = ("freeze-fs", "freeze-fs-on-backup", "guest-fsfreeze")
 _OBEYS_FREEZE_OPTION = (
     9,
     1,
@@ -54,11 +53,12 @@ def check_freeze_risks(subject: GuestWithSnapshots, *, saves_ram: bool) -> Itera
         return
     if allows_fuse(options):
         yield Finding(Severity.WARNING, _FUSE.format(guest=guest.label), STOP_FIRST)
-    agent = options.get("agent", "")
-    if not _AGENT_ON.search(agent):
+    agent = parse_properties(options.get("agent", ""), "enabled")
+    if not parse_boolean(agent.get("enabled")):
         return
     packages = subject.facts.placement.qemu.by_node.get(guest.node)
-    if not _FREEZE_OFF.search(agent):
+    is_freeze_off = any(parse_boolean(agent.get(key)) is False for key in _FREEZE_KEYS)
+    if not is_freeze_off:
         yield Finding(Severity.NOTE, _AGENT_FREEZES.format(guest=guest.label))
     elif packages is None or packages.server < _OBEYS_FREEZE_OPTION:
         yield Finding(Severity.WARNING, _IGNORES_OPTION.format(guest=guest.label), STOP_FIRST)
@@ -72,7 +72,7 @@ def check_space(subject: GuestWithSnapshots, *, saves_ram: bool) -> Iterator[Fin
         if room is None or not (room.is_there and room.size):
             yield Finding(Severity.WARNING, _SPACE_UNKNOWN.format(**values))
         elif _allocates_at_once(subject, storage) and size > room.free:
-            yield blocker(_NO_SPACE.format(**values, size=format_gib(size), free=format_gib(room.free)))
+            yield blocker(_NO_SPACE.format(**values, size=format_bytes(size), free=format_bytes(room.free)))
         elif (percent := 100 * (room.used + size) // room.size) >= LOW_PERCENT:
             yield Finding(Severity.WARNING, _CROWDED.format(**values, percent=min(percent, 100)))
 

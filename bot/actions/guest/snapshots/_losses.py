@@ -7,7 +7,6 @@ from collections.abc import Iterator
 from bot.actions.guest.snapshots.facts import GuestWithSnapshots
 from bot.cluster.backups.facts import BackupFacts
 from bot.cluster.backups.latest import latest_backup
-from bot.cluster.health.listing import format_bytes
 from bot.cluster.pve.guest_snapshots import Snapshot
 from bot.core.action import Finding, Severity
 from bot.core.ages import format_age
@@ -15,6 +14,7 @@ from bot.core.guest_label import guest_label
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import truncate
 from bot.core.redact import redact_log
+from bot.core.sizes import format_bytes
 
 _MAX_VALUE = 60
 

@@ -16,7 +16,6 @@ from bot.cluster.placement import facts as placement
 from bot.cluster.placement.capacity import Intake
 from bot.cluster.placement.compatibility import machine_gap
 from bot.cluster.placement.guest import Guest
-from bot.cluster.placement.messages import format_gib
 from bot.cluster.placement.model import ClusterModel
 from bot.cluster.placement.obstacles import host_obstacle
 from bot.cluster.placement.risks import missing_bridges
@@ -31,6 +30,7 @@ from bot.cluster.pve.migration import GuestConditions
 from bot.cluster.pve.resources import QEMU
 from bot.core.action import Finding, FollowupReads, PerNode, Severity, followups_in
 from bot.core.i18n import Text
+from bot.core.sizes import format_bytes
 
 _OFF = frozenset({"0", "off", "no", "false"})
 _CPU_KEYS = ("cores", "sockets", "vcpus")
@@ -163,7 +163,7 @@ class SnapshotStart:
         needed = self._guest_with("memory").memory
         free = Intake(self._model, guest.node).free_memory + (placed.memory if self.subject.runs else 0)
         if needed > free and (needed > placed.memory or not self.subject.runs):
-            values = {"free": format_gib(free), "most": format_gib(needed)}
+            values = {"free": format_bytes(free), "most": format_bytes(needed)}
             yield Finding(Severity.WARNING, start.LOW_MEMORY.format(node=guest.node, guest=guest.label, **values))
 
 

@@ -23,7 +23,6 @@ from bot.cluster.ha.status import ERROR
 from bot.cluster.health.ceph.storages import CephStorageFacts
 from bot.cluster.operations.evacuate import refusals
 from bot.cluster.operations.evacuate.plan import replication_wait
-from bot.cluster.operations.maintenance.impact import format_list
 from bot.cluster.operations.reboot.guests import steps
 from bot.cluster.operations.rollback import ROLLBACK_COMMAND, ROLLBACK_NAME, rollback_argv
 from bot.cluster.operations.sync_job import sync_job_step
@@ -41,7 +40,7 @@ from bot.core.action import Finding, FollowupReads, Json, Report, Severity, Step
 from bot.core.claims import Claims
 from bot.core.evidence_links import guest_report, link_evidence
 from bot.core.i18n import Text, join_texts
-from bot.core.names import NodeName
+from bot.core.names import NodeName, format_list
 from bot.core.overrides import AcceptedRisks
 
 _OVERDUE_S = 1800

@@ -24,7 +24,6 @@ from bot.cluster.health.evidence import log_evidence, with_evidence
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.node_health import LOW_KIB, LOW_PERCENT, STARTUP_S
 from bot.cluster.host.file_systems import FileSystems
-from bot.cluster.placement.messages import format_gib
 from bot.cluster.pve.pools import ThinPool, ZfsErrors, ZfsPools
 from bot.cluster.pve.remedies import Remedy, storage_remedy
 from bot.cluster.pve.storages import Storage
@@ -33,6 +32,7 @@ from bot.core.action import Finding, PerNode, Severity, Subject
 from bot.core.evidence_links import link_evidence
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
+from bot.core.sizes import format_bytes
 
 _LOCAL_PATH = "/var/lib/vz"
 FULL_PERCENT = 99
@@ -259,7 +259,7 @@ def _space_finding(pool: _Pool) -> Finding:
         "storage": ", ".join(pool.storages),
         "node": ", ".join(pool.nodes),
         "percent": int(usage.percent),
-        "free": format_gib(max(0, usage.total - usage.used)),
+        "free": format_bytes(max(0, usage.total - usage.used)),
     }
     subject = Subject(tuple(pool.nodes), storage=id_)
     if first.type == "lvm":  # volumes are allocated in full, so guests can still write

@@ -10,10 +10,9 @@ from bot.cluster.ha.checks import check_service_errors
 from bot.cluster.health.changes import Dependencies, check_dependencies
 from bot.cluster.operations.evacuate import refusals
 from bot.cluster.operations.evacuate.facts import Args, Evacuation, Facts, Guest
-from bot.cluster.operations.evacuate.messages import format_gib, format_guests, guest_count
+from bot.cluster.operations.evacuate.messages import format_guests, guest_count
 from bot.cluster.operations.evacuate.obstacles import affinity_group, guest_obstacles, would_fail_back
 from bot.cluster.operations.evacuate.placement import MAX_GUESTS, Placement, place_guests
-from bot.cluster.operations.maintenance.impact import format_list
 from bot.cluster.placement import checks as fit
 from bot.cluster.placement import risks, volumes
 from bot.cluster.placement.messages import DETAIL as DETAIL  # noqa: PLC0414
@@ -24,7 +23,8 @@ from bot.cluster.pve.resources import LXC
 from bot.core import overrides
 from bot.core.action import Finding, Severity, Subject, blocker
 from bot.core.i18n import Text, join_texts, verbatim
-from bot.core.names import NodeName
+from bot.core.names import NodeName, format_list
+from bot.core.sizes import format_bytes
 
 _BlockedGuest = tuple[Text, Guest, str | Text]
 
@@ -56,9 +56,9 @@ def _headroom(plan: Placement, target: NodeName, count: int) -> Finding:
     filled = text.format(
         target=target,
         guests=guest_count(count),
-        left=format_gib(max(0, plan.free_bytes(target))),
-        memory=format_gib(room.memory),
-        promised=format_gib(promised),
+        left=format_bytes(max(0, plan.free_bytes(target))),
+        memory=format_bytes(room.memory),
+        promised=format_bytes(promised),
         given=cpus,
         cpus=room.cpus,
     )
@@ -95,7 +95,7 @@ def _disk_copy_warnings(plan: Placement) -> Iterator[Finding]:
     }
     if copied := [guest for guest, _ in plan.moves if sizes[guest.id]]:
         yield Finding(
-            Severity.WARNING, DISKS_COPIED.format(guests=format_guests(copied), size=format_gib(sum(sizes.values())))
+            Severity.WARNING, DISKS_COPIED.format(guests=format_guests(copied), size=format_bytes(sum(sizes.values())))
         )
     for target in plan.receivers:
         yield from fit.check_thin_space(plan.intake(target))

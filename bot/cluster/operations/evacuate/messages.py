@@ -1,5 +1,5 @@
 """Formatting of sizes and guest lists for evacuation messages."""
 
-from bot.cluster.placement.messages import GIB, GUEST_COUNT, format_gib, format_guests, guest_count
+from bot.cluster.placement.messages import GUEST_COUNT, format_guests, guest_count
 
-__all__ = ["GIB", "GUEST_COUNT", "format_gib", "format_guests", "guest_count"]
+__all__ = ["GUEST_COUNT", "format_guests", "guest_count"]

@@ -14,7 +14,6 @@ from bot.cluster.placement import checks as fit
 from bot.cluster.placement import refusals, volumes
 from bot.cluster.placement.capacity import Intake
 from bot.cluster.placement.guest import Guest, is_seen_running
-from bot.cluster.placement.messages import format_gib
 from bot.cluster.placement.obstacles import departure_obstacles
 from bot.cluster.pve.migration import GuestConditions
 from bot.cluster.pve.resources import QEMU, Resource
@@ -24,10 +23,11 @@ from bot.cluster.quorum.votes import as_votes, votes_without
 from bot.core.action import Finding, Severity
 from bot.core.guest_label import given_name
 from bot.core.i18n import Text
-from bot.core.names import NodeName
+from bot.core.names import NodeName, format_list
 from bot.core.overrides import SPACE
+from bot.core.sizes import format_bytes
 
-_MAX_LISTED = 12  # longer lists are truncated
+_MAX_UNFIT = 12
 _SAID_ELSEWHERE = frozenset(
     text.code
     for text in (
@@ -239,7 +239,7 @@ def _placement_findings(room: MigrationForecast) -> Iterator[Finding]:
         )
     if unfit := [(guest, why) for guest in room.guests if (why := fit.unfit_candidates(model, guest, via[guest.id]))]:
         yield Finding(
-            Severity.WARNING, UNFIT_TARGET.format(guests=fit.describe_obstacles(unfit[:_MAX_LISTED])), RESTRICT_TARGETS
+            Severity.WARNING, UNFIT_TARGET.format(guests=fit.describe_obstacles(unfit[:_MAX_UNFIT])), RESTRICT_TARGETS
         )
     moves = [(guest, room.node, node) for guest in room.guests for node in via[guest.id]]
     yield from fit.check_moves(model, moves, ha_chooses=True)
@@ -295,7 +295,7 @@ def _check_memory(room: MigrationForecast) -> Iterator[Finding]:
         yield Finding(Severity.UNKNOWN, MEMORY_UNKNOWN.format(nodes=", ".join(unknown)))
         return
     needed, free, nodes = room.tightest_targets()
-    amounts = {"needed": format_gib(needed), "free": format_gib(free), "others": ", ".join(nodes)}
+    amounts = {"needed": format_bytes(needed), "free": format_bytes(free), "others": ", ".join(nodes)}
     if large := room.too_large():
         yield Finding(Severity.WARNING, TOO_LARGE.format(services=format_list(large)), MAKE_ROOM)
     if needed > free:
@@ -338,11 +338,6 @@ def evacuate_args(room: MigrationForecast) -> str:
     """Return the arguments for `evacuate`, which is refused unless pinned services are kept."""
     keep = ",".join(sid.partition(":")[2] for sid in room.pinned_services())
     return f"{room.node} --keep {keep}" if keep else room.node
-
-
-def format_list(what: tuple[str, ...] | list[str]) -> str:
-    more = f" … (+{len(what) - _MAX_LISTED})" if len(what) > _MAX_LISTED else ""
-    return ", ".join(what[:_MAX_LISTED]) + more
 
 
 def format_guest(guest: Resource) -> str:

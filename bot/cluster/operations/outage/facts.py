@@ -9,7 +9,6 @@ from functools import cached_property
 from bot.cluster.ha.checks import from_main_partition
 from bot.cluster.ha.shutdown import ShutdownPolicy
 from bot.cluster.ha.status import Ha
-from bot.cluster.operations.maintenance.impact import format_list
 from bot.cluster.operations.outage.record import Outage
 from bot.cluster.operations.reboot import gates, stalled
 from bot.cluster.pve.guest_needs import GuestConfigs
@@ -30,7 +29,7 @@ from bot.core.action import (
     Severity,
 )
 from bot.core.i18n import Text
-from bot.core.names import NodeName
+from bot.core.names import NodeName, format_list
 
 CEPH_TIMEOUT_S = 15
 

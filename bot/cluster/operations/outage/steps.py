@@ -10,7 +10,6 @@ from math import ceil
 from bot.cluster.changes import guards
 from bot.cluster.ha.shutdown import ShutdownPolicy, require_idle_lrm, require_policy
 from bot.cluster.ha.status import Ha
-from bot.cluster.operations.maintenance.impact import format_list
 from bot.cluster.operations.outage import scripts
 from bot.cluster.operations.outage.facts import Facts
 from bot.cluster.operations.outage.record import Outage, StoppedGuest, in_batches
@@ -22,7 +21,7 @@ from bot.cluster.pve.onboot import Startup
 from bot.cluster.pve.storages import Storage
 from bot.core.action import Step
 from bot.core.i18n import Text
-from bot.core.names import NodeName
+from bot.core.names import NodeName, format_list
 from bot.core.preconditions import precondition
 
 _SHUTDOWN_MINUTES, _BOOT_MINUTES = 5, 30

@@ -25,7 +25,7 @@ from bot.cluster.operations.corosync_service import checks as corosync
 from bot.cluster.operations.corosync_service import messages
 from bot.cluster.operations.corosync_service.facts import Facts as CorosyncFacts
 from bot.cluster.operations.corosync_service.guards import before_restart
-from bot.cluster.operations.maintenance.impact import LOSES_QUORUM, format_list
+from bot.cluster.operations.maintenance.impact import LOSES_QUORUM
 from bot.cluster.pve.guests import Guests
 from bot.cluster.pve.resources import Resources
 from bot.cluster.pve.tasks import HARMLESS_TYPES, TRANSFER_TYPES, BackupJobs, Tasks
@@ -47,7 +47,7 @@ from bot.core.action import (
 )
 from bot.core.bmc import BmcState
 from bot.core.i18n import Text
-from bot.core.names import NodeName
+from bot.core.names import NodeName, format_list
 from bot.core.preconditions import precondition
 from bot.core.step_ticket import START_WITHIN_S
 from bot.core.suggestion import Suggestion

@@ -7,14 +7,13 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 
 from bot.cluster.operations import failed_moves
-from bot.cluster.operations.maintenance.impact import format_list
 from bot.cluster.operations.reboot import boot, gates, guests
 from bot.cluster.operations.reboot.facts import Facts
 from bot.cluster.packages.dpkg import check_dpkg
 from bot.cluster.pve.run_record import RunRecord
 from bot.core.action import Finding, Json, Severity, Step, blocker
 from bot.core.i18n import Text
-from bot.core.names import NodeName
+from bot.core.names import NodeName, format_list
 
 
 @dataclass(frozen=True)

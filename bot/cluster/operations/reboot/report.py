@@ -9,7 +9,6 @@ from collections.abc import Collection, Iterator, Sequence
 
 from bot.cluster.health.host.kernel_log import UNSTABLE_KERNEL, describe_fault
 from bot.cluster.host.kernel_log import FaultKind
-from bot.cluster.operations.maintenance.impact import format_list
 from bot.cluster.operations.reboot import gates, restarts, stalled
 from bot.cluster.operations.reboot.facts import Facts
 from bot.cluster.operations.reboot.guests.steps import label
@@ -27,7 +26,7 @@ from bot.cluster.pveceph.down_daemons import check_daemons_up
 from bot.cluster.quorum.checks import check_qdevice_after_boot
 from bot.core.action import Finding, Json, Report, Severity, Table
 from bot.core.i18n import Text, UserError, suggest
-from bot.core.names import NodeName
+from bot.core.names import NodeName, format_list
 from bot.core.rollout import is_caveat
 
 SETTLE_S = 30  # pvestatd publishes guest states every 10 s

@@ -5,11 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 
 from bot.cluster.host.shutdown_jobs import ShutdownJobs
-from bot.cluster.operations.maintenance.impact import format_list
 from bot.cluster.operations.reboot.gates import Facts
 from bot.core.action import Finding, FollowupReads, Severity
 from bot.core.i18n import Text
-from bot.core.names import NodeName
+from bot.core.names import NodeName, format_list
 
 
 def followup_facts(nodes: Iterable[NodeName], facts: Facts) -> FollowupReads:

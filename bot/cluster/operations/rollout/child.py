@@ -9,7 +9,6 @@ from statistics import median
 from typing import ClassVar, cast
 
 from bot.cluster.health.changes import SoakFacts
-from bot.cluster.operations.maintenance.impact import format_list
 from bot.cluster.operations.reboot import gates
 from bot.cluster.operations.reboot.facts import Facts, followup_facts
 from bot.cluster.operations.reboot.leftovers import RECORDS_UNKNOWN
@@ -25,7 +24,7 @@ from bot.cluster.quorum.qnetd_choice import rival_power_reads
 from bot.core import scope_check
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, PerNode, Severity, blocker
 from bot.core.i18n import Text
-from bot.core.names import NodeName, abbreviate
+from bot.core.names import NodeName, abbreviate, format_list
 from bot.core.rollout import NodeScope, Scope
 
 BACKUP_DUE_S = 1800

@@ -26,7 +26,7 @@ from bot.core import overrides
 from bot.core.action import Finding, Json, Severity, blocker
 from bot.core.i18n import Text
 from bot.core.introspect import format_line
-from bot.core.names import NodeName
+from bot.core.names import NodeName, format_list
 from bot.core.rollout import Effects, GuestImpact, Scope, is_caveat
 from bot.core.suggestion import Suggestion
 
@@ -106,7 +106,7 @@ class Rollout:
     def _note_rebooted(self) -> Iterator[Finding]:
         rebooted = [str(plan.run.node) for plan in self._selected if self._has_rebooted(plan.run)]
         if rebooted:
-            yield Finding(Severity.NOTE, _REBOOTED.format(nodes=impact.format_list(rebooted)))
+            yield Finding(Severity.NOTE, _REBOOTED.format(nodes=format_list(rebooted)))
 
     def check(self) -> list[Finding]:
         if not self._nodes:
@@ -141,7 +141,7 @@ class Rollout:
         if len(nodes) > 1:
             standalone = tuple(node for node in nodes if self.facts.views.is_unjoined(node))
             if standalone:
-                yield blocker(NOT_ONE_CLUSTER.format(nodes=impact.format_list(standalone)), ONE_BY_ONE)
+                yield blocker(NOT_ONE_CLUSTER.format(nodes=format_list(standalone)), ONE_BY_ONE)
             targets = self.args.to.names if self.args.to else ()
             if len(targets) == 1 and targets[0] in nodes:
                 yield blocker(ONLY_TARGET.format(node=targets[0]))
@@ -174,7 +174,7 @@ class Rollout:
             if names_its_nodes or len(nodes) == len(self._nodes):
                 yield finding
             else:
-                text = ON_NODES.format(nodes=impact.format_list(nodes), finding=finding.text)
+                text = ON_NODES.format(nodes=format_list(nodes), finding=finding.text)
                 yield replace(finding, text=text.with_code(finding.code))
 
     def _shown_findings(self, plan: _NodePlan) -> Iterator[Finding]:
@@ -203,7 +203,7 @@ class Rollout:
     def _left_out(self) -> Iterator[Finding]:
         current = [str(plan.run.node) for plan in self._selected if plan.is_current]
         if current:
-            yield Finding(Severity.NOTE, CURRENT.format(nodes=impact.format_list(current)))
+            yield Finding(Severity.NOTE, CURRENT.format(nodes=format_list(current)))
         yield from self._note_rebooted()
         if self.args.all:
             yield from self._note_unselected()
@@ -214,10 +214,10 @@ class Rollout:
         selected = {plan.run.node for plan in self._selected}
         offline = [str(node) for node in self.facts.ids if node not in selected]
         if offline:
-            yield Finding(Severity.WARNING, OFFLINE.format(nodes=impact.format_list(offline)))
+            yield Finding(Severity.WARNING, OFFLINE.format(nodes=format_list(offline)))
         non_members = [str(node) for node in self.facts.nodes if node not in selected and node not in self.facts.ids]
         if non_members:
-            yield Finding(Severity.NOTE, NOT_MEMBERS.format(nodes=impact.format_list(non_members)))
+            yield Finding(Severity.NOTE, NOT_MEMBERS.format(nodes=format_list(non_members)))
 
     @cached_property
     def hosts(self) -> tuple[NodeName, ...]:

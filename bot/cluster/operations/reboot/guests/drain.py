@@ -32,7 +32,7 @@ from bot.core import overrides
 from bot.core.action import Finding, Json, PerNode, Severity, Step, Subject, blocker
 from bot.core.i18n import Text
 from bot.core.introspect import format_line
-from bot.core.names import NodeName
+from bot.core.names import NodeName, format_list
 
 _CHECK_S = 120
 # Obstacles to a migration that also prevent a clean shutdown.
@@ -220,7 +220,7 @@ class Drain:
             yield blocker(NOT_HERE.format(node=self.node, guests=", ".join(map(str, unknown))))
         yield from protected.check_shutdown(self.facts.protected, self.stopped)
         if busy := [f"{guest.label} ({why})" for guest in self._stopping if (why := self._shutdown_obstacle(guest))]:
-            yield blocker(CANNOT_SHUT_DOWN.format(guests=impact.format_list(busy)))
+            yield blocker(CANNOT_SHUT_DOWN.format(guests=format_list(busy)))
 
     def _shutdown_obstacle(self, guest: Guest) -> str:
         """Name the lock or state that prevents it. A paused VM refuses (qemu-server 9.2.6, API2/Qemu.pm)."""
@@ -290,14 +290,14 @@ class Drain:
     def _describe_impact(self) -> Iterator[Finding]:
         placement = self._placement
         if self._stopping:
-            stopping = impact.format_list([guest.label for guest in self._stopping])
+            stopping = format_list([guest.label for guest in self._stopping])
             yield Finding(Severity.WARNING, SHUT_DOWN.format(guests=stopping))
             if why := next(iter(self.facts.startup.errors.values()), None):
                 yield Finding(Severity.UNKNOWN, ORDER_UNKNOWN.format(why=why))
         if containers := [guest.label for guest, _ in placement.moves if guest.kind == LXC]:
-            yield Finding(Severity.WARNING, impact.DOWNTIME.format(services=impact.format_list(containers)))
+            yield Finding(Severity.WARNING, impact.DOWNTIME.format(services=format_list(containers)))
         if vms := [guest.label for guest, _ in placement.moves if guest.is_ha and guest.kind != LXC]:
-            yield Finding(Severity.NOTE, _HA_MIGRATES.format(guests=impact.format_list(vms)))
+            yield Finding(Severity.NOTE, _HA_MIGRATES.format(guests=format_list(vms)))
         for finding in (*checks.describe_impact(placement), *checks.headroom_findings(placement)):
             is_shown = finding.level is not Severity.NOTE or finding.code in UNCHECKED_CODES
             if is_shown and finding.code != checks.DOWNTIME.code:
@@ -317,7 +317,7 @@ class Drain:
             if not arrival_obstacle(evac.model, guest, target)  # which refuses the drain
         ]
         if bad_moves:
-            text = HA_CHOOSES.format(guests=impact.format_list([label for _, label in bad_moves]))
+            text = HA_CHOOSES.format(guests=format_list([label for _, label in bad_moves]))
             yield Finding(Severity.WARNING, text, ADD_RULE, subject=Subject(guests=tuple(dict(bad_moves))))
 
     def _warn_onboot(self) -> Iterator[Finding]:
@@ -326,7 +326,7 @@ class Drain:
         if idle and onboot is None:
             yield Finding(Severity.UNKNOWN, ONBOOT_UNKNOWN)
         elif starting := {guest.id: guest.label for guest in idle if onboot and guest.id in onboot.ids}:
-            text = ONBOOT.format(guests=impact.format_list([*starting.values()]))
+            text = ONBOOT.format(guests=format_list([*starting.values()]))
             yield Finding(Severity.WARNING, text, subject=Subject(guests=tuple(starting)))
 
     def preconditions(self) -> dict[str, Json]:

@@ -18,7 +18,7 @@ from bot.cluster.operations.maintenance import facts as maintenance
 from bot.cluster.operations.maintenance import messages
 from bot.cluster.operations.maintenance import scripts as ha_scripts
 from bot.cluster.operations.maintenance import steps as ha_steps
-from bot.cluster.operations.maintenance.impact import arriving_services, format_list, may_run
+from bot.cluster.operations.maintenance.impact import arriving_services, may_run
 from bot.cluster.operations.reboot.boot import storage_step
 from bot.cluster.operations.reboot.guests import steps
 from bot.cluster.operations.reboot.guests.drain import Drain
@@ -31,7 +31,7 @@ from bot.cluster.pve import protected
 from bot.cluster.pve.resources import LXC, QEMU, Resource
 from bot.core.action import Finding, Json, Severity, Step, Subject, blocker
 from bot.core.i18n import Text, join_texts
-from bot.core.names import NodeName
+from bot.core.names import NodeName, format_list
 
 _WAIT_S = 900
 _RESUMED_MOVES_S = 4 * 3600

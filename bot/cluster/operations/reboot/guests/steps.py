@@ -8,7 +8,6 @@ from dataclasses import replace
 from bot.cluster.changes import guards
 from bot.cluster.ha.facts import service_id
 from bot.cluster.operations.evacuate import plan
-from bot.cluster.operations.maintenance.impact import format_list
 from bot.cluster.operations.reboot.guests import scripts
 from bot.cluster.operations.reboot.guests.facts import Facts
 from bot.cluster.pve.onboot import Startup
@@ -16,7 +15,7 @@ from bot.cluster.pve.resources import LXC, QEMU, Resource
 from bot.core.action import Step
 from bot.core.guest_label import guest_label
 from bot.core.i18n import Text
-from bot.core.names import NodeName
+from bot.core.names import NodeName, format_list
 from bot.core.preconditions import precondition
 
 TOOLS = {QEMU: "qm", LXC: "pct"}
