@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 from typing import Any
 
+from bot.cluster.changes.approved_guests import ApprovedGuest, ApprovedGuests
 from bot.cluster.operations.evacuate import scripts
 from bot.cluster.operations.reboot.facts import RECORD_KEY
 from bot.cluster.pve.guest_selector import guest_type
@@ -25,20 +26,19 @@ def with_snapshot_conflicts(plan: Plan, load_schedule: Callable[[], RolloutSched
     if (plan.action, plan.verb) != ("guest", "snapshot"):
         return plan
     schedule = load_schedule()
-    guests: Any = plan.preconditions.get("guest_list", [plan.preconditions])
     findings: list[Finding] = []
-    for guest in guests:
-        codes = {finding.code for finding in plan.findings if guest["vmid"] in finding.subject.guests}
-        runs = guest["guest_status"] != "stopped"
+    for guest in ApprovedGuests.from_stored(plan.preconditions).guests:
+        codes = {finding.code for finding in plan.findings if guest.vmid in finding.subject.guests}
+        runs = guest.status != "stopped"
         if _NO_MIGRATION in codes or (runs and _NO_LIVE_MIGRATION in codes):
             findings += _find_conflicts(guest, schedule, runs=runs)
     return replace(plan, findings=(*findings, *plan.findings))
 
 
-def _find_conflicts(guest: dict[str, Any], schedule: RolloutSchedule, *, runs: bool) -> Iterator[Finding]:
-    vmid = guest["vmid"]
-    node = guest["guest_node"]
-    label = f"{guest_type(guest['guest_type'])} {guest_label(vmid, guest['guest_name'])}"
+def _find_conflicts(guest: ApprovedGuest, schedule: RolloutSchedule, *, runs: bool) -> Iterator[Finding]:
+    vmid = guest.vmid
+    node = guest.node
+    label = f"{guest_type(guest.kind)} {guest_label(vmid, guest.name)}"
     for rollout in schedule.rollouts:
         is_drained = any(work.node == node and work.drains for work in rollout.remaining)
         if runs and is_drained and vmid not in rollout.scope.guests.shutdown:
@@ -57,8 +57,9 @@ def _migrates(plan: Plan, vmid: int, *, runs: bool) -> bool:
     moved = [*stored.get("guests_to_return", ())]
     for step in plan.steps:
         moved += _migrated_by(step)
-    for guest in stored.get("guest_list", [stored]):
-        moved += guest.get("moves_along", ())
+    if plan.action == "guest":
+        for guest in ApprovedGuests.from_stored(stored).guests:
+            moved += guest.partners
     if RECORD_KEY in stored and plan.action != "return":  # whose record is that of an earlier run
         moved += RunRecord.from_json(stored["node"], stored[RECORD_KEY]).moved
     if plan.action == "maintenance" and runs:

@@ -10,3 +10,10 @@ from bot.core.sizes import format_bytes
 )
 def test_only_zero_is_shown_as_zero(size, shown):
     assert format_bytes(size).render("en") == shown
+
+
+@pytest.mark.parametrize(
+    ("size", "shown"), [(12 * 1024**4, "12 TiB"), (1000 * 1024**3, "1,000 GiB"), (-(1024**3), "-1 GiB")]
+)
+def test_largest_unit_is_used(size, shown):
+    assert format_bytes(size).render("en") == shown

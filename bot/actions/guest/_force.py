@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field, replace
 from functools import wraps
-from typing import Any, TypeVar
+from typing import TypeVar
 
 from bot.actions.guest import _paused, binding, checks, outcome
-from bot.actions.guest._lists.parts import LIST_KEY
 from bot.actions.guest.facts import Facts, Selected, ShutdownArgs, ha_move_reads, select, state_reads
 from bot.actions.guest.reads import RUNNING, STOPPED, GuestState
+from bot.cluster.changes.approved_guests import ApprovedGuest
 from bot.cluster.ha.status import DISARMED, ERROR, IGNORE_MODE
 from bot.cluster.operations.ha_effects import check_ha_effects
 from bot.cluster.operations.reboot.guests import force as scripts
@@ -68,7 +68,7 @@ def mention_force(refusals: Iterable[Finding], guest: Selected, subcommand: str)
 def offer_force(result: Report, guest: Selected, subcommand: str) -> Report:
     """Add the forced command to the report of a clean one that left the guest running."""
     # On another node, the guest runs because it was recovered or migrated, and not because it hangs.
-    has_moved = guest.node != guest.facts.approved.get("guest_node", guest.node)
+    has_moved = guest.facts.approved_guest.node not in {"", guest.node}
     if guest.status != RUNNING or guest.entry.lock or has_moved:
         return result
     command = _command(guest, subcommand)
@@ -124,10 +124,13 @@ def _check_release(guest: Selected) -> list[Finding]:
 
 def _planned_process(guest: Selected) -> dict[str, Json]:
     """At the recheck of a guest that has gone down since the request, return the preconditions on its process."""
-    rechecked: dict[str, Any] = guest.facts.placement.rechecked
-    for planned in rechecked.get(LIST_KEY, [rechecked]):
-        if guest.status == STOPPED and (planned.get("vmid"), planned.get("guest_node")) == (guest.id, guest.node):
-            return {key: planned.get(key) for key in ("guest_status", "guest_pid", "pending_options")}
+    for planned in guest.facts.rechecked_guests.guests:
+        if guest.status == STOPPED and (planned.vmid, planned.node) == (guest.id, guest.node):
+            return {
+                "guest_status": planned.status,
+                "guest_pid": planned.pid,
+                "pending_options": [*planned.pending_options],
+            }
     return {}
 
 
@@ -142,7 +145,7 @@ def outlasts_shutdown(args: ShutdownArgs, guest: Selected) -> bool:
     """
     if not (is_forced(args) and _planned_process(guest)):
         return False
-    return _would_ha_start(guest) or LIST_KEY in guest.facts.placement.rechecked
+    return _would_ha_start(guest) or guest.facts.rechecked_guests.is_list
 
 
 def refuse_late_reset(args: ShutdownArgs, guest: Selected) -> list[Finding]:
@@ -201,7 +204,8 @@ def report_stop(args: ShutdownArgs, before: Facts, after: Facts) -> Report:
     ha_agrees = not guest.is_ha or (is_settled and _requested_state(guest) in _STOP_STATES)
     if guest.status == STOPPED and not ha_agrees:
         return outcome.conclude(guest, _STOPPED, is_done=False, failure=outcome.HA_DISAGREES)
-    was_down = before.placement.rechecked.get("vmid") == guest.id and select(args, before).status == STOPPED
+    rechecked = ApprovedGuest.from_stored(before.placement.rechecked)
+    was_down = rechecked.vmid == guest.id and select(args, before).status == STOPPED
     return outcome.conclude(guest, _KEPT_OFF if was_down else _STOPPED, is_done=guest.status == STOPPED)
 
 
@@ -280,9 +284,9 @@ def reset_preconditions(args: ShutdownArgs, facts: Facts) -> dict[str, Json]:
 
 def report_reset(args: ShutdownArgs, before: Facts, after: Facts) -> Report:
     guest = select(args, after)
-    planned = after.approved or reset_preconditions(args, before)
+    planned = ApprovedGuest.from_stored(after.approved or reset_preconditions(args, before))
     state = _state(guest)
-    has_restarted = (state.pid, state.last_reset) != (planned["guest_pid"], planned["guest_reset"])
+    has_restarted = (state.pid, state.last_reset) != (planned.pid, planned.last_reset)
     if guest.status == RUNNING and not has_restarted:
         return outcome.conclude(guest, _RESET, is_done=False, failure=_NOT_RESET)
     result = outcome.conclude(guest, _RESET, is_done=guest.status == RUNNING)

@@ -7,6 +7,7 @@ from functools import cached_property
 from typing import ClassVar, Self, cast
 
 from bot.actions.guest.reads import GuestBackupTasks, GuestProcess, GuestState
+from bot.cluster.changes.approved_guests import ApprovedGuest, ApprovedGuests
 from bot.cluster.ha.balancer import LoadBalancer
 from bot.cluster.ha.facts import service_id
 from bot.cluster.health import changes
@@ -77,6 +78,16 @@ class Facts(guests.Facts):
     backup_tasks: PerNode[GuestBackupTasks] = NOT_QUERIED
     inquorate: InquorateFacts = field(default_factory=InquorateFacts)
     volumes: PerNode[GuestVolumes] = NOT_QUERIED
+
+    @property
+    def approved_guest(self) -> ApprovedGuest:
+        """What the approved plan says of the guest. Each guest of a list has its own facts."""
+        return ApprovedGuest.from_stored(self.approved)
+
+    @property
+    def rechecked_guests(self) -> ApprovedGuests:
+        """The guests of the plan that is being rechecked; none at any other time."""
+        return ApprovedGuests.from_stored(self.placement.rechecked)
 
     @cached_property
     def entries(self) -> tuple[GuestEntry, ...]:
@@ -193,10 +204,10 @@ def select(args: Args, facts: Facts) -> Selected:
     Raises:
         UserError: No guest or several match.
     """
-    selector = GuestSelector(str(facts.approved["vmid"])) if facts.approved else args.guest
+    selector = GuestSelector(str(facts.approved_guest.vmid)) if facts.approved else args.guest
     entries = facts.entries
     if len(same_id := [entry for entry in entries if entry.id == selector.id]) > 1:  # on standalone hosts
-        entries = tuple(entry for entry in same_id if entry.node == facts.approved.get("guest_node"))
+        entries = tuple(entry for entry in same_id if entry.node == facts.approved_guest.node)
         if not entries:
             raise UserError(SHARED_ID.format(id=selector.id, nodes=", ".join(entry.node for entry in same_id)))
     entry = resolve_guest(selector, entries)

@@ -7,7 +7,6 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 
 from bot.actions.guest import _claims, binding, checks, outcome
-from bot.actions.guest._lists.parts import find_rechecked
 from bot.actions.guest.facts import Facts, MigrateArgs, Selected, select, state_reads
 from bot.actions.guest.reads import STOPPED
 from bot.cluster.health.changes import Dependencies, check_dependencies
@@ -48,7 +47,7 @@ class _Migration(Evacuation):
 def _migration(args: MigrateArgs, guest: Selected, earlier: _Moves = ()) -> _Migration:
     to = NodeNames(args.node) if args.node else None
     # A recheck keeps the approved target while it is as safe as any: other requests shift the load meanwhile.
-    approved_target = find_rechecked(guest).get("target")
+    approved_target = guest.facts.rechecked_guests.find(guest.id).target
     preferred = frozenset([NodeName(approved_target)] if approved_target else [])
     return _Migration(
         Args(guest.node, to=to, accept=args.accept), guest.facts, preferred, vmid=guest.id, earlier=earlier
@@ -169,7 +168,7 @@ def _with_causes(result: Report, guest: Selected) -> Report:
     facts = guest.facts
     vmids = _guests_that_ran(guest)
     result = outcome.with_causes(result, [*failed_moves.explain(facts.model, facts.task_history, vmids)])
-    target = facts.approved.get("target")
+    target = facts.approved_guest.target
     for vmid in vmids:
         failure = failed_moves.failed_start(facts.task_history, vmid)
         if failure and target in failure.subject.nodes and guest.state:
@@ -179,25 +178,23 @@ def _with_causes(result: Report, guest: Selected) -> Report:
 
 
 def _guests_that_ran(guest: Selected) -> list[int]:
-    approved = guest.facts.approved
-    vmids = [] if approved.get("guest_status") == STOPPED else [guest.id]
-    if isinstance(partners := approved.get("moves_along"), dict):
-        vmids += [int(vmid) for vmid, ran in partners.items() if ran]
-    return vmids
+    approved = guest.facts.approved_guest
+    vmids = [] if approved.status == STOPPED else [guest.id]
+    return vmids + [vmid for vmid, ran in approved.partners.items() if ran]
 
 
 def _conclude(guest: Selected, before: Facts) -> Report:
     after = guest.facts
-    if guest.node != after.approved.get("target"):
+    if guest.node != after.approved_guest.target:
         return outcome.conclude(guest, DONE, is_done=False, failure=NOT_MOVED)
-    if guest.status in {STOPPED, *FAILED_STATES} and after.approved.get("guest_status") != STOPPED:
+    if guest.status in {STOPPED, *FAILED_STATES} and after.approved_guest.status != STOPPED:
         return outcome.conclude(guest, DONE, is_done=False)
     return outcome.conclude(guest, DONE, is_done=_partners_arrived(guest, before), failure=PARTNERS_MISSING)
 
 
 def _partners_arrived(guest: Selected, before: Facts) -> bool:
-    partners, model = guest.facts.approved.get("moves_along"), guest.facts.model
-    placed = [(model.guest(int(id_)), ran) for id_, ran in partners.items()] if isinstance(partners, dict) else []
+    model = guest.facts.model
+    placed = [(model.guest(vmid), ran) for vmid, ran in guest.facts.approved_guest.partners.items()]
     return all(
         partner
         and partner.node == guest.node

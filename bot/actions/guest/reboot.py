@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from bot.actions.guest import _claims, _force, binding, checks, outcome, scripts
 from bot.actions.guest.facts import Facts, PowerFacts, Selected, ShutdownArgs, boot_reads, select
 from bot.actions.guest.reads import RUNNING, STOPPED
+from bot.cluster.changes.approved_guests import ApprovedGuest
 from bot.cluster.operations.reboot.guests.steps import longest_shutdown_s
 from bot.cluster.pve import protected
 from bot.cluster.pve.resources import LXC
@@ -101,7 +102,7 @@ def _failure_report(args: ShutdownArgs, before: Facts, after: Facts, number: int
 
 def _has_same_process(args: ShutdownArgs, before: Facts, after: Facts) -> bool:
     state = select(args, after).state
-    old_pid = (after.approved or preconditions(args, before)).get("guest_pid")
+    old_pid = ApprovedGuest.from_stored(after.approved or preconditions(args, before)).pid
     return state is not None and state.status == RUNNING and state.pid == old_pid
 
 

@@ -100,7 +100,7 @@ def summarize(args: ShutdownArgs, facts: Facts) -> Text:
 
 def report(args: ShutdownArgs, _before: Facts, after: Facts) -> Report:
     guest = select(args, after)
-    if guest.status == STOPPED and after.approved.get("by_ha") and guest.ha_state != "stopped":
+    if guest.status == STOPPED and after.approved_guest.is_ha and guest.ha_state != "stopped":
         return outcome.conclude(guest, DONE, is_done=False, failure=HA_DISAGREES)
     return _force.offer_force(outcome.conclude(guest, DONE, is_done=guest.status == STOPPED), guest, "shutdown")
 

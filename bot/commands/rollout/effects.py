@@ -10,6 +10,7 @@ from bot.approvals.repository import RequestRepository
 from bot.approvals.request import Request, State
 from bot.approvals.requirements import ApprovalRequirements
 from bot.approvals.rollout_outcomes import first_start_us, node_runs
+from bot.cluster.changes.approved_guests import ApprovedGuests
 from bot.cluster.operations.rollout.failed_guests import RUNNING_KEY, FailedGuestFacts, has_failed_since
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.model import ClusterModel
@@ -146,11 +147,11 @@ def _check_failed_guests(plan: Plan, rollout: _Rollout, facts: Any, collector: F
     if rollout.begun_us is None:
         return
     evidence = collector.gather_more(FailedGuestFacts, facts, lambda _fact, _node: True, lambda _facts: {})
-    for stored in _list_guests(plan):
-        for vmid in (stored["vmid"], *map(int, stored.get("moves_along", ()))):
+    for approved in ApprovedGuests.from_stored(plan.preconditions).guests:
+        for vmid in (approved.vmid, *approved.partners):
             guest = facts.model.guest(vmid)
             # The guest's own node gave this status. The one that the cluster publishes can be 10 s old.
-            status = stored["guest_status"] if vmid == stored["vmid"] else ""
+            status = approved.status if vmid == approved.vmid else ""
             has_failed = guest and has_failed_since(
                 rollout.begun_us, guest, evidence, status=status, was_running=rollout.has_seen_running(vmid)
             )
@@ -164,9 +165,9 @@ def _check_failed_guests(plan: Plan, rollout: _Rollout, facts: Any, collector: F
 def _check_scope(plan: Plan, rollout: _Rollout, model: ClusterModel) -> Iterator[Finding]:
     """Name the guests that will run on a node that is yet to be drained, and whose move was not approved."""
     drained = {work.node for work in rollout.remaining if work.drains}
-    for stored in _list_guests(plan):
-        node = stored.get("target") or stored["guest_node"]
-        guest = model.guest(stored["vmid"])
+    for approved in ApprovedGuests.from_stored(plan.preconditions).guests:
+        node = NodeName(approved.target or approved.node)
+        guest = model.guest(approved.vmid)
         will_run = plan.verb == "start" or (guest is not None and guest.runs)
         if guest and will_run and node in drained and (why := _find_excess(rollout.scope, model, guest, node)):
             text = _EXCEEDS_SCOPE.format(id=rollout.parent.id, guest=_label(guest), node=node, why=why)
@@ -184,12 +185,6 @@ def _find_excess(scope: Scope, model: ClusterModel, guest: Guest, node: NodeName
         return _RESTART
     is_copied = any(copied_disks(model, guest, target) for target in targets if target != guest.node)
     return _COPY if is_copied and guest.id not in scope.guests.copied else None
-
-
-def _list_guests(plan: Plan) -> list[Any]:
-    """Return the preconditions of each guest of a `guest` command."""
-    listed = plan.preconditions.get("guest_list")
-    return listed if isinstance(listed, list) else [plan.preconditions]
 
 
 def _places_guests(plan: Plan) -> bool:

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
-from typing import Any
 
+from bot.cluster.changes.approved_guests import LIST_KEY, split_preconditions
 from bot.cluster.pve.guest_freeze import SNAPSHOT_LOG_KEY
+from bot.core.action import Json
 from bot.core.plan import Plan
 
 
@@ -14,8 +15,8 @@ def with_snapshot_logs(plan: Plan, outputs: Sequence[str]) -> Plan:
     """Return the plan for a report. `outputs` has the output of each step, and each guest has one step."""
     if (plan.action, plan.verb) != ("guest", "snapshot"):
         return plan
-    guests: Any = plan.preconditions.get("guest_list")
-    if guests is None:
+    if LIST_KEY not in plan.preconditions:
         return replace(plan, preconditions={**plan.preconditions, SNAPSHOT_LOG_KEY: outputs[0]})
-    guests = [{**guest, SNAPSHOT_LOG_KEY: output} for guest, output in zip(guests, outputs, strict=True)]
-    return replace(plan, preconditions={**plan.preconditions, "guest_list": guests})
+    listed = split_preconditions(plan.preconditions)
+    guests: list[Json] = [{**guest, SNAPSHOT_LOG_KEY: output} for guest, output in zip(listed, outputs, strict=True)]
+    return replace(plan, preconditions={**plan.preconditions, LIST_KEY: guests})

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
-from typing import Any
+from dataclasses import asdict, replace
 
 from bot.approvals.repository import RequestRepository
 from bot.approvals.request import Progress, Request, State
-from bot.cluster.backups.running import STOPPED_NODES_KEY, TASKS_KEY, find_upid, follows_task
+from bot.cluster.backups.running import STOPPED_NODES_KEY, TASKS_KEY, BackupTask, find_upid, follows_task
+from bot.cluster.changes.approved_guests import ApprovedGuests
 from bot.core.action import NOT_YET, Json
 from bot.core.plan import Plan
 
@@ -31,10 +31,9 @@ def find_locked_guests(requests: RequestRepository, cluster: str) -> dict[tuple[
             continue
         unfinished = (number for number in find_tasks(request) if request.steps[number].progress in UNFINISHED)
         nodes = {request.plan.steps[number].on for number in unfinished}
-        guests: Any = request.plan.preconditions["guest_list"]
-        for guest in guests:
-            if guest["guest_node"] in nodes:
-                locked[guest["guest_node"], guest["vmid"]] = request.id
+        for guest in ApprovedGuests.from_stored(request.plan.preconditions).guests:
+            if guest.node in nodes:
+                locked[guest.node, guest.vmid] = request.id
     return locked
 
 
@@ -44,12 +43,8 @@ def with_task_results(request: Request) -> Plan:
     tasks: dict[str, Json] = {}
     for number, upid in find_tasks(request).items():
         run = request.steps[number]
-        tasks[plan.steps[number].on] = {
-            "upid": upid,
-            "output": run.said,
-            "has_ended": run.exit not in {None, NOT_YET},
-            "has_lost_power": run.exit == NOT_YET,
-        }
+        task = BackupTask(upid, run.said, has_ended=run.exit not in {None, NOT_YET}, has_lost_power=run.exit == NOT_YET)
+        tasks[plan.steps[number].on] = asdict(task)
     results: dict[str, Json] = {TASKS_KEY: tasks}
     if request.stop_by:
         starts = (run for run in request.steps if not plan.steps[run.number].wait)

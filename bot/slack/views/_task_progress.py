@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 
 from bot.approvals.request import Progress, Request, State
+from bot.cluster.changes.approved_guests import ApprovedGuests
 from bot.core.i18n import Text, join_texts, verbatim
 
 # The VMID is from follow.sh, and the rest from qemu-server 9.2.6: VZDump/QemuServer.pm, BlockJob.pm and QemuMigrate.pm.
@@ -26,8 +27,7 @@ def describe_task_progress(request: Request) -> Text | None:
 def _find_figure(request: Request, output: str) -> Text | None:
     for line in reversed(output.splitlines()[-_LAST_LINES:]):
         if request.is_background and (backup := _BACKUP.search(line)):
-            guests = request.plan.preconditions.get("guest_list")
-            is_list = isinstance(guests, list) and len(guests) > 1
+            is_list = len(ApprovedGuests.from_stored(request.plan.preconditions).guests) > 1
             percent = _PERCENT.format(percent=backup["percent"])
             return join_texts((verbatim(f"VM {backup['vmid']}"), percent), " ") if is_list else percent
         if disk := _DISK_COPY.search(line):

@@ -15,6 +15,7 @@ from bot.approvals.request import REVIEW_WAIVED, UNREVIEWED_MARKS, Progress, Req
 from bot.approvals.requirements import describe_approvers, missing_approvals
 from bot.approvals.timers import last_deadline_us
 from bot.approvals.waiting import waits_for_others, waits_for_requester
+from bot.cluster.changes.approved_guests import LIST_KEY
 from bot.commands.plan_format import without_ha_status_script
 from bot.commands.plan_summary import group_steps
 from bot.commands.rollout.status import is_scheduled, label_state
@@ -553,7 +554,7 @@ def _label_stop(request: Request) -> Text | None:
 def _has_further_change(request: Request, number: int) -> bool:
     """Ignore the steps that only complete a change to one guest, such as the replication after its rollback."""
     plan = request.plan
-    is_one_guest = plan.action == "guest" and "guest_list" not in plan.preconditions
+    is_one_guest = plan.action == "guest" and LIST_KEY not in plan.preconditions
     has_begun = any(not step.wait for step in plan.steps[: number + 1])
     return request.has_change_after(number) and not (is_one_guest and has_begun)
 

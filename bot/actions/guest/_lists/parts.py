@@ -9,14 +9,13 @@ from functools import cached_property
 from typing import Any
 
 from bot.actions.guest.facts import Args, Facts, Selected, select
+from bot.cluster.changes.approved_guests import split_preconditions
 from bot.cluster.pve.guest_selector import GuestList, GuestSelector
 from bot.core.action import AnySubcommand, ApprovedPreconditions, Change, Finding, FollowupReads, Json, Step
 from bot.core.claims import Claims
 from bot.core.i18n import UserError
 from bot.core.keyed_reads import KEY_MARK, answers_for
 
-LIST_KEY = "guest_list"  # the precondition that holds each guest's own, in the order of the steps
-STEP_COUNT_KEY = "step_count"
 _PER_GUEST_FIELDS = ("states", "processes", "backup_tasks", "task_logs", "snapshots", "volumes")
 
 
@@ -59,22 +58,10 @@ def split(subcommand: AnySubcommand, args: Any, facts: Facts) -> list[GuestPart]
         typed = [_build_part(subcommand, replace(args, guest=selector), facts) for selector in args.guest.selectors]
         return [*{_key(part.guest): part for part in typed}.values()]
     parts = []
-    for approved in approved_guests(facts):
+    for approved in split_preconditions(facts.approved):
         with suppress(UserError):
             parts.append(_build_part(subcommand, args, replace(facts, approved=ApprovedPreconditions(approved))))
     return parts
-
-
-def approved_guests(facts: Facts) -> list[dict[str, Any]]:
-    stored: Any = facts.approved[LIST_KEY]
-    return list(stored)
-
-
-def find_rechecked(guest: Selected) -> dict[str, Any]:
-    """Return the guest's preconditions in the plan that is being rechecked, if any."""
-    rechecked: Any = guest.facts.placement.rechecked
-    guests = rechecked.get(LIST_KEY, [rechecked])
-    return next((dict(planned) for planned in guests if planned.get("vmid") == guest.id), {})
 
 
 def _build_part(subcommand: AnySubcommand, args: Args, facts: Facts) -> GuestPart:

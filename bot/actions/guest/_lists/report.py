@@ -7,23 +7,24 @@ from dataclasses import replace
 from typing import Any
 
 from bot.actions.guest import checks
-from bot.actions.guest._lists.parts import STEP_COUNT_KEY, GuestPart, approved_guests, as_argument, format_labels, split
+from bot.actions.guest._lists.parts import GuestPart, as_argument, format_labels, split
 from bot.actions.guest._lists.request import ListRequest
 from bot.actions.guest._side_effects import is_done, with_side_effects
 from bot.actions.guest.facts import Facts
+from bot.cluster.changes.approved_guests import ApprovedGuest, ApprovedGuests
 from bot.cluster.pve.guest_selector import guest_type
 from bot.core.action import Finding, Json, Report, Severity
 from bot.core.guest_label import guest_label
 from bot.core.i18n import Text, suggest
 from bot.core.introspect import format_line
-from bot.core.run_result import UNSENT_KEY
 
 
 def report(kind: type[ListRequest], args: Any, before: Facts, after: Facts, failed_step: int | None = None) -> Report:
     """Judge each guest by its own report. `failed_step` is the step that failed or was not started, if any."""
     parts = split(kind.SUBCOMMAND, args, after)
-    attempted = _attempted_guests(after, failed_step)
-    missing = _missing_guests(parts, after)
+    approved = ApprovedGuests.from_stored(after.approved)
+    attempted = _attempted_guests(approved, failed_step)
+    missing = _missing_guests(parts, approved)
     findings = [Finding(Severity.WARNING, _NOT_FOUND.format(guests=", ".join(missing)))] if missing else []
     done, left, untouched = [], [], []
     side_effects: list[Finding] = []
@@ -38,7 +39,7 @@ def report(kind: type[ListRequest], args: Any, before: Facts, after: Facts, fail
             done.append(part)
             continue
         left.append(part)
-        if part.facts.approved not in attempted and _can_repeat(part):
+        if part.facts.approved_guest not in attempted and _can_repeat(part):
             untouched.append(part)
             continue
         findings.append(Finding(Severity.WARNING, (result.summary or result.headline).with_code("guest.not-done")))
@@ -66,30 +67,30 @@ def report(kind: type[ListRequest], args: Any, before: Facts, after: Facts, fail
     return with_side_effects(unfinished, side_effects)
 
 
-def _attempted_guests(facts: Facts, failed_step: int | None) -> list[dict[str, Any]]:
+def _attempted_guests(approved: ApprovedGuests, failed_step: int | None) -> list[ApprovedGuest]:
     attempted = []
     first_step = 0
-    if failed_step is not None and facts.approved.get(UNSENT_KEY):
+    if failed_step is not None and approved.is_step_unsent:
         failed_step -= 1
-    for approved in approved_guests(facts):
+    for guest in approved.guests:
         if failed_step is None or first_step <= failed_step:
-            attempted.append(approved)
-        first_step += approved[STEP_COUNT_KEY]
+            attempted.append(guest)
+        first_step += guest.step_count
     return attempted
 
 
-def _missing_guests(parts: Sequence[GuestPart], facts: Facts) -> list[str]:
-    present = [part.facts.approved for part in parts]
-    return [guest_label(guest["vmid"], guest["guest_name"]) for guest in approved_guests(facts) if guest not in present]
+def _missing_guests(parts: Sequence[GuestPart], approved: ApprovedGuests) -> list[str]:
+    present = [part.facts.approved_guest for part in parts]
+    return [guest_label(guest.vmid, guest.name) for guest in approved.guests if guest not in present]
 
 
 def _describe_done(parts: Sequence[GuestPart]) -> str:
     """Name each guest with its node, including those that HA has moved along."""
     entries = []
     for part in parts:
-        partners: Any = part.facts.approved.get("moves_along", ())
+        partners = part.facts.approved_guest.partners
         entries.append(part.guest.entry)
-        entries += [entry for entry in part.facts.entries if str(entry.id) in partners]
+        entries += [entry for entry in part.facts.entries if entry.id in partners]
     return ", ".join(
         f"{guest_type(entry.kind)} {guest_label(entry.id, entry.name)} ({entry.node})" for entry in entries
     )
@@ -98,8 +99,8 @@ def _describe_done(parts: Sequence[GuestPart]) -> str:
 def _can_repeat(part: GuestPart) -> bool:
     """Return whether the guest is as it was planned. Any other would get the whole list refused."""
     guest = part.guest
-    planned = [part.facts.approved[key] for key in ("guest_node", "guest_status", "guest_lock")]
-    if [guest.node, guest.status, guest.entry.lock] != planned:
+    approved = part.facts.approved_guest
+    if (guest.node, guest.status, guest.entry.lock) != (approved.node, approved.status, approved.lock):
         return False
     return not (checks.check_node(guest) or any(checks.check_ha(guest, "started", "stopped", "disabled")))
 

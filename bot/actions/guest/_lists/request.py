@@ -9,8 +9,9 @@ from typing import Any, ClassVar
 
 from bot.actions.guest import _claims
 from bot.actions.guest._lists.findings import merge_findings
-from bot.actions.guest._lists.parts import LIST_KEY, STEP_COUNT_KEY, GuestPart, format_labels, split
+from bot.actions.guest._lists.parts import GuestPart, format_labels, split
 from bot.actions.guest.facts import Facts, Selected
+from bot.cluster.changes.approved_guests import LIST_KEY
 from bot.core import overrides
 from bot.core.action import AnySubcommand, Finding, Json, Severity, Step, Votes
 from bot.core.claims import Claims
@@ -79,7 +80,7 @@ class ListRequest(ABC):
         return _claims.with_ha_arrivals(_claims.merge(claimed), self.facts, steps)
 
     def preconditions(self) -> dict[str, Json]:
-        guests = [part.preconditions() | {STEP_COUNT_KEY: len(part.plan())} for part in self.parts]
+        guests = [part.preconditions() | {"step_count": len(part.plan())} for part in self.parts]
         return {"cluster": guests[0]["cluster"], "config_version": guests[0]["config_version"], LIST_KEY: [*guests]}
 
     def votes(self) -> tuple[Votes | None, Votes | None]:

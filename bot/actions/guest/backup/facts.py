@@ -150,7 +150,7 @@ class NodeBackup:
     @cached_property
     def storage_id(self) -> str:
         """The approved or given storage, else one that a job of every guest uses; "" if there is none."""
-        if chosen := self.guests[0].facts.approved.get(STORAGE_KEY) or self.args.storage:
+        if chosen := self.guests[0].facts.approved_guest.backup_storage or self.args.storage:
             return str(chosen)
         first, *others = map(self.job_storages, self.guests)
         common = [id_ for id_ in first if all(id_ in storages for storages in others)]
@@ -228,7 +228,7 @@ def plan_backups(args: Args, facts: Facts) -> list[NodeBackup]:
     by_node: dict[NodeName, list[Selected]] = {}
     for part in parts.split(unlock.SUBCOMMAND, args, facts):
         # A guest can migrate once its own task has ended, while another node's task goes on.
-        node = NodeName(str(part.facts.approved.get("guest_node", part.guest.node)))
+        node = NodeName(part.facts.approved_guest.node or part.guest.node)
         by_node.setdefault(node, []).append(part.guest)
     return [NodeBackup(node, tuple(guests), args, facts) for node, guests in by_node.items()]
 

@@ -2,18 +2,16 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, replace
-from typing import Any
+from dataclasses import replace
 
 from bot.actions.guest import checks
-from bot.actions.guest._lists.parts import approved_guests
 from bot.actions.guest._side_effects import with_side_effects
 from bot.actions.guest.backup.facts import Args, Facts, NodeBackup, plan_backups
 from bot.actions.guest.backup.reads import BackupArchive
 from bot.actions.guest.facts import Selected
-from bot.cluster.backups.running import STOPPED_NODES_KEY, TASKS_KEY
+from bot.cluster.backups.running import BackupTask
+from bot.cluster.changes.approved_guests import ApprovedGuests
 from bot.cluster.pve.guest_freeze import check_freeze
 from bot.cluster.pve.task_history import BACKUP, TaskEntry
 from bot.cluster.pve.task_names import log_command
@@ -22,54 +20,14 @@ from bot.core.i18n import Text, join_texts
 from bot.core.run_result import STOPPED_KEY, worst_level
 from bot.core.sizes import format_bytes
 
-# pve-manager 9.2.11, API2/VZDump.pm; pve-common 9.2.1, RESTEnvironment.pm and Cmd.pm.
-_INTERRUPTED = re.compile(r"interrupted by signal|received interrupt|got signal 15")
-
-
-@dataclass(frozen=True)
-class _Task:
-    """A node's vzdump task. `output` is the last one of follow.sh."""
-
-    upid: str
-    output: str
-    has_ended: bool
-    has_lost_power: bool = False
-
-    @property
-    def started_s(self) -> int:
-        return int(self.upid.split(":")[4], 16)
-
-    def has_finished(self, guest: Selected) -> bool:
-        return f"Finished Backup of VM {guest.id} " in self.output
-
-    def archive_s(self, guest: Selected) -> int | None:
-        match = re.search(rf"Finished Backup of VM {guest.id} .*, archive (\d+)", self.output)
-        return int(match[1]) if match else None
-
-    def was_interrupted(self, guest: Selected) -> bool:
-        """Return whether a signal ended the guest's backup, or the task before it got there."""
-        error = self.error(guest) or self.own_error
-        return self.has_ended and not self.has_finished(guest) and (not error or bool(_INTERRUPTED.search(error)))
-
-    @property
-    def own_error(self) -> str:
-        """The error of the task as a whole. One that was killed has none."""
-        match = re.search(r"^TASK ERROR: (.*)", self.output, re.MULTILINE)
-        return match[1] if match else ""
-
-    def error(self, guest: Selected) -> str:
-        match = re.search(rf"^ERROR: Backup of VM {guest.id} failed - (.*)", self.output, re.MULTILINE)
-        return match[1] if match else ""
-
 
 def report(args: Args, _before: Facts, after: Facts) -> Report:
-    tasks: Any = after.approved.get(TASKS_KEY, {})
-    stopped_nodes: Any = after.approved.get(STOPPED_NODES_KEY, ())
+    approved = ApprovedGuests.from_stored(after.approved)
     done, freezes, stopped = [], [], []
     findings: list[Finding] = []
     rows: list[Json] = []
     for backup in plan_backups(args, after):
-        task = _Task(**tasks[backup.node]) if backup.node in tasks else None
+        task = approved.backup_tasks.get(backup.node)
         for guest in backup.guests:
             archive = _find_archive(backup, guest, task) if task else None
             row: dict[str, Json] = {"vmid": guest.id, "node": backup.node, "storage": backup.storage_id}
@@ -77,15 +35,15 @@ def report(args: Args, _before: Facts, after: Facts) -> Report:
             if archive:
                 size = format_bytes(archive.size)
                 done.append(_ARCHIVE.format(guest=guest.label, storage=backup.storage_id, size=size))
-            elif backup.node in stopped_nodes and (task is None or task.was_interrupted(guest)):
+            elif backup.node in approved.stopped_nodes and (task is None or task.was_interrupted(guest.id)):
                 stopped.append(guest.label)
                 findings += _check_leftovers(guest, task)
             else:
                 findings += [_explain(backup, guest, task), *_check_leftovers(guest, task)]
             if task and task.has_ended:
-                freezes += check_freeze(task.output, guest.entry, has_copy=task.has_finished(guest))
+                freezes += check_freeze(task.output, guest.entry, has_copy=task.has_finished(guest.id))
 
-    total = len(approved_guests(after) if after.approved else rows)
+    total = len(approved.guests or rows)
     if len(rows) < total:
         findings.append(Finding(Severity.BAD, _GONE.format(n=total - len(rows))))
     if not stopped:
@@ -123,32 +81,32 @@ def failure_report(args: Args, _before: Facts, after: Facts, number: int) -> Rep
     return Report(Severity.WARNING, _NOT_FOLLOWED.format(nodes=", ".join(nodes)), next=(_SEE_TASKS,))
 
 
-def _find_archive(backup: NodeBackup, guest: Selected, task: _Task) -> BackupArchive | None:
+def _find_archive(backup: NodeBackup, guest: Selected, task: BackupTask) -> BackupArchive | None:
     """Return the archive that the task's log names. A job or another request may have made others since."""
-    if backup.archives is None or not (task.upid and task.has_finished(guest)):
+    if backup.archives is None or not (task.upid and task.has_finished(guest.id)):
         return None
     archives = backup.archives.of(guest.entry)
-    if archive_s := task.archive_s(guest):
+    if archive_s := task.archive_s(guest.id):
         return next((archive for archive in archives if archive.at_s == archive_s), None)
     # A third-party backup provider names its archives as it likes, and a plan of 0.9.0 does not report the name.
     newer = (archive for archive in archives if archive.at_s >= task.started_s)
     return min(newer, key=lambda archive: (not archive.is_manual, archive.at_s), default=None)
 
 
-def _explain(backup: NodeBackup, guest: Selected, task: _Task | None) -> Finding:
+def _explain(backup: NodeBackup, guest: Selected, task: BackupTask | None) -> Finding:
     values = {"guest": guest.label, "node": backup.node, "storage": backup.storage_id}
     if task is None:
         return Finding(Severity.BAD, _NOT_STARTED.format(**values))
     see_tasks = f"tasks {backup.node}"
     see_log = log_command(TaskEntry(task.upid, backup.node, BACKUP, "", "", 0)) if task.upid else see_tasks
-    if error := task.error(guest):
+    if error := task.error(guest.id):
         return checks.offer(Finding(Severity.BAD, _FAILED.format(**values, why=error)), see_log)
     if not task.has_ended:
         text, command = (_MAY_RUN, see_tasks) if guest.node == backup.node else (_NODE_LOST, "backups")
         if task.has_lost_power:
             text, command = _POWER_LOST.with_code(_NODE_LOST.code), "backups"
         return checks.offer(Finding(Severity.UNKNOWN, text.format(**values)), command)
-    if not task.has_finished(guest):
+    if not task.has_finished(guest.id):
         text = _TASK_FAILED.format(**values, why=task.own_error) if task.own_error else _UNFINISHED.format(**values)
         return checks.offer(Finding(Severity.BAD, text.with_code(_MISSING.code)), see_log)
     if backup.archives is None:
@@ -157,7 +115,7 @@ def _explain(backup: NodeBackup, guest: Selected, task: _Task | None) -> Finding
     return checks.offer(Finding(Severity.BAD, _MISSING.format(**values)), see_tasks)
 
 
-def _check_leftovers(guest: Selected, task: _Task | None) -> Iterator[Finding]:
+def _check_leftovers(guest: Selected, task: BackupTask | None) -> Iterator[Finding]:
     if task and task.has_ended:
         yield from (replace(finding, level=Severity.WARNING, blocks=False) for finding in checks.check_lock(guest))
 

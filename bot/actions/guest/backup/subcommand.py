@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from bot.actions.guest import _claims, binding, outcome
-from bot.actions.guest._lists.parts import LIST_KEY, split
+from bot.actions.guest._lists.parts import split
 from bot.actions.guest.backup import checks, report, scripts
 from bot.actions.guest.backup._job_settings import choose_excluded_paths, choose_options
 from bot.actions.guest.backup.facts import STORAGE_KEY, Args, Facts, NodeBackup, followup_reads, plan_backups
 from bot.cluster.backups.running import FOLLOW_NAME
+from bot.cluster.changes.approved_guests import LIST_KEY
 from bot.cluster.pve.vzdump_jobs import EXCLUDE_PATH
 from bot.core.action import Change, Json, Step, Subcommand, Votes
 from bot.core.claims import Claims

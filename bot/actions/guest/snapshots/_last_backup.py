@@ -2,31 +2,29 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from dataclasses import asdict
-from typing import Any
 
 from bot.cluster.backups import facts as backups
 from bot.cluster.backups.facts import BackupFacts, Location
 from bot.cluster.backups.latest import Backup, latest_backup, latest_backup_on
 from bot.cluster.backups.listing import BackupListings
+from bot.cluster.changes.approved_guests import ApprovedGuests
 from bot.core.action import Finding, FollowupReads, Json, blocker, followups_in
 from bot.core.i18n import Text
 from bot.core.timeparse import format_timestamp
 from bot.core.units import SECOND_US
 
-_KEY = "last_backup"
+
+def _named_backup(rechecked: ApprovedGuests) -> Backup | None:
+    return rechecked.guests[0].last_backup if rechecked.guests else None  # a rollback takes one guest
 
 
-def _approved_backup(rechecked: Mapping[str, Any]) -> Backup | None:
-    return Backup(**rechecked[_KEY]) if _KEY in rechecked else None
-
-
-def followup_reads(facts: BackupFacts, rechecked: Mapping[str, Json]) -> FollowupReads:
+def followup_reads(facts: BackupFacts, rechecked: ApprovedGuests) -> FollowupReads:
     """Request the listings. They are slow, so a recheck asks only the storage that the card named."""
-    if not rechecked:
+    if not rechecked.guests:
         return backups.followup_facts(facts)
-    backup = _approved_backup(rechecked)
+    backup = _named_backup(rechecked)
     lister = facts.listers.get(Location(backup.storage, backup.node)) if backup else None
     if backup is None or lister is None or isinstance(lister, Text):
         return {}
@@ -34,14 +32,14 @@ def followup_reads(facts: BackupFacts, rechecked: Mapping[str, Json]) -> Followu
     return {**backups.followup_facts(facts), **followups_in(backups.FIELD, listing)}
 
 
-def preconditions(facts: BackupFacts, vmid: int, rechecked: Mapping[str, Json]) -> dict[str, Json]:
-    backup = _approved_backup(rechecked) if rechecked else latest_backup(facts, vmid).backup
-    return {_KEY: asdict(backup)} if backup else {}
+def preconditions(facts: BackupFacts, vmid: int, rechecked: ApprovedGuests) -> dict[str, Json]:
+    backup = _named_backup(rechecked) if rechecked.guests else latest_backup(facts, vmid).backup
+    return {"last_backup": asdict(backup)} if backup else {}
 
 
-def check(facts: BackupFacts, vmid: int, rechecked: Mapping[str, Json]) -> Iterator[Finding]:
+def check(facts: BackupFacts, vmid: int, rechecked: ApprovedGuests) -> Iterator[Finding]:
     """Require that backup, or a newer one in its place, which has more of what the rollback discards."""
-    approved = _approved_backup(rechecked)
+    approved = _named_backup(rechecked)
     if approved is None:
         return
     latest = latest_backup_on(facts, vmid, approved.storage).backup

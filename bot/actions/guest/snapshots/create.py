@@ -6,10 +6,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 from datetime import UTC
 from itertools import count
-from typing import Any
 
 from bot.actions.guest import _claims, binding, checks, outcome
-from bot.actions.guest._lists.parts import find_rechecked
 from bot.actions.guest._lists.request import ListRequest
 from bot.actions.guest._side_effects import with_side_effects
 from bot.actions.guest.facts import Args, Facts, Selected
@@ -22,9 +20,10 @@ from bot.actions.guest.snapshots.facts import (
     snapshot_reads,
     warn_of_copies,
 )
+from bot.cluster.changes.approved_guests import ApprovedGuest
 from bot.cluster.operations.evacuate.plan import RUN
 from bot.cluster.placement import facts as placement
-from bot.cluster.pve.guest_freeze import SNAPSHOT_LOG_KEY, check_freeze
+from bot.cluster.pve.guest_freeze import check_freeze
 from bot.cluster.pve.guest_selector import GuestList
 from bot.cluster.pve.guest_snapshots import SnapshotName
 from bot.cluster.pve.machines import QemuPackages
@@ -74,13 +73,14 @@ def _reads(args: _Args, facts: Facts) -> FollowupReads:
     return {**followups_in(placement.FIELD, {"qemu": {guest.node: QemuPackages.ARGV}}), **reads}
 
 
-def _planned(subject: GuestWithSnapshots) -> dict[str, Any]:
+def _planned(subject: GuestWithSnapshots) -> ApprovedGuest:
     """Return what an earlier plan of this request has chosen for the guest, if there is one."""
-    return dict(subject.facts.approved) or find_rechecked(subject.guest)
+    facts = subject.facts
+    return facts.approved_guest if facts.approved else facts.rechecked_guests.find(subject.guest.id)
 
 
 def _choose_name(args: _Args, subject: GuestWithSnapshots) -> str:
-    if name := args.name or _planned(subject).get("snapshot"):
+    if name := args.name or _planned(subject).snapshot:
         return str(name)
     now = local_time(subject.listed.asked_at_s * SECOND_US, find_zone(subject.facts.origin.zone) or UTC)
     dated = f"snap-{now:%Y%m%d-%H%M}"
@@ -89,8 +89,8 @@ def _choose_name(args: _Args, subject: GuestWithSnapshots) -> str:
 
 
 def _describe_origin(subject: GuestWithSnapshots) -> str:
-    if planned := _planned(subject).get("description"):
-        return str(planned)
+    if planned := _planned(subject).snapshot_description:
+        return planned
     origin = subject.facts.origin
     requester = f"Requested by {origin.requester} through pve-cluster-bot" if origin.requester else "pve-cluster-bot"
     words = ": ".join(filter(None, (requester, origin.ticket, origin.reason))).split()
@@ -197,7 +197,7 @@ def _report(args: _Args, _before: Facts, after: Facts, failed_step: int | None =
     snapshot = subject.listed.find(name)
     is_done = snapshot is not None and not snapshot.state
     report = subject.conclude(name, _DONE, is_done=is_done, failure=_INCOMPLETE if snapshot else _NOT_TAKEN)
-    log = str(after.approved.get(SNAPSHOT_LOG_KEY, ""))
+    log = after.approved_guest.snapshot_log
     findings = check_freeze(log, subject.guest.entry, has_copy=report.level is not Severity.BAD)
     report = replace(report, is_final=report.level is Severity.GOOD)
     return with_side_effects(report if failed_step is None else as_failure(report), findings)

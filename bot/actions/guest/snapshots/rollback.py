@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from shlex import join
@@ -18,6 +18,7 @@ from bot.actions.guest.snapshots._losses import describe_downtime, describe_loss
 from bot.actions.guest.snapshots._startable import SnapshotStart, start_check_reads
 from bot.actions.guest.snapshots.facts import GuestWithSnapshots, SnapshotArgs, SnapshotFacts
 from bot.cluster.backups.facts import BackupFacts
+from bot.cluster.changes.approved_guests import ApprovedGuest
 from bot.cluster.changes.guards import require_output
 from bot.cluster.ha.status import ERROR
 from bot.cluster.health.ceph.storages import CephStorageFacts
@@ -45,8 +46,6 @@ from bot.core.overrides import AcceptedRisks
 
 _OVERDUE_S = 1800
 _START_S = 600
-_REPAIRS_KEY = "start_repairs"
-_STEP_KEY = "rollback_step"
 
 
 @dataclass(frozen=True)
@@ -116,7 +115,7 @@ def _followup_reads(args: _Args, facts: Facts) -> FollowupReads:
         **start_check_reads(guest),
         **ha_move_reads(guest),
         **facts.disk_evidence.followup_reads(guest.views),
-        **_last_backup.followup_reads(rollback_facts.backups, facts.placement.rechecked),
+        **_last_backup.followup_reads(rollback_facts.backups, facts.rechecked_guests),
         **followups_in("ceph_storages", rollback_facts.ceph_storages.followups()),
     }
     return shared.with_dataset_reads(args, reads)
@@ -133,7 +132,7 @@ def _check(args: _Args, facts: Facts) -> list[Finding]:
         or shared.check_exists(subject, args.snapshot)
         or [*_check_snapshot(rollback)]
         or [*_check_ha(rollback)]
-        or [*_last_backup.check(rollback.facts.backups, guest.id, facts.placement.rechecked)]
+        or [*_last_backup.check(rollback.facts.backups, guest.id, facts.rechecked_guests)]
     )
     if refused:
         return refused
@@ -170,7 +169,7 @@ def _list_repairs(rollback: _Rollback) -> list[str]:
     return [*dict.fromkeys(obstacle.command for obstacle in rollback.start.obstacles if obstacle.command)]
 
 
-def _describe_repairs(rollback: _Rollback, commands: list[str]) -> Iterator[Finding]:
+def _describe_repairs(rollback: _Rollback, commands: Sequence[str]) -> Iterator[Finding]:
     if commands:
         yield Finding(
             Severity.WARNING, _REPAIR.format(node=rollback.subject.guest.node, commands=format_commands(commands))
@@ -288,14 +287,14 @@ def _preconditions(args: _Args, facts: Facts) -> dict[str, Json]:
     rollback = _Rollback.select(args, facts)
     state = rollback.subject.guest.state
     number = next(number for number, step in enumerate(_plan(args, facts)) if ROLLBACK_NAME in step.argv)
-    repairs: dict[str, Json] = {_REPAIRS_KEY: [*_list_repairs(rollback)]} if rollback.start.obstacles else {}
+    repairs: dict[str, Json] = {"start_repairs": [*_list_repairs(rollback)]} if rollback.start.obstacles else {}
     return shared.preconditions(args, facts) | {
         **repairs,
-        **_last_backup.preconditions(rollback.facts.backups, rollback.subject.guest.id, facts.placement.rechecked),
+        **_last_backup.preconditions(rollback.facts.backups, rollback.subject.guest.id, facts.rechecked_guests),
         "reverted_options": [*rollback.snapshot.changed],
         "guest_pid": state.pid if state else None,
         "told": rollback.requested_state,
-        _STEP_KEY: number,
+        "rollback_step": number,
     }
 
 
@@ -312,16 +311,16 @@ def _summarize(args: _Args, facts: Facts) -> Text:
 def _report(args: _Args, before: Facts, after: Facts) -> Report:
     rollback = _Rollback.select(args, after)
     subject, guest = rollback.subject, rollback.subject.guest
-    approved = after.approved or _preconditions(args, before)
-    ran = approved.get("guest_status") != STOPPED
-    has_old_process = ran and guest.state is not None and guest.state.pid == approved.get("guest_pid")
+    approved = ApprovedGuest.from_stored(after.approved or _preconditions(args, before))
+    ran = approved.status != STOPPED
+    has_old_process = ran and guest.state is not None and guest.state.pid == approved.pid
     if guest.entry.lock == _storage.ROLLBACK_LOCK:
         return _report_half_done(rollback)
     if has_old_process or subject.listed.current.options.get("parent") != args.snapshot:
         return subject.conclude(args.snapshot, _RUNS, is_done=False, failure=_NOT_DONE)
-    if _REPAIRS_KEY in approved and guest.status != RUNNING:
+    if approved.start_repairs is not None and guest.status != RUNNING:
         result = subject.conclude(args.snapshot, _NEEDS_REPAIR, is_done=True)
-        repairs = _describe_repairs(rollback, cast("list[str]", approved[_REPAIRS_KEY]))
+        repairs = _describe_repairs(rollback, approved.start_repairs)
         return shared.as_failure(replace(result, findings=tuple(repairs), is_final=result.level is Severity.GOOD))
     if ran or rollback.snapshot.has_ram:
         result = subject.conclude(args.snapshot, _RUNS, is_done=guest.status == RUNNING, failure=_NOT_RUNNING)
@@ -341,7 +340,7 @@ def _report_half_done(rollback: _Rollback) -> Report:
 def _failure_report(args: _Args, before: Facts, after: Facts, number: int) -> Report:
     rollback = _Rollback.select(args, after)
     subject = rollback.subject
-    step = int(str(after.approved[_STEP_KEY]))
+    step = after.approved_guest.rollback_step
     may_be_done = number > step or (number == step and rollback.snapshot.has_ram)
     if number > step:
         result = _report(args, before, after)
@@ -371,10 +370,10 @@ def _describe_ha_leftovers(rollback: _Rollback) -> Iterator[Finding]:
     guest = rollback.subject.guest
     if guest.ha_state == ERROR:
         yield from (replace(error, level=Severity.WARNING, blocks=False) for error in checks.check_ha(guest))
-    elif guest.facts.approved.get("told") == "started" and rollback.requested_state == "stopped":
+    elif guest.facts.approved_guest.requested_state == "started" and rollback.requested_state == "stopped":
         left_stopped = Finding(Severity.WARNING, _LEFT_STOPPED.format(guest=guest.label))
         # HA removes the lock when it recovers the guest on another node.
-        may_be_half_done = guest.entry.lock or guest.node != guest.facts.approved.get("guest_node")
+        may_be_half_done = guest.entry.lock or guest.node != guest.facts.approved_guest.node
         yield left_stopped if may_be_half_done else checks.offer(left_stopped, guest.command("start"))
 
 
