@@ -52,11 +52,9 @@ class VzdumpJob:
 
     @cached_property
     def max_interval_s(self) -> int | None:
-        return (
-            max_interval_s(self.schedule)
-            if self.cron_schedule is None
-            else vzdump_cron.longest_gap_s(self.cron_schedule)
-        )
+        if self.cron_schedule is None:
+            return max_interval_s(self.schedule)
+        return vzdump_cron.longest_gap_s(self.cron_schedule)
 
     @property
     def has_unknown_schedule(self) -> bool:
