@@ -74,7 +74,11 @@ def test_rollback(thumb, fresh_demo, picture):
     snapshot.click("U0ALICE", "approve")
     snapshot.becomes("done")
     thumb.tap(thumb.page.get_by_label("Find a guest"))
-    thumb.page.keyboard.type("u20")
+    thumb.page.keyboard.type("u")
+    thumb.page.locator("#messages .home").evaluate("home => home.dataset.old = true")
+    fresh_demo.sim("open_home", user="U0ALICE")  # an update of the tab must not interrupt the typing
+    expect(thumb.page.locator("#messages .home[data-old]")).to_have_count(0)
+    thumb.page.keyboard.type("20")
     expect(thumb.page.locator(".search .results button").first).to_have_text("200 qemu200 · pve-prod")
     picture(thumb.page, "guest-menu")
     thumb.tap(thumb.page.get_by_role("button", name="200 qemu200"))

@@ -8,7 +8,10 @@ const menus = new Map(); // by place and block ID, so that an open menu survives
 export function searchMenu(one, context, blockId) {
   const key = `${context.place} ${blockId} ${one.action_id}`;
   if (!menus.has(key)) menus.set(key, build(one, context));
-  return menus.get(key);
+  const menu = menus.get(key);
+  const focused = document.activeElement;
+  if (menu.contains(focused)) queueMicrotask(() => focused.focus()); // moving a node takes its focus away
+  return menu;
 }
 
 function build(one, context) {
