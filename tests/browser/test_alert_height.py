@@ -18,6 +18,8 @@ from tests.browser.test_gallery import layout_problems
 from tests.drills import deployment
 from tests.drills.drill import Drill
 
+pytestmark = pytest.mark.smoke
+
 ALERT_PX = 700
 STAGES = {
     "one-frozen": "freeze pve02",

@@ -10,6 +10,8 @@ from tests.browser.conftest import Windows, withdraw
 from tests.demo.demo_process import Demo
 from tests.demo.request_cards import lose_quorum
 
+pytestmark = pytest.mark.smoke
+
 RUN_MS = 120_000
 MOST_STEPS = 40
 
@@ -34,7 +36,6 @@ def pending_card(page: Page, demo: Demo, request) -> Iterator[Locator]:
         demo.sim("node", node=host, power="on")
 
 
-@pytest.mark.smoke
 @pytest.mark.parametrize("pending_card", ["pve03"], indirect=True)
 def test_request_approved_in_second_browser_shows_as_done(
     page: Page, pending_card: Locator, demo: Demo, windows: Windows

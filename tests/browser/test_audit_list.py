@@ -1,9 +1,12 @@
 """Plain `audit` on a phone."""
 
+import pytest
 from playwright.sync_api import expect
 
 from tests.demo.demo_process import running_demo
 from tests.demo.request_cards import submit_request
+
+pytestmark = pytest.mark.smoke
 
 
 def test_reads_share_a_line_and_need_no_sideways_scrolling(windows, picture, tmp_path):

@@ -2,11 +2,14 @@
 
 import json
 
+import pytest
 from playwright.sync_api import expect
 
 from tests.browser.test_page import type_line
 from tests.demo.demo_process import running_demo
 from tests.demo.request_cards import submit_request
+
+pytestmark = pytest.mark.smoke
 
 SUMMARY_PX = 600  # what the demo's header and input line leave of 844 px, roughly
 COMMAND = "pve01: qm stop 100"

@@ -17,6 +17,8 @@ from bot.demo.slack.workspace import Upload
 from bot.slack.views.block_kit import finding
 from tests.browser.conftest import Windows, post
 
+pytestmark = pytest.mark.smoke
+
 
 def plain(text: str) -> dict[str, str]:
     return {"type": "plain_text", "text": text}

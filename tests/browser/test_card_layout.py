@@ -18,6 +18,8 @@ from tests.slack.demo_plans import ON, demo_request
 from tests.slack.views.test_phased_cards import libraries, update_with
 from tests.support.builders import NOON_US
 
+pytestmark = pytest.mark.smoke
+
 SCENARIOS = (("prod", "remove pve04"), ("prod", ON, "corosync set totem.token=5000"), ("32", "corosync restart"))
 
 

@@ -2,6 +2,7 @@
 
 from dataclasses import replace
 
+import pytest
 from playwright.sync_api import expect
 
 from bot.demo.cluster.model.defects import NONE
@@ -12,6 +13,8 @@ from tests.browser.conftest import post
 from tests.browser.test_gallery import layout_problems
 from tests.browser.test_guest_faults import show  # noqa: F401 - a fixture
 from tests.services.monitoring.test_stopped_guests import Watch
+
+pytestmark = pytest.mark.smoke
 
 
 def show_alert(slack, windows, picture, watch, name):

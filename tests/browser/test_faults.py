@@ -12,6 +12,8 @@ from tests.browser.test_page import type_line
 from tests.demo.demo_process import Demo
 from tests.demo.request_cards import until
 
+pytestmark = pytest.mark.smoke
+
 SAID = re.compile(r"help architecture: \w+( ms)?$")
 
 

@@ -4,12 +4,15 @@ from __future__ import annotations
 
 from functools import partial
 
+import pytest
 from playwright.sync_api import Locator, expect
 
 from bot.demo.slack import modals
 from bot.demo.slack.server import LocalSlack
 from tests.browser import gallery
 from tests.browser.conftest import Picture, Windows, post
+
+pytestmark = pytest.mark.smoke
 
 TALL = {"width": 1180, "height": 2600}  # in which the longest is seen without scrolling
 # `{{guestname}}` is not an unfilled placeholder of the bot: vzdump fills it in, in the notes of a backup.

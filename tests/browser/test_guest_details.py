@@ -9,6 +9,8 @@ from tests.browser.test_gallery import layout_problems
 from tests.browser.test_page import type_line
 from tests.demo.test_charts import picture as shared_picture
 
+pytestmark = pytest.mark.smoke
+
 REPLY_MS = 60_000
 PHONE = {"width": 390, "height": 844}
 

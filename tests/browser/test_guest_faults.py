@@ -16,6 +16,8 @@ from tests.actions.guest.test_snapshots import cluster
 from tests.browser.conftest import post
 from tests.browser.test_gallery import layout_problems
 
+pytestmark = pytest.mark.smoke
+
 VM = GuestEntry(100, "qemu", "pve01", "web")
 
 

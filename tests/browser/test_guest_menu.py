@@ -9,6 +9,8 @@ from tests.browser.test_gallery import layout_problems
 from tests.demo.demo_process import running_demo
 from tests.demo.request_cards import submit_request, until
 
+pytestmark = pytest.mark.smoke
+
 PHONE = {"width": 390, "height": 844}
 PATIENCE_MS = 60_000
 

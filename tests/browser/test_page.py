@@ -10,6 +10,8 @@ from tests.browser.conftest import Picture
 from tests.demo.demo_process import Demo
 from tests.support.deadlines import scaled
 
+pytestmark = pytest.mark.smoke
+
 DRAWN_MS = scaled(30_000)  # by a process of its own
 DAY, NIGHT = "rgb(255, 255, 255)", "rgb(23, 25, 28)"
 NAME = re.compile(r"alice|carol|# .*|✉ .*|pve-(prod|new|cluster-bot)|(pve|new)0\d|qnetd|L\d|Services")

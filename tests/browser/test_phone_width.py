@@ -7,6 +7,8 @@ from tests.browser.conftest import Windows
 from tests.browser.test_page import type_line
 from tests.demo.demo_process import Demo
 
+pytestmark = pytest.mark.smoke
+
 
 def test_a_long_command_does_not_widen_the_page(demo: Demo, windows: Windows) -> None:
     page = windows(demo.about["page"], viewport={"width": 390, "height": 844})

@@ -2,10 +2,13 @@
 
 import re
 
+import pytest
 from playwright.sync_api import expect
 
 from tests.browser.test_gallery import layout_problems
 from tests.browser.test_page import type_line
+
+pytestmark = pytest.mark.smoke
 
 REPLY_MS = 60_000
 

@@ -10,6 +10,8 @@ from tests.browser.test_gallery import layout_problems
 from tests.slack.views.results import site as site  # noqa: PLC0414 - a fixture
 from tests.support.builders import ALICE
 
+pytestmark = pytest.mark.smoke
+
 SCREEN_PX = 844
 
 

@@ -8,6 +8,8 @@ from tests.actions.listings.test_snapshot_list import FULL_THIN_POOL, REPLICATED
 from tests.browser.test_guest_faults import show  # noqa: F401 - a fixture
 from tests.support.in_process import run
 
+pytestmark = pytest.mark.smoke
+
 LEFTOVER = ("vm-200-disk-0", "__replicate_200-0_1780000000__", 250, 230)
 ZFS = on_zfs("new01", REPLICATED, LEFTOVER, ("subvol-111-disk-0", "old", 5, 400))
 

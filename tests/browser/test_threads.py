@@ -1,9 +1,12 @@
 """The page shows that a button in a thread, and its form, are answered in that thread."""
 
+import pytest
 from playwright.sync_api import expect
 from slack_sdk import WebClient
 
 from tests.demo.slack.helpers import BUTTON
+
+pytestmark = pytest.mark.smoke
 
 
 def press_in_thread(demo, page, line):

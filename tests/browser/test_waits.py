@@ -9,6 +9,8 @@ from tests.browser.conftest import post
 from tests.browser.test_gallery import layout_problems
 from tests.services.waits.harness import site as site  # noqa: PLC0414 - a fixture
 
+pytestmark = pytest.mark.smoke
+
 
 @pytest.fixture
 def show(site, slack, windows, picture):

@@ -1,10 +1,13 @@
 """From three empty hosts to a cluster with quorum, by the buttons on the page."""
 
+import pytest
 from playwright.sync_api import expect
 
 from tests.browser.conftest import Windows
 from tests.browser.test_page import type_line
 from tests.demo.demo_process import Demo
+
+pytestmark = pytest.mark.smoke
 
 RUN_MS = 120_000
 SHOWN = {"1 of 3": "pve-cluster-bot init root@ADDRESS --name pve-new", "2 of 3": "10.20.1.11", "3 of 3": "over SSH"}
