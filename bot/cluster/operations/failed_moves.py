@@ -7,12 +7,14 @@ from dataclasses import replace
 
 from bot.cluster.ha.checks import check_service_errors
 from bot.cluster.ha.facts import service_id
+from bot.cluster.operations import thin_copies
 from bot.cluster.placement.model import ClusterModel
 from bot.cluster.pve.power_failures import describe_failure
+from bot.cluster.pve.resources import LXC, Resource
 from bot.cluster.pve.task_history import TaskEntry, TaskHistory, TaskLogs
 from bot.cluster.pve.task_names import short_name
 from bot.cluster.quorum.views import ClusterViews
-from bot.core.action import Finding, FollowupReads, PerNode
+from bot.core.action import Finding, FollowupReads, PerNode, Severity
 from bot.core.evidence_links import guest_report, link_evidence
 from bot.core.i18n import Text
 from bot.core.names import NodeName
@@ -32,17 +34,46 @@ def explain(model: ClusterModel, histories: PerNode[TaskHistory], vmids: Collect
     for vmid in sorted(set(vmids) & model.resources.guests.keys()):
         guest = model.resources.guests[vmid]
         is_ha = service_id(guest) in model.ha.status.services
+        damage = [*_check_arrival(model, histories, guest)]
+        yield from damage
+        yield from _warn_of_leftovers(model, histories, guest)
         failure = failed_start(histories, vmid)
         if failure is None and is_ha:  # any other migration prints its error in the step's output
             failure = _recent_failure(histories, vmid, _MIGRATIONS)
         if failure is None:
             continue
-        if guest.status == "stopped" and not (is_ha or guest.lock):
+        if guest.status == "stopped" and not (is_ha or guest.lock or damage):
             failure = link_evidence(replace(failure, fix=_FIX_AND_START.format(vmid=vmid)), guest_report(vmid))
         yield failure
     for error in check_service_errors(model.ha.status):
         if not set(error.subject.guests).isdisjoint(vmids):
             yield error
+
+
+def _last_migration(histories: PerNode[TaskHistory], vmid: int) -> TaskEntry | None:
+    """Return the guest's newest migration, if it ended recently."""
+    recent = []
+    for history in histories.by_node.values():
+        migrations = (task for task in history.tasks if task.type in _MIGRATIONS and task.vmid == vmid)
+        recent += [task for task in migrations if history.asked_at_s - (task.ended_s or 0) <= _RECENT_S]
+    return max(recent, key=lambda task: task.started_s, default=None)
+
+
+def _check_arrival(model: ClusterModel, histories: PerNode[TaskHistory], guest: Resource) -> Iterator[Finding]:
+    migration = _last_migration(histories, guest.id)
+    was_offline = guest.kind == LXC or not guest.is_running
+    if migration and migration.node != guest.node and was_offline:
+        yield from thin_copies.warn_of_damage(model, guest.id, guest.node)
+
+
+def _warn_of_leftovers(model: ClusterModel, histories: PerNode[TaskHistory], guest: Resource) -> Iterator[Finding]:
+    """The source cannot delete its copies on a target that has died."""
+    migration = _last_migration(histories, guest.id)
+    known = model.guest(guest.id)
+    has_failed = migration and migration.has_failed and migration.node == guest.node
+    offline = sorted({node for node, _ in model.resources.rooms} - model.resources.nodes.keys())
+    if has_failed and offline and known and model.local_disks(known):
+        yield Finding(Severity.WARNING, _MAY_KEEP_COPIES.format(vmid=str(guest.id)), _SEE_DIAGNOSE)
 
 
 def failed_start(histories: PerNode[TaskHistory], vmid: int) -> Finding | None:
@@ -65,5 +96,10 @@ def _recent_failure(histories: PerNode[TaskHistory], vmid: int, types: Collectio
     return replace(quote, fix=_SEE_LOG.format(task=short_name(failures[node])))
 
 
+_MAY_KEEP_COPIES = Text(
+    "A target that went down during the migration of guest {vmid} keeps the partial copies as unused volumes",
+    code="guest.copies-may-remain",
+)
+_SEE_DIAGNOSE = Text("Once that node is back, {suggestion} names them").suggest("diagnose")
 _SEE_LOG = Text("For the errors in its log: {suggestion}").suggest("tasks log {task}")
 _FIX_AND_START = Text("Fix that error, then run {suggestion}").suggest("guest start {vmid}")

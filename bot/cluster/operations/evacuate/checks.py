@@ -16,7 +16,7 @@ from bot.cluster.operations.evacuate.placement import MAX_GUESTS, Placement, pla
 from bot.cluster.placement import checks as fit
 from bot.cluster.placement import risks, volumes
 from bot.cluster.placement.messages import DETAIL as DETAIL  # noqa: PLC0414
-from bot.cluster.placement.transfer import UNKNOWN_SIZE_H, copied_disks, has_replica, unsized_disks
+from bot.cluster.placement.transfer import UNKNOWN_SIZE_H, copied_disks, has_replica, inflates, unsized_disks
 from bot.cluster.pve import protected
 from bot.cluster.pve.args import GuestIds
 from bot.cluster.pve.resources import LXC
@@ -97,8 +97,16 @@ def _disk_copy_warnings(plan: Placement) -> Iterator[Finding]:
         yield Finding(
             Severity.WARNING, DISKS_COPIED.format(guests=format_guests(copied), size=format_bytes(sum(sizes.values())))
         )
+    if inflating := [guest for guest, target in plan.moves if _has_inflating_disk(evac, guest, target)]:
+        text = _DISKS_INFLATE.format(guests=format_guests(inflating))
+        yield Finding(Severity.WARNING, text, _ENABLE_DISCARD, subject=_about(inflating))
     for target in plan.receivers:
         yield from fit.check_thin_space(plan.intake(target))
+
+
+def _has_inflating_disk(evac: Evacuation, guest: Guest, target: NodeName) -> bool:
+    disks = copied_disks(evac.model, guest, target)
+    return any(disk.holds_data and inflates(evac.model, guest, disk) for disk in disks)
 
 
 def _unverified_warnings(plan: Placement) -> Iterator[Finding]:
@@ -346,6 +354,11 @@ NEEDS_DEVICE = Text(
     code="evacuate.device-required",
 )
 STOPPED = Text("Stopped guests migrate offline: {guests}", code="evacuate.offline-migration")
+_DISKS_INFLATE = Text(
+    "Thin disks without discard take up their full size after a live migration, and stay that large: {guests}",
+    code="evacuate.disks-inflate",
+)
+_ENABLE_DISCARD = Text("To keep them thin, turn on Discard for each disk and reboot the VM through Proxmox VE first")
 DISKS_COPIED = Text("Local disks ({size}) are copied over the network: {guests}", code="evacuate.disks-copied")
 UNKNOWN_SIZE = Text(
     "These local disks of unknown size also migrate: {disks}. Free space for them was not checked; each such guest is allowed {hours} h more",

@@ -6,6 +6,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
 from bot.cluster.changes import guards
+from bot.cluster.operations import thin_copies
 from bot.cluster.operations.evacuate import scripts
 from bot.cluster.operations.evacuate.facts import Args, Evacuation, Facts, Guest
 from bot.cluster.operations.evacuate.messages import format_guests, guest_count
@@ -31,9 +32,10 @@ def migration_steps(
     step, limit_s = migration_step(evac, group, target, guard_lines), timeout_s(evac, group)
     replicated = (guest for guest in group if evac.model.replication_targets(guest))
     waits = [replication_wait(evac.node, guest.id, guest.label, target, limit_s) for guest in replicated]
-    if not group[0].is_ha:
-        return (*waits, step)
-    return (*waits, step, ha_arrival_step(evac.node, [guest.sid for guest in group], target, limit_s))
+    steps = [*waits, *thin_copies.room_checks(evac.model, group, evac.node, target), step]
+    if group[0].is_ha:
+        steps.append(ha_arrival_step(evac.node, [guest.sid for guest in group], target, limit_s))
+    return (*steps, *thin_copies.health_checks(evac.model, group, target))
 
 
 def replication_wait(on: NodeName, vmid: int, label: str, target: NodeName, wait_s: int) -> Step:

@@ -11,6 +11,7 @@ from bot.cluster.ha import checks as ha_labels
 from bot.cluster.ha.config import HaRules
 from bot.cluster.ha.facts import service_id
 from bot.cluster.ha.relocation import would_relocate
+from bot.cluster.operations import thin_copies
 from bot.cluster.operations.evacuate import checks, plan, refusals
 from bot.cluster.operations.evacuate import facts as evacuate
 from bot.cluster.operations.maintenance import checks as ha_checks
@@ -413,11 +414,13 @@ class Restore:
         if managed:
             sids, guard = [*map(service_id, managed)], steps.host_guard(self.node, self.facts)
             yield from self._replication_waits(managed)
+            yield from self._room_checks(managed)
             yield plan.ha_request_step(self.node, HA_RETURNS.format(node=self.node), sids, self.node, guard)
             arrival = plan.ha_arrival_step(self.node, sids, self.node, self._limit_s(managed))
             if self.is_recorded and self.facts.model.rebalances:  # HA may move a guest on as soon as it has arrived
                 arrival = replace(arrival, argv=ha_scripts.probe(self.node, ha_scripts.SETTLED, sids))
             yield arrival
+            yield from self._pool_checks(managed)
 
     def _return_steps(self, before_each: Sequence[Step]) -> Iterator[Step]:
         for guest in self._returning:
@@ -426,8 +429,24 @@ class Restore:
                 yield from self._replication_waits([guest])
                 step = steps.return_step(guest, self.node, self.facts, self._limit_s([guest]))
                 is_home = self.drain is None and guest.id not in self.away
-                title = steps.STAYS_HOME.format(guest=steps.label(guest), node=self.node)
-                yield replace(step, title=title, key_commands=()) if is_home else step
+                if is_home:
+                    title = steps.STAYS_HOME.format(guest=steps.label(guest), node=self.node)
+                    yield replace(step, title=title, key_commands=())
+                else:
+                    yield from self._room_checks([guest])
+                    yield step
+                    yield from self._pool_checks([guest])
+
+    def _room_checks(self, guests: Sequence[Resource]) -> Iterator[Step]:
+        model = self.facts.model
+        for guest in guests:
+            if guest.node != self.node and (known := model.guest(guest.id)):
+                yield from thin_copies.room_checks(model, [known], guest.node, self.node)
+
+    def _pool_checks(self, guests: Sequence[Resource]) -> Iterator[Step]:
+        model = self.facts.model
+        copied = (model.guest(guest.id) for guest in guests if guest.node != self.node)
+        return thin_copies.health_checks(model, filter(None, copied), self.node)
 
     def _replication_waits(self, guests: Sequence[Resource]) -> Iterator[Step]:
         replicated = {job.guest for job in self._evacuation.replication.jobs}
