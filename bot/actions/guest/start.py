@@ -211,7 +211,9 @@ RUNS_ELSEWHERE = Text(
     "{guest} is running on {nodes}, although its configuration is on {node}. A second copy would corrupt its disks",
     code="guest.runs-elsewhere",
 )
-STOP_COPY = Text("Unless it is migrating, shut that copy down from inside the guest first")
+STOP_COPY = Text(
+    "Unless it is migrating, shut that copy down from inside the guest first. If a failed migration left it, see {suggestion}"
+).suggest("diagnose")
 NOT_CHECKED = _copies.NOT_CHECKED
 CONFIRM_OFF = _copies.CONFIRM_OFF
 BY_HA = Text("HA starts {guest} and keeps it running: its requested state becomes started", code="guest.ha-start")
