@@ -19,6 +19,7 @@ from tests.acceptance import (
     guest_scenarios,
     history_scenarios,
     hung_snapshot_scenarios,
+    local_disk_scenarios,
     lost_step_scenarios,
     ordinary_day_scenarios,
     outage_scenarios,
@@ -64,6 +65,7 @@ SCENARIOS = (
     *force_scenarios.SCENARIOS,
     *backup_scenarios.SCENARIOS,
     *thin_scenarios.SCENARIOS,
+    *local_disk_scenarios.SCENARIOS,
     *vm_scenarios.SCENARIOS,
     *ceph_scenarios.SCENARIOS,
 )

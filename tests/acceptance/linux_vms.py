@@ -12,7 +12,7 @@ _BOOT_TIMEOUT_S = 600
 _MARKER = "/root/acceptance-marker"
 _FREEZE_HOOK = "/etc/qemu/fsfreeze-hook"
 _HANG_FLAG = "/root/acceptance-hang"
-_DATA_DISK = "/dev/vda"  # without a file system
+DATA_DISK = "/dev/vda"  # without a file system
 _DATA_DISK_GIB = 4 / 1024
 
 
@@ -61,15 +61,15 @@ class LinuxVm:
 
     def write_markers(self, word: str, *, sync: bool = True) -> None:
         """Without `sync`, the file stays in the VM's cache until a freeze flushes it, or for about 30 s."""
-        script = f"echo {word} | dd of={_DATA_DISK} conv=fsync; rm -f {_MARKER}; echo {word} >{_MARKER}"
+        script = f"echo {word} | dd of={DATA_DISK} conv=fsync; rm -f {_MARKER}; echo {word} >{_MARKER}"
         self.run(f"{script}; sync" if sync else script)
 
     def begin_writing_markers(self, word: str) -> None:
         """Return before the writes, during which the VM may pause."""
-        script = f"sleep 5; echo {word} | dd of={_DATA_DISK} conv=fsync; rm -f {_MARKER}; echo {word} >{_MARKER}; sync"
+        script = f"sleep 5; echo {word} | dd of={DATA_DISK} conv=fsync; rm -f {_MARKER}; echo {word} >{_MARKER}; sync"
         self.node.run(f"qm guest exec {self.vmid} --synchronous 0 -- sh -ec {shlex.quote(script)}")
 
     def expect_markers(self, word: str) -> None:
         self.wait_for_agent()
-        markers = self.run(f"sync; echo 3 >/proc/sys/vm/drop_caches; cat {_MARKER}; head -n 1 {_DATA_DISK}").split()
+        markers = self.run(f"sync; echo 3 >/proc/sys/vm/drop_caches; cat {_MARKER}; head -n 1 {DATA_DISK}").split()
         assert markers == [word, word], f"the disks of {self} have the markers {markers} instead of “{word}”"

@@ -74,7 +74,9 @@ def _check_linux_vms(bed: Testbed, keys: Collection[str]) -> Iterator[str]:
     if not _succeeds(node, f"test -f {shlex.quote(image)}"):
         yield f"linux_image: {node} lacks {image}"
     elif "volume_group" in keys:
-        yield from thin_pool.check_room(node, bed.inventory.volume_group, image)
+        size_mib = thin_pool.pool_size_mib(node, image)
+        for host in bed.nodes:
+            yield from thin_pool.check_room(host, bed.inventory.volume_group, size_mib)
 
 
 def _check_no_certificate(node: Node) -> Iterator[str]:

@@ -308,7 +308,9 @@ class Team:
 
     def attempt_change(self, line: str, state: str) -> Reply:
         """Request and approve a change that must end in `state`. Return its result, whatever the severity."""
-        card = self.begin_change(line)
+        return self.await_result(line, self.begin_change(line), state)
+
+    def await_result(self, line: str, card: Card, state: str) -> Reply:
         _wait_for_end(card)
         assert card.state.startswith(state), f"`{line}` ended as {card.state}\n{card.text}"
         text = until(lambda: _result_of(card), lambda: f"`{line}` has no result", _REPLY_TIMEOUT_S)

@@ -13,6 +13,7 @@ from tests.acceptance.linux_vms import LinuxVm
 from tests.acceptance.safety import CLUSTER, GUEST_TAG, require_disposable
 from tests.acceptance.team import Team
 from tests.acceptance.vms import Vm, create_vm
+from tests.acceptance.writers import Writer
 
 PLAIN_CT = 99901
 HA_CT = 99902
@@ -21,6 +22,8 @@ PLAIN_VM = 99907
 HA_VM = 99908
 PLAIN_LINUX_VM = 99980
 HA_LINUX_VM = 99981
+LOCAL_VM = 99985
+LOCAL_CT = 99986
 _JOB = f"{REPLICATED_CT}-0"
 
 
@@ -31,6 +34,7 @@ class Stage(IntEnum):
     VMS = 4  # PLAIN_VM and HA_VM in their place, on Ceph if the inventory has disks for it
     MIXED = 5  # all four: the VMs on qcow2 and ignoring ACPI, the containers on ZFS if the inventory has a pool
     THIN = 6  # only PLAIN_LINUX_VM and HA_LINUX_VM, on a thin pool of the third node
+    LOCAL = 7  # only LOCAL_VM and LOCAL_CT, on the third node. Each node has a thin pool, and nothing is shared
 
 
 class Testbed:
@@ -47,6 +51,7 @@ class Testbed:
         self.containers: set[int] = set()  # those that must be running
         self.vms: dict[int, Vm] = {}
         self.linux_vms: list[LinuxVm] = []  # the second is under HA
+        self.writers: list[Writer] = []  # the VM, then the container
         self.has_ceph = False
         self._bot_keys: list[str] = []
 
@@ -69,6 +74,8 @@ class Testbed:
             self._add_mixed_guests()
         elif stage == Stage.THIN:
             self._add_linux_vms()
+        elif stage == Stage.LOCAL:
+            self._add_local_guests()
 
     def _forget_failures(self) -> None:
         """Keep the bot from taking a node for flapping. Its next failure would only edit an earlier alert."""
@@ -90,6 +97,7 @@ class Testbed:
         self.containers.clear()
         self.vms.clear()
         self.linux_vms.clear()
+        self.writers.clear()
         self.has_ceph = False
         for key in self._bot_keys:
             for host in self.hosts:
@@ -101,10 +109,10 @@ class Testbed:
         self.team.change(f"build {CLUSTER} {hosts} --use-ssh")
         self.stage = Stage.CLUSTER
 
-    def create_container(self, node: Node, vmid: int, storage: str) -> None:
+    def create_container(self, node: Node, vmid: int, storage: str, size_gib: float = 1) -> None:
         self.progress(f"creating container {vmid} on {node}")
-        options = f"--rootfs {storage}:1 --memory 128 --ostype unmanaged --unprivileged 1 --onboot 1 --tags {GUEST_TAG}"
-        options += f" --hostname test-{vmid}"  # messages omit the default name
+        options = f"--rootfs {storage}:{size_gib} --memory 128 --ostype unmanaged --unprivileged 1 --onboot 1"
+        options += f" --tags {GUEST_TAG} --hostname test-{vmid}"  # messages omit the default name
         node.run(f"cd /; pct create {vmid} {shlex.quote(self.inventory.template)} {options} --start 1")
         self.containers.add(vmid)
 
@@ -203,7 +211,7 @@ class Testbed:
         node = self.nodes[2]
         inventory = self.inventory
         self.progress(f"creating a thin pool with VMs {PLAIN_LINUX_VM} and {HA_LINUX_VM} on {node}")
-        thin_pool.create(node, inventory.volume_group, inventory.linux_image)
+        thin_pool.create(node, inventory.volume_group, thin_pool.pool_size_mib(node, inventory.linux_image))
         pool = {"type": "lvmthin", "vgname": inventory.volume_group, "thinpool": thin_pool.POOL}
         add_storage(node, thin_pool.STORAGE, pool | {"content": "rootdir,images", "nodes": node})
         folder = {"type": "dir", "path": cleanup.BACKUP_PATH, "content": "backup,iso,snippets"}
@@ -216,6 +224,23 @@ class Testbed:
             vm.wait_for_agent()
         self.wait_for_ha(node, f"vm:{HA_LINUX_VM}")
         self.stage = Stage.THIN
+
+    def _add_local_guests(self) -> None:
+        node = self.nodes[2]
+        inventory = self.inventory
+        self.progress(f"creating a thin pool on each node, and VM {LOCAL_VM} on {node}")
+        size_mib = thin_pool.pool_size_mib(node, inventory.linux_image)
+        on_each(self.nodes, lambda host: thin_pool.create(host, inventory.volume_group, size_mib))
+        pool = {"type": "lvmthin", "vgname": inventory.volume_group, "thinpool": thin_pool.POOL}
+        add_storage(node, thin_pool.STORAGE, pool | {"content": "rootdir,images"})
+        LinuxVm(node, LOCAL_VM).create(inventory.linux_image)
+        node.run(f"qm set {LOCAL_VM} --onboot 1")
+        self.create_container(node, LOCAL_CT, thin_pool.STORAGE, size_gib=1 / 16)
+        LinuxVm(node, LOCAL_VM).wait_for_agent()
+        self.writers = [Writer(LOCAL_VM, True, self.nodes), Writer(LOCAL_CT, False, self.nodes)]
+        for writer in self.writers:
+            writer.prepare()
+        self.stage = Stage.LOCAL
 
 
 def add_storage(node: Node, name: str, settings: dict) -> None:

@@ -21,6 +21,7 @@ _RESTORE_LVCREATE = f"test ! -e {_SAVED_LVCREATE} || mv {_SAVED_LVCREATE} {_LVCR
 FILL = f"""# fill the suite's thin pool
 pool=$({_FIND_POOL})
 size_mib=$(lvs --noheadings --units m -o lv_size "${{pool:?}}" | tr -d ' ' | cut -d. -f1)
+size_mib=$((size_mib + 4))  # so that a write fails even in an empty pool
 lvm lvcreate -n {_FILLER} -V "$size_mib" --thinpool "$pool" >/dev/null 2>&1
 # One write allocates a whole chunk.
 qemu-img bench -w -f raw -t none -d 4 -s 4k -S 1M -c "$size_mib" "/dev/${{pool%/*}}/{_FILLER}" >/dev/null 2>&1 || true
@@ -31,9 +32,9 @@ lvremove -f "${{pool%/*}}/{_FILLER}"
 """
 
 
-def check_room(node: Node, volume_group: str, image: str) -> Iterator[str]:
+def check_room(node: Node, volume_group: str, size_mib: int) -> Iterator[str]:
     free_mib = node.run(f"vgs --noheadings --nosuffix --units m -o vg_free {volume_group} || true")
-    needed_mib = _pool_size_mib(node, image) + _SPARE_MIB  # the pool is also extended
+    needed_mib = size_mib + _SPARE_MIB  # the pool is also extended
     if not free_mib:
         yield f"volume_group: {node} lacks {volume_group}"
     elif node.run(_FIND_POOL):
@@ -44,14 +45,14 @@ def check_room(node: Node, volume_group: str, image: str) -> Iterator[str]:
         yield f"volume_group: {volume_group} on {node} needs {needed_mib} MiB of free space"
 
 
-def _pool_size_mib(node: Node, image: str) -> int:
+def pool_size_mib(node: Node, image: str) -> int:
     info = json.loads(node.run(f"qemu-img info --output json {shlex.quote(image)}"))
     return _COPIES * info["virtual-size"] // 2**20 + _SPARE_MIB
 
 
-def create(node: Node, volume_group: str, image: str) -> None:
+def create(node: Node, volume_group: str, size_mib: int) -> None:
     """Writes to the full pool fail at once, instead of after LVM's default of 60 s."""
-    options = f"-L {_pool_size_mib(node, image)}m --chunksize 1m --addtag {GUEST_TAG}"
+    options = f"-L {size_mib}m --chunksize 1m --addtag {GUEST_TAG}"
     node.run(f"lvcreate --type thin-pool -n {POOL} {options} {volume_group}")
     node.run(f"lvchange --errorwhenfull y {volume_group}/{POOL}")
 
@@ -61,6 +62,16 @@ def remove(node: Node) -> None:
 {_RESTORE_LVCREATE}
 command -v lvremove || exit 0
 {_FIND_POOL} | xargs -r lvremove -f""")
+
+
+def fill_except(node: Node, free_mib: int) -> None:
+    node.run(f"""# nearly fill the suite's thin pool
+pool=$({_FIND_POOL})
+lvcreate -n {_FILLER}-gap -V {free_mib}m --thinpool "$pool"
+qemu-img bench -w -f raw -t none -s 4k -S 1M -c {free_mib} "/dev/${{pool%/*}}/{_FILLER}-gap"
+{FILL}
+lvremove -f "${{pool%/*}}/{_FILLER}-gap"
+""")
 
 
 def fill_with_snapshot(node: Node, vmid: int, name: str) -> None:
@@ -83,6 +94,10 @@ def read_volumes(node: Node, vmid: int) -> dict[str, str]:
     """Return the UUIDs of a VM's disks and their snapshots, by name."""
     listing = node.run(f"lvs --noheadings -o lv_name,lv_uuid -S 'pool_lv={POOL} && lv_name=~vm-{vmid}-'")
     return dict(line.split() for line in listing.splitlines())
+
+
+def list_volumes(node: Node) -> list[str]:
+    return node.run(f"lvs --noheadings -o lv_name -S pool_lv={POOL}").split()
 
 
 @contextmanager
