@@ -51,7 +51,7 @@ def _check(facts: Facts) -> Iterator[Finding]:
 
 
 def _find_waiting_processes(facts: Facts, vmid: int, migrations: Sequence[TaskEntry]) -> Iterator[Finding]:
-    """A target resumes the VM only once it has the configuration. After an unlock, `copies` reports the process."""
+    """Find the targets that never got the configuration, and so never resumed. After an unlock, `copies` reports them."""
     for source in sorted({NodeName(task.node) for task in migrations}):
         guest = facts.read(GuestConfigs).by_node.get(source, GuestConfigs()).by_id.get(vmid)
         if guest is None or guest.lock != "migrate":

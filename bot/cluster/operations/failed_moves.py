@@ -67,7 +67,7 @@ def _check_arrival(model: ClusterModel, histories: PerNode[TaskHistory], guest: 
 
 
 def _warn_of_leftovers(model: ClusterModel, histories: PerNode[TaskHistory], guest: Resource) -> Iterator[Finding]:
-    """The source cannot delete its copies on a target that has died."""
+    """Warn that the source could not delete its copies, if the target may have died."""
     migration = _last_migration(histories, guest.id)
     known = model.guest(guest.id)
     has_failed = migration and migration.has_failed and migration.node == guest.node
