@@ -31,8 +31,10 @@ def _failed_migrations(facts: Facts) -> dict[int, list[TaskEntry]]:
     return by_guest
 
 
-def _nodes_to_read(facts: Facts) -> tuple[NodeName, ...]:
-    return facts.readers if _failed_migrations(facts) else ()
+def _nodes_to_read(facts: Facts) -> list[NodeName]:
+    """Leave out standalone hosts, whose VMIDs are unrelated."""
+    members = [node for node in facts.readers if node not in facts.standalone_hosts]
+    return members if _failed_migrations(facts) else []
 
 
 def _check(facts: Facts) -> Iterator[Finding]:
