@@ -98,8 +98,10 @@ def _disk_copy_warnings(plan: Placement) -> Iterator[Finding]:
             Severity.WARNING, DISKS_COPIED.format(guests=format_guests(copied), size=format_bytes(sum(sizes.values())))
         )
     if inflating := [guest for guest, target in plan.moves if _has_inflating_disk(evac, guest, target)]:
-        text = _DISKS_INFLATE.format(guests=format_guests(inflating))
-        yield Finding(Severity.WARNING, text, _ENABLE_DISCARD, subject=_about(inflating))
+        guests = format_guests(inflating)
+        yield Finding(
+            Severity.WARNING, _DISKS_INFLATE.format(guests=guests), _ENABLE_DISCARD, subject=_about(inflating)
+        )
     for target in plan.receivers:
         yield from fit.check_thin_space(plan.intake(target))
 
