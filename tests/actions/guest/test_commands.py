@@ -93,7 +93,7 @@ TEMPLATE = ("onboot", "101.conf:memory: 4096", "101.conf:template: 1")
         ("shutdown 101", PLAIN, (), "guest.already-stopped", ""),
         ("reboot 101", PLAIN, (), "guest.not-running", "guest start 101"),
         ("start 101", PLAIN, [TEMPLATE], "guest.template", ""),
-        ("start 101", PLAIN, [(scripts.PROCESS_NAME, "absent", "running")], "guest.runs-elsewhere", ""),
+        ("start 101", PLAIN, [(scripts.PROCESS_NAME, "absent", "running")], "guest.runs-elsewhere", "diagnose"),
         ("start 100", PLAIN, [status("paused")], "guest.paused", "guest resume 100"),
         ("shutdown 100", PLAIN, [status("paused")], "guest.paused", "guest resume 100"),
         ("reboot 100", PLAIN, [status("io-error")], "guest.halted", "diagnose"),
