@@ -31,8 +31,6 @@ CASES = (
     (4, "update --all", None),
 )
 """The number of nodes, the command and its limit in kB."""
-# A rollout's guards contain the script that reads HA's status, where the last release's called ha-manager.
-_LIMIT_RATIOS = {"update --all": 1.4}
 
 
 def run() -> Iterator[Figure]:
@@ -44,8 +42,7 @@ def run() -> Iterator[Figure]:
         size_kb = _measure_kb(count, line, digest_reads=True)
         name = f"audit log: {line}, {count} nodes"
         yield Figure(name, size_kb, "kB", limit_kb, note)
-        limit_ratio = _LIMIT_RATIOS.get(line, LIMIT_RATIO)
-        yield Figure(f"{name}, against {RELEASE}", size_kb / released_kb, "x", limit_ratio, f"{released_kb:.1f} kB")
+        yield Figure(f"{name}, against {RELEASE}", size_kb / released_kb, "x", LIMIT_RATIO, f"{released_kb:.1f} kB")
 
 
 def _measure_kb(node_count: int, line: str, **settings: bool) -> float:

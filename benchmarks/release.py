@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-RELEASE = "ee224043"  # 0.8.0
+RELEASE = "87566e28"  # 0.9.0
 LIMIT_RATIO = 1.1  # no regression, with a margin for noise
 _ROOT = Path(__file__).parents[1]
 

@@ -22,26 +22,21 @@ from bot.demo.sshd import LOOPBACK
 
 # What `serve` imports, in its order and in its way.
 _IMPORTS = """import bot.cli
-from bot.app.{loading} import import_deferring, loading_code
+from bot.app.loading import import_deferring, loading_code
 with loading_code():
     import_deferring("paramiko", "invoke")
     import bot.cli.serve, bot.app.factories.base, bot.slack.handlers.commands"""
 _ROOT = Path(__file__).parents[1]
 _ROUNDS = 7
-_HELP_LIMIT = 0.25
-_LIMITS = {"do nodes": LIMIT_RATIO, "audit list": 0.6, "audit verify": 0.6, "db check": 0.5}
+_LINES = ("do nodes", "audit list", "audit verify", "db check")
 _RENDER_CONFIG = "import sys; from bot.cli.init.template import render; print(render('pve-prod', sys.argv[1]))"
 
 
 def run() -> Iterator[Figure]:
     with exported() as release:
         for option in ("--version", "--help"):
-            yield _compare(option, dict.fromkeys((_ROOT, release), ("-m", "bot", option)), _HELP_LIMIT)
-        imports = {
-            _ROOT: ("-c", _IMPORTS.format(loading="loading")),
-            release: ("-c", _IMPORTS.format(loading="_loading")),
-        }
-        yield _compare("imports", imports, LIMIT_RATIO)
+            yield _compare(option, dict.fromkeys((_ROOT, release), ("-m", "bot", option)))
+        yield _compare("imports", dict.fromkeys((_ROOT, release), ("-c", _IMPORTS)))
         yield from _shell_commands(release)
 
 
@@ -49,17 +44,17 @@ def _shell_commands(release: Path) -> Iterator[Figure]:
     with simulated(ClusterState(Layout())) as cluster, tempfile.TemporaryDirectory() as folder:
         trees = {"current": _ROOT, "release": release}
         configs = {tree: _set_up(tree, cluster, Path(folder, name)) for name, tree in trees.items()}
-        for line, limit in _LIMITS.items():
+        for line in _LINES:
             contenders = {tree: ("-m", "bot", *line.split(), "--config", config) for tree, config in configs.items()}
-            yield _compare(line, contenders, limit)
+            yield _compare(line, contenders)
 
 
-def _compare(name: str, contenders: dict[Path, Sequence[str | Path]], limit: float) -> Figure:
+def _compare(name: str, contenders: dict[Path, Sequence[str | Path]]) -> Figure:
     samples = [_cpu_times_s(contenders) for _ in range(_ROUNDS + 1)][1:]  # the first turn compiles
     ratios = [current_s / released_s for current_s, released_s in samples]
     current_s, released_s = map(median, zip(*samples, strict=True))
     note = f"{current_s:.2f} s against {released_s:.2f} s; ratios from {min(ratios):.3f} to {max(ratios):.3f}"
-    return Figure(f"{name}: CPU time against {RELEASE}", median(ratios), "x", limit, note)
+    return Figure(f"{name}: CPU time against {RELEASE}", median(ratios), "x", LIMIT_RATIO, note)
 
 
 def _set_up(tree: Path, cluster: Cluster, folder: Path) -> Path:
