@@ -43,6 +43,7 @@ _HARMLESS_WARNINGS = frozenset(
         "guest.copy-not-checked",
         # The ordinary effects of a start or a migration.
         "evacuate.disks-copied",
+        "evacuate.disks-inflate",
         "evacuate.memory-overcommitted",
         "evacuate.replica-not-checked",  # only how much is copied
         "guest.moves-along",

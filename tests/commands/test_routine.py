@@ -24,6 +24,7 @@ from bot.core.i18n import verbatim
 from bot.core.plan import parse_plan
 from bot.demo.cluster.model import votes
 from bot.demo.cluster.model.defects import NONE
+from bot.demo.cluster.model.guests import GuestSpec
 from bot.demo.cluster.simulated import SimulatedCluster
 from bot.slack.views.request_card import render_card
 from tests.actions.guest.test_commands import HA, ONE_OFF, TOGETHER, ask, in_ha, locked
@@ -190,6 +191,14 @@ def test_a_start_whose_memory_is_not_checked_needs_a_colleague():
     plan = ask("guest start 101", PLAIN, ("/cluster/resources", '"type"', "")).plan
     assert "guest.memory-not-checked" in {finding.code for finding in plan.findings}
     assert not is_routine(with_verdict(plan, parse(plan.line, all_actions()), None))
+
+
+def test_a_vm_with_the_default_disk_migrates_live():
+    """The installer's LVM-thin storage, and a disk without discard."""
+    guest = GuestSpec(100, "qemu", "web", "pve01", storage="local-lvm")
+    proposal = propose(MIGRATE, nodes_in(replace(PLAIN, layout=replace(PLAIN.layout, guests=(guest,)))))
+    assert "evacuate.disks-inflate" in [finding.code for finding in proposal.plan.findings]
+    assert approvers(proposal) == ALONE
 
 
 def test_a_protected_vm_migrates_live():
