@@ -19,6 +19,12 @@ def _kill_container(node: Node, vmid: int) -> None:
     node.run(f"kill -9 $(lxc-info -n {vmid} -pH)")
 
 
+def _kill_vm(node: Node, vmid: int) -> None:
+    """Wait for the only trace of the exit, which `qm cleanup` logs late on a busy node."""
+    since = node.run(f"date +%s; kill -9 $(cat /run/qemu-server/{vmid}.pid)")
+    node.wait_for(f"journalctl -q --since @{since} 'MESSAGE=Starting cleanup for {vmid}' | grep -q .")
+
+
 def _wait_until_published(node: Node, vmid: int, status: str) -> None:
     node.wait_for(f"grep -aq '/{vmid}:[^:]*:[^:]*:{status}:' /etc/pve/.rrd")
 
@@ -75,7 +81,7 @@ def _killed_vm(bed: Testbed) -> None:
     node.run(f"qm set {_VM} --onboot 1; {backup} --mode stop")
     _wait_until_published(node, _VM, "running")
     time.sleep(_TWO_POLLS_S)  # an exit just after a backup counts as its doing
-    node.run(f"kill -9 $(cat /run/qemu-server/{_VM}.pid)")
+    _kill_vm(node, _VM)
     _expect_warning(bed, node, _VM, expected=True)
 
     bed.team.ask(f"guests dismiss {_VM}")
