@@ -310,7 +310,7 @@ def with_reads(checks: Iterable[Check]) -> Callable[[type[F]], type[F]]:
 
     def add_fields(facts: type[F]) -> type[F]:
         annotations = inspect.get_annotations(facts)
-        for read in (read for check in checks for read in check.reads):
+        for read in _combine_reads(checks):
             name, default = field_of(read.fact), NOT_QUERIED if read.followup else NO_ANSWERS
             annotations[name] = PerNode[read.fact]  # type: ignore[name-defined]
             setattr(facts, name, field(default=default, kw_only=True, metadata={FOLLOWUP: read.followup}))
@@ -318,6 +318,25 @@ def with_reads(checks: Iterable[Check]) -> Callable[[type[F]], type[F]]:
         return facts
 
     return add_fields
+
+
+def _combine_reads(checks: Iterable[Check]) -> list[Read]:
+    """Return one read for each fact, which asks every node that any of the checks needs."""
+    by_fact: dict[type[Any], Read] = {}
+    for check in checks:
+        for read in check.reads:
+            earlier = by_fact.get(read.fact)
+            by_fact[read.fact] = _combine(earlier, read) if earlier else read
+    return [*by_fact.values()]
+
+
+def _combine(earlier: Read, later: Read) -> Read:
+    """A node runs one command for a fact, so the later check's command must include the earlier one's output."""
+    select_earlier = earlier.followup
+    select_later = later.followup
+    if select_earlier is None or select_later is None:
+        return Read(later.fact)
+    return Read(later.fact, lambda facts: {**select_earlier(facts), **select_later(facts)})
 
 
 def unread(facts: Facts, *reads: PerNode[Any]) -> Iterator[str]:
