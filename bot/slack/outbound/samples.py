@@ -70,11 +70,13 @@ def build_samples(now_us: int, language: Language) -> list[Sample]:
 
 
 def _mark(payload: _Payload, label: str) -> _Payload:
-    """Put the label first, and give the buttons action IDs that the bot only acknowledges."""
+    """Put the label first, and give the buttons and menus action IDs that the bot only acknowledges."""
     blocks: Any = deepcopy(payload["blocks"])
-    buttons = (button for block in blocks if block["type"] == "actions" for button in block["elements"])
-    for button in buttons:
-        button.update(action_id=f"{_NAME}/{button['action_id']}", value="0" * len(button["value"]))
+    elements = (element for block in blocks if block["type"] == "actions" for element in block["elements"])
+    for element in elements:
+        element["action_id"] = f"{_NAME}/{element['action_id']}"
+        if "value" in element:
+            element["value"] = "0" * len(element["value"])
     heading = [part.block for part in block_kit.title(verbatim(label), "en")]
     return {**payload, "text": f"{block_kit.escape(label)}\n{payload['text']}", "blocks": [*heading, *blocks]}
 
