@@ -21,7 +21,7 @@ from bot.services.execution.runner import Runner
 from bot.services.monitoring.health_monitor import WatchSettings
 from bot.services.waits.status import load_status
 from bot.slack.outbound.incidents import render_incident
-from bot.slack.views.block_kit import COMMAND_ACTION_ID
+from bot.slack.views.block_kit import COMMAND_ACTION_ID, FORM_ACTION_ID
 from bot.slack.views.request_card import render_card
 from bot.store import SqlSnapshotRepository, open_engine, upgrade
 from bot.store.admin.recover import close_open_requests
@@ -30,6 +30,7 @@ from tests.support.in_process import OPT_IN_RULES
 from tests.support.rollout_harness import CHANNEL, CLUSTER, People, RolloutHarness
 
 _NEW_NAME = ClusterName("renamed")
+_SUBMITTED_AS_IS = ("guest reboot ", "guest shutdown ")  # their forms only offer --force
 _ABOUT_THE_BOT = {"ack", "snooze", "history", "requests", "audit", "help"}
 
 
@@ -134,7 +135,11 @@ def find_buttons(blocks):
     lines = []
 
     def visit(element):
-        if element.get("type") == "button" and element["action_id"].startswith((COMMAND_ACTION_ID, "turn/")):
+        if element.get("type") != "button":
+            return
+        action_id = element["action_id"]
+        is_complete_form = action_id.startswith(FORM_ACTION_ID) and element["value"].startswith(_SUBMITTED_AS_IS)
+        if is_complete_form or action_id.startswith((COMMAND_ACTION_ID, "turn/")):
             lines.append(re.sub(rf" --cluster ({CLUSTER}|{_NEW_NAME})", "", element["value"]))
 
     json.loads(json.dumps(blocks), object_hook=visit)
