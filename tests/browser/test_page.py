@@ -14,7 +14,9 @@ pytestmark = pytest.mark.smoke
 
 DRAWN_MS = scaled(30_000)  # by a process of its own
 DAY, NIGHT = "rgb(255, 255, 255)", "rgb(23, 25, 28)"
-NAME = re.compile(r"alice|carol|# .*|✉ .*|pve-(prod|new|cluster-bot)|(pve|new)0\d|qnetd|L\d|Services")
+NAME = re.compile(
+    r"alice|carol|# .*|✉ .*|pve-(prod|new|cluster-bot)|(pve|new)0\d|qnetd|L\d|Services|\d+ (qemu|lxc)\d+ \(pve-prod\)"
+)
 CONTROLS = """[...document.querySelectorAll("a[href], button, input, select, summary")]
   .filter(one => one.checkVisibility())"""
 SCROLLED = 10  # parts of the page that the keyboard can scroll are on its way too

@@ -62,6 +62,7 @@ async def test_requester_sees_own_request_with_cancel_only(app_home: HomeHarness
         assert "No requests need your attention" in text
         assert "Your latest requests" in text
         assert [one for one in app_home.buttons("U0ALICE") if not one.startswith("ask")] == [
+            "find-guest",
             "cancel",
             "remind",
             "form/plan",
