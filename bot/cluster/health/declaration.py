@@ -331,7 +331,7 @@ def _combine_reads(checks: Iterable[Check]) -> list[Read]:
 
 
 def _combine(earlier: Read, later: Read) -> Read:
-    """A node runs one command for a fact, so the later check's command must include the earlier one's output."""
+    """Use the later command where both ask a node, so its output must include that of the earlier one."""
     select_earlier = earlier.followup
     select_later = later.followup
     if select_earlier is None or select_later is None:
