@@ -10,7 +10,7 @@ from bot.approvals.request import OPEN, State
 from tests.model.flow import NO_BUGS, Bugs, ModelState, Step, Successor, successors
 
 NEVER_RAN = frozenset({State.DENIED, State.CANCELLED, State.EXPIRED, State.SUPERSEDED, State.ABORTED})
-MAX_STATES = 500_000
+MAX_STATES = 1_000_000
 
 Predecessor = tuple[Step, ModelState] | None
 

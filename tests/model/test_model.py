@@ -1,7 +1,7 @@
 """Exhaustive model search: the invariants hold in every state, and each injected bug is found.
 
 Bounds: one request with one step, two workers, three ticks, two crashes, one reboot, and three claims while a worker
-is active. That is about 80,000 states and takes a few seconds. The search fails beyond 500,000.
+is active. That is about 540,000 states and takes under a minute. The search fails beyond 1,000,000.
 It runs none of the bot's code, so CI leaves it out and only compares the bot with the model (test_conformance.py).
 """
 
