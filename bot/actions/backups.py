@@ -12,6 +12,7 @@ from bot.cluster.backups.failed_tasks import without_judged
 from bot.cluster.backups.latest import Backup, listing_age_note, listing_age_s
 from bot.cluster.backups.status import BackupState, BackupStatusFacts, GuestBackups, StorageVerdict, followup_facts
 from bot.cluster.health.guests.locks import check_backup_locks
+from bot.cluster.health.guests.quorum_effects import without_refused_changes
 from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.health.task_context import with_task_context
 from bot.cluster.host.upgrade_log import UpgradeLog
@@ -116,7 +117,8 @@ def _failed_runs(facts: Facts, statuses: Sequence[GuestBackups]) -> Iterator[Fin
 
 def _stale_locks(facts: BackupStatusFacts, statuses: Sequence[GuestBackups]) -> Iterator[Finding]:
     selected = GuestIndex({status.guest.id: status.guest for status in statuses})
-    return check_backup_locks(selected, select_nodes(facts.tasks, facts.readers).by_node)
+    locks = check_backup_locks(selected, select_nodes(facts.tasks, facts.readers).by_node)
+    return without_refused_changes(locks, facts.members)
 
 
 def _worst_first(status: GuestBackups) -> tuple[bool, int, int, int]:

@@ -36,6 +36,18 @@ def test_a_paused_vm_is_resumed_alone_from_its_alert():
     assert (drill.request.state, drill.is_self_confirmed, drill.site.state.paused_guests) == (State.SUCCEEDED, True, ())
 
 
+@pytest.mark.parametrize("fault", ["freeze pve01 pve02", "freeze pve01 pve03", "unplug pve02"])
+def test_alert_withdraws_resume_without_the_node_or_quorum(fault):
+    drill = play(f"3; pause 200; watch; {fault}; watch")
+    assert "guest resume 200" in drill.buttons
+    assert "guest resume 200" not in drill.fresh
+
+
+def test_alert_offers_resume_again_with_quorum():
+    drill = play("3; pause 200; watch; split pve02; watch; reconnect; watch")
+    assert "guest resume 200" in drill.fresh
+
+
 def test_a_vm_that_was_taken_from_a_silent_node_is_not_resumed():
     drill = play(
         "3; watch; unplug pve02; wait 400; watch; move 200 pve01; unlock 200; pause 200; type guest resume 200"

@@ -21,6 +21,7 @@ from bot.cluster.health.coverage import REFUSED
 from bot.cluster.health.guests.down import find_down_guests
 from bot.cluster.health.guests.locks import find_stale_locks
 from bot.cluster.health.guests.paused import find_halted_vms
+from bot.cluster.health.guests.quorum_effects import without_refused_changes
 from bot.cluster.health.host.container_volumes import find_damaged_containers
 from bot.cluster.health.host.kernel_log import covering_damage
 from bot.cluster.health.listing import MAX_ROWS, with_problems, with_table
@@ -213,13 +214,14 @@ def _only_on(nodes: Container[str], read: PerNode[_T]) -> PerNode[_T]:
 def _check_locks(facts: Facts, locked: Sequence[ListedGuest]) -> Iterator[Finding]:
     views, histories = facts.base.views, facts.tasks.by_node
     for source in dict.fromkeys(guest.source for guest in locked):
-        yield from find_stale_locks(
+        locks = find_stale_locks(
             GuestIndex({guest.id: guest.config for guest in locked if guest.source == source and guest.config}),
             histories,
             facts.snapshots.by_node.get(source),
             facts.change_times.by_node.get(source),
             has_all_nodes=all(node in histories for node in views.ids if views.online(node)),
         )
+        yield from without_refused_changes(locks, facts.base.members)
     if locked:
         yield from facts.check_reads(locks=(facts.tasks,))
 

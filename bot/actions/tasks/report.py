@@ -18,6 +18,7 @@ from bot.actions.tasks.facts import (
 )
 from bot.actions.tasks.failures import Failure, find_failures, unattributed_backups
 from bot.cluster.health.guests.locks import find_stale_locks
+from bot.cluster.health.guests.quorum_effects import without_refused_changes
 from bot.cluster.health.guests.stuck_tasks import find_stuck_tasks
 from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.health.task_context import with_context
@@ -99,7 +100,8 @@ def _find_blocked(facts: Facts) -> Iterator[Finding]:
     for source, index in facts.guests.by_node.items():
         online = (name for name, entry in facts.members.by_node[source].nodes.items() if entry.online)
         details = facts.snapshots.any, facts.change_times.any
-        yield from find_stale_locks(index, histories, *details, has_all_nodes=histories.keys() >= {*online})
+        locks = find_stale_locks(index, histories, *details, has_all_nodes=histories.keys() >= {*online})
+        yield from without_refused_changes(locks, facts.members)
 
 
 def _running(args: Args, facts: Facts, vmid: int | None) -> list[TaskEntry]:

@@ -28,7 +28,8 @@ OUTAGE_KINDS = frozenset({*SILENT_KINDS, SHUTDOWN, RECOVERY, QUORUM, "split", "f
 _FURTHER_EFFECTS = frozenset({UNCLEAN_RESTART, "was-off", "start-failed", "osd-down", "replication-reconnect"})
 _CLUSTER_WIDE_EFFECTS = ("ha-", "ceph", "replication")
 _NEED_QUORUM = frozenset({"forced", "ha-fence", "ha-recovery", "ha-master"})
-_REPAIRS = ("corosync ", "daemon ")
+_GUEST_CHANGE = "guest "
+_REPAIRS = ("corosync ", "daemon ", _GUEST_CHANGE)
 _EFFECTS_WITHIN_US = 60 * MINUTE_US  # a node that stays off for weeks does not explain every later fault
 
 
@@ -130,6 +131,8 @@ def _follow_repair(line: IncidentEntry, current: HealthSnapshot) -> IncidentEntr
     if issue.code == NOT_RESTORED.code:  # its next step depends on the request, and on the guest's lock and status
         shown = latest or replace(issue, command="")
         return replace(line, trouble=replace(issue, text=shown.text, fix=shown.fix, command=shown.command))
+    if latest and (issue.command or latest.command).startswith(_GUEST_CHANGE):  # offered only with quorum
+        return replace(line, trouble=replace(issue, fix=latest.fix, command=latest.command))
     if latest is None and issue.command.startswith(_REPAIRS) and not _seems_over(issue, current):
         return replace(line, trouble=replace(issue, command=""))
     if latest and latest.command.startswith(_REPAIRS) and not issue.command:

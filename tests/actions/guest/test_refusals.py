@@ -129,3 +129,11 @@ def test_a_reboot_quotes_a_repeated_failure_of_its_guest(tmp_path):
 
 def test_a_migration_states_the_capacity_of_its_target():
     assert "evacuate.target-capacity" in ask("guest migrate 100").codes
+
+
+@pytest.mark.parametrize("line", ["diagnose", "guests", "guests 100", "tasks", "backups"])
+def test_reports_offer_unlock_only_with_quorum(line):
+    state = locked(100, "backup")
+    (lock,) = (finding for finding in ask(line, state).findings if finding.command == "guest unlock 100")
+    inquorate = state.with_power("pve02", Power.OFF).with_power("pve03", Power.OFF)
+    assert ask(line, inquorate).finding(lock.code).command == ""

@@ -112,6 +112,16 @@ def test_guests_that_stop_together_share_one_alert_and_its_buttons(watch):
     assert watch.run(watch.buttons()["Meant to be off"]).report.data == {"dismissed": [120, 132]}
 
 
+@pytest.mark.parametrize("nodes", [("new02",), ("new01", "new03")])
+def test_start_is_withdrawn_without_the_node_or_quorum(watch, nodes):
+    watch.kill(120)
+    watch.looks(6)
+    for node in nodes:
+        watch.cluster.power(node, "off")
+    watch.looks(1)
+    assert "Start 120" not in watch.buttons()
+
+
 def test_start_is_not_offered_where_the_policy_lacks_it(watch):
     watch.rules = ()
     watch.kill(120)

@@ -8,6 +8,7 @@ from bot.cluster.health.declaration import NODE, Alert, InRollout, InStatus, Rea
 from bot.cluster.health.evidence import log_evidence, with_evidence
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.guests._restarted import DIED_EARLIER, RESTARTED_BY_HA, find_restarted_guests
+from bot.cluster.health.guests.quorum_effects import without_refused_changes
 from bot.cluster.health.guests.stopped import ALERT, MEANT_TO_BE_OFF, STOPPED, StoppedGuest
 from bot.cluster.health.node_health import STARTUP_S
 from bot.cluster.host.kernel_log import KernelLog, OomKill
@@ -65,7 +66,7 @@ def find_down_guests(
             if line and evidence.is_unexplained(vmid, line.at_us):
                 yield _describe_death(facts, node, kind, vmid, line, kill)
             elif (guest := StoppedGuest(facts, exits, node, vmid)).is_unexplained:
-                yield guest.describe()
+                yield from without_refused_changes([guest.describe()], facts.members)
         if failed:
             yield _link_guests(facts, _describe_failed_starts(facts, node, failed))
         yield from find_restarted_guests(facts, node, evidence, kills, only)

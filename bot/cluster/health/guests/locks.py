@@ -9,6 +9,7 @@ from bot.cluster.backups.guest_files import ChangeTimes
 from bot.cluster.backups.status import BackupTasks
 from bot.cluster.health.declaration import EVERYWHERE, NODE, Alert, InRollout, InStatus, Read, Topic, declare
 from bot.cluster.health.facts import Facts
+from bot.cluster.health.guests.quorum_effects import without_refused_changes
 from bot.cluster.health.task_reads import recent_tasks, without_tasks
 from bot.cluster.pve.guest_index import GuestEntry, GuestIndex
 from bot.cluster.pve.guest_snapshots import UnfinishedSnapshots
@@ -136,8 +137,9 @@ def _check(facts: Facts) -> Iterator[Finding]:
             {source: histories[source]} if source in facts.standalone_hosts and source in histories else histories
         )
         details = facts.read(UnfinishedSnapshots).by_node.get(source), facts.read(ChangeTimes).by_node.get(source)
-        yield from find_stale_locks(index, relevant_histories, *details, has_all_nodes=has_all_nodes)
-        yield from check_backup_locks(index, recent_tasks(facts, BackupTasks))
+        findings = [*find_stale_locks(index, relevant_histories, *details, has_all_nodes=has_all_nodes)]
+        findings += check_backup_locks(index, recent_tasks(facts, BackupTasks))
+        yield from without_refused_changes(findings, facts.members)
 
 
 def _locked_nodes(facts: Facts, *, by_backup: bool) -> Iterator[str]:

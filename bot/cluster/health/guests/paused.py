@@ -18,6 +18,7 @@ from bot.cluster.health.declaration import (
 )
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.guests._arguments import guest_argument
+from bot.cluster.health.guests.quorum_effects import without_refused_changes
 from bot.cluster.health.storage.status import FULL_PERCENT, pool_name
 from bot.cluster.pve.guest_needs import GuestConfigs, GuestNeeds
 from bot.cluster.pve.pools import ThinPools, ZfsPools
@@ -99,7 +100,8 @@ def find_halted_vms(facts: Facts, configs: Mapping[NodeName, Mapping[int, GuestN
         if state != IO_ERROR_STATE:
             finding = Finding(Severity.BAD, FAILED.format(**values), RESTART.format(node=node), subject=subject)
         elif node in configs:
-            yield _describe_disk_error(facts, subject, configs[node], values)
+            finding = _describe_disk_error(facts, subject, configs[node], values)
+            yield from without_refused_changes([finding], facts.members)
             continue
         else:
             fix = RESUME.format(node=node, vmid=_as_argument(facts, node, vmids))

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
 from bot.cluster.ha.status import WATCHDOG_STATES, Ha
 from bot.cluster.ha.watchdog import armed_nodes
 from bot.cluster.health.facts import Facts
-from bot.core.action import Finding
+from bot.cluster.pve.members import Members
+from bot.core.action import Finding, PerNode
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName, abbreviate
 
@@ -15,6 +17,18 @@ _NONE_RUNNING = Text("No guest is running on {nodes}")
 _ALL_DOWN = Text("All guests on {nodes} are down: {guests}")
 _WILL_STOP = Text("HA is armed on {nodes}: fencing stops the guests there after {seconds} s without quorum")
 _KEEP_RUNNING = Text("HA is not armed on {nodes}, so running guests stay up")
+_NEEDS_QUORUM = Text("Guests on {node} cannot be changed until it has quorum")
+
+
+def without_refused_changes(findings: Iterable[Finding], members: PerNode[Members]) -> Iterator[Finding]:
+    """Replace the offer of a `guest` command if the guest's node has no quorum."""
+    inquorate = {node for node, view in members.by_node.items() if view.cluster and not view.quorate}
+    for finding in findings:
+        nodes = inquorate.intersection(finding.subject.nodes)
+        if nodes and finding.command.startswith("guest "):
+            yield replace(finding, fix=_NEEDS_QUORUM.format(node=min(nodes)), command="")
+        else:
+            yield finding
 
 
 def with_guest_state(finding: Finding, facts: Facts) -> Finding:
