@@ -344,7 +344,9 @@ def _details(guests: Iterable[tuple[Guest, Text | str]]) -> Text:
 
 
 REPLICA = Text("{guest} on {target} (synced {age})")
-FROM_REPLICA = Text("Changes since the last replication are lost: {guests}", code="recover.from-replica")
+FROM_REPLICA = Text(
+    "These guests are recovered without their changes since the last replication: {guests}", code="recover.from-replica"
+)
 REVERSES = Text(
     "If {node} returns, replication reverses and overwrites its newer data. Jobs: {jobs}",
     code="recover.replication-reverses",
