@@ -19,6 +19,7 @@ from bot.approvals.messages import InteractionType
 from bot.approvals.request import OPEN, Request, State
 from bot.core.i18n import UserError
 from bot.core.identity import Account
+from bot.store import verify_database
 from tests.app.dispatch.harness import DONE_S, ONE_OTHER, DispatchHarness, Worker, dispatch_harness
 from tests.app.dispatch.nodes import FileNodes, NodeBehavior, TicketRecord
 from tests.connectors.ssh.sshd import until
@@ -176,7 +177,8 @@ def run_torture(plan: TortureSettings, folder: Path, url: str) -> Counter[str]:
         for cluster in CLUSTERS:
             _assert_invariants(one.task.nodes(cluster), [request for request in requests if request.cluster == cluster])
             torture.done += _check_overlaps(one.task.nodes(cluster).runs(), requests)
-        assert one.is_whole()
+        problem = verify_database(one.engine).problem
+        assert problem is None, problem
         return torture.done + Counter(str(request.state) for request in requests)
 
 

@@ -184,8 +184,10 @@ class Runner:
     def _release_cluster(self, request: Request, ended: StepRun | None = None) -> Request:
         """Go on in the background. `ended` is a step that failed to start a further task."""
 
-        def edit(current: Request, at_us: int) -> RequestUpdate:
+        def edit(current: Request, at_us: int) -> RequestUpdate | None:
             self._require_claim(current, request)
+            if current.is_background:  # stored by an attempt that seemed to fail
+                return None
             return RequestUpdate(fields={"is_background": True}, step=ended and ended.ended_at(at_us))
 
         return self.step_monitor.retry_write(lambda: self.requests.change(request.id, edit))
@@ -597,8 +599,10 @@ class Runner:
     ) -> Request:
         """Store a step's result, waiting out a database outage because only this process knows it."""
 
-        def edit(current: Request, at_us: int) -> RequestUpdate:
+        def edit(current: Request, at_us: int) -> RequestUpdate | None:
             self._require_claim(current, request)
+            if current.steps[ended.number].progress is Progress.DONE:  # stored by an attempt that seemed to fail
+                return None
             messages = self.render_result(current, report) if report else ()
             moved = end or outcomes.transition_for_step(current, ended)
             moved = moved and outcomes.with_failure_report(moved, report)

@@ -348,7 +348,10 @@ class StepMonitor:
         return min(max(waited_s * _PAUSE_SHARE, self.pace.probe_s / 4), self.pace.probe_s)
 
     def retry_write(self, write: Callable[[], T]) -> T:
-        """Retry a write during a database outage, since no other process has the data."""
+        """Retry a write during a database outage, since no other process has the data.
+
+        The database may commit a write and fail before it confirms that, so `write` must be safe to repeat.
+        """
         until_us = self._deadline(self.pace.database_s)
         while True:
             try:

@@ -63,9 +63,17 @@ def _resolve_target(connection: Connection, what: str) -> _Target:
     event = connection.execute(select(column.request_id, column.body).where(condition)).one_or_none()
     if event is None:
         raise UserError(NOTHING_TO_ERASE.format(what=what))
-    detail = json.loads(event.body)["detail"]
-    step = (request_step.c.request_id == event.request_id) & (request_step.c.number == detail["step"])
-    return _Target(event.request_id, step, audit_blob.c.digest == detail["output"].get("digest"))
+    number = json.loads(event.body)["detail"]["step"]
+    step = (request_step.c.request_id == event.request_id) & (request_step.c.number == number)
+    return _Target(event.request_id, step, audit_blob.c.digest.in_(_find_digests(connection, event.request_id, number)))
+
+
+def _find_digests(connection: Connection, id_: str, number: int) -> list[str]:
+    """Return the digests of a step's output. Releases before 0.10.0 could store it twice."""
+    column = audit_event.c
+    query = select(column.body).where(column.request_id == id_, column.kind == EventType.RUN_FINISHED)
+    results = [json.loads(body)["detail"] for body in connection.execute(query).scalars()]
+    return [result["output"].get("digest", "") for result in results if result["step"] == number]
 
 
 def _require_erasable(connection: Connection, id_: str) -> str | None:

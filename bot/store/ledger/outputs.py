@@ -50,9 +50,11 @@ def check_outputs(
     query = select(audit_blob).where(audit_blob.c.request_id == request_id)
     blobs = {blob.digest: blob for blob in connection.execute(query)}
     for step in steps:
-        output = told.get(step.number)
-        if output and (problem := _check_blob(blobs.pop(output["digest"], None), output, step.said)):
-            yield f"step {step.number + 1}: output {problem}"
+        if not (output := told.get(step.number)):
+            continue
+        for digest in (output["digest"], *output.get("copies", ())):
+            if problem := _check_blob(blobs.pop(digest, None), output, step.said):
+                yield f"step {step.number + 1}: output {problem}"
     if blobs:
         yield f"no event records step output {min(blobs)}"
 

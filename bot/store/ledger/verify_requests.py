@@ -85,7 +85,10 @@ class ReplayedRequest:
         if "sha256" in output:  # earlier versions stored output only in the step's row
             step["said"] = output["sha256"]
         elif output:
-            self.outputs[number] = {"digest": str(output["digest"]), "bytes": output["bytes"]}
+            # Before 0.10.0, a database failure could make the bot store a result twice, each with its own salt.
+            earlier = self.outputs.get(number)
+            copies = [*earlier["copies"], earlier["digest"]] if earlier else []
+            self.outputs[number] = {"digest": str(output["digest"]), "bytes": output["bytes"], "copies": copies}
         self.steps[number] = {**self.steps.get(number, {}), **step}
 
     def apply_erasure(self, steps: Iterable[int], at_us: int) -> None:

@@ -18,6 +18,8 @@ from bot.cluster.pve.vzdump_jobs import parse_arguments
 from bot.commands.routine import is_routine
 from bot.core import bmc
 from bot.core.action import CommandResult, ParseError
+from bot.core.events import EventType
+from bot.core.i18n import literal
 from bot.core.units import SECOND_US
 from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.guests import NFS, GuestSpec
@@ -26,6 +28,8 @@ from bot.demo.cluster.workloads import with_shared_disks
 from bot.services._measure_record import load_record
 from bot.slack.views.request_card import render_card
 from bot.store import SqlLedger
+from bot.store.db.errors import StorageError
+from bot.store.repositories.requests import SqlRequestRepository
 from tests.actions.patch_day.harness import PatchDay, codes, rendered
 from tests.demo.request_cards import blocks_text
 from tests.support.builders import ALICE
@@ -193,6 +197,22 @@ def test_task_is_still_followed_if_another_node_cannot_start(site):
     request = site.run_to_end(id_)
     assert [run.progress for run in request.steps] == [Progress.DONE, Progress.FAILED, Progress.DONE, Progress.TODO]
     assert (request.state, request.result.finding.code) == (State.FAILED, "guest.backup-not-started")
+
+
+def test_failed_start_is_stored_once_if_the_database_does_not_confirm_it(site, engine, monkeypatch):
+    change, unconfirmed = SqlRequestRepository.change, []
+
+    def change_and_fail(self, id_, edit):
+        request = change(self, id_, edit)
+        if request.is_background and not unconfirmed:
+            unconfirmed.append(id_)
+            raise StorageError(literal("connection lost", "connexion perdue"))
+        return request
+
+    monkeypatch.setattr(SqlRequestRepository, "change", change_and_fail)
+    test_task_is_still_followed_if_another_node_cannot_start(site)
+    results = SqlLedger(engine, site.clock).page(kind=EventType.RUN_FINISHED, request=unconfirmed[0])
+    assert sorted(row.parsed_body["detail"]["step"] for row in results) == [0, 1, 2]
 
 
 @pytest.mark.parametrize(

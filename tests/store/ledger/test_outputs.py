@@ -194,6 +194,33 @@ def test_output_tampering_is_reported(engine: Engine, statement: str, found: str
     assert found in str(problem(engine))
 
 
+def ended_twice(engine):
+    """A request with two steps, whose first result was stored again, as releases before 0.10.0 could."""
+    requests = SqlRequestRepository(engine, now_us)
+    apply_triggers(requests, store_request(engine, "abc-1", steps=2).id, Trigger.APPROVE, Trigger.CLAIM)
+    for number in (0, 0, 1):
+        step = StepRun(number, Progress.DONE, 1, "boot-1", 0, WORDS, 7, 9)
+        requests.change("abc-1", lambda _now, _at_us, step=step: RequestUpdate(step=step))
+    apply_triggers(requests, "abc-1", Trigger.SUCCEED)
+
+
+@pytest.mark.parametrize("copy", [0, 1])
+def test_result_that_was_stored_twice_verifies_and_is_erased_whole(engine, copy):
+    ended_twice(engine)
+    assert problem(engine) is None
+    erase_output(engine, str(sorted(finished(engine))[copy]), "a password", "os/root", now_us)
+    assert [content for _, _, content in blobs(engine) if content] == [WORDS.encode()]
+    assert problem(engine) is None
+
+
+def test_each_copy_of_a_result_is_verified(engine):
+    ended_twice(engine)
+    first = min(SqlLedger(engine, now_us).page(kind=EventType.RUN_FINISHED), key=lambda row: row.seq)
+    digest = first.parsed_body["detail"]["output"]["digest"]
+    without_guards(engine, f"UPDATE audit_blob SET content = salt WHERE digest = '{digest}'")
+    assert problem(engine) == "request abc-1: step 1: output has been altered"
+
+
 def test_output_prefix_cannot_be_moved_into_salt(engine: Engine) -> None:
     ended(engine)
     [(_, salt, content)] = blobs(engine)
