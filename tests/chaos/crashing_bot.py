@@ -8,6 +8,7 @@ from __future__ import annotations
 import functools
 import runpy
 import sys
+from threading import Lock
 
 from bot.approvals.messages import InboundCommand
 from bot.connectors.ssh.nodes import SshNodes
@@ -31,9 +32,22 @@ def main() -> None:
     point, words = CrashPoint.read(sys.argv[1]), sys.argv[2:]
     injector = CrashInjector(point, is_lit=False)
     injector.install(PORTS[point.port])
+    _mark_messages_in_turn()
     _arm_on_click(injector)
     sys.argv = ["bot", *words]
     runpy.run_module("bot", run_name="__main__", alter_sys=True)
+
+
+def _mark_messages_in_turn() -> None:
+    """Let no two calls of `sent` overlap. A call is counted when it returns, so both would start as the first."""
+    sent, turn = SqlOutbox.sent, Lock()
+
+    @functools.wraps(sent)
+    def wrapped(*args, **kwargs):
+        with turn:
+            return sent(*args, **kwargs)
+
+    setattr(SqlOutbox, sent.__name__, wrapped)
 
 
 def _arm_on_click(injector: CrashInjector) -> None:

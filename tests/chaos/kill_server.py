@@ -32,7 +32,7 @@ from tests.support.deadlines import scaled
 LINE = "expected 1"
 NODES = (HELD, SURVIVOR, HELD)  # where the steps run: hold corosync, set expected votes, release
 # Updates of a three-step request: 1 vote, 2 claim, 3, 5, 7 step starts, 4, 6, 8 step ends, 9 report.
-# Messages: 1 the reply to the approver, then the outcome in the thread and to the requester.
+# Messages: the outcome in the thread and to the requester, in either order.
 POINTS = (
     *around("put", 1),
     CrashPoint("take", 1, "after"),
@@ -59,8 +59,6 @@ NEVER_STARTED = {
     CrashPoint("change", 7, "after"): 2,
     CrashPoint("start", 3, "before"): 2,
 }
-# Both outcome messages are sent concurrently. One that was delivered but not yet marked as sent is repeated.
-MAY_REPEAT = frozenset(around("sent", 2))
 CARDS = 3  # the channel and two approvers, one of whom reads French
 EXIT_TIMEOUT_S = scaled(15)
 SETTLE_TIMEOUT_S = scaled(45)  # a takeover on PostgreSQL needs 20 s without a heartbeat
@@ -98,6 +96,10 @@ class ServerEnvironment:
         """Return whether all messages are delivered."""
         return self._no_rows_match(outbox.c.done_us.is_(None))
 
+    def is_thread_answered(self) -> bool:
+        """Return whether all messages in the card's thread are marked as sent."""
+        return self._no_rows_match(outbox.c.done_us.is_(None) & outbox.c.to.contains("#"))
+
     def _no_rows_match(self, *waits: ColumnElement[bool]) -> bool:
         with read_tx(self.engine) as connection:
             return not any(
@@ -114,12 +116,14 @@ def check_server_crash(
     """
     with server_environment(folder, url, target, transport) as environment:
         shown, form = _approve_and_crash(environment, point)
+        # A message that was delivered but not yet marked as sent is repeated.
+        may_repeat = point.port == "sent" and not environment.is_thread_answered()
         with start_server(environment.shell) as second:
             environment.hears(second)
             if form:  # resubmit, as a user would after an error
                 assert shown.send(form, "U0BOB", environment.ground.cluster)["ack"]["ok"]
             until(lambda: environment.request().state not in OPEN and environment.is_quiet(), SETTLE_TIMEOUT_S)
-            _assert_ended(environment, point, shown)
+            _assert_ended(environment, point, shown, may_repeat=may_repeat)
             shut_down(second)
 
 
@@ -149,7 +153,7 @@ def _approve_and_crash(environment: ServerEnvironment, point: CrashPoint) -> tup
     return shown, "" if is_taken else form
 
 
-def _assert_ended(environment: ServerEnvironment, point: CrashPoint, shown: Card) -> None:
+def _assert_ended(environment: ServerEnvironment, point: CrashPoint, shown: Card, *, may_repeat: bool) -> None:
     request, ran = environment.request(), NEVER_STARTED.get(point, len(NODES))
     assert request.state is (State.ABORTED if point in NEVER_STARTED else State.SUCCEEDED), request.why
     tickets = [f"{request.id}-{number}" for number in range(ran)]
@@ -160,7 +164,7 @@ def _assert_ended(environment: ServerEnvironment, point: CrashPoint, shown: Card
     assert len(states) == CARDS
     assert {*states} <= {name.en, name.fr}
     reports = [message for message in shown.thread if REPORTS[request.state] in message]
-    assert len(reports) == 1 or (point in MAY_REPEAT and len(reports) == 2), shown.thread
+    assert len(reports) == 1 or (may_repeat and len(reports) == 2), shown.thread
 
 
 def shut_down(bot: RunningServer) -> None:
