@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from itertools import pairwise, product
 from typing import Any
 
@@ -67,10 +68,22 @@ def test_altered_row_fails_batch(column: int) -> None:
             assert given == rows() or are_rows_valid(given, FIRST), (place, odd)
 
 
+def nest_too_deeply():
+    """Return an array just deeper than `json` can parse. The limit depends on the Python version."""
+    depth = 1_100
+    while True:
+        array = "[" * depth + "]" * depth
+        try:
+            json.loads(array)
+        except RecursionError:
+            return array
+        depth += depth // 10
+
+
 def test_parser_dependent_json_fails_batch() -> None:
     """A later query could not parse such an event."""
     assert verify_batch(with_last("1"), FIRST, ())
-    for value in ("1" * 5_000, "[" * 1_100 + "]" * 1_100, "NaN"):
+    for value in ("1" * 5_000, nest_too_deeply(), "NaN"):
         assert verify_batch(with_last(value), FIRST, ()) is None
 
 
