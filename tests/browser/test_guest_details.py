@@ -13,6 +13,7 @@ pytestmark = pytest.mark.smoke
 
 REPLY_MS = 60_000
 PHONE = {"width": 390, "height": 844}
+TOPS = "elements => elements.map(element => element.getBoundingClientRect().top)"
 
 
 @pytest.mark.parametrize(
@@ -55,6 +56,8 @@ def test_reply_links_to_the_guest_and_its_console(demo, windows, picture, line):
     console = reply.get_by_role("link", name="Console")
     expect(console).to_have_attribute("href", re.compile(r"/\?console=kvm&novnc=1&vmid=100&node=pve01"))
     picture(reply, f"links-{line.split()[0]}")
-    assert guest.bounding_box()["y"] == console.bounding_box()["y"]
+    # One measurement for both links, because the page scrolls whenever a message arrives.
+    guest_top, console_top = guest.or_(console).evaluate_all(TOPS)
+    assert guest_top == console_top
     assert layout_problems(reply) == []
     page.close()

@@ -194,7 +194,7 @@ def test_ids_harmless_notes_and_unchanged_quorum_are_only_in_the_full_plan(scena
 @pytest.mark.parametrize("render", [card_text, form_text])
 def test_losses_lead_then_downtime_then_the_steps(render):
     text = render(demo_request(("frozen-sample", "power new03 off", "recover new03 --fence")))
-    places = [text.index(words) for words in ("replication are lost", "kills these guests", "(BMC)", "Undo:")]
+    places = [text.index(words) for words in ("without their changes", "kills these guests", "(BMC)", "Undo:")]
     assert places == sorted(places)
 
 
