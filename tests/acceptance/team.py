@@ -356,10 +356,9 @@ class Team:
         return [button.get("value", "") for button in _buttons(self._await_alert(quote, since))]
 
     def expect_no_alert_about(self, names: Collection[str], since: float) -> None:
-        requests = {card["ts"] for card in request_cards(self._site)}
-        for post in self._posts(since):
-            text = blocks_text(post["blocks"])
-            assert post["ts"] in requests or not any(name in text for name in names), f"unexpected alert\n{text}"
+        for alert in self._alerts(since):
+            text = blocks_text(alert["blocks"])
+            assert not any(name in text for name in names), f"unexpected alert\n{text}"
 
     def read_posts(self, since: float) -> list[str]:
         """Return the text of every message that the channel got, oldest first."""
@@ -399,13 +398,19 @@ class Team:
         assert not any(node in notes for node in nodes), f"the alert ended without a recovery\n{alert}"
 
         def is_offered():
-            buttons = (button for post in self._posts(since) for button in _buttons(post))
+            buttons = (button for alert in self._alerts(since) for button in _buttons(alert))
             return any(button.get("value", "").startswith("return ") for button in buttons)
 
         until(lambda: not is_offered() or None, lambda: "an alert still offers `return`", _ALERT_TIMEOUT_S)
 
     def _posts(self, since: float) -> list[dict]:
         return [message for message in cards(self._site) if float(message["ts"]) >= since]
+
+    def _alerts(self, since: float) -> list[dict]:
+        """Leave out the cards of requests, which keep the next step that their result named."""
+        posts = self._posts(since)
+        requests = {card["ts"] for card in request_cards(self._site)}
+        return [post for post in posts if post["ts"] not in requests]
 
     def wait_until_allowed(self, line: str) -> None:
         """Repeat a dry run while it is refused, as it is for a while after a node has failed or booted."""
