@@ -58,6 +58,8 @@ def _replica_elsewhere(bed: Testbed) -> None:
     _wait_for_service(home, sid, "started")
     home.cut_power()
     _wait_for_service(chosen, sid, "error")
+    # Within a minute, the scheduler makes that node the job's source. The job then no longer involves the dead node.
+    chosen.wait_for(f"grep -q 'source {chosen}$' /etc/pve/replication.cfg")
 
     reply = bed.team.ask(f"return {home} --dry-run")
     assert f"without its disks, which are still on {home}" in reply, f"`return` does not warn about {sid}\n{reply}"
@@ -70,13 +72,14 @@ def _replica_elsewhere(bed: Testbed) -> None:
     chosen.run(f"{move}; {start}")
     _wait_for_service(holder, sid, "started")
     holder.wait_for(f"pct status {REPLICATED_CT} | grep -q running")
+    holder.wait_for(f"grep -aq '/{REPLICATED_CT}:.*:running:' /etc/pve/.rrd")  # or a request would be superseded
 
     home.planned_boots += 1
     bed.team.change(f"return {home}")
     assert bed.nodes_running(REPLICATED_CT) == [holder], f"{sid} does not run on {holder} alone"
     holder.run(f"ha-manager remove {sid}")
     bed.destroy_replicated_container(holder)
-    # The job has usually turned towards the node that HA chose, so its removal leaves the first disk behind.
+    # The job has turned towards the node that HA chose, so its removal leaves the first disk behind.
     dataset = shlex.quote(f"{bed.inventory.zfs_pool}/subvol-{REPLICATED_CT}-disk-0")
     home.run(f"! zfs list {dataset} || zfs destroy -r {dataset}")
 
