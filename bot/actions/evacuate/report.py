@@ -180,7 +180,9 @@ def _moved_guest_findings(evac: Evacuation, guest: Guest, target: NodeName) -> l
         )
     ]
     if guest.runs and now is not None and now.status == "stopped":
-        findings.append(Finding(Severity.BAD, DOWN.format(guest=guest.label, node=now.node), _start_advice(guest)))
+        is_damaged = failed_moves.may_be_damaged(evac.model, evac.facts.task_history, guest.id)
+        advice = None if is_damaged else _start_advice(guest)
+        findings.append(Finding(Severity.BAD, DOWN.format(guest=guest.label, node=now.node), advice))
     return findings
 
 

@@ -167,6 +167,8 @@ def _failure_report(args: MigrateArgs, before: Facts, after: Facts, number: int)
 def _with_causes(result: Report, guest: Selected) -> Report:
     facts = guest.facts
     vmids = _guests_that_ran(guest)
+    if failed_moves.may_be_damaged(facts.model, facts.task_history, guest.id):
+        result = replace(result, findings=tuple(map(_without_start, result.findings)))
     result = outcome.with_causes(result, [*failed_moves.explain(facts.model, facts.task_history, vmids)])
     target = facts.approved_guest.target
     for vmid in vmids:
@@ -175,6 +177,10 @@ def _with_causes(result: Report, guest: Selected) -> Report:
             values = {"guest": guest.label, "node": guest.node, "status": guest.status}
             return replace(result, headline=_START_FAILED.format(**values, vmid=vmid, target=str(target)))
     return result
+
+
+def _without_start(finding: Finding) -> Finding:
+    return replace(finding, fix=None, command="") if finding.code == outcome.DOWN.code else finding
 
 
 def _guests_that_ran(guest: Selected) -> list[int]:

@@ -50,6 +50,12 @@ def explain(model: ClusterModel, histories: PerNode[TaskHistory], vmids: Collect
             yield error
 
 
+def may_be_damaged(model: ClusterModel, histories: PerNode[TaskHistory], vmid: int) -> bool:
+    """Return whether `explain` warns about the guest's disks. No result may then advise a start."""
+    guest = model.resources.guests.get(vmid)
+    return guest is not None and any(_check_arrival(model, histories, guest))
+
+
 def _last_migration(histories: PerNode[TaskHistory], vmid: int) -> TaskEntry | None:
     """Return the guest's newest migration, if it ended recently."""
     recent = []

@@ -9,15 +9,18 @@ from bot.cluster.operations.failed_moves import explain
 from bot.cluster.operations.thin_copies import HEALTH_NAME, ROOM_NAME
 from bot.cluster.pve.task_history import TaskHistory
 from bot.core.action import NOT_YET, CommandResult, PerNode, Severity
+from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.guests import GuestSpec
-from tests.actions.evacuate.helpers import FakeGuest, args, build_plan, check, gather_facts
-from tests.actions.patch_day.harness import PatchDay
+from tests.actions.evacuate.helpers import FakeGuest, args, build_plan, check, failure_report, gather_facts
+from tests.actions.patch_day.harness import PLAIN, PatchDay
 from tests.support.rollout_harness import three_nodes
 from tests.support.script_sandbox import Sandbox
+from tests.support.simulated_nodes import SimulatedNodes
 
 FILES = {"storages": "lvmthin: local-lvm\n\tthinpool data\n\tvgname pve\n\tcontent rootdir,images\n"}
 DISK = "local-lvm:vm-100-disk-0,size=8G"
 CONTAINER = FakeGuest(100, "lxc", config=f"rootfs: {DISK}")
+ARRIVED = replace(CONTAINER, runs=False, node="pve02")
 LIVE_VM = FakeGuest(100, config=f"scsi0: {DISK}")
 MIB = 2**20
 # As LVM 2.03.31 prints them. An inactive volume has no percentage.
@@ -92,12 +95,16 @@ def test_a_pool_that_has_filled_ends_the_run(tmp_path, state, exit_code):
     assert Sandbox(tmp_path, {}, {"lvs": f"echo '  {state} '"}).run(steps_of(CONTAINER)[-1].argv).exit == exit_code
 
 
-def failure_findings(guest, offline=(), **more):
-    """Return the findings after a migration from pve01 that has just failed."""
+def failed_migration(guest):
+    """Return the tasks of pve01 after a migration that has just failed."""
     now = int(time.time())
     kind = "vzmigrate" if guest.kind == "lxc" else "qmigrate"
     task = f"UPID:pve01:00000001:00000002:{now - 90:08X}:{kind}:100:root@pam: {now - 1:08X} migration problems\n"
-    history = TaskHistory.parse(CommandResult("pve01", 0, task, sent_at_us=now * 10**6))
+    return CommandResult("pve01", 0, task, sent_at_us=now * 10**6)
+
+
+def failure_findings(guest, offline=(), **more):
+    history = TaskHistory.parse(failed_migration(guest))
     model = gather_facts(guest, files=FILES, **more).of(args()).model
     online = {node: room for node, room in model.resources.nodes.items() if node not in offline}
     model = replace(model, resources=replace(model.resources, nodes=online))
@@ -106,9 +113,47 @@ def failure_findings(guest, offline=(), **more):
 
 @pytest.mark.parametrize(("free_gib", "is_damaged"), [(0, True), (1, False)])
 def test_an_arrival_on_a_full_pool_is_reported_as_damage(free_gib, is_damaged):
-    arrived = FakeGuest(100, "lxc", runs=False, node="pve02", config=f"rootfs: {DISK}")
-    finding = failure_findings(arrived, free_gib=free_gib, used_gib=10).get("guest.copied-to-full-pool")
+    finding = failure_findings(ARRIVED, free_gib=free_gib, used_gib=10).get("guest.copied-to-full-pool")
     assert bool(finding and finding.level is Severity.BAD) == is_damaged
+
+
+def advice_of(report):
+    return " ".join(finding.fix.render("en") for finding in report.findings if finding.fix)
+
+
+@pytest.mark.parametrize(("free_gib", "is_damaged"), [(0, True), (1, False)])
+def test_evacuate_advises_no_start_on_damaged_disks(free_gib, is_damaged):
+    """A container's start is part of its migration, which fails if the copied file system does not mount."""
+    before = gather_facts(CONTAINER, files=FILES)
+    after = gather_facts(ARRIVED, files=FILES, free_gib=free_gib, used_gib=10)
+    histories = PerNode({"pve01": TaskHistory.parse(failed_migration(CONTAINER))}, {})
+    after = replace(after, approved=build_plan(before).preconditions, task_history=histories)
+
+    advice = advice_of(failure_report(before, after, 1))
+
+    assert ("backups 100" in advice, "guest start 100" in advice) == (is_damaged, not is_damaged)
+
+
+@pytest.mark.integration
+@pytest.mark.parametrize("is_damaged", [True, False])
+def test_guest_migrate_advises_no_start_on_damaged_disks(monkeypatch, is_damaged):
+    container = GuestSpec(100, "lxc", "proxy", "pve01", storage="local-lvm")
+    day = PatchDay(replace(PLAIN, layout=replace(PLAIN.layout, guests=(container,))))
+    plan = day.plan("guest migrate 100 pve02")
+    assert all(map(day.run_step, plan.steps[:2]))
+    day.cluster.change(lambda state: pmxcfs.write(state, "pve02", power=((100, False),)))
+    day.change(full_pools=frozenset(["pve02"] if is_damaged else []))
+    answer = SimulatedNodes._answer
+
+    def with_failed_task(nodes, call):
+        is_history = (call.node, call.argv) == ("pve01", TaskHistory.ARGV)
+        return failed_migration(CONTAINER) if is_history else answer(nodes, call)
+
+    monkeypatch.setattr(SimulatedNodes, "_answer", with_failed_task)
+
+    advice = advice_of(day.processor.failure_report(plan, None, 1))
+
+    assert ("backups 100" in advice, "guest start 100" in advice) == (is_damaged, not is_damaged)
 
 
 def test_a_guest_that_stayed_on_a_full_pool_is_not_called_damaged():

@@ -103,7 +103,9 @@ def _rows(host: HostContext) -> Iterator[dict[str, object]]:
             yield pool | (NFS if node in online else {})
         for id_ in sorted(_LOCAL_TYPES.keys() & {guest.spec.storage for guest in known}):
             local = storage | {"id": f"storage/{node}/{id_}", "storage": id_, "plugintype": _LOCAL_TYPES[id_]}
-            yield local | (NFS if node in online else {}) | {"shared": 0}
+            is_full = id_ == "local-lvm" and node in host.now.full_pools
+            usage = {**NFS, "disk": NFS["maxdisk"]} if is_full else NFS
+            yield local | (usage if node in online else {}) | {"shared": 0}
 
 
 def _row(guest: _Guest, *, is_known: bool) -> dict[str, object]:
