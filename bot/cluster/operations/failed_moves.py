@@ -52,8 +52,12 @@ def explain(model: ClusterModel, histories: PerNode[TaskHistory], vmids: Collect
 
 def may_be_damaged(model: ClusterModel, histories: PerNode[TaskHistory], vmid: int) -> bool:
     """Return whether `explain` warns about the guest's disks. No result may then advise a start."""
-    guest = model.resources.guests.get(vmid)
-    return guest is not None and any(_check_arrival(model, histories, guest))
+    return any(check_damage(model, histories, (vmid,)))
+
+
+def check_damage(model: ClusterModel, histories: PerNode[TaskHistory], vmids: Collection[int]) -> Iterator[Finding]:
+    for vmid in sorted(set(vmids) & model.resources.guests.keys()):
+        yield from _check_arrival(model, histories, model.resources.guests[vmid])
 
 
 def _last_migration(histories: PerNode[TaskHistory], vmid: int) -> TaskEntry | None:

@@ -1,5 +1,6 @@
 """An offline copy to a full thin pool succeeds and loses the disk, so the bot measures before it and checks after it."""
 
+import re
 import time
 from dataclasses import replace
 
@@ -12,7 +13,8 @@ from bot.core.action import NOT_YET, CommandResult, PerNode, Severity
 from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.guests import GuestSpec
 from tests.actions.evacuate.helpers import FakeGuest, args, build_plan, check, failure_report, gather_facts
-from tests.actions.patch_day.harness import PLAIN, PatchDay
+from tests.actions.patch_day.harness import PLAIN, PatchDay, codes
+from tests.actions.patch_day.test_guest_outcomes import guest
 from tests.support.rollout_harness import three_nodes
 from tests.support.script_sandbox import Sandbox
 from tests.support.simulated_nodes import SimulatedNodes
@@ -134,6 +136,17 @@ def test_evacuate_advises_no_start_on_damaged_disks(free_gib, is_damaged):
     assert ("backups 100" in advice, "guest start 100" in advice) == (is_damaged, not is_damaged)
 
 
+def list_failed_migration(monkeypatch):
+    """The simulator records no task for a migration."""
+    answer = SimulatedNodes._answer
+
+    def with_failed_task(nodes, call):
+        is_history = (call.node, call.argv) == ("pve01", TaskHistory.ARGV)
+        return failed_migration(CONTAINER) if is_history else answer(nodes, call)
+
+    monkeypatch.setattr(SimulatedNodes, "_answer", with_failed_task)
+
+
 @pytest.mark.integration
 @pytest.mark.parametrize("is_damaged", [True, False])
 def test_guest_migrate_advises_no_start_on_damaged_disks(monkeypatch, is_damaged):
@@ -143,17 +156,33 @@ def test_guest_migrate_advises_no_start_on_damaged_disks(monkeypatch, is_damaged
     assert all(map(day.run_step, plan.steps[:2]))
     day.cluster.change(lambda state: pmxcfs.write(state, "pve02", power=((100, False),)))
     day.change(full_pools=frozenset(["pve02"] if is_damaged else []))
-    answer = SimulatedNodes._answer
-
-    def with_failed_task(nodes, call):
-        is_history = (call.node, call.argv) == ("pve01", TaskHistory.ARGV)
-        return failed_migration(CONTAINER) if is_history else answer(nodes, call)
-
-    monkeypatch.setattr(SimulatedNodes, "_answer", with_failed_task)
+    list_failed_migration(monkeypatch)
 
     advice = advice_of(day.processor.failure_report(plan, None, 1))
 
     assert ("backups 100" in advice, "guest start 100" in advice) == (is_damaged, not is_damaged)
+
+
+@pytest.mark.integration
+def test_reboot_advises_a_return_that_leaves_a_damaged_guest_stopped(monkeypatch):
+    container = GuestSpec(100, "lxc", "proxy", "pve01", storage="local-lvm")
+    day = PatchDay(replace(PLAIN, layout=replace(PLAIN.layout, guests=(container,))))
+    day.change(unstartable=frozenset({(100, "pve02"), (100, "pve03")}))
+    plan = day.plan("reboot pve01")
+    failed_step = next(number for number, step in enumerate(plan.steps) if not day.run_step(step))
+    day.change(full_pools=frozenset({"pve02", "pve03"}), unstartable=frozenset())
+    list_failed_migration(monkeypatch)
+
+    failure = day.processor.failure_report(plan, None, failed_step)
+    refusal = day.ask("reboot pve01").report
+
+    next_steps = " ".join(text.render("en") for text in failure.next)
+    for advice in (f"{advice_of(failure)} {next_steps}", advice_of(refusal)):
+        assert "backups 100" in advice
+        assert re.findall(r"/pve-cluster (return \w+(?: --skip \d+)?)", advice) == ["return pve01 --skip 100"]
+    assert "guest.copied-to-full-pool" in codes(day.plan("return pve01"))
+    day.run("return pve01 --skip 100")
+    assert not guest(day, 100)[1]
 
 
 def test_a_guest_that_stayed_on_a_full_pool_is_not_called_damaged():

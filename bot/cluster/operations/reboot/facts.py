@@ -139,11 +139,13 @@ def _update_reads(facts: Facts) -> FollowupReads:
 def followup_facts(node: NodeName, facts: Facts, *, drains: bool = True) -> FollowupReads:
     """Request the follow-ups of every part. Reports skip the slow ones that only a drain needs."""
     drains = drains and not facts.approved
+    record = facts.record_of(node)
+    has_moved_guests = record is not None and bool(record.moved)
     return {
         **(gates.followup_facts(node, facts) if drains else {}),
         **({} if facts.approved else followups_in("health", health_checks.followup_facts(facts.health))),
         **(stalled.followup_facts((node,), facts) if facts.approved else {}),
-        **(failed_moves.task_reads(facts.views) if facts.approved else {}),
+        **(failed_moves.task_reads(facts.views) if facts.approved or has_moved_guests else {}),
         **({"kernel_log": {node: KernelLog.ARGV}} if facts.approved and node in facts.boots.by_node else {}),
         **rival_power_reads(facts.views),
         **_update_reads(facts),

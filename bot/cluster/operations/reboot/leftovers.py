@@ -97,6 +97,12 @@ class Leftovers:
         """The guests that ran before, and are stopped on the node that they were moved to."""
         return [vmid for vmid in self.failed if vmid in self.displaced.away and vmid not in self.record.stopped]
 
+    def advise_return_without_damaged(self) -> Text | None:
+        """Replace a plain `return`, if that would start guests whose disks may be damaged."""
+        model, histories = self.displaced.facts.model, self.facts.task_history
+        damaged = [vmid for vmid in self.down_elsewhere if failed_moves.may_be_damaged(model, histories, vmid)]
+        return _RETURN_WITHOUT.format(node=self.node, ids=",".join(map(str, damaged))) if damaged else None
+
     def explain_moves(self) -> Iterator[Finding]:
         """Say why guests failed to move or start."""
         vmids = {*self.displaced.ran, *self.record.stopped}
@@ -106,7 +112,7 @@ class Leftovers:
         """Refuse to take the node down while it may be the only one on which a guest can run."""
         if vmids := self.down_elsewhere:
             text = _DOWN_ELSEWHERE.format(node=self.node, guests=self.displaced.describe(vmids))
-            yield blocker(text, _START_OR_RETURN.format(node=self.node))
+            yield blocker(text, self.advise_return_without_damaged() or _START_OR_RETURN.format(node=self.node))
             yield from self.explain_moves()
 
     @property
@@ -151,6 +157,7 @@ class Leftovers:
         else:
             yield from gates.check_not_rebooting(node, self.facts)
             yield from self.displaced.check()
+            yield from failed_moves.check_damage(self.displaced.facts.model, self.facts.task_history, self.record.moved)
             # An administrator may prefer running guests to waiting for a repair.
             for finding in check_dpkg(self.facts.dpkg, node, self.facts.last_install):
                 yield replace(finding, level=Severity.WARNING, blocks=False)
@@ -241,3 +248,6 @@ _DOWN_ELSEWHERE = Text(
     "These guests were moved off {node} and are not running: {guests}", code="reboot.moved-guests-down"
 )
 _START_OR_RETURN = Text("Start them first, or put the node back in service: {suggestion}").suggest("return {node}")
+_RETURN_WITHOUT = Text("To put the node back in service without starting a damaged guest: {suggestion}").suggest(
+    "return {node} --skip {ids}"
+)

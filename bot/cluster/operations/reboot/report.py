@@ -163,7 +163,7 @@ def _finish_or_undo(left: Leftovers, repeat: Text) -> tuple[Text, ...]:
         later = FINISH_LATER.format(command=repeat), UNDO_LATER.format(node=left.node)
         return (advise_power_on(left.node, left.facts),) if left.record.powers_off else later
     if left.down_elsewhere and left.is_online and not left.has_rebooted:
-        return _FINISH_ONCE_RUNNING, UNDO.format(node=left.node)
+        return _FINISH_ONCE_RUNNING, left.advise_return_without_damaged() or UNDO.format(node=left.node)
     if left.record.powers_off:
         again = (_POWER_OFF_AGAIN if left.has_rebooted else RETRY).format(command=repeat)
         return (again, _advise_return(left)) if left.is_online and left.boot_id else (_advise_return(left),)
