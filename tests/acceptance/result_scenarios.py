@@ -20,7 +20,7 @@ from tests.demo.request_cards import Card, until
 
 _VM, _OTHER_VM, _CT = 99930, 99931, 99932
 _WAIT_S = 300
-_MIGRATION_KIB_S = 64
+_MIGRATION_KIB_S = 128  # the VM dirties 64 KiB of the mirror each second, so half of this never converges
 _SLEEP_S = 10  # what the step waits if another start may be under way
 
 
