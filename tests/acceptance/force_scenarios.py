@@ -3,6 +3,7 @@
 import time
 
 from tests.acceptance.guest_checks import expect_boots, expect_ha_state, read_tasks, without_ha_failure
+from tests.acceptance.hosts import Node
 from tests.acceptance.scenario import Scenario
 from tests.acceptance.testbed import HA_CT, HA_VM, PLAIN_CT, PLAIN_VM, Stage, Testbed
 
@@ -99,7 +100,7 @@ def _force_during_reboot(bed: Testbed) -> None:
     with without_ha_failure(bed, [node]):
         for vmid in _VMS:
             bed.team.change(f"guest shutdown {vmid} --force")
-        _expect_stopped_vms(bed)
+        _expect_stopped_vms(bed, among=bed.nodes[1:])  # the rebooting node has stopped its sshd
     assert reboot.state == "running", f"the reboot ended before the forced stops\n{reboot.text}"
 
     start = f"guest start {PLAIN_VM}"
@@ -133,10 +134,10 @@ def _has_pending_shutdown(vmid: int) -> str:
     return f"pgrep -f '^task UPID:.*:(qm|vz)(shutdown|reboot):{vmid}:'"
 
 
-def _expect_stopped_vms(bed: Testbed) -> None:
+def _expect_stopped_vms(bed: Testbed, among: list[Node] | None = None) -> None:
     expect_ha_state(bed.nodes[2], f"vm:{HA_VM}", "stopped")
     for vmid in _VMS:
-        assert not bed.vms[vmid].running_on(bed.nodes), f"VM {vmid} still runs"
+        assert not bed.vms[vmid].running_on(among or bed.nodes), f"VM {vmid} still runs"
 
 
 def _start_vms(bed: Testbed) -> None:
