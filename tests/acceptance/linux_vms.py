@@ -39,6 +39,10 @@ class LinuxVm:
     def wait_for_agent(self) -> None:
         self.node.wait_for(f"qm guest cmd {self.vmid} ping", _BOOT_TIMEOUT_S)
 
+    def delete_snapshots(self) -> None:
+        sections = f"grep '^[[]' /etc/pve/local/qemu-server/{self.vmid}.conf"
+        self.node.run(f"{sections} | tr -d '[]' | xargs -rn1 qm delsnapshot {self.vmid}")
+
     def read_status(self) -> str:
         return self.node.run(f"qm status {self.vmid}").removeprefix("status: ")
 

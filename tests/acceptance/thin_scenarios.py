@@ -178,6 +178,7 @@ def _paused_by_snapshots(bed: Testbed) -> None:
     resume = f"guest resume {vmids}"
     started = time.time()
     for vm in bed.linux_vms:
+        vm.delete_snapshots()  # those of earlier scenarios, because only the five oldest get a button
         vm.write_markers("saved")
         node.run(f"qm snapshot {vm.vmid} nightly")  # so that each write needs a new block
     with without_ha_failure(bed):
