@@ -96,7 +96,8 @@ class Facts(HaFacts):
 
     @cached_property
     def model(self) -> ClusterModel:
-        return ClusterModel(self.resources.any or Resources(), ha=self.scheduler, fitness=self.views.fitness)
+        resources = (self.resources.any or Resources()).with_started_guests(self.processes)
+        return ClusterModel(resources, ha=self.scheduler, fitness=self.views.fitness)
 
     @property
     def failed_guests(self) -> set[int]:
@@ -136,7 +137,7 @@ class Facts(HaFacts):
         return holding | (self.state.armed if self.state else frozenset())
 
     def guest(self, sid: ServiceId) -> Resource | None:
-        return self.resources.any.guests.get(sid.id) if self.resources.any else None
+        return self.model.resources.guests.get(sid.id)
 
     def check_backup(self, sid: ServiceId) -> Iterator[Finding]:
         """Refuse a guest that a running backup lists, unless it has been recovered from that backup's node."""

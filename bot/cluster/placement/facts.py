@@ -17,6 +17,7 @@ from bot.cluster.host.shutdown_jobs import ShutdownJobs
 from bot.cluster.placement.failed_targets import FailedTargets, find_failed_targets
 from bot.cluster.pve.firewall import FirewalledGuests
 from bot.cluster.pve.guest_needs import GuestConfigs, GuestNeeds
+from bot.cluster.pve.guest_processes import GuestProcesses
 from bot.cluster.pve.machines import MachinePins, QemuPackages, RunningMachines
 from bot.cluster.pve.mappings import Mappings
 from bot.cluster.pve.raw_options import RawOptions
@@ -51,6 +52,7 @@ class PlacementFacts(FactGroup):
     firewall: PerNode[FirewalledGuests] = field(default=NOT_QUERIED, kw_only=True)
     jobs: PerNode[ShutdownJobs] = field(default=NOT_QUERIED, kw_only=True)
     support: PerNode[GuestSupport] = field(default=NOT_QUERIED, kw_only=True)
+    processes: PerNode[GuestProcesses] = field(default=NOT_QUERIED, kw_only=True)
     failures: FailureFacts = field(default_factory=FailureFacts)
     rechecked: RecheckedPreconditions = field(default_factory=RecheckedPreconditions)
 
@@ -132,6 +134,7 @@ def followup_facts(
     }
     if moves:
         reads |= {
+            "processes": dict.fromkeys(ring, GuestProcesses.ARGV),
             "bridges": dict.fromkeys(ring, Bridges.ARGV),
             "ovs": dict.fromkeys(ring, OvsBridges.ARGV),
             "raw_options": {first: RawOptions.ARGV},

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Any, ClassVar, Self
 
 from bot.cluster.parsing.json_output import read_json
 from bot.cluster.parsing.perl_read import perl_read
-from bot.core.action import CommandResult, ParseError
+from bot.cluster.pve.guest_processes import GuestProcesses
+from bot.core.action import CommandResult, ParseError, PerNode
 from bot.core.i18n import UserError
 from bot.core.names import NodeName
 from bot.core.script_files import load_script
@@ -92,6 +93,19 @@ class Resources:
             return cls(_parse_guests(rows), _parse_nodes(rows), _parse_storages(rows))
         except (KeyError, TypeError, AttributeError, ValueError, OverflowError, UserError) as error:
             raise ParseError(f"line 1: not a list of resources: {error}") from error
+
+    def with_started_guests(self, processes: PerNode[GuestProcesses]) -> Self:
+        """Return the list with the guests that have started since pvestatd's last round, up to 10 s ago.
+
+        A locked guest keeps its status: a backup or a restore also starts a process for a stopped VM.
+        """
+        started = {}
+        for node, running in processes.by_node.items():
+            for vmid in running.kinds:
+                guest = self.guests.get(vmid)
+                if guest and guest.node == node and guest.status == "stopped" and not guest.lock:
+                    started[vmid] = replace(guest, status="running")
+        return replace(self, guests={**self.guests, **started}) if started else self
 
     def on(self, node: str) -> tuple[Resource, ...]:
         """Return the guests on `node`, ordered by ID."""

@@ -155,6 +155,8 @@ def test_only_a_backups_lock_is_expected_to_go():
     after = survey.at_rest(replace(facts, resources=PerNode({"pve02": replace(listed, guests=guests)}, {})))
     found = [(guest.status, guest.lock) for guest in after.resources.any.guests.values()]
     assert found == [("running", ""), ("stopped", ""), ("running", "snapshot")]
+    assert 201 in facts.placement.processes.by_node["pve02"].kinds
+    assert not after.for_guests.model.resources.guests[201].is_running
 
 
 def test_only_what_recovery_explains_is_expected_to_go():

@@ -145,7 +145,8 @@ class Evacuation:
 
     @cached_property
     def resources(self) -> Resources:
-        return self.facts.resources.by_node.get(self.node) or Resources()
+        published = self.facts.resources.by_node.get(self.node) or Resources()
+        return published.with_started_guests(self.facts.placement.processes)
 
     @cached_property
     def ha(self) -> Ha:

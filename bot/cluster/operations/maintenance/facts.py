@@ -20,6 +20,7 @@ from bot.cluster.placement.facts import PlacementFacts
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.model import ClusterModel
 from bot.cluster.placement.newer_disks import DiskEvidence
+from bot.cluster.pve.guest_processes import GuestProcesses
 from bot.cluster.pve.migration import GuestConditions, MoveConditions
 from bot.cluster.pve.migration_settings import MigrationSettings
 from bot.cluster.pve.replication import Replication
@@ -29,7 +30,7 @@ from bot.cluster.pve.task_history import TaskHistory
 from bot.cluster.pveceph import shutdown
 from bot.cluster.pveceph.down_daemons import DownDaemons, down_daemon_reads
 from bot.cluster.pveceph.health import CephStatus
-from bot.core.action import NOT_QUERIED, ApprovedPreconditions, Finding, FollowupReads, PerNode
+from bot.core.action import NOT_QUERIED, ApprovedPreconditions, Finding, FollowupReads, PerNode, followups_in
 from bot.core.names import NodeName, Number
 from bot.core.overrides import AcceptedRisks
 
@@ -72,9 +73,13 @@ class Facts(HaFacts):
         return super().scheduler.with_balancer(self.placement.balancer)
 
     @cached_property
+    def inventory(self) -> Resources:
+        return (self.resources.any or Resources()).with_started_guests(self.placement.processes)
+
+    @cached_property
     def model(self) -> ClusterModel:
         return ClusterModel(
-            self.resources.any or Resources(),
+            self.inventory,
             self._prefer_main_partition(self.storages) or Storages(),
             self._prefer_main_partition(self.replication) or Replication(),
             self.scheduler,
@@ -100,7 +105,7 @@ class Facts(HaFacts):
 
     def guest(self, sid: str) -> Resource | None:
         """Return the guest behind a service ID."""
-        guest = self.resources.any.guests.get(_vmid(sid)) if self.resources.any else None
+        guest = self.inventory.guests.get(_vmid(sid))
         return guest if guest and service_id(guest) == sid else None
 
     def condition(self, sid: str) -> GuestConditions | None:
@@ -210,7 +215,8 @@ def _followup_migration(args: Args, facts: Facts) -> FollowupReads:
     if facts.approved:
         return _followup_report(args, facts)
     if not (facts.movable_services(args.node) or is_unplaced):
-        return followup_guests(args, facts)
+        processes = {args.node: GuestProcesses.ARGV} if args.node in facts.views.ring else {}
+        return {**followup_guests(args, facts), **followups_in(placement.FIELD, {"processes": processes})}
     here = {"conditions": {args.node: MoveConditions.argv(args.node)}} if args.node in facts.views.ring else {}
     return {
         **followup_guests(args, facts),

@@ -144,7 +144,7 @@ class MigrationForecast:
 
     def staying(self) -> tuple[Resource, ...]:
         """Return the guests that HA does not try to move, including templates."""
-        guests = self.facts.resources.any.on(self.node) if self.facts.resources.any else ()
+        guests = self.facts.inventory.on(self.node)
         moving = self.moving
         return tuple(guest for guest in guests if service_id(guest) not in moving)
 

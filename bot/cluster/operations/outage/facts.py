@@ -12,6 +12,7 @@ from bot.cluster.ha.status import Ha
 from bot.cluster.operations.outage.record import Outage
 from bot.cluster.operations.reboot import gates, stalled
 from bot.cluster.pve.guest_needs import GuestConfigs
+from bot.cluster.pve.guest_processes import GuestProcesses
 from bot.cluster.pve.onboot import OnBoot, Startup
 from bot.cluster.pve.resources import Resource, Resources
 from bot.cluster.pve.storages import Storages
@@ -50,6 +51,7 @@ class Facts(gates.Facts):
     startup: PerNode[Startup] = NOT_QUERIED
     onboot: PerNode[OnBoot] = NOT_QUERIED
     policy: PerNode[ShutdownPolicy] = NOT_QUERIED
+    processes: PerNode[GuestProcesses] = NOT_QUERIED
 
     def is_unreachable(self, node: NodeName) -> bool:
         return node not in self.identity.by_node and node not in self.boots.by_node
@@ -71,8 +73,12 @@ class Facts(gates.Facts):
     @cached_property
     def inventory(self) -> dict[int, Resource]:
         """The guests of the nodes that respond."""
-        answers = ((node, self.resources.by_node.get(node)) for node in self.responding)
-        return {guest.id: guest for node, answer in answers if answer for guest in answer.on(node)}
+        guests = {}
+        for node in self.responding:
+            published = self.resources.by_node.get(node) or Resources()
+            for guest in published.with_started_guests(self.processes).on(node):
+                guests[guest.id] = guest
+        return guests
 
     @property
     def ha_state(self) -> Ha | None:
@@ -104,6 +110,7 @@ def followup_facts(facts: Facts) -> FollowupReads:
         **retry,
         **gates.followup_logins(facts),
         "configs": {node: GuestConfigs.argv(node) for node in facts.responding},
+        "processes": dict.fromkeys(facts.responding, GuestProcesses.ARGV),
         "tasks": {first: Tasks.ARGV},
         "startup": {first: Startup.ARGV},
         "onboot": {first: OnBoot.ARGV},

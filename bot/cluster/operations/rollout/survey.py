@@ -23,7 +23,7 @@ from bot.cluster.pve.resources import Resource, Resources
 from bot.cluster.pveceph.down_daemons import down_daemon_reads
 from bot.cluster.pveceph.health import cluster_status
 from bot.cluster.pveceph.shutdown import CephNode
-from bot.core.action import FollowupReads, PerNode, followups_in
+from bot.core.action import NOT_QUERIED, FollowupReads, PerNode, followups_in
 from bot.core.names import NodeName
 
 T = TypeVar("T")
@@ -107,7 +107,8 @@ def at_rest(facts: Facts) -> Facts:
     """Return the facts as they will be when running backups and Ceph's recovery have finished."""
 
     def resources(listing: Resources) -> Resources:
-        return replace(listing, guests={vmid: _after_backup(guest) for vmid, guest in listing.guests.items()})
+        guests = listing.with_started_guests(facts.placement.processes).guests
+        return replace(listing, guests={vmid: _after_backup(guest) for vmid, guest in guests.items()})
 
     def conditions(listing: MoveConditions) -> MoveConditions:
         return replace(listing, by_id={vmid: unlocked(guest) for vmid, guest in listing.by_id.items()})
@@ -127,7 +128,8 @@ def at_rest(facts: Facts) -> Facts:
         quorum=after_backups(facts.quorum),
         resources=_map(resources, facts.resources),
         conditions=_map(conditions, facts.conditions),
-        placement=replace(facts.placement, configs=_map(configs, facts.placement.configs)),
+        # The processes include those that end with their backup.
+        placement=replace(facts.placement, configs=_map(configs, facts.placement.configs), processes=NOT_QUERIED),
         ceph_node=facts.ceph_node if facts.for_ceph.is_stalled else _map(_after_recovery, facts.ceph_node),
     )
 

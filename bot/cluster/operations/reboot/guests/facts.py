@@ -16,6 +16,7 @@ from bot.cluster.operations.maintenance import facts as maintenance
 from bot.cluster.placement import facts as placement
 from bot.cluster.placement.model import ClusterModel
 from bot.cluster.pve.guest_needs import GuestConfigs
+from bot.cluster.pve.guest_processes import GuestProcesses
 from bot.cluster.pve.onboot import OnBoot, Startup
 from bot.cluster.pve.resources import Resource, Resources
 from bot.cluster.pve.writable import Writable
@@ -47,7 +48,7 @@ class Facts(evacuate.Facts):
 
     @property
     def inventory(self) -> Resources:
-        return self.resources.any or Resources()
+        return self.ha_facts.inventory
 
     def is_ha(self, guest: Resource) -> bool:
         return self.ha_config.manages(service_id(guest))
@@ -67,7 +68,8 @@ def followup_facts(node: NodeName, facts: Facts, *, drains: bool = True) -> Foll
             "startup": {node: Startup.ARGV},
             "onboot": {node: OnBoot.ARGV},
         }
-        return {**own_reads, **followups_in(placement.FIELD, {"configs": {node: GuestConfigs.argv(node)}})}
+        guest_reads = {"configs": {node: GuestConfigs.argv(node)}, "processes": {node: GuestProcesses.ARGV}}
+        return {**own_reads, **followups_in(placement.FIELD, guest_reads)}
     working = [member for member in views.ring if not views.fitness.step_fault(member)] or [*views.ring]
     readers = [*([node] if node in views.ring else ()), *[peer for peer in working if peer != node][:1]]
     lists = {"resources": dict.fromkeys(readers, Resources.ARGV)}
