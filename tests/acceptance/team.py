@@ -245,6 +245,14 @@ class Team:
         yield
         self.await_success(line, card)
 
+    @contextmanager
+    def pending_change(self, line: str) -> Iterator[None]:
+        """Request a change. After the block, approve it and wait until it has succeeded."""
+        card = self._submit(line, lambda: self.ask(line))
+        yield
+        self._approve(card)
+        self.await_success(line, card)
+
     def begin_change(self, line: str, *quotes: str) -> Card:
         """Request and approve a change whose card shows `quotes`, without waiting for its run."""
         card = self._submit(line, lambda: self.ask(line))

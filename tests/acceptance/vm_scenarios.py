@@ -68,6 +68,28 @@ def _count_boots(bed: Testbed, node: Node) -> None:
         assert vm.wait_for_write(node).boots == vm.planned_boots, f"{vm} did not boot exactly once"
 
 
+def _just_started(bed: Testbed) -> None:
+    _, other, home = bed.nodes
+    vm = bed.vms[PLAIN_VM]
+    home.run(f"qm shutdown {vm.vmid}; qm migrate {vm.vmid} {other}")
+    _await_published(other, vm, "stopped")
+    other.run("systemctl kill --signal STOP pvestatd")
+    try:
+        other.run(f"qm start {vm.vmid}")
+        vm.planned_boots += 1
+        with bed.team.pending_change(f"return {home} --guests {vm.vmid}"):
+            _await_published(other, vm, "stopped")
+            other.run("systemctl kill --signal CONT pvestatd")
+            _await_published(other, vm, "running")
+    finally:
+        other.run("systemctl kill --signal CONT pvestatd")
+    expect_vms_on(bed, home)
+
+
+def _await_published(node: Node, vm: Vm, status: str) -> None:
+    node.wait_for(f"grep -aq '/{vm.vmid}:[^:]*:[^:]*:{status}:' /etc/pve/.rrd")
+
+
 def _update(bed: Testbed) -> None:
     home = bed.nodes[2]
     apt_repository.create(home)
@@ -99,6 +121,7 @@ SCENARIOS = (
         "Two VMs in one request: `guest migrate` and `start` by one person, `shutdown` and `reboot`",
         needs=("vms",),
     ),
+    Scenario(_just_started, Stage.VMS, "`return` of a VM that pvestatd still reports as stopped", needs=("vms",)),
     Scenario(
         _update,
         Stage.VMS,
