@@ -187,6 +187,7 @@ def test_migration_keeps_its_target_when_another_request_shifts_the_load(guests)
     publish(site, {"qemu/110": {"maxmem": 16 * GIB}})
     asked = in_process.run(site, f"guest migrate {guests}")
     publish(site, {"qemu/110": {"status": "stopped"}, "lxc/111": {"status": "stopped"}})
+    site.answers["", "guest-processes"] = lambda text: text.replace("qemu 110\n", "").replace("lxc 111\n", "")
     assert in_process.run(site, f"guest migrate {guests}").plan.steps != asked.plan.steps
     assert recheck(site, asked) is None
 

@@ -12,6 +12,7 @@ from typing import Any
 
 from bot.cluster.operations.evacuate.facts import Args, Facts
 from bot.cluster.pve.guest_needs import GuestConfigs
+from bot.cluster.pve.guest_processes import GuestProcesses
 from bot.cluster.pve.resources import Resources
 from bot.commands import planner
 from bot.commands.gather import FactCollector
@@ -131,6 +132,8 @@ class EvacuationNodes:
         if call.node in self.silent or (self.mute and self.mute in words):
             return NodeUnreachableError(verbatim("no route"))
         own = self.answers.get((call.node, call.argv), self._own(words))
+        if own is None and call.argv == GuestProcesses.ARGV:
+            own = self._processes(call.node)
         if own is not None:
             return CommandResult(call.node, 0, own)
         output = self.cluster.run(str(call.node), call.argv)
@@ -141,6 +144,10 @@ class EvacuationNodes:
             output.stderr,
             sent_at_us=time.time_ns() // 1000,
         )
+
+    def _processes(self, node: str) -> str:
+        running = [guest for guest in self.guests if guest.runs and guest.status != "stopped"]
+        return "".join(f"{guest.kind} {guest.id}\n" for guest in running if guest.node == node)
 
     def _published(self, stdout: str) -> str:
         """Return the lines that .rrd, if this is that file, has for the storages besides `local`."""

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field, replace
 from bot.cluster.backups.guest_files import BackupOptions
 from bot.cluster.backups.listing import NAME as LISTING
 from bot.cluster.pve.guest_needs import GuestConfigs
+from bot.cluster.pve.guest_processes import GuestProcesses
 from bot.cluster.pve.resources import Resources
 from bot.connectors.ssh import messages
 from bot.core.action import CommandResult
@@ -74,6 +75,9 @@ class Site(SimulatedNodes):
             return json.dumps([row | values if row.get("id") == id_ else row for row in json.loads(text)])
 
         self.edit(Resources.ARGV, change)
+        if values.get("status") == "stopped":
+            process = id_.replace("/", " ")
+            self.edit(GuestProcesses.ARGV, lambda text: text.replace(f"{process}\n", ""))
 
     def set_backups(self, listing):
         """Answer every listing with these lines, or fail it if `listing` is None."""

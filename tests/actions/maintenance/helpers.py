@@ -11,7 +11,7 @@ from bot.cluster.ha.status import Ha, Lrm, Lrms
 from bot.cluster.operations.maintenance.facts import Args, Facts
 from bot.cluster.pve.migration import GuestConditions, MoveConditions
 from bot.cluster.pve.resources import LXC, QEMU, Capacity, Resource, Resources
-from bot.core.action import PerNode
+from bot.core.action import NOT_QUERIED, PerNode
 from bot.core.names import NodeName
 from tests.support.healthy_cluster import THREE, HealthyNodes, everywhere, gather_facts
 
@@ -49,6 +49,7 @@ def facts(nodes: HealthyNodes | None = None, **other: Any) -> Facts:
     known: dict[str, Any] = {"ha": HA, "ha_package": NEW, "lrm": lrms(), "services": CONFIGURED, "rules": HaRules()}
     known |= {"resources": RESOURCES, "conditions": MoveConditions(CONDITIONS)} | other
     found: Facts = gather_facts(ENTER, nodes)
+    found = replace(found, placement=replace(found.placement, processes=NOT_QUERIED))  # those of other guests
     return replace(found, **{name: one if isinstance(one, PerNode) else everywhere(one) for name, one in known.items()})
 
 

@@ -1,7 +1,5 @@
 """pvestatd reports a guest as stopped for up to 10 s after its start. A card must not depend on that."""
 
-from dataclasses import replace
-
 import pytest
 
 from bot.approvals.request import State
