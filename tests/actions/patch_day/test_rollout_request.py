@@ -8,6 +8,7 @@ import pytest
 from bot.approvals.limits import require_no_rollout
 from bot.cluster.operations.reboot import phases
 from bot.cluster.operations.rollout import survey
+from bot.cluster.pve.guest_processes import GuestProcesses
 from bot.cluster.pve.resources import Resources
 from bot.cluster.pveceph.shutdown import CephNode
 from bot.commands.submission import build_request
@@ -152,10 +153,12 @@ def test_only_a_backups_lock_is_expected_to_go():
     listed = facts.resources.any
     states = {200: ("running", "backup"), 201: ("prelaunch", "backup"), 202: ("running", "snapshot")}
     guests = {vmid: replace(listed.guests[vmid], status=status, lock=lock) for vmid, (status, lock) in states.items()}
-    after = survey.at_rest(replace(facts, resources=PerNode({"pve02": replace(listed, guests=guests)}, {})))
+    processes = GuestProcesses({200: "qemu", 201: "qemu", 202: "lxc"})  # the backup has started one for VM 201
+    placement = replace(facts.placement, processes=PerNode({"pve02": processes}, {}))
+    resources = PerNode({"pve02": replace(listed, guests=guests)}, {})
+    after = survey.at_rest(replace(facts, resources=resources, placement=placement))
     found = [(guest.status, guest.lock) for guest in after.resources.any.guests.values()]
     assert found == [("running", ""), ("stopped", ""), ("running", "snapshot")]
-    assert 201 in facts.placement.processes.by_node["pve02"].kinds
     assert not after.for_guests.model.resources.guests[201].is_running
 
 
