@@ -14,7 +14,7 @@ from tempfile import TemporaryDirectory
 from bot.app.factories.base import _rule
 from bot.approvals.messages import InboundCommand
 from bot.approvals.queue import find_runnable
-from bot.approvals.request import BUSY
+from bot.approvals.request import BUSY, Progress
 from bot.cli.init import config_file, template
 from bot.core.names import ClusterName
 from bot.services.execution.runner import Runner
@@ -37,7 +37,7 @@ _ABOUT_THE_BOT = {"ack", "snooze", "history", "requests", "audit", "help"}
 class Deployment(RolloutHarness):
     """Only one exists at a time, because all share a database.
 
-    `observer` provides `held`, `sleep`, `before_step`, `within_step`, `after_run` and `on_result`.
+    `observer` provides `held`, `sleep`, `before_step`, `check_overlaps`, `within_step`, `after_run` and `on_result`.
     """
 
     def __init__(self, site, observer):
@@ -169,6 +169,12 @@ def _observe(runner, observer):
         def _run_step(self, request, number, before):
             observer.before_step(request, number)
             return super()._run_step(request, number, before)
+
+        def _record_start(self, request, number, before):
+            started = super()._record_start(request, number, before)
+            if started.steps[number].progress is Progress.STARTED:  # a Stop prevents that
+                observer.check_overlaps(request, number)
+            return started
 
         def _end_step(self, request, ended, before):
             observer.within_step()

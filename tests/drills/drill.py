@@ -447,17 +447,18 @@ class Drill:
             self.oracle.begin(request.plan, is_self_confirmed=self._is_self_confirmed(request))
         self._interrupt(str(self._steps), "between steps")
         self.oracle.begin_step(request.plan, number)
-        self._check_overlaps(request, request.plan.steps[number])
+        if request.steps[number].progress is not Progress.TODO:  # a new step is checked when it starts
+            self.check_overlaps(request, number)
         if self.held.current:
             self.held.before_step(request.plan.steps[number])
         else:
             self._steps += 1
         self._log(f"  step: {request.plan.steps[number].title.render('en')}")
 
-    def _check_overlaps(self, request, step):
+    def check_overlaps(self, request, number):
         for run in self.held.runs:
             if run.id != request.id and run.step.is_active:
-                check_overlap(self.site, request.plan, step, run)
+                check_overlap(self.site, request.plan, request.plan.steps[number], run)
                 self.statistics["steps beside a held one", request.plan.action] += 1
 
     def within_step(self):

@@ -5,7 +5,7 @@ import json
 import pytest
 
 from bot.approvals import queue
-from bot.approvals.request import State
+from bot.approvals.request import Progress, State
 from bot.core.units import SECOND_US
 from tests.drills.drill import play
 from tests.drills.oracle import DrillFailedError
@@ -140,3 +140,12 @@ def test_drills_notice_a_wrong_decision(monkeypatch, conflicts, vmid, harm):
     monkeypatch.setattr(queue, "conflicts", lambda *_: conflicts)
     with pytest.raises(DrillFailedError, match=harm):
         go_on(drill, f"type guest shutdown {vmid} --force; approve; run")
+
+
+def test_overruled_list_sends_no_step_beside_the_forced_stop():
+    drill, id_ = hold("3", "guest shutdown 200,100 --timeout 1200")
+    go_on(drill, "type guest shutdown 100 --force; approve; hold; release")
+    overruled = drill.deployment.get(id_)
+    assert overruled.state is State.ABORTED
+    assert [step.progress for step in overruled.steps] == [Progress.DONE, Progress.TODO]
+    assert drill.request.state is State.SUCCEEDED

@@ -59,6 +59,9 @@ class Scenario:
     def before_step(self, request, number):
         self.on_step(request, number)
 
+    def check_overlaps(self, request, number):
+        pass
+
     def within_step(self):
         pass
 
