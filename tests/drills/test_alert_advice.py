@@ -155,3 +155,19 @@ def test_one_button_protects_the_disks_of_two_nodes():
     (line,) = (line for line in drill.fresh if line.startswith("replication"))
     go_on(drill, f"press {line}; approve; run")
     assert (drill.request.state, len(drill.request.steps)) == (State.SUCCEEDED, 2)
+
+
+@pytest.mark.parametrize(
+    ("script", "members", "command"),
+    [
+        ("2 bmcs; unplug pve02; console pve01 pvecm expected 1; watch", "pve01", "return pve02"),
+        (RECOVERED_BY_HA, "pve01 pve03", "return pve02 --keep-disks"),
+    ],
+)
+def test_alert_withdraws_return_while_no_member_responds(script, members, command):
+    drill = play(script)
+    assert command in drill.fresh
+    go_on(drill, f"hide {members}; watch")
+    assert [line for line in drill.fresh if line.startswith("return")] == []
+    go_on(drill, "reconnect; watch")
+    assert command in drill.fresh
