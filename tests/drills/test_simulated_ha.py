@@ -53,3 +53,12 @@ def test_the_balancer_skips_an_exempt_guest_and_its_partners(rule, option, is_mo
     files = dict(site.state.pve_of("pve01").files) | {"ha/resources.cfg": f"ct: 201\n{option}\nvm: 202\n"}
     site.cluster.change(lambda state: pmxcfs.write(state, "pve01", files=tuple(files.items())))
     assert bool(settle(site, "console pve01 qm migrate 110 pve02 --online")) is is_moved
+
+
+def test_a_stopped_lrm_keeps_the_guests_of_a_frozen_node():
+    """Its services are in the state `freeze`, which the master never fences."""
+    site = Site("3 ha")
+    settle(site, "lrm-exits pve02", "freeze pve02")
+    assert site.hosts_of(201) == ["pve02"]
+    settle(site, "boot pve02")
+    assert site.state.has_lrm("pve02")

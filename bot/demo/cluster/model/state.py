@@ -226,12 +226,13 @@ class ClusterState:
         changes = self.changes + (power is Power.ON or has_peers)  # fencing a lone node gives the others no new ring
         state = replace(self, power=tuple(sorted(changed.items())), frozen=self.frozen - {host}, changes=changes)
         state = replace(state, frozen_guests=frozenset(entry for entry in self.frozen_guests if entry[1] != host))
-        return state._clear_runtime_state(host) if power is Power.OFF else state
+        return state._clear_runtime_state(host) if power is Power.OFF or host in self.frozen else state
 
     def with_freeze(self, host: str, clock: float) -> ClusterState:
         """Freeze a host, which only a new boot ends. Raise `ValueError` for an unknown host."""
         state = self.with_power(host, Power.OFF)
-        return replace(state, frozen=state.frozen | {host}, freezes=(*state.freezes, (host, clock)))
+        stopped = state.stopped | (self.stopped & {(host, Service.LRM)})  # HA goes on leaving its services alone
+        return replace(state, frozen=state.frozen | {host}, freezes=(*state.freezes, (host, clock)), stopped=stopped)
 
     def _clear_runtime_state(self, host: str) -> ClusterState:
         stopped = self.stopped - {(host, Service.COROSYNC)} if host in self.killed else self.stopped
