@@ -237,3 +237,14 @@ def test_a_failure_offers_no_command_that_would_be_refused(later):
     report = rendered(PatchDay(later).processor.failure_report(plan, None, 0))
     assert report.commands
     assert not [command for command in report.commands if "100" in command]
+
+
+@pytest.mark.parametrize("subcommand", ["shutdown", "reboot"])
+def test_a_guest_whose_turn_never_came_gets_no_offer_of_force(subcommand):
+    day = PatchDay()
+    plan = day.plan(f"guest {subcommand} 200,100")
+    day.cluster.change(lambda state: state.with_power("pve02", Power.OFF).with_power("pve03", Power.OFF))
+    report = rendered(day.processor.failure_report(plan, None, 0))
+    texts = [finding.text.render("en") for finding in report.findings]
+    assert "VM 100 qemu100 is running on pve01" in texts
+    assert [text for text in texts if "has not shut down" in text or "did not restart" in text] == []

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Any
 
-from bot.actions.guest import checks
+from bot.actions.guest import checks, outcome
 from bot.actions.guest._lists.parts import GuestPart, as_argument, format_labels, split
 from bot.actions.guest._lists.request import ListRequest
 from bot.actions.guest._side_effects import is_done, with_side_effects
@@ -39,9 +39,12 @@ def report(kind: type[ListRequest], args: Any, before: Facts, after: Facts, fail
             done.append(part)
             continue
         left.append(part)
-        if part.facts.approved_guest not in attempted and _can_repeat(part):
-            untouched.append(part)
-            continue
+        if part.facts.approved_guest not in attempted:
+            if _can_repeat(part):
+                untouched.append(part)
+                continue
+            # Its own report would blame it for a step that it never got, and offer force.
+            result = outcome.conclude(part.guest, outcome.CURRENT_STATE, is_done=False)
         findings.append(Finding(Severity.WARNING, (result.summary or result.headline).with_code("guest.not-done")))
         web_target = web_target or result.web_target
         logs += result.next if part.guest.state else ()
