@@ -419,3 +419,12 @@ def test_boot_is_unchecked_beside_a_hidden_side_with_lowered_votes():
     drill = play(f"4 bmcs; {lowered}; split pve01 pve02; type power on pve03")
     assert drill.site.state.is_quorate("pve02")
     assert "power.boot-unchecked" in blockers(drill)
+
+
+def test_the_report_after_a_stop_has_no_button_that_would_be_refused():
+    """The recovery stops the shutdown, and quorum is lost before the shutdown's report."""
+    shutdown = "type guest shutdown 200 --timeout 1200; approve; hold"
+    recovery = "die pve02; type recover pve02 --disable-replication; approve; wait 180; run 2 unplug pve02 qnetd"
+    drill = play(f"3 qdevice replication; {shutdown}; {recovery}; wait 5")
+    assert "was running before the request and is now stopped" in drill.shown
+    assert "guest start 200" not in drill.fresh

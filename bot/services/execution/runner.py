@@ -239,7 +239,8 @@ class Runner:
     def _report_after_stop(self, ended: Request, query: Callable[[], Report | None]) -> None:
         def post() -> None:
             if report := query():
-                self.step_monitor.retry_write(partial(self._post, ended, report))
+                checked = self._drop_refused_buttons(ended, report)
+                self.step_monitor.retry_write(partial(self._post, ended, checked))
 
         self._after_run(ended, post)
 
@@ -580,13 +581,16 @@ class Runner:
 
     def _check_buttons(self, request: Request, report: Report) -> Report:
         """Drop the buttons that would be refused. The cluster is still locked, so that has a time limit."""
-        if not (report.commands or any(finding.command for finding in report.findings)):
+        if not _has_buttons(report):
             return report
-        check = partial(self.workflow.without_refused_buttons, report, request.cluster, FOR_LATER)
         try:
-            return self._read(request, partial(refine_or_keep, check, report))
+            return self._read(request, partial(self._drop_refused_buttons, request, report))
         except RunStoppedError:
             return report
+
+    def _drop_refused_buttons(self, request: Request, report: Report) -> Report:
+        check = partial(self.workflow.without_refused_buttons, report, request.cluster, FOR_LATER)
+        return refine_or_keep(check, report)
 
     def _query_failure_report(self, request: Request, number: int, before: Any) -> Report | None:
         try:
@@ -728,6 +732,10 @@ def _poll(query: Callable[[], T], limit_s: float, sleep: Callable[[float], objec
         yield query()
         if is_last:
             return
+
+
+def _has_buttons(report: Report) -> bool:
+    return bool(report.commands) or any(finding.command for finding in report.findings)
 
 
 def _plan_for_report(request: Request) -> Plan:
