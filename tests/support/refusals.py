@@ -147,6 +147,9 @@ NOT_APPLICABLE = {
         "placement.ha-recovers-guests",
         "placement.ha-restarts-guests",
         "risk.can-accept",
+        # Warnings in the result of a list.
+        "guest.down",
+        "ha.service-not-restored",
     },
     "evacuate evacuate": {*_OF_REPAIR_OFFERS, *_OF_BALANCER},
     # These only quote the hang in the advice of another refusal.
