@@ -1,4 +1,4 @@
-"""Hold a guest's config lock during a slow command. If the command is killed, the lock stays.
+"""Hold a guest's config lock, and list its task, during a slow command. If the command is killed, only the lock stays.
 
 Sources: pve-guest-common 6.0.2, AbstractConfig.pm; qemu-server 9.2.6, QemuMigrate.pm; pve-container 6.1.10, Migrate.pm.
 """
@@ -11,9 +11,10 @@ from functools import partial
 from bot.actions.guest.snapshots import create, delete
 from bot.cluster.operations.evacuate.scripts import RETRY_NAME
 from bot.cluster.operations.rollback import ROLLBACK_NAME
+from bot.demo.cluster.guest_tasks import begin_task, ending_task
 from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.state import ClusterState
-from bot.demo.cluster.program import Effect, ProcessOutput, Program, ProgramExitError, Stage, unless_slow
+from bot.demo.cluster.program import Effect, ProcessOutput, Program, ProgramExitError, Stage, no_effect, unless_slow
 
 _LOCKS = {
     create.SCRIPT_NAME: "snapshot",
@@ -35,9 +36,9 @@ def with_guest_lock(argv: tuple[str, ...], program: Program) -> Program:
             return program
     slowest = max(program.stages, key=lambda stage: stage.takes_s)
     at = program.stages.index(slowest)
-    release = partial(lock.release_and_apply, slowest.effect)
-    locked = Stage(lock.take), replace(slowest, effect=release, ready=unless_slow(lock.vmid))
-    return Program((*program.stages[:at], *locked, *program.stages[at + 1 :]))
+    release = ending_task(lock.vmid, partial(lock.release_and_apply, slowest.effect))
+    working = replace(slowest, effect=release, ready=unless_slow(lock.vmid), on_kill=ending_task(lock.vmid, no_effect))
+    return Program((*program.stages[:at], Stage(lock.take), working, *program.stages[at + 1 :]))
 
 
 @dataclass(frozen=True)
@@ -51,6 +52,7 @@ class _GuestLock:
         if held := dict(locks).get(self.vmid):
             return ProcessOutput("", f"{'VM' if self.tool == 'qm' else 'CT'} is locked ({held})\n", 255), state
         self._require_writable(state, node, clock)
+        state = begin_task(state, node, self.vmid, self.name, clock)
         return ProcessOutput(), pmxcfs.write(state, node, locks=(*locks, (self.vmid, self.name)))
 
     def release_and_apply(

@@ -17,7 +17,8 @@ from bot.demo.cluster.model.pve import PveFilesystem
 from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.units import TicketFiles
 
-SAVED_FIELDS = tuple(state_field.name for state_field in fields(ClusterState) if state_field.name != "layout")
+_UNSAVED_FIELDS = frozenset({"layout", "guest_tasks"})  # a task ends with the demo's process
+SAVED_FIELDS = tuple(each.name for each in fields(ClusterState) if each.name not in _UNSAVED_FIELDS)
 
 
 @dataclass(frozen=True)

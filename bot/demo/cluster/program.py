@@ -28,11 +28,15 @@ PACE = 0.15
 
 @dataclass(frozen=True)
 class Stage:
-    """One phase of a program: wait `takes_s`, block until `ready`, then apply `effect`."""
+    """One phase of a program: wait `takes_s`, block until `ready`, then apply `effect`.
+
+    If the program is killed while it waits, `on_kill` is applied instead.
+    """
 
     effect: Effect
     takes_s: float = 0.0
     ready: Ready = lambda _now, _node, _clock: True
+    on_kill: Effect | None = None
 
 
 @dataclass(frozen=True)

@@ -143,6 +143,8 @@ class UnitManager:
         stages = self.act(unit.argv, unit.secret).stages
         for number, stage in enumerate(stages, 1):
             if not self._wait_for_stage(stage, running, end):
+                if stage.on_kill:
+                    self.do(Stage(stage.on_kill))
                 return TIMEOUT_RESULT
             with self._lock:
                 if running.cut.is_set():

@@ -13,6 +13,7 @@ from bot.cluster.pve import migration_settings
 from bot.cluster.pve.migration import NOT_ASKED, SCRIPT
 from bot.cluster.pve.replication import ReplicationStates
 from bot.cluster.pve.resources import LXC, QEMU, Resources
+from bot.demo.cluster.guest_tasks import begin_task, ending_task
 from bot.demo.cluster.handlers import ha, listings
 from bot.demo.cluster.handlers.disk import FOLDERS, NODES
 from bot.demo.cluster.handlers.replication import migrate_disk
@@ -30,6 +31,7 @@ from bot.demo.cluster.program import (
     ProgramExitError,
     Scripts,
     Stage,
+    no_effect,
     print_effect,
     single_stage,
     unless_slow,
@@ -200,8 +202,15 @@ def _migrate_by_ha(invocation: Invocation) -> Program:
     stages = []
     for sid in sids:
         vmid = int(sid.partition(":")[2])
-        stages.append(Stage(partial(_request_move, sid, target), MOVE_S / len(sids), unless_slow(vmid)))
+        moves = ending_task(vmid, partial(_request_move, sid, target))
+        stages.append(Stage(partial(_begin_ha_task, vmid)))
+        stages.append(Stage(moves, MOVE_S / len(sids), unless_slow(vmid), ending_task(vmid, no_effect)))
     return Program(tuple(stages))
+
+
+def _begin_ha_task(vmid: int, state: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
+    source = next((guest.node for guest in _guests(state, node) if guest.id == vmid), node)
+    return ProcessOutput(), begin_task(state, source, vmid, "migrate", clock)
 
 
 def _request_move(

@@ -85,6 +85,9 @@ def _tasks(host: HostContext) -> Iterator[dict[str, object]]:
         upid = f"UPID:{node}:{pid:08X}:000709C9:{start:08X}:{kind}:{id_}:root@pam:"
         task: dict[str, object] = {"upid": upid, "node": node, "type": kind, "id": id_, "user": "root@pam"}
         yield task | {"pid": pid, "saved": "0", "starttime": start}
+    for running in host.now.guest_tasks:
+        task = {"upid": running.upid, "node": running.node, "type": running.type, "id": str(running.vmid)}
+        yield task | {"user": "root@pam", "pid": running.pid, "saved": "0", "starttime": running.started_s}
 
 
 def _guard_commands(host: HostContext) -> tuple[Argv, ...]:

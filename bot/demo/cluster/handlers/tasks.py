@@ -68,6 +68,7 @@ def _history(host: HostContext, *, with_index: bool) -> ProcessOutput:
         for number, (node, type_, id_) in enumerate(host.now.tasks)
         if node == host.node and (node, type_, id_) not in own_backups
     ]
+    running += [f"{task.upid} 0\n" for task in host.now.guest_tasks if task.node == host.node]
     started_s = hour_s - 9 * _HOUR_S
     finished = f"{_upid(host.node, 2000, started_s, 'aptupdate', '')} {started_s + 4:08X} OK\n"
     finished = "".join(_by_hand(host)) + finished
@@ -87,6 +88,8 @@ def _journal(host: HostContext, matches: Argv) -> Iterator[str]:
             unit = "pve-ha-lrm.service" if vmid in managed else own_scope
         elif any(task.upid in match for task in host.now.backup_tasks):
             unit = own_scope
+        elif any(task.upid in match for task in host.now.guest_tasks):
+            unit = "pve-ha-lrm.service" if vmid in managed and type_.endswith("migrate") else own_scope
         yield json.dumps({"MESSAGE": match.removeprefix("MESSAGE="), "_SYSTEMD_UNIT": unit}) + "\n"
 
 

@@ -9,6 +9,7 @@ from functools import cached_property
 from bot.demo.cluster.model.backup_task import VzdumpTask
 from bot.demo.cluster.model.conf import SimulatedConf
 from bot.demo.cluster.model.disks import Disks
+from bot.demo.cluster.model.guest_task import GuestTask
 from bot.demo.cluster.model.layout import MANAGEMENT, Layout
 from bot.demo.cluster.model.packages import NodePackages
 from bot.demo.cluster.model.pve import PveFilesystem
@@ -129,6 +130,7 @@ class ClusterState:
         hung_pmxcfs: A fault: nodes where every access to /etc/pve blocks.
         lost_certificates: A fault: nodes where corosync-qdevice cannot start for lack of its certificates.
         backup_tasks: The tasks of `guest backup`, including those that have ended.
+        guest_tasks: The running snapshot tasks and migrations. Those of a dead node stay listed until it boots.
     """
 
     layout: Layout = field(default_factory=Layout)
@@ -188,6 +190,7 @@ class ClusterState:
     damaging_tasks: tuple[tuple[int, str, int], ...] = field(default=(), kw_only=True)  # the VMID, source and time
     missing_volumes: frozenset[str] = field(default=frozenset(), kw_only=True)
     backup_tasks: tuple[VzdumpTask, ...] = field(default=(), kw_only=True)
+    guest_tasks: tuple[GuestTask, ...] = field(default=(), kw_only=True)
 
     def packages_of(self, node: str) -> NodePackages:
         return dict(self.packages).get(node, NodePackages())
@@ -231,6 +234,8 @@ class ClusterState:
         changes = self.changes + (power is Power.ON or has_peers)  # fencing a lone node gives the others no new ring
         state = replace(self, power=tuple(sorted(changed.items())), frozen=self.frozen - {host}, changes=changes)
         state = replace(state, frozen_guests=frozenset(entry for entry in self.frozen_guests if entry[1] != host))
+        if self.power_of(host) is Power.OFF and power is not Power.OFF:
+            state = replace(state, guest_tasks=tuple(task for task in self.guest_tasks if task.node != host))
         return state._clear_runtime_state(host) if power is Power.OFF or host in self.frozen else state
 
     def with_freeze(self, host: str, clock: float) -> ClusterState:
