@@ -43,7 +43,7 @@ from bot.core.identity import MembershipStatus, User, check_membership
 from bot.core.plan import hash_plan
 from bot.core.rollout import Scope
 from bot.core.step_ticket import BACKGROUND_WAIT_NAME
-from bot.core.time_windows import is_within, windows_open_between
+from bot.core.time_windows import is_within, next_closing_us, windows_open_between
 from bot.core.timeparse import format_timestamp
 from bot.core.units import SECOND_US
 
@@ -212,7 +212,8 @@ def has_enough_approvers(request: Request, voters: Iterable[User]) -> bool:
 
 def _execution_window(requirements: ApprovalRequirements, at_us: int, scope: Scope | None = None) -> dict[str, int]:
     not_before_us = max(at_us + requirements.cooldown_s * SECOND_US, scope.start_us if scope else 0)
-    execute_by_us = scope.until_us if scope else not_before_us + requirements.execute_within_s * SECOND_US
+    limit_us = not_before_us + requirements.execute_within_s * SECOND_US
+    execute_by_us = scope.until_us if scope else next_closing_us(requirements.hours, not_before_us, limit_us)
     return {"approved_us": at_us, "not_before_us": not_before_us, "execute_by_us": execute_by_us}
 
 
@@ -337,7 +338,7 @@ def _break_glass(
     if not interaction.reason.strip():
         raise UserError(BREAK_GLASS_NEEDS_REASON)
     fields: dict[str, object] = {
-        **_execution_window(replace(request.requirements, cooldown_s=0), at_us),
+        **_execution_window(replace(request.requirements, cooldown_s=0, hours=()), at_us),
         "by_glass": True,
     }
     if glass.unreviewed:

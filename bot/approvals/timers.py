@@ -8,6 +8,7 @@ from enum import StrEnum
 from bot.approvals.request import Request, State, Transition, Trigger
 from bot.approvals.waiting import waits_for_others
 from bot.core.i18n import Text
+from bot.core.time_windows import is_within, next_closing_us, windows_open_at
 from bot.core.units import MINUTE_US, SECOND_US
 
 REMIND_AT = (0.5, 0.8)  # fractions of the approval period
@@ -50,7 +51,26 @@ def last_deadline_us(request: Request) -> int:
     execute_by_us = request.execute_by_us or 0
     if request.is_rollout or request.parent_id:
         return execute_by_us
-    return max(execute_by_us, (request.not_before_us or 0) + request.requirements.max_wait_s * SECOND_US)
+    not_before_us = request.not_before_us or 0
+    bound_us = not_before_us + request.requirements.max_wait_s * SECOND_US
+    return max(execute_by_us, next_closing_us(_binding_hours(request), not_before_us, bound_us))
+
+
+def first_start_us(request: Request) -> int:
+    """Return when an approved request may first start: after its cooldown, and within the allowed hours."""
+    return windows_open_at(_binding_hours(request), request.not_before_us or 0, request.execute_by_us or 0)
+
+
+def _binding_hours(request: Request) -> tuple[str, ...]:
+    """Break-glass ignores the hours, and a rollout's window already ends with them."""
+    is_exempt = request.is_break_glass or request.is_rollout or request.parent_id
+    return () if is_exempt else request.requirements.hours
+
+
+def describe_missed_start(request: Request) -> Text:
+    """Say that the deadline has passed, and whether the allowed hours had set it."""
+    ended = [hours for hours in _binding_hours(request) if not is_within(hours, request.execute_by_us or 0)]
+    return _HOURS_ENDED.format(hours=" · ".join(ended)) if ended else NOT_RUN
 
 
 def due_extension_us(request: Request, at_us: int) -> int | None:
@@ -65,7 +85,10 @@ def due_extension_us(request: Request, at_us: int) -> int | None:
 def transition_for_missed_start(request: Request, why: Text | None = None) -> Transition:
     """End a request that did not start in time. A child is only postponed, since its rollout consults more clocks."""
     trigger = Trigger.ABORT if request.state is State.RUNNING else Trigger.EXPIRE
-    return Transition(trigger, why or NOT_RUN, {"did": False} if request.parent_id else {})
+    if request.parent_id:
+        return Transition(trigger, NOT_RUN, {"did": False})
+    cause = _INTERRUPTED if request.state is State.RUNNING else _NEVER_TRIED
+    return Transition(trigger, why or cause.format(missed=describe_missed_start(request)))
 
 
 def next_timer_us(request: Request) -> int | None:
@@ -112,3 +135,8 @@ def escalation_deadline_us(request: Request) -> int:
 
 NOT_APPROVED = Text("The request was not approved in time")
 NOT_RUN = Text("The request could not be run in time")
+_HOURS_ENDED = Text("The allowed hours ({hours}) ended before the request could start")
+_INTERRUPTED = Text("{missed}. Its run was interrupted before the first step")
+_NEVER_TRIED = Text(
+    "{missed}. No attempt to start it failed, so the bot was probably stopped or busy. Submit the request again"
+)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime, time
 from zoneinfo import ZoneInfo, ZoneInfoNotFoundError
@@ -65,8 +65,26 @@ def windows_open_between(every: Iterable[str], from_us: int, until_us: int) -> b
 def windows_close_at(every: Iterable[str], from_us: int, until_us: int) -> int:
     """Return the first time in [from_us, until_us) at which one of the windows is closed, or else `until_us`."""
     windows = [parse(words) for words in every]
-    moments = (from_us, *range(from_us - from_us % MINUTE_US + MINUTE_US, until_us, MINUTE_US)) if windows else ()
+    moments = _whole_minutes(from_us, until_us) if windows else ()
     return next((at_us for at_us in moments if not all(window.contains(at_us) for window in windows)), until_us)
+
+
+def windows_open_at(every: Iterable[str], from_us: int, until_us: int) -> int:
+    """Return the first time in [from_us, until_us) at which all windows are open, or else `until_us`."""
+    windows = [parse(words) for words in every]
+    moments = _whole_minutes(from_us, until_us)
+    return next((at_us for at_us in moments if all(window.contains(at_us) for window in windows)), until_us)
+
+
+def next_closing_us(every: Sequence[str], from_us: int, until_us: int) -> int:
+    """Return when the windows close after they are first all open in [from_us, until_us), or else `until_us`."""
+    return windows_close_at(every, windows_open_at(every, from_us, until_us), until_us)
+
+
+def _whole_minutes(from_us: int, until_us: int) -> Iterator[int]:
+    """Yield `from_us`, then each time before `until_us` at which a window can open or close."""
+    yield from_us
+    yield from range(from_us - from_us % MINUTE_US + MINUTE_US, until_us, MINUTE_US)
 
 
 def windows_overlap(one: str, other: str) -> bool:

@@ -173,7 +173,7 @@ class RequestTimers:
         if current != request.requirements or _has_new_start_limit(request, current):
             self.requests.change(request.id, partial(_supersede_update, describe_policy_change(current)))
 
-    def _expiry_update(self, lead_us: int, missed: Text, request: Request, at_us: int) -> RequestUpdate | None:
+    def _expiry_update(self, lead_us: int, missed: Text | None, request: Request, at_us: int) -> RequestUpdate | None:
         update = self._timer_update(Reminder(TimerType.EXPIRE), request, at_us)
         if update and request.state is State.APPROVED:
             update = replace(update, moved=timers.transition_for_missed_start(request, missed))

@@ -113,6 +113,8 @@ def _created(entry: Entry) -> Text:
 def _waited(entry: Entry) -> Text:
     if behind := _detail_text(entry, "behind"):
         return _EXTENDED.format(behind=behind)
+    if error := _detail_text(entry, "error"):
+        return BECAUSE.format(told=WAITED, why=error)
     fields = entry.detail.get("set")
     why = fields.get("why") if isinstance(fields, dict) else None
     return BECAUSE.format(told=WAITED, why=truncate(str(why), MAX_TEXT_LENGTH)) if why else CONTINUED

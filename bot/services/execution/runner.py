@@ -56,6 +56,7 @@ from bot.services.execution.stopping import RunStoppedError, finish_or_detach, r
 from bot.services.periodic import ShutdownRequestedError
 from bot.services.waits import snapshot_freeze
 from bot.services.waits.expiry import explain_missed_start
+from bot.services.waits.failed_attempts import recording_failure
 
 log = structlog.get_logger()
 MAX_RECHECKED = 10_000
@@ -116,7 +117,8 @@ class Runner:
         if request is None or request.is_rollout or request.state not in {State.APPROVED, State.RUNNING}:
             return True
         try:
-            return self._run(request)
+            with recording_failure(self.requests, request):
+                return self._run(request)
         except UserError as reason:
             log.info("request is waiting", request=id_, why=str(reason))
             return False

@@ -1,8 +1,9 @@
-"""Extend the deadline of a request that waits behind another change, or say behind what it has expired."""
+"""Extend the deadline of a request that waits behind another change, or say why it has expired."""
 
 from __future__ import annotations
 
 from bot.approvals import timers
+from bot.approvals.queue import MAX_ORDINARY_RUNS
 from bot.approvals.repository import BOT, QueueEntry, RequestRepository, RequestUpdate, request_event
 from bot.approvals.request import WITH_RESULT, Request, State
 from bot.core.claims import conflicts
@@ -24,18 +25,23 @@ def build_extension(ahead: QueueEntry, request: Request, at_us: int) -> RequestU
     return RequestUpdate(fields={"execute_by_us": execute_by_us}, events=(event,))
 
 
-def explain_missed_start(requests: RequestRepository, request: Request) -> Text:
-    """Say that an approved request has expired, and behind which change if there was one."""
+def explain_missed_start(requests: RequestRepository, request: Request) -> Text | None:
+    """Say what kept an approved request from starting, or return None if nothing is known to have."""
     if request.state is not State.APPROVED or request.parent_id:  # a child is planned again
-        return timers.NOT_RUN
+        return None
+    missed = timers.describe_missed_start(request)
     status = load_status(requests, request)
+    if status.last_failure:
+        return _FAILED.format(missed=missed, error=status.last_failure)
+    if status.is_at_limit:
+        return _AT_LIMIT.format(missed=missed, n=MAX_ORDINARY_RUNS)
     ahead = status.ahead[0] if status.ahead else _find_last_blocker(requests, request)
     if ahead is None:
-        return timers.NOT_RUN
+        return None
     if request.requirements.seen_by:  # the requester is told, and may have no right to see other requests
         ahead = OtherChange(ahead.entry)
     text = _BEHIND_UNKNOWN if ahead.entry.state is State.INDETERMINATE else _BEHIND
-    return text.format(missed=timers.NOT_RUN, change=name_change(ahead))
+    return text.format(missed=missed, change=name_change(ahead))
 
 
 def _find_last_blocker(requests: RequestRepository, request: Request) -> OtherChange | None:
@@ -49,5 +55,7 @@ def _find_last_blocker(requests: RequestRepository, request: Request) -> OtherCh
     return None
 
 
+_FAILED = Text("{missed}. The last attempt to start it failed: {error}")
+_AT_LIMIT = Text("{missed}. It waited behind {n} changes, the most that run at once")
 _BEHIND = Text("{missed}. It waited behind {change}")
 _BEHIND_UNKNOWN = Text("{missed}. It waited behind {change}, whose outcome was unknown")

@@ -3,14 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from bot.approvals.queue import Turn, find_turn
 from bot.approvals.repository import CorruptRequestError, QueueEntry, RequestRepository
 from bot.approvals.request import Request, State
 from bot.approvals.requirements import can_view
+from bot.core.i18n import Text, UserError
 from bot.core.identity import User
 from bot.core.units import SECOND_US
+from bot.services.waits.failed_attempts import find_last_failure
 
 
 @dataclass(frozen=True)
@@ -30,12 +32,19 @@ class OtherChange:
 
 @dataclass(frozen=True)
 class QueueStatus:
-    """A request's `Turn` at the time `at_us`, as one reader may see it."""
+    """A request's `Turn` at the time `at_us`, as one reader may see it.
+
+    Attributes:
+        last_failure: Why the bot could not start an approved request that has nothing ahead.
+        suspension: Why the bot starts no change at all.
+    """
 
     at_us: int = 0
     ahead: tuple[OtherChange, ...] = ()
     overruled: tuple[OtherChange, ...] = ()
     is_at_limit: bool = False
+    last_failure: Text | None = None
+    suspension: Text | None = None
 
     @property
     def blockers(self) -> list[OtherChange]:
@@ -64,7 +73,19 @@ def load_status(
     others = {entry.id: _load_other(requests, entry, is_visible) for entry in (*turn.ahead, *turn.overruled)}
     ahead = tuple(others[entry.id] for entry in turn.ahead)
     overruled = tuple(others[entry.id] for entry in turn.overruled)
-    return QueueStatus(at_us, ahead, overruled, turn.is_at_limit)
+    status = QueueStatus(at_us, ahead, overruled, turn.is_at_limit)
+    if request.state is not State.APPROVED:
+        return status
+    last_failure = None if ahead else find_last_failure(requests, request)
+    return replace(status, last_failure=last_failure, suspension=_find_suspension(requests))
+
+
+def _find_suspension(requests: RequestRepository) -> Text | None:
+    try:
+        requests.require_open()
+    except UserError as refused:
+        return refused.text
+    return None
 
 
 def load_status_for(requests: RequestRepository, request: Request, reader: User | None) -> QueueStatus:

@@ -7,11 +7,13 @@ from collections.abc import Sequence
 from bot.approvals.labels import STATE_LABELS
 from bot.approvals.queue import MAX_ORDINARY_RUNS
 from bot.approvals.request import Progress, Request, State
+from bot.approvals.timers import first_start_us
 from bot.core.action import Cell, Finding, Severity
 from bot.core.claims import ClaimType
 from bot.core.i18n import Text, join_texts
+from bot.core.time_windows import next_closing_us, windows_open_at
 from bot.core.timeparse import format_timestamp
-from bot.core.units import SECOND_US
+from bot.core.units import MINUTE_US, SECOND_US
 from bot.services.waits.status import OtherChange, QueueStatus
 from bot.services.waits.way_out import describe_way_out
 
@@ -21,7 +23,7 @@ _HOUR_S = 3600
 
 
 def queue_rows(request: Request, status: QueueStatus) -> list[tuple[Text, Cell]]:
-    """Name the changes that the request waits for, and all that it will stop."""
+    """Name what the request waits for, and all the changes that it will stop."""
     label = _WOULD_WAIT if request.state is State.PENDING else _QUEUED_BEHIND
     blockers = status.blockers
     rows: list[tuple[Text, Cell]] = []
@@ -32,7 +34,24 @@ def queue_rows(request: Request, status: QueueStatus) -> list[tuple[Text, Cell]]
         rows += [(_ALSO, _describe_blocker(other, status.at_us)) for other in blockers[1:_MAX_NAMED]]
         if len(blockers) > _MAX_NAMED:
             rows.append((_ALSO, _MORE.format(n=len(blockers) - _MAX_NAMED)))
+    if delay := _describe_delay(request, status):
+        rows.append((_NOT_STARTED, delay))
     return rows + [(_OVERRULES, _describe_overruled(request, other, status)) for other in status.overruled]
+
+
+def _describe_delay(request: Request, status: QueueStatus) -> Text | None:
+    """Say what holds up an approved request, apart from other changes and its cooldown."""
+    if request.state is not State.APPROVED or request.is_rollout or not status.at_us:
+        return None
+    if status.suspension:
+        return status.suspension
+    start_us = first_start_us(request)
+    if start_us > max(status.at_us, request.not_before_us or 0):
+        return _HOURS_BEGIN.format(moment=format_timestamp(start_us))
+    if status.last_failure:
+        return _RETRYING.format(error=status.last_failure)
+    is_overdue = status.at_us >= start_us + MINUTE_US
+    return _AWAITS_WORKER if is_overdue and not status.ahead else None
 
 
 def start_limit_rows(request: Request, status: QueueStatus) -> list[tuple[Text, Cell]]:
@@ -40,9 +59,22 @@ def start_limit_rows(request: Request, status: QueueStatus) -> list[tuple[Text, 
     max_wait_s = request.requirements.max_wait_s
     if request.state is not State.PENDING or request.is_rollout or not max_wait_s:
         return []
-    if _has_to_wait(request, status):
-        return [(_LONGEST_WAIT, _THEN_EXPIRES.format(limit=_format_duration(max_wait_s)))]
-    return [(_STARTS_WITHIN, describe_start_limit(request))]
+    has_to_wait = _has_to_wait(request, status)
+    limit = _format_duration(max_wait_s) if has_to_wait else describe_start_limit(request)
+    if closing_us := _find_closing_us(request, status.at_us):
+        until = _UNTIL_HOURS_END.format(moment=format_timestamp(closing_us))
+        limit = until if has_to_wait else _ONLY_UNTIL.format(limit=limit, until=until)
+    return [(_LONGEST_WAIT, _THEN_EXPIRES.format(limit=limit)) if has_to_wait else (_STARTS_WITHIN, limit)]
+
+
+def _find_closing_us(request: Request, at_us: int) -> int | None:
+    """Return when the allowed hours end, if that would cut the wait short after the earliest possible approval."""
+    requirements = request.requirements
+    approved_us = windows_open_at(requirements.hours, max(at_us, request.created_us), request.approve_by_us)
+    not_before_us = approved_us + requirements.cooldown_s * SECOND_US
+    bound_us = not_before_us + requirements.max_wait_s * SECOND_US
+    closing_us = next_closing_us(requirements.hours, not_before_us, bound_us)
+    return closing_us if closing_us < bound_us else None
 
 
 def describe_start_limit(request: Request) -> Text:
@@ -152,6 +184,12 @@ _ALSO = Text("And behind")
 _OVERRULES = Text("Will stop")
 _LONGEST_WAIT = Text("Longest wait")
 _STARTS_WITHIN = Text("Start limit")
+_NOT_STARTED = Text("Not started yet")
+_HOURS_BEGIN = Text("The allowed hours begin at {moment}")
+_RETRYING = Text("The bot keeps trying until the request expires. Its last attempt failed: {error}")
+_AWAITS_WORKER = Text("Nothing is ahead. The request waits for a free worker, or for the checks before its run")
+_UNTIL_HOURS_END = Text("until the allowed hours end at {moment}")
+_ONLY_UNTIL = Text("{limit}, but only {until}")
 _LINE = Text("{label}: {value}")
 _UNNAMED = Text("request {id}")
 _NAMED = Text("“{words}” by {name} ({id})")

@@ -266,7 +266,10 @@ def test_run_resumed_before_first_step_repeats_start_checks(
 @pytest.mark.parametrize(("people", "number"), [(FakeDirectory(None), NUMBER), (FakeDirectory(), None)])
 @pytest.mark.parametrize(
     ("within_us", "stop_by", "why"),
-    [(0, "", "The request could not be run in time"), (HOUR_US, "carol", "Stopped by carol before step 1")],
+    [
+        (0, "", "The request could not be run in time. Its run was interrupted before the first step"),
+        (HOUR_US, "carol", "Stopped by carol before step 1"),
+    ],
 )
 def test_unstarted_run_ends_if_late_or_stopped_despite_lookup_outage(
     runner_env: RunnerHarness, people: FakeDirectory, number: int | None, within_us: int, stop_by: str, why: str

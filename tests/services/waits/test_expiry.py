@@ -6,7 +6,6 @@ import pytest
 
 from bot.approvals.integrity import integrity_error
 from bot.approvals.request import State, Trigger
-from bot.approvals.timers import NOT_RUN
 from bot.commands import policy
 from bot.commands.policy import Rule
 from bot.core.events import EventType
@@ -15,6 +14,7 @@ from bot.store import SqlLedger
 pytestmark = pytest.mark.integration
 AHEAD, WAITER = "guest snapshot 103", "guest start 103"
 MINUTE_S = 60
+NEVER_TRIED = "The request could not be run in time. No attempt to start it failed"
 TEAM_LIMIT = Rule(execute_within_s=900)
 
 
@@ -53,7 +53,7 @@ def test_requests_with_nothing_running_ahead_keep_15_minutes(site):
     site.hold("guest snapshot 200")
     first, second = site.approved(AHEAD), site.approved(WAITER)
     site.advance(15 * MINUTE_S)
-    assert site.get(first).why.render("en") == NOT_RUN.render("en")
+    assert site.get(first).why.render("en").startswith(NEVER_TRIED)
     assert site.get(second).state is State.EXPIRED
 
 
@@ -63,7 +63,7 @@ def test_usual_limit_returns_after_the_wait(site):
     pass_minutes(site, 30)
     site.move(ahead, Trigger.ABORT)
     pass_minutes(site, 15)
-    assert site.get(waiter).why.render("en") == NOT_RUN.render("en")
+    assert site.get(waiter).why.render("en").startswith(NEVER_TRIED)
 
 
 def test_limit_of_a_team_is_never_extended(site):
