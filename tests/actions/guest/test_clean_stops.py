@@ -98,7 +98,13 @@ def test_healthy_guest_stops(earlier, line, vmid):
     assert (runs(day, vmid), ha_state(day, vmid)) == (False, "stopped")
 
 
-@pytest.mark.parametrize("line", ["ha set 202 --state stopped", "guest reboot 202", "guest shutdown 202"])
+@pytest.mark.parametrize(
+    "line",
+    [
+        "ha set 202 --state stopped",
+        *(f"guest {verb} {ids}" for verb in ("reboot", "shutdown") for ids in ("202", "202,201")),
+    ],
+)
 def test_force_is_not_offered_if_the_shutdown_never_ran(line):
     day = cluster("ha add 202")
     plan = day.plan(line)

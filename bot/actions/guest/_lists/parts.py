@@ -15,6 +15,7 @@ from bot.core.action import AnySubcommand, ApprovedPreconditions, Change, Findin
 from bot.core.claims import Claims
 from bot.core.i18n import UserError
 from bot.core.keyed_reads import KEY_MARK, answers_for
+from bot.core.run_result import NEVER_RAN_KEY
 
 _PER_GUEST_FIELDS = ("states", "processes", "backup_tasks", "task_logs", "snapshots", "volumes")
 
@@ -58,9 +59,11 @@ def split(subcommand: AnySubcommand, args: Any, facts: Facts) -> list[GuestPart]
         typed = [_build_part(subcommand, replace(args, guest=selector), facts) for selector in args.guest.selectors]
         return [*{_key(part.guest): part for part in typed}.values()]
     parts = []
+    marks = {NEVER_RAN_KEY: True} if facts.approved.get(NEVER_RAN_KEY) else {}
     for approved in split_preconditions(facts.approved):
+        own_facts = replace(facts, approved=ApprovedPreconditions({**approved, **marks}))
         with suppress(UserError):
-            parts.append(_build_part(subcommand, args, replace(facts, approved=ApprovedPreconditions(approved))))
+            parts.append(_build_part(subcommand, args, own_facts))
     return parts
 
 
