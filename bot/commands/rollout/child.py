@@ -210,12 +210,15 @@ def _as_obstacle(work: NodeScope, error: UserError) -> Finding:
 
 
 def _judge(findings: Sequence[Finding]) -> Wait | Halt:
-    """Give the reasons for the verdict first. The text has the code of the first."""
+    """Give the reasons for the verdict first. The text has the code of the first, and a halt also the first fix."""
     waits = obstacles.may_clear(findings)
     ordered = sorted(findings, key=lambda finding: obstacles.is_transient(finding) != waits)
     texts = [*{finding.text.render("en"): finding.text for finding in ordered}.values()]
     why = join_texts(texts[:_MAX_REASONS], ". ").with_code(texts[0].code)
-    return Wait(why) if waits else Halt(why)
+    if waits:
+        return Wait(why)
+    fix = next((finding.fix for finding in ordered[:_MAX_REASONS] if finding.fix), None)
+    return Halt(join_texts((why, fix), "\n").with_code(why.code) if fix else why)
 
 
 def _scope_of(parent: Plan) -> Scope:

@@ -208,3 +208,10 @@ def test_a_rollout_measures_at_each_node(engine, gib, state):
     leave_free(harness, pve02=gib, pve03=gib)
     assert harness.run_to_end(id_).state is state
     assert (guest(harness, 100), damaged(harness)) == (("pve01", True), ())
+
+
+def test_halted_rollout_says_how_to_make_room(engine):
+    harness = rollout(engine)
+    id_ = harness.approved("update --all --reboot")
+    leave_free(harness, pve02=1, pve03=1)
+    assert "run on pve02: `lvextend" in harness.run_to_end(id_).why.render("en").splitlines()[-1]
