@@ -119,7 +119,9 @@ def test_a_target_that_fills_after_the_approval_stops_the_run(line):
 @pytest.mark.parametrize(("by_ha", "word"), [(True, "disable"), (False, "return-guest")])
 def test_a_home_that_fills_meanwhile_stops_the_way_back(by_ha, word):
     day = cluster(PROXY, by_ha=by_ha)
-    day.run("reboot pve01", before(word, lambda: leave_free(day, pve01=1)))
+    report = day.run("reboot pve01", before(word, lambda: leave_free(day, pve01=1)))
+    assert NO_WAY_BACK in codes(report)
+    assert not report.commands
     assert "no room for guest 100: local-lvm on pve01" in day.output
     assert day.blockers("return pve01") == [NO_WAY_BACK]
     if by_ha:

@@ -21,6 +21,7 @@ from bot.cluster.packages.facts import PackageFacts, subscription_reads
 from bot.cluster.packages.space import PackageSpace, UpgradeSize
 from bot.cluster.packages.transaction import PendingUpgrade
 from bot.cluster.parsing.results import exclude_nodes
+from bot.cluster.placement import facts as placement
 from bot.cluster.placement.facts import PlacementFacts
 from bot.cluster.placement.newer_disks import DiskEvidence
 from bot.cluster.pve.config_digest import ConfigDigest
@@ -173,6 +174,7 @@ def followup_facts(node: NodeName, facts: Facts, *, drains: bool = True) -> Foll
         **({"kernel_log": {node: KernelLog.ARGV}} if facts.approved and node in facts.boots.by_node else {}),
         **rival_power_reads(facts.views),
         **_update_reads(facts),
+        **(placement.followup_facts(facts.views) if facts.approved and has_moved_guests else {}),  # for the way back
         **guests.followup_facts(node, facts.for_guests, drains=drains),
         **down_daemon_reads(facts.for_ceph.status),
         "ceph_node": ceph.followup_facts(node, facts.for_ceph).get("node", {}),

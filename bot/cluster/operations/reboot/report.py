@@ -6,6 +6,7 @@ They rely on the approved preconditions and on live facts, so they also work aft
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
+from dataclasses import replace
 
 from bot.cluster.health.host.kernel_log import UNSTABLE_KERNEL, describe_fault
 from bot.cluster.host.kernel_log import FaultKind
@@ -114,13 +115,26 @@ def failure(left: Leftovers, repeat: str, packages: Sequence[Finding] = (), *, c
     if is_undone and is_known and facts.record_of(node) is None:
         retry = () if left.has_rebooted or (remaining and not can_undo) else (RETRY.format(command=command),)
         return Report(Severity.WARNING, NOTHING_LEFT.format(node=node), findings=findings, next=retry, data=_data(left))
+    obstacles = _check_way_back(left)
+    if obstacles:
+        ways_on: tuple[Text, ...] = (_RETURN_ONCE_FIXED.format(node=node),)
+    else:
+        ways_on = _finish_or_undo(left, command) if can_undo else (RETRY.format(command=command),)
     return Report(
         Severity.WARNING if left.is_online and not held else Severity.BAD,
         UNFINISHED.format(node=node),
-        findings=findings,
-        next=(*(_finish_or_undo(left, command) if can_undo else (RETRY.format(command=command),)), *_offer_skip(left)),
+        findings=(*obstacles, *findings),
+        next=(*ways_on, *_offer_skip(left)),
         data=_data(left),
     )
+
+
+def _check_way_back(left: Leftovers) -> list[Finding]:
+    """Return why the guests do not fit on the node now. That refuses `return`, and also a repeated request."""
+    if not left.is_online:
+        return []
+    refusals = (finding for finding in left.displaced.check_fit() if finding.blocks)
+    return [replace(finding, level=Severity.WARNING, blocks=False, override="") for finding in refusals]
 
 
 def approved_changes(node: NodeName, facts: Facts) -> Leftovers:
@@ -314,6 +328,9 @@ _FINISH_ONCE_RUNNING = Text("To finish, repeat the request once the guests run a
 FINISH_REBOOTED = Text("To finish without another reboot: {command}")
 FINISH_LATER = Text("To finish once the node is back (it never reboots twice): {command}")
 UNDO = Text("To skip the rest and put the node back in service: {suggestion}").suggest("return {node}")
+_RETURN_ONCE_FIXED = Text("Once the guests fit on {node} again, run `{suggestion}`").suggest(
+    "return {node}", has_button=False
+)
 UNDO_LATER = Text("To skip the rest once the node is back: {suggestion}").suggest("return {node}")
 SKIP = Text("If a guest cannot start or should stay stopped, add `--skip {ids}` to `return {node}`")
 PROGRESS = Text("Nodes up to date: {done} of {total}")

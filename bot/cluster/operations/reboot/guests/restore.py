@@ -223,7 +223,7 @@ class Restore:
             *self._check_protected(away),
             *self.warn_stranded(without=[guest.id for guest in self._in_error]),
             *self._warn_in_error(),
-            *self._check_fit(away),
+            *self.check_fit(),
             *self._warn_older(),
         ]
         if self.in_maintenance:
@@ -277,7 +277,9 @@ class Restore:
             fix = CLEAR_ERROR.format(sid=service_id(guests[0]), ids=ids, node=self.node)
             yield Finding(Severity.WARNING, STAYS_UNFINISHED.format(guests=format_list(steps.labels(guests))), fix)
 
-    def _check_fit(self, away: Sequence[Resource]) -> list[Finding]:
+    def check_fit(self) -> list[Finding]:
+        """Check that the guests that come back fit on the node."""
+        away = self._find(self.away.keys() - self._stranded)
         ids = sorted({guest.id for guest in (*away, *self._drawn)})
         if self.drain is None or not ids:
             fit = check_return(self.facts.model, self.node, ids, versions=True) if ids else []
