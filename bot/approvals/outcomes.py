@@ -13,7 +13,7 @@ from bot.core.action import NOT_YET, Finding, Report, Severity
 from bot.core.failure_cause import without_label
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.run_result import STOPPED_KEY, RunResult, summarize_failure, summarize_report
-from bot.core.step_ticket import NODE_STATE_DIR, ticket_id
+from bot.core.step_ticket import NODE_STATE_DIR, TOO_LATE, ticket_id
 
 
 def transition_for_step(request: Request, ended: StepRun) -> Transition | None:
@@ -31,7 +31,7 @@ def transition_for_step(request: Request, ended: StepRun) -> Transition | None:
     values = {"number": ended.number + 1, "node": step.on, "exit": ended.exit, "title": step.title}
     moves = {
         Progress.FAILED: (Trigger.FAIL, _failure_message(ended)),
-        Progress.REFUSED: (Trigger.ABORT, STEP_REFUSED),
+        Progress.REFUSED: (Trigger.ABORT, _STEP_TOO_LATE if TOO_LATE in ended.said else STEP_REFUSED),
         Progress.NEVER: (Trigger.ABORT, STEP_NOT_STARTED),
         Progress.UNKNOWN: (Trigger.LOSE, STEP_UNKNOWN),
     }
@@ -192,8 +192,9 @@ LAST_OUTPUT = Text("{why}\nLast output: {line}")
 STEP_FAILED = Text("{title}: step {number} on {node} failed with exit code {exit}.")
 STEP_MARKER_MISSING = Text("{title}: step {number} on {node} exited with code {exit} but did not report success.")
 STEP_TOO_SLOW = Text("{title}: step {number} on {node} was killed or timed out.")
-STEP_REFUSED = Text(
-    "{title}: {node} refused step {number}, so it never ran. A precondition failed, or the node's clock is wrong."
+STEP_REFUSED = Text("{title}: {node} refused step {number}, so it never ran. A precondition failed.")
+_STEP_TOO_LATE = Text(
+    "{title}: {node} refused step {number}, so it never ran. It arrived too late, or the node's clock is ahead."
 )
 _BMC_UNCONFIRMED = Text("{title}: the BMC did not confirm step {number}.")
 _BMC_REFUSED = Text("{title}: step {number} was refused, and did not change the power of {node}.")
@@ -201,8 +202,8 @@ STEP_NOT_STARTED = Text(
     "Step {number} was not started on {node} and can no longer run. Fix the cause, then submit the request again."
 )
 STEP_UNKNOWN = Text(
-    "The bot cannot tell whether step {number} ran on {node}. Answer on the card: check the node first, or "
-    "press “Cannot tell” if it is down."
+    "The bot cannot tell whether step {number} ran on {node}. It follows the step again as soon as {node} can show its "
+    "status. Otherwise, check the node and answer on the card, or press “Cannot tell” if it is down."
 )
 STOPPED = Text("Stopped by {name} before step {number}")
 CLUSTER_REMOVED_MID_STEP = Text(

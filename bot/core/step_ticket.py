@@ -15,6 +15,7 @@ from bot.core.names import NodeName, Secret
 
 NODE_STATE_DIR = "/var/lib/pve-cluster-bot"  # see docs/run-once.md
 START_WITHIN_S = 60  # well below the step monitor's grace period for declaring an outcome unknown
+TOO_LATE = "it is too late by the clock of this node"  # the output of a step that has missed that deadline
 PROBE_PREFIX = ("sh", "-c", 'exec "$@"', "pve-cluster-bot-probe")  # identifies probes in the sudo log
 BACKGROUND_WAIT_NAME = "follow-backup"  # the only wait during which a run releases its cluster
 _ID = re.compile(r"[a-z0-9-]{1,60}")

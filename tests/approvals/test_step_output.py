@@ -9,6 +9,7 @@ from bot.approvals.outcomes import describe_outcome, transition_for_step
 from bot.approvals.request import Progress, State, StepRun
 from bot.approvals.step_output import first_error, last_message, tail, with_first_error_last
 from bot.core.i18n import verbatim
+from bot.core.step_ticket import TOO_LATE
 from bot.store.ledger.outputs import TAIL_CHARS
 from tests.support.builders import make_plan, make_request
 
@@ -89,3 +90,10 @@ def test_the_outcome_names_the_step_and_quotes_output_that_stays_out_of_the_ledg
     why = transition_for_step(request, run).why
     assert why.render("en").startswith("Migrate VM 101: ")
     assert describe_outcome(replace(request, why=why)).render("en") == f"{why.render('en')}\n{quoted}"
+
+
+@pytest.mark.parametrize(("output", "blames_clock"), [("no room for guest 100\n", False), (f"{TOO_LATE}\n", True)])
+def test_refusal_blames_the_clock_only_if_the_deadline_was_missed(output, blames_clock):
+    run = StepRun(0, Progress.REFUSED, said=output)
+    why = transition_for_step(make_request(state=State.RUNNING, steps=(run,)), run).why
+    assert ("clock" in why.render("en")) is blames_clock

@@ -11,11 +11,10 @@ import shlex
 
 from bot.core.action import CommandResult, ParseError
 from bot.core.script_files import load_script
-from bot.core.step_ticket import NODE_STATE_DIR, StepStatus, StepTicket, unit_name
+from bot.core.step_ticket import NODE_STATE_DIR, TOO_LATE, StepStatus, StepTicket, unit_name
 
 SECRETS_DIR = "/run/pve-cluster-bot"
 LIVE_OUTPUT_BYTES, FINAL_OUTPUT_BYTES = 32_768, 262_144  # per stream
-TOO_LATE = "it is too late by the clock of this node"
 _REVOKED = "the step was revoked, or the node has rebooted"
 _GUARD_TIMEOUT_S = 120
 _ACTIVE = frozenset({"active", "activating", "deactivating", "reloading"})

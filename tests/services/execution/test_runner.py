@@ -52,7 +52,7 @@ def test_failed_guard_aborts_run(runner_env: RunnerHarness) -> None:
     runner_env.approved(number=NUMBER + 1)
     assert runner_env.runner(number=NUMBER + 1).run("a1")
     assert (runner_env.request().state, runner_env.progress()) == (State.ABORTED, [Progress.REFUSED, Progress.TODO])
-    assert "clock is wrong" in runner_env.why()
+    assert runner_env.why().endswith("A precondition failed.")
     assert runner_env.nodes.runs() == {}
 
 
