@@ -4,15 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from dataclasses import replace
-from typing import Any
 
 from bot.cluster.changes.approved_guests import ApprovedGuest, ApprovedGuests
-from bot.cluster.operations.evacuate import scripts
-from bot.cluster.operations.reboot.facts import RECORD_KEY
+from bot.cluster.operations.moved_guests import find_moved_guests
 from bot.cluster.pve.guest_selector import guest_type
-from bot.cluster.pve.run_record import RunRecord
 from bot.commands.rollout.effects import RolloutSchedule
-from bot.core.action import Finding, Severity, Step
+from bot.core.action import Finding, Severity
 from bot.core.guest_label import guest_label
 from bot.core.i18n import Text
 from bot.core.plan import Plan
@@ -46,34 +43,9 @@ def _find_conflicts(guest: ApprovedGuest, schedule: RolloutSchedule, *, runs: bo
             text = _BREAKS_ROLLOUT.format(id=rollout.parent.id, moment=moment, node=node, guest=label)
             yield Finding(Severity.WARNING, text, _AVOID)
     for request in schedule.waiting_changes:
-        if _migrates(request.plan, vmid, runs=runs):
+        if vmid in find_moved_guests(request.plan, with_maintenance=runs):
             text = _BREAKS_CHANGE.format(id=request.id, words=request.plan.summary, guest=label)
             yield Finding(Severity.WARNING, text, _AVOID)
-
-
-def _migrates(plan: Plan, vmid: int, *, runs: bool) -> bool:
-    """Look at the preconditions too: no step names the guests that HA moves of its own accord."""
-    stored: Any = plan.preconditions
-    moved = [*stored.get("guests_to_return", ())]
-    for step in plan.steps:
-        moved += _migrated_by(step)
-    if plan.action == "guest":
-        for guest in ApprovedGuests.from_stored(stored).guests:
-            moved += guest.partners
-    if RECORD_KEY in stored and plan.action != "return":  # whose record is that of an earlier run
-        moved += RunRecord.from_json(stored["node"], stored[RECORD_KEY]).moved
-    if plan.action == "maintenance" and runs:
-        moved += stored["services" if plan.verb == "enter" else "back"]
-    return any(name in moved for name in (vmid, str(vmid), f"vm:{vmid}", f"ct:{vmid}"))
-
-
-def _migrated_by(step: Step) -> list[str]:
-    match step.argv:
-        case ("qm" | "pct", "migrate", vmid, *_) | ("sh", "-c", _, scripts.RETRY_NAME, _, vmid, *_):
-            return [vmid]
-        case ("sh", "-c", _, scripts.NAME, _, *services):
-            return services
-    return []
 
 
 _BREAKS_ROLLOUT = Text(

@@ -26,6 +26,7 @@ from bot.cluster.pve.members import Members
 from bot.cluster.pve.task_history import TaskHistory
 from bot.cluster.quorum.quorumtool import Quorum
 from bot.cluster.quorum.views import ClusterViews, QuorumWithMeasures
+from bot.cluster.work import NO_WORK, Work
 from bot.commands.read_log import OutputDigest as OutputDigest  # noqa: PLC0414 - its public name
 from bot.commands.read_log import log_read
 from bot.commands.shared_reads import Answer, Read, SharedReader, can_share, has_timed_out, is_answer
@@ -251,6 +252,8 @@ class FactCollector:
         fitness: The faults that the latest facts show. Their `ClusterViews` have them too.
         clocks: The clocks among the latest facts.
         load_dismissals: Loads the dismissals, which every `TaskHistory` and `GuestExits` gets.
+        load_work: Loads the bot's own runs, given when the reads began if that is known.
+        work: Those that go with the latest facts.
     """
 
     nodes: NodeReader
@@ -277,6 +280,8 @@ class FactCollector:
     fitness: Fitness = field(default_factory=Fitness)
     clocks: PerNode[Clock] = NOT_QUERIED
     load_dismissals: Callable[[], Mapping[str, Text]] = field(default=dict, kw_only=True)
+    load_work: Callable[[int | None], Work] = field(default=lambda _read_us: NO_WORK, kw_only=True)
+    work: Work = field(default=NO_WORK, kw_only=True)
     origin: RequestOrigin = field(default_factory=RequestOrigin, kw_only=True)
 
     def silent_nodes(self) -> dict[NodeName, NodeUnreachableError]:
@@ -328,8 +333,28 @@ class FactCollector:
         gathered = self.gather_followups(gathered, followup_reads)
         observed = self._observe(record, gathered) if record else measures
         if observed != measures or observed.last_guests:
-            return _with_measures(gathered, observed, self.fitness)
+            gathered = _with_measures(gathered, observed, self.fitness)
+        if PerNode[Quorum] in per_node or Work in initial:
+            return self._with_work(gathered, record.at_us if record else None)
         return gathered
+
+    def _with_work(self, facts: Any, read_us: int | None) -> Any:
+        """Load the runs last, because one may have locked its guest during the reads."""
+        try:
+            self.work = self.load_work(read_us)
+        except UserError:  # without the database, Proxmox's tasks still explain the locks
+            return facts
+        if not self.work.runs:
+            return facts
+        for path, kind, is_followup in declared_fields(type(facts)):
+            if kind is Work:
+                facts = _with_field(facts, path, self.work)
+            elif kind == PerNode[Quorum] and not is_followup:
+                quorum = reduce(getattr, path.split("."), facts)
+                if not isinstance(quorum, QuorumWithMeasures):
+                    quorum = QuorumWithMeasures(quorum.by_node, quorum.errors, NO_MEASURES)
+                facts = _with_field(facts, path, replace(quorum, work=self.work))
+        return facts
 
     def gather_more(
         self,
@@ -597,6 +622,8 @@ class FactCollector:
     def _read_single(self, kind: Any, order: Sequence[NodeName]) -> Any:
         if kind is BackupExemptions:
             return self.backup_exemptions
+        if kind is Work:
+            return NO_WORK  # until the reads have ended
         if kind is RequestOrigin:
             return self.origin
         if kind is OpenOutage:

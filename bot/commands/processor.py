@@ -24,6 +24,7 @@ from bot.cluster.operations.outage.record import POWERED_OFF_KEY
 from bot.cluster.operations.rollout.child import ChildFacts
 from bot.cluster.operations.rollout.command import RolloutChange
 from bot.cluster.pve.web_interface import WebInterface
+from bot.cluster.work import NO_WORK, Work
 from bot.commands import _broken_nodes, link_owner, parser, planner, policy, routine
 from bot.commands._backup_overlap import with_backup_overlap
 from bot.commands._cut_evidence import with_cut_evidence
@@ -106,6 +107,7 @@ class Cluster:
         bmcs: The nodes' BMCs, if any is configured.
         load_measures: Loads the record of its open measures.
         load_dismissals: Loads who dismissed which failed tasks and stopped guests.
+        load_work: Loads the bot's own runs in it.
         web_url: The address of its web interface, if one is configured.
     """
 
@@ -124,6 +126,7 @@ class Cluster:
     bmcs: BmcClient | None = None
     load_measures: Callable[[], LoadedMeasures] | None = None
     load_dismissals: Callable[[], Mapping[str, Text]] = field(default=dict, kw_only=True)
+    load_work: Callable[[int | None], Work] = field(default=lambda _read_us: NO_WORK, kw_only=True)
     web_url: str = field(default="", kw_only=True)
 
     @property
@@ -141,6 +144,7 @@ class Cluster:
             bmcs=self.bmcs,
             load_measures=self.load_measures,
             load_dismissals=self.load_dismissals,
+            load_work=self.load_work,
         )
 
 
@@ -735,6 +739,7 @@ class CommandProcessor:
             bmcs=cluster.bmcs,
             load_measures=cluster.load_measures,
             load_dismissals=cluster.load_dismissals,
+            load_work=cluster.load_work,
             is_for_change=command.verb.change is not None,
         )
 

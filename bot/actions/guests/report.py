@@ -18,7 +18,7 @@ from bot.actions.guests.facts import UNKNOWN, Facts, GuestsArgs, ListedGuest
 from bot.cluster.health import failed_tasks, registry
 from bot.cluster.health.coverage import REFUSED
 from bot.cluster.health.guests.down import find_down_guests
-from bot.cluster.health.guests.locks import find_stale_locks
+from bot.cluster.health.guests.locks import describe_own_locks, find_stale_locks
 from bot.cluster.health.guests.paused import find_halted_vms
 from bot.cluster.health.guests.quorum_effects import without_refused_changes
 from bot.cluster.health.host.container_volumes import find_damaged_containers
@@ -213,8 +213,11 @@ def _only_on(nodes: Container[str], read: PerNode[_T]) -> PerNode[_T]:
 def _check_locks(facts: Facts, locked: Sequence[ListedGuest]) -> Iterator[Finding]:
     views, histories = facts.base.views, facts.tasks.by_node
     for source in dict.fromkeys(guest.source for guest in locked):
+        index = GuestIndex({guest.id: guest.config for guest in locked if guest.source == source and guest.config})
+        yield from describe_own_locks(index, views.work)
         locks = find_stale_locks(
-            GuestIndex({guest.id: guest.config for guest in locked if guest.source == source and guest.config}),
+            index,
+            views.work,
             histories,
             facts.snapshots.by_node.get(source),
             facts.change_times.by_node.get(source),

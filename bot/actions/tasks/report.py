@@ -17,7 +17,7 @@ from bot.actions.tasks.facts import (
     since_s,
 )
 from bot.actions.tasks.failures import Failure, find_failures, unattributed_backups
-from bot.cluster.health.guests.locks import find_stale_locks
+from bot.cluster.health.guests.locks import describe_own_locks, find_stale_locks
 from bot.cluster.health.guests.quorum_effects import without_refused_changes
 from bot.cluster.health.guests.stuck_tasks import find_stuck_tasks
 from bot.cluster.health.headlines import lead_with_cause
@@ -90,7 +90,7 @@ def _offer_dismissal(failures: Sequence[Failure]) -> Iterator[Text]:
 
 
 def _find_blocked(facts: Facts) -> Iterator[Finding]:
-    """Yield the tasks that seem stuck, and the locks that no task holds."""
+    """Yield the tasks that seem stuck, and the locks that nobody is known to hold."""
 
     def usage_of(node: NodeName) -> ClusterUsage | None:
         return facts.metrics.by_node[node].usage if node in facts.metrics.by_node else None
@@ -100,8 +100,9 @@ def _find_blocked(facts: Facts) -> Iterator[Finding]:
     for source, index in facts.guests.by_node.items():
         online = (name for name, entry in facts.members.by_node[source].nodes.items() if entry.online)
         details = facts.snapshots.any, facts.change_times.any
-        locks = find_stale_locks(index, histories, *details, has_all_nodes=histories.keys() >= {*online})
+        locks = find_stale_locks(index, facts.work, histories, *details, has_all_nodes=histories.keys() >= {*online})
         yield from without_refused_changes(locks, facts.members)
+        yield from (lock for lock in describe_own_locks(index, facts.work) if lock.level is Severity.WARNING)
 
 
 def _running(args: Args, facts: Facts, vmid: int | None) -> list[TaskEntry]:

@@ -21,6 +21,7 @@ from bot.services import recovery_note, rollout_note
 from bot.services.cluster_records import ClusterRecords
 from bot.services.monitoring.open_runs import mark_open_runs
 from bot.services.outages import find_outage, find_power_offs
+from bot.services.own_work import load_work
 from bot.services.task_dismissals import end_guest_dismissals, with_dismissals
 
 if TYPE_CHECKING:
@@ -42,7 +43,9 @@ class SafetyFactory:
         records = ClusterRecords(self.requests, self.bare.clusters)
         clusters = {}
         for name, cluster in self.bare.clusters.items():
-            clusters[name] = replace(cluster, load_measures=partial(records.load, name))
+            clusters[name] = replace(
+                cluster, load_measures=partial(records.load, name), load_work=partial(load_work, self.requests, name)
+            )
         return replace(
             self.bare,
             clusters=clusters,

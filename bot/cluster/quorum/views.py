@@ -19,6 +19,7 @@ from bot.cluster.pve.members import Members
 from bot.cluster.quorum._reinstalled import describe_new_host_key, describe_standalone
 from bot.cluster.quorum.forced import could_be_quorate, holds_majority, is_lowered
 from bot.cluster.quorum.quorumtool import QdeviceVotes, Quorum, QuorumView
+from bot.cluster.work import NO_WORK, Work
 from bot.core.action import NOT_QUERIED, Finding, ParseError, PerNode, Severity, Subject
 from bot.core.bmc import BmcState
 from bot.core.enrollment import ENROLL_MEMBER, init_command
@@ -32,6 +33,7 @@ class QuorumWithMeasures(PerNode[Quorum]):
 
     measures: OpenMeasures
     fitness: Fitness = field(default=Fitness(), kw_only=True)
+    work: Work = field(default=NO_WORK, kw_only=True)
 
 
 @dataclass(frozen=True)
@@ -61,6 +63,11 @@ class ClusterViews:
     def fitness(self) -> Fitness:
         """What each running node can still do."""
         return self.quorum.fitness if isinstance(self.quorum, QuorumWithMeasures) else Fitness()
+
+    @property
+    def work(self) -> Work:
+        """What the bot's own runs are doing in this cluster."""
+        return self.quorum.work if isinstance(self.quorum, QuorumWithMeasures) else NO_WORK
 
     def verdict(self, node: NodeName) -> NodeVerdict:
         """Return the node's state, with its evidence."""

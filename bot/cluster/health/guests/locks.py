@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator, Mapping
 
 from bot.cluster.backups.guest_files import ChangeTimes
@@ -14,31 +13,29 @@ from bot.cluster.health.task_reads import recent_tasks, without_tasks
 from bot.cluster.pve.guest_index import GuestEntry, GuestIndex
 from bot.cluster.pve.guest_snapshots import UnfinishedSnapshots
 from bot.cluster.pve.task_activity import RecentTasks
-from bot.cluster.pve.task_history import BACKUP, CONSOLE_TYPES, TaskEntry, TaskHistory
+from bot.cluster.pve.task_history import TaskHistory
+from bot.cluster.work import LOCKS_OF_COPIES, Work
 from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text
 from bot.core.names import NodeName, abbreviate
 
-_SETTLE_S = 60  # the locks and the tasks are not read at the same moment
-# The locks and their holders follow qemu-server 9.2.6, pve-container 6.1.10 and pve-guest-common 6.0.2.
 _HIBERNATED = "suspended"
 _WITHOUT_TASK = frozenset({"mounted", "fstrim"})  # set by `pct mount`, `pct df` and `pct fstrim`
 _WITHOUT_TASK_S = 12 * 3600
-_OF_COPIES = frozenset({"clone", "create"})  # the ID of a clone's task is that of the original
-_ACROSS_NODES = _OF_COPIES | {"migrate"}
-_LOCKS_NOTHING = re.compile(r"ha\w+|(?:qm|vz)(?:start|stop|shutdown|reboot|reset)|vzdump")
+_ACROSS_NODES = LOCKS_OF_COPIES | {"migrate"}
 
 
 def find_stale_locks(
     index: GuestIndex,
+    work: Work,
     histories: Mapping[NodeName, TaskHistory],
     snapshots: UnfinishedSnapshots | None,
     times: ChangeTimes | None,
     *,
     has_all_nodes: bool,
 ) -> Iterator[Finding]:
-    """Yield the locks of any kind that no task holds. `has_all_nodes` says that no online node's tasks are missing."""
-    yield from check_backup_locks(index, histories)
+    """Yield the locks of any kind that nobody holds. `has_all_nodes` says that no online node's tasks are missing."""
+    yield from check_backup_locks(index, work, histories)
     for guest in index.by_id.values():
         node = NodeName(guest.node)
         if guest.lock in {"", "backup", _HIBERNATED} or node not in histories:
@@ -47,28 +44,26 @@ def find_stale_locks(
             now_s = histories[node].asked_at_s
             is_stale = times is not None and now_s - times.guests_s.get(guest.id, now_s) >= _WITHOUT_TASK_S
         elif guest.lock in _ACROSS_NODES:
-            is_stale = has_all_nodes and not any(_may_be_held(guest, history) for history in histories.values())
+            is_stale = has_all_nodes and not work.may_hold_lock(guest, histories.values())
         else:
-            is_stale = not _may_be_held(guest, histories[node])
+            is_stale = not work.may_hold_lock(guest, [histories[node]])
         if is_stale:
             yield _stale_lock(guest, snapshots.by_id.get(guest.id, "") if snapshots else "")
 
 
-def _may_be_held(guest: GuestEntry, history: TaskHistory) -> bool:
-    return any(_is_recent(task, history) and _may_hold(task, guest) for task in history.tasks)
-
-
-def _may_hold(task: TaskEntry, guest: GuestEntry) -> bool:
-    if task.type == BACKUP and guest.kind == "lxc" and guest.lock.startswith("snapshot"):
-        return task.vmid in {None, guest.id}  # it creates and deletes a snapshot
-    if task.type in {"qmclone", "vzclone"} and guest.lock in _OF_COPIES:
-        return True
-    is_harmless = task.type in CONSOLE_TYPES or _LOCKS_NOTHING.fullmatch(task.type)
-    return not is_harmless and str(guest.id) in re.findall(r"\d+", task.id)
-
-
-def _is_recent(task: TaskEntry, history: TaskHistory) -> bool:
-    return task.ended_s is None or history.asked_at_s - task.ended_s < _SETTLE_S
+def describe_own_locks(index: GuestIndex, work: Work) -> Iterator[Finding]:
+    """Name the request behind each lock that the bot holds. One with an unknown outcome needs a person."""
+    for guest in index.by_id.values():
+        run = work.find_lock_owner(guest.node, guest.id, guest.lock)
+        if run is None or run.has_ended:
+            continue
+        values = {"vmid": str(guest.id), "node": guest.node, "lock": guest.lock, "id": run.request}
+        subject = Subject((NodeName(guest.node),), (guest.id,))
+        if run.is_unknown:
+            fix = _RESOLVE.format(id=run.request)
+            yield Finding(Severity.WARNING, _OF_UNKNOWN_RUN.format(**values), fix, subject=subject)
+        else:
+            yield Finding(Severity.NOTE, _OF_RUN.format(**values, summary=run.summary), subject=subject)
 
 
 def advise_unlock(kind: str, vmid: int, node: str, lock: str, snapshot: str = "") -> Text:
@@ -88,14 +83,16 @@ def _stale_lock(guest: GuestEntry, snapshot: str) -> Finding:
     )
 
 
-def check_backup_locks(index: GuestIndex | None, histories: Mapping[NodeName, TaskHistory]) -> Iterator[Finding]:
+def check_backup_locks(
+    index: GuestIndex | None, work: Work, histories: Mapping[NodeName, TaskHistory]
+) -> Iterator[Finding]:
     """Yield one finding per node. Nothing is concluded for a node whose tasks are unknown."""
     stale: dict[NodeName, list[int]] = {}
     for guest in index.by_id.values() if index else ():
         if (
             guest.lock == "backup"
             and (node := NodeName(guest.node)) in histories
-            and not _may_be_backed_up(guest.id, histories[node])
+            and not work.may_hold_lock(guest, [histories[node]])
         ):
             stale.setdefault(node, []).append(guest.id)
     for node, vmids in stale.items():
@@ -106,12 +103,6 @@ def check_backup_locks(index: GuestIndex | None, histories: Mapping[NodeName, Ta
             command=f"guest unlock {vmids[0]}",
             subject=Subject((node,), tuple(vmids)),
         )
-
-
-def _may_be_backed_up(vmid: int, history: TaskHistory) -> bool:
-    return any(
-        task.type == BACKUP and task.vmid in {None, vmid} and _is_recent(task, history) for task in history.tasks
-    )
 
 
 def _sources(facts: Facts) -> list[NodeName]:
@@ -131,20 +122,23 @@ def _backup_task_reads(facts: Facts) -> dict[NodeName, tuple[str, ...]]:
 
 def _check(facts: Facts) -> Iterator[Finding]:
     histories = recent_tasks(facts)
+    work = facts.views.work
     has_all_nodes = all(node in histories for node in facts.views.ids if facts.views.online(node))
     for source, index in facts.read(GuestIndex).by_node.items():
         relevant_histories = (
             {source: histories[source]} if source in facts.standalone_hosts and source in histories else histories
         )
         details = facts.read(UnfinishedSnapshots).by_node.get(source), facts.read(ChangeTimes).by_node.get(source)
-        findings = [*find_stale_locks(index, relevant_histories, *details, has_all_nodes=has_all_nodes)]
-        findings += check_backup_locks(index, recent_tasks(facts, BackupTasks))
+        findings = [*find_stale_locks(index, work, relevant_histories, *details, has_all_nodes=has_all_nodes)]
+        findings += check_backup_locks(index, work, recent_tasks(facts, BackupTasks))
         yield from without_refused_changes(findings, facts.members)
+        yield from (lock for lock in describe_own_locks(index, work) if lock.level is Severity.WARNING)
 
 
 def _locked_nodes(facts: Facts, *, by_backup: bool) -> Iterator[str]:
     """Yield the nodes with a lock that is not reported. An alert ends with its lock, which a new task merely hides."""
-    reported = {vmid for finding in _check(facts) for vmid in finding.subject.guests}
+    stale = (finding for finding in _check(facts) if finding.code != _OF_UNKNOWN_RUN.code)
+    reported = {vmid for finding in stale for vmid in finding.subject.guests}
     indexes = facts.read(GuestIndex)
     if indexes.errors or not indexes.by_node:
         yield EVERYWHERE
@@ -168,6 +162,12 @@ _OLD = Text(
     "Guest {vmid} on {node} has been locked ({lock}) for over {hours} h. The lock blocks backups, snapshots and migrations",
     code="guest.long-locked",
 )
+_OF_RUN = Text("Guest {vmid} is locked ({lock}) while request {id} runs: {summary}", code="guest.locked-by-request")
+_OF_UNKNOWN_RUN = Text(
+    "Guest {vmid} on {node} is locked ({lock}) by request {id}, whose outcome is unknown. Its step may still be running",
+    code="guest.locked-by-unknown-request",
+)
+_RESOLVE = Text("Leave the lock in place, and resolve the request first: {suggestion}").suggest("requests {id}")
 _CLEAR = Text("Check on {node} that the operation has ended, then run `{tool} unlock {vmid}`")
 _DELETE_SNAPSHOT = Text(
     "On {node}, run `{tool} unlock {vmid}`, then delete the unfinished snapshot: `{tool} delsnapshot {vmid} {snapshot}`. "
@@ -182,7 +182,7 @@ _FIXES = {
         ),
     ),
     **dict.fromkeys(
-        (*_OF_COPIES, "import"),
+        (*LOCKS_OF_COPIES, "import"),
         Text(
             "The guest's disks may be incomplete. Unless an import is still running on {node}, run "
             "`{tool} unlock {vmid}` there, then repeat the restore, clone or import"

@@ -5,6 +5,7 @@ import pytest
 from bot.cluster.health.guests.locks import check_backup_locks
 from bot.cluster.pve.guest_index import GuestEntry, GuestIndex
 from bot.cluster.pve.task_history import TaskEntry, TaskHistory
+from bot.cluster.work import NO_WORK
 from bot.commands.suggestions import extract_command
 from tests.support.in_process import ACTIONS
 
@@ -29,5 +30,5 @@ def tasks(id_, ended_s):
     ],
 )
 def test_stale_lock_offers_unlock(lock, histories, is_stale):
-    found = check_backup_locks(GuestIndex({100: GuestEntry(100, "qemu", "pve01", lock=lock)}), histories)
+    found = check_backup_locks(GuestIndex({100: GuestEntry(100, "qemu", "pve01", lock=lock)}), NO_WORK, histories)
     assert [extract_command(finding.fix, ACTIONS) for finding in found] == ["guest unlock 100"] * is_stale
