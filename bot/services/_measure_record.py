@@ -146,10 +146,15 @@ def _apply_claims(record: MeasureRecord, after_seq: int, *, is_first: bool) -> N
         request = shared.get(request_id) or get_readable(record.requests, request_id)
         if request is None or (request.is_shared and seq <= earlier.shared_seq):
             continue
+        if record.running and not request.is_shared:  # a power cut has passed it, and its step may have run
+            passed = replace(record.running, state=State.RECONCILED)
+            _apply_run(record, passed, may_change_ha=passed.plan.action in HA_ACTIONS, is_first=is_first)
+            record.running = None
+            record.stored = stored
         _apply_run(record, request, may_change_ha=may_change_ha, is_first=is_first)
         if request.is_shared:
             record.document = replace(record.document, shared_seq=seq)
-        elif request.holds_cluster:  # only a forced stop can have been claimed since
+        elif request.holds_cluster:  # only a forced stop or a power cut can have been claimed since
             record.running = request
             record.stored = replace(stored, seq=seq - 1)
     _forget_ended_runs(record)
