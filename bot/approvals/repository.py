@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from functools import cached_property
 from hashlib import sha256
 from typing import Protocol
 
@@ -27,7 +28,7 @@ from bot.approvals.request import (
     next_state,
 )
 from bot.core.action import Json
-from bot.core.claims import Claims
+from bot.core.claims import Claims, ClaimType, guest_key
 from bot.core.errors import BotError
 from bot.core.events import Event, EventType
 from bot.core.i18n import Text, UserError
@@ -36,6 +37,7 @@ from bot.core.run_result import RESULT_KEY
 
 BOT = "bot"
 OVERRULED_BY_KEY = "overruled_by"  # in the event of a Stop that another request has caused
+PASSED_KEY = "passed"  # in the claim event of an urgent request: the IDs of the earlier changes that it went ahead of
 
 
 @dataclass(frozen=True)
@@ -51,6 +53,7 @@ class RequestUpdate:
         messages: Messages to queue.
         places: Additional channels or users to post the card to.
         checked_seq: For a claim, the newest audit event before the plan was rechecked.
+        passed: For a claim, the IDs in `Turn.passed`. The store fills it in.
     """
 
     actor: str = BOT
@@ -63,6 +66,7 @@ class RequestUpdate:
     messages: tuple[OutboundMessage, ...] = ()
     places: tuple[str, ...] = ()
     checked_seq: int | None = field(default=None, kw_only=True)
+    passed: tuple[str, ...] = field(default=(), kw_only=True)
 
 
 @dataclass(frozen=True)
@@ -108,6 +112,7 @@ class QueueEntry:
 
     Attributes:
         claims: Its plan's claims, with the steps that are running or may yet run.
+        unclaimed_guests: The guests that a plan without claims changes.
         started_steps: The numbers of the steps that may be running.
         overruled_by: The IDs of the requests that have recorded a Stop on it.
     """
@@ -120,6 +125,7 @@ class QueueEntry:
     is_background: bool = field(default=False, kw_only=True)
     is_child: bool = field(default=False, kw_only=True)
     claims: Claims | None = field(default=None, kw_only=True)
+    unclaimed_guests: frozenset[str] = field(default=frozenset(), kw_only=True)
     started_steps: frozenset[int] = field(default=frozenset(), kw_only=True)
     overruled_by: frozenset[str] = field(default=frozenset(), kw_only=True)
 
@@ -139,8 +145,31 @@ class QueueEntry:
             is_background=request.is_background,
             is_child=bool(request.parent_id),
             claims=claims.with_steps(started if is_halted else started | unsent) if claims else None,
+            unclaimed_guests=_name_guests(request.plan),
             started_steps=frozenset(started),
         )
+
+    @cached_property
+    def guests(self) -> frozenset[str]:
+        """The guests whose changes keep the order of their approval."""
+        return self.claims.guests if self.claims else self.unclaimed_guests
+
+    @cached_property
+    def approval_order(self) -> tuple[bool, bool, int, str]:
+        """A pending request counts as the latest approval. A rollout's child gives way to every other request."""
+        return (self.is_child, self.state is State.PENDING, self.approved_us or 0, self.id)
+
+    def may_undo(self, urgent: Request) -> bool:
+        """Return whether this waiting request could start a guest that the urgent one forces off."""
+        forced = urgent.plan.claims
+        if self.state is not State.APPROVED or forced is None:
+            return False
+        if forced.type is not ClaimType.FORCE or urgent.plan.verb != "shutdown":
+            return False
+        if self.claims is None:  # such as `return` or `ha set`
+            return bool(self.guests & forced.guests)
+        booted = {guest_key(vmid, host) for node, vmid in self.claims.arrivals for host in ("", node)}
+        return bool(booted & forced.guests)
 
     @property
     def claims_once_stopped(self) -> Claims | None:
@@ -163,6 +192,12 @@ class QueueEntry:
     def lane(self) -> str:
         """The name that entries without claims share, as they run one at a time. A run in the background has its own."""
         return f"{self.cluster}/{self.id}" if self.is_background else self.cluster
+
+
+def _name_guests(plan: Plan) -> frozenset[str]:
+    """Name the guests of a plan without claims in both ways, since its nodes may be hosts outside a cluster."""
+    hosts = {"", *(step.on for step in plan.steps)} if plan.guests else ()
+    return frozenset(guest_key(vmid, host) for vmid in plan.guests for host in hosts)
 
 
 @dataclass(frozen=True)
@@ -287,7 +322,8 @@ class RequestRepository(Protocol):
 
         Raises:
             ClusterBusyError: The update is a claim that conflicts with a run, also one that has ended since
-                `checked_seq`, or with an urgent request that was approved since.
+                `checked_seq`, or with an urgent request that was approved since. Or it is not urgent, and would
+                overtake an earlier change to one of its guests.
             RolloutEndedError: The update starts a child whose rollout has ended or was stopped.
             UnreviewedBreakGlassError: The update uses break-glass while an earlier use awaits review.
             RequestNotFoundError: The request does not exist.
@@ -401,14 +437,15 @@ def events_for_update(request: Request, edit: RequestUpdate, output: Json = None
     events: list[Event] = []
     if edit.vote is not None:
         events.append(_update_event(request, edit, EventType.VOTE_RECORDED, edit.vote.verdict, _vote_detail(edit.vote)))
-    if edit.step is not None:
+    if edit.step is not None and request.state is not State.INDETERMINATE:  # following it again is no second start
         kind = EventType.RUN_STARTED if edit.step.progress is Progress.STARTED else EventType.RUN_FINISHED
         events.append(_update_event(request, edit, kind, edit.step.progress, _step_detail(request, edit.step, output)))
     if edit.moved is not None:
         state = next_state(request.state, edit.moved.move)
-        events.append(
-            _update_event(request, edit, STATE_EVENTS[state], state, _transition_detail(edit.moved, edit.fields))
-        )
+        detail = _transition_detail(edit.moved, edit.fields)
+        if edit.passed:
+            detail[PASSED_KEY] = [*edit.passed]
+        events.append(_update_event(request, edit, STATE_EVENTS[state], state, detail))
     return (*events, *_extra_events(edit))
 
 

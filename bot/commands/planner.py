@@ -79,6 +79,7 @@ def build_plan(
         risk=risk_of(command),
         summary=change.summary(args, facts),
         steps=steps,
+        guests=frozenset(change.guests(args, facts)),
         undo=change.undo(args, facts),
         preconditions=change.preconditions(args, facts),
         findings=findings,

@@ -471,6 +471,7 @@ class Change(Generic[A, F]):
         receivers: Returns the nodes to which guests may move. The card shows what `status` says about them.
         moved_guests: Returns those guests, so that the card shows their failed tasks. Leave it out if `check` does.
         claims: Returns what the change touches, and also receives its steps. With None, it holds the whole cluster.
+        guests: For a change without claims, returns the VMIDs that it changes. No later change overtakes it on these.
     """
 
     summary: Callable[[A, F], Text]
@@ -492,6 +493,7 @@ class Change(Generic[A, F]):
     receivers: Callable[[A, F], Iterable[NodeName]] = lambda _args, _facts: ()
     moved_guests: Callable[[A, F], Iterable[int]] = lambda _args, _facts: ()
     claims: Callable[[A, F, tuple[Step, ...]], Claims | None] = lambda _args, _facts, _steps: None
+    guests: Callable[[A, F], Iterable[int]] = lambda _args, _facts: ()
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -47,6 +47,7 @@ class Plan:
         scope: For a rollout, what its children may do. It has no steps of its own.
         parent: For a rollout's child, its place in the rollout and its effects.
         claims: What it holds while it runs. With None, that is the whole cluster.
+        guests: For a plan without claims, the VMIDs that it changes. It keeps its order among their other changes.
     """
 
     cluster: str
@@ -67,6 +68,7 @@ class Plan:
     scope: Scope | None = None
     parent: ChildLink | None = None
     claims: Claims | None = field(default=None, kw_only=True)
+    guests: frozenset[int] = field(default=frozenset(), kw_only=True)
 
     @property
     def has_waits(self) -> bool:
@@ -123,6 +125,7 @@ def _encode_plan(plan: Plan) -> dict[str, Json]:
         **({"scope": plan.scope.to_json()} if plan.scope else {}),
         **({"parent": plan.parent.to_json()} if plan.parent else {}),
         **({"claims": plan.claims.to_json()} if plan.claims else {}),
+        **({"guests": [*sorted(plan.guests)]} if plan.guests else {}),
     }
 
 
@@ -197,6 +200,7 @@ def _decode_plan(document: dict[str, Any]) -> Plan:
         "scope": Scope.from_json(document["scope"]) if "scope" in document else None,
         "parent": ChildLink.from_json(document["parent"]) if "parent" in document else None,
         "claims": Claims.from_json(document["claims"]) if "claims" in document else None,
+        "guests": frozenset(document.get("guests", ())),
     }
     return Plan(**{**document, **decoded})
 

@@ -10,7 +10,7 @@ import structlog
 
 from bot.approvals import timers
 from bot.approvals.messages import OutboundMessage
-from bot.approvals.queue import find_turn
+from bot.approvals.queue import Turns
 from bot.approvals.repository import QueueEntry, RequestRepository, RequestUpdate, request_event
 from bot.approvals.request import Request, State, Transition, Trigger
 from bot.approvals.requirements import ApprovalRequirements, can_view
@@ -81,10 +81,7 @@ class RequestTimers:
 
     def fire_due_timers(self) -> None:
         at_us = self.requests.clock_us()
-        due_soon = self.requests.due(at_us + timers.EXTEND_BEFORE_US, limit=MAX_REQUESTS)
-        for request in sorted(due_soon, key=_urgent_then_oldest):
-            if timers.due_extension_us(request, at_us):
-                self._safely(partial(self._extend_or_expire, at_us), request)
+        self._extend_deadlines(at_us)
         for request in self.requests.due(at_us):
             self._safely(partial(self._on_time, at_us), request)
         for request in self.requests.find((State.PENDING,), limit=MAX_REQUESTS):
@@ -123,12 +120,20 @@ class RequestTimers:
         else:
             self.failures.clear(request.id)
 
-    def _extend_or_expire(self, at_us: int, request: Request) -> None:
-        turn = find_turn(self.requests.line(), QueueEntry.of(request), at_us)
-        if turn.ahead:
-            self.requests.change(request.id, partial(build_extension, turn.ahead[0]))
-        elif timers.due_timer(request, at_us):  # at once, so that the next request is not extended on its account
-            self._on_time(at_us, request)
+    def _extend_deadlines(self, at_us: int) -> None:
+        due_soon = self.requests.due(at_us + timers.EXTEND_BEFORE_US, limit=MAX_REQUESTS)
+        extendable = [request for request in due_soon if timers.due_extension_us(request, at_us)]
+        turns = None
+        for request in sorted(extendable, key=_urgent_then_oldest):
+            turns = turns or Turns(self.requests.line(), at_us)
+            if ahead := turns.find(QueueEntry.of(request)).ahead:
+                self._safely(partial(self._extend, ahead[0]), request)
+            elif timers.due_timer(request, at_us):  # at once, so that the next request is not extended on its account
+                self._safely(partial(self._on_time, at_us), request)
+                turns = None
+
+    def _extend(self, ahead: QueueEntry, request: Request) -> None:
+        self.requests.change(request.id, partial(build_extension, ahead))
 
     def _on_time(self, at_us: int, request: Request) -> None:
         timer = timers.due_timer(request, at_us)

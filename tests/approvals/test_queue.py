@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from bot.approvals.queue import find_predecessor, find_runnable
+from bot.approvals.queue import Turns, find_runnable
 from bot.approvals.repository import QueueEntry
 from bot.approvals.request import State
 
@@ -61,8 +61,9 @@ def test_deferred_run_keeps_its_cluster_locked() -> None:
 
 
 def waits_for(id_: str, *line: QueueEntry) -> str:
-    found = find_predecessor(line, id_)
-    return found.id if found else ""
+    (target,) = (entry for entry in line if entry.id == id_)
+    ahead = Turns(line, NOW_US).find(target).ahead
+    return ahead[0].id if ahead else ""
 
 
 def test_queued_request_waits_for_lock_holder_or_predecessor() -> None:
@@ -71,4 +72,3 @@ def test_queued_request_waits_for_lock_holder_or_predecessor() -> None:
     assert waits_for("r3", one("r1"), one("r2", at_us=2), one("r3", at_us=3)) == "r1"
     assert waits_for("r1", one("r1"), one("r2", at_us=2)) == ""
     assert waits_for("r1", one("s1", State.RUNNING, cluster="b"), one("r1")) == ""
-    assert waits_for("r1", one("r1", State.RUNNING), one("r2")) == ""

@@ -2,7 +2,7 @@
 
 from dataclasses import replace
 
-from bot.approvals.queue import MAX_ORDINARY_RUNS, find_runnable, find_turn
+from bot.approvals.queue import MAX_ORDINARY_RUNS, Turns, find_runnable
 from bot.approvals.repository import QueueEntry
 from bot.approvals.request import State
 from tests.support.sample_claims import emergency_claims, force_claims, guest_claims, node_claims, shutdown_claims
@@ -24,7 +24,7 @@ def started(*line, live=()):
 
 
 def ahead_of(target, *line):
-    return [entry.id for entry in find_turn(line, target, NOW_US).ahead]
+    return [entry.id for entry in Turns(line, NOW_US).find(target).ahead]
 
 
 def test_unrelated_guests_start_together_and_related_ones_in_order():
@@ -79,7 +79,7 @@ def test_limit_applies_only_to_the_ordinary_runs_of_one_cluster():
     slow = [running(f"r{vmid}", guest_claims(vmid)) for vmid in range(MAX_ORDINARY_RUNS)]
     start = approved("start", guest_claims(100))
     assert started(*slow, start, approved("force", force_claims(101))) == ["force"]
-    assert find_turn(slow, start, NOW_US).is_at_limit
+    assert Turns(slow, NOW_US).find(start).is_at_limit
     assert started(*slow, replace(start, cluster="b")) == ["start"]
     assert started(*slow[1:], start, approved("later", guest_claims(101), 2)) == ["start"]
     for idle in ({"is_background": True}, {"state": State.INDETERMINATE}):

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Collection, Sequence
+from collections.abc import Callable, Collection, Sequence
 
 from bot.approvals.request import Progress, Request, State
 from tests.model.overlap_nodes import SlowNodes, Unit
@@ -23,7 +23,8 @@ class BrokenInvariantError(BaseException):
 class Invariants:
     """`requests` has the latest version of each request. `overlaps` counts the kinds whose steps ran side by side."""
 
-    def __init__(self) -> None:
+    def __init__(self, now_us: Callable[[], int]) -> None:
+        self._now_us = now_us
         self.requests: dict[str, Request] = {}
         self.overlaps: Counter[tuple[str, str]] = Counter()
 
@@ -46,28 +47,39 @@ class Invariants:
                 raise BrokenInvariantError("conflicting runs overlap", holder, request)
             if _stops(request, holder) and not holder.stop_by:
                 raise BrokenInvariantError("overruled run goes on", holder, request)
+        if not _change(request).is_urgent and (earlier := self._earlier_changes(request)):
+            raise BrokenInvariantError("earlier change to the guest overtaken", *earlier, request)
         for unit in unseen:
             if _waits(request, self.requests[unit.request_id], {unit.number}):
                 raise BrokenInvariantError("outdated recheck", self.requests[unit.request_id], request)
+
+    def check_record(self, request: Request, passed_ids: Collection[str]) -> None:
+        """`passed_ids` are in the audit event of the request's claim."""
+        if unnamed := [other for other in self._earlier_changes(request) if other.id not in passed_ids]:
+            raise BrokenInvariantError("passed request not recorded", *unnamed, request)
 
     def check_overruling(self, request: Request, stopped: Request) -> None:
         if not must_stop(_change(request), _change(stopped), range(len(stopped.steps))):
             raise BrokenInvariantError("unrelated run stopped", stopped, request)
 
     def check_dispatch(self, request: Request, resting: Collection[str]) -> None:
-        """An ordinary request passes one that it would delay only if that rests, or an outcome is unknown."""
+        """An ordinary request passes one that it would delay only if that is stalled, or an outcome is unknown."""
         if request.state is not State.APPROVED or _change(request).is_urgent or self.in_state(State.INDETERMINATE):
             return
         for waiter in self._waiters_before(request):
-            if waiter.id not in resting and _waits(waiter, request, _unfinished(request)):
+            if self._keeps_place(waiter, resting) and _waits(waiter, request, _unfinished(request)):
                 raise BrokenInvariantError("waiting request overtaken", waiter, request)
 
     def check_waits(self) -> None:
         """Once the bot has done all that it can, each request that still waits needs a reason."""
         ordinary = [run for run in self.in_state(State.RUNNING) if not _change(run).is_urgent]
         for request in self.in_state(State.APPROVED):
+            if request.not_before_us > self._now_us():
+                continue
             if _change(request).is_urgent:
                 self._check_urgent_wait(request)
+                continue
+            if self._earlier_changes(request):
                 continue
             ahead = [*self.in_state(*_HOLDING), *filter(self._keeps_place, self._waiters_before(request))]
             if len(ordinary) < ORDINARY_RUNS and not any(_waits(request, other, _unfinished(other)) for other in ahead):
@@ -98,7 +110,17 @@ class Invariants:
         waiters = self.in_state(State.APPROVED)
         return [other for other in waiters if _change(other).is_urgent or other.approved_us < request.approved_us]
 
-    def _keeps_place(self, waiter: Request) -> bool:
+    def _earlier_changes(self, request: Request) -> list[Request]:
+        earlier = [other for other in self.in_state(State.APPROVED) if other.approved_us < request.approved_us]
+        return [other for other in earlier if _change(other).guests & _change(request).guests]
+
+    def _keeps_place(self, waiter: Request, resting: Collection[str] = ()) -> bool:
+        """Return whether it waits for no cooldown, retry or unknown outcome, not even through an earlier change."""
+        if waiter.id in resting or waiter.not_before_us > self._now_us():
+            return False
+        earlier = [] if _change(waiter).is_urgent else self._earlier_changes(waiter)
+        if not all(self._keeps_place(other, resting) for other in earlier):
+            return False
         return not any(_waits(waiter, lost, _unfinished(lost)) for lost in self.in_state(State.INDETERMINATE))
 
 

@@ -11,6 +11,7 @@ from typing import Any
 from bot.approvals.messages import InboundCommand, Interaction, InteractionType
 from bot.approvals.queue import find_runnable
 from bot.approvals.request import Progress, Request, State
+from bot.approvals.requirements import ApprovalRequirements
 from bot.commands.result import Proposal, ReplanResult
 from bot.commands.submission import build_request
 from bot.core.action import Risk, Step
@@ -21,6 +22,7 @@ from bot.core.units import SECOND_US
 from bot.services.approval_service import ApprovalService
 from bot.services.execution.runner import Runner
 from bot.services.execution.step_monitor import StepMonitor
+from bot.services.waits.status import load_passed_ids
 from bot.store import SqlLedger, SqlRequestRepository
 from bot.store.db.engine import write_tx
 from bot.store.repositories.requests import insert_request
@@ -36,6 +38,7 @@ from tests.support.sample_changes import CHANGES
 _DAY_S = 86_400
 _PATIENT = replace(REQUIREMENTS, approve_within_s=_DAY_S, execute_within_s=_DAY_S)
 _TICK_S = 130  # more than a silent node's grace period
+_COOLDOWN_S = 2 * _TICK_S
 _POLLING = "sleep"
 _MAX_ROUNDS = 100
 
@@ -50,16 +53,17 @@ def sample_plan(cluster: str, name: str) -> Plan:
 class _Planner(WillingPlanner):
     """`seen` has the steps that had ended at the last recheck."""
 
-    def __init__(self, nodes: SlowNodes) -> None:
-        self._nodes = nodes
+    def __init__(self, world: OverlapWorld) -> None:
+        self._world = world
+        self._nodes = world.nodes
         self.seen: set[Unit] = set()
 
     def replan(self, approved: Plan, requirements: object) -> ReplanResult:
         self.seen = {*self._nodes.ran} - {*self._nodes.active}
         return super().replan(approved, requirements)
 
-    def current_requirements(self, _approved: Plan) -> object:
-        return _PATIENT
+    def current_requirements(self, approved: Plan) -> object:
+        return self._world.requirements_of(approved.line)
 
 
 class Attempt:
@@ -71,7 +75,7 @@ class Attempt:
         self.is_taken_for_dead = False
         self._world = world
         self._owner = owner
-        self._planner = _Planner(world.nodes)
+        self._planner = _Planner(world)
 
     def __getattr__(self, name: str) -> Any:
         return getattr(self._world.requests, name)
@@ -83,6 +87,7 @@ class Attempt:
         after = self._world.requests.change(id_, edit)
         if (before.state, after.state) == (State.APPROVED, State.RUNNING):
             invariants.check_claim(after, {*nodes.ran} - {*nodes.active} - self._planner.seen)
+            invariants.check_record(after, load_passed_ids(self._world.requests, after))
         if after.stop_by != before.stop_by:
             invariants.check_overruling(invariants.requests[self.id], after)
         invariants.requests[id_] = after
@@ -104,21 +109,27 @@ class Attempt:
 
 
 class OverlapWorld:
-    """One cluster. `resting` has the requests whose attempt is repeated after the next tick."""
+    """One cluster.
+
+    Attributes:
+        resting: The requests whose attempt is repeated after the next tick.
+        with_cooldown: The names of the changes that may start only two ticks after their approval.
+    """
 
     def __init__(self, clock: Clock, cluster: str) -> None:
         self.clock = clock
         self.cluster = cluster
         self.people = FakePeople()
-        self.invariants = Invariants()
+        self.invariants = Invariants(clock.now_us)
         self.nodes = SlowNodes(lambda unit: self.invariants.check_step(unit, self.nodes.active))
         self.requests = SqlRequestRepository(clock.engine, clock.now_us)
         self.resting: set[str] = set()
+        self.with_cooldown: set[str] = set()
         self._attempts: list[Attempt] = []
         self._numbers = count()
         record = SqlLedger(clock.engine, clock.now_us).record
         self._approvals = ApprovalService(
-            self.requests, self.people, record, lambda *_: (), rules=_Planner(self.nodes), channels=self.people
+            self.requests, self.people, record, lambda *_: (), rules=_Planner(self), channels=self.people
         )
 
     @property
@@ -128,11 +139,14 @@ class OverlapWorld:
     def state_of(self, id_: str) -> State:
         return self.invariants.requests[id_].state
 
+    def requirements_of(self, name: str) -> ApprovalRequirements:
+        return replace(_PATIENT, cooldown_s=_COOLDOWN_S) if name in self.with_cooldown else _PATIENT
+
     def submit(self, name: str) -> str:
         id_ = f"{self.cluster}r{next(self._numbers)}"
         who, at_us = self.people.look_up_user(account("r")), self.clock.at_us
         command = InboundCommand(id_, name, who.account, "slack", at_us, "C1")
-        proposal = Proposal(sample_plan(self.cluster, name), _PATIENT, "", "")
+        proposal = Proposal(sample_plan(self.cluster, name), self.requirements_of(name), "", "")
         request = build_request(proposal, command, who, id_, "C1", at_us)
         with write_tx(self.clock.engine) as connection:
             insert_request(connection, request, ("C1",), at_us)
@@ -207,6 +221,8 @@ class OverlapWorld:
     def finish(self) -> None:
         """Repair the nodes and let every step end, after which nothing may be left."""
         self.nodes.silent.clear()
+        if self.with_cooldown:
+            self.clock.set(self.clock.at_us + _COOLDOWN_S * SECOND_US)
         for _ in range(_MAX_ROUNDS):
             self.end_steps()
             for request in self.invariants.in_state(State.INDETERMINATE):

@@ -9,6 +9,7 @@ from collections import Counter
 from collections.abc import Callable
 from contextlib import closing
 from itertools import cycle, islice, product
+from zlib import crc32
 
 import pytest
 
@@ -107,18 +108,59 @@ def rival_runs_after_the_recheck(world: OverlapWorld) -> None:
 
 
 def lost_step_still_runs(world: OverlapWorld) -> None:
-    lost = world.request("shutdown-list")
-    world.nodes.silent.add("pve01")
+    lost = _lose(world, "shutdown-list", "pve01")
+    for name in ("force-101", "update"):
+        assert world.state_of(world.request(name)) is State.APPROVED
+    assert world.state_of(world.request("start-103")) is State.RUNNING
+    world.resolve(lost, can_tell=False)
+
+
+def _lose(world: OverlapWorld, name: str, node: str) -> str:
+    """Leave the change's outcome unknown, while its step goes on."""
+    lost = world.request(name)
+    world.nodes.silent.add(node)
     world.stop(lost)
     for _ in range(2):
         world.tick()
         world.settle()
     world.nodes.silent.clear()
     assert world.state_of(lost) is State.INDETERMINATE
-    for name in ("force-101", "update"):
+    return lost
+
+
+def chain_behind_an_unknown_outcome(world: OverlapWorld) -> None:
+    _lose(world, "snapshot-101", "pve01")
+    for name in ("update", "migrate-105", "snapshot-301"):  # each shares guest 301 with the one before
         assert world.state_of(world.request(name)) is State.APPROVED
-    assert world.state_of(world.request("start-103")) is State.RUNNING
-    world.resolve(lost, can_tell=False)
+    assert world.state_of(world.request("save-ram-102")) is State.RUNNING
+
+
+def earlier_change_in_its_cooldown(world: OverlapWorld) -> None:
+    world.with_cooldown = {"shutdown-list"}
+    for name in ("shutdown-list", "snapshot-101"):
+        assert world.state_of(world.request(name)) is State.APPROVED
+    assert world.state_of(world.request("snapshot-301")) is State.RUNNING
+
+
+def earlier_change_rests(world: OverlapWorld) -> None:
+    world.resting.add(world.approve(world.submit("shutdown-list")))
+    world.approve(world.submit("snapshot-101"))
+    world.dispatch()
+    for attempt in world.attempts:
+        attempt.run_until_it_polls()
+    assert not world.nodes.active
+
+
+def replica_takes_the_later_change(world: OverlapWorld) -> None:
+    _earlier, later = (world.approve(world.submit(name)) for name in ("shutdown-list", "snapshot-101"))
+    world.attempt(later).run_until_it_polls()
+    assert not world.nodes.active
+
+
+def force_passes_a_cooldown(world: OverlapWorld) -> None:
+    world.with_cooldown = {"snapshot-101"}
+    world.request("snapshot-101")
+    assert world.state_of(world.request("force-101")) is State.RUNNING
 
 
 def guest_work_never_pauses(world: OverlapWorld) -> None:
@@ -132,15 +174,22 @@ def guest_work_never_pauses(world: OverlapWorld) -> None:
 
 
 def _play(clock: Clock, scenario: Scenario) -> None:
-    with closing(OverlapWorld(clock, scenario.__name__[:12].replace("_", ""))) as world:
+    with closing(OverlapWorld(clock, f"c{crc32(scenario.__name__.encode()):x}")) as world:
         scenario(world)
         world.finish()
 
 
 _RUNS_ONLY = property(lambda entry: entry.state is State.RUNNING)
 _WITHOUT_STEPS = property(lambda entry: entry.claims.with_steps(()))
+_WITHOUT_ORDER = (queue, "_is_earlier_change", lambda *_: False)
+_OVERTAKEN = "earlier change to the guest overtaken"
 # A scenario, the attribute to replace to remove its rule, and the invariant that then breaks.
 HAZARDS = [
+    (chain_behind_an_unknown_outcome, _WITHOUT_ORDER, _OVERTAKEN),
+    (earlier_change_in_its_cooldown, _WITHOUT_ORDER, _OVERTAKEN),
+    (earlier_change_rests, _WITHOUT_ORDER, _OVERTAKEN),
+    (replica_takes_the_later_change, _WITHOUT_ORDER, _OVERTAKEN),
+    (force_passes_a_cooldown, (requests, "_find_passed", lambda *_: ()), "passed request not recorded"),
     (force_takes_over, (queue, "overrules", lambda *_: False), "no handover"),
     (force_takes_over, (queue, "conflicts", lambda *_: False), "conflicting runs overlap"),
     (recovery_stops_a_list, (queue, "overrules", lambda *_: False), "overruled run goes on"),
@@ -153,7 +202,7 @@ HAZARDS = [
     (lost_step_still_runs, (QueueEntry, "holds_cluster", _RUNS_ONLY), "conflicting runs overlap"),
     (
         guest_work_never_pauses,
-        (queue, "_next_turn", lambda line, entry, *_: queue.check_holders(line, entry)),
+        (queue._ClusterQueue, "_find_queued_ahead", lambda *_: []),
         "waiting request overtaken",
     ),
 ]

@@ -21,6 +21,10 @@ def _find_receivers(args: Args, facts: Facts) -> set[NodeName]:
     return {node for candidates in destinations.values() for node in candidates}
 
 
+def _find_guests(args: Args, facts: Facts) -> list[int]:
+    return [guest.id for guest in facts.of(args).leaving]
+
+
 _CHANGE = change_from_module(migrations, check, settle_s=report.SETTLE_S, failure_report=failure_report)
 SUMMARY = Text("Migrate all guests off a node")
 _EVACUATE = Subcommand(
@@ -30,7 +34,7 @@ _EVACUATE = Subcommand(
     facts=Facts,
     followup_reads=all_followup_facts,
     report=report.report,
-    change=replace(_CHANGE, receivers=_find_receivers),
+    change=replace(_CHANGE, receivers=_find_receivers, guests=_find_guests),
 )
 ACTION = Action(
     name="evacuate",

@@ -39,6 +39,7 @@ ENTER = Subcommand(
         failure_report=lambda args, before, after, _number: enter.failure_report(args, before, after),
         reminder=enter.REMINDER,
         receivers=enter.find_receivers,
+        guests=enter.find_guests,
     ),
 )
 LEAVE = Subcommand(
@@ -59,6 +60,7 @@ LEAVE = Subcommand(
         failure_report=lambda args, before, after, _number: leave.failure_report(args, before, after),
         receivers=lambda args, _facts: (args.node,),  # even if nothing returns now, HA may use it again
         moved_guests=leave.find_moved_guests,
+        guests=leave.find_moved_guests,
     ),
 )
 HELP = Text(

@@ -103,6 +103,10 @@ def find_receivers(args: Args, facts: Facts) -> tuple[NodeName, ...]:
     return _allowed_targets(MigrationForecast(args.node, facts))
 
 
+def find_guests(args: Args, facts: Facts) -> list[int]:
+    return [guest.id for guest in MigrationForecast(args.node, facts).guests]
+
+
 def _check_node(args: Args, facts: Facts) -> Iterator[Finding]:
     node, state = args.node, facts.state
     if not facts.views.online(node):

@@ -276,6 +276,7 @@ WHOLE_CLUSTER = Subcommand(
         check=_check,
         plan=lambda args, facts: down_steps(_record(facts), facts, args.minutes),
         preconditions=_preconditions,
+        guests=lambda _args, facts: facts.inventory.keys(),
         undo=lambda _args, facts: _bring_back(facts),
         confirm=lambda _args, facts: facts.views.name,
         bmc_settle_s=confirmation.SETTLE_S,

@@ -35,6 +35,11 @@ def _run(args: Args, facts: Facts) -> NodeRun:
     return NodeRun("poweroff", args, facts, powers_off=True)
 
 
+def _find_guests(args: Args, facts: Facts) -> set[int]:
+    changes = _run(args, facts).changes
+    return {*changes.moved, *changes.stopped, *changes.kept}
+
+
 def _check(args: Args, facts: Facts) -> list[Finding]:
     run = _run(args, facts)
     findings = run.check()
@@ -106,7 +111,12 @@ ONE_NODE: Subcommand[Args, Any] = Subcommand(
     facts=_Facts,
     followup_reads=_followup_reads,
     report=_result,
-    change=replace(declare_change("poweroff", _run, _failure), check=_check, bmc_settle_s=confirmation.SETTLE_S),
+    change=replace(
+        declare_change("poweroff", _run, _failure),
+        check=_check,
+        guests=_find_guests,
+        bmc_settle_s=confirmation.SETTLE_S,
+    ),
 )
 
 _AGAIN = Text("{node} has booted since the last request. This powers it off again", code="poweroff.again")

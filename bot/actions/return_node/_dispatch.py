@@ -60,6 +60,7 @@ def with_failback(undo: Subcommand[Args, ReturnFacts]) -> Subcommand[Args, Retur
         failure_report=report_failure,
         receivers=lambda args, _facts: (args.node,),
         moved_guests=_either(lambda failback: [guest.id for guest in failback.moving], change.moved_guests),
+        guests=_either(lambda failback: [guest.id for guest in failback.recovered], change.guests),
     )
     return replace(undo, followup_reads=followup_reads, report=report, change=both)
 

@@ -260,6 +260,7 @@ WHOLE_CLUSTER = Subcommand(
         check=_check,
         plan=_plan,
         preconditions=_preconditions,
+        guests=lambda args, facts: [guest.id for guest in _planned(args, facts).guests],
         undo=lambda _args, _facts: _UNDO,
         settle_s=SETTLE_S,
         failure_report=_failure,

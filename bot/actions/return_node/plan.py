@@ -343,6 +343,7 @@ RETURN = Subcommand(
         check=lambda args, facts: overrides.with_offer(_check(args, facts), "return", args),
         plan=_plan,
         moved_guests=lambda args, facts: _planned(args, facts).record.moved,
+        guests=lambda args, facts: _recorded_guests(_planned(args, facts).record),
         preconditions=_preconditions,
         undo=_describe_undo,
         votes=_predict_votes,

@@ -75,6 +75,7 @@ def build_subcommand(command: DeclaredCommand) -> AnySubcommand:
             check=partial(_check, command),
             plan=partial(_plan, command),
             preconditions=partial(_preconditions, command),
+            guests=partial(_find_guests, command),
             undo=lambda _args, _facts: _NO_UNDO,
             confirm=lambda args, facts: args.node if _fencing_services(command, args, facts) else "",
             declaration=command.digest,
@@ -168,6 +169,11 @@ def _check_guests(command: DeclaredCommand, args: Args, facts: _Facts) -> Iterat
             yield blocker(_WRONG_TYPE.format(name=command.name, guest=_label(guest)))
     for vmid in sorted(vmids & facts.protected):
         yield blocker(_PROTECTED.format(id=vmid))
+
+
+def _find_guests(command: DeclaredCommand, args: Args, facts: _Facts) -> set[int]:
+    named = {guest.id for guest in _guests(command, args, facts).values()}
+    return named | _find_vmids(fill_in(command.argv, _values(command, args, facts)))
 
 
 def _find_vmids(argv: tuple[str, ...]) -> set[int]:

@@ -1,10 +1,10 @@
-"""Check for runs in a request's way, and stop those that an emergency or a forced stop overrules."""
+"""Check for runs in a request's way, and end the changes that an emergency or a forced stop overrules."""
 
 from __future__ import annotations
 
 from functools import partial
 
-from bot.approvals.queue import check_holders
+from bot.approvals.queue import check_claim, check_holders
 from bot.approvals.repository import (
     BOT,
     OVERRULED_BY_KEY,
@@ -14,15 +14,17 @@ from bot.approvals.repository import (
     RequestUpdate,
     request_event,
 )
-from bot.approvals.request import Request, State
+from bot.approvals.request import Request, State, Transition, Trigger
 from bot.core.events import EventType
+from bot.core.i18n import Text
+from bot.services.waits.status import load_passed_ids
 
 
 def require_turn(requests: RequestRepository, request: Request) -> None:
     """Raise `ClusterBusyError` if the request can neither claim nor stop the runs in its way."""
     if request.state is not State.APPROVED:
         return
-    turn = check_holders(requests.line(), QueueEntry.of(request))
+    turn = check_claim(requests.line(), QueueEntry.of(request))
     if turn.ahead and not turn.runs_to_stop(request.id):
         raise ClusterBusyError(request.cluster)
 
@@ -42,9 +44,30 @@ def stop_overruled(requests: RequestRepository, request: Request) -> None:
         requests.change(entry.id, partial(_stop_update, request))
 
 
+def supersede_passed(requests: RequestRepository, urgent: Request) -> None:
+    """End the requests that a claimed one has passed and that could undo it. None of them can claim meanwhile."""
+    passed_ids = load_passed_ids(requests, urgent)
+    for entry in requests.line() if passed_ids else ():
+        if entry.id in passed_ids and entry.may_undo(urgent):
+            requests.change(entry.id, partial(_supersede_update, urgent))
+
+
+def _supersede_update(urgent: Request, passed: Request, _at_us: int) -> RequestUpdate | None:
+    if passed.state is not State.APPROVED:
+        return None
+    return RequestUpdate(moved=Transition(Trigger.SUPERSEDE, _PASSED_BY_FORCE.format(id=urgent.id)))
+
+
 def _stop_update(urgent: Request, overruled: Request, _at_us: int) -> RequestUpdate | None:
     if overruled.state is not State.RUNNING:
         return None
     detail = {OVERRULED_BY_KEY: urgent.id, "reason": f"{urgent.plan.line} ({urgent.id})"}
     event = request_event(overruled, EventType.RUN_STOPPING, BOT, "stopping", **detail)
     return RequestUpdate(fields={"stop_by": overruled.stop_by or f"{urgent.name} ({urgent.id})"}, events=(event,))
+
+
+_PASSED_BY_FORCE = Text(
+    "The forced stop {id} went ahead of this request, which could start the guest again. "
+    "Submit it again if it is still needed",
+    code="request.passed-by-force",
+)

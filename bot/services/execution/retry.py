@@ -55,7 +55,7 @@ class RetryScheduler:
                 self._defer(id_, self.rest_s)
 
     def _run(self, id_: str) -> bool:
-        """Return whether the request must rest, which lets others overtake it.
+        """Return whether the request must rest, which lets changes to other guests overtake it.
 
         After a conflict it keeps its place, and the queue knows when its turn comes. Only a second in a row costs a rest.
         """

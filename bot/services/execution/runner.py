@@ -45,7 +45,7 @@ from bot.services.execution._restored_ha_states import observe_ha_states
 from bot.services.execution._silent_node import NodeOffError, PowerWatch
 from bot.services.execution._snapshot_logs import with_snapshot_logs
 from bot.services.execution._task_follower import TaskFollower
-from bot.services.execution._turns import is_behind_run, require_turn, stop_overruled
+from bot.services.execution._turns import is_behind_run, require_turn, stop_overruled, supersede_passed
 from bot.services.execution._unprotected_disks import report_unprotected, with_disk_warning
 from bot.services.execution.authorization import approval_error
 from bot.services.execution.background import find_tasks, with_task_results
@@ -150,6 +150,7 @@ class Runner:
         claimed = self._claim(request, check.earlier if check else (), None if check else checked_seq)
         if claimed.state is not State.RUNNING:
             return True
+        supersede_passed(self.requests, claimed)
         if check and (abort_reason := check.after_claim()):
             self._record_end(claimed, _choose_end(abort_reason)(claimed, abort_reason), None)
             return True

@@ -1,18 +1,20 @@
-"""Load the requests that one has to wait for, and those that it will stop."""
+"""Load the requests that one has to wait for, and those that it will stop or pass."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 
-from bot.approvals.queue import Turn, find_turn
-from bot.approvals.repository import CorruptRequestError, QueueEntry, RequestRepository
+from bot.approvals.queue import Turns
+from bot.approvals.repository import PASSED_KEY, CorruptRequestError, QueueEntry, RequestRepository
 from bot.approvals.request import Request, State
 from bot.approvals.requirements import can_view
+from bot.core.events import EventType
 from bot.core.i18n import Text, UserError
 from bot.core.identity import User
-from bot.core.units import SECOND_US
 from bot.services.waits.failed_attempts import find_last_failure
+
+MAX_NAMED = 2  # of the requests ahead, and of those passed
 
 
 @dataclass(frozen=True)
@@ -43,6 +45,7 @@ class QueueStatus:
     ahead: tuple[OtherChange, ...] = ()
     overruled: tuple[OtherChange, ...] = ()
     is_at_limit: bool = False
+    passed: tuple[OtherChange, ...] = ()
     last_failure: Text | None = None
     suspension: Text | None = None
 
@@ -57,23 +60,33 @@ def can_queue(request: Request) -> bool:
     return request.state in {State.PENDING, State.APPROVED} and not request.is_rollout
 
 
-def forecast_turn(line: Sequence[QueueEntry], request: Request, at_us: int) -> Turn:
-    """Return the request's turn at the end of its cooldown, if the queue stays as it is."""
-    due_us = request.not_before_us or at_us + request.requirements.cooldown_s * SECOND_US
-    return find_turn(line, QueueEntry.of(request), max(at_us, due_us))
-
-
 def load_status(
     requests: RequestRepository, request: Request, is_visible: Callable[[Request], bool] = lambda _other: True
 ) -> QueueStatus:
+    return describe_turn(requests, lambda: Turns(requests.line(), requests.clock_us()), request, is_visible)
+
+
+def describe_turn(
+    requests: RequestRepository,
+    read_turns: Callable[[], Turns],
+    request: Request,
+    is_visible: Callable[[Request], bool],
+) -> QueueStatus:
+    """Load what a waiting request's turn names, or what an urgent one passed when it started."""
     if not can_queue(request):
-        return QueueStatus()
-    at_us = requests.clock_us()
-    turn = forecast_turn(requests.line(), request, at_us)
-    others = {entry.id: _load_other(requests, entry, is_visible) for entry in (*turn.ahead, *turn.overruled)}
+        passed_ids = load_passed_ids(requests, request)
+        return QueueStatus(passed=_load_passed(requests, request.cluster, passed_ids, is_visible))
+    turns, target = read_turns(), QueueEntry.of(request)
+    at_us = turns.at_us
+    turn = turns.find(target, request.requirements.cooldown_s)
+    # An urgent request's way out may name any run. Otherwise, the rest of a long queue is only counted.
+    named = (*turn.ahead, *turn.overruled, *turn.passed[:MAX_NAMED]) if target.is_urgent else turn.ahead[:MAX_NAMED]
+    others = {entry.id: OtherChange(entry) for entry in (*turn.ahead, *turn.passed)}
+    others |= {entry.id: _load_other(requests, entry, is_visible) for entry in named}
+    passed = tuple(others[entry.id] for entry in turn.passed)
     ahead = tuple(others[entry.id] for entry in turn.ahead)
     overruled = tuple(others[entry.id] for entry in turn.overruled)
-    status = QueueStatus(at_us, ahead, overruled, turn.is_at_limit)
+    status = QueueStatus(at_us, ahead, overruled, turn.is_at_limit, passed)
     if request.state is not State.APPROVED:
         return status
     last_failure = None if ahead else find_last_failure(requests, request)
@@ -95,6 +108,25 @@ def load_status_for(requests: RequestRepository, request: Request, reader: User 
     """
     may_view = can_view(reader, request.requirements) if reader else not request.requirements.seen_by
     return load_status(requests, request, lambda _other: may_view)
+
+
+def load_passed_ids(requests: RequestRepository, request: Request) -> list[str]:
+    """Return the requests that an urgent one passed, from the audit event of its claim."""
+    if not (request.fence and request.plan.claims and request.plan.claims.is_urgent):
+        return []
+    for event in requests.events(request.id):
+        if event.kind == EventType.RUN_CLAIMED:
+            ids = event.detail.get(PASSED_KEY)
+            return [*map(str, ids)] if isinstance(ids, list) else []
+    return []
+
+
+def _load_passed(
+    requests: RequestRepository, cluster: str, ids: Sequence[str], is_visible: Callable[[Request], bool]
+) -> tuple[OtherChange, ...]:
+    entries = [QueueEntry(id_, cluster, State.APPROVED, None, None) for id_ in ids]  # as they were then
+    named = [_load_other(requests, entry, is_visible) for entry in entries[:MAX_NAMED]]
+    return (*named, *map(OtherChange, entries[MAX_NAMED:]))
 
 
 def _load_other(requests: RequestRepository, entry: QueueEntry, is_visible: Callable[[Request], bool]) -> OtherChange:

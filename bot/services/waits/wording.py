@@ -14,10 +14,10 @@ from bot.core.i18n import Text, join_texts
 from bot.core.time_windows import next_closing_us, windows_open_at
 from bot.core.timeparse import format_timestamp
 from bot.core.units import MINUTE_US, SECOND_US
-from bot.services.waits.status import OtherChange, QueueStatus
+from bot.services.waits.passing import passed_rows
+from bot.services.waits.status import MAX_NAMED, OtherChange, QueueStatus
 from bot.services.waits.way_out import describe_way_out
 
-_MAX_NAMED = 2
 _MINUTE_S = 60
 _HOUR_S = 3600
 
@@ -31,9 +31,10 @@ def queue_rows(request: Request, status: QueueStatus) -> list[tuple[Text, Cell]]
         rows.append((label, _AT_LIMIT.format(n=MAX_ORDINARY_RUNS, change=_describe(blockers[0], status.at_us))))
     elif blockers:
         rows.append((label, _describe_blocker(blockers[0], status.at_us)))
-        rows += [(_ALSO, _describe_blocker(other, status.at_us)) for other in blockers[1:_MAX_NAMED]]
-        if len(blockers) > _MAX_NAMED:
-            rows.append((_ALSO, _MORE.format(n=len(blockers) - _MAX_NAMED)))
+        rows += [(_ALSO, _describe_blocker(other, status.at_us)) for other in blockers[1:MAX_NAMED]]
+        if len(blockers) > MAX_NAMED:
+            rows.append((_ALSO, _MORE.format(n=len(blockers) - MAX_NAMED)))
+    rows += passed_rows(request, status, name_change)
     if delay := _describe_delay(request, status):
         rows.append((_NOT_STARTED, delay))
     return rows + [(_OVERRULES, _describe_overruled(request, other, status)) for other in status.overruled]

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field
+from threading import Lock
 
-from bot.approvals.queue import Turn
-from bot.approvals.repository import Card, RequestRepository
+from bot.approvals.queue import Turn, Turns
+from bot.approvals.repository import Card, QueueEntry, RequestRepository
 from bot.approvals.request import Request
 from bot.core.units import SECOND_US
-from bot.services.waits.status import can_queue, forecast_turn
+from bot.services.waits.status import can_queue
 
 _INTERVAL_US = 2 * SECOND_US
 _FORGET_US = 180 * SECOND_US  # a waiting card is rendered every minute, so another replica has taken over
@@ -17,7 +18,8 @@ _FORGET_US = 180 * SECOND_US  # a waiting card is rendered every minute, so anot
 @dataclass(frozen=True)
 class _Shown:
     card: Card
-    request: Request
+    entry: QueueEntry
+    cooldown_s: int
     turn: Turn
     at_us: int
 
@@ -28,30 +30,44 @@ class QueueWatch:
 
     requests: RequestRepository
     _shown: dict[tuple[str, str], _Shown] = field(default_factory=dict)
+    _entries: dict[QueueEntry, QueueEntry] = field(default_factory=dict)
+    _turns: Turns | None = None
+    _lock: Lock = field(default_factory=Lock)
     _checked_us: int = 0
+
+    def read_turns(self) -> Turns:
+        """Read the queue once for a batch of cards. `take_outdated` begins the next batch."""
+        with self._lock:
+            if self._turns is None:
+                # Reuse each unchanged entry, so that long turns compare by identity and not field by field.
+                line = [self._entries.get(entry, entry) for entry in self.requests.line()]
+                self._entries = {entry: entry for entry in line}
+                self._turns = Turns(line, self.requests.clock_us())
+            return self._turns
 
     def read_turn(self, request: Request) -> Turn | None:
         if not can_queue(request):
             return None
-        return forecast_turn(self.requests.line(), request, self.requests.clock_us())
+        return self.read_turns().find(QueueEntry.of(request), request.requirements.cooldown_s)
 
     def remember(self, card: Card, request: Request, turn: Turn | None, now_us: int) -> None:
+        key = (card.request_id, card.place)
         if turn is None:
-            self._shown.pop((card.request_id, card.place), None)
+            self._shown.pop(key, None)
         else:
-            self._shown[card.request_id, card.place] = _Shown(card, request, turn, now_us)
+            self._shown[key] = _Shown(card, QueueEntry.of(request), request.requirements.cooldown_s, turn, now_us)
 
     def take_outdated(self, now_us: int) -> list[Card]:
         """Return the cards to render again, and forget them until they have been."""
+        self._turns = None
         if not self._shown or abs(now_us - self._checked_us) < _INTERVAL_US:
             return []
         self._checked_us = now_us
-        line = self.requests.line()
-        at_us = self.requests.clock_us()
+        turns = self.read_turns()
         outdated = []
         for key, shown in [*self._shown.items()]:
             age_us = now_us - shown.at_us
-            if age_us >= _INTERVAL_US and forecast_turn(line, shown.request, at_us) != shown.turn:
+            if age_us >= _INTERVAL_US and turns.find(shown.entry, shown.cooldown_s) != shown.turn:
                 outdated.append(self._shown.pop(key).card)
             elif age_us >= _FORGET_US:
                 del self._shown[key]

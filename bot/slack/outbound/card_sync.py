@@ -20,7 +20,7 @@ from bot.core.i18n import Language, Text, UserError
 from bot.core.units import SECOND_US
 from bot.services.periodic import ItemFailures
 from bot.services.requests_command import PERSON
-from bot.services.waits.status import QueueStatus, load_status
+from bot.services.waits.status import QueueStatus, describe_turn
 from bot.slack.api.errors import (
     BAD_BLOCKS,
     CHANNEL_ERRORS,
@@ -162,7 +162,7 @@ class CardSync:
         if request is None:
             await self._schedule_retry(card, "no such request", None)
             return
-        turn = await asyncio.to_thread(self._queue.read_turn, request)  # before rendering, so that no change is missed
+        turn = await asyncio.to_thread(self._queue.read_turn, request)
         try:
             try:
                 await self._publish(card, request, await asyncio.to_thread(self._render, card, request), turn)
@@ -193,7 +193,7 @@ class CardSync:
         await self._schedule_retry(card, str(error), after_s)
 
     def _render(self, card: Card, request: Request) -> RenderedCard:
-        queue = load_status(self.requests, request, partial(_may_name, card, request))
+        queue = describe_turn(self.requests, self._queue.read_turns, request, partial(_may_name, card, request))
         with suppress(UserError):  # on failure, show the original approvers
             request = self.today(request)
         return render_card(

@@ -30,7 +30,7 @@ from bot.approvals import family, requirements, timers
 from bot.approvals.integrity import RequestEvent
 from bot.approvals.messages import OutboundMessage, merge_results
 from bot.approvals.next_steps import decode_next_steps, encode_next_steps
-from bot.approvals.queue import check_holders
+from bot.approvals.queue import check_claim
 from bot.approvals.repository import (
     ClusterBusyError,
     CorruptRequestError,
@@ -426,6 +426,9 @@ class SqlRequestRepository:
     def _apply_update(self, connection: Connection, request: Request, change: RequestUpdate, at_us: int) -> Request:
         family.require_active_parent(request, change)
         change = waive_review_if_unstarted(request, change)
+        is_first_claim = request.state is State.APPROVED and change.moved and change.moved.move is Trigger.CLAIM
+        if is_first_claim:
+            change = replace(change, passed=_find_passed(connection, request))
         _compare_and_set(connection, request, _updated_fields(request, change, at_us))
         if change.vote is not None:
             connection.execute(insert(request_vote).values(encode_vote(request.id, change.vote)))
@@ -437,7 +440,7 @@ class SqlRequestRepository:
         output = store_output(connection, request.id, change.step.said) if change.step and has_ended else None
         for event in events_for_update(request, change, output):
             append_event(connection, self.stamp.sign_event(event), at_us)
-        if request.state is State.APPROVED and change.moved and change.moved.move is Trigger.CLAIM:
+        if is_first_claim:
             _require_no_conflict(connection, request, change.checked_seq)
         if change.moved is None:  # otherwise they go with the notices of the transition
             _enqueue_messages(connection, change.messages)
@@ -563,14 +566,20 @@ def _load_if_readable(connection: Connection, id_: str) -> Request | None:
         return None
 
 
+def _find_passed(connection: Connection, request: Request) -> tuple[str, ...]:
+    claimant = QueueEntry.of(request)
+    passed = check_claim(load_queue(connection), claimant).passed if claimant.is_urgent else ()
+    return tuple(entry.id for entry in passed)
+
+
 def _require_no_conflict(connection: Connection, request: Request, checked_seq: int | None) -> None:
     """Raise `ClusterBusyError` unless the request may claim its run.
 
-    The claim's event must have been appended. That locks the audit log, so no replica can begin or end a run until
-    this transaction commits.
+    The claim's event must have been appended. That locks the audit log, so no replica can approve a request, or
+    begin or end a run, until this transaction commits.
     """
     line, claimant = load_queue(connection), QueueEntry.of(request)
-    turn = check_holders(line, claimant)
+    turn = check_claim(line, claimant)
     if turn.ahead or turn.runs_to_stop(request.id):
         raise ClusterBusyError(request.cluster)
     if checked_seq is not None and _was_overtaken(connection, line, claimant, checked_seq):
@@ -610,7 +619,8 @@ def _updated_fields(request: Request, change: RequestUpdate, at_us: int) -> dict
         state = next_state(request.state, change.moved.move)
         fields |= {"state": state, "why": change.moved.why, **change.moved.fields}
         fields |= {} if state in OPEN else {"ended_us": at_us}
-    return {**fields, "timer_us": timers.next_timer_us(replace(request, **field_values(fields)))}
+    stored = {name: value for name, value in fields.items() if name != "is_shared"}  # a column, but no field
+    return {**fields, "timer_us": timers.next_timer_us(replace(request, **field_values(stored)))}
 
 
 def _compare_and_set(connection: Connection, request: Request, fields: dict[str, object]) -> None:

@@ -29,7 +29,7 @@ def test_request_outlasts_an_hour_behind_a_change(site, is_overtaken):
     assert "4 h" in site.text(waiter)
     if is_overtaken:
         site.approve(waiter)
-    ahead = site.hold(AHEAD)
+    ahead = site.hold("pmxcfs backup" if is_overtaken else AHEAD)
     if not is_overtaken:
         site.approve(waiter)
     pass_minutes(site, 65)

@@ -5,7 +5,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from bot.approvals.repository import ClusterBusyError, RequestUpdate
+from bot.approvals.repository import PASSED_KEY, ClusterBusyError, RequestUpdate
 from bot.approvals.request import State, Transition, Trigger
 from bot.services.execution._turns import stop_overruled
 from bot.store import SqlRequestRepository, open_checked_engine
@@ -38,11 +38,28 @@ def test_claim_takes_everything_or_nothing(requests):
     assert starts(requests, "first", guest_claims(100))
     assert not starts(requests, "list", guest_claims(101, 100))
     assert [event.kind for event in requests.events("list")] == ["request.created", "request.approved"]
+    apply_triggers(requests, "list", Trigger.CANCEL)
     assert starts(requests, "second", guest_claims(101))
     assert not starts(requests, "exclusive", None)
     assert starts(requests, "recover", emergency_claims())
     assert not starts(requests, "third", guest_claims(102))
     assert starts(requests, "force", force_claims(102))
+
+
+def test_claim_cannot_overtake_an_earlier_change_to_its_guest(requests):
+    store_approved(requests, "a-backup", guest_claims(200, 310))
+    assert not starts(requests, "b-rollback", guest_claims(200))
+    assert starts(requests, "c-other", guest_claims(100))
+    assert claim(requests, "a-backup")
+    apply_triggers(requests, "a-backup", Trigger.SUCCEED)
+    assert claim(requests, "b-rollback")
+
+
+def test_claim_of_an_emergency_records_what_it_passes(requests):
+    store_approved(requests, "a-backup", guest_claims(200, 310))
+    store_approved(requests, "b-other", guest_claims(100))
+    assert starts(requests, "force", force_claims(200))
+    assert requests.events("force")[-1].detail[PASSED_KEY] == ["a-backup"]
 
 
 def test_unknown_outcome_keeps_its_claims(requests):
@@ -88,7 +105,7 @@ def test_run_since_the_recheck_refuses_only_a_conflicting_claim(requests):
     store_approved(requests, "same", guest_claims(100))
     store_approved(requests, "other", guest_claims(101))
     checked_seq = requests.head_seq()
-    assert starts(requests, "between", guest_claims(100))
+    assert starts(requests, "between", force_claims(100))
     apply_triggers(requests, "between", Trigger.SUCCEED)
     assert not claim(requests, "same", checked_seq)
     assert claim(requests, "other", checked_seq)
@@ -119,6 +136,7 @@ def test_replicas_race_for_their_claims(requests, url, rival, winners):
             store_approved(requests, ids[1], rival)
             results = list(pool.map(race, (requests, replica), ids))
             assert sum(results) == winners
+            assert results[0] or rival is None
             for id_, has_won in zip(ids, results, strict=True):
                 apply_triggers(requests, id_, Trigger.SUCCEED if has_won else Trigger.CANCEL)
     replica.engine.dispose()
