@@ -49,7 +49,7 @@ def _filled(count: int) -> Iterator[store.SqlRequestRepository]:
         url = f"sqlite:///{name}/bot.db"
         store.upgrade(url, now_us)
         engine = store.open_checked_engine(url)
-        made = [_request(number) for number in range(count)]
+        made = [sample_request(number) for number in range(count)]
         with write_tx(engine) as connection:
             rows = [{**encode_request(sample), "timer_us": timers.next_timer_us(sample)} for sample in made]
             connection.execute(insert(request), rows)
@@ -60,7 +60,7 @@ def _filled(count: int) -> Iterator[store.SqlRequestRepository]:
         engine.dispose()
 
 
-def _request(number: int) -> Request:
+def sample_request(number: int) -> Request:
     at_us = now_us()
     asked = Request(
         id=f"r{number}",
