@@ -38,7 +38,8 @@ def run() -> Iterator[Figure]:
         for count, limit_ms in SIZES.items():
             queued = [_start(number, 100 if has_one_guest else 100 + number) for number in range(count + 1)]
             with _stored(queued) as requests:
-                yield Figure(f"queue watch: {count} requests, {name}", _measure_ms(requests, queued[1:]), "ms", limit_ms)
+                took_ms = _measure_ms(requests, queued[1:])
+            yield Figure(f"queue watch: {count} requests, {name}", took_ms, "ms", limit_ms)
 
 
 def _start(number: int, vmid: int) -> Request:

@@ -74,7 +74,7 @@ def find_runnable(
         live: IDs of requests that a worker is handling.
         resting: IDs of requests waiting for a retry. Changes to other guests may overtake them.
     """
-    turns = {}
+    turns: dict[str, Turn] = {}
     for cluster in {entry.cluster for entry in line}:
         turns |= _ClusterQueue([entry for entry in line if entry.cluster == cluster], at_us, live, resting).turns
 
@@ -107,6 +107,10 @@ def check_holders(line: Sequence[QueueEntry], target: QueueEntry) -> Turn:
         if holder.cluster != target.cluster or holder.id == target.id:
             continue
         claims = holder.claims
+        if holder.is_background:
+            if target.backup_waits.includes(claims):
+                ahead.append(holder)
+            continue
         is_lost_node_step = holder.state is State.INDETERMINATE and not (claims and claims.is_shared)
         if is_lost_node_step and target.id in holder.overruled_by:
             continue  # approvers let this power cut pass the step of a hung node
@@ -122,7 +126,8 @@ class _ClusterQueue:
     """One cluster's approved requests, taken in order. Each either starts, or keeps its place ahead of later ones.
 
     A request holds back later changes to its guests in any case. It holds back others that it conflicts with only
-    once it is ready, which means that it waits for no cooldown, retry or unknown outcome, not even through another.
+    once it is ready, which means that it waits for no cooldown, retry, backup or unknown outcome, not even
+    through another request.
     """
 
     def __init__(
@@ -135,7 +140,7 @@ class _ClusterQueue:
         self._index = _ClaimIndex()
         self._ready_us: dict[str, float] = {entry.id: at_us for entry in self._starting}
         for entry in self._holders:
-            self._ready_us[entry.id] = at_us if entry.state is State.RUNNING else _UNFORESEEABLE
+            self._ready_us[entry.id] = at_us if _occupies_worker(entry) else _UNFORESEEABLE
 
         for entry in sorted((entry for entry in line if entry.state is State.APPROVED), key=_queue_order):
             if entry.id not in live:
@@ -162,7 +167,7 @@ class _ClusterQueue:
         if ahead:
             return Turn(tuple(ahead))
 
-        running = [other for other in self._holders if other.state is State.RUNNING]
+        running = filter(_occupies_worker, self._holders)
         ordinary = [other for other in (*running, *starting) if not other.is_urgent]
         if len(ordinary) >= MAX_ORDINARY_RUNS:
             return Turn(tuple(sorted(ordinary, key=_queue_order)), is_at_limit=True)
@@ -214,7 +219,12 @@ def _list_keys(entry: QueueEntry) -> frozenset[str]:
 
 
 def _list_holders(line: Sequence[QueueEntry]) -> list[QueueEntry]:
-    return [entry for entry in line if entry.holds_cluster]
+    """Include the backups that have released the cluster, because Proxmox VE still works on their guests."""
+    return [entry for entry in line if entry.holds_cluster or entry.state is State.RUNNING]
+
+
+def _occupies_worker(entry: QueueEntry) -> bool:
+    return entry.state is State.RUNNING and not entry.is_background
 
 
 def _is_earlier_change(other: QueueEntry, entry: QueueEntry) -> bool:

@@ -12,6 +12,7 @@ from functools import cached_property
 from hashlib import sha256
 from typing import Protocol
 
+from bot.approvals.backup_waits import BackupWaits
 from bot.approvals.integrity import RequestEvent
 from bot.approvals.messages import OutboundMessage
 from bot.approvals.request import (
@@ -126,6 +127,7 @@ class QueueEntry:
     is_child: bool = field(default=False, kw_only=True)
     claims: Claims | None = field(default=None, kw_only=True)
     unclaimed_guests: frozenset[str] = field(default=frozenset(), kw_only=True)
+    backup_waits: BackupWaits = field(default=BackupWaits(), kw_only=True)
     started_steps: frozenset[int] = field(default=frozenset(), kw_only=True)
     overruled_by: frozenset[str] = field(default=frozenset(), kw_only=True)
 
@@ -146,6 +148,7 @@ class QueueEntry:
             is_child=bool(request.parent_id),
             claims=claims.with_steps(started if is_halted else started | unsent) if claims else None,
             unclaimed_guests=_name_guests(request.plan),
+            backup_waits=BackupWaits.of(request.plan),
             started_steps=frozenset(started),
         )
 

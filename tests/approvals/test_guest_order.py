@@ -5,6 +5,7 @@ from itertools import product
 
 import pytest
 
+from bot.approvals.backup_waits import BackupWaits
 from bot.approvals.queue import MAX_ORDINARY_RUNS, Turns, check_claim, find_runnable
 from bot.approvals.repository import QueueEntry
 from bot.approvals.request import State
@@ -52,6 +53,13 @@ def test_only_other_guests_pass_a_cooldown(earlier):
 @each_earlier
 def test_only_other_guests_pass_a_retry(earlier):
     assert ids(find_runnable((earlier, ROLLBACK, UNRELATED), NOW_US, resting={"earlier"})) == ["unrelated"]
+
+
+def test_change_behind_a_backup_in_the_background_holds_back_only_its_guests():
+    backup = running("backup", guest_claims(310), is_background=True)
+    reboot = replace(EARLIER["node"], backup_waits=BackupWaits(is_for_all=True))
+    assert started(backup, reboot, ROLLBACK, UNRELATED) == ["unrelated"]
+    assert ids(check_claim((backup, reboot), reboot).ahead) == ["backup"]
 
 
 def test_order_holds_through_a_chain_that_blocks_no_other_guest():

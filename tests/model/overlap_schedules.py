@@ -20,7 +20,7 @@ _MAX_WAITING = 4
 def play_schedule(world: OverlapWorld, seed: int) -> None:
     random = Random(seed)
     names = random.sample(sorted(CHANGES), 7)  # few enough to meet each other
-    world.with_cooldown = set(names[:2])
+    world.with_cooldown = set(names[:2] if seed % 2 else ())
     for _ in range(_EVENTS):
         events = [event for event in _list_events(world, names) if event[2]]
         _, act, subjects = random.choices(events, [event[0] for event in events])[0]

@@ -47,7 +47,7 @@ def test_claims_agree_with_the_table_for_every_pair() -> None:
 
 
 @pytest.mark.parametrize(
-    "seeds", [range(6), pytest.param(range(6, 300), marks=pytest.mark.exhaustive)], ids=["sample", "many"]
+    "seeds", [range(8), pytest.param(range(8, 300), marks=pytest.mark.exhaustive)], ids=["sample", "many"]
 )
 def test_invariants_hold_in_random_schedules(clock: Clock, seeds: range) -> None:
     overlaps, ends = Counter(), set()
