@@ -196,10 +196,18 @@ class Pools:
         """Return the room in each pool that receives some of `writes`. A shared pool is one for all nodes."""
         by_pool: dict[tuple[str, str], list[Write]] = {}
         for write in writes:
-            pool = self.find(write.node, write.storage)
-            node = "" if self._storage(write.storage).is_shared else write.node
-            by_pool.setdefault((node, pool.name if pool else write.storage), []).append(write)
+            by_pool.setdefault(self._identify(write.node, write.storage), []).append(write)
         return [self._judge_pool(together) for _, together in sorted(by_pool.items())]
+
+    def storages_in_pool(self, node: NodeName, id_: str) -> list[str]:
+        """Return the IDs of all storages whose space is that of this storage or directory."""
+        identity = self._identify(node, id_)
+        return [other for other in sorted(self.storages.by_id) if self._identify(node, other) == identity]
+
+    def _identify(self, node: NodeName, id_: str) -> tuple[str, str]:
+        """Return the pool's node, or "" if it is shared, and its name."""
+        pool = self.find(node, id_)
+        return ("" if self._storage(id_).is_shared else node, pool.name if pool else id_)
 
     def _judge_pool(self, writes: list[Write]) -> Room:
         # A quota can leave one storage less than the others of its pool.

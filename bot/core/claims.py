@@ -5,8 +5,8 @@ A plan without claims holds its whole cluster.
 
 from __future__ import annotations
 
-from collections.abc import Collection
-from dataclasses import dataclass, replace
+from collections.abc import Collection, Iterable
+from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from typing import Any
 
@@ -23,6 +23,7 @@ class ClaimType(StrEnum):
 
 SHARED_TYPES = frozenset({ClaimType.GUEST, ClaimType.CLEAN_STOP, ClaimType.FORCE})
 _URGENT_TYPES = frozenset({ClaimType.FORCE, ClaimType.EMERGENCY})
+_USABLE_MEMORY = 0.9  # of a node's free memory, which drifts between a plan and its run
 
 
 def guest_key(vmid: int, standalone_host: str = "") -> str:
@@ -44,6 +45,30 @@ class GuestStep:
 
 
 @dataclass(frozen=True)
+class MemoryUse:
+    """What a plan's arrivals may take on a node, and what was free there when it was planned.
+
+    Attributes:
+        free_bytes: 0 if this or the size of an arrival is unknown.
+        promised_bytes: The part of it that running changes were about to take.
+    """
+
+    node: str
+    needed_bytes: int
+    free_bytes: int
+    promised_bytes: int = 0
+
+    @property
+    def is_contested(self) -> bool:
+        """Whether the arrivals did not fit beside those changes."""
+        return self.promised_bytes > 0 and self.promised_bytes + self.needed_bytes > self.free_bytes
+
+    def admits(self, other_bytes: int) -> bool:
+        """Return whether the arrivals fit beside others of this size, with a margin."""
+        return not self.is_contested and self.needed_bytes + other_bytes < self.free_bytes * _USABLE_MEMORY
+
+
+@dataclass(frozen=True)
 class Claims:
     """What a plan touches.
 
@@ -51,9 +76,13 @@ class Claims:
         guests: The `guest_key` of each guest that it changes, moves or depends on.
         nodes: For a guest plan, the nodes of its steps and its targets, which it does not hold. For an emergency, the
             nodes that are absent or whose power it switches. For a node's update or reboot, that node.
-        arrivals: The node and VMID of each guest that takes memory there. The plan holds the memory of these nodes.
-        resources: The names of anything else that only one guest plan may use, such as a storage's free space.
+        arrivals: The node and VMID of each guest that takes memory there.
+        memory: The figures for those nodes. Without them, as in 0.10.0, the plan holds all of a node's memory.
+        resources: The names of anything else that only one guest plan may use, such as a storage that it fills.
+        pools: The storages on whose free space it relies, with all others of their pools. Several plans may rely on a
+            storage, but not beside one that has it among its `resources`.
         steps: For a guest plan, an entry for each step and guest.
+        past_guests: For a run, the guests of the steps that it has left behind. This is not stored.
     """
 
     type: ClaimType
@@ -62,6 +91,9 @@ class Claims:
     arrivals: frozenset[tuple[str, int]] = frozenset()
     resources: frozenset[str] = frozenset()
     steps: tuple[GuestStep, ...] = ()
+    memory: tuple[MemoryUse, ...] = field(default=(), kw_only=True)
+    pools: frozenset[str] = field(default=frozenset(), kw_only=True)
+    past_guests: frozenset[str] = field(default=frozenset(), kw_only=True)
 
     @property
     def is_shared(self) -> bool:
@@ -76,19 +108,33 @@ class Claims:
     def memory_nodes(self) -> frozenset[str]:
         return frozenset(node for node, _vmid in self.arrivals)
 
+    def memory_on(self, node: str) -> MemoryUse:
+        for use in self.memory:
+            if use.node == node:
+                return use
+        return MemoryUse(node, needed_bytes=0, free_bytes=0)
+
     def with_steps(self, numbers: Collection[int]) -> Claims:
         """Return the claims of a run that has only these steps left."""
-        return replace(self, steps=tuple(step for step in self.steps if step.number in numbers))
+        first = min(numbers, default=0)
+        past_guests = self.past_guests | {step.guest for step in self.steps if step.number < first}
+        steps = tuple(step for step in self.steps if step.number in numbers)
+        return replace(self, steps=steps, past_guests=past_guests)
 
-    def covers(self, other: Claims | None) -> bool:
+    def covers(self, other: Claims) -> bool:
         """Return whether these claims hold everything that the `other` ones need."""
-        if other is None or other.type is not self.type:
+        if other.type is not self.type:
             return False
         has_places = other.nodes <= self.nodes and other.memory_nodes <= self.memory_nodes
         return has_places and other.guests <= self.guests and other.resources <= self.resources
 
+    def find_outdated_memory(self, fresh: Claims) -> list[str]:
+        """Return the nodes where these figures admit the plan beside running arrivals, and the `fresh` ones do not."""
+        contested = [use for use in fresh.memory if use.is_contested]
+        return [use.node for use in contested if self.memory_on(use.node).admits(use.promised_bytes)]
+
     def to_json(self) -> dict[str, Any]:
-        return {
+        document: dict[str, Any] = {
             "type": str(self.type),
             "guests": sorted(self.guests),
             "nodes": sorted(self.nodes),
@@ -96,6 +142,12 @@ class Claims:
             "resources": sorted(self.resources),
             "steps": [{**vars(step), "related": sorted(step.related)} for step in self.steps],
         }
+        # The plans of 0.10.0 lack these keys, and must keep their hashes.
+        if self.memory:
+            document["memory"] = [{**vars(use)} for use in self.memory]
+        if self.pools:
+            document["pools"] = sorted(self.pools)
+        return document
 
     @classmethod
     def from_json(cls, document: dict[str, Any]) -> Claims:
@@ -106,6 +158,8 @@ class Claims:
             arrivals=frozenset((node, vmid) for node, vmid in document["arrivals"]),
             resources=frozenset(document["resources"]),
             steps=tuple(map(_decode_step, document["steps"])),
+            memory=tuple(MemoryUse(**use) for use in document.get("memory", ())),
+            pools=frozenset(document.get("pools", ())),
         )
 
 
@@ -123,9 +177,35 @@ def conflicts(ahead: Claims | None, new: Claims | None) -> bool:
     if new.type is ClaimType.EMERGENCY:
         # A step on a surviving node, such as the cleanup of a migration, could damage the recovered guest.
         return any(step.touches(new.guests) and step.node not in new.nodes for step in ahead.steps)
-    if new.type is ClaimType.FORCE and ahead.type is ClaimType.CLEAN_STOP and ahead.steps:
-        return any(step.touches(new.guests) for step in ahead.steps)
-    return bool(ahead.guests & new.guests or ahead.memory_nodes & new.memory_nodes or ahead.resources & new.resources)
+    if new.type is ClaimType.FORCE and ahead.steps:  # a run without steps is about to end
+        return bool(_find_steps_in_way(ahead, new))
+    return _compete(ahead, new)
+
+
+def _compete(ahead: Claims, new: Claims) -> bool:
+    if ahead.guests & new.guests or ahead.resources & new.resources:
+        return True
+    if ahead.resources & new.pools or ahead.pools & new.resources:
+        return True
+    return bool(ahead.arrivals and find_crowded_nodes([ahead], new))
+
+
+def find_crowded_nodes(ahead: Iterable[Claims | None], new: Claims | None) -> frozenset[str]:
+    """Return the nodes on which the `new` arrivals might not fit beside all those `ahead`, and so wait for them."""
+    if new is None or not new.arrivals:
+        return frozenset()
+    others: dict[str, list[MemoryUse]] = {node: [] for node in new.memory_nodes}
+    for claims in filter(None, ahead):
+        for node in claims.memory_nodes & others.keys():
+            others[node].append(claims.memory_on(node))
+    return frozenset(node for node, uses in others.items() if uses and not _fits_beside(new.memory_on(node), uses))
+
+
+def _fits_beside(new: MemoryUse, others: list[MemoryUse]) -> bool:
+    """Go by the lowest figure for the free memory, since the plans were made at different times."""
+    total_bytes = sum(use.needed_bytes for use in others)
+    lowest_bytes = min(use.free_bytes for use in others)
+    return new.admits(total_bytes) and new.needed_bytes + total_bytes < lowest_bytes * _USABLE_MEMORY
 
 
 def overrules(new: Claims | None, running: Claims | None) -> bool:
@@ -133,5 +213,20 @@ def overrules(new: Claims | None, running: Claims | None) -> bool:
     if new is None or running is None:
         return False
     if new.type is ClaimType.FORCE and running.type is ClaimType.CLEAN_STOP:
-        return any(step.guest in new.guests for step in running.steps)
+        return bool(_find_steps_in_way(running, new))
+    if new.type is ClaimType.FORCE and running.type is ClaimType.GUEST:
+        # A Stop between the steps for one guest would leave its rollback or migration half done.
+        guests = {step.guest for step in _find_steps_in_way(running, new)}
+        return bool(guests) and guests.isdisjoint(_find_reached_guests(running))
     return new.type is ClaimType.EMERGENCY and running.is_shared and bool(running.nodes & new.nodes)
+
+
+def _find_steps_in_way(run: Claims, forced: Claims) -> list[GuestStep]:
+    if run.type is ClaimType.CLEAN_STOP:  # it moves no partner and changes no volume
+        return [step for step in run.steps if step.guest in forced.guests]
+    return [step for step in run.steps if step.touches(forced.guests)]
+
+
+def _find_reached_guests(run: Claims) -> frozenset[str]:
+    current = min(step.number for step in run.steps)
+    return run.past_guests | {step.guest for step in run.steps if step.number == current}

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from bot.core.claims import GuestStep, conflicts, guest_key, overrules
+from bot.core.claims import ClaimType, GuestStep, MemoryUse, conflicts, guest_key, overrules
 from bot.core.plan import parse_plan
 from tests.support.builders import make_plan
 from tests.support.sample_claims import emergency_claims, force_claims, guest_claims, node_claims, shutdown_claims
@@ -31,7 +31,10 @@ WITH_PARTNER = replace(
         (shutdown_claims(100), {"emergency"}),
         (shutdown_claims(100).with_steps(()), {"emergency"}),
         (shutdown_claims(101, 100).with_steps({0}), {"force", "emergency"}),
-        (WITH_PARTNER, {"emergency"}),
+        (WITH_PARTNER, {"force", "emergency"}),
+        (replace(WITH_PARTNER, type=ClaimType.GUEST), {"emergency"}),
+        (guest_claims(100, 101).with_steps({1}), {"force", "emergency"}),
+        (guest_claims(100, 101).with_steps(()), {"emergency"}),
         (guest_claims(300, on="pve03"), {"guest", "force", "emergency"}),
         (guest_claims(300, on="pve02", target="pve03"), {"guest", "force"}),
         (guest_claims(300, 200, on="pve02", target="pve03").with_steps({1}), {"guest", "force", "emergency"}),
@@ -48,7 +51,7 @@ def test_changes_admitted_beside_a_run(ahead, admitted):
     assert {name for name, claims in NEW.items() if not conflicts(ahead, claims)} == admitted
 
 
-def test_memory_and_resources_have_one_holder():
+def test_unmeasured_memory_and_resources_have_one_holder():
     ahead = guest_claims(100, target="pve01", resources=["nfs"])
     assert conflicts(ahead, guest_claims(200, on="pve02", target="pve01"))
     assert conflicts(ahead, guest_claims(200, on="pve02", resources=["nfs"]))
@@ -66,6 +69,10 @@ def test_standalone_hosts_can_share_a_vmid():
         (shutdown_claims(100, 101).with_steps({1}), set()),
         (WITH_PARTNER, set()),
         (guest_claims(100), set()),
+        (guest_claims(101, 100), {"force"}),
+        (guest_claims(101, 100).with_steps({1}), set()),
+        (guest_claims(100, 101, 100).with_steps({1, 2}), set()),
+        (guest_claims(101, 100, type_=ClaimType.FORCE), set()),
         (guest_claims(200, on="pve02", target="pve03"), {"emergency"}),
         (force_claims(300, on="pve03"), {"emergency"}),
         (node_claims("pve03"), set()),
@@ -83,3 +90,6 @@ def test_claims_are_hashed_and_optional():
     assert parse_plan(text).claims == claims
     assert parse_plan(text).text == text != plain.text
     assert '"claims"' not in plain.text
+    assert claims.to_json().keys() == {"type", "guests", "nodes", "arrivals", "resources", "steps"}
+    measured = replace(claims, memory=(MemoryUse("pve01", 1, 9, 2),), pools=frozenset({"storage:nfs"}))
+    assert parse_plan(replace(plain, claims=measured).text).claims == measured

@@ -96,6 +96,8 @@ def must_wait(new: SampleChange, running: SampleChange, unfinished: Collection[i
     shares_guest = bool(new.guests & running.guests)
     busy = {vmid for number, vmid in enumerate(running.vmids) if number in unfinished}
     match running.kind, new.kind:
+        case (("guest" | "force"), "force") if busy:
+            return bool({*busy, running.partner} & new.guests)
         case "clean-stop", "force" if busy:  # a list hands over the guests that it is not working on
             return bool(busy & new.guests)
         case (("guest" | "clean-stop" | "force"), ("guest" | "clean-stop" | "force")):
@@ -113,4 +115,7 @@ def must_stop(new: SampleChange, running: SampleChange, unfinished: Collection[i
     """Return whether the new change has to record a Stop on the running one."""
     if (running.kind, new.kind) == ("clean-stop", "force"):
         return any(running.vmids[number] in new.guests for number in unfinished)
+    if (running.kind, new.kind) == ("guest", "force"):  # only a list that has yet to reach the guest
+        waiting = sorted(unfinished)[1:]
+        return any(running.vmids[number] in new.guests for number in waiting)
     return new.kind == "emergency" and running.is_guest_work and new.node in running.nodes

@@ -2,16 +2,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 
 from bot.actions.guest.facts import Args, Facts, Selected, select
+from bot.cluster.changes.guest_runs import find_arrivals
 from bot.cluster.ha.requests import Migrate, SetState
 from bot.cluster.operations.ha_effects import forecast_ha_arrivals, read_ha_requests
+from bot.cluster.placement.model import ClusterModel
 from bot.cluster.placement.volumes import find_borrowed_volumes
 from bot.cluster.pve.guest_needs import Disk, GuestNeeds
+from bot.cluster.room import Pools
 from bot.core.action import Step
-from bot.core.claims import Claims, ClaimType, GuestStep, guest_key
+from bot.core.claims import Claims, ClaimType, GuestStep, MemoryUse, guest_key
+from bot.core.names import NodeName
 
 _HA_PLACEMENT = "ha-placement"
 
@@ -44,13 +48,49 @@ def claim_guest(
         arrivals=frozenset([(guest.node, guest.id)] if boots else []),
         resources=frozenset(held),
     )
-    return with_ha_arrivals(claims, guest.facts, steps) if asks_ha else claims
+    return with_arrivals(claims, guest.facts, forecast_ha_arrivals(guest.facts.ha_facts, steps) if asks_ha else ())
 
 
 def with_ha_arrivals(claims: Claims, facts: Facts, steps: Sequence[Step]) -> Claims:
     if claims.type is ClaimType.FORCE:
         return claims
-    return replace(claims, arrivals=claims.arrivals | forecast_ha_arrivals(facts.ha_facts, steps))
+    return with_arrivals(claims, facts, forecast_ha_arrivals(facts.ha_facts, steps))
+
+
+def with_arrivals(claims: Claims, facts: Facts, arrivals: Iterable[tuple[str, int]]) -> Claims:
+    """Add these arrivals, and measure the memory for all."""
+    claims = replace(claims, arrivals=claims.arrivals.union(arrivals))
+    return with_memory(claims, facts, {})
+
+
+def with_memory(claims: Claims, facts: Facts, new_limits: Mapping[int, int]) -> Claims:
+    """Add the figures for each node with arrivals. `new_limits` has, by VMID, the memory that the plan itself sets."""
+    model = facts.model
+    uses = []
+    for node in sorted(claims.memory_nodes):
+        sizes = [
+            new_limits.get(vmid, _memory_limit(model, vmid, node)) for target, vmid in claims.arrivals if target == node
+        ]
+        usage = model.resources.nodes.get(NodeName(node))
+        free = max(0, usage.memory - usage.used) if usage and all(sizes) else 0
+        uses.append(MemoryUse(node, sum(sizes), free, _promised_memory(claims, facts, node)))
+    return replace(claims, memory=tuple(uses))
+
+
+def _promised_memory(claims: Claims, facts: Facts, node: str) -> int:
+    """Return the bytes that running changes to other guests are about to take on the node."""
+    own_ids = {vmid for _, vmid in claims.arrivals}
+    others = {vmid: nodes for vmid, nodes in find_arrivals(facts.ha_facts.views).items() if vmid not in own_ids}
+    return replace(facts.model, arrivals=others).arriving_memory(node) if others else 0
+
+
+def _memory_limit(model: ClusterModel, vmid: int, node: str) -> int:
+    """Return the bytes that the guest may use on the node, or 0 if that is unknown."""
+    guest = model.guest(vmid)
+    if guest is None:
+        return 0
+    boots = guest.node == node or not guest.migrates_live
+    return 0 if boots and guest.needs.has_pending else guest.memory
 
 
 def balancer_keys(guest: Selected) -> set[str]:
@@ -60,9 +100,33 @@ def balancer_keys(guest: Selected) -> set[str]:
     return {_HA_PLACEMENT} if may_balance and ha.config.by_sid else set()
 
 
-def storage_key(guest: Selected, storage: str, node: str) -> str:
+def with_space(
+    claims: Claims,
+    model: ClusterModel,
+    pools: Pools,
+    node: NodeName,
+    *,
+    fills: Iterable[str] = (),
+    needs: Iterable[str] = (),
+) -> Claims:
+    """Add the storages or directories of a node that the plan `fills`, and those where it only `needs` some room."""
+    filled = set()
+    relied_on = set(needs)
+    for id_ in fills:
+        is_directory = id_ not in pools.storages.by_id
+        filled.update((is_directory and pools.storages_in_pool(node, id_)) or [id_])
+    for id_ in relied_on | filled:
+        relied_on.update(pools.storages_in_pool(node, id_))
+    return replace(
+        claims,
+        resources=claims.resources | {_storage_key(model, id_, node) for id_ in filled},
+        pools=claims.pools | {_storage_key(model, id_, node) for id_ in relied_on},
+    )
+
+
+def _storage_key(model: ClusterModel, storage: str, node: str) -> str:
     """Name the free space of a storage, as `node` sees it."""
-    is_shared = guest.facts.model.is_shared(Disk(f"{storage}:"))
+    is_shared = model.is_shared(Disk(f"{storage}:"))
     return f"storage:{storage}" if is_shared else f"storage:{storage}@{node}"
 
 
@@ -72,6 +136,7 @@ def renumber(claims: Claims, numbers: Sequence[int]) -> Claims:
 
 
 def merge(parts: Sequence[Claims]) -> Claims:
+    """Join the parts of a plan. The memory for their arrivals has to be measured afterwards."""
     merged, *others = parts
     for part in others:
         merged = Claims(
@@ -81,6 +146,7 @@ def merge(parts: Sequence[Claims]) -> Claims:
             arrivals=merged.arrivals | part.arrivals,
             resources=merged.resources | part.resources,
             steps=merged.steps + part.steps,
+            pools=merged.pools | part.pools,
         )
     return merged
 

@@ -133,15 +133,16 @@ def preconditions(args: MigrateArgs, facts: Facts, earlier: _Moves = ()) -> dict
 
 def claim(args: MigrateArgs, facts: Facts, steps: tuple[Step, ...], earlier: _Moves = ()) -> Claims:
     guest, placed = select_and_place(args, facts, earlier)
+    model = placed.evac.model
     parts = []
     for mover, target in placed.moves:
-        copied = copied_disks(placed.evac.model, mover, target)
-        resources = {_claims.storage_key(guest, disk.storage, target) for disk in copied}
         selected = replace(guest, entry=GuestEntry(mover.id, mover.kind, mover.node))
-        part = _claims.claim_guest(selected, steps, resources=resources | _claims.balancer_keys(guest))
-        arrivals = part.arrivals | {(target, mover.id)} if mover.runs else part.arrivals
-        parts.append(replace(part, nodes=part.nodes | {target}, arrivals=arrivals))
-    return _claims.merge(parts)
+        part = _claims.claim_guest(selected, steps, resources=_claims.balancer_keys(guest))
+        storages = {disk.storage for disk in copied_disks(model, mover, target)}
+        part = _claims.with_space(part, model, model.pools, target, fills=storages)
+        parts.append(replace(part, nodes=part.nodes | {target}))
+    arrivals = [(target, mover.id) for mover, target in placed.moves if mover.runs]
+    return _claims.with_arrivals(_claims.merge(parts), facts, arrivals)
 
 
 def summarize(args: MigrateArgs, facts: Facts) -> Text:

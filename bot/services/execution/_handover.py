@@ -68,8 +68,9 @@ class Handover:
 
 
 def is_overruled_by_force(requests: RequestRepository, request: Request) -> bool:
-    """Return whether a forced request that has stopped this run is still to be carried out, or has been."""
-    overruling = _load_overruling(requests, request) if request.stop_by else ()
+    """Return whether a forced request that stopped this shutdown or reboot is still to be carried out, or has been."""
+    is_stopped = request.stop_by and _guest_steps(request, ClaimType.CLEAN_STOP)
+    overruling = _load_overruling(requests, request) if is_stopped else ()
     return any(_guest_steps(other, ClaimType.FORCE) and other.state not in ABANDONED for other in overruling)
 
 

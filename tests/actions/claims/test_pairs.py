@@ -10,7 +10,8 @@ from bot.core.action import Change
 from bot.core.claims import conflicts, overrules
 from bot.demo.cluster.simulated import SimulatedCluster
 from bot.services.clock import now_us
-from tests.actions.claims.helpers import attach, claims_of, healthy_site
+from tests.actions.claims.helpers import QCOW2, attach, claims_of, healthy_site
+from tests.actions.claims.test_busy_cluster import GIB, publish
 from tests.actions.guest import test_ha_effects as ha
 from tests.actions.patch_day.harness import PLAIN, PatchDay
 from tests.actions.recover.helpers import DEAD, SECOND, Site
@@ -62,11 +63,11 @@ def test_only_these_subcommands_have_claims():
         ("snapshot 120", "migrate 120 new01", WAITS),
         ("snapshot 120", "reboot 120 --force", WAITS),
         ("shutdown 120,131", "backup 131", WAITS),
-        # The same node's memory.
-        ("start 121", "reboot 120", WAITS),
-        ("start 121", "rollback 120 first", WAITS),
-        ("start 121", "migrate 130 new02", WAITS),
-        ("start 121", "migrate 131,132 new02", WAITS),
+        # The same node, which has memory for both. See test_memory.py.
+        ("start 121", "reboot 120", RUNS),
+        ("start 121", "rollback 120 first", RUNS),
+        ("start 121", "migrate 130 new02", RUNS),
+        ("start 121", "migrate 131,132 new02", RUNS),
         # The same storage, or the same node's vzdump.
         ("snapshot 120 --ram", "snapshot 131 --ram", WAITS),
         ("backup 131", "backup 133 --storage local", WAITS),
@@ -76,8 +77,9 @@ def test_pair(first, second, verdict):
     assert conflicts(planned(first), planned(second)) == conflicts(planned(second), planned(first)) == verdict
 
 
-def test_two_starts_wait_only_on_the_same_node():
+def test_two_large_starts_wait_only_on_the_same_node():
     site = healthy_site(mail={"runs": False}, wiki={"runs": False})
+    publish(site, {f"qemu/{vmid}": {"maxmem": 40 * GIB} for vmid in (120, 121, 131)})
     first, same_node, other_node = (claims_of(site, f"guest start {vmid}") for vmid in (120, 121, 131))
     assert conflicts(first, same_node)
     assert not conflicts(first, other_node)
@@ -96,8 +98,30 @@ def test_steps_of_a_list_name_their_guests():
 
 
 @pytest.mark.parametrize("line", ["reboot 120", "shutdown 120,131", "snapshot 120", "rollback 120 first"])
-def test_force_overrules_only_a_clean_shutdown_or_reboot(line):
+def test_force_interrupts_only_a_clean_shutdown_or_reboot_of_its_guest(line):
     assert overrules(planned("reboot 120 --force"), planned(line)) == line.startswith(("reboot", "shutdown"))
+
+
+@pytest.mark.parametrize("line", ["snapshot {}", "migrate {} new01", "shutdown {}", "reboot {}", "start {}"])
+def test_force_passes_or_stops_a_list_that_is_at_another_guest(line):
+    state = QCOW2 | {"runs": "start" not in line}
+    site = healthy_site(mail=state, wiki=state)
+    listed = claims_of(site, "guest " + line.format("120,131"))
+    first, last = listed.steps[0].guest, listed.steps[-1].guest
+    at_last = listed.with_steps([step.number for step in listed.steps if step.guest == last])
+    assert not conflicts(at_last, planned(f"shutdown {first} --force"))
+    assert not overrules(planned(f"shutdown {first} --force"), at_last)
+    assert conflicts(at_last, planned(f"shutdown {last} --force"))
+    assert overrules(planned(f"shutdown {last} --force"), listed)
+    assert not conflicts(listed.with_steps({0}), planned(f"shutdown {last} --force"))
+
+
+def test_force_stops_a_backup_only_before_it_has_started_on_the_node():
+    backup, force = planned("backup 120,131"), planned("shutdown 120 --force")
+    assert overrules(planned("shutdown 131 --force"), backup)
+    assert not overrules(force, backup.with_steps({1, 2, 3}))
+    assert conflicts(backup.with_steps({1, 2, 3}), force)
+    assert not conflicts(backup.with_steps({1}), force)
 
 
 def test_node_that_is_off_does_not_widen_claims():

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
+from bot.actions.guest import _claims
 from bot.actions.guest.backup._job_settings import effective_option, fleecing_storage, includes_excluded_paths
 from bot.actions.guest.backup.facts import NodeBackup
 from bot.actions.guest.facts import Selected
@@ -15,6 +16,7 @@ from bot.cluster.pve.storage_space import Pool, StorageSpace
 from bot.cluster.pve.storages import Storage
 from bot.cluster.room import Pools, Room, Verdict, Write
 from bot.core.action import Finding, Severity, blocker
+from bot.core.claims import Claims
 from bot.core.i18n import Text, join_texts
 from bot.core.overrides import SPACE, accepts
 
@@ -84,6 +86,12 @@ def guarded_writes(backup: NodeBackup) -> list[Write]:
         return []
     measured = backup.facts.space.by_node.get(backup.node, StorageSpace())
     return [write for write in _list_writes(backup) if write.storage in {*backup.storages.by_id, *measured.pools}]
+
+
+def with_claimed_space(claims: Claims, backup: NodeBackup) -> Claims:
+    """Claim the target, and the places of the temporary copy and the fleecing images."""
+    places = {write.storage for write in _list_writes(backup)}
+    return _claims.with_space(claims, backup.facts.model, _pools_with_directories([backup]), backup.node, fills=places)
 
 
 def _list_writes(backup: NodeBackup) -> Iterator[Write]:

@@ -57,6 +57,11 @@ class SnapshotStart:
     def obstacles(self) -> list[StartObstacle]:
         return [*self._check_files(), *self._check_kvm(), *self._check_devices(), *self._check_machine()]
 
+    @property
+    def memory(self) -> int:
+        """The snapshot's configured memory in bytes; 0 if unset."""
+        return self._guest_with("memory").memory
+
     def warn(self) -> Iterator[Finding]:
         """Yield what may make the start fail."""
         guest = self.subject.guest
@@ -149,7 +154,7 @@ class SnapshotStart:
         placed = self._model.guest(guest.id)
         if placed is None or placed.kind != QEMU or guest.node not in self._model.resources.nodes:
             return
-        needed = self._guest_with("memory").memory
+        needed = self.memory
         free = Intake(self._model, guest.node).free_memory + (placed.memory if self.subject.runs else 0)
         if needed > free and (needed > placed.memory or not self.subject.runs):
             values = {"free": format_bytes(free), "most": format_bytes(needed)}

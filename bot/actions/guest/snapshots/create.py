@@ -181,8 +181,7 @@ def _claim(args: _Args, facts: Facts, steps: tuple[Step, ...]) -> Claims:
     subject = GuestWithSnapshots.select(args, facts)
     guest = subject.guest
     storages = room.find_filled_storages(subject, with_ram=args.ram)
-    keys = [_claims.storage_key(guest, storage, guest.node) for storage in storages]
-    return _claims.claim_guest(guest, steps, resources=keys)
+    return _claims.with_space(_claims.claim_guest(guest, steps), facts.model, subject.pools, guest.node, fills=storages)
 
 
 def _summarize(args: _Args, facts: Facts) -> Text:

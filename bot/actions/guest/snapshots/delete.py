@@ -28,6 +28,7 @@ from bot.cluster.pve.snapshot_support import REPLICATION_PREFIX, SnapshotMethod,
 from bot.cluster.task_failures.rollbacks import find_failed_rollbacks, may_be_only_copy
 from bot.core import overrides
 from bot.core.action import Finding, Report, Severity, Step, Subcommand, blocker
+from bot.core.claims import Claims
 from bot.core.i18n import Text
 
 SCRIPT_NAME = "delete-snapshot"
@@ -106,6 +107,16 @@ def _plan(args: SnapshotArgs, facts: Facts) -> tuple[Step, ...]:
     return (step,)
 
 
+def _claim(args: SnapshotArgs, facts: Facts, steps: tuple[Step, ...]) -> Claims:
+    """Claim the storages that a merge fills, and those that need room for a new snapshot table."""
+    subject = GuestWithSnapshots.select(args, facts)
+    disks = subject.disks(subject.find(args.snapshot))
+    merged = [write.storage for write in disks.merge_writes()]
+    rewritten = [disk.storage for disk in disks.find_rewritten_images(subject.listed.volumes_beside(args.snapshot))]
+    claims = _claims.claim_guest(subject.guest, steps)
+    return _claims.with_space(claims, facts.model, subject.pools, subject.guest.node, fills=merged, needs=rewritten)
+
+
 def _summarize(args: SnapshotArgs, facts: Facts) -> Text:
     guest = GuestWithSnapshots.select(args, facts).guest
     return _SUMMARY.format(name=args.snapshot, guest=guest.label, node=guest.node)
@@ -160,7 +171,7 @@ SUBCOMMAND = Subcommand(
         check=_check,
         plan=_plan,
         preconditions=preconditions,
-        claims=_claims.claim_selected,
+        claims=_claim,
         undo=lambda _args, _facts: _NO_UNDO,
         failure_report=lambda args, before, after, _number: as_failure(_report(args, before, after)),
     ),

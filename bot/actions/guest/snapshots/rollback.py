@@ -295,7 +295,11 @@ def _preconditions(args: SnapshotArgs, facts: Facts) -> dict[str, Json]:
 
 def _claim(args: SnapshotArgs, facts: Facts, planned: tuple[Step, ...]) -> Claims:
     rollback = _Rollback.select(args, facts)
-    return _claims.claim_guest(rollback.subject.guest, planned, boots=rollback.will_run)
+    subject, guest = rollback.subject, rollback.subject.guest
+    claims = _claims.claim_guest(guest, planned, boots=rollback.will_run)
+    claims = _claims.with_memory(claims, facts, {guest.id: rollback.start.memory})
+    storages = [write.storage for write in subject.disks(rollback.snapshot).rollback_writes()]
+    return _claims.with_space(claims, facts.model, subject.pools, guest.node, needs=storages)
 
 
 def _summarize(args: SnapshotArgs, facts: Facts) -> Text:

@@ -1,0 +1,74 @@
+"""Requests that pass a slow change because it is done with their guest, or leaves them enough memory."""
+
+import json
+
+import pytest
+
+from bot.approvals.request import Progress, State
+from tests.drills.test_overlaps import assert_runs_at_once, go_on, hold
+
+LISTS = [
+    ("3 ha replication", "guest snapshot 200,202", 202),
+    ("3", "guest migrate 200,100 pve03", 100),
+    ("3", "guest reboot 200,100", 100),
+]
+FORCE = "guest shutdown {} --force"
+
+
+def card(drill):
+    return json.dumps(drill.deployment.render_card(drill.request))
+
+
+@pytest.mark.parametrize(("cluster", "line", "last"), LISTS)
+def test_force_passes_a_list_that_is_done_with_its_guest(cluster, line, last):
+    drill, id_ = hold(cluster, line, f"guest{last}")
+    assert_runs_at_once(drill, FORCE.format(200))
+    assert drill.held.steps[id_].is_active
+    assert not drill.deployment.get(id_).stop_by
+    drill.play("release")
+    assert drill.site.hosts_of(200) == []
+
+
+@pytest.mark.parametrize(("cluster", "line", "last"), LISTS)
+def test_force_stops_a_list_that_has_not_reached_its_guest(cluster, line, last):
+    drill, id_ = hold(cluster, line, "guest200")
+    drill.play(f"type {FORCE.format(last)}")
+    assert "Will stop" in card(drill)
+    assert "Will wait" not in card(drill)
+    go_on(drill, "approve; run")
+    assert drill.request.state is State.SUCCEEDED
+    assert drill.held.steps[id_].is_active
+    drill.play("release")
+    stopped = drill.deployment.get(id_)
+    assert stopped.state is State.ABORTED
+    assert stopped.steps[-1].progress is Progress.TODO
+    assert drill.site.hosts_of(last) == []
+
+
+def test_force_shows_its_wait_for_the_step_on_its_guest():
+    drill, id_ = hold("3", "guest shutdown 200 --force")
+    drill.play(f"type {FORCE.format(200)}")
+    assert "Will wait" in card(drill)
+    assert id_ in card(drill)
+
+
+@pytest.mark.parametrize("line", ["guest migrate 200,100 pve03", "guest reboot 200,100", "guest backup 200,100"])
+def test_force_passes_a_lost_list_that_will_not_reach_its_guest(line):
+    drill, id_ = hold("3", line)
+    node = drill.held.steps[id_].ticket.node
+    vmid = 100 if node == "pve02" else 200
+    go_on(drill, f"unplug {node}; stop; wait 180")
+    assert drill.deployment.get(id_).state is State.INDETERMINATE
+    assert_runs_at_once(drill, FORCE.format(vmid))
+
+
+def test_force_does_not_wait_for_the_shutdown_of_a_partner():
+    drill, id_ = hold("3 ha together=ct:201,vm:202", "guest shutdown 201,202 --timeout 1800")
+    assert_runs_at_once(drill, FORCE.format(202))
+    assert drill.held.steps[id_].is_active
+
+
+def test_start_runs_beside_a_migration_to_its_node():
+    drill, id_ = hold("3 stopped", "guest migrate 100 pve03")
+    assert_runs_at_once(drill, "guest start 300")
+    assert drill.held.steps[id_].is_active
