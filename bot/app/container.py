@@ -155,6 +155,7 @@ def _background_tasks(
 ) -> Iterator[tuple[str, str, PeriodicTask]]:
     """Yield each task with its /readyz component and its name. The dispatcher and the rollouts have checks of their own."""
     yield "dispatcher", "Drift checks and reminders", services.watch
+    yield "dispatcher", "Unknown outcomes", services.lost_steps
     yield "clock", "Clock check", clock.build_task(config, services.requests)
     yield from (("feeds", "Forwarding", task) for task in feeds.build_tasks(background.forwarders))
     yield from (("watch", "Polling", task) for task in monitoring.build_tasks(background.health_monitor))
@@ -194,6 +195,7 @@ def _assemble(
         for sender in (delivery, card_sync, homes):
             loop.call_soon_threadsafe(sender.news.set)
         services.dispatcher.wake()
+        services.lost_steps.wake()
         if services.rollouts:
             services.rollouts.wake()
         loop.call_soon_threadsafe(loop.run_in_executor, threads.recorders, worker.wake)

@@ -40,12 +40,19 @@ from bot.approvals.waiting import waits_for_others
 from bot.core.free_text import require_short
 from bot.core.i18n import Text, UserError
 from bot.core.identity import MembershipStatus, User, check_membership
+from bot.core.names import truncate
 from bot.core.plan import hash_plan
 from bot.core.rollout import Scope
 from bot.core.step_ticket import BACKGROUND_WAIT_NAME
 from bot.core.time_windows import is_within, next_closing_us, windows_open_between
 from bot.core.timeparse import format_timestamp
 from bot.core.units import SECOND_US
+
+ANSWERS: Mapping[InteractionType, Verdict] = {
+    InteractionType.DID: Verdict.DID,
+    InteractionType.DID_NOT: Verdict.DID_NOT,
+    InteractionType.CANNOT_TELL: Verdict.CANNOT_TELL,
+}
 
 
 @dataclass(frozen=True)
@@ -128,8 +135,8 @@ def decide(
     require_short(act.typed, act.statement, act.reason)
     if act.deed is InteractionType.STOP and not stops_routine:
         _require_may_stop(request, who)
-    if act.deed is InteractionType.CANNOT_TELL:
-        return _cannot_tell(request, act, who, at_us, glass, step_check)
+    if act.deed in ANSWERS:
+        return _answer(request, act, who, at_us, glass, step_check)
     decision = _HANDLERS[act.deed](request, act, who, at_us, glass)
     if act.deed is InteractionType.APPROVE:
         _require_hours(request, at_us - lead_us)
@@ -268,13 +275,17 @@ def _stop(request: Request, interaction: Interaction, user: User, at_us: int, _g
     return Decision(describe_stop(request, STOPPING), fields={"stop_by": request.stop_by or user.name})
 
 
-def _report_outcome(
-    request: Request, interaction: Interaction, user: User, at_us: int, _glass: BreakGlassPolicy
+def _answer(
+    request: Request, interaction: Interaction, user: User, at_us: int, glass: BreakGlassPolicy, check: StepCheck
 ) -> Decision:
+    """Decide on any answer to an unknown outcome."""
     if request.state is not State.INDETERMINATE:
         raise UserError(_too_late_message(request))
+    verdict = ANSWERS[interaction.deed]
+    check.require_answerable(verdict)
+    if verdict is Verdict.CANNOT_TELL:
+        return _cannot_tell(request, interaction, user, at_us, glass, check)
     _require_eligible(request, user)
-    verdict = Verdict(interaction.deed)
     if any(vote.person == user.person for vote in request.current_votes_for(verdict)):
         raise UserError(ALREADY_VOTED)
     return Decision(COUNTED, vote=_build_vote(verdict, request, interaction, user, at_us))
@@ -283,25 +294,33 @@ def _report_outcome(
 def _cannot_tell(
     request: Request, interaction: Interaction, user: User, at_us: int, glass: BreakGlassPolicy, check: StepCheck
 ) -> Decision:
-    if request.state is not State.INDETERMINATE:
-        raise UserError(_too_late_message(request))
     uses_glass = bool(interaction.reason.strip()) and glass.lets_resolve(request, user, at_us)
     if not uses_glass and not _is_eligible(request, user):
         refusal = _STATEMENT_FORBIDDEN if check.question else NOT_ELIGIBLE
         raise UserError(refusal.format(groups=describe_approvers(request.requirements)))
-    if check.is_refused:
-        raise UserError(check.evidence)
     if check.question and not interaction.statement.strip():
         raise UserError(_STATEMENT_NEEDED.format(evidence=check.evidence, question=check.question))
-    vote = _build_vote(Verdict.CANNOT_TELL, request, interaction, user, at_us)
+    if check.question and interaction.typed and not check.power_cut:  # "it hangs" does not mean "it is off"
+        raise UserError(_CUT_GONE.format(id=truncate(interaction.typed)))
+    vote = _build_vote(Verdict.CANNOT_TELL, request, replace(interaction, typed=check.power_cut_id), user, at_us)
     if uses_glass:
-        why = _COULD_NOT_TELL.format(names=user.name, basis=_with_reason(BREAK_GLASS_BY, user, interaction.reason))
+        why = _describe_cannot_tell(user.name, _with_reason(BREAK_GLASS_BY, user, interaction.reason), check)
         return Decision(why, vote=vote, moved=Transition(Trigger.RECONCILE, why))
-    # The evidence can change, and with it whether a statement is needed.
     for earlier in request.current_votes_for(Verdict.CANNOT_TELL):
-        if earlier.person == user.person and bool(earlier.statement) == bool(check.question):
+        if earlier.person == user.person and check.is_answered_by(earlier) and not _has_gained_proof(earlier, check):
             raise UserError(ALREADY_VOTED)
     return Decision(COUNTED, vote=vote)
+
+
+def _has_gained_proof(earlier: Vote, check: StepCheck) -> bool:
+    """With a proof, fewer approvers may be needed, so the same person can answer again."""
+    return bool(earlier.statement) and check.question is None
+
+
+def _describe_cannot_tell(names: str, basis: Text, check: StepCheck) -> Text:
+    if check.power_cut:
+        return _CUT_ADMITTED.format(names=names, id=check.power_cut.id, basis=basis)
+    return _COULD_NOT_TELL.format(names=names, basis=basis)
 
 
 def reconcile_transition(
@@ -316,7 +335,7 @@ def reconcile_transition(
     names = ", ".join(user.name for user in voters)
     if verdict is Verdict.CANNOT_TELL:
         basis = _ON_STATEMENT if step_check.question else step_check.evidence
-        return Transition(Trigger.RECONCILE, why=_COULD_NOT_TELL.format(names=names, basis=basis))
+        return Transition(Trigger.RECONCILE, why=_describe_cannot_tell(names, basis, step_check))
     explanation = (CONFIRMED_RAN if verdict is Verdict.DID else CONFIRMED_NOT_RUN).format(names=names)
     return Transition(Trigger.RECONCILE, why=explanation, fields={"did": verdict is Verdict.DID})
 
@@ -449,8 +468,6 @@ _HANDLERS: Mapping[InteractionType, DecisionHandler] = {
     InteractionType.EXPLAIN: _explain,
     InteractionType.CANCEL: _cancel,
     InteractionType.STOP: _stop,
-    InteractionType.DID: _report_outcome,
-    InteractionType.DID_NOT: _report_outcome,
     InteractionType.BREAK_GLASS: _break_glass,
     InteractionType.REVIEW: _review,
     InteractionType.REMIND: _remind,
@@ -488,6 +505,13 @@ REVIEWED = Text("Reviewed: break-glass can be used again")
 CONFIRMED_RAN = Text("{names} confirmed that the step ran")
 CONFIRMED_NOT_RUN = Text("{names} confirmed that the step did not run")
 _COULD_NOT_TELL = Text("The step may have run: {names} could not tell. {basis}", code="request.may-have-run")
+_CUT_ADMITTED = Text(
+    "{names} let request {id} cut the power of the step's node. Other changes wait until the step is over. {basis}",
+    code="request.power-cut-admitted",
+)
+_CUT_GONE = Text(
+    "Request {id} no longer waits to cut the power, so your answer was not counted.", code="request.power-cut-gone"
+)
 _ON_STATEMENT = Text("The bot could not verify that the step had ended")
 _STATEMENT_NEEDED = Text(
     "{evidence}. Press “Cannot tell” again to answer: {question}", code="request.step-statement-needed"

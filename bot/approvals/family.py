@@ -85,7 +85,7 @@ def require_active_parent(child: Request, update: RequestUpdate) -> None:
     if not child.parent_id or (child.parent is not None and child.parent.accepts_children):
         return
     claims = child.state is State.APPROVED and update.moved is not None and update.moved.move is Trigger.CLAIM
-    starts = update.step is not None and update.step.progress is Progress.STARTED
+    starts = child.state is State.RUNNING and update.step is not None and update.step.progress is Progress.STARTED
     if claims or (starts and (child.is_unstarted or child.stop_by)):
         raise RolloutEndedError(child.parent_id)
 

@@ -126,9 +126,22 @@ def _is_state_recorded(request: Request, history: Sequence[RequestEvent]) -> boo
     return (
         len(approved) == 1
         and _matches_approval(request, approved[0], history)
-        and not any(event.kind in TERMINAL_EVENTS for event in history)
+        and not _has_ended(history)
         and steps >= {(step.number, step.progress) for step in request.steps if step.progress is not Progress.TODO}
     )
+
+
+def _has_ended(history: Sequence[RequestEvent]) -> bool:
+    """Count an unknown outcome as an end, unless the bot itself has resumed the run since."""
+    is_lost = False
+    for event in history:
+        if event.kind == EventType.RUN_INDETERMINATE:
+            is_lost = True
+        elif event.kind == EventType.RUN_CLAIMED and event.is_own:
+            is_lost = False
+        elif event.kind in TERMINAL_EVENTS:
+            return True
+    return is_lost
 
 
 def _matches_approval(request: Request, approved: Mapping[str, Any], history: Sequence[RequestEvent]) -> bool:

@@ -1,4 +1,4 @@
-"""What the answer "cannot tell" needs. It releases a request's claims, so its step must no longer be running."""
+"""What an answer to an unknown outcome needs. It releases a request's claims, so its step must no longer be running."""
 
 from __future__ import annotations
 
@@ -6,9 +6,11 @@ from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
-from bot.approvals.request import Request
+from bot.approvals.repository import OVERRULED_BY_KEY, RequestUpdate, request_event
+from bot.approvals.request import Progress, Request, StepRun, Verdict, Vote
 from bot.approvals.requirements import ANYONE, MEMBER, REQUESTER, ApproverQuota
-from bot.core.i18n import Text
+from bot.core.events import EventType
+from bot.core.i18n import Text, UserError
 
 SECOND_PERSON = (ApproverQuota(ANYONE),)
 
@@ -21,11 +23,31 @@ class StepCheck:
         evidence: Without a `question` or `is_refused`, the proof that the step is over.
         question: What approvers have to answer in place of a proof.
         is_refused: Whether no statement can outweigh the evidence, which then ends with the way forward.
+        is_active: Whether the node itself reports that the step runs or can still start.
+        power_cut: The approved request that waits to cut the power of the step's node. "Cannot tell" frees only that.
     """
 
     evidence: Text
     question: Text | None = None
     is_refused: bool = False
+    is_active: bool = False
+    power_cut: Request | None = None
+
+    @property
+    def power_cut_id(self) -> str:
+        return self.power_cut.id if self.power_cut else ""
+
+    def require_answerable(self, verdict: Verdict) -> None:
+        """Raise `UserError` if the evidence rules out this answer, whoever gives it.
+
+        Whoever says that the step ran, or did not, has checked the node. That counts while the bot cannot.
+        """
+        if self.is_active or (self.is_refused and verdict is Verdict.CANNOT_TELL):
+            raise UserError(self.evidence)
+
+    def is_answered_by(self, vote: Vote) -> bool:
+        """Return whether a "cannot tell" answers the present question. The evidence may have changed since it was cast."""
+        return vote.typed == self.power_cut_id and (self.question is None or bool(vote.statement))
 
 
 @dataclass(frozen=True)
@@ -40,6 +62,36 @@ class AnswerForm:
     @property
     def has_inputs(self) -> bool:
         return self.check.question is not None or self.offers_break_glass
+
+
+def find_doubtful_steps(request: Request) -> list[StepRun]:
+    """Return the commands that may be running on a node.
+
+    Unless the runner itself gave up on a step, later ones may have started: the database may have been restored.
+    """
+    lost = [run for run in request.steps if run.progress is Progress.UNKNOWN]
+    doubtful = lost or [run for run in request.steps if run.progress in {Progress.STARTED, Progress.TODO}]
+    return [
+        run for run in doubtful if not (request.plan.steps[run.number].wait or request.plan.steps[run.number].on_bmc)
+    ]
+
+
+def find_followable_step(request: Request) -> StepRun | None:
+    """Return the step that the bot follows again once its node shows its status."""
+    return next((run for run in find_doubtful_steps(request) if run.progress is Progress.UNKNOWN), None)
+
+
+def admit_power_cut(request: Request, power_cut: Request, answer: RequestUpdate) -> RequestUpdate:
+    """Turn the answer that would resolve a request into one that lets only the power cut pass it.
+
+    The request keeps its claims, since the cut may never happen. `is_shared` only takes it out of the index that
+    allows one holder of the cluster lock, so that the cut can be claimed. The queue keeps everything else waiting.
+    """
+    why = answer.moved.why if answer.moved else None
+    fields = {"why": why, "stop_by": request.stop_by or f"{power_cut.name} ({power_cut.id})", "is_shared": True}
+    detail = {OVERRULED_BY_KEY: power_cut.id, "reason": f"{power_cut.plan.line} ({power_cut.id})"}
+    event = request_event(request, EventType.RUN_STOPPING, answer.actor, "stopping", **detail)
+    return replace(answer, moved=None, fields=fields, events=(event,))
 
 
 def with_approvers(request: Request, quotas: Sequence[ApproverQuota]) -> Request:

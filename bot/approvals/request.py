@@ -58,6 +58,7 @@ class Trigger(StrEnum):
     FAIL = "fail"
     ABORT = "abort"
     LOSE = "lose"
+    RESUME = "resume"  # the lost step can be read again
     RECONCILE = "reconcile"
 
 
@@ -92,7 +93,7 @@ TRANSITIONS: Mapping[State, Mapping[Trigger, State]] = {
         Trigger.ABORT: State.ABORTED,  # stopped, or refused by a guard: the rest was never started
         Trigger.LOSE: State.INDETERMINATE,
     },
-    State.INDETERMINATE: {Trigger.RECONCILE: State.RECONCILED},
+    State.INDETERMINATE: {Trigger.RESUME: State.RUNNING, Trigger.RECONCILE: State.RECONCILED},
     State.SUCCEEDED: {},
     State.FAILED: {},
     State.ABORTED: {},
@@ -157,7 +158,7 @@ class Vote:
 
     Attributes:
         plan_hash: The hash of the plan the voter saw.
-        typed: The confirmation word entered.
+        typed: The confirmation word entered. For "cannot tell", the ID of the only request that the vote lets start.
         statement: The answer to the attestation question.
         number: 0 for an approval. A person's outcome votes can be revised, and count from 1.
     """

@@ -12,6 +12,7 @@ from typing import Protocol
 
 from bot.approvals.decisions import (
     ALREADY_VOTED,
+    ANSWERS,
     UNREVIEWED,
     BreakGlassPolicy,
     Decision,
@@ -20,7 +21,7 @@ from bot.approvals.decisions import (
     has_enough_approvers,
     reconcile_transition,
 )
-from bot.approvals.lost_step import SECOND_PERSON, UNCHECKED, AnswerForm, StepCheck, with_approvers
+from bot.approvals.lost_step import SECOND_PERSON, UNCHECKED, AnswerForm, StepCheck, admit_power_cut, with_approvers
 from bot.approvals.messages import Interaction, InteractionType, OutboundMessage
 from bot.approvals.repository import (
     BOT,
@@ -94,7 +95,10 @@ class ChannelDirectory(Protocol):
 
 
 class StepChecker(Protocol):
-    """The evidence and the policy for the answer "cannot tell"."""
+    """The evidence and the policy for the answers to an unknown outcome."""
+
+    def check_status(self, request: Request) -> StepCheck:
+        """Ask only the step's node whether the step is active."""
 
     def check(self, request: Request) -> StepCheck:
         """Find out whether the request's step can still be running. This reads the nodes."""
@@ -211,8 +215,13 @@ class ApprovalService:
         )
 
     def _check_step(self, request: Request, interaction: Interaction, who: User) -> StepCheck:
-        is_needed = interaction.deed is InteractionType.CANNOT_TELL and request.state is State.INDETERMINATE
-        return self.lost_steps.check(request) if self.lost_steps and is_needed and who.is_member else UNCHECKED
+        if self.lost_steps is None or interaction.deed not in ANSWERS or not who.is_member:
+            return UNCHECKED
+        if request.state is not State.INDETERMINATE:  # it may become so before the answer is stored
+            return _NOT_LOST
+        if interaction.deed is InteractionType.CANNOT_TELL:
+            return self.lost_steps.check(request)
+        return self.lost_steps.check_status(request)
 
     def _with_statement_approvers(self, request: Request, interaction: Interaction, check: StepCheck) -> Request:
         if interaction.deed is not InteractionType.CANNOT_TELL or check.question is None:
@@ -296,7 +305,7 @@ class ApprovalService:
             transition = decision.moved
             if transition is None and decision.vote is not None:
                 transition = _transition_for(current, decision.vote, voters, at_us, check)
-            return RequestUpdate(
+            update = RequestUpdate(
                 str(who.account),
                 transition,
                 decision.fields or {},
@@ -304,6 +313,7 @@ class ApprovalService:
                 events=_extra_events(current, interaction, who, glass),
                 messages=self._build_messages(current, interaction, decision, awaited),
             )
+            return admit_power_cut(current, check.power_cut, update) if transition and check.power_cut else update
 
         while not replies:
             try:
@@ -439,8 +449,8 @@ def _transition_for(
     votes = [
         (cast_vote, voters[str(cast_vote.account)]) for cast_vote in (*current.votes_on_question(vote.verdict), vote)
     ]
-    if vote.verdict is Verdict.CANNOT_TELL and check.question:  # a vote without a statement relied on an earlier proof
-        votes = [(cast, who) for cast, who in votes if cast.statement or cast.verdict is not Verdict.CANNOT_TELL]
+    if vote.verdict is Verdict.CANNOT_TELL:
+        votes = [(cast, who) for cast, who in votes if cast.verdict is not vote.verdict or check.is_answered_by(cast)]
     if vote.verdict is not Verdict.APPROVE:
         return reconcile_transition(current, vote.verdict, _agreeing(vote.verdict, votes), step_check=check)
     return approval_transition(current, tuple(replace(who, person=cast_vote.person) for cast_vote, who in votes), at_us)
@@ -479,8 +489,11 @@ def _extra_events(current: Request, interaction: Interaction, who: User, glass: 
 
 
 VOTES = frozenset({InteractionType.APPROVE, InteractionType.BREAK_GLASS})
-COUNTED = VOTES | {InteractionType.DID, InteractionType.DID_NOT, InteractionType.CANNOT_TELL, InteractionType.REVIEW}
+COUNTED = VOTES | {*ANSWERS, InteractionType.REVIEW}
 _WITH_BREAK_GLASS = frozenset({InteractionType.BREAK_GLASS, InteractionType.CANNOT_TELL})
+_NOT_LOST = StepCheck(
+    Text("The state of the request has just changed. Read its card, then answer again."), is_active=True
+)
 REQUESTER_CHANGED = Text("The identity of the requester, {name}, has changed. Submit a new request.")
 REQUESTER_UNAUTHORIZED = Text(
     "The requester, {name}, is no longer authorized. An authorized user must submit a new request."

@@ -6,9 +6,9 @@ from dataclasses import dataclass, field
 from functools import partial
 
 from bot.actions.recover.plan import ATTEST_OFF
-from bot.approvals.lost_step import UNCHECKED, StepCheck
+from bot.approvals.lost_step import UNCHECKED, StepCheck, find_doubtful_steps, find_followable_step
 from bot.approvals.repository import RequestRepository
-from bot.approvals.request import Progress, Request, State, StepRun
+from bot.approvals.request import Request, State, StepRun
 from bot.approvals.requirements import ApproverQuota
 from bot.cluster.changes.absence import Absence, address_probes
 from bot.cluster.conf.model import CorosyncConf
@@ -51,7 +51,7 @@ class _Facts:
 
 @dataclass(frozen=True)
 class LostSteps:
-    """The checks behind the answer "cannot tell". They only read."""
+    """The checks behind the answers to an unknown outcome. They only read."""
 
     requests: RequestRepository
     processor: CommandProcessor
@@ -61,44 +61,54 @@ class LostSteps:
         rules = policy.matching_rules("recover", "recover", ClusterName(request.cluster), self.processor.rules)
         return policy.approver_quotas("recover", "recover", rules)
 
+    def check_status(self, request: Request) -> StepCheck:
+        """Ask only the step's node."""
+        checks, _errors = self._ask_nodes(request)
+        return _strictest(checks)
+
     def check(self, request: Request) -> StepCheck:
         """Ask the step's node and, if that fails, the other nodes and its BMC."""
-        by_node: dict[NodeName, list[StepRun]] = {}
-        for run in _find_doubtful_steps(request):
-            step = request.plan.steps[run.number]
-            if not step.wait and not step.on_bmc:
-                by_node.setdefault(step.on, []).append(run)
-        checks: list[StepCheck] = []
-        for node, runs in by_node.items():
-            check = self._check_steps(request, node, runs)
-            # A hung node can show signs of life forever, and the power cut that ends the step waits behind this request.
-            if (check.is_refused or check.question) and (power_cut := self._find_waiting_power_cut(request, node)):
-                check = StepCheck(_CUT_WAITS.format(id=power_cut.id, node=node), _ATTEST_HUNG.format(node=node))
-            checks.append(check)
+        checks, errors = self._ask_nodes(request)
+        for node, error in errors.items():
+            checks.append(self._check_unreadable(request, node, error))
         return _strictest(checks)
 
-    def _check_steps(self, request: Request, node: NodeName, runs: list[StepRun]) -> StepCheck:
+    def _ask_nodes(self, request: Request) -> tuple[list[StepCheck], dict[NodeName, Text]]:
+        """Return what the nodes report, and the error of each that does not."""
         cluster = self.processor.clusters.get(ClusterName(request.cluster))
-        if cluster is None or cluster.executor is None or node not in {*cluster.nodes.names, *cluster.beside}:
-            return UNCHECKED
         checks: list[StepCheck] = []
-        for run in runs:
-            try:
-                status = cluster.executor.trace(build_ticket(request, run.number))
-            except NodeUnreachableError as error:
-                return _strictest([*checks, _check_node(_read_verdict(cluster, node), error.text)])
-            checks.append(self._check_status(request, run, status))
-        return _strictest(checks)
+        errors: dict[NodeName, Text] = {}
+        for run in find_doubtful_steps(request):
+            node = request.plan.steps[run.number].on
+            if cluster is None or cluster.executor is None or node not in {*cluster.nodes.names, *cluster.beside}:
+                checks.append(UNCHECKED)
+            elif node not in errors:
+                try:
+                    status = cluster.executor.trace(build_ticket(request, run.number))
+                except NodeUnreachableError as error:
+                    errors[node] = error.text
+                else:
+                    checks.append(self._judge_status(request, run, status))
+        return checks, errors
 
-    def _check_status(self, request: Request, run: StepRun, status: StepStatus) -> StepCheck:
-        step = request.plan.steps[run.number]
+    def _judge_status(self, request: Request, run: StepRun, status: StepStatus) -> StepCheck:
+        node = request.plan.steps[run.number].on
         outcome = interpret_status(status, run.boot_id).fate
         if outcome is StepOutcome.ACTIVE:
+            text = _FOLLOWED if run == find_followable_step(request) else _STILL_RUNNING
             unit = unit_name(ticket_id(request.id, run.number))
-            return StepCheck(_STILL_RUNNING.format(node=step.on, unit=unit), is_refused=True)
+            return StepCheck(text.format(node=node, unit=unit), is_refused=True, is_active=True)
         if outcome is StepOutcome.NEVER and self.requests.clock_us() < (run.started_us or 0) + _LATEST_START_US:
-            return StepCheck(_MAY_START.format(node=step.on), is_refused=True)
-        return StepCheck(_OVER.format(node=step.on))
+            return StepCheck(_MAY_START.format(node=node), is_refused=True, is_active=True)
+        return StepCheck(_OVER.format(node=node))
+
+    def _check_unreadable(self, request: Request, node: NodeName, error: Text) -> StepCheck:
+        verdict = _read_verdict(self.processor.clusters[ClusterName(request.cluster)], node)
+        # A hung node can show signs of life forever, and the power cut that ends the step waits behind this request.
+        if not verdict.is_off and (power_cut := self._find_waiting_power_cut(request, node)):
+            evidence = _MAY_BE_RUNNING.format(evidence=verdict.describe())
+            return StepCheck(evidence, _ATTEST_HUNG.format(node=node), power_cut=power_cut)
+        return _check_node(verdict, error)
 
     def _find_waiting_power_cut(self, request: Request, node: NodeName) -> Request | None:
         if request.is_shared:  # a power cut passes it
@@ -110,16 +120,11 @@ class LostSteps:
         return None
 
 
-def _find_doubtful_steps(request: Request) -> list[StepRun]:
-    """Unless the runner itself gave up on a step, later ones may have started: the database may have been restored."""
-    lost = [run for run in request.steps if run.progress is Progress.UNKNOWN]
-    return lost or [run for run in request.steps if run.progress in {Progress.STARTED, Progress.TODO}]
-
-
 def _strictest(checks: list[StepCheck]) -> StepCheck:
-    return max(
-        checks, key=lambda check: (check.is_refused, check.question is not None), default=StepCheck(_NOT_ON_NODE)
-    )
+    def rank(check: StepCheck) -> tuple[bool, ...]:
+        return check.is_active, check.is_refused, check.power_cut is not None, check.question is not None
+
+    return max(checks, key=rank, default=StepCheck(_NOT_ON_NODE))
 
 
 def _read_verdict(cluster: Cluster, node: NodeName) -> NodeVerdict:
@@ -159,6 +164,10 @@ _STILL_RUNNING = Text(
     "The step is still running on {node}. Answer again once it has ended. To follow it there: `systemctl status {unit}`",
     code="request.step-running",
 )
+_FOLLOWED = Text(
+    "The step is still running on {node}. No answer is needed: the bot follows it again, and reports its result.",
+    code="request.step-running",
+)
 _MAY_START = Text("The step can still start on {node}. Answer again in 2 minutes.", code="request.step-may-start")
 _NODE_ALIVE = Text("{evidence}. The step may still be running there. {advice}", code="request.step-node-alive")
 _RECONNECT = Text("Restore the bot's SSH access to {node}, or power it off if it hangs. Then answer again.")
@@ -166,5 +175,5 @@ _RECONNECT_OR_CUT = Text(
     "Restore the bot's SSH access to {node}. If it hangs, get `power off {node}` approved. Then answer again."
 )
 _CUT_FIRST = Text("{evidence}. If the step may still be running, get `power off {node}` approved first")
-_CUT_WAITS = Text("Request {id} is approved to cut the power of {node}, which ends the step")
+_MAY_BE_RUNNING = Text("{evidence}. The bot cannot read the step, which may still be running")
 _ATTEST_HUNG = Text("How do you know that {node} hangs, and is not still working on the step?")

@@ -49,6 +49,7 @@ def test_transition_table_matches_design() -> None:
         *(("approved", to) for to in ("active", "running", "denied", "cancelled", "expired", "superseded")),
         *(("active", to) for to in ("succeeded", "failed", "aborted", "cancelled", "expired", "superseded")),
         *(("running", to) for to in ("running", "succeeded", "failed", "aborted", "indeterminate")),
+        ("indeterminate", "running"),
         ("indeterminate", "reconciled"),
     }
 
@@ -83,9 +84,9 @@ ENDS = ("succeeded", "failed", "aborted", "denied", "cancelled", "expired", "sup
 
 
 def test_only_approved_request_can_start_running() -> None:
-    assert {state for state, move, to in LEGAL if to is State.RUNNING and state is not State.RUNNING} == {
-        State.APPROVED
-    }
+    not_yet_run = set(State) - {State.RUNNING, State.INDETERMINATE}
+    assert {state for state, _, to in LEGAL if to is State.RUNNING and state in not_yet_run} == {State.APPROVED}
+    assert {state for state, _, to in LEGAL if to is State.INDETERMINATE} == {State.RUNNING}
 
 
 def test_a_cluster_is_locked_while_a_run_is_live_or_its_outcome_unknown() -> None:

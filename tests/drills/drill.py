@@ -10,6 +10,8 @@ release                 the held steps end, and the queue moves on; as a fault, 
 stop                    the requester presses Stop on the held runs
 unblock                 the newest card's button for the change ahead is pressed: Stop, or Cannot tell
 cannot-tell             lost steps are settled like that, unless it needs a false statement
+guess                   everybody tries every answer on the lost steps that their nodes report as active
+follow                  the bot checks its lost steps, and follows those that it can read
 crash [FAULT]           a fault too: the bot is killed, and restarts a minute after the other fault
 lose-step, lose-result  faults too: the bot loses the next step's node, before or after the step runs there
 half-step               like lose-step, but the step has set its temporary HA state, if it has one
@@ -25,7 +27,9 @@ anything else           a fault or a repair: see `Site.inject`
 
 import json
 from collections import Counter
+from itertools import product
 
+from bot.approvals.decisions import ANSWERS
 from bot.approvals.messages import Interaction, InteractionType
 from bot.approvals.request import BUSY, Progress, State
 from bot.approvals.requirements import REQUESTER
@@ -35,6 +39,7 @@ from bot.core.action import Severity
 from bot.core.bmc import Power
 from bot.core.i18n import UserError
 from bot.demo.cluster.handlers.replication import replication_jobs
+from bot.services.execution.resumption import LostStepWatch
 from bot.slack.outbound.replies import render_report
 from tests.drills.deployment import Deployment, find_buttons, find_request_buttons
 from tests.drills.held_runs import HeldRuns
@@ -116,6 +121,8 @@ class Drill:
             "stop": self._stop_held,
             "unblock": self._unblock,
             "cannot-tell": self._settle_unresolved,
+            "guess": self._guess,
+            "follow": self._follow_lost_steps,
             "watch": self._watch,
             "rename": self.deployment.rename,
             "backup": self.deployment.back_up,
@@ -201,6 +208,30 @@ class Drill:
             self.deployment.act(answer, request.id)
             self.statistics["lost steps resolved", str(answer)] += 1
             self._log(f"  {answer}")
+
+    def _guess(self):
+        for request in self.unresolved:
+            step = self.held.steps.get(request.id)
+            if not (step and step.is_active and self.site.is_reachable(step.ticket.node)):
+                continue
+            for answer, user in product(ANSWERS, (ALICE, BOB)):
+                guess = Interaction(
+                    answer, request.id, "modal", request.plan_hash, statement="It hangs", reason="urgent"
+                )
+                self._try_interaction(guess, user)
+                self.statistics["answers during a step", str(answer)] += 1
+            if not self.deployment.get(request.id).is_open:
+                raise DrillFailedError("running step settled", request.plan.line)
+
+    def _follow_lost_steps(self):
+        lost = self.unresolved
+        runner = self.deployment.bot.runner
+        LostStepWatch(runner.requests, runner.step_monitor).check_all()
+        self.statistics["lost steps resolved", "by the bot"] += len(lost) - len(self.unresolved)
+        self.fresh = {}
+        self._due_faults = {}
+        self.held.poll()
+        self._tick(set())
 
     def _settle_unresolved(self):
         for request in self.unresolved:
@@ -460,7 +491,10 @@ class Drill:
     def check_overlaps(self, request, number):
         for run in self.held.runs:
             if run.id != request.id and run.step.is_active:
-                check_overlap(self.site, request.plan, request.plan.steps[number], run)
+                step = request.plan.steps[number]
+                is_lost = self.deployment.get(run.id).state is State.INDETERMINATE
+                if not (is_lost and step.on_bmc and step.on == run.step.ticket.node):  # the power cut of a hung node
+                    check_overlap(self.site, request.plan, step, run)
                 self.statistics["steps beside a held one", request.plan.action] += 1
 
     def within_step(self):

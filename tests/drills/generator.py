@@ -103,7 +103,7 @@ class Generator:
 
     def _take_turn(self, fault_odds):
         if self.drill.held.runs:
-            self.drill.play(self._choose({"wait 5": 5, "stop": 2, "release": 2}))
+            self._play_all(self._choose({"wait 5": 3.5, self._loss_of_held_steps(): 1.5, "stop": 2, "release": 2}))
         if self.random.random() < fault_odds:
             for _ in range(self.random.choice(self.opening.faults_at_once)):
                 self.drill.play(self._fault())
@@ -114,6 +114,14 @@ class Generator:
             if self._request(self._command()):
                 self._approve_and_run(0.4)
                 return
+
+    def _loss_of_held_steps(self):
+        nodes = sorted({run.step.ticket.node for run in self.drill.held.runs if run.step.ticket})
+        return f"hide {' '.join(nodes)}; stop; wait 180; reconnect; guess; follow"
+
+    def _play_all(self, events):
+        for event in events.split("; "):
+            self.drill.play(event)
 
     def _request(self, event):
         earlier = self.drill.request_id
@@ -139,7 +147,10 @@ class Generator:
             self.drill.play("wait 180")
         self.drill.play(f"run {self._interruption(request)}" if timing == "running" else "run")
         if self.drill.unresolved:
-            self.drill.play(self._choose({"reconnect": 3, "watch": 1, "wait 5": 1}))
+            followed = 1.5 if self.has_overlaps else 0
+            self._play_all(
+                self._choose({"reconnect; follow": followed, "reconnect": 3 - followed, "watch": 1, "wait 5": 1})
+            )
             self.drill.play(self.random.choice(["resolve", "cannot-tell"]) if self.has_overlaps else "resolve")
         if self.random.random() < 0.4:
             self.drill.play("wait 180")

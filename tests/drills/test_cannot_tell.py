@@ -111,8 +111,10 @@ def test_approved_power_cut_of_a_hung_node_is_not_locked_out(cut):
     drill.oracle.check = lambda: None
     assert answer(drill, statement="its console hangs") == ALIVE
     assert go_on(drill, RUN).request.state is State.APPROVED
-    assert [answer(drill), answer(drill, statement="its console hangs")] == [NEEDS_STATEMENT, RESOLVED]
+    assert [answer(drill), answer(drill, statement="its console hangs")] == [NEEDS_STATEMENT, State.INDETERMINATE]
     assert go_on(drill, "run").request.state is State.SUCCEEDED
+    assert not go_on(drill, "follow").unresolved
+    assert verify_database(drill.deployment.engine).problem is None
 
 
 def test_statement_on_a_routine_request_needs_a_second_person():

@@ -49,7 +49,7 @@ class GearNodes:
         raise NotImplementedError(ticket)
 
     def trace(self, ticket: StepTicket) -> StepStatus:
-        raise NotImplementedError(ticket)
+        return StepStatus("a later boot", spent=True, is_active=False, result="")
 
     def burn(self, ticket: StepTicket) -> bool:
         raise NotImplementedError(ticket)

@@ -43,6 +43,7 @@ from bot.services.audit.history_action import NAME as HISTORY
 from bot.services.audit.history_service import HistoryService
 from bot.services.audit.service import AuditService
 from bot.services.clock import monotonic_us, now_us
+from bot.services.execution import resumption
 from bot.services.execution.local_dispatcher import LocalDispatcher
 from bot.services.execution.retry import RetryScheduler
 from bot.services.execution.runner import Runner
@@ -131,6 +132,7 @@ class ApprovalServices:
     audit: AuditService
     make: FileGenerator
     drafts: store.SqlDrafts
+    lost_steps: PeriodicTask
     rollouts: PeriodicTask | None = None
     name_approvers: Callable[[Request], Text | None] = lambda _request: None
     overview: OverviewService | None = None
@@ -250,6 +252,7 @@ def build_approval_services(
     dispatcher = _build_dispatcher(repository, RetryScheduler(runner.run_in_turn, clock), timers, pause)
     post_run = _build_post_run_task(config, repository, workflow, notices, clock, pause)
     make, drafts = AttachmentBuilder(history.write_files).make, store.SqlDrafts(engine, clock)
+    lost_step_watch = resumption.LostStepWatch(repository, step_monitor)
     return ApprovalServices(
         repository,
         cards,
@@ -264,6 +267,7 @@ def build_approval_services(
         audit,
         make,
         drafts,
+        ParallelTask(lost_step_watch.jobs_by_request, resumption.INTERVAL_S, resumption.MAX_THREADS),
         _build_rollout_task(runner, notices, dependencies.new_id, dispatcher),
         awaited.describe,
         overview,

@@ -52,7 +52,12 @@ class Trail:
 
     @cached_property
     def result(self) -> RunResult | None:
-        return next(filter(None, (read_result(entry.detail) for entry in reversed(self.events))), None)
+        for entry in reversed(self.events):
+            if entry.kind == EventType.RUN_CLAIMED:  # any earlier result is that of a loss, and outdated
+                break
+            if result := read_result(entry.detail):
+                return result
+        return None
 
     @property
     def was_stopped(self) -> bool:

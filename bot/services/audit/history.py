@@ -153,6 +153,15 @@ def _finished(entry: Entry) -> Text:
     return WITH_EXIT.format(told=text, exit=entry.detail["exit"], took=took)
 
 
+def _claimed(entry: Entry) -> Text:
+    if entry.detail.get("why"):  # only the claim that resumes a run with an unknown outcome has a reason
+        return _with_reason(_RESUMED, entry, "why")
+    passed = entry.detail.get("passed")
+    if isinstance(passed, list):
+        return _CLAIMED_AHEAD.format(ids=truncate(", ".join(map(str, passed)), MAX_TEXT_LENGTH))
+    return _CLAIMED
+
+
 def _template(text: Text, key: str = "why") -> Callable[[Entry], Text]:
     return lambda entry: _with_reason(text, entry, key)
 
@@ -195,6 +204,9 @@ BECAUSE = Text("{told}: “{why}”")
 CREATED = Text("{who} created the request")
 PLANNED = Text("The bot planned this run as node {number} of rollout {id}, which {who} requested")
 _EXTENDED = Text("The deadline was extended during the wait behind request {behind}")
+_CLAIMED = Text("{who} rechecked the plan and started the run")
+_CLAIMED_AHEAD = Text("{who} rechecked the plan and started the run, ahead of {ids}")
+_RESUMED = Text("{who} resumed the run")
 WAITED = Text("The rollout had to wait")
 CONTINUED = Text("The rollout continued")
 VOTED: Mapping[str, Text] = {
@@ -255,7 +267,7 @@ SENTENCES: Mapping[str, Callable[[Entry], Text]] = {
     EventType.REQUEST_SUPERSEDED: _template(Text("The request was superseded")),
     EventType.REQUEST_REMINDED: _template(Text("{who} reminded the approvers")),
     EventType.REQUEST_ESCALATED: _template(Text("{who} escalated the request")),
-    EventType.RUN_CLAIMED: _template(Text("{who} rechecked the plan and started the run")),
+    EventType.RUN_CLAIMED: _claimed,
     EventType.RUN_STOPPING: _template(Text("{who} asked to stop the run"), "reason"),
     EventType.RUN_SUCCEEDED: _template(Text("The run succeeded")),
     EventType.RUN_FAILED: _template(Text("The run failed")),

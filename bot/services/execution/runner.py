@@ -51,6 +51,7 @@ from bot.services.execution.authorization import approval_error
 from bot.services.execution.background import find_tasks, with_task_results
 from bot.services.execution.bmc_steps import BmcStep
 from bot.services.execution.children import OUTDATED_CODE, RETRY_US, ChildCheck, FreshPlans, scope_error
+from bot.services.execution.resumption import NOT_CONTINUED, was_resumed
 from bot.services.execution.step_monitor import StepMonitor, UnreadableStatusError
 from bot.services.execution.stopping import RunStoppedError, finish_or_detach, read_unless_stopped, refine_or_keep
 from bot.services.periodic import ShutdownRequestedError
@@ -315,9 +316,11 @@ class Runner:
 
     def _run_step(self, request: Request, number: int, before: Any) -> Request:
         """Start a step unless any worker already has, then follow it to its end."""
+        is_wait, must_send = request.plan.steps[number].wait, request.steps[number].progress is Progress.TODO
+        if must_send and not (is_wait or request.stop_by) and was_resumed(self.requests, request):
+            return self._abort_before_step(request, number, before, NOT_CONTINUED.format(number=number + 1))
         if request.plan.steps[number].on_bmc:
             return self._run_bmc_step(request, number, before)
-        is_wait, must_send = request.plan.steps[number].wait, request.steps[number].progress is Progress.TODO
         if self._is_too_late(request, number):
             if must_send:  # otherwise, following the step voids its ticket unless it was sent in time
                 return self._postpone(request, request.steps[number], NOT_RUN)
@@ -343,8 +346,9 @@ class Runner:
         return self._end_step(request, self.step_monitor.accept_silence(request, ended), before)
 
     def _may_resend(self, request: Request, number: int) -> bool:
-        is_resumable = request.plan.has_waits and not request.plan.steps[number].wait
-        return is_resumable and self.step_monitor.is_unsent(request, number) and not self._fence_error(request, number)
+        if not request.plan.has_waits or request.plan.steps[number].wait or was_resumed(self.requests, request):
+            return False
+        return self.step_monitor.is_unsent(request, number) and not self._fence_error(request, number)
 
     def _fence_error(self, request: Request, number: int) -> Text | None:
         """Return why a change must not be sent, if it relies on a power-off that an earlier worker confirmed."""

@@ -279,8 +279,12 @@ class StepMonitor:
 
     def is_unsent(self, request: Request, number: int) -> bool:
         """Return whether the node proves that a step recorded as started has not reached it."""
+        return self.read_outcome(request, number) is StepOutcome.NEVER
+
+    def read_outcome(self, request: Request, number: int) -> StepOutcome:
+        """Ask the step's node once. The outcome is unknown if it does not respond."""
         status = self._read_status(request, build_ticket(request, number))
-        return status is not None and interpret_status(status, request.steps[number].boot_id).fate is StepOutcome.NEVER
+        return interpret_status(status, request.steps[number].boot_id).fate if status else StepOutcome.UNKNOWN
 
     def _probe(
         self, request: Request, ticket: StepTicket, last: _LastResponse | None = None, power: PowerWatch | None = None

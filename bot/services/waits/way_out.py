@@ -8,6 +8,7 @@ from dataclasses import replace
 from bot.actions import recover
 from bot.actions.recover.args import NONE
 from bot.actions.recover.facts import TARGETS
+from bot.approvals.lost_step import find_doubtful_steps, find_followable_step
 from bot.approvals.repository import QueueEntry
 from bot.approvals.request import Request, State
 from bot.commands import parser
@@ -15,6 +16,7 @@ from bot.commands.rollout.window import pinned_line
 from bot.core.action import Finding, Severity
 from bot.core.claims import conflicts, guest_key
 from bot.core.i18n import Text, UserError, suggest
+from bot.services._measures_from_runs import switches_power_off
 from bot.services.waits.status import OtherChange, QueueStatus
 
 
@@ -34,18 +36,31 @@ def find_obstacle(request: Request, status: QueueStatus) -> OtherChange | None:
 def describe_way_out(request: Request, status: QueueStatus) -> list[Finding]:
     findings = []
     if obstacle := find_obstacle(request, status):
-        findings.append(Finding(Severity.WARNING, _advise(obstacle)))
+        findings.append(Finding(Severity.WARNING, _advise(request, obstacle)))
     if line := recover_rest_line(request, status):
         findings.append(Finding(Severity.NOTE, _RECOVER_REST, suggest(line)))
     return findings
 
 
-def _advise(obstacle: OtherChange) -> Text:
-    if obstacle.entry.state is State.INDETERMINATE:
-        return _SETTLE.format(id=obstacle.entry.id)
+def _advise(request: Request, obstacle: OtherChange) -> Text:
+    if obstacle.request and obstacle.entry.state is State.INDETERMINATE:
+        return _advise_on_lost(request, obstacle.request)
     if obstacle.request and obstacle.request.stop_by:
         return _STOPPING.format(name=obstacle.request.stop_by)
     return _STOP_FIRST.format(id=(obstacle.rollout or obstacle.entry).id)
+
+
+def _advise_on_lost(request: Request, lost: Request) -> Text:
+    """Name the cases in which "cannot tell" is accepted. It is refused while the step's node may be working on it."""
+    runs = find_doubtful_steps(lost)
+    if not runs:
+        return _SETTLE.format(id=lost.id)
+    node = lost.plan.steps[runs[0].number].on
+    cuts_power = any(step.on == node and switches_power_off(step) for step in request.plan.steps)
+    advice = (_SETTLE_IF_HUNG if cuts_power else _SETTLE_IF_OFF).format(id=lost.id, node=node)
+    if find_followable_step(lost) is None:
+        return advice
+    return _FOLLOWS.format(id=lost.id, node=node, advice=advice)
 
 
 def recover_rest_line(request: Request, status: QueueStatus) -> str:
@@ -87,17 +102,27 @@ def _join_selected(vmids: Iterable[int], selected: Collection[int]) -> str:
 
 _STOP_FIRST = Text(
     "If this cannot wait, stop the change ahead: {suggestion}. "
-    "If its node is silent, its outcome becomes unknown: then answer “Cannot tell”.",
+    "If its node is silent, its outcome becomes unknown, and this card then shows what to do.",
     code="request.stop-ahead",
 ).suggest("requests stop {id}", has_button=False)
 _STOPPING = Text(
     "{name} is stopping the change ahead, which ends after its current step. "
-    "If its node is silent, its outcome becomes unknown: then answer “Cannot tell”.",
+    "If its node is silent, its outcome becomes unknown, and this card then shows what to do.",
     code="request.ahead-stopping",
 )
 _SETTLE = Text(
     "If you cannot check whether the step of {id} ran, answer “Cannot tell”. It then counts as “may have run”.",
     code="request.settle-ahead",
+)
+_SETTLE_IF_OFF = Text(
+    "If {node} is off or has restarted, answer “Cannot tell” for {id}. Its step then counts as “may have run”.",
+    code="request.settle-ahead",
+)
+_SETTLE_IF_HUNG = Text(
+    "If {node} hangs or is off, answer “Cannot tell” for {id}. This request then starts.", code="request.settle-ahead"
+)
+_FOLLOWS = Text(
+    "The bot follows the step of {id} again as soon as {node} shows its status. {advice}", code="request.settle-ahead"
 )
 _RECOVER_REST = Text(
     "The other guests need not wait. Recover them now, and request the rest again afterwards",

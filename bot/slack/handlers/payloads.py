@@ -39,6 +39,8 @@ def parse_submission(
     if kind not in SUBMIT_LABELS:
         raise ValueError(kind)
     interaction_type = InteractionType(kind)
+    if interaction_type is InteractionType.CANNOT_TELL:  # the power cut that the form showed, if any
+        values = {**values, "typed": meant.confirm}
     act = Interaction(interaction_type, meant.request_id, "modal", meant.plan_hash, **values)
     return command_from_form(body, view, f"{interaction_type} {meant.request_id}", now_us, meant.channel, act)
 

@@ -317,7 +317,7 @@ STARTS_SOON = Text("{words} ({id}) starts {moment}. A fresh check found nothing 
 WOULD_HALT = Text("{words} ({id}) is due to start {moment}, but a fresh check did not pass")
 FIX = Text("Fix this before the start, or cancel the rollout on its card and request it again")
 _RESOLVED_ALONE = Text(
-    "Break-glass resolved request {id} on {cluster}: {words}. {said}", code="request.resolved-by-break-glass"
+    "Break-glass answered for request {id} on {cluster}: {words}. {said}", code="request.resolved-by-break-glass"
 )
 ALARM = Text(
     "BREAK-GLASS: {name} bypassed approval on {cluster}: {words} ({id}). A review is required.",

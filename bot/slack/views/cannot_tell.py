@@ -19,7 +19,7 @@ def render_form(form: AnswerForm, channel: str, language: Language) -> Object:
         step = request.plan.steps[run.number]
         parts += block_kit.pairs(((_STEP.format(number=run.number + 1, node=step.on), step.title),), language)
     level = Severity.WARNING if check.question else Severity.NOTE
-    evidence = Finding(level, check.evidence.with_code("request.step-evidence"), _EFFECT if form.has_inputs else _SENT)
+    evidence = Finding(level, check.evidence.with_code("request.step-evidence"), _describe_effect(form))
     parts += block_kit.finding(evidence, language)
     view: Object = {
         "type": "modal",
@@ -31,9 +31,15 @@ def render_form(form: AnswerForm, channel: str, language: Language) -> Object:
         return view
     return view | {
         "callback_id": f"form/{InteractionType.CANNOT_TELL}",
-        "private_metadata": modals.RequestMetadata(request.id, request.plan_hash, "", channel).text,
+        "private_metadata": modals.RequestMetadata(request.id, request.plan_hash, check.power_cut_id, channel).text,
         "submit": plain(modals.SUBMIT_LABELS[InteractionType.CANNOT_TELL].render(language)),
     }
+
+
+def _describe_effect(form: AnswerForm) -> Text:
+    if power_cut := form.check.power_cut:
+        return _CUT_EFFECT.format(words=power_cut.plan.summary, id=power_cut.id)
+    return _EFFECT if form.has_inputs else _SENT
 
 
 def _render_inputs(form: AnswerForm, language: Language) -> list[Json]:
@@ -50,6 +56,9 @@ CANNOT_TELL = Text("Cannot tell")
 CHECKING_STEP = Text("Checking whether the step can still be running…")
 _STEP = Text("Step {number} on {node}")
 _EFFECT = Text("Once this request is resolved, waiting changes start. The bot assumes that the step may have run.")
+_CUT_EFFECT = Text(
+    "Your answer lets only “{words}” ({id}) start. Other changes wait until it has cut the power, or the step is over."
+)
 _SENT = Text("Your answer was sent. The card will show the result.")
 _GLASS_REASON = Text("Reason for break-glass")
-_GLASS_HINT = Text("With a reason, you resolve the request alone, and the bot sends an alert.")
+_GLASS_HINT = Text("With a reason, your answer alone is enough, and the bot sends an alert.")

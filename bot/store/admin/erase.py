@@ -18,6 +18,8 @@ from bot.store.ledger.chain import append_event
 from bot.store.ledger.holds import HELD, active_holds
 from bot.store.repositories.cards import mark_cards_stale
 
+_NOT_ERASED = audit_blob.c.erased_us.is_(None) & (audit_blob.c.size > 0)
+
 
 @dataclass(frozen=True)
 class _Target:
@@ -40,8 +42,7 @@ def erase_output(engine: Engine, what: str, why: str, actor: str, now_us: Callab
     with write_tx(engine) as connection:
         target = _resolve_target(connection, what)
         cluster = _require_erasable(connection, target.request)
-        printed = select(request_step.c.number).where(target.steps, request_step.c.said != "")
-        steps: list[Json] = [*connection.execute(printed.order_by(request_step.c.number)).scalars()]
+        steps: list[Json] = [*_find_steps_with_output(connection, target)]
         if not steps:
             raise UserError(NOTHING_TO_ERASE.format(what=what))
         event = Event(
@@ -68,8 +69,19 @@ def _resolve_target(connection: Connection, what: str) -> _Target:
     return _Target(event.request_id, step, audit_blob.c.digest.in_(_find_digests(connection, event.request_id, number)))
 
 
+def _find_steps_with_output(connection: Connection, target: _Target) -> list[int]:
+    """Include a step that has output only from before it was followed again, which is not in its row."""
+    stored = set(connection.execute(select(audit_blob.c.digest).where(target.outputs, _NOT_ERASED)).scalars())
+    rows = select(request_step.c.number, request_step.c.said).where(target.steps).order_by(request_step.c.number)
+    numbers = []
+    for number, said in connection.execute(rows).all():
+        if said or stored.intersection(_find_digests(connection, target.request, number)):
+            numbers.append(number)
+    return numbers
+
+
 def _find_digests(connection: Connection, id_: str, number: int) -> list[str]:
-    """Return the digests of a step's output. Releases before 0.10.0 could store it twice."""
+    """Return the digests of a step's output. It has several if it was followed again, or before 0.10.0."""
     column = audit_event.c
     query = select(column.body).where(column.request_id == id_, column.kind == EventType.RUN_FINISHED)
     results = [json.loads(body)["detail"] for body in connection.execute(query).scalars()]
@@ -94,9 +106,8 @@ def _require_erasable(connection: Connection, id_: str) -> str | None:
 
 def _overwrite(connection: Connection, target: _Target) -> None:
     at_us = select(audit_head.c.at_us).where(audit_head.c.chain == CHAIN).scalar_subquery()  # the erasure event
-    not_erased = audit_blob.c.erased_us.is_(None) & (audit_blob.c.size > 0)
     erased = {"salt": None, "content": None, "erased_us": at_us}
-    connection.execute(update(audit_blob).where(target.outputs, not_erased).values(erased))
+    connection.execute(update(audit_blob).where(target.outputs, _NOT_ERASED).values(erased))
     connection.execute(update(request_step).where(target.steps).values(said=""))
     connection.execute(delete(outbox).where(outbox.c.done_us.is_not(None)))  # sent replies may quote it
 

@@ -44,17 +44,24 @@ def export_output(connection: Connection, detail: object) -> dict[str, Json]:
 
 
 def check_outputs(
-    connection: Connection, request_id: str, steps: Iterable[Row[Any]], told: Mapping[int, Mapping[str, Any]]
+    connection: Connection,
+    request_id: str,
+    steps: Iterable[Row[Any]],
+    told: Mapping[int, Mapping[str, Any]],
+    lost: Iterable[tuple[int, Mapping[str, Any]]],
 ) -> Iterator[str]:
-    """Yield the differences between stored output and `told`, the events' record of it by step number."""
+    """Yield the differences between stored output and `told`, the events' record of it by step number.
+
+    `lost` is the output that steps had when their outcome became unknown. Their rows no longer hold its tail.
+    """
     query = select(audit_blob).where(audit_blob.c.request_id == request_id)
     blobs = {blob.digest: blob for blob in connection.execute(query)}
-    for step in steps:
-        if not (output := told.get(step.number)):
-            continue
+    expected = [(step.number, told[step.number], step.said) for step in steps if told.get(step.number)]
+    expected += [(number, output, None) for number, output in lost]
+    for number, output, tail in expected:
         for digest in (output["digest"], *output.get("copies", ())):
-            if problem := _check_blob(blobs.pop(digest, None), output, step.said):
-                yield f"step {step.number + 1}: output {problem}"
+            if problem := _check_blob(blobs.pop(digest, None), output, tail):
+                yield f"step {number + 1}: output {problem}"
     if blobs:
         yield f"no event records step output {min(blobs)}"
 
@@ -69,14 +76,14 @@ def _load_blob(connection: Connection, digest: str) -> Row[Any] | None:
     return connection.execute(select(audit_blob).where(audit_blob.c.digest == digest)).one_or_none()
 
 
-def _check_blob(blob: Row[Any] | None, recorded: Mapping[str, Any], tail: str) -> str | None:
+def _check_blob(blob: Row[Any] | None, recorded: Mapping[str, Any], tail: str | None) -> str | None:
     """Compare a blob with its event and with the output tail in the step's row."""
     if blob is None:
         return "is missing"
     if blob.erased_us != recorded.get("erased_us"):
         return "was erased without an erase event" if blob.erased_us else "is present despite an erase event"
     text = _verified_text(blob)
-    is_intact = text is not None and tail == text[-TAIL_CHARS:] and blob.size == recorded["bytes"]
+    is_intact = text is not None and tail in {None, text[-TAIL_CHARS:]} and blob.size == recorded["bytes"]
     return None if is_intact else "has been altered"
 
 

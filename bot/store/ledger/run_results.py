@@ -13,16 +13,21 @@ from bot.store.db.tables import audit_event
 
 _event = audit_event.c
 # The concatenation keeps the database from using the index of event types, which has the ends of all runs.
-_ENDS = select(_event.request_id, _event.body).where(
-    _event.request_id.in_(bindparam("ids")),
-    or_(*(_event.kind + "" == STATE_EVENTS[state].value for state in sorted(WITH_RESULT))),
+_ENDS = (
+    select(_event.request_id, _event.body)
+    .where(
+        _event.request_id.in_(bindparam("ids")),
+        or_(*(_event.kind + "" == STATE_EVENTS[state].value for state in sorted(WITH_RESULT))),
+    )
+    .order_by(_event.seq + 0)
 )
 
 
 def load_results(connection: Connection, ids: Collection[str]) -> dict[str, RunResult]:
     """Return the results that warn, by request ID. A run whose events were pruned has none."""
     ends = connection.execute(_ENDS, {"ids": [*ids]}).all() if ids else []
-    return {id_: result for id_, body in ends if (result := _parse_result(body))}
+    last_ends = {end.request_id: end.body for end in ends}  # a resumed run ends again
+    return {id_: result for id_, body in last_ends.items() if (result := _parse_result(body))}
 
 
 def _parse_result(body: str) -> RunResult | None:

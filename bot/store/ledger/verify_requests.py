@@ -10,7 +10,7 @@ from typing import Any
 
 from sqlalchemy import Connection, Row, select
 
-from bot.approvals.request import STATE_EVENTS, TRANSITIONS, IllegalTransitionError, State
+from bot.approvals.request import STATE_EVENTS, TRANSITIONS, IllegalTransitionError, Progress, State
 from bot.core.claims import SHARED_TYPES
 from bot.core.events import EventType
 from bot.core.step_ticket import BACKGROUND_WAIT_NAME
@@ -69,6 +69,7 @@ class ReplayedRequest:
     votes: list[dict[str, Any]] = field(default_factory=list)
     steps: dict[int, dict[str, Any]] = field(default_factory=dict)
     outputs: dict[int, dict[str, Any]] = field(default_factory=dict)  # by step number
+    lost_outputs: list[tuple[int, dict[str, Any]]] = field(default_factory=list)  # of steps that were followed again
     planned: int = 0  # how many steps its plan has
     may_release_cluster: bool = False
     is_shared: bool = False
@@ -77,7 +78,18 @@ class ReplayedRequest:
         """Enter the event's state. Raise if the state machine has no such transition."""
         if STATE_BY_EVENT[kind] not in NEXT_STATES[self.state]:
             raise IllegalTransitionError(f"{kind} cannot follow {self.state or 'nothing'}")
+        if self.state == State.INDETERMINATE and kind == EventType.RUN_CLAIMED:
+            self._reopen_lost_steps()
         self.state = STATE_BY_EVENT[kind]
+
+    def _reopen_lost_steps(self) -> None:
+        for number, step in self.steps.items():
+            if step["progress"] != Progress.UNKNOWN:
+                continue
+            step.update(progress=Progress.STARTED, finished_us=None)
+            step.pop("said", None)  # known only after an erasure
+            if output := self.outputs.pop(number, None):
+                self.lost_outputs.append((number, output))
 
     def apply_step(self, progress: str | None, detail: Mapping[str, Any]) -> None:
         number, output = detail["step"], detail.get("output") or {}
@@ -95,7 +107,9 @@ class ReplayedRequest:
         """Expect the steps' output to be erased, including the tail in their rows."""
         for number in steps:
             self.steps.get(number, {})["said"] = _digest("")
-            self.outputs.get(number, {})["erased_us"] = at_us
+            for output_number, output in (*self.outputs.items(), *self.lost_outputs):
+                if output_number == number and output["bytes"]:
+                    output.setdefault("erased_us", at_us)
 
 
 @dataclass
@@ -174,7 +188,7 @@ def _compare_request(connection: Connection, row: Row[Any], replayed: ReplayedRe
         yield f"its state is {row.state}, its events say {replayed.state}"
     if row._mapping.get("is_background") and not (replayed.may_release_cluster and replayed.steps):
         yield "it has released its cluster, but its events start no task in the background"
-    if bool(row._mapping.get("is_shared")) != replayed.is_shared:
+    if bool(row._mapping.get("is_shared")) != replayed.fields.get("is_shared", replayed.is_shared):
         yield "its is_shared does not match the claims of its plan"
     stored = {
         **row._mapping,
@@ -191,7 +205,7 @@ def _compare_request(connection: Connection, row: Row[Any], replayed: ReplayedRe
     steps = connection.execute(query).all()
     if [step.number for step in steps] != [*range(replayed.planned)]:
         yield "its step rows do not match its plan"
-    yield from outputs.check_outputs(connection, row.id, steps, replayed.outputs)
+    yield from outputs.check_outputs(connection, row.id, steps, replayed.outputs, replayed.lost_outputs)
     for step in steps:
         stored = {**step._mapping, "said": _digest(step.said)}
         known = replayed.steps.get(step.number, {**INITIAL_STEP, "said": _digest("")})

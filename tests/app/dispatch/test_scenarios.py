@@ -11,7 +11,8 @@ from pathlib import Path
 import pytest
 
 from bot.approvals.messages import InteractionType
-from bot.approvals.request import Progress, State
+from bot.approvals.repository import RequestUpdate
+from bot.approvals.request import Progress, State, Transition, Trigger
 from bot.services.clock import now_us
 from tests.app.dispatch.harness import ONE_OTHER, DispatchHarness, dispatch_harness
 from tests.app.dispatch.nodes import NodeBehavior
@@ -84,6 +85,22 @@ def test_node_crash_mid_step_locks_cluster_until_reconciled(
     assert slow.comes(lost, State.RECONCILED).did is False
     assert slow.ends(waiting).state is State.SUCCEEDED
     assert f"{lost}-1" not in slow.task.nodes("a").sent()
+
+
+def test_lost_step_is_followed_again_but_nothing_is_sent(slow: DispatchHarness) -> None:
+    (lost,) = slow.approved("a")
+    first = slow.starts()
+    slow.wait_for_start(f"{lost}-0")
+    slow.kill_worker(first)
+    unknown = replace(slow.request(lost).steps[0], progress=Progress.UNKNOWN)
+    slow.requests.change(lost, lambda *_: RequestUpdate(moved=Transition(Trigger.LOSE), step=unknown))
+    for _ in range(1 if slow.is_alone else 2):
+        slow.starts()
+    slow.comes(lost, State.RUNNING)
+    slow.task.nodes("a").ends(f"{lost}-0")
+    assert [run.progress for run in slow.comes(lost, State.ABORTED).steps] == [Progress.DONE, Progress.TODO]
+    assert slow.task.nodes("a").sent() == [f"{lost}-0"]
+    assert slow.is_whole()
 
 
 def test_requests_run_serially_per_cluster_in_approval_order(dispatch_env: DispatchHarness) -> None:

@@ -84,12 +84,14 @@ def main(task: WorkerSpec, pipe: Connection) -> None:
             services.handler, inbox, build_replies, lambda _event: services.dispatcher.wake(), pool, 8
         )
         services.dispatcher.start()
+        services.lost_steps.start()
         pipe.send(inbox.owner)
         while not reports:
             with suppress(UserError):
                 inbox.beat(now_us=now_us())
                 inbox_worker.wake()
             time.sleep(LOOK_S)
+        services.lost_steps.close()
         services.dispatcher.close()
 
 

@@ -55,6 +55,16 @@ async def test_form_takes_the_statement(break_glass_slack, monkeypatch, user, in
     assert (slack.request().state, slack.request().votes[-1].statement) == (State.RECONCILED, "unplugged")
 
 
+async def test_form_about_a_power_cut_never_resolves_the_request(slack, monkeypatch):
+    checks = [replace(UNCHECKED, power_cut=make_request())]
+    async with slack.open():
+        await lose(slack, monkeypatch, lambda: checks[-1])
+        await slack.clicks("U0CAROL", "cannot_tell")
+        checks.append(UNCHECKED)  # the cut is superseded while the form is open
+        await slack.submits("U0CAROL", {"statement": "it hangs"})
+    assert slack.request().state is State.INDETERMINATE
+
+
 async def test_refusal_comes_before_any_form(slack, monkeypatch):
     async with slack.open():
         await lose(slack, monkeypatch, lambda: StepCheck(verbatim("it still runs"), is_refused=True))
