@@ -9,10 +9,22 @@ from tests.drills.history import homes_seen_from, moves_by_ha
 _STALE_REPLICA = "guest.rollback-replica-stale"
 
 
+def find_taken_over(site, plan):
+    """Return the guests for which an earlier change no longer answers once this one has begun."""
+    words = plan.line.split()
+    if words[:2] == ["guest", "shutdown"] and "--force" in words:
+        return {guest["vmid"] for guest in plan.preconditions.get("guest_list", [plan.preconditions])}
+    if plan.action == "recover" or words[:2] in (["power", "off"], ["power", "cycle"]):
+        node = words[1] if plan.action == "recover" else words[2]
+        homes = homes_seen_from(site.state, plan.steps[0].guard_on or plan.steps[0].on)
+        return {vmid for vmid, home in homes.items() if home == node}
+    return set()
+
+
 class Goals:
     """One method for each action. `before` has the hosts of each guest that ran when the request began."""
 
-    def __init__(self, site, command, plan, before, up_at_last_step, began_s):
+    def __init__(self, site, command, plan, before, up_at_last_step, began_s, taken_over):
         self.site = site
         self.state = site.state
         self.args = command.args
@@ -20,6 +32,7 @@ class Goals:
         self.before = before
         self.up_at_last_step = up_at_last_step
         self.began_s = began_s
+        self.taken_over = taken_over
         self.node = getattr(command.args, "node", None)
         self.members = next(iter(site.quorate_partitions()), ())
 
@@ -90,7 +103,7 @@ class Goals:
     def _guest(self):
         guests = self.plan.preconditions.get("guest_list", [self.plan.preconditions])
         is_done = getattr(self, f"_guest_{self.plan.verb}")
-        return all(is_done(guest["vmid"], guest) for guest in guests)
+        return all(is_done(guest["vmid"], guest) for guest in guests if guest["vmid"] not in self.taken_over)
 
     def _guest_start(self, vmid, _planned):
         return self.site.is_serving(vmid)

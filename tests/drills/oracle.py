@@ -13,7 +13,7 @@ from bot.core.units import SECOND_US
 from bot.demo.cluster.handlers.replication import replication_jobs
 from bot.demo.cluster.model.reboot import RebootPhase
 from bot.demo.cluster.output.files import guests
-from tests.drills.goals import Goals
+from tests.drills.goals import Goals, find_taken_over
 from tests.drills.history import History, homes_seen_from, moves_by_ha, snapshots_of
 from tests.drills.node_faults import NODE_FAULTS
 from tests.drills.routine import RoutinePromise
@@ -70,6 +70,7 @@ class Run:
     is_running: bool = False
     has_late_fault: bool = False  # since the request was last checked
     began_s: int = 0
+    earlier_runs: int = 0  # including itself
     ran_before: dict = field(default_factory=dict)
     snapshots_before: set = field(default_factory=set)
     lost_volumes: frozenset = frozenset()  # when it began
@@ -84,6 +85,7 @@ class Oracle:
         self.site = site
         self.history = History(site)
         self._run = Run()  # the one that has the turn, or had it last
+        self._taken_over = []  # for each run so far, the guests that it has stopped or recovered as an emergency
         self._is_fault = False
         self._booted_by_hand = set()
         self._booted_since_request = set()  # also those whose boot a BMC could show
@@ -111,6 +113,8 @@ class Oracle:
     def begin(self, plan, *, is_self_confirmed=False):
         self.history.note_read()
         self._run.plan = plan
+        self._taken_over.append(find_taken_over(self.site, plan))
+        self._run.earlier_runs = len(self._taken_over)
         self._run.promise = RoutinePromise(self.site) if is_self_confirmed else None
         self._run.card = {finding.code for finding in plan.findings}
         if plan.action == "poweroff" and "--all" in plan.line.split():
@@ -463,7 +467,8 @@ class Oracle:
             return
         command = parse(plan.line, ACTIONS)
         run = self._run
-        if not Goals(self.site, command, plan, run.ran_before, run.up_at_last_step, run.began_s).is_met():
+        taken_over = set().union(*self._taken_over[run.earlier_runs :])
+        if not Goals(self.site, command, plan, run.ran_before, run.up_at_last_step, run.began_s, taken_over).is_met():
             if plan.action == "poweroff" and not self.site.bmcs and self._is_silence_misleading(plan):
                 raise LimitReachedError(Limit.SILENCE)
             self._fail("false OK", report.headline.render("en"))

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from bot.actions.guest import _menus, unlock
+from bot.actions.guest._emergencies import with_emergencies
 from bot.actions.guest._lists.migration import MigrationList
 from bot.actions.guest._lists.power import RebootList, ResumeList, ShutdownList, StartList
 from bot.actions.guest._lists.subcommands import with_lists
@@ -16,7 +17,9 @@ from bot.core.action import Action
 from bot.core.i18n import Text
 
 _MIGRATE = with_ha_effects(with_lists(MigrationList), "guest migrate", lambda _args, facts: facts.ha_facts)
-_ROLLBACK = with_ha_effects(rollback.SUBCOMMAND, "guest rollback", lambda _args, facts: facts.ha_facts)
+_ROLLBACK = with_ha_effects(
+    with_emergencies(rollback.SUBCOMMAND), "guest rollback", lambda _args, facts: facts.ha_facts
+)
 
 ACTION = Action(
     name="guest",
@@ -28,10 +31,10 @@ ACTION = Action(
         with_lists(RebootList),
         with_lists(ResumeList),
         _menus.with_target_menu(_MIGRATE),
-        unlock.SUBCOMMAND,
+        with_emergencies(unlock.SUBCOMMAND),
         with_lists(SnapshotList),
         replace(_ROLLBACK, menu=_menus.ROLLBACK_POINTS),
-        replace(delete.SUBCOMMAND, menu=_menus.SNAPSHOTS),
+        replace(with_emergencies(delete.SUBCOMMAND), menu=_menus.SNAPSHOTS),
         replace(backup.SUBCOMMAND, menu=_menus.STORAGES),
     ),
     help=Text(

@@ -73,6 +73,8 @@ def offer_force(result: Report, guest: Selected, subcommand: str) -> Report:
     has_moved = guest.facts.approved_guest.node not in {"", guest.node}
     if guest.status != RUNNING or guest.entry.lock or has_moved or guest.facts.approved.get(NEVER_RAN_KEY):
         return result
+    if guest.facts.approved_guest.emergencies:
+        return result
     offer = steps.offer_force(guest.label, _command(guest, subcommand))
     target = WebTarget(
         node=guest.node,

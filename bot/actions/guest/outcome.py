@@ -95,6 +95,8 @@ def _check_ha_state(guest: Selected) -> Iterator[Finding]:
 
 def _leftovers(guest: Selected) -> Iterator[Finding]:
     yield from (replace(finding, level=Severity.WARNING, blocks=False) for finding in check_lock(guest))
+    if guest.facts.approved_guest.is_taken_over:
+        return
     is_down = guest.status == STOPPED and guest.facts.approved_guest.status != STOPPED
     if guest.is_ha:
         yield offer(Finding(Severity.WARNING, HA_MAY_ACT.format(guest=guest.label)), "ha status")

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field
+from enum import StrEnum
 from typing import Any, Self
 
 from bot.cluster.backups.latest import Backup
@@ -19,6 +20,25 @@ from bot.core.run_result import UNSENT_KEY
 
 LIST_KEY = "guest_list"  # the precondition that holds each guest's own, in the order of the steps
 BACKUP_WRITES_KEY = "backup_writes"
+EMERGENCIES_KEY, FINISHED_KEY = "later_emergencies", "is_finished"  # only for a report
+
+
+class EmergencyType(StrEnum):
+    STOP = "stop"
+    RESET = "reset"
+    RECOVERY = "recovery"
+    POWER_CUT = "power-cut"
+
+
+@dataclass(frozen=True)
+class Emergency:
+    """An urgent request that concerns a guest of an earlier run. Unless it `has_acted` on the guest, it is about to."""
+
+    request: str
+    line: str
+    type: EmergencyType
+    vmid: int
+    has_acted: bool
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -34,6 +54,8 @@ class ApprovedGuest:
         rollback_step: The index of the step that rolls back.
         start_repairs: What the guest needs before it can start after a rollback, or None if it can start.
         last_backup: The backup that a rollback's card names.
+        emergencies: Those that have come after the run began. Only a report has them.
+        is_finished: Whether the guest's steps have succeeded. Only set together with `emergencies`.
     """
 
     vmid: int = 0
@@ -57,6 +79,13 @@ class ApprovedGuest:
     start_repairs: tuple[str, ...] | None = None
     last_backup: Backup | None = None
     backup_storage: str = ""
+    emergencies: tuple[Emergency, ...] = ()
+    is_finished: bool = False
+
+    @property
+    def is_taken_over(self) -> bool:
+        """Whether an emergency decides if the guest runs. Starting or forcing it could undo that."""
+        return any(each.vmid == self.vmid and each.type != EmergencyType.RESET for each in self.emergencies)
 
     @classmethod
     def from_stored(cls, stored: Mapping[str, Any]) -> Self:
@@ -82,6 +111,8 @@ class ApprovedGuest:
             start_repairs=tuple(stored["start_repairs"]) if "start_repairs" in stored else None,
             last_backup=Backup(**stored["last_backup"]) if "last_backup" in stored else None,
             backup_storage=stored.get("backup_storage", ""),
+            emergencies=tuple(Emergency(**emergency) for emergency in stored.get(EMERGENCIES_KEY, ())),
+            is_finished=stored.get(FINISHED_KEY, False),
         )
 
 

@@ -51,6 +51,7 @@ from bot.services.execution.authorization import approval_error
 from bot.services.execution.background import find_tasks, with_task_results
 from bot.services.execution.bmc_steps import BmcStep
 from bot.services.execution.children import OUTDATED_CODE, RETRY_US, ChildCheck, FreshPlans, scope_error
+from bot.services.execution.later_emergencies import with_later_emergencies
 from bot.services.execution.resumption import NOT_CONTINUED, was_resumed
 from bot.services.execution.step_monitor import StepMonitor, UnreadableStatusError
 from bot.services.execution.stopping import RunStoppedError, finish_or_detach, read_unless_stopped, refine_or_keep
@@ -175,7 +176,9 @@ class Runner:
         if not follower.have_ended(request):
             return False
         try:
-            report = self.workflow.final_report(with_task_results(request), None)
+            report = self.workflow.final_report(
+                with_later_emergencies(with_task_results(request), request, self.requests), None
+            )
         except UserError as reason:
             report = Report(Severity.UNKNOWN, LEFT_UNSEEN.format(why=reason.text))
         if report.level is Severity.UNKNOWN and follower.may_check_again(request):
@@ -603,7 +606,7 @@ class Runner:
 
     def _query_failure_report(self, request: Request, number: int, before: Any) -> Report | None:
         try:
-            return self.workflow.failure_report(_plan_for_report(request), before, number)
+            return self.workflow.failure_report(_plan_for_report(request, self.requests), before, number)
         except UserError as reason:
             return Report(Severity.UNKNOWN, LEFT_UNSEEN.format(why=reason.text))
 
@@ -640,7 +643,7 @@ class Runner:
 
     def _report(self, request: Request, before: Any) -> Report:
         try:
-            return self.workflow.final_report(_plan_for_report(request), before)
+            return self.workflow.final_report(_plan_for_report(request, self.requests), before)
         except UserError as reason:
             return Report(Severity.UNKNOWN, NOT_SEEN.format(why=reason.text))
 
@@ -747,8 +750,9 @@ def _has_buttons(report: Report) -> bool:
     return bool(report.commands) or any(finding.command for finding in report.findings)
 
 
-def _plan_for_report(request: Request) -> Plan:
+def _plan_for_report(request: Request, requests: RequestRepository) -> Plan:
     plan = with_snapshot_logs(request.plan, [run.said for run in request.steps])
+    plan = with_later_emergencies(plan, request, requests)
     step = request.current_step
     if step is None or step.progress not in NEVER_RAN:
         return plan

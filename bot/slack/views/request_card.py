@@ -488,6 +488,18 @@ def _assemble(text: str, shown: list[Block], buttons: list[Object], plan_file: s
     return RenderedCard(text, blocks, plan_file)
 
 
+def _list_buttons(request: Request) -> list[tuple[str, Text, str]]:
+    """Leave out Request again where the report offers the rest.
+
+    A rollout's line has times that have passed and nodes that are done. An interrupted list has guests that are done,
+    or that an emergency has taken over.
+    """
+    is_list = LIST_KEY in request.plan.preconditions and request.plan.verb != "backup"
+    is_interrupted = is_list and (request.may_have_begun or request.was_stopped)
+    can_repeat = not (request.plan.scope or request.parent_id or is_interrupted)
+    return [button for button in _BUTTONS_BY_STATE.get(request.state, ()) if can_repeat or button != ASK_AGAIN]
+
+
 def render_buttons(
     request: Request,
     language: Language,
@@ -500,11 +512,9 @@ def render_buttons(
 ) -> list[Object]:
     """Render the buttons for the current state. `is_short` allows approval without the form."""
     buttons: list[tuple[str, Text, str]] = [
-        button for button in _BUTTONS_BY_STATE.get(request.state, ()) if can_cancel or button != CANCEL
+        button for button in _list_buttons(request) if can_cancel or button != CANCEL
     ]
     if request.plan.scope or request.parent_id:
-        # A rollout's line has times that have passed and nodes that are done. Its report offers the rest.
-        buttons = [button for button in buttons if button != ASK_AGAIN]
         is_short = has_glass = False
     if request.state is State.ACTIVE:
         buttons = [] if request.stop_by else [(InteractionType.STOP, STOP_ROLLOUT, "danger")]

@@ -7,6 +7,7 @@ from dataclasses import replace
 from typing import Any
 
 from bot.actions.guest import checks, outcome
+from bot.actions.guest._emergencies import account_for
 from bot.actions.guest._lists.parts import GuestPart, as_argument, format_labels, split
 from bot.actions.guest._lists.request import ListRequest
 from bot.actions.guest._side_effects import is_done, with_side_effects
@@ -32,7 +33,7 @@ def report(kind: type[ListRequest], args: Any, before: Facts, after: Facts, fail
     logs: list[Text] = []
     web_target = None
     for part in parts:
-        result = part.subcommand.report(part.args, before, part.facts)
+        result = account_for(part.subcommand.report(part.args, before, part.facts), part.guest)
         rows.append({**result.data, "done": is_done(result)})
         if is_done(result):
             side_effects += result.findings if result.is_final else ()
@@ -44,7 +45,7 @@ def report(kind: type[ListRequest], args: Any, before: Facts, after: Facts, fail
                 untouched.append(part)
                 continue
             # Its own report would blame it for a step that it never got, and offer force.
-            result = outcome.conclude(part.guest, outcome.CURRENT_STATE, is_done=False)
+            result = account_for(outcome.conclude(part.guest, outcome.CURRENT_STATE, is_done=False), part.guest)
         findings.append(Finding(Severity.WARNING, (result.summary or result.headline).with_code("guest.not-done")))
         web_target = web_target or result.web_target
         logs += result.next if part.guest.state else ()
@@ -100,10 +101,14 @@ def _describe_done(parts: Sequence[GuestPart]) -> str:
 
 
 def _can_repeat(part: GuestPart) -> bool:
-    """Return whether the guest is as it was planned. Any other would get the whole list refused."""
+    """Return whether the guest is as it was planned. Any other would get the list refused, or undo an emergency."""
     guest = part.guest
     approved = part.facts.approved_guest
-    if (guest.node, guest.status, guest.entry.lock) != (approved.node, approved.status, approved.lock):
+    if approved.emergencies or (guest.node, guest.status, guest.entry.lock) != (
+        approved.node,
+        approved.status,
+        approved.lock,
+    ):
         return False
     return not (checks.check_node(guest) or any(checks.check_ha(guest, "started", "stopped", "disabled")))
 
@@ -111,7 +116,8 @@ def _can_repeat(part: GuestPart) -> bool:
 def _ways_on(args: Any, left: Sequence[GuestPart], untouched: Sequence[GuestPart]) -> Iterator[Text]:
     repeatable = [part for part in left if _can_repeat(part)]
     if not repeatable:
-        yield _FIND_CAUSE
+        if not left or not all(part.facts.approved_guest.emergencies for part in left):
+            yield _FIND_CAUSE
         return
     target = getattr(args, "node", None)
     if target and not repeatable[0].guest.views.online(target):

@@ -7,6 +7,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Any, TypeVar
 
+from bot.actions.guest._emergencies import with_emergencies
 from bot.actions.guest._lists.parts import followup_reads
 from bot.actions.guest._lists.report import report
 from bot.actions.guest._lists.request import ListRequest
@@ -16,7 +17,7 @@ _T = TypeVar("_T")
 
 
 def with_lists(kind: type[ListRequest]) -> AnySubcommand:
-    single = kind.SUBCOMMAND
+    single = with_emergencies(kind.SUBCOMMAND)
     change = single.change
     if change is None or change.failure_report is None:
         raise TypeError("only a change with a failure report can take a list of guests")

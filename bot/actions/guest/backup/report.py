@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from bot.actions.guest import checks
+from bot.actions.guest._emergencies import name_emergencies
 from bot.actions.guest._side_effects import with_side_effects
 from bot.actions.guest.backup.facts import Args, Facts, NodeBackup, plan_backups
 from bot.actions.guest.backup.reads import BackupArchive
@@ -57,7 +58,7 @@ def report(args: Args, _before: Facts, after: Facts) -> Report:
         findings.append(Finding(Severity.BAD, _GONE.format(n=len(gone))))
     elif gone:
         unconfirmed.append(Finding(Severity.WARNING, _GONE.format(n=len(gone))))
-    side_effects = [*freezes, *unconfirmed]
+    side_effects = [*freezes, *unconfirmed, *name_emergencies(approved.guests)]
     if not stopped:
         return replace(with_side_effects(_conclude(done, total, findings), side_effects), data={"guests": [*rows]})
     return replace(
