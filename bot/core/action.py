@@ -462,7 +462,8 @@ class Change(Generic[A, F]):
         failure_report: Builds the failure report from (args, facts before, facts now, step index) when that step failed, or was
             not started after others ran. It is sent once two polls agree, or after `settle_s`.
         watch_s: How long to check for drift after the run, even if it is not known to have succeeded.
-        watch: Returns a report if there is drift. Only the first is sent.
+        watch: Returns a report if there is drift, which is sent once. A later None gives the all-clear. Raises
+            `UserError` if the state is unknown.
         watch_followup_reads: Replaces `Subcommand.followup_reads` in drift checks, and also receives the approved preconditions.
         reminder: The reminders to send, if any.
         bmc_settle_s: Extends `settle_s` on a cluster with BMCs, for a report that waits for a power state.

@@ -69,6 +69,7 @@ class EventType(StrEnum):
     RUN_INDETERMINATE = "run.indeterminate"
     RUN_RECONCILED = "run.reconciled"
     RUN_UNDONE = "run.undone"  # a drift check found that the change no longer holds
+    RUN_CLEARED = "run.cleared"  # a later one found that it holds again
     RUN_REMINDED = "run.reminded"  # a temporary state, such as maintenance, is still active
     RUN_OVER = "run.over"  # that temporary state has ended
     OUTPUT_ERASED = "output.erased"  # step output was deleted; the events remain

@@ -60,6 +60,7 @@ EVENT_DESCRIPTIONS: Mapping[str, Text] = {
     EventType.RUN_INDETERMINATE: Text("run outcome unknown"),
     EventType.RUN_RECONCILED: Text("run resolved manually"),
     EventType.RUN_UNDONE: Text("follow-up check failed"),
+    EventType.RUN_CLEARED: Text("follow-up check passed again"),
     EventType.RUN_REMINDED: Text("reminder sent: temporary change still active"),
     EventType.RUN_OVER: Text("temporary change ended"),
     EventType.OUTPUT_ERASED: Text("step output permanently erased"),

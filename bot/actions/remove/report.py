@@ -13,11 +13,12 @@ from bot.cluster.pve.guest_config import NODES_DIR
 from bot.cluster.pve.key_lists import HOSTS, LOGINS
 from bot.cluster.pveceph.health import check_monitor_count
 from bot.core.action import CodeBlock, Finding, Json, Report, Severity, Table
-from bot.core.i18n import Text, suggest
+from bot.core.i18n import Text, UserError, suggest
 from bot.core.names import NodeName
 
 RELOAD = "corosync-cfgtool -R"
 SETTLE_S = 20  # membership settles only after the token and consensus timeouts
+_REPAIRS = frozenset({"reset", "join"})
 WATCH_S = 30 * 24 * 3600  # a retired host may be powered on much later
 
 STATUS = "/pve-cluster status"
@@ -239,11 +240,21 @@ def _cleanup_report(after: Removal) -> Report:
 
 
 def watch(args: Args, facts: Facts) -> Report | None:
-    """Report that a removed node is up again, unless it rejoined, was reset or is in another cluster."""
+    """Report that a removed node is up again, unless it rejoined, was reset or is in another cluster.
+
+    Raises:
+        UserError: No member responds, or the bot is itself resetting the node or joining it.
+    """
     removal = facts.for_node(args.node)
     members = facts.members.by_node.get(args.node)
     is_elsewhere = members is not None and members.mounted and members.cluster != removal.views.name
-    if args.cleanup or not removal.ring or removal.is_listed or is_elsewhere or not offline.is_reachable(removal):
+    if args.cleanup:
+        return None
+    runs = (run for run in removal.views.work.runs if args.node in run.nodes)  # one may have ended during the reads
+    is_worked_on = any(run.action in _REPAIRS and not run.is_unknown for run in runs)
+    if is_worked_on or not removal.ring:
+        raise UserError(STATE_UNKNOWN.format(node=args.node))
+    if removal.is_listed or is_elsewhere or not offline.is_reachable(removal):
         return None
     findings = (Finding(Severity.BAD, DANGER, DISCONNECT.format(node=args.node)),)
     return Report(

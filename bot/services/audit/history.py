@@ -275,6 +275,7 @@ SENTENCES: Mapping[str, Callable[[Entry], Text]] = {
     EventType.RUN_INDETERMINATE: _template(Text("The outcome of the run was unknown")),
     EventType.RUN_RECONCILED: _template(Text("The request was resolved manually")),
     EventType.RUN_UNDONE: _template(Text("{who} found a problem in a follow-up check"), "seen"),
+    EventType.RUN_CLEARED: _template(Text("{who} found that the problem has ended")),
     EventType.RUN_REMINDED: _template(
         Text("{who} sent a reminder that the change is still active"),
         "seen",

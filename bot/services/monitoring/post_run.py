@@ -17,12 +17,13 @@ from bot.approvals.messages import OutboundMessage
 from bot.approvals.repository import BOT, RequestRepository, RequestUpdate, request_event
 from bot.approvals.request import Request, State
 from bot.commands.processor import CommandProcessor
-from bot.core.action import Change, Report
+from bot.core.action import Change, Report, Severity
 from bot.core.events import EventType
-from bot.core.i18n import UserError
+from bot.core.i18n import Text, UserError
 from bot.core.plan import Plan
 from bot.core.units import SECOND_US
 from bot.services.monitoring._followed_requests import FollowedRequests
+from bot.services.own_work import describe_run, load_work
 
 log = structlog.get_logger()
 INTERVAL_S = 300.0
@@ -31,8 +32,9 @@ HOUR_US, DAY_US = 3600 * SECOND_US, 24 * 3600 * SECOND_US
 MAX_REMINDED = 10_000
 ENDED = (State.SUCCEEDED, State.FAILED, State.RECONCILED)  # A failed run may still have taken effect.
 REMINDED_STATES = (*ENDED, State.ABORTED)  # A run may be stopped after its first step.
+_DRIFT_EVENTS = frozenset({EventType.RUN_UNDONE, EventType.RUN_CLEARED})
 
-_UpdateBuilder = Callable[[Request], RequestUpdate]
+_UpdateBuilder = Callable[[Request], RequestUpdate | None]
 
 
 class _PostRunCheck(ABC):
@@ -71,7 +73,7 @@ class _PostRunCheck(ABC):
 
 @dataclass(frozen=True)
 class DriftCheck(_PostRunCheck):
-    """A check that a change still holds, e.g. that a removed node stays away. It alerts once."""
+    """A check that a change still holds, e.g. that a removed node stays away. It alerts once, until its all-clear."""
 
     _FAILURE_LOG = "cannot run the follow-up check"
 
@@ -95,14 +97,25 @@ class DriftCheck(_PostRunCheck):
     def _subject(self, request: Request) -> Hashable:
         return request.cluster, _identify_change(request.plan)
 
-    def _is_due(self, request: Request) -> bool:
-        return all(event.kind != EventType.RUN_UNDONE for event in self.requests.events(request.id))
+    def _is_due(self, _request: Request) -> bool:
+        return True
 
     def _inspect(self, request: Request) -> _UpdateBuilder | None:
         report = self.workflow.drift_report(request.plan)
-        return None if report is None else partial(self._build_update, report)
+        return partial(self._build_update, report) if self._is_news(report, request) else None
 
-    def _build_update(self, report: Report, request: Request) -> RequestUpdate:
+    def _is_news(self, report: Report | None, request: Request) -> bool:
+        kinds = [event.kind for event in self.requests.events(request.id) if event.kind in _DRIFT_EVENTS]
+        has_alerted = kinds[-1:] == [EventType.RUN_UNDONE]
+        return has_alerted if report is None else not has_alerted
+
+    def _build_update(self, report: Report | None, request: Request) -> RequestUpdate | None:
+        if not self._is_news(report, request):
+            return None
+        if report is None:
+            all_clear = Report(Severity.GOOD, _ALL_CLEAR.format(summary=request.plan.summary))
+            event = request_event(request, EventType.RUN_CLEARED, BOT, str(all_clear.level))
+            return RequestUpdate(events=(event,), messages=self.render_result(request, all_clear))
         event = request_event(request, EventType.RUN_UNDONE, BOT, str(report.level), seen=report.headline.render("en"))
         return RequestUpdate(events=(event,), messages=self.render_result(request, report))
 
@@ -163,8 +176,15 @@ class Reminders(_PostRunCheck):
     def _number(self, request: Request) -> int:
         return self.pace.due(self.now_us() - (request.ended_us or 0))
 
-    def _inspect(self, request: Request) -> _UpdateBuilder:
-        return partial(self._build_update, self.workflow.reminder_report(request.plan))
+    def _inspect(self, request: Request) -> _UpdateBuilder | None:
+        report = self.workflow.reminder_report(request.plan)
+        return None if report and self._is_worked_on(request) else partial(self._build_update, report)
+
+    def _is_worked_on(self, request: Request) -> bool:
+        """Return whether a run, such as `return`, is changing one of its nodes. The reminder waits for its end."""
+        work = load_work(self.requests, request.cluster, None)
+        runs = [run for node in describe_run(request).nodes for run in work.runs_on(node)]
+        return any(run.action != "guest" and not run.is_unknown for run in runs)
 
     def _build_update(self, seen: Report | None, request: Request) -> RequestUpdate:
         if seen is None:
@@ -188,3 +208,6 @@ def _identify_change(plan: Plan) -> Hashable:
     if plan.action != "remove":
         return plan.summary.render("en")
     return plan.confirm, "--cleanup" in plan.line.split(), bool(plan.preconditions.get("ceph"))
+
+
+_ALL_CLEAR = Text("All clear: the follow-up check of “{summary}” passes again")

@@ -4,10 +4,16 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+import pytest
+
 from bot.actions.remove import plan, report
-from bot.actions.remove.facts import Args
+from bot.actions.remove.facts import Args, Facts
 from bot.cluster.host.reachability import Paths, Port, PortState
+from bot.cluster.measures import NO_MEASURES
+from bot.cluster.quorum.views import QuorumWithMeasures
+from bot.cluster.work import Run, Work
 from bot.core.action import Json, PerNode, Severity
+from bot.core.i18n import UserError, verbatim
 from bot.core.names import NodeName
 from tests.actions.remove.cleanup_helpers import cleanup_facts
 from tests.actions.remove.helpers import ALIVE, IDS, KEYS, MEMBERS, PVE05, Answers, gather_facts, head_output
@@ -44,3 +50,18 @@ def test_its_old_addresses_are_tried_also_where_nobody_lists_them_any_more() -> 
     assert report.watch(ARGS, heard) is not None
     another_has_it = {Port("10.0.1.14", 22): PortState.OPEN}
     assert report.watch(ARGS, replace(cleanup_facts(), paths=PerNode({first: Paths(ports=another_has_it)}, {}))) is None
+
+
+def with_run(facts: Facts, run: Run) -> Facts:
+    quorum = QuorumWithMeasures(facts.quorum.by_node, facts.quorum.errors, NO_MEASURES)
+    return replace(facts, quorum=replace(quorum, work=Work((run,))))
+
+
+@pytest.mark.parametrize("action", ["reset", "join"])
+def test_own_repair_of_the_node_is_neither_an_alarm_nor_an_all_clear(action: str) -> None:
+    facts = cleanup_facts({("pve05", MEMBERS): members("pve05", IDS, quorate=False, online=("pve05",))})
+    run = Run("r1", verbatim(action), action=action, nodes=frozenset({PVE05}))
+    with pytest.raises(UserError):
+        report.watch(ARGS, with_run(facts, run))
+    for other in (replace(run, nodes=frozenset({"pve06"})), replace(run, is_unknown=True)):
+        assert report.watch(ARGS, with_run(facts, other)) is not None

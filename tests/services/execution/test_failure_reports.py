@@ -227,3 +227,10 @@ def test_unconfigured_target_is_not_watched(watched: RunnerHarness) -> None:
     elsewhere = replace(watched.workflow(then=NUMBER + 1), clusters={})
     DriftCheck(watched.requests, elsewhere, watched.tell, now_us).check_all()
     assert headlines(watched) == []
+
+
+def test_all_clear_follows_an_alarm_once_the_check_passes(watched: RunnerHarness) -> None:
+    for number in (NUMBER + 1, None, NUMBER, NUMBER, NUMBER + 1):
+        watch(watched, then=number)
+    assert [report.level for report in watched.told] == [Severity.BAD, Severity.GOOD, Severity.BAD]
+    assert kinds(watched)[-3:] == [EventType.RUN_UNDONE, EventType.RUN_CLEARED, EventType.RUN_UNDONE]

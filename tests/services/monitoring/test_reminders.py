@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from bot.approvals.repository import RequestUpdate
-from bot.approvals.request import Progress, Request, State
+from bot.approvals.request import Progress, Request, State, StepRun, Transition, Trigger
 from bot.core.action import Action, NoArgs, ReminderSpec, Report, Severity
 from bot.core.events import EventType
 from bot.core.i18n import verbatim
@@ -219,3 +219,14 @@ def test_running_bot_reminds_of_a_change_that_ends_later(runner_env: RunnerHarne
     for _ in range(2):
         reminders.check_all()
     assert RestartedBot(runner_env).kinds() == [EventType.RUN_REMINDED]
+
+
+def test_reminder_waits_for_a_run_on_its_node(reminder_harness: RestartedBot) -> None:
+    env = reminder_harness.runner_env
+    id_ = env.approved("a2")
+    env.requests.change(id_, lambda *_: RequestUpdate(moved=Transition(Trigger.CLAIM, fields={"fence": 1})))
+    started = StepRun(0, Progress.STARTED, fence=1, started_us=now_us())
+    env.requests.change(id_, lambda *_: RequestUpdate(step=started))
+    assert reminder_harness.told(100) == []
+    env.requests.change(id_, lambda *_: RequestUpdate(moved=Transition(Trigger.LOSE)))
+    assert reminder_harness.told(100) == ["still there"]
