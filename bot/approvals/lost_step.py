@@ -115,7 +115,7 @@ def describe_guest_lock(request: Request) -> Text | None:
     if claims is None or not claims.is_shared:
         return None
     guests = sorted(claims.guests, key=lambda key: (len(key), key))
-    text = _NEIGHBORS_WAIT if claims.memory_nodes or claims.resources else _GUESTS_WAIT
+    text = _NEIGHBORS_WAIT if claims.memory_nodes or claims.resources or claims.pools else _GUESTS_WAIT
     return text.format(n=len(guests), guests=", ".join(guests))
 
 

@@ -129,12 +129,7 @@ def stale_reason(approved: Plan, now: Plan) -> Text | None:
 
 def _describe_new_claims(approved: Plan, now: Plan) -> Text | None:
     """Return why the plan must not run, if its claims would no longer keep conflicting changes away."""
-    if approved.claims is None:
-        return None
-    if now.claims is None or not approved.claims.covers(now.claims):
-        return _CLAIMS_MORE
-    nodes = approved.claims.find_outdated_memory(now.claims)
-    return _MEMORY_TAKEN.format(nodes=", ".join(nodes)) if nodes else None
+    return _CLAIMS_MORE if approved.claims and not approved.claims.covers(now.claims) else None
 
 
 def _is_unanswered(finding: Finding, approved: Plan) -> bool:
@@ -248,10 +243,6 @@ _MOVES_OTHER_GUESTS = Text(
     code="request.moves-other-guests",
 )
 _REDECLARED = Text("The command was edited in the config after this request. Submit a new request.")
-_MEMORY_TAKEN = Text(
-    "The free memory of {nodes} may no longer suffice beside the guests that are arriving there. Submit the request again",
-    code="request.memory-taken",
-)
 _CLAIMS_MORE = Text(
     "The change now affects further guests, nodes or storages. Submit the request again", code="request.claims-grown"
 )

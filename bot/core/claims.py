@@ -63,10 +63,6 @@ class MemoryUse:
         """Whether the arrivals did not fit beside those changes."""
         return self.promised_bytes > 0 and self.promised_bytes + self.needed_bytes > self.free_bytes
 
-    def admits(self, other_bytes: int) -> bool:
-        """Return whether the arrivals fit beside others of this size, with a margin."""
-        return not self.is_contested and self.needed_bytes + other_bytes < self.free_bytes * _USABLE_MEMORY
-
 
 @dataclass(frozen=True)
 class Claims:
@@ -121,17 +117,12 @@ class Claims:
         steps = tuple(step for step in self.steps if step.number in numbers)
         return replace(self, steps=steps, past_guests=past_guests)
 
-    def covers(self, other: Claims) -> bool:
+    def covers(self, other: Claims | None) -> bool:
         """Return whether these claims hold everything that the `other` ones need."""
-        if other.type is not self.type:
+        if other is None or other.type is not self.type:
             return False
         has_places = other.nodes <= self.nodes and other.memory_nodes <= self.memory_nodes
         return has_places and other.guests <= self.guests and other.resources <= self.resources
-
-    def find_outdated_memory(self, fresh: Claims) -> list[str]:
-        """Return the nodes where these figures admit the plan beside running arrivals, and the `fresh` ones do not."""
-        contested = [use for use in fresh.memory if use.is_contested]
-        return [use.node for use in contested if self.memory_on(use.node).admits(use.promised_bytes)]
 
     def to_json(self) -> dict[str, Any]:
         document: dict[str, Any] = {
@@ -190,6 +181,12 @@ def _compete(ahead: Claims, new: Claims) -> bool:
     return bool(ahead.arrivals and find_crowded_nodes([ahead], new))
 
 
+def outdates_recheck(run: Claims | None, new: Claims | None) -> bool:
+    """Return whether a `new` change has to be rechecked because a run began or ended, if only to count its memory."""
+    shares_node = run is not None and new is not None and bool(run.memory_nodes & new.memory_nodes)
+    return shares_node or conflicts(run, new)
+
+
 def find_crowded_nodes(ahead: Iterable[Claims | None], new: Claims | None) -> frozenset[str]:
     """Return the nodes on which the `new` arrivals might not fit beside all those `ahead`, and so wait for them."""
     if new is None or not new.arrivals:
@@ -203,9 +200,9 @@ def find_crowded_nodes(ahead: Iterable[Claims | None], new: Claims | None) -> fr
 
 def _fits_beside(new: MemoryUse, others: list[MemoryUse]) -> bool:
     """Go by the lowest figure for the free memory, since the plans were made at different times."""
-    total_bytes = sum(use.needed_bytes for use in others)
-    lowest_bytes = min(use.free_bytes for use in others)
-    return new.admits(total_bytes) and new.needed_bytes + total_bytes < lowest_bytes * _USABLE_MEMORY
+    uses = [new, *others]
+    usable_bytes = min(use.free_bytes for use in uses) * _USABLE_MEMORY
+    return not new.is_contested and sum(use.needed_bytes for use in uses) < usable_bytes
 
 
 def overrules(new: Claims | None, running: Claims | None) -> bool:

@@ -5,6 +5,7 @@ import json
 import pytest
 
 from bot.approvals.request import Progress, State
+from bot.demo.cluster.handlers import guests
 from tests.drills.test_overlaps import assert_runs_at_once, go_on, hold
 
 LISTS = [
@@ -72,3 +73,28 @@ def test_start_runs_beside_a_migration_to_its_node():
     drill, id_ = hold("3 stopped", "guest migrate 100 pve03")
     assert_runs_at_once(drill, "guest start 300")
     assert drill.held.steps[id_].is_active
+
+
+def test_third_arrival_waits_for_memory(monkeypatch):
+    monkeypatch.setattr(guests, "NODE_MEMORY", guests.USED + (9 << 30))
+    drill, _ = hold("3 stopped", "guest migrate 100 pve03")
+    go_on(drill, "type guest migrate 200 pve03; approve; hold")
+    assert [run.step.is_active for run in drill.held.runs] == [True, True]
+    drill.play("type guest start 300")
+    assert "Will wait" in card(drill)
+    go_on(drill, "approve; run")
+    assert drill.request.state is State.APPROVED
+    go_on(drill, "release; run")
+    assert drill.request.state is State.SUCCEEDED
+
+
+@pytest.mark.parametrize(("free_gib", "waits"), [(8, False), (5, True)])
+def test_start_waits_if_its_node_has_filled_up_since_the_plan(monkeypatch, free_gib, waits):
+    drill, _ = hold("3 stopped", "guest migrate 200 pve03")
+    drill.play("type guest start 300")
+    monkeypatch.setattr(guests, "NODE_MEMORY", guests.USED + (free_gib << 30))
+    go_on(drill, "wait 10; approve; run")
+    assert (drill.request.state is State.APPROVED) == waits
+    assert ("The free memory of pve03" in card(drill)) == waits
+    go_on(drill, "release; wait 60; run")
+    assert drill.request.state is State.SUCCEEDED

@@ -52,6 +52,7 @@ from bot.services.execution.background import find_tasks, with_task_results
 from bot.services.execution.bmc_steps import BmcStep
 from bot.services.execution.children import OUTDATED_CODE, RETRY_US, ChildCheck, FreshPlans, scope_error
 from bot.services.execution.later_emergencies import with_later_emergencies
+from bot.services.execution.memory_wait import require_memory
 from bot.services.execution.resumption import NOT_CONTINUED, was_resumed
 from bot.services.execution.step_monitor import StepMonitor, UnreadableStatusError
 from bot.services.execution.stopping import RunStoppedError, finish_or_detach, read_unless_stopped, refine_or_keep
@@ -236,7 +237,10 @@ class Runner:
                 raise
         with progress.reporting_to(progress.throttled(partial(self._notify, request), self.step_monitor.now_us)):
             replanned = self.workflow.replan(request.plan, request.requirements)
-        return stale_reason(request.plan, replanned.plan), replanned.facts
+        stale = stale_reason(request.plan, replanned.plan)
+        if stale is None and request.state is State.APPROVED:
+            require_memory(replanned.plan)
+        return stale, replanned.facts
 
     def _after_run(self, request: Request, work: Callable[[], object]) -> None:
         """Do work that may read a dead node. On PostgreSQL, the cluster's next job waits until this one returns."""

@@ -63,7 +63,7 @@ def _describe_claims(claims: Claims | None) -> Text:
     parts = [_GUESTS.format(n=len(claims.guests), guests=", ".join(sorted(claims.guests)))]
     if claims.memory_nodes:
         parts.append(_MEMORY.format(nodes=", ".join(sorted(claims.memory_nodes))))
-    parts += [verbatim(name.replace(":", " ", 1)) for name in sorted(claims.resources)]
+    parts += [verbatim(name.replace(":", " ", 1)) for name in sorted(claims.resources | claims.pools)]
     return join_texts(parts, " · ")
 
 

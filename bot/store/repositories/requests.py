@@ -62,7 +62,7 @@ from bot.approvals.request import (
 )
 from bot.approvals.rollout_outcomes import holds_later_rollouts
 from bot.commands.submission import Submission, creation_event
-from bot.core.claims import conflicts
+from bot.core.claims import conflicts, outdates_recheck
 from bot.core.events import Event, EventType
 from bot.core.i18n import Text, literal
 from bot.core.identity import Account
@@ -591,7 +591,7 @@ def _was_overtaken(connection: Connection, line: Sequence[QueueEntry], claimant:
     ran_ids, approved_ids = _claim_events.find_changed(connection, claimant.cluster, checked_seq)
     for id_ in ran_ids - {claimant.id}:
         other = _load_if_readable(connection, id_)
-        if other is None or conflicts(other.plan.claims, claimant.claims):
+        if other is None or outdates_recheck(other.plan.claims, claimant.claims):
             return True
     emergencies = [entry for entry in line if entry.is_urgent and entry.id in approved_ids]
     return not claimant.is_urgent and any(conflicts(entry.claims, claimant.claims) for entry in emergencies)

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from bot.core.claims import conflicts, find_crowded_nodes
+from bot.core.claims import conflicts, find_crowded_nodes, outdates_recheck
 from tests.actions.claims.helpers import beside, claims_of, healthy_site, recheck, running
 from tests.actions.claims.test_busy_cluster import GIB, publish
 from tests.actions.guest import test_ha_effects as ha
@@ -99,22 +99,18 @@ def test_memory_is_measured_wherever_ha_may_take_the_guest():
     assert [(use.node, use.needed_bytes) for use in claims.memory] == [("pve02", 4 * GIB), ("pve03", 4 * GIB)]
 
 
-@pytest.mark.parametrize(
-    ("free_gib", "is_beside_run", "code"),
-    [(8.2, True, None), (5, False, None), (5, True, "request.memory-taken")],
-    ids=["drift", "alone", "no longer fits"],
-)
-def test_recheck_supersedes_only_what_no_longer_fits_beside_a_run(free_gib, is_beside_run, code):
+@pytest.mark.parametrize("free_gib", [8.2, 5])
+def test_less_free_memory_does_not_supersede(free_gib):
     site = with_free(healthy_site(), 9)
     asked, run = in_process.run(site, START), running(site, MIGRATION)
     assert not conflicts(run.claims, asked.plan.claims)
-    stale = recheck(with_free(site, free_gib), asked, **(beside(run) if is_beside_run else {}))
-    assert (stale and stale.code) == code
+    assert recheck(with_free(site, free_gib), asked, **beside(run)) is None
 
 
-def test_recheck_keeps_a_request_whose_figures_make_it_wait():
-    site = with_free(healthy_site(), 5)
-    assert recheck(site, in_process.run(site, START), **beside(running(site, MIGRATION))) is None
+def test_arrival_since_the_recheck_outdates_it_even_if_both_fit():
+    site = healthy_site()
+    assert outdates_recheck(claims_of(site, MIGRATION), claims_of(site, START))
+    assert not outdates_recheck(claims_of(site, "guest reboot 131"), claims_of(site, START))
 
 
 def test_claims_without_figures_hold_the_node_and_stay_valid():

@@ -1,0 +1,19 @@
+"""Hold back an arrival whose node has lost the free memory by which the queue admitted it."""
+
+from __future__ import annotations
+
+from bot.core.i18n import Text, UserError
+from bot.core.plan import Plan
+
+
+def require_memory(fresh: Plan) -> None:
+    """Raise `UserError` while the rechecked plan's arrivals do not fit beside those that are running."""
+    uses = fresh.claims.memory if fresh.claims else ()
+    if nodes := [use.node for use in uses if use.is_contested]:
+        raise UserError(_MEMORY_TAKEN.format(nodes=", ".join(nodes)))
+
+
+_MEMORY_TAKEN = Text(
+    "The free memory of {nodes} may not suffice while other guests are starting or migrating there",
+    code="request.memory-taken",
+)
