@@ -7,7 +7,7 @@ from dataclasses import replace
 from bot.approvals.labels import is_done_with_warning, with_severity
 from bot.approvals.next_steps import choose_next_steps
 from bot.approvals.request import Progress, Request, State, StepRun, Transition, Trigger
-from bot.approvals.step_output import first_error, last_message
+from bot.approvals.step_output import first_error, last_message, quotable_output
 from bot.approvals.timers import transition_for_missed_start
 from bot.core.action import NOT_YET, Finding, Report, Severity
 from bot.core.failure_cause import without_label
@@ -72,9 +72,10 @@ def describe_outcome(request: Request) -> Text | None:
     is_command = run.progress is Progress.FAILED and not request.plan.steps[run.number].wait
     if is_command and request.was_stopped:  # the error is that of the handover
         return request.why
-    if is_command and (error := first_error(run.said)):
+    output = quotable_output(request.plan.steps[run.number], run.said)
+    if is_command and (error := first_error(output)):
         return FIRST_ERROR.format(why=request.why, line=without_label(error))
-    last = last_message(run.said)
+    last = last_message(output)
     return LAST_OUTPUT.format(why=request.why, line=last) if last else request.why
 
 

@@ -2,11 +2,23 @@
 
 from __future__ import annotations
 
+from bot.core.action import Step
 from bot.core.failure_cause import explain_line, find_first_error, is_labelled, message_lines, shorten, without_label
+from bot.core.hook_output import can_command_run_hooks, without_hook_output
 
 _LONG_OUTPUT = 30_000  # characters; the store keeps 32,768 for the card
 _REPEATED = "pve-cluster-bot: first error: "
 _TRAILER = "STOPPED with exit code "  # the bot's own scripts print this after the failed command's message
+
+
+def quotable_output(step: Step, output: str) -> str:
+    """Return what everyone with access to the cluster may read of an ended step's output."""
+    if not can_command_run_hooks(step.argv):
+        return output
+    lines = [line for line in output.splitlines() if line.strip() and not line.startswith(_REPEATED)]
+    # A hook has ended by the time that the command prints its own error.
+    own_lines = 2 if lines and _TRAILER in lines[-1] else 1
+    return "\n".join(without_hook_output(lines, own_lines))
 
 
 def first_error(output: str) -> str:

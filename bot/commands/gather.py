@@ -23,7 +23,7 @@ from bot.cluster.operations.observation import Baseline, Observation, WantedRead
 from bot.cluster.operations.observed_measures import apply_observation, find_missing_reads
 from bot.cluster.pve.guest_exits import GuestExits
 from bot.cluster.pve.members import Members
-from bot.cluster.pve.task_history import TaskHistory
+from bot.cluster.pve.task_history import TaskHistory, TaskLogs
 from bot.cluster.quorum.quorumtool import Quorum
 from bot.cluster.quorum.views import ClusterViews, QuorumWithMeasures
 from bot.cluster.work import NO_WORK, Work
@@ -254,6 +254,8 @@ class FactCollector:
         load_dismissals: Loads the dismissals, which every `TaskHistory` and `GuestExits` gets.
         load_work: Loads the bot's own runs, given when the reads began if that is known.
         work: Those that go with the latest facts.
+        shows_hook_output: Whether `TaskLogs` may quote hook scripts. Only a private reply to a reader of `logs` may.
+        quoted_hooks: The UPIDs of the tasks for which that has made a difference.
     """
 
     nodes: NodeReader
@@ -283,6 +285,8 @@ class FactCollector:
     load_work: Callable[[int | None], Work] = field(default=lambda _read_us: NO_WORK, kw_only=True)
     work: Work = field(default=NO_WORK, kw_only=True)
     origin: RequestOrigin = field(default_factory=RequestOrigin, kw_only=True)
+    shows_hook_output: bool = field(default=False, kw_only=True)
+    quoted_hooks: set[str] = field(default_factory=set, kw_only=True)
 
     def silent_nodes(self) -> dict[NodeName, NodeUnreachableError]:
         """Return the nodes that have answered no read so far, not even with a refusal."""
@@ -465,7 +469,18 @@ class FactCollector:
             facts = _with_field(facts, path, collect())
         if isinstance(reads, StagedReads):
             return self.gather_followups(facts, reads.then)
+        if self.shows_hook_output:
+            facts = self._with_hook_output(facts, kinds)
         return self._with_dismissals(facts, kinds)
+
+    def _with_hook_output(self, facts: Any, kinds: Mapping[str, Any]) -> Any:
+        for path, kind in kinds.items():
+            if kind is TaskLogs and KEY_MARK not in path:
+                read = reduce(getattr, path.split("."), facts)
+                self.quoted_hooks.update(upid for logs in read.by_node.values() for upid in logs.with_hook_output)
+                by_node = {node: logs.reveal_hook_output() for node, logs in read.by_node.items()}
+                facts = _with_field(facts, path, replace(read, by_node=by_node))
+        return facts
 
     def _with_dismissals(self, facts: Any, kinds: Mapping[str, Any]) -> Any:
         reads = {}

@@ -10,9 +10,9 @@ from bot.approvals.requirements import ANYONE, NO_ACCESS, REQUESTER, ApprovalReq
 from bot.cluster.host.services import PMXCFS
 from bot.commands import _routine_commands
 from bot.commands.parser import Command
-from bot.core.action import Risk
+from bot.core.action import Finding, Risk, Severity
 from bot.core.declared_command import RUN_ACTION, policy_name
-from bot.core.i18n import Text, UserError
+from bot.core.i18n import Text, UserError, join_texts
 from bot.core.identity import MembershipStatus, User, channel_group, check_membership, permanent_group_error
 from bot.core.names import ClusterName
 from bot.core.opt_in import enables, is_enabled_by_groups, names_action, needs_enabling
@@ -363,6 +363,28 @@ def find_readers(action: str, cluster: ClusterName | None, rules: Sequence[Rule]
         if cluster is None or (_covers(rule, cluster) and (_covers_changes(rule) or _selects(rule, action))):
             readers |= rule.named_groups
     return frozenset(readers)
+
+
+def has_any_access(who: User, cluster: ClusterName, rules: Sequence[Rule]) -> bool:
+    """Return whether the user has access to anything on the cluster. Nobody else is told its name."""
+    covering = [rule for rule in rules if _covers(rule, cluster)]
+    return is_reader(who, find_readers(VISIBILITY_ACTION, None, covering))
+
+
+def describe_closed(closed: Mapping[ClusterName, Text], named: Text, unnamed: Text) -> list[Finding]:
+    """Note what `forbidden_clusters` hides. `named` takes a cluster and the reason, if the user has access to it."""
+    notes: list[Finding] = []
+    for name, why in closed.items():
+        if why.is_from(NOT_IN_GROUP) or why.is_from(GROUP_UNKNOWN):
+            text = named.format(cluster=name, why=why)
+        elif why.is_from(NO_ACCESS):
+            text = unnamed
+        else:  # access could not be looked up
+            text = join_texts((unnamed, why), ". ").with_code(unnamed.code)
+        note = Finding(Severity.NOTE, text)
+        if note not in notes:
+            notes.append(note)
+    return notes
 
 
 def find_operators(cluster: ClusterName, rules: Sequence[Rule]) -> frozenset[str]:

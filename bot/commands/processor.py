@@ -10,6 +10,7 @@ from typing import Any, cast
 from bot.actions.run import report_result
 from bot.approvals.request import Request
 from bot.approvals.requirements import (
+    NO_ACCESS,
     ApprovalRequirements,
     ReadOnlyRequirements,
     RedeclaredRequirements,
@@ -223,6 +224,8 @@ class CommandProcessor:
         base = Response(line, action=command.action.name, verb=command.verb.name, cluster=where)
         if command.action.name in self.own:
             base = replace(base, logged_cluster=self._local_cluster(command, channel))
+        elif where and not policy.has_any_access(who, where, self.rules):  # a reply names its `cluster`
+            base = replace(base, cluster=None, logged_cluster=where)
         # The resolved line names nodes, which unauthorized users must not learn.
         if resolved != line and policy.is_authorized(who, command, where, self.rules):
             base = replace(base, line=resolved, is_resolved=True)
@@ -277,7 +280,7 @@ class CommandProcessor:
 
     def _authorized_cluster(self, command: Command, user: User, channel: str | None) -> Cluster:
         self._authorize(user, command, None)
-        cluster = self.cluster_for(command.cluster, channel)
+        cluster = self.cluster_for(command.cluster, channel, user)
         self._authorize(user, command, cluster.name)
         return cluster
 
@@ -303,13 +306,10 @@ class CommandProcessor:
             name: {node: cluster.hosts.get(node, "") for node in cluster.nodes.names}
             for name, cluster in self.clusters.items()
         }
-        return KnownNames(hosts, self._default_cluster(channel))
+        return KnownNames(hosts, self.default_cluster(channel))
 
-    def _default_cluster(self, channel: str | None) -> ClusterName | None:
-        try:
-            return self.cluster_for(None, channel).name
-        except UserError:
-            return None
+    def default_cluster(self, channel: str | None) -> ClusterName | None:
+        return self._find_cluster(None, channel)
 
     def _node_candidates(self, error: UnresolvedNodeError, user: User, channel: str | None) -> Text:
         try:
@@ -333,7 +333,7 @@ class CommandProcessor:
         if field_types(command.verb.facts) == {}:
             facts = command.verb.facts()
             return replace(base, report=command.verb.report(command.args, facts, facts))
-        cluster = self.cluster_for(command.cluster, channel)
+        cluster = self.cluster_for(command.cluster, channel, user)
         self._authorize(user, command, cluster.name)
         if is_rollout(command):
             command = self._pin_window(command, cluster, user)
@@ -343,17 +343,20 @@ class CommandProcessor:
         collector = self._collector(cluster, command)
         if command.verb.change:
             collector.origin = RequestOrigin(user.name, command.reason, command.ticket, self.zone_of(user))
+        else:  # a plan's findings go to the channel
+            collector.shows_hook_output = self.may_read_logs(user, cluster.name)
         answer_from = partial(self._gather_and_respond, base, command, cluster)
         if track and command.verb.change is None:
             collector = track(collector, answer_from)
         response = with_evidence(answer_from(collector), collector, lambda line: self._may_run(line, user, cluster))
+        response = replace(response, may_quote_hooks=bool(collector.quoted_hooks))
         return self._with_way_out(response, command, user, cluster, collector)
 
     def _help(self, command: Command, user: User, channel: str | None) -> Report:
         is_in_slack = user.standing is MembershipStatus.MEMBER
         if is_in_slack and command.args.topic is None:
             return everyday_help(self.actions)
-        applied = ClusterPolicy(self.rules, command.cluster or self._default_cluster(channel))
+        applied = ClusterPolicy(self.rules, command.cluster or self.default_cluster(channel))
         return help_report(self.actions, command.args.topic, applied)
 
     def _with_way_out(
@@ -421,7 +424,7 @@ class CommandProcessor:
     def check_window(self, command: Command, user: User, channel: str | None) -> None:
         """Raise `UserError` if the command is a rollout whose times would be refused."""
         if is_rollout(command):
-            self._pin_window(command, self.cluster_for(command.cluster, channel), user)
+            self._pin_window(command, self.cluster_for(command.cluster, channel, user), user)
 
     def _pin_window(self, command: Command, cluster: Cluster, user: User) -> Command:
         requirements = policy.requirements_for(command, cluster.name, self.rules)
@@ -509,15 +512,12 @@ class CommandProcessor:
         """Return the cluster to record in the ledger, even if the command is refused."""
         if command.action.name in self.own or field_types(command.verb.facts) == {}:
             return None
-        try:
-            return self.cluster_for(command.cluster, channel).name
-        except UserError:
-            return None
+        return self._find_cluster(command.cluster, channel)
 
     def _local_cluster(self, command: Command, channel: str | None) -> ClusterName | None:
         """Return the cluster of a command that is answered from the bot's own data, unless it concerns all."""
         if command.cluster is None and command.action.name in {"ack", "snooze"}:
-            return self._default_cluster(channel)
+            return self.default_cluster(channel)
         return command.cluster if command.cluster in self.clusters else None
 
     def _build_plan(
@@ -589,7 +589,9 @@ class CommandProcessor:
 
     def _children(self, plan: Plan) -> ChildPlanner:
         def cluster() -> Cluster:
-            return self.cluster_for(ClusterName(plan.cluster), None)
+            if plan.cluster not in self.clusters:
+                raise UserError(_CLUSTER_REMOVED.format(name=plan.cluster))
+            return self.clusters[ClusterName(plan.cluster)]
 
         return ChildPlanner(
             partial(parser.parse, actions=self.actions),
@@ -761,21 +763,30 @@ class CommandProcessor:
         off = {node: cast("HostKeyStore", executor).trusted_host(node) for node in powered_on(steps) if node in nodes}
         return {node: off.get(node) or awaited.get(node) or executor.host(node) for node in nodes}
 
-    def cluster_for(self, name: ClusterName | None, channel: str | None) -> Cluster:
+    def cluster_for(self, name: ClusterName | None, channel: str | None, user: User) -> Cluster:
         """Return the named cluster, else the channel's, else the default, else the only one.
 
         Raises:
-            UserError: The name is unknown or the choice is ambiguous.
+            UserError: The name is unknown or the choice is ambiguous. It lists only the user's own clusters.
         """
+        if chosen := self._find_cluster(name, channel):
+            return self.clusters[chosen]
+        candidates = self._list_candidates(channel) if name is None else self.clusters
+        known = ", ".join(each for each in candidates if policy.has_any_access(user, each, self.rules))
+        if self.clusters and not known:
+            raise UserError(NO_ACCESS)
+        raise UserError((WHICH_CLUSTER if name is None else NO_SUCH_CLUSTER).format(name=name, known=known))
+
+    def _find_cluster(self, name: ClusterName | None, channel: str | None) -> ClusterName | None:
         if name is not None:
-            if name not in self.clusters:
-                raise UserError(NO_SUCH_CLUSTER.format(name=name, known=", ".join(self.clusters)))
-            return self.clusters[name]
-        known = list(self.clusters.values())
-        here = [c for c in known if channel in c.channels] or [c for c in known if c.is_default] or known
-        if len(here) != 1:
-            raise UserError(WHICH_CLUSTER.format(known=", ".join(c.name for c in here)))
-        return here[0]
+            return name if name in self.clusters else None
+        candidates = self._list_candidates(channel)
+        return candidates[0] if len(candidates) == 1 else None
+
+    def _list_candidates(self, channel: str | None) -> list[ClusterName]:
+        of_channel = [name for name, cluster in self.clusters.items() if channel in cluster.channels]
+        defaults = [name for name, cluster in self.clusters.items() if cluster.is_default]
+        return of_channel or defaults or list(self.clusters)
 
 
 def _cluster_of(approved: Plan) -> ClusterName | None:
@@ -855,6 +866,7 @@ def _clock_finding(node: NodeName, clock: Clock) -> Finding:
 
 NODE_CANDIDATES = Text("{problem}. Nodes of {cluster}: {known}")
 NO_SUCH_CLUSTER = Text("Unknown cluster “{name}”. Configured clusters: {known}")
+_CLUSTER_REMOVED = Text("Cluster {name} is no longer configured")
 WHICH_CLUSTER = Text("Which cluster? Add --cluster with one of: {known}")
 NO_CHANNEL = Text("Cluster {cluster} has no channel for approvals. Add one to its `channels` in the config.")
 NO_SECRET = Text("This command needs {name} in [clusters.{cluster}]. Add it to the config.")

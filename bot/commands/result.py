@@ -69,6 +69,7 @@ class Response:
         includes: The other reads, by action name, whose content the report shows under their permissions.
         links: The links to Proxmox VE that follow the report or the refusal.
         is_private: Whether the channel in which it was asked has no access to the cluster.
+        may_quote_hooks: Whether the report can hold a hook script's output, which only this user may be shown.
     """
 
     line: str
@@ -94,6 +95,7 @@ class Response:
     includes: tuple[str, ...] = ()
     links: tuple[WebLink, ...] = ()
     is_private: bool = False
+    may_quote_hooks: bool = False
 
     @property
     def understood(self) -> Text | None:

@@ -230,6 +230,8 @@ def _find_last_messages(lines: Sequence[str]) -> list[str]:
 
 
 def _is_message(line: str) -> bool:
+    if "] hookscript error " in line:  # vague, but all that a migration's error can add without the hook's output
+        return True
     return not (_HARMLESS.search(line) or _VAGUE.search(line) or _is_progress(line))
 
 

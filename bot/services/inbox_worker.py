@@ -179,7 +179,7 @@ class CommandHandler:
             "via": command.via,
             "channel": command.channel,
             "verb": answer.verb,
-            "said": redact(message.render("en")) if message else None,
+            "said": redact(message.render("en")) if message and not answer.may_quote_hooks else None,
             "took_us": self.now_us() - command.at_us,
             "outputs": list_node_digests(reads) if self.digest_reads else list_each_read(reads),
         }

@@ -147,9 +147,7 @@ def list_report(
     headline, found = HEADLINES.get(which or "", OPEN_ONES).format(count=count), found[:MAX_LISTED]
     table = Table((REQUEST, STATE, CLUSTER, WHAT, REQUESTED_BY), tuple(_row(request, now_us) for request in found))
     tables = (table,) if found else ()
-    hidden = tuple(
-        Finding(Severity.NOTE, NOT_SHOWN.format(cluster=name, why=why)) for name, why in (closed or {}).items()
-    )
+    hidden = policy.describe_closed(closed or {}, NOT_SHOWN, _PRIVATE)
     data: dict[str, Json] = {"requests": [_data(request) for request in found]}
     pending = [request for request in found if request.state is State.PENDING][:_MAX_BUTTONS]
     buttons = tuple(NavButton(_REVIEW.format(id=request.id), f"{NAME} {request.id}") for request in pending)
@@ -242,6 +240,7 @@ INTERACTIONS: Mapping[str, InteractionType] = {
 NOT_AN_ID = Text("“{word}” is not a request ID")
 NO_SUCH = Text("There is no request {id}. List open requests: {suggestion}").suggest("requests")
 NOT_SHOWN = Text("Requests for {cluster} are hidden. {why}", code="request.cluster-hidden")
+_PRIVATE = Text("Clusters to which you have no access are left out").with_code(NOT_SHOWN.code)
 OPEN_ONES = Text("Open requests: {count}")
 HEADLINES: Mapping[str, Text] = {
     PENDING: Text("Requests awaiting approval: {count}"),

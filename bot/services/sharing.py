@@ -33,7 +33,7 @@ _PRIVATE = frozenset(
 
 def is_shareable(answer: Response) -> bool:
     """Return whether the response is a private report read from a cluster. The bot's own records have no cluster."""
-    if answer.is_private or points_elsewhere(answer) or "logs" in answer.includes:
+    if answer.is_private or answer.may_quote_hooks or points_elsewhere(answer) or "logs" in answer.includes:
         return False
     key = (answer.action or "", answer.verb or "")
     is_read = policy.RISKS.get(key) is Risk.READ and key not in _PRIVATE
@@ -86,7 +86,7 @@ class ReportSharing:
 
     def _authorize(self, who: User, line: str, name: ClusterName, channel: str) -> None:
         """Apply today's policy. What only some groups may read goes only to the cluster's own channels."""
-        rules, cluster = self.workflow.rules, self.workflow.cluster_for(name, None)
+        rules, cluster = self.workflow.rules, self.workflow.cluster_for(name, None, who)
         command = parser.parse(line, self.workflow.actions)
         policy.authorize(who, command, name, rules)
         groups = policy.requester_groups(command.action.name, command.verb.name, name, rules)

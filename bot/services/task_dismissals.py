@@ -122,7 +122,7 @@ class DismissalHandler:
         return dismiss_guests.report_dismissal(guests, skipped, _describe(row))
 
     def _authorized_cluster(self, command: Command, user: User, channel: str | None) -> Cluster:
-        cluster = self.processor.cluster_for(command.cluster, channel)
+        cluster = self.processor.cluster_for(command.cluster, channel, user)
         for needed in (command, parse(command.action.name, self.processor.actions)):  # the reply quotes that report
             policy.authorize(user, needed, cluster.name, self.processor.rules)
         return cluster

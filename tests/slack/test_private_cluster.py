@@ -2,12 +2,16 @@
 
 import asyncio
 import re
-from dataclasses import replace
+from dataclasses import dataclass, replace
+from itertools import product
 
 import pytest
 
 from bot.approvals.request import Progress, State, StepRun, Trigger
+from bot.cluster.pve.task_history import TaskLogs
+from bot.core.action import CommandResult
 from bot.core.events import Event, EventType
+from bot.demo.cluster.model.guest_starts import start_guest
 from bot.services.clock import now_us
 from bot.store import SqlLedger
 from tests.slack.private_bot import (
@@ -20,6 +24,7 @@ from tests.slack.private_bot import (
     init_config,
     open_bot,
 )
+from tests.support.simulated_nodes import SimulatedNodes
 
 OF_THE_CLUSTER = re.compile(r"pve0[1-4]|10\.0\.\d+\.\d+|\bvm-?\d{3}")
 NO_ACCESS = "no access to this cluster"
@@ -84,6 +89,27 @@ async def test_member_of_one_channel_learns_nothing_of_another_cluster(start):
             assert not OF_THE_CLUSTER.search(sent), (line, sent)
         assert len(prod.nodes.asked) == asked
         assert "new01" in await bot.type(OUTSIDER, "nodes", ELSEWHERE)
+
+
+@pytest.mark.parametrize("setting", ["", "default = true\n"], ids=["no default", "the default"])
+async def test_reader_is_not_told_the_name_of_another_cluster(start, setting):
+    async with start(SECOND_CLUSTER.replace("lab", "zebra").replace(ELSEWHERE, "C0SECRET") + setting) as bot:
+        await bot.type(OPERATOR, "nodes --cluster zebra")
+        await bot.type(OPERATOR, "maintenance enter new01 --cluster zebra")
+        mistyped = [f"{line} --cluster zebr" for line in ("status", "overview", "history", "audit", "reboot", "ack")]
+        mistyped += ["snooze list --cluster x", "tasks dismiss 1 --cluster x", "history zebr", "audit cluster:zebr"]
+        lines = (*list_lines(bot), *PHRASES, *mistyped, "help", "help guest", "nodes new01", "status of all clusters")
+        told = {}
+        for line, channel in product(lines, (CHANNEL, "D0CAROL")):
+            sent = await bot.type(READER, line, channel)
+            if "zebra" in sent:
+                told[line, channel] = sent[max(0, sent.index("zebra") - 150) : sent.index("zebra") + 60]
+        home = {"type": "app_home_opened", "user": READER, "tab": "home"}
+        shown = await bot.send({"type": "event_callback", "team_id": "T0LOCAL", "event": home})
+        assert not told, "\n".join(map(str, told.items()))
+        assert "pve-prod" in shown
+        assert "zebra" not in shown
+        assert "zebra" in await bot.type(OPERATOR, "status --cluster x")
 
 
 @pytest.mark.parametrize("user", [OPERATOR, OTHER_OPERATOR, READER])
@@ -163,6 +189,41 @@ async def test_task_log_needs_the_permission_for_logs(start):
         assert "“logs” is for members of: operators" in await bot.type(READER, "tasks log pve01-3fa9c2d1")
         assert "does not list the task" in await bot.type(OPERATOR, "tasks log pve01-3fa9c2d1")
         assert "for members" not in await bot.type(READER, "tasks")
+
+
+@dataclass
+class NodesWithHook(SimulatedNodes):
+    """The log of each failed start has what the hook printed ahead of its error."""
+
+    def _answer(self, call):
+        if call.argv[: len(TaskLogs.COMMAND)] != TaskLogs.COMMAND:
+            return super()._answer(call)
+        error = "hookscript error for 101 on pre-start: command '/var/lib/vz/snippets/hook.sh 101 pre-start' failed"
+        lines = (f"-cannot log in with {PASSWORD}", f":TASK ERROR: {error}: exit code 1")
+        paths = call.argv[len(TaskLogs.COMMAND) :]
+        return CommandResult(call.node, 0, "".join(f"{path}{line}\n" for path in paths for line in lines))
+
+
+async def test_hook_output_is_quoted_only_to_those_who_may_use_logs(start):
+    async with start() as bot:
+        clusters = bot.parts.services.handler.workflow.clusters
+        nodes = clusters["pve-prod"].nodes
+        nodes.__class__ = NodesWithHook
+        home = nodes.cluster.situation.layout.guest(101).node
+        nodes.cluster.change(lambda state: replace(state, unstartable=frozenset({(101, home)})))
+        for _ in range(2):
+            nodes.cluster.change(lambda state: start_guest(state, 101, home, now_us() / 1e6)[1])
+        await asyncio.to_thread(bot.parts.services.overview.monitor.refresh, "pve-prod")
+        for line in ("tasks", "tasks 101", "diagnose", "guests 101"):
+            for_operator = await bot.type(OPERATOR, line)
+            assert PASSWORD in for_operator, line
+            assert '"share"' not in for_operator, line
+            for_reader = await bot.type(READER, line)
+            assert "hookscript error" in for_reader, line
+            assert PASSWORD not in for_reader, line
+        for line in ("overview", "status", "guest start 101"):
+            assert PASSWORD not in await bot.type(OPERATOR if "start" in line else READER, line), line
+        assert PASSWORD not in repr(SqlLedger(bot.parts.services.requests.engine, now_us).page())
 
 
 @pytest.mark.parametrize("is_open", [False, True])

@@ -42,6 +42,7 @@ from=$1 to=$2
 {MOVE_COMMAND}
 """
 
+# The note is quoted to every reader, so it leaves out what a hook script may have printed ahead of the error.
 # A failed start exits with 0, so that the other guests still start. Its note stays, and a later step fails the run.
 UNLOCK_COMMAND, START_COMMAND = '"$tool" unlock "$id"', '"$tool" start "$id"'
 START = f"""set -eu
@@ -51,10 +52,15 @@ log=$(mktemp)
 trap 'rm -f "$log"' EXIT
 if ! runs; then
   [ -z "$unlock" ] || {UNLOCK_COMMAND} >"$log" 2>&1 || true
-  timeout -k 10 {START_TIMEOUT_S} {OWN_SCOPE} {START_COMMAND} >>"$log" 2>&1 || echo "exit code $?" >>"$log"
+  code=0
+  timeout -k 10 {START_TIMEOUT_S} {OWN_SCOPE} {START_COMMAND} >>"$log" 2>&1 || code=$?
   cat "$log"
   if ! runs; then
-    echo "$pending $(grep . "$log" | tail -n 3 | tr '\\n' ' ' | cut -c -300)" >"$note"
+    case $code in
+      0 | 124 | 137) error= ;;
+      *) error=$({{ grep -m 1 '^kvm: ' "$log" || :; grep . "$log" | tail -n 1; }} | tr '\\n' ' ' | cut -c -300) ;;
+    esac
+    echo "$pending ${{error}}exit code $code" >"$note"
     echo "ERROR: guest $id did not start" >&2
     exit 0
   fi

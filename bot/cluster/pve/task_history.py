@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from itertools import takewhile
 from typing import ClassVar, Self
 
@@ -15,6 +15,7 @@ from bot.cluster.parsing.perl_read import perl_read
 from bot.cluster.pve.guest_needs import require_grep_output
 from bot.core.action import CommandResult, ParseError
 from bot.core.failure_cause import CONTEXT_LINES, find_cause, shorten
+from bot.core.hook_output import can_task_run_hooks, without_hook_output
 from bot.core.i18n import Text
 from bot.core.masks import Masks
 from bot.core.script_files import load_script
@@ -168,7 +169,12 @@ class TaskErrors:
 
 @dataclass(frozen=True)
 class TaskLogs:
-    """The errors in some tasks' logs, by UPID. A log that was deleted has no entry."""
+    """The errors in some tasks' logs, by UPID. A log that was deleted has no entry.
+
+    Attributes:
+        by_upid: They quote nothing that a hook script may have printed.
+        with_hook_output: The errors that differ if they do. The collector uses them for those who may use `logs`.
+    """
 
     COMMAND: ClassVar[tuple[str, ...]] = ("grep", "-aHE", f"-m{_MAX_LOG_LINES}", f"-B{CONTEXT_LINES}", _LOG_PATTERN)
     # Unlike grep, it finds a complaint that is far ahead of the error.
@@ -177,6 +183,7 @@ class TaskLogs:
     MASKS: ClassVar[Masks] = Masks(hidden=_NOTE_LINES, free_text=(rf"^{_LOG_PATH}[:-]\K.+",))
 
     by_upid: Mapping[str, TaskErrors] = field(default_factory=dict)
+    with_hook_output: Mapping[str, TaskErrors] = field(default_factory=dict, kw_only=True, compare=False, repr=False)
 
     @classmethod
     def argv(cls, tasks: Iterable[TaskEntry]) -> tuple[str, ...]:
@@ -193,7 +200,19 @@ class TaskLogs:
                 logs.setdefault(match[1], []).append(match[7])
             elif line not in {"", "--"}:
                 raise ParseError(f"line {number}: {line[:80]!r}")
-        return cls({upid: _parse_errors(lines) for upid, lines in logs.items()})
+        by_upid = {}
+        with_hook_output = {}
+        for upid, lines in logs.items():
+            by_upid[upid] = complete = _parse_errors(lines)
+            if can_task_run_hooks(upid.split(":")[5]):
+                safe = _parse_errors(without_hook_output(lines))
+                by_upid[upid] = replace(complete, cause=safe.cause, failed_backups=safe.failed_backups)
+            if by_upid[upid] != complete:
+                with_hook_output[upid] = complete
+        return cls(by_upid, with_hook_output=with_hook_output)
+
+    def reveal_hook_output(self) -> Self:
+        return replace(self, by_upid={**self.by_upid, **self.with_hook_output})
 
     def explain(self, task: TaskEntry) -> str:
         """Return the status of a failed task, followed by the cause in its log if that adds anything."""

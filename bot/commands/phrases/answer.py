@@ -184,7 +184,7 @@ class _Asker:
         if len(vmids) != 1:
             return line
         if len(self.processor.clusters) > 1 and "--cluster" not in words:
-            words += ["--cluster", self.processor.cluster_for(None, self.channel).name]
+            words += ["--cluster", self.processor.cluster_for(None, self.channel, self.who).name]
         return " ".join([action, *vmids, *words[1:]])
 
     def _find_home(self, vmid: str) -> ClusterName | None:

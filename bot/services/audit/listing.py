@@ -9,6 +9,7 @@ from dataclasses import dataclass, field, replace
 from datetime import tzinfo
 
 from bot.approvals.step_output import tail
+from bot.commands.policy import describe_closed
 from bot.core.action import Cell, CodeBlock, Finding, Json, Report, Severity, Table
 from bot.core.attachments import NavButton
 from bot.core.events import EventType
@@ -86,8 +87,8 @@ def note_hidden_clusters(report: Report, closed: Mapping[ClusterName, Text], *, 
 
 
 def describe_hidden_clusters(closed: Mapping[ClusterName, Text], *, withholds: bool) -> list[Finding]:
-    """Name the clusters that are `closed` to the user. Those that a public reply `withholds` stay unnamed."""
-    notes = [Finding(Severity.NOTE, NOT_SHOWN.format(cluster=name, why=why)) for name, why in closed.items()]
+    """Note the clusters that are `closed` to the user. Those that a public reply `withholds` stay unnamed."""
+    notes = describe_closed(closed, NOT_SHOWN, _PRIVATE)
     return [*notes, Finding(Severity.NOTE, _WITHHELD)] if withholds else notes
 
 
@@ -296,3 +297,4 @@ _WITHHELD = Text(
     code="audit.restricted-left-out",
 )
 NOT_SHOWN = Text("Events for {cluster} are hidden. {why}", code="audit.cluster-hidden")
+_PRIVATE = Text("Clusters to which you have no access are left out").with_code(NOT_SHOWN.code)

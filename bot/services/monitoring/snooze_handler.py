@@ -108,7 +108,7 @@ class SnoozeHandler:
         return replace(report, findings=findings, data={**report.data, "snoozes": shown} if shown else report.data)
 
     def _authorized_cluster(self, command: Command, who: User, channel: str | None) -> Cluster:
-        cluster = self.processor.cluster_for(command.cluster, channel)
+        cluster = self.processor.cluster_for(command.cluster, channel, who)
         for needed in (command, parse(STATUS, self.processor.actions)):  # the replies reveal the cluster's health
             policy.authorize(who, needed, cluster.name, self.processor.rules)
         return cluster

@@ -65,7 +65,7 @@ class OverviewService:
         """Raise `UserError` if the user may not read the named cluster, or any."""
         names = self._readable(who)
         if command.cluster:
-            names = [self.processor.cluster_for(command.cluster, None).name]
+            names = [self.processor.cluster_for(command.cluster, None, who).name]
             policy.authorize(who, command, command.cluster, self.processor.rules)
         if not names:
             raise UserError(_NONE_READABLE)

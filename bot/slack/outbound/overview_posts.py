@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from contextlib import suppress
 from dataclasses import dataclass
 
 from bot.approvals.messages import OutboundMessage
@@ -87,9 +86,8 @@ class OverviewPosts:
         processor = self.overview.processor
         names = {name for name, cluster in processor.clusters.items() if channel in cluster.channels}
         names.update(self._watched_in(channel))
-        if not names:
-            with suppress(UserError):
-                names.add(processor.cluster_for(None, channel).name)
+        if not names and (default := processor.default_cluster(channel)):
+            names.add(default)
         return names
 
     def _pack(self, channel: str, blocks: list[Block], language: Language) -> list[OutboundMessage]:

@@ -18,7 +18,7 @@ from bot.approvals.rollout_outcomes import (
     summarize_nodes,
     was_ended_by_rival,
 )
-from bot.approvals.step_output import last_message
+from bot.approvals.step_output import last_message, quotable_output
 from bot.cluster.operations.reboot.leftovers import OFFLINE
 from bot.commands.rollout.format import list_nodes
 from bot.commands.rollout.schedule import describe_release, release_line
@@ -208,7 +208,8 @@ def _causes(parent: Request, children: Sequence[Request], level: Severity) -> It
 
 def _postponement(child: Request) -> Finding:
     """Quote the guard or wait, whose output the rollout's own reason lacks."""
-    output = last_message(child.current_step.said) if child.current_step else ""
+    run = child.current_step
+    output = last_message(quotable_output(child.plan.steps[run.number], run.said)) if run else ""
     return Finding(Severity.NOTE, _LAST_ATTEMPT.format(node=_node(child), id=child.id, why=output or child.why))
 
 

@@ -96,7 +96,8 @@ may_be_starting() {{ grep -q "can't lock file" "$log" || is_running; }}
 start() {{
   ! is_running || return 0
   @START@ >"$log" 2>&1 || {{ may_be_starting && sleep 10 && is_running; }} || {{
-    echo "ERROR: guest $id did not start: $(grep . "$log" | tail -n 3 | tr '\\n' ' ')" >&2
+    cat "$log"
+    echo "ERROR: guest $id did not start: $(grep . "$log" | tail -n 1)" >&2
     return 1
   }}
   cat "$log"

@@ -1,0 +1,91 @@
+"""What a hook script printed is quoted only to those who may use `logs`."""
+
+import subprocess
+
+import pytest
+
+from bot.actions.recover import scripts as recover_scripts
+from bot.approvals.step_output import first_error, last_message, quotable_output, with_first_error_last
+from bot.cluster.operations.reboot.guests import scripts as guest_scripts
+from bot.core.action import Step
+from bot.core.failure_cause import find_cause
+from bot.core.i18n import verbatim
+from bot.core.names import NodeName
+from tests.core.test_failure_cause import DATA, RECORDED, REMOTE, STARTING, TASK, backup, read_logs
+
+SECRET = "hunter2"
+HOOK_FAILED = "hookscript error for 100 on pre-start: command '/snippets/h 100 pre-start' failed: exit code 1"
+QEMU = "kvm: -object nope: Parameter 'qom-type' does not accept value 'nope'"
+QEMU_FAILED = "start failed: QEMU exited with code 1"
+DENIED = "tar: ./srv: Cannot open: Permission denied"
+PRINTED = [
+    f"logging in with {SECRET}",
+    f"ERROR: login with {SECRET} failed",
+    f"Error: {SECRET} was rejected",
+    f"2027-01-01 10:00:00 cannot use {SECRET}",
+    f"rsync: connection to {SECRET}@nas refused",
+]
+LOGS = {
+    "failed hook": (f"{{}}\nTASK ERROR: {HOOK_FAILED}", HOOK_FAILED),
+    "QEMU fails after it": (f"{{}}\n{QEMU}\nTASK ERROR: {QEMU_FAILED}", QEMU),
+    "Proxmox fails after it": ("{}\nTASK ERROR: storage 'nas' is not online: timeout", "storage 'nas' is not online"),
+    "on the target": (f"{STARTING}\n2026-12-26 08:00:02 [pve03] {{}}\n[pve03] {HOOK_FAILED}\n{REMOTE}", HOOK_FAILED),
+    "vzdump's hook fails": (
+        backup("INFO: {}", error="command '/root/rsync backup-end stop 130' failed: exit code 1"),
+        "backup-end",
+    ),
+    "tar fails after it": (backup("INFO: {}", DENIED), DENIED),
+    "LXC's hook": (
+        (DATA / "start-container-debug.log").read_text().replace("the share /opt/software is not mounted", "{}"),
+        "Failed to run lxc.hook.pre-start",
+    ),
+}
+
+
+@pytest.mark.parametrize("printed", PRINTED)
+@pytest.mark.parametrize(("log", "cause"), LOGS.values(), ids=LOGS)
+def test_task_error_leaves_out_the_hooks_output(tmp_path, log, cause, printed):
+    errors = read_logs(tmp_path, log.replace("INFO: INFO: ", "INFO: ").replace("{}", printed)).by_upid[TASK.upid]
+    assert SECRET not in repr(errors)
+    assert cause in errors.cause
+
+
+@pytest.mark.parametrize("name", sorted(name for name in RECORDED if "hook" not in name and "join" not in name))
+def test_ordinary_cause_stays(tmp_path, name):
+    logs = read_logs(tmp_path, (DATA / f"{name}.log").read_text())
+    assert logs.by_upid[TASK.upid].cause == RECORDED[name]
+    assert not logs.with_hook_output
+
+
+def run_failing_start(folder, script, output, *arguments):
+    """Run a real script against a `qm` whose start prints `output` and fails."""
+    (folder / "output").write_text(output)
+    (folder / "qm").write_text(f'#!/bin/sh\n[ "$1" != start ] || cat {folder}/output >&2\nexit 255\n')
+    (folder / "qm").chmod(0o755)
+    argv = ("sh", "-c", script, "start", "qm", "100", *arguments)
+    env = {"PATH": f"{folder}:/usr/bin:/bin"}
+    done = subprocess.run(argv, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False, env=env)
+    return Step(verbatim("Start"), NodeName("pve01"), argv), done.stdout
+
+
+@pytest.mark.parametrize("printed", PRINTED)
+@pytest.mark.parametrize(("end", "cause"), [(HOOK_FAILED, HOOK_FAILED), (f"{QEMU}\n{QEMU_FAILED}", QEMU)])
+def test_failed_start_is_quoted_without_the_hooks_output(tmp_path, printed, end, cause):
+    step, output = run_failing_start(tmp_path, guest_scripts.START, f"{printed}\n{end}\n")
+    assert SECRET in output  # for Full plan
+    for stored in (output, with_first_error_last(output + "." * 40_000 + f"\n{output}")):
+        quotable = quotable_output(step, stored)
+        assert SECRET not in quotable
+        assert cause in first_error(quotable)
+
+    note = tmp_path / "note"
+    run_failing_start(tmp_path, recover_scripts.START, f"{printed}\n{end}\n", str(note), "pending", "0", "")
+    assert SECRET not in note.read_text()
+    assert cause in note.read_text()
+
+
+def test_only_a_command_that_runs_hooks_loses_lines():
+    output = "the pool is gone\ncommand 'x' failed: exit code 1"
+    steps = [Step(verbatim("Run"), NodeName("pve01"), ("qm", verb, "100")) for verb in ("unlock", "start")]
+    quotes = [last_message(quotable_output(step, output)) for step in steps]
+    assert quotes == [find_cause(output), "command 'x' failed: exit code 1"]
