@@ -16,7 +16,8 @@ from typing import cast
 _LINE = re.compile(r"(?P<time>\d{4}-\d\d-\d\d \d\d:\d\d:\d\d )?(?P<info>INFO: )?(?P<remote>\[[\w-]+\] )?(?P<text>.*)")
 _ERROR_LABEL = "ERROR: "
 _TASK_ERROR = re.compile(
-    r"TASK ERROR: |ERROR: (?:Backup of VM \d+ failed|Backup job failed|migration (?:aborted|finished)|online migrate)"
+    r"TASK ERROR: |ERROR: (?:Backup of VM \d+ failed|Backup job failed|migration (?:aborted|finished)|online migrate"
+    r"|can't acquire lock |could not activate storage )"
 )
 _BACKUP_LANDMARK = re.compile(r"starting new backup job: |(?:Starting|Finished) Backup of VM \d+ |Failed at \d")
 _MIGRATION = re.compile(r"ERROR: (?:migration (?:aborted|finished)|online migrate)|starting migration of ")
