@@ -31,6 +31,12 @@ def build_guard(*lines: str) -> str:
     return with_descriptions(_PREAMBLE + "".join(f"{line}\n" for line in lines), tuple(descriptions))
 
 
+def extend_guard(guard: str, *lines: str) -> str:
+    """Add `lines` to the end of a guard that `build_guard` made, or to an empty one."""
+    body = guard.removeprefix(_PREAMBLE).removesuffix("\n")
+    return build_guard(with_descriptions(body, describe(guard)), *lines) if guard else build_guard(*lines)
+
+
 def require_output(
     what: str, command: str, value: object, words: Text | None = None, general: Text | None = None
 ) -> str:

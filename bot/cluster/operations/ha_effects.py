@@ -7,14 +7,21 @@ from dataclasses import replace
 from functools import wraps
 from typing import Protocol, TypeVar
 
+from bot.cluster.changes import guards
 from bot.cluster.ha.config import IGNORED
 from bot.cluster.ha.requests import Arm, Boot, HaRequest, Migrate, Remove, SetMaintenance, SetState, WaitForHa
 from bot.cluster.operations import rollback
+from bot.cluster.operations.disk_copies import plan_copies
 from bot.cluster.operations.evacuate import scripts as migration
 from bot.cluster.operations.maintenance import scripts as maintenance
 from bot.cluster.operations.reboot.guests import force
 from bot.cluster.operations.reboot.guests import scripts as power
-from bot.cluster.placement.ha_reactions import check_reactions, find_running_arrivals, may_react
+from bot.cluster.placement.ha_reactions import (
+    check_reactions,
+    find_running_arrivals,
+    find_unplanned_arrivals,
+    may_react,
+)
 from bot.cluster.placement.model import ClusterModel
 from bot.cluster.quorum.views import ClusterViews
 from bot.core import overrides
@@ -40,7 +47,7 @@ class _HaView(Protocol):
 def with_ha_effects(
     subcommand: Subcommand[_A, _F], command: str, view: Callable[[_A, _F], _HaView]
 ) -> Subcommand[_A, _F]:
-    """Extend the check of a subcommand's change. `command` is how it is typed, for the offer of `--accept`."""
+    """Extend the check and the guard of a change. `command` is how it is typed, for the offer of `--accept`."""
     change = subcommand.change
     if change is None:
         raise TypeError(f"{command} changes nothing")
@@ -56,7 +63,27 @@ def with_ha_effects(
         without_offer = (finding for finding in findings if finding.code != overrides.CAN_ACCEPT.code)
         return overrides.with_offer([*without_offer, *effects], command, args)
 
-    return replace(subcommand, change=replace(change, check=check))
+    @wraps(change.plan)
+    def plan(args: _A, facts: _F) -> tuple[Step, ...]:
+        return _with_room_guard(view(args, facts), tuple(change.plan(args, facts)), getattr(args, "accept", None))
+
+    return replace(subcommand, change=replace(change, check=check, plan=plan))
+
+
+def _with_room_guard(
+    facts: _HaView, steps: tuple[Step, ...], accept: overrides.AcceptedRisks | None
+) -> tuple[Step, ...]:
+    """Measure the pools to which HA may copy disks, just before the first step that asks anything of it."""
+    asking = [at for at, step in enumerate(steps) if read_ha_requests([step]) and not (step.wait or step.on_bmc)]
+    if not (asking and may_react(facts.model.ha)):
+        return steps
+    arrivals = find_unplanned_arrivals(facts.model, _online_nodes(facts), read_ha_requests(steps))
+    lines = plan_copies(facts.model, arrivals, accept).guard_lines()
+    if not lines:
+        return steps
+    first = asking[0]
+    guarded = replace(steps[first], guard=guards.extend_guard(steps[first].guard, *lines))
+    return (*steps[:first], guarded, *steps[first + 1 :])
 
 
 def check_ha_effects(facts: _HaView, findings: Sequence[Finding], plan: Callable[[], Iterable[Step]]) -> list[Finding]:

@@ -48,11 +48,19 @@ def check_reactions(
         *model.fitness.check_ha_targets(_targets_by_sid(migrations)),
         *_describe(model, moves),
         *_check_targets(model, migrations, only_stops=all(map(_starts_nothing, requests))),
-        *_check_space(model, migrations),
+        *space.check_ha_arrivals(model, _to_arrivals(model, migrations)),
     ]
     if not any(isinstance(request, Boot) for request in requests):  # protection does not keep a node off
         findings += check_migration(frozenset(protected), (move.sid for move in migrations if move.runs))
     return [finding for finding in findings if finding not in earlier]
+
+
+def find_unplanned_arrivals(
+    model: ClusterModel, online: Collection[NodeName], requests: Sequence[HaRequest]
+) -> space.Arrivals:
+    """Return the migrations whose room `check_reactions` judges."""
+    moves = [] if model.ha.unread else _unplanned(model, online, requests, _forecast(model, online, requests))
+    return _to_arrivals(model, [move for move in moves if not move.is_recovery])
 
 
 def find_running_arrivals(
@@ -147,7 +155,7 @@ def _check_targets(model: ClusterModel, moves: Iterable[ForecastMove], *, only_s
             yield finding
 
 
-def _check_space(model: ClusterModel, moves: Sequence[ForecastMove]) -> Iterator[Finding]:
+def _to_arrivals(model: ClusterModel, moves: Sequence[ForecastMove]) -> space.Arrivals:
     """HA does not look at storages either. A VM that it has started by then migrates live."""
     running = {move.sid for move in moves if move.runs}
     routes = []
@@ -155,7 +163,7 @@ def _check_space(model: ClusterModel, moves: Sequence[ForecastMove]) -> Iterator
         if guest := model.guest_of(sid):
             moving = replace(guest, conditions=replace(guest.conditions, runs=True)) if sid in running else guest
             routes.append((moving, [target for target in targets if target != guest.node]))
-    return space.check_ha_arrivals(model, space.by_target(routes))
+    return space.by_target(routes)
 
 
 def _describe(model: ClusterModel, moves: Sequence[ForecastMove]) -> Iterator[Finding]:

@@ -191,6 +191,17 @@ def test_a_start_after_which_ha_moves_the_guest_needs_room(line, gib, is_refused
     assert (day.blockers(line) == [HA_NO_SPACE]) if is_refused else not day.ask(line).blocked
 
 
+@pytest.mark.parametrize("line", ["guest start 100", "ha set 100 --state started", "ha add 100"])
+@pytest.mark.parametrize("gib", [1, 30])
+def test_a_start_after_which_ha_moves_the_guest_measures_again(line, gib):
+    day = cluster(PROXY, by_ha="add" not in line)
+    day.run("guest shutdown 100")
+    set_rules(day, "node-affinity: far\n\tresources ct:100\n\tnodes pve02:2,pve01:1\n")
+    day.run(line, lambda _step: leave_free(day, pve02=gib))
+    assert ("no room for guest 100: local-lvm on pve02" in day.output) is (gib == 1)
+    assert (guest(day, 100)[1], damaged(day)) == (gib > 1, ())
+
+
 def rollout(engine, **free_gib):
     state = replace(three_nodes(), pve=cluster(PROXY).cluster.situation.pve)
     harness = RolloutHarness(engine, replace(state, layout=replace(with_shared_disks(state.layout), guests=(PROXY,))))
