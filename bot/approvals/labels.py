@@ -16,14 +16,17 @@ def with_severity(level: Severity, said: Text) -> Text:
 
 
 def is_done_with_warning(state: State, result: RunResult | None) -> bool:
-    return state is State.SUCCEEDED and result is not None and result.level is Severity.WARNING
+    """Return whether a success has left a warning or a Problem."""
+    return state is State.SUCCEEDED and result is not None and result.level in {Severity.WARNING, Severity.BAD}
 
 
 def state_icon(state: State, result: RunResult | None) -> str:
     """Return the icon of a request. A success is green only if its report is."""
     if result and result.is_unverified:
         return "❓"
-    return "⚠️" if is_done_with_warning(state, result) else STATE_ICONS[state]
+    if result and is_done_with_warning(state, result):
+        return "⛔" if result.level is Severity.BAD else "⚠️"
+    return STATE_ICONS[state]
 
 
 def state_label(state: State, result: RunResult | None, *, is_rollout: bool = False) -> Text:

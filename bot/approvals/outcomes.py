@@ -107,6 +107,8 @@ def report_finished_tasks(unread: Report) -> Report:
 
 def transition_for_tasks(request: Request, report: Report) -> Transition:
     """Return the transition for a run whose Proxmox tasks have ended. A Stop that came too late changes nothing."""
+    if report.is_final and report.level is Severity.BAD:  # the tasks did their work, but left a guest frozen
+        return _with_next_steps(Transition(Trigger.SUCCEED, report.headline, result=summarize_report(report)), report)
     if request.stop_by and (report.level in {Severity.BAD, Severity.UNKNOWN} or report.data.get(STOPPED_KEY)):
         why = _TASKS_STOPPED.format(name=request.stop_by, what=report.headline)
         stopped = Transition(Trigger.ABORT, why, result=summarize_report(report) or RunResult(report.level))
@@ -138,8 +140,10 @@ def find_worst_finding(request: Request) -> Finding | None:
 
 
 def with_level(request: Request, outcome: Text) -> Text:
-    """Mark the outcome of a success whose report is a warning."""
-    return with_severity(Severity.WARNING, outcome) if is_done_with_warning(request.state, request.result) else outcome
+    """Mark the outcome of a success whose report is a warning or a Problem."""
+    if request.result and is_done_with_warning(request.state, request.result):
+        return with_severity(request.result.level, outcome)
+    return outcome
 
 
 def with_result(request: Request, outcome: Text) -> Text:

@@ -366,8 +366,10 @@ def test_failed_freeze_or_thaw_is_in_the_result(site, line, is_listed, level, wo
     if not is_listed:
         site.answers[scripts.ARCHIVES_NAME] = (1, "timeout")
     request = site.run_to_end(id_)
-    assert request.result.level == level
-    assert words in blocks_text(render_card(request, site.clock(), "en").blocks)
+    assert (request.state, request.result.level) == (State.SUCCEEDED, level)
+    card = blocks_text(render_card(request, site.clock(), "en").blocks)
+    assert words in card
+    assert ("⛔" in card.partition("\n")[0]) is (level == "bad"), card
 
 
 def test_backup_ends_once_its_nodes_guests_are_recovered(site):

@@ -88,7 +88,7 @@ def _conclude_stop(done: Sequence[Text], stopped: Sequence[str], findings: Seque
 def _conclude(done: Sequence[Text], total: int, findings: Sequence[Finding]) -> Report:
     done_text = _DONE.format(guests=join_texts(done, ", "))
     if len(done) == total:
-        return Report(Severity.GOOD, done_text)
+        return Report(Severity.GOOD, done_text, is_final=True)
     unknown = sum(finding.level is Severity.UNKNOWN for finding in findings)
     failed = total - len(done) - unknown
     if not unknown:
