@@ -10,6 +10,7 @@ from bot.actions.guest.facts import BACKUP_LOCK, HIBERNATED_LOCK, Selected
 from bot.actions.guest.reads import RUNNING, STOPPED
 from bot.cluster.backups.running import check_running_backup
 from bot.cluster.fitness import Part
+from bot.cluster.ha.checks import CLEAR_WHILE_RUNNING
 from bot.cluster.ha.status import ERROR
 from bot.cluster.health.changes import Dependencies, check_dependencies
 from bot.cluster.health.inquorate_guests import warn_of_forcing
@@ -128,7 +129,8 @@ def check_ha(guest: Selected, *states: str) -> Iterator[Finding]:
     elif ha.master_problem:
         yield from ha.require_master()
     elif guest.ha_state == ERROR:
-        refusal = blocker(HA_ERROR.format(guest=guest.label), CLEAR_ERROR.format(node=guest.node, sid=guest.sid))
+        fix = CLEAR_WHILE_RUNNING if guest.sid.startswith("vm:") and guest.status != "stopped" else CLEAR_ERROR
+        refusal = blocker(HA_ERROR.format(guest=guest.label), fix.format(node=guest.node, sid=guest.sid))
         yield link_evidence(refusal, guest_report(guest.id))
     elif guest.ha_state not in states:
         yield offer(blocker(HA_BUSY.format(guest=guest.label, state=guest.ha_state or "queued")), "ha status")

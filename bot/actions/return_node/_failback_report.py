@@ -17,7 +17,7 @@ from bot.cluster.changes.return_offers import (
     only_overwrite_remains,
 )
 from bot.cluster.changes.way_back import offer_next_node
-from bot.cluster.ha.checks import check_service_errors
+from bot.cluster.ha.checks import advise_for_running, check_service_errors
 from bot.cluster.operations.reboot.leftovers import Leftovers, format_ids
 from bot.cluster.operations.reboot.report import (
     IN_SERVICE,
@@ -155,10 +155,11 @@ def describe_remaining(after: Failback) -> Iterator[Finding]:
 
 def _check_ha_errors(after: Failback, before: Failback) -> Iterator[Finding]:
     """Report the guests that HA has given up. Only the record from before the boot may show where they came from."""
+    running = after.model.resources.running_vmids
     for error in check_service_errors(after.model.ha.status, after.guest_facts.ha_config):
         diskless = (*before.without_disks, *after.without_disks)
         guest = next((guest for guest in diskless if guest.id in error.subject.guests), None)
-        yield describe_missing_disks(guest, after) if guest else error
+        yield describe_missing_disks(guest, after) if guest else advise_for_running(error, running)
 
 
 def _offer_starts(after: Failback) -> Iterator[Finding]:

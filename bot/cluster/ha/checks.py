@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from dataclasses import replace
 from typing import TypeVar
 
@@ -237,6 +237,17 @@ def check_service_errors(ha: Ha, configured: HaResources | None = None) -> Itera
             yield link_evidence(finding, guest_report(sid.rpartition(":")[2]), then=[f"ha set {sid} --state started"])
 
 
+def advise_for_running(finding: Finding, running: Collection[int]) -> Finding:
+    """Replace the advice of a finding about a VM that runs in the error state, for which `ha set` is refused."""
+    if finding.code != IN_ERROR.code or not finding.command:
+        return finding
+    sid = str(finding.text.values["sid"])
+    vmid = next(iter(finding.subject.guests), 0)
+    if not (sid.startswith("vm:") and vmid in running):
+        return finding
+    return link_evidence(replace(finding, fix=CLEAR_WHILE_RUNNING.format(sid=sid)), guest_report(vmid))
+
+
 def advise_config_move(sid: str, holder: str) -> Text:
     """Say how to move an HA guest to the node that has its disks. A migration needs them on the source."""
     kind, _, vmid = sid.partition(":")
@@ -277,6 +288,10 @@ CLEAR_ERROR = Text(
     "Fix the cause on {node}, then clear the error and start the guest: `{suggestion}`. To move it to another "
     "node first, use `--state stopped`"
 ).suggest("ha set {sid} --state started", has_button=False)
+CLEAR_WHILE_RUNNING = Text(
+    "The VM still runs, and HA could power it off to clear the error. Shut it down from inside the guest, then clear "
+    "the error. Or take it out of HA and its rules, which leaves it running, and add it again: `{suggestion}`"
+).suggest("ha remove {sid}", has_button=False)
 _MOVE_CONFIG = Text(
     "On a member, run `ha-manager set {sid} --state disabled`, which stops the guest. Once `ha status` shows that, run "
     "`mv /etc/pve/nodes/*/{folder}/{id}.conf /etc/pve/nodes/{holder}/{folder}/`, then "

@@ -87,9 +87,11 @@ class HaFacts:
 
     @property
     def health(self) -> list[Finding]:
-        return checks.check_ha(
+        findings = checks.check_ha(
             self.views, self.ha, self.lrm, self.clocks, resources=self.services, rules=self.rules, pmxcfs=self.pmxcfs
         )
+        running = (self.resources.any or Resources()).running_vmids
+        return [checks.advise_for_running(finding, running) for finding in findings]
 
     @property
     def master_problem(self) -> Finding | None:

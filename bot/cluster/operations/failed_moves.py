@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 from dataclasses import replace
 
-from bot.cluster.ha.checks import check_service_errors
+from bot.cluster.ha.checks import advise_for_running, check_service_errors
 from bot.cluster.ha.facts import service_id
 from bot.cluster.operations import disk_copies
 from bot.cluster.placement.model import ClusterModel
@@ -47,7 +47,7 @@ def explain(model: ClusterModel, histories: PerNode[TaskHistory], vmids: Collect
         yield failure
     for error in check_service_errors(model.ha.status):
         if not set(error.subject.guests).isdisjoint(vmids):
-            yield error
+            yield advise_for_running(error, model.resources.running_vmids)
 
 
 def may_be_damaged(model: ClusterModel, histories: PerNode[TaskHistory], vmid: int) -> bool:

@@ -84,6 +84,10 @@ class Resources:
     nodes: Mapping[NodeName, Capacity] = field(default_factory=dict)
     rooms: Mapping[tuple[NodeName, str], StorageUsage] = field(default_factory=dict)
 
+    @property
+    def running_vmids(self) -> set[int]:
+        return {guest.id for guest in self.guests.values() if guest.is_running}
+
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
         if output.exit != 0 or output.truncated:

@@ -149,6 +149,18 @@ def test_arming_waits_for_a_vm_that_ha_would_stop(way_out):
     assert day.run("ha arm").level is Severity.GOOD
 
 
+@pytest.mark.parametrize("line", ["ha", "diagnose", "guests {}", "guest reboot {}", "evacuate {1}"])
+def test_no_report_suggests_ha_set_for_a_vm_that_runs_in_error(line):
+    day = cluster("ha add 201")
+    manager = replace(day.cluster.situation.pve_of("pve01").ha, errors=("vm:201",))
+    day.cluster.change(lambda state: pmxcfs.write(state, "pve01", ha=manager))
+    report = day.ask(line.format(201, day.cluster.situation.layout.guest(201).node)).report
+    texts = [*report.next, *(finding.fix for finding in report.findings if finding.fix)]
+    advice = " ".join([*(text.render("en") for text in texts), *(finding.command for finding in report.findings)])
+    assert "ha set" not in advice
+    assert "ha remove vm:201" in advice
+
+
 def test_error_of_a_running_guest_is_cleared_only_for_a_container():
     day = cluster("ha add 201", "ha add 202")
     manager = replace(day.cluster.situation.pve_of("pve01").ha, errors=tuple(SIDS.values()))

@@ -24,7 +24,7 @@ from bot.cluster.health.declaration import (
 )
 from bot.cluster.health.evidence import with_evidence
 from bot.cluster.health.facts import Facts
-from bot.cluster.health.guests.copies import stray_copies
+from bot.cluster.health.guests.copies import running_on, stray_copies
 from bot.cluster.health.ha.recovery import STUCK, check_moved_configs
 from bot.cluster.health.ha.unrestored import NOT_RESTORED, check_unrestored
 from bot.cluster.health.node_health import ENABLE, STARTUP_S
@@ -72,6 +72,9 @@ def _check_ha(facts: Facts) -> Iterator[Finding]:
             yield _with_master_cause(facts, finding, ha)
         elif finding.code == checks.IN_ERROR.code and (copied := strays.keys() & finding.subject.guests):
             yield replace(finding, fix=_END_COPY_FIRST.format(node=strays[min(copied)]), command="")
+        elif finding.code == checks.IN_ERROR.code:
+            running = [vmid for node in finding.subject.nodes for vmid in running_on(facts, node)]
+            yield checks.advise_for_running(finding, running)
         else:
             yield _with_lrm_age(finding, ha, lrms.with_clocks(facts.clocks)) if lrms else finding
     no_master = checks.master_problem(views, states, facts.lrm, facts.clocks, resources=resources)

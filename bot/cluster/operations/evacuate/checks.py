@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
 from bot.cluster.fitness import Part
-from bot.cluster.ha.checks import check_service_errors
+from bot.cluster.ha.checks import advise_for_running, check_service_errors
 from bot.cluster.health.changes import Dependencies, check_dependencies
 from bot.cluster.operations.evacuate import refusals
 from bot.cluster.operations.evacuate.facts import Args, Evacuation, Facts, Guest
@@ -317,7 +317,8 @@ def _blocked_finding(evac: Evacuation, text: Text, blocked: list[_BlockedGuest])
     if text.code == refusals.HA_ERROR.code:
         for error in check_service_errors(evac.ha, evac.services):
             if guests[0].id in error.subject.guests:
-                return replace(refusal, fix=error.fix, command=error.command)
+                advised = advise_for_running(error, evac.model.resources.running_vmids)
+                return replace(refusal, fix=advised.fix, command=advised.command)
     return refusal
 
 
