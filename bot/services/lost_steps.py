@@ -162,7 +162,7 @@ _NOT_ON_NODE = Text("No command of this request is running on a node")
 _OVER = Text("{node} reports that the step is not running")
 _STILL_RUNNING = Text(
     "The step is still running on {node}. Answer again once it has ended. To follow it there: `systemctl status {unit}`",
-    code="request.step-running",
+    code="request.step-running-unfollowed",
 )
 _FOLLOWED = Text(
     "The step is still running on {node}. No answer is needed: the bot follows it again, and reports its result.",

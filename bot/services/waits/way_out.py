@@ -58,9 +58,9 @@ def _advise_on_lost(request: Request, lost: Request) -> Text:
     node = lost.plan.steps[runs[0].number].on
     cuts_power = any(step.on == node and switches_power_off(step) for step in request.plan.steps)
     advice = (_SETTLE_IF_HUNG if cuts_power else _SETTLE_IF_OFF).format(id=lost.id, node=node)
-    if find_followable_step(lost) is None:
-        return advice
-    return _FOLLOWS.format(id=lost.id, node=node, advice=advice)
+    if find_followable_step(lost):
+        advice = _FOLLOWS.format(id=lost.id, node=node, advice=advice)
+    return advice.with_code(_SETTLE.code)
 
 
 def recover_rest_line(request: Request, status: QueueStatus) -> str:
@@ -115,15 +115,10 @@ _SETTLE = Text(
     code="request.settle-ahead",
 )
 _SETTLE_IF_OFF = Text(
-    "If {node} is off or has restarted, answer “Cannot tell” for {id}. Its step then counts as “may have run”.",
-    code="request.settle-ahead",
+    "If {node} is off or has restarted, answer “Cannot tell” for {id}. Its step then counts as “may have run”."
 )
-_SETTLE_IF_HUNG = Text(
-    "If {node} hangs or is off, answer “Cannot tell” for {id}. This request then starts.", code="request.settle-ahead"
-)
-_FOLLOWS = Text(
-    "The bot follows the step of {id} again as soon as {node} shows its status. {advice}", code="request.settle-ahead"
-)
+_SETTLE_IF_HUNG = Text("If {node} hangs or is off, answer “Cannot tell” for {id}. This request then starts.")
+_FOLLOWS = Text("The bot follows the step of {id} again as soon as {node} shows its status. {advice}")
 _RECOVER_REST = Text(
     "The other guests need not wait. Recover them now, and request the rest again afterwards",
     code="request.recover-rest",
