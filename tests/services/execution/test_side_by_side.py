@@ -54,11 +54,11 @@ def test_run_rechecks_only_the_cards_that_it_can_affect(site, rechecks):
 
 
 def test_passing_lock_of_a_busy_guest_supersedes_no_card(site):
-    pending = site.submit("guest reboot 100,200")  # shares the memory of pve01 with the start
+    pending = site.submit("guest reboot 100,200")
     begin_snapshot(site, site.confirm("guest snapshot 200"))
-    start = site.confirm("guest start 103")
-    site.bot.runner.run(start)
-    assert [site.get(id_).state for id_ in (start, pending)] == [State.SUCCEEDED, State.PENDING]
+    shutdown = site.confirm("guest shutdown 100")
+    site.bot.runner.run(shutdown)
+    assert [site.get(id_).state for id_ in (shutdown, pending)] == [State.SUCCEEDED, State.PENDING]
 
 
 def test_run_that_begins_during_the_recheck_supersedes_nothing(site, rechecks):
@@ -69,7 +69,7 @@ def test_run_that_begins_during_the_recheck_supersedes_nothing(site, rechecks):
 
 
 def test_run_between_recheck_and_claim_causes_a_new_recheck(site, rechecks):
-    late, quick = site.confirm("guest start 103"), site.confirm("guest start old")
+    late, quick = site.confirm("guest shutdown 200"), site.confirm("guest shutdown 200 --force")
     rechecks["after"].append(lambda: site.new_bot().runner.run(quick))
     assert not site.bot.runner.run(late)
     site.dispatch()
