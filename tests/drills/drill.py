@@ -44,7 +44,7 @@ from bot.slack.outbound.replies import render_report
 from tests.drills.deployment import Deployment, find_buttons, find_request_buttons
 from tests.drills.held_runs import HeldRuns
 from tests.drills.oracle import DrillFailedError, Limit, Oracle
-from tests.drills.overlaps import check_overlap, check_wait
+from tests.drills.overlaps import check_order, check_overlap, check_wait
 from tests.drills.site import Site
 from tests.drills.statements import is_true, warns_of_running_copy
 from tests.support.builders import ALICE, BOB
@@ -477,6 +477,7 @@ class Drill:
         self._sleeps = 0
         self.oracle.check()
         if request.is_unstarted:
+            check_order(self.site, request, self.deployment.bot.requests.find((State.APPROVED,)))
             self.oracle.begin(request.plan, is_self_confirmed=self._is_self_confirmed(request))
         self._interrupt(str(self._steps), "between steps")
         self.oracle.begin_step(request.plan, number)

@@ -30,6 +30,22 @@ def check_wait(site, plan, holders):
         raise DrillFailedError("emergency held up", f"`{plan.line}` waits for `{holders[0].plan.line}`")
 
 
+def check_order(site, request, waiting):
+    """Fail if the request starts while one of the `waiting` ones, approved earlier, changes one of its guests."""
+    plan = request.plan
+    if plan.action in _EMERGENCIES or _is_forced(plan):
+        return
+    for other in waiting:
+        is_earlier = other.approved_us < request.approved_us and not other.parent_id  # a rollout gives way
+        if is_earlier and _changed_guests(site, other.plan) & _changed_guests(site, plan):
+            raise DrillFailedError("overtaken", f"`{plan.line}` starts before `{other.plan.line}`")
+
+
+def _changed_guests(site, plan):
+    changes = (step for step in plan.steps if not step.wait)
+    return _guests_of(plan) or {vmid for step in changes for vmid in guests_in(step.argv, site)}
+
+
 def _may_delay(site, plan, ahead):
     if ahead.action != "guest":
         return True

@@ -9,6 +9,7 @@ from bot.approvals.request import Progress, State
 from bot.core.units import SECOND_US
 from tests.drills.drill import play
 from tests.drills.oracle import DrillFailedError
+from tests.drills.test_doubt import lose
 
 SNAPSHOTS = "3 stopped replication snapshots"
 DELETION = "guest delsnapshot 200 before"
@@ -140,6 +141,29 @@ def test_drills_notice_a_wrong_decision(monkeypatch, conflicts, vmid, harm):
     monkeypatch.setattr(queue, "conflicts", lambda *_: conflicts)
     with pytest.raises(DrillFailedError, match=harm):
         go_on(drill, f"type guest shutdown {vmid} --force; approve; run")
+
+
+def queue_behind_an_unknown_outcome(earlier):
+    drill = lose(play(f"{SNAPSHOTS}; wait 900"), "guest shutdown 100", "", "lose-step")
+    go_on(drill, f"unplug pve01; boot pve01; reconnect; wait 900; type {earlier}; approve; run; wait 5")
+    assert drill.request.state is State.APPROVED
+    return drill
+
+
+@pytest.mark.parametrize("earlier", ["guest shutdown 200,100", "evacuate pve02"])
+def test_rollback_waits_for_the_change_approved_before_it(earlier):
+    drill = queue_behind_an_unknown_outcome(earlier)
+    go_on(drill, "type guest rollback 200 before; approve; run")
+    assert drill.request.state is State.APPROVED
+    assert_runs_at_once(drill, "guest start 300")
+
+
+@pytest.mark.parametrize("earlier", ["guest shutdown 200,100", "evacuate pve02"])
+def test_drills_notice_an_overtaken_change(monkeypatch, earlier):
+    drill = queue_behind_an_unknown_outcome(earlier)
+    monkeypatch.setattr(queue, "_is_earlier_change", lambda *_: False)
+    with pytest.raises(DrillFailedError, match="overtaken"):
+        go_on(drill, "type guest rollback 200 before; approve; run")
 
 
 def test_overruled_list_sends_no_step_beside_the_forced_stop():
