@@ -17,7 +17,7 @@ from benchmarks.requests import HOUR_US, PLAN, STEP, sample_request
 from bot import store
 from bot.approvals.repository import Card
 from bot.approvals.request import Request, State
-from bot.core.claims import Claims, ClaimType, GuestStep
+from bot.core.claims import Claims, ClaimType, GuestStep, MemoryUse
 from bot.core.names import NodeName
 from bot.core.plan import hash_plan
 from bot.core.units import SECOND_US
@@ -43,13 +43,14 @@ def run() -> Iterator[Figure]:
 
 
 def _start(number: int, vmid: int) -> Request:
-    """Build a guest's start, which also conflicts with the others on its node. The first one is running."""
+    """Build a guest's start, which shares its node's memory with others. The first one is running."""
     node, key = NodeName(f"pve0{vmid % _NODES + 1}"), str(vmid)
     claims = Claims(
         ClaimType.GUEST,
         guests=frozenset({key}),
         nodes=frozenset({node}),
         arrivals=frozenset({(node, vmid)}),
+        memory=(MemoryUse(node, needed_bytes=2**30, free_bytes=2**36),),
         steps=(GuestStep(0, node, key),),
     )
     step = replace(STEP, on=node, argv=("sh", "-c", _SCRIPT, str(number)))

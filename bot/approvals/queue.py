@@ -12,7 +12,7 @@ from dataclasses import dataclass, replace
 
 from bot.approvals.repository import QueueEntry
 from bot.approvals.request import State
-from bot.core.claims import ClaimType, conflicts, overrules
+from bot.core.claims import ClaimType, conflicts, find_crowded_nodes, overrules
 from bot.core.units import SECOND_US
 
 MAX_ORDINARY_RUNS = 4  # per cluster, so that its slow guests leave workers for the other clusters
@@ -119,6 +119,8 @@ def check_holders(line: Sequence[QueueEntry], target: QueueEntry) -> Turn:
             claims = holder.claims_once_stopped
         if conflicts(claims, target.claims):
             ahead.append(holder)
+    if not ahead:
+        ahead = _find_memory_rivals([entry for entry in line if entry.holds_cluster], target)
     return Turn(tuple(ahead), tuple(overruled))
 
 
@@ -161,21 +163,26 @@ class _ClusterQueue:
             passed = tuple(other for other in turn.passed if other not in rivals)
             return replace(turn, ahead=(*turn.ahead, *rivals), passed=passed)
 
+        running = [other for other in self._holders if _occupies_worker(other)]
+        ordinary = [other for other in (*running, *starting) if not other.is_urgent]
+        is_at_limit = len(ordinary) >= MAX_ORDINARY_RUNS
+
         ahead = [*check_holders(self._holders, entry).ahead]
         ahead += [other for other in starting if conflicts(other.claims, entry.claims)]
-        ahead += self._find_queued_ahead(entry, due_us, {other.id for other in ahead})
-        if ahead:
-            return Turn(tuple(ahead))
-
-        running = filter(_occupies_worker, self._holders)
-        ordinary = [other for other in (*running, *starting) if not other.is_urgent]
-        if len(ordinary) >= MAX_ORDINARY_RUNS:
+        # Comparing the memory of every two queued starts is costly, and needless for one that waits anyway.
+        related = self._index.find_related(entry, by_memory=not ahead and not is_at_limit)
+        ahead += self._find_queued_ahead(entry, related, due_us, {other.id for other in ahead})
+        if not ahead:
+            ahead = _find_memory_rivals([*(other for other in self._holders if other.holds_cluster), *starting], entry)
+        if not ahead and is_at_limit:
             return Turn(tuple(sorted(ordinary, key=_queue_order)), is_at_limit=True)
-        return Turn()
+        return Turn(tuple(ahead))
 
-    def _find_queued_ahead(self, entry: QueueEntry, due_us: int, known_ids: Collection[str]) -> list[QueueEntry]:
+    def _find_queued_ahead(
+        self, entry: QueueEntry, related: Iterable[QueueEntry], due_us: int, known_ids: Collection[str]
+    ) -> list[QueueEntry]:
         queued = []
-        for other in self._index.find_related(entry):
+        for other in related:
             if other.id in known_ids or (other.is_child and not entry.is_child):
                 continue
             is_ready = self._ready_us[other.id] <= due_us
@@ -195,32 +202,40 @@ class _ClaimIndex:
     def add(self, entry: QueueEntry) -> None:
         position = len(self._entries)
         self._entries.append(entry)
-        if keys := _list_keys(entry):
+        if keys := _list_keys(entry, with_memory=True):
             for key in keys:
                 self._positions[key].append(position)
         else:
             self._cluster_wide.append(position)
 
-    def find_related(self, entry: QueueEntry) -> Iterable[QueueEntry]:
+    def find_related(self, entry: QueueEntry, *, by_memory: bool) -> Iterable[QueueEntry]:
         """Return the requests that may conflict with this one, in the order in which they were added."""
-        keys = _list_keys(entry)
+        keys = _list_keys(entry, with_memory=by_memory)
         if not keys:
             return self._entries
         positions = set(self._cluster_wide).union(*(self._positions[key] for key in keys))
         return [self._entries[position] for position in sorted(positions)]
 
 
-def _list_keys(entry: QueueEntry) -> frozenset[str]:
+def _list_keys(entry: QueueEntry, *, with_memory: bool) -> frozenset[str]:
     """Return all that a guest change can conflict over, or nothing for any other change."""
     claims = entry.claims
     if claims is None or not claims.is_shared:
         return frozenset()
-    return claims.guests | claims.resources | claims.memory_nodes
+    keys = claims.guests | claims.resources | claims.pools
+    return keys | claims.memory_nodes if with_memory else keys
 
 
 def _list_holders(line: Sequence[QueueEntry]) -> list[QueueEntry]:
     """Include the backups that have released the cluster, because Proxmox VE still works on their guests."""
     return [entry for entry in line if entry.holds_cluster or entry.state is State.RUNNING]
+
+
+def _find_memory_rivals(runs: Sequence[QueueEntry], target: QueueEntry) -> list[QueueEntry]:
+    """Return the runs that may together leave too little memory, although each alone would leave enough."""
+    others = [run for run in runs if run.cluster == target.cluster and run.id != target.id]
+    crowded = find_crowded_nodes((run.claims for run in others), target.claims)
+    return [run for run in others if run.claims and run.claims.memory_nodes & crowded]
 
 
 def _occupies_worker(entry: QueueEntry) -> bool:

@@ -9,7 +9,7 @@ from bot.approvals.backup_waits import BackupWaits
 from bot.approvals.queue import MAX_ORDINARY_RUNS, Turns, check_claim, find_runnable
 from bot.approvals.repository import QueueEntry
 from bot.approvals.request import State
-from bot.core.claims import conflicts
+from bot.core.claims import MemoryUse, conflicts
 from bot.core.units import SECOND_US
 from tests.approvals.test_queue_claims import NOW_US, ahead_of, approved, running, started
 from tests.support.sample_changes import CHANGES
@@ -117,7 +117,30 @@ def test_forecast_counts_a_conflicting_request_whose_cooldown_ends_first():
 def test_queued_request_holds_back_every_ordinary_one_that_it_conflicts_with():
     blocker = running("blocker", None)
     for first, second in product(CHANGES.values(), repeat=2):
-        if not second.is_urgent:
+        if not second.is_urgent and not (first.fills and first.fills == second.fills):
             later = approved("second", second.claims, 2)
             is_held = "first" in ahead_of(later, blocker, approved("first", first.claims), later)
             assert is_held == conflicts(first.claims, second.claims), (first, second)
+
+
+def start_claims(vmid, needed_bytes):
+    return replace(guest_claims(vmid, target="pve01"), memory=(MemoryUse("pve01", needed_bytes, free_bytes=100),))
+
+
+def test_start_waits_for_a_queued_one_that_needs_its_memory():
+    line = (running("snapshot", guest_claims(100)), approved("large", start_claims(100, 80)))
+    assert started(*line, approved("later", start_claims(101, 20), 2)) == []
+    assert started(*line, approved("later", start_claims(101, 5), 2)) == ["later"]
+
+
+def test_start_waits_for_runs_that_fill_the_memory_only_together():
+    third = approved("third", start_claims(102, 40), 3)
+    runs = [running(f"r{vmid}", start_claims(vmid, 40)) for vmid in (100, 101)]
+    assert started(runs[0], third) == ["third"]
+    assert started(runs[0], approved("second", start_claims(101, 40)), third) == ["second"]
+    assert ids(check_claim(runs, third).ahead) == ["r100", "r101"]
+
+
+def test_deletion_waits_for_a_queued_change_that_fills_its_pool():
+    line = (running("snapshot", guest_claims(100)), approved("copy", guest_claims(100, resources={"zfs"})))
+    assert started(*line, approved("deletion", replace(guest_claims(101), pools=frozenset({"zfs"})), 2)) == []
