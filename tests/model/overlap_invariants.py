@@ -58,6 +58,11 @@ class Invariants:
         if unnamed := [other for other in self._earlier_changes(request) if other.id not in passed_ids]:
             raise BrokenInvariantError("passed request not recorded", *unnamed, request)
 
+    def check_claims_kept(self, request: Request) -> None:
+        """Call this while the request's node reports its step as active."""
+        if request.state not in _HOLDING:
+            raise BrokenInvariantError("claims released during the step", request)
+
     def check_overruling(self, request: Request, stopped: Request) -> None:
         if not must_stop(_change(request), _change(stopped), range(len(stopped.steps))):
             raise BrokenInvariantError("unrelated run stopped", stopped, request)

@@ -9,10 +9,9 @@ from typing import Any
 
 from bot.approvals.request import State
 from tests.model.overlap_nodes import FAILURE
-from tests.model.overlap_world import Attempt, OverlapWorld
+from tests.model.overlap_world import ANSWERS, NODES, Attempt, OverlapWorld
 from tests.support.sample_changes import CHANGES
 
-_NODES = ("pve01", "pve02", "pve03")
 _EVENTS = 300
 _MAX_WAITING = 4
 
@@ -43,6 +42,8 @@ def _list_events(world: OverlapWorld, names: list[str]) -> list[tuple[float, Cal
         (2, world.stop, ids(State.RUNNING)),
         (1, world.resolve, ids(State.INDETERMINATE)),
         (1, partial(world.resolve, can_tell=False), ids(State.INDETERMINATE)),
+        *((1, partial(world.answer_unchecked, answer=answer), ids(State.INDETERMINATE)) for answer in ANSWERS),
+        (0.5, OverlapWorld.follow_lost_steps, [world] if ids(State.INDETERMINATE) else []),
         (10, OverlapWorld.dispatch, [world]),
         (3, world.attempt, ids(State.APPROVED)),
         (40, lambda attempt: attempt.worker.go(), world.attempts),
@@ -54,7 +55,7 @@ def _list_events(world: OverlapWorld, names: list[str]) -> list[tuple[float, Cal
         (3, OverlapWorld.tick, [world]),
         (8, nodes.end, nodes.active),
         (1, partial(nodes.end, result=FAILURE), nodes.active),
-        (0.7, nodes.reset, _NODES),
+        (0.7, nodes.reset, NODES),
         (1, nodes.silent.add, [unit.node for unit in nodes.active]),
         (1.5, nodes.silent.remove, sorted(nodes.silent)),
     ]

@@ -6,12 +6,14 @@ from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import replace
 from itertools import count
+from types import SimpleNamespace
 from typing import Any
 
+from bot.approvals.lost_step import SECOND_PERSON, StepCheck
 from bot.approvals.messages import InboundCommand, Interaction, InteractionType
 from bot.approvals.queue import find_runnable
 from bot.approvals.request import Progress, Request, State
-from bot.approvals.requirements import ApprovalRequirements
+from bot.approvals.requirements import ApprovalRequirements, ApproverQuota
 from bot.commands.result import Proposal, ReplanResult
 from bot.commands.submission import build_request
 from bot.core.action import Risk, Step
@@ -20,8 +22,10 @@ from bot.core.names import NodeName, Secret
 from bot.core.plan import Plan
 from bot.core.units import SECOND_US
 from bot.services.approval_service import ApprovalService
+from bot.services.execution.resumption import LostStepWatch
 from bot.services.execution.runner import Runner
 from bot.services.execution.step_monitor import StepMonitor
+from bot.services.lost_steps import LostSteps
 from bot.services.waits.status import load_passed_ids
 from bot.store import SqlLedger, SqlRequestRepository
 from bot.store.db.engine import write_tx
@@ -35,6 +39,9 @@ from tests.model.rollout_world import Pausing
 from tests.model.stepping import IDLE, SteppedWorker
 from tests.support.sample_changes import CHANGES
 
+NODES = ("pve01", "pve02", "pve03")
+ANSWERS = (InteractionType.DID, InteractionType.DID_NOT, InteractionType.CANNOT_TELL)
+_STEP_NOT_OVER = {"request.step-running", "request.step-may-start"}
 _DAY_S = 86_400
 _PATIENT = replace(REQUIREMENTS, approve_within_s=_DAY_S, execute_within_s=_DAY_S)
 _TICK_S = 130  # more than a silent node's grace period
@@ -64,6 +71,16 @@ class _Planner(WillingPlanner):
 
     def current_requirements(self, approved: Plan) -> object:
         return self._world.requirements_of(approved.line)
+
+
+class _StepChecks(LostSteps):
+    """The real check of a step's status. No other node and no BMC has anything to add."""
+
+    def check(self, request: Request) -> StepCheck:
+        return self.check_status(request)
+
+    def statement_approvers(self, _request: Request) -> tuple[ApproverQuota, ...]:
+        return SECOND_PERSON
 
 
 class Attempt:
@@ -128,8 +145,16 @@ class OverlapWorld:
         self._attempts: list[Attempt] = []
         self._numbers = count()
         record = SqlLedger(clock.engine, clock.now_us).record
+        known = SimpleNamespace(executor=self.nodes, nodes=SimpleNamespace(names=NODES), beside=())
+        lost_steps = _StepChecks(self.requests, SimpleNamespace(clusters={cluster: known}))
         self._approvals = ApprovalService(
-            self.requests, self.people, record, lambda *_: (), rules=_Planner(self), channels=self.people
+            self.requests,
+            self.people,
+            record,
+            lambda *_: (),
+            rules=_Planner(self),
+            channels=self.people,
+            lost_steps=lost_steps,
         )
 
     @property
@@ -176,7 +201,28 @@ class OverlapWorld:
                 self.nodes.reset(request.plan.steps[run.number].on)
         has_run = any(unit.request_id == id_ for unit in self.nodes.ran)
         answer = InteractionType.DID if has_run else InteractionType.DID_NOT
-        self._click(answer if can_tell else InteractionType.CANNOT_TELL, id_, "I pulled its plug")
+        self._try_answer(answer if can_tell else InteractionType.CANNOT_TELL, id_)
+
+    def answer_unchecked(self, id_: str, answer: InteractionType) -> None:
+        """Answer while the node can report that the step is active. Of a silent node, people have the last word."""
+        active = [unit for unit in self.nodes.active if unit.request_id == id_]
+        if active and active[0].node not in self.nodes.silent:
+            self._try_answer(answer, id_)
+            self.invariants.check_claims_kept(self.invariants.requests[id_])
+
+    def follow_lost_steps(self) -> None:
+        monitor = StepMonitor({self.cluster: self.nodes}, self.clock.now_us, lambda _s: None, Secret)
+        checks = LostStepWatch(self.requests, monitor).jobs_by_request()
+        for request in self.invariants.in_state(State.INDETERMINATE):
+            checks[request.id]()
+            self.invariants.requests[request.id] = self.requests.get(request.id)
+
+    def _try_answer(self, answer: InteractionType, id_: str) -> None:
+        try:
+            self._click(answer, id_, "I pulled its plug")
+        except UserError as refused:
+            if refused.text.code not in _STEP_NOT_OVER:
+                raise
 
     def tick(self) -> None:
         self.clock.set(self.clock.at_us + _TICK_S * SECOND_US)
@@ -227,6 +273,8 @@ class OverlapWorld:
             self.end_steps()
             for request in self.invariants.in_state(State.INDETERMINATE):
                 self.resolve(request.id)
+            if self.invariants.in_state(State.INDETERMINATE):  # its step could still start
+                self.tick()
             self.settle()
             if not self.invariants.in_state(State.RUNNING, State.INDETERMINATE):
                 break

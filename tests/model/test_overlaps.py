@@ -14,6 +14,8 @@ from zlib import crc32
 import pytest
 
 from bot.approvals import queue
+from bot.approvals.lost_step import StepCheck
+from bot.approvals.messages import InteractionType
 from bot.approvals.repository import QueueEntry
 from bot.approvals.request import State
 from bot.core.claims import Claims, conflicts, overrules
@@ -23,7 +25,7 @@ from bot.store.repositories import requests
 from tests.model.clock import Clock
 from tests.model.overlap_invariants import ORDINARY_RUNS, BrokenInvariantError
 from tests.model.overlap_schedules import play_schedule
-from tests.model.overlap_world import OverlapWorld
+from tests.model.overlap_world import ANSWERS, OverlapWorld
 from tests.model.stepping import TIMEOUT_S
 from tests.support.sample_changes import CHANGES, must_stop, must_wait
 
@@ -222,3 +224,28 @@ def test_hazard_breaks_an_invariant_without_its_rule(
     monkeypatch.setattr(*removal)
     with pytest.raises(BrokenInvariantError, match=invariant):
         _play(clock, scenario)
+
+
+def _answer_during_the_step(answer: InteractionType, world: OverlapWorld) -> None:
+    lost = _lose(world, "shutdown-list", "pve01")
+    waiting = [world.request(name) for name in ("snapshot-101", "force-101")]
+    world.answer_unchecked(lost, answer)
+    world.settle()
+    assert {world.state_of(id_) for id_ in waiting} == {State.APPROVED}
+    world.follow_lost_steps()
+    assert world.state_of(lost) is State.RUNNING
+    world.finish()
+    assert [unit.request_id for unit in world.nodes.ran] == [lost, *reversed(waiting)]
+
+
+@on_sqlite
+@pytest.mark.parametrize("answer", ANSWERS)
+def test_no_answer_releases_the_claims_of_an_active_step(
+    clock: Clock, monkeypatch: pytest.MonkeyPatch, answer: InteractionType
+) -> None:
+    with closing(OverlapWorld(clock, "checked")) as world:
+        _answer_during_the_step(answer, world)
+
+    monkeypatch.setattr(StepCheck, "require_answerable", lambda *_: None)
+    with closing(OverlapWorld(clock, "unchecked")) as world, pytest.raises(BrokenInvariantError, match="released"):
+        _answer_during_the_step(answer, world)
