@@ -7,23 +7,14 @@ from collections.abc import Sequence
 from bot.approvals.request import Request
 from bot.approvals.requirements import can_run_in_window
 from bot.core.i18n import Text, UserError
-from bot.core.plan import Plan
 from bot.core.time_windows import windows_open_between
 from bot.core.units import MINUTE_US
 
 MAX_PENDING_PER_PERSON = 5
 
 
-def require_pending_capacity(waiting: Sequence[Request], asked: Plan) -> None:
-    """Raise `UserError` if the plan is already pending or the requester has too many pending requests.
-
-    Args:
-        waiting: The requester's pending requests.
-        asked: The new plan.
-    """
-    for request in waiting:
-        if (request.cluster, request.plan_text) == (asked.cluster, asked.text):
-            raise UserError(ALREADY_PENDING.format(id=request.id))
+def require_pending_capacity(waiting: Sequence[Request]) -> None:
+    """Raise `UserError` if the requester, whose pending requests these are, may not have another."""
     if len(waiting) >= MAX_PENDING_PER_PERSON:
         raise UserError(TOO_MANY.format(number=len(waiting)))
 
@@ -46,9 +37,6 @@ def require_approvable_in_time(request: Request) -> None:
 
 OUTSIDE_WINDOW = Text(
     "This request would expire before it could be approved. Submit it during the allowed hours: {hours}"
-)
-ALREADY_PENDING = Text("The same change is already pending as request {id}. Show it with {suggestion}").suggest(
-    "requests {id}"
 )
 TOO_MANY = Text(
     "You already have {number} pending requests. Cancel one or wait for a decision ({suggestion})."

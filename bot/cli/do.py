@@ -170,6 +170,8 @@ def _print(answer: Response) -> None:
             print_stderr(IN_SLACK.render(language()))
     elif message := answer.refusal or answer.said:
         print_stderr(message.render(language()))
+    if answer.notice:
+        print_stderr(answer.notice.render(language()))
     print_link = print_line if answer.report else print_stderr
     for link in answer.links:
         print_link(f"→ {LABEL.format(label=link.label).render(language())}{link.url}")
@@ -252,6 +254,7 @@ def _json(done: HandledCommand, lang: Language = "en") -> dict[str, Json]:
     return {
         "ok": answer.refusal is None and not answer.blocked,
         "request": done.filing.request.id if done.filing else None,
+        **_duplicate_json(answer),
         "action": answer.action,
         "subcommand": answer.verb,
         "verb": answer.verb,
@@ -264,6 +267,13 @@ def _json(done: HandledCommand, lang: Language = "en") -> dict[str, Json]:
         "data": dict(answer.report.data) if answer.report else {},
         "links": {link.kind: link.url for link in answer.links},
     }
+
+
+def _duplicate_json(answer: Response) -> dict[str, Json]:
+    if answer.duplicate is None:
+        return {}
+    request = answer.duplicate.request
+    return {"duplicate_of": {"request": request.id, "state": request.state, "requester": request.name}}
 
 
 def _outcome_json(ended: Request, children: Sequence[Request]) -> dict[str, Json]:

@@ -28,6 +28,14 @@ class Proposal:
 
 
 @dataclass(frozen=True)
+class Duplicate:
+    """The open request that a command repeats, and whether it waits for this user's approval or confirmation."""
+
+    request: Request
+    may_approve: bool
+
+
+@dataclass(frozen=True)
 class LocalChange:
     """A requested operation on the bot's own data that needs approval and involves no node.
 
@@ -70,6 +78,8 @@ class Response:
         links: The links to Proxmox VE that follow the report or the refusal.
         is_private: Whether the channel in which it was asked has no access to the cluster.
         may_quote_hooks: Whether the report can hold a hook script's output, which only this user may be shown.
+        duplicate: The open request that `refusal` names, which is shown instead of a new one.
+        notice: What else the requester of `submitted` should know.
     """
 
     line: str
@@ -96,6 +106,8 @@ class Response:
     links: tuple[WebLink, ...] = ()
     is_private: bool = False
     may_quote_hooks: bool = False
+    duplicate: Duplicate | None = None
+    notice: Text | None = None
 
     @property
     def understood(self) -> Text | None:

@@ -7,6 +7,7 @@ from dataclasses import dataclass, replace
 from bot.approvals.messages import InboundCommand
 from bot.approvals.repository import request_event
 from bot.approvals.request import Request, State, StepRun
+from bot.commands.duplicates import DuplicateCheck
 from bot.commands.result import Proposal
 from bot.core.action import Json
 from bot.core.events import Event, EventType
@@ -17,10 +18,14 @@ from bot.core.units import SECOND_US
 
 @dataclass(frozen=True)
 class Submission:
-    """A new request and the channels and users (`places`) that receive its card."""
+    """A new request and the channels and users (`places`) that receive its card.
+
+    The transaction that stores it repeats the check for `duplicates`, because another may have been stored meanwhile.
+    """
 
     request: Request
     places: tuple[str, ...]
+    duplicates: DuplicateCheck | None = None
 
 
 def build_request(proposal: Proposal, asked: InboundCommand, who: User, id_: str, channel: str, at_us: int) -> Request:

@@ -23,6 +23,7 @@ from bot.approvals.requirements import (
     describe_approvers,
     missing_approvals,
 )
+from bot.commands.duplicates import DuplicateRequestError
 from bot.commands.phrases.answer import answer_line, answer_script_line
 from bot.commands.plan_format import package_changes
 from bot.commands.processor import CollectorHook, CommandProcessor
@@ -42,6 +43,7 @@ from bot.core.units import SECOND_US
 from bot.services._audited_reads import list_each_read, list_node_digests, merge_reads
 from bot.services._missing_approvers import list_ways_out
 from bot.services.approval_service import ApprovalService
+from bot.services.duplicate_search import DuplicateSearch, mention_identical, show_duplicate
 from bot.services.execution.stopping import refine_or_keep
 from bot.services.interim_messages import InterimMessages
 from bot.services.waits.status import load_status_for
@@ -80,6 +82,7 @@ class Inbox(Protocol):
         """Mark a command as done.
 
         The same transaction stores its event, its replies, and any new request with its own event and cards.
+        If that request has become a duplicate, it stores nothing and raises `DuplicateRequestError`.
         """
 
 
@@ -131,6 +134,19 @@ class HandledCommand:
     filing: Submission | None = None
 
 
+def store_handled(handled: HandledCommand, store: Callable[[HandledCommand], None]) -> HandledCommand:
+    """Store a command's result and return it. If an identical request was stored first, the result is to show that."""
+    try:
+        store(handled)
+    except DuplicateRequestError as error:
+        answer = show_duplicate(handled.answer, error.request, handled.who)
+        detail = {**handled.event.detail, "said": _logged_message(answer)}
+        event = replace(handled.event, kind=EventType.REQUEST_REFUSED, outcome="refused", detail=detail)
+        handled = HandledCommand(answer, handled.who, event)
+        store(handled)
+    return handled
+
+
 @dataclass(frozen=True)
 class CommandHandler:
     """The processing of one command. The caller stores the result.
@@ -168,7 +184,6 @@ class CommandHandler:
         self, kind: EventType, command: InboundCommand, answer: Response, who: User, reads: Sequence[LoggedRead]
     ) -> Event:
         outcome = answer.report.level if answer.report else kind.partition(".")[2]
-        message = answer.report.headline if answer.report else answer.refusal or answer.said
         line = redact(answer.line if answer.is_resolved else command.line)  # `command.received` has it as typed
         if self.digest_reads and answer.proposal is None:
             line = truncate(line, _MAX_REPEATED_LINE_CHARS)
@@ -179,7 +194,7 @@ class CommandHandler:
             "via": command.via,
             "channel": command.channel,
             "verb": answer.verb,
-            "said": redact(message.render("en")) if message and not answer.may_quote_hooks else None,
+            "said": _logged_message(answer),
             "took_us": self.now_us() - command.at_us,
             "outputs": list_node_digests(reads) if self.digest_reads else list_each_read(reads),
         }
@@ -190,10 +205,14 @@ class CommandHandler:
         self, command: InboundCommand, track: CollectorHook | None
     ) -> tuple[Response, User, EventType, Submission | None]:
         answer, who, kind = self._respond(command, track)
+        if answer.blocked:
+            answer = refine_or_keep(partial(self._show_run, answer, who), answer)
         if answer.proposal is None:
             return answer, who, kind, None
         try:
             submission = self._submit(answer.proposal, command, who)
+        except DuplicateRequestError as error:
+            return show_duplicate(answer, error.request, who), who, EventType.REQUEST_REFUSED, None
         except UserError as refused:
             return replace(answer, proposal=None, refusal=refused.text), who, EventType.REQUEST_REFUSED, None
         except Exception:
@@ -204,14 +223,21 @@ class CommandHandler:
             words=submission.request.plan.summary,
             needs=describe_approvers(submission.request.requirements),
         )
+        identical = submission.duplicates.list_identical() if submission.duplicates else []
         if command.via == "cli":
             with suppress(UserError):  # storing the request reports a database outage
                 status = load_status_for(self.approvals.requests, submission.request, who)
                 if lines := queue_lines(submission.request, status):
                     message = join_texts([message, *lines], "\n")
-        is_on_card = _is_beside_card(command, submission.request) and not answer.unused
+        is_on_card = _is_beside_card(command, submission.request) and not answer.unused and not identical
         answer = replace(answer, said=message, is_on_card=is_on_card, submitted=submission.request)
+        if identical:
+            answer = replace(answer, notice=mention_identical(identical[0]))
         return answer, who, kind, submission
+
+    def _show_run(self, blocked: Response, who: User) -> Response:
+        run = DuplicateSearch(self.approvals.requests, self.workflow, who).find_running(blocked)
+        return show_duplicate(blocked, run, who) if run else blocked
 
     def _respond(self, command: InboundCommand, track: CollectorHook | None) -> tuple[Response, User, EventType]:
         stranger = User(
@@ -260,17 +286,25 @@ class CommandHandler:
         return request is not None and _is_beside_card(command, request)
 
     def _submit(self, proposal: Proposal, command: InboundCommand, who: User) -> Submission:
-        """Build a request. Raise `UserError` if it lacks approvers or a channel, or too many are pending."""
+        """Build a request.
+
+        Raises:
+            DuplicateRequestError: An open request makes it needless.
+            UserError: It lacks approvers or a channel, or too many are pending.
+        """
         self.approvals.requests.require_open()
-        require_pending_capacity(self.approvals.requests.find((State.PENDING,), person=who.person), proposal.plan)
         is_own = not proposal.plan.cluster and {slot.group for slot in proposal.requirements.slots} == {REQUESTER}
         # Keep a self-approved request about the bot's own records private.
         channel = command.account.user if is_own else self.workflow.channel_of(proposal.plan, command.channel)
-        present = [*self.approvers.of(proposal.requirements, channel), who]
         request = build_request(proposal, command, who, self.new_id(), channel, self.approvals.requests.clock_us())
+        has_glass = self.approvals.glass_group in who.groups
+        search = DuplicateSearch(self.approvals.requests, self.workflow, who)
+        duplicates = search.build_check(request, command.line, has_glass=has_glass)
+        duplicates.require_unique(())
+        require_pending_capacity(self.approvals.requests.find((State.PENDING,), person=who.person))
+        present = [*self.approvers.of(proposal.requirements, channel), who]
         if request.is_rollout:
             require_free_window(self.approvals.requests, request)
-        has_glass = self.approvals.glass_group in who.groups
         if request.is_rollout or not has_glass:  # break-glass cannot approve a rollout
             self._require_approvers(request, present, who)
         if not has_glass:
@@ -281,7 +315,7 @@ class CommandHandler:
         copies = _direct_recipients(request, present)
         if _is_beside_card(command, request):
             copies = [user for user in copies if user != command.account.user]
-        return Submission(request, (channel, *copies))
+        return Submission(request, (channel, *copies), duplicates)
 
     def _require_approvers(self, request: Request, present: Sequence[User], who: User) -> None:
         """Raise `UserError`, with the ways out, if the available users cannot approve the request."""
@@ -295,6 +329,11 @@ class CommandHandler:
         causes = [finding.text for finding in request.plan.findings if finding.code == "policy.not-routine"]
         refusal = join_texts((refusal, *causes), "\n")
         raise UserError(join_texts((refusal, *list_ways_out(request, missing, who, glass_group)), "\n→ "))
+
+
+def _logged_message(answer: Response) -> str | None:
+    message = answer.report.headline if answer.report else answer.refusal or answer.said
+    return redact(message.render("en")) if message and not answer.may_quote_hooks else None
 
 
 def _is_beside_card(command: InboundCommand, request: Request) -> bool:
@@ -367,13 +406,16 @@ class InboxWorker:
         try:
             with closing(interim), progress.reporting_to(progress.throttled(interim.notify, self.handler.now_us)):
                 handled = self.handler.handle(command, interim.track)
-            messages = self.write(handled.answer, interim.reply_target(handled.answer), handled.who)
-            self.inbox.finish(command, handled.event, messages, handled.filing)
+            handled = store_handled(handled, partial(self._finish, command, interim))
         except Exception:
             self.inbox.leave(command)
             log.exception("cannot record the command result", **command.names)
         else:
             self.answered(handled.event)
+
+    def _finish(self, command: InboundCommand, interim: InterimMessages, handled: HandledCommand) -> None:
+        messages = self.write(handled.answer, interim.reply_target(handled.answer), handled.who)
+        self.inbox.finish(command, handled.event, messages, handled.filing)
 
 
 SUBMITTED = Text("Request {id} is awaiting approval: {words}. Needed: {needs}")

@@ -1,4 +1,4 @@
-"""Limits on duplicate and pending requests."""
+"""Limits on pending requests."""
 
 from __future__ import annotations
 
@@ -18,21 +18,12 @@ def waiting(number: int) -> list[Request]:
 
 
 def test_requests_below_pending_limit_are_allowed() -> None:
-    require_pending_capacity(waiting(MAX_PENDING_PER_PERSON - 1), make_plan())
+    require_pending_capacity(waiting(MAX_PENDING_PER_PERSON - 1))
 
 
 def test_request_over_pending_limit_is_refused() -> None:
     with pytest.raises(UserError, match=f"{MAX_PENDING_PER_PERSON} pending requests"):
-        require_pending_capacity(waiting(MAX_PENDING_PER_PERSON), make_plan())
-
-
-def test_duplicate_request_is_refused_and_names_existing_card() -> None:
-    with pytest.raises(UserError, match="requests abc-1"):
-        require_pending_capacity([make_request(made=make_plan())], make_plan())
-
-
-def test_same_command_on_another_cluster_is_not_a_duplicate() -> None:
-    require_pending_capacity([make_request(made=make_plan())], replace(make_plan(), cluster="test"))
+        require_pending_capacity(waiting(MAX_PENDING_PER_PERSON))
 
 
 @pytest.mark.parametrize(

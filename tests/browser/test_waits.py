@@ -5,9 +5,12 @@ from playwright.sync_api import expect
 
 from bot.approvals.request import Trigger
 from bot.commands.policy import Rule
+from bot.demo.cluster.model.state import Power
 from tests.browser.conftest import post
 from tests.browser.test_gallery import layout_problems
 from tests.services.waits.harness import site as site  # noqa: PLC0414 - a fixture
+from tests.services.waits.test_duplicates import REBOOT, reply
+from tests.support.builders import BOB
 
 pytestmark = pytest.mark.smoke
 
@@ -52,3 +55,28 @@ def test_forced_stop(site, show):
 
 def test_recover(site, show):
     show(site.recover_behind_migration(), "recover", "Recover the other guests")
+
+
+def test_hours_and_failed_attempt(site, show):
+    site.restart((*site.rules, Rule(hours="Mon-Sun 08:00-12:30 UTC")))
+    ahead = site.hold("guest snapshot 200")
+    waiter = site.submit("guest reboot 200")
+    show(waiter, "hours", "until the allowed hours end")
+    site.approve(waiter)
+    site.move(ahead, Trigger.ABORT)
+    for node in ("pve01", "pve02", "pve03"):
+        site.cluster.power(node, Power.OFF)
+    site.tick()
+    show(waiter, "retrying", "Its last attempt failed")
+    site.advance(1800)
+    show(waiter, "hours-ended", "ended before the request could start")
+
+
+def test_duplicate(site, slack, windows, picture):
+    site.submit(REBOOT)
+    page = windows(slack.page_url, viewport={"width": 390, "height": 800})
+    post(slack, *reply(site, REBOOT, BOB))
+    message = page.locator("#messages > li").last
+    expect(message).to_contain_text("Review and approve")
+    assert layout_problems(message) == []
+    picture(message, "duplicate")

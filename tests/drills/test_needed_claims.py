@@ -47,7 +47,7 @@ def test_force_stops_a_list_that_has_not_reached_its_guest(cluster, line, last):
 
 
 def test_force_shows_its_wait_for_the_step_on_its_guest():
-    drill, id_ = hold("3", "guest shutdown 200 --force")
+    drill, id_ = hold("3", "guest reboot 200 --force")
     drill.play(f"type {FORCE.format(200)}")
     assert "Will wait" in card(drill)
     assert id_ in card(drill)

@@ -48,7 +48,7 @@ from bot.services.execution.local_dispatcher import LocalDispatcher
 from bot.services.execution.retry import RetryScheduler
 from bot.services.execution.runner import Runner
 from bot.services.execution.step_monitor import StepMonitor
-from bot.services.inbox_worker import CommandHandler, HandledCommand
+from bot.services.inbox_worker import CommandHandler, HandledCommand, store_handled
 from bot.services.lost_steps import LostSteps
 from bot.services.monitoring.post_run import INTERVAL_S, DriftCheck, Reminders, ReminderSchedule
 from bot.services.monitoring.snoozes import ACK, SNOOZE
@@ -418,7 +418,7 @@ def run_shell_command(
         if _has_overview(processor):
             processor = _with_overview(processor, partial(_build_shell_overview, config, engine, processor, repository))
         processor = wrap(processor) if wrap else processor
-        done = CommandHandler(
+        handler = CommandHandler(
             processor,
             operators,
             approvers,
@@ -429,12 +429,16 @@ def run_shell_command(
             fits_in_modal,
             digest_reads=config.audit.digest_reads,
             slack_glass_group=config.break_glass.group if config.break_glass else "",
-        ).handle(asked)
-    if done.filing is None:
-        ledger.record(done.event)
-    else:
-        repository.file(done.filing, done.event)
-    return done
+        )
+        done = handler.handle(asked)
+
+    def record(handled: HandledCommand) -> None:
+        if handled.filing is None:
+            ledger.record(handled.event)
+        else:
+            repository.file(handled.filing, handled.event)
+
+    return store_handled(done, record)
 
 
 def build_shell_repository(config: Config, engine: Engine) -> store.SqlRequestRepository:

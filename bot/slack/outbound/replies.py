@@ -37,7 +37,7 @@ from bot.slack.views.dry_run import render_dry_run
 from bot.slack.views.guest_search import needs_search_menu, render_search_menu
 from bot.slack.views.overview import render_sections
 from bot.slack.views.refusal_forms import render_accept_button, render_reason_button
-from bot.slack.views.request_submitted import render_submitted
+from bot.slack.views.request_submitted import render_duplicate, render_submitted
 from bot.slack.views.small_type import render_pairs
 
 BLOCKS_MAX = 45  # Slack: 50
@@ -191,7 +191,14 @@ def _render_response(answer: Response, command: InboundCommand, language: Langua
     if answer.report is not None:
         return render_report(answer.report, language, answer.cluster or "", render_accept_button(answer, language))
     if answer.submitted and answer.said:
-        return render_submitted(answer.submitted, answer.said, language)
+        notice = block_kit.paragraph(answer.notice.render(language)) if answer.notice else []
+        return [*render_submitted(answer.submitted, answer.said, language), *notice]
+    if answer.duplicate and answer.refusal:
+        return render_duplicate(answer.duplicate, answer.refusal, language)
+    return _render_message(answer, command, language)
+
+
+def _render_message(answer: Response, command: InboundCommand, language: Language) -> list[Block]:
     if answer.refusal is None and answer.said is not None:
         return block_kit.headline(Severity.NOTE, answer.said, language)
     if answer.offers and answer.refusal is not None:

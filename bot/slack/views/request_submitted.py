@@ -1,13 +1,15 @@
-"""The reply to a requester who cannot see the new card from where they are."""
+"""The reply to a requester who cannot see the new card from where they are, or whose change is already requested."""
 
 from __future__ import annotations
 
 from bot.approvals.request import Request
 from bot.approvals.waiting import waits_for_requester
+from bot.commands.result import Duplicate
 from bot.core.action import Severity
 from bot.core.i18n import Language, Text
 from bot.slack.views import block_kit
 from bot.slack.views.block_kit import Block
+from bot.slack.views.request_card import REVIEW
 from bot.slack.views.request_summary import request_button
 
 
@@ -24,6 +26,17 @@ def render_submitted(request: Request, announcement: Text, language: Language) -
     ]
 
 
+def render_duplicate(duplicate: Duplicate, notice: Text, language: Language) -> list[Block]:
+    """Name the open request, with a button for its card and, for a user whom it waits for, one for its form."""
+    request = duplicate.request
+    blocks = [*block_kit.headline(Severity.NOTE, notice, language), *_render_place(request, language)]
+    if duplicate.may_approve:
+        label = _REVIEW if waits_for_requester(request) else REVIEW
+        button = request_button(request, "form/approve", label.render(language), "primary")
+        blocks.append(Block({"type": "actions", "elements": [button]}, ""))
+    return [*blocks, *block_kit.command_button(f"requests {request.id}", "", language, _SHOW_CARD)]
+
+
 def _render_place(request: Request, language: Language) -> list[Block]:
     if request.channel == request.requester.user or request.channel.startswith("D"):
         return block_kit.paragraph(_IN_DIRECT_MESSAGES.render(language))
@@ -35,4 +48,5 @@ def _render_place(request: Request, language: Language) -> list[Block]:
 _TO_CONFIRM = Text("Request {id} needs your confirmation: {words}")
 _REVIEW = Text("Review and confirm")
 _IN_DIRECT_MESSAGES = Text("Its card is in your direct messages with the bot.")
+_SHOW_CARD = Text("Show its card")
 _IN_CHANNEL = Text("Follow it on its card")

@@ -27,7 +27,7 @@ from bot.store.db.outbox import encode_message
 from bot.store.db.tables import audit_archive, audit_event, inbox, outbox, sight
 from bot.store.ledger.chain import append_event
 from bot.store.repositories.cards import release_card_leases
-from bot.store.repositories.requests import insert_request
+from bot.store.repositories.requests import insert_submission
 
 DEAD_AFTER_US = 20 * 1_000_000  # a frozen replica's commands must be answered within 30 s
 CLOCK_SKEW_US = 60 * 1_000_000
@@ -110,7 +110,7 @@ class SqlInbox:
             self._mark_done(connection, asked)
             append_event(connection, event, self.now_us())
             if filing is not None:
-                insert_request(connection, filing.request, filing.places, self.now_us(), self.stamp)
+                insert_submission(connection, filing, self.now_us(), self.stamp)
             _drop_interim(connection, asked)
             if messages:
                 connection.execute(insert(outbox), [encode_message(message) for message in messages])

@@ -302,7 +302,7 @@ class SqlRequestRepository:
         self.require()
         with write_tx(self.engine) as connection:
             append_event(connection, event, self.now_us())
-            insert_request(connection, filing.request, filing.places, self.now_us(), self.stamp)
+            insert_submission(connection, filing, self.now_us(), self.stamp)
 
     def events(self, id_: str) -> list[RequestEvent]:
         """Return the request's ledger events in order."""
@@ -458,6 +458,18 @@ class SqlRequestRepository:
 def _enqueue_messages(connection: Connection, messages: Sequence[OutboundMessage]) -> None:
     if messages:
         connection.execute(insert(outbox), [encode_message(message) for message in messages])
+
+
+def insert_submission(connection: Connection, submission: Submission, at_us: int, stamp: RowMac) -> None:
+    """Insert a user's request, or raise `DuplicateRequestError`.
+
+    The command's event must have been appended. That locks the audit log, so no replica can store another meanwhile.
+    """
+    if check := submission.duplicates:
+        query = select(table.c.id).where(table.c.state.in_(sorted(OPEN)), table.c.cluster == submission.request.cluster)
+        unseen = set(connection.execute(query).scalars()) - {request.id for request in check.open_requests}
+        check.require_unique([*filter(None, (_load_if_readable(connection, id_) for id_ in sorted(unseen)))])
+    insert_request(connection, submission.request, submission.places, at_us, stamp)
 
 
 def insert_request(

@@ -1,0 +1,91 @@
+"""Load what `commands.duplicates` decides on, and word its result."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, replace
+
+from bot.approvals.repository import RequestRepository
+from bot.approvals.request import OPEN, Request, State
+from bot.approvals.waiting import is_awaited, waits_for_requester
+from bot.commands import parser
+from bot.commands.duplicates import DuplicateCheck, is_same_command, is_visible
+from bot.commands.planner import stale_reason
+from bot.commands.processor import CommandProcessor
+from bot.commands.result import Duplicate, Response
+from bot.commands.rollout.status import label_state
+from bot.core.i18n import Text, UserError
+from bot.core.identity import User
+
+_MAX_OPEN = 10_000
+
+
+@dataclass(frozen=True)
+class DuplicateSearch:
+    """The search for a user's change among the open requests."""
+
+    requests: RequestRepository
+    workflow: CommandProcessor
+    user: User
+
+    def build_check(self, new: Request, typed_line: str, *, has_glass: bool) -> DuplicateCheck:
+        open_requests = tuple(self.requests.find(OPEN, cluster=new.cluster, limit=_MAX_OPEN))
+        check = DuplicateCheck(
+            new,
+            self.user,
+            open_requests,
+            self.workflow.actions,
+            has_glass=has_glass,
+            has_own_end="until" in typed_line.lower(),
+        )
+        outdated = frozenset(other.id for other in check.list_identical() if self._is_outdated(other, new))
+        return replace(check, outdated=outdated)
+
+    def find_running(self, blocked: Response) -> Request | None:
+        """Return the run of a command that a check has blocked, as it may well have seen that run's own effects."""
+        command = parser.parse(blocked.line, self.workflow.actions)
+        if command.dry_run or not blocked.cluster:
+            return None
+        for run in self.requests.find({State.RUNNING}, cluster=blocked.cluster):
+            if run.stop_by or not is_same_command(command, run, self.workflow.actions):
+                continue
+            current = self.workflow.current_requirements(run.plan)
+            if current and is_visible(run, self.user, current):
+                return run
+        return None
+
+    def _is_outdated(self, other: Request, new: Request) -> bool:
+        if other.state not in {State.PENDING, State.APPROVED} or other.is_rollout:
+            return False
+        if not stale_reason(other.plan, new.plan):
+            return False
+        # The plans may differ only in what each chose for itself, such as a snapshot's name. Judge as its run would.
+        try:
+            return bool(stale_reason(other.plan, self.workflow.replan(other.plan, other.requirements).plan))
+        except UserError:
+            return True
+
+
+def show_duplicate(answer: Response, request: Request, user: User) -> Response:
+    """Turn the answer to a change into one that shows the open request for it."""
+    may_approve = user.person == request.person if waits_for_requester(request) else is_awaited(request, user)
+    duplicate = Duplicate(request, may_approve and request.state is State.PENDING)
+    refusal = ALREADY_OPEN.format(request=_describe(request), id=request.id)
+    answer = replace(answer, report=None, blocked=False, proposal=None, said=None, submitted=None, is_on_card=False)
+    return replace(answer, refusal=refusal, duplicate=duplicate)
+
+
+def mention_identical(request: Request) -> Text:
+    return _ALSO_OPEN.format(request=_describe(request))
+
+
+def _describe(request: Request) -> Text:
+    _icon, state = label_state(request)
+    return _REQUEST.format(id=request.id, name=request.name, state=state, words=request.plan.summary)
+
+
+ALREADY_OPEN = Text(
+    "No new request was created. The same change is open as {request}. Show it with {suggestion}",
+    code="request.duplicate",
+).suggest("requests {id}")
+_ALSO_OPEN = Text("The same change is also open as {request}")
+_REQUEST = Text("request {id} by {name}, {state}: {words}")
