@@ -58,7 +58,7 @@ def test_recover(site, show):
 
 
 def test_hours_and_failed_attempt(site, show):
-    site.restart((*site.rules, Rule(hours="Mon-Sun 08:00-12:30 UTC")))
+    site.restart((*site.rules, Rule(hours="Mon-Sun 08:00-12:10 UTC")))
     ahead = site.hold("guest snapshot 200")
     waiter = site.submit("guest reboot 200")
     show(waiter, "hours", "until the allowed hours end")
@@ -68,7 +68,7 @@ def test_hours_and_failed_attempt(site, show):
         site.cluster.power(node, Power.OFF)
     site.tick()
     show(waiter, "retrying", "Its last attempt failed")
-    site.advance(1800)
+    site.advance(600)
     show(waiter, "hours-ended", "ended before the request could start")
 
 
