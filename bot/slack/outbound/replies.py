@@ -193,8 +193,8 @@ def _render_response(answer: Response, command: InboundCommand, language: Langua
     if answer.submitted and answer.said:
         notice = block_kit.paragraph(answer.notice.render(language)) if answer.notice else []
         return [*render_submitted(answer.submitted, answer.said, language), *notice]
-    if answer.duplicate and answer.refusal:
-        return render_duplicate(answer.duplicate, answer.refusal, language)
+    if answer.duplicate:
+        return render_duplicate(answer.duplicate, language)
     return _render_message(answer, command, language)
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from bot.approvals.request import Request
 from bot.approvals.waiting import waits_for_requester
 from bot.commands.result import Duplicate
+from bot.commands.rollout.status import label_state
 from bot.core.action import Severity
 from bot.core.i18n import Language, Text
 from bot.slack.views import block_kit
@@ -26,10 +27,16 @@ def render_submitted(request: Request, announcement: Text, language: Language) -
     ]
 
 
-def render_duplicate(duplicate: Duplicate, notice: Text, language: Language) -> list[Block]:
+def render_duplicate(duplicate: Duplicate, language: Language) -> list[Block]:
     """Name the open request, with a button for its card and, for a user whom it waits for, one for its form."""
     request = duplicate.request
-    blocks = [*block_kit.headline(Severity.NOTE, notice, language), *_render_place(request, language)]
+    _icon, state = label_state(request)
+    status = _INSTEAD.format(id=request.id, name=request.name, state=state)
+    blocks = [
+        *block_kit.headline(Severity.NOTE, _ALREADY.format(words=request.plan.summary), language),
+        *block_kit.paragraph(status.render(language)),
+        *_render_place(request, language),
+    ]
     if duplicate.may_approve:
         label = _REVIEW if waits_for_requester(request) else REVIEW
         button = request_button(request, "form/approve", label.render(language), "primary")
@@ -48,5 +55,7 @@ def _render_place(request: Request, language: Language) -> list[Block]:
 _TO_CONFIRM = Text("Request {id} needs your confirmation: {words}")
 _REVIEW = Text("Review and confirm")
 _IN_DIRECT_MESSAGES = Text("Its card is in your direct messages with the bot.")
+_ALREADY = Text("Already requested: {words}")
+_INSTEAD = Text("Request {id} by {name}: {state}. No new request was created.")
 _SHOW_CARD = Text("Show its card")
 _IN_CHANNEL = Text("Follow it on its card")

@@ -146,8 +146,8 @@ def test_racing_replicas_store_one_request(site, monkeypatch):
             inbox.put(command(site, REBOOT, user))
             InboxWorker(site.new_bot().handler, inbox, build_replies, lambda _event: None, pool).wake()
     (request,) = site.bot.requests.find(OPEN)
-    replies = [message.payload["text"] for message in SqlOutbox(site.engine).due(9, now_us=site.clock())]
-    assert any(f"open as request {request.id}" in text for text in replies)
+    replies = [str(message.payload) for message in SqlOutbox(site.engine).due(9, now_us=site.clock())]
+    assert any("Already requested" in text and request.id in text for text in replies)
 
 
 @pytest.mark.parametrize(
