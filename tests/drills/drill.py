@@ -347,7 +347,7 @@ class Drill:
         source = self.fresh.get(line)
         self.statistics["buttons pressed", "fresh" if source else "old"] += 1
         self._send(line)
-        if source and (self.answer.blocked or self.answer.refusal):
+        if source and (self.answer.blocked or self.answer.refusal) and not self.answer.duplicate:
             self._judge_refused_button(line, source)
 
     def _judge_refused_button(self, line, source):
