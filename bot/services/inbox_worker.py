@@ -296,13 +296,13 @@ class CommandHandler:
         is_own = not proposal.plan.cluster and {slot.group for slot in proposal.requirements.slots} == {REQUESTER}
         # Keep a self-approved request about the bot's own records private.
         channel = command.account.user if is_own else self.workflow.channel_of(proposal.plan, command.channel)
+        present = [*self.approvers.of(proposal.requirements, channel), who]
         request = build_request(proposal, command, who, self.new_id(), channel, self.approvals.requests.clock_us())
         has_glass = self.approvals.glass_group in who.groups
         search = DuplicateSearch(self.approvals.requests, self.workflow, who)
         duplicates = search.build_check(request, command.line, has_glass=has_glass)
         duplicates.require_unique(())
         require_pending_capacity(self.approvals.requests.find((State.PENDING,), person=who.person))
-        present = [*self.approvers.of(proposal.requirements, channel), who]
         if request.is_rollout:
             require_free_window(self.approvals.requests, request)
         if request.is_rollout or not has_glass:  # break-glass cannot approve a rollout
