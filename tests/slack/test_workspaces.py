@@ -9,7 +9,7 @@ import pytest
 
 from bot.approvals.messages import InboundCommand
 from bot.approvals.repository import RequestUpdate
-from bot.approvals.request import State, Verdict, Vote
+from bot.approvals.request import State, Trigger, Verdict, Vote
 from bot.approvals.requirements import ApproverQuota
 from bot.commands.policy import Rule
 from bot.core.events import EventType
@@ -48,12 +48,13 @@ def take_calls(slack: SlackHarness) -> Counter[str]:
 
 
 def file(slack: SlackHarness, user: str) -> tuple[str, ...]:
-    """File a request without drawing its cards, and return where they go."""
+    """File a request without drawing its cards, and return where they go. Cancel it, as the next is identical."""
     done = slack.made.handler.handle(
-        InboundCommand(user, "gear turn", Account(TEAM, user), "slack", slack.now_us(), OPS)
+        InboundCommand(user, "gear typed", Account(TEAM, user), "slack", slack.now_us(), OPS)
     )
     assert done.filing, done.answer.refusal
     slack.requests.file(done.filing, done.event)
+    slack.moves(Trigger.CANCEL, done.filing.request.id)
     return done.filing.places
 
 
