@@ -25,6 +25,7 @@ _SETTLE_S = 60  # the locks and the tasks are not read at the same moment
 # The locks and their holders follow qemu-server 9.2.6, pve-container 6.1.10 and pve-guest-common 6.0.2.
 LOCKS_OF_COPIES = frozenset({"clone", "create"})  # the ID of a clone's task is that of the original
 _POWER_TASKS = r"ha(?:start|stop)|(?:qm|vz)(?:start|stop|shutdown|reboot|reset|resume)"
+_PASSING_STATES = frozenset({"prelaunch", "paused", "save-vm", "inmigrate", "finish-migrate", "postmigrate"})
 _LOCKS_NOTHING = re.compile(r"ha\w+|(?:qm|vz)(?:start|stop|shutdown|reboot|reset)|vzdump")
 
 
@@ -43,10 +44,6 @@ class Operation(Enum):
         self.locks = locks
         self.task_types = re.compile(task_types)
 
-    @property
-    def is_backup(self) -> bool:
-        return "backup" in self.locks
-
 
 @dataclass(frozen=True)
 class GuestWork:
@@ -55,6 +52,7 @@ class GuestWork:
     Attributes:
         nodes: Where the guest can be meanwhile. Empty for a drain, which may move it anywhere.
         status: The guest's status when the run was planned, or "".
+        snapshot: The name of the snapshot that the operation takes, deletes or rolls back to.
         ended_us: When these steps ended, or None while one of them may be running.
         has_failed: Whether they ended badly, so that a remaining lock is stale.
     """
@@ -65,6 +63,7 @@ class GuestWork:
     status: str = ""
     ended_us: int | None = None
     has_failed: bool = False
+    snapshot: str = ""
 
     def is_on(self, node: str) -> bool:
         return not self.nodes or node in self.nodes
@@ -108,16 +107,36 @@ class Work:
     runs: tuple[Run, ...] = ()
     since_us: int = field(default=0, compare=False)
 
+    @property
+    def vmids(self) -> set[int]:
+        """The guests on which the runs may have left a trace."""
+        return {guest.vmid for _, guest in self._recent_operations()}
+
+    @property
+    def guest_runs(self) -> list[tuple[Run, Claims]]:
+        """The guest changes that hold their claims, beside which an emergency runs."""
+        holding = (run for run in self.runs if not run.has_ended and not run.is_background)
+        return [(run, run.claims) for run in holding if run.claims and run.claims.is_shared]
+
     def runs_on(self, node: str) -> list[Run]:
         """Return the unfinished runs that have begun on the node."""
         return [run for run in self.runs if not run.has_ended and node in run.nodes]
 
-    def find_operation(self, node: str, vmid: int) -> tuple[Run, GuestWork] | None:
+    def find_run(self, node: str, vmid: int) -> Run | None:
         """Return the run that is working on the guest now. A backup works on all the guests that its task lists."""
-        for run, guest in self._recent_operations():
+        operation = self.find_operation(node, vmid)
+        return next((run for run in reversed(self.runs) if operation in run.guests), None)
+
+    def find_operation(self, node: str, vmid: int) -> GuestWork | None:
+        """Return what that run is doing to the guest."""
+        for _, guest in self._recent_operations():
             if guest.vmid == vmid and guest.is_on(node) and guest.ended_us is None:
-                return run, guest
+                return guest
         return None
+
+    def is_backing_up(self, node: str, vmid: int) -> bool:
+        guest = self.find_operation(node, vmid)
+        return guest is not None and "backup" in guest.operation.locks
 
     def find_lock_owner(self, node: str, vmid: int, lock: str) -> Run | None:
         """Return the run that holds this lock, or has released it so recently that a read can still show it."""
@@ -134,6 +153,20 @@ class Work:
             if is_of_guest and is_in_time and guest.is_on(node) and guest.operation.task_types.fullmatch(task_type):
                 return run
         return None
+
+    def status_at_rest(self, node: str, vmid: int, status: str) -> str:
+        """Return the status that the guest goes back to, if a run has changed it only in passing."""
+        operations = (guest for _, guest in self._recent_operations() if guest.vmid == vmid and guest.is_on(node))
+        guest = next(operations, None)
+        if guest is None or guest.has_failed or not (guest.status and guest.operation.locks):
+            return status
+        is_restarting = guest.ended_us is None and guest.operation in {Operation.ROLLBACK, Operation.MIGRATION}
+        return guest.status if status in _PASSING_STATES or (is_restarting and status == "stopped") else status
+
+    def has_borrowed_process(self, node: str, vmid: int) -> bool:
+        """Return whether a backup is working on a stopped VM, for which it starts QEMU without booting it."""
+        guest = self.find_operation(node, vmid)
+        return guest is not None and guest.operation is Operation.VM_BACKUP and guest.status == "stopped"
 
     def may_hold_lock(self, guest: GuestEntry, histories: Iterable[TaskHistory]) -> bool:
         """Return whether a run, or a task in these histories, explains the guest's lock."""

@@ -352,12 +352,12 @@ class FactCollector:
             return facts
         for path, kind, is_followup in declared_fields(type(facts)):
             if kind is Work:
-                facts = _with_field(facts, path, self.work)
+                facts = with_field(facts, path, self.work)
             elif kind == PerNode[Quorum] and not is_followup:
                 quorum = reduce(getattr, path.split("."), facts)
                 if not isinstance(quorum, QuorumWithMeasures):
                     quorum = QuorumWithMeasures(quorum.by_node, quorum.errors, NO_MEASURES)
-                facts = _with_field(facts, path, replace(quorum, work=self.work))
+                facts = with_field(facts, path, replace(quorum, work=self.work))
         return facts
 
     def gather_more(
@@ -457,16 +457,16 @@ class FactCollector:
         parallel = [read for read in wanted if read[0] not in batched and read[0] not in slow]
         for one_round in split_rounds(parallel):
             for path, fact in self._read_with_fallbacks(one_round, kinds, reads).items():
-                facts = _with_field(facts, path, fact)
+                facts = with_field(facts, path, fact)
         for path, kind in slow.items():
             calls = [call for of_field, call in wanted if of_field == path]
-            facts = _with_field(facts, path, self._read_slow(kind, calls, reads[path]))
+            facts = with_field(facts, path, self._read_slow(kind, calls, reads[path]))
         for path, kind in batched.items():
             nodes = [call.node for of_field, call in wanted if of_field == path]
             owner = reduce(getattr, path.split(".")[:-1], facts)
-            facts = _with_field(facts, path, self._read_in_batches(kind, owner, nodes))
+            facts = with_field(facts, path, self._read_in_batches(kind, owner, nodes))
         for path, collect in on_bmc.items():
-            facts = _with_field(facts, path, collect())
+            facts = with_field(facts, path, collect())
         if isinstance(reads, StagedReads):
             return self.gather_followups(facts, reads.then)
         if self.shows_hook_output:
@@ -496,7 +496,7 @@ class FactCollector:
             return facts
         for path, read in reads.items() if dismissals else ():
             by_node = {node: replace(history, dismissals=dismissals) for node, history in read.by_node.items()}
-            facts = _with_field(facts, path, replace(read, by_node=by_node))
+            facts = with_field(facts, path, replace(read, by_node=by_node))
         return facts
 
     def _read_with_fallbacks(
@@ -717,7 +717,7 @@ def _with_measures(facts: Any, measures: OpenMeasures, fitness: Fitness) -> Any:
     for path, kind, is_followup in declared_fields(type(facts)):
         if kind == PerNode[Quorum] and not is_followup:
             quorum = reduce(getattr, path.split("."), facts)
-            facts = _with_field(
+            facts = with_field(
                 facts, path, QuorumWithMeasures(quorum.by_node, quorum.errors, measures, fitness=fitness)
             )
     return facts
@@ -729,12 +729,12 @@ def _can_have_dismissals(history: TaskHistory | GuestExits) -> bool:
     return any(task.has_failed for task in history.tasks)
 
 
-def _with_field(facts: Any, path: str, value: Any) -> Any:
+def with_field(facts: Any, path: str, value: Any) -> Any:
     path, _, key = path.partition(KEY_MARK)
     if key:
         value = with_answers(reduce(getattr, path.split("."), facts), key, value)
     name, _, rest = path.partition(".")
-    return replace(facts, **{name: _with_field(getattr(facts, name), rest, value) if rest else value})
+    return replace(facts, **{name: with_field(getattr(facts, name), rest, value) if rest else value})
 
 
 def _call(kind: Any, node: NodeName, argv: tuple[str, ...]) -> RemoteCommand:

@@ -36,7 +36,9 @@ from bot.commands._reinstalled_nodes import explain_reinstalled, find_suspects
 from bot.commands._snapshot_conflicts import with_snapshot_conflicts
 from bot.commands._way_out import add_way_out, find_silent_subject, point_to_impact
 from bot.commands.approval_summary import ClusterPolicy
+from bot.commands.at_rest import at_rest
 from bot.commands.button_check import ButtonCheck
+from bot.commands.earlier_changes import with_approved_power_state
 from bot.commands.gather import (
     BACKGROUND,
     ApiReader,
@@ -456,6 +458,9 @@ class CommandProcessor:
         return replace(base, report=result) if isinstance(result, Report) else replace(base, said=result)
 
     def _respond(self, base: Response, command: Command, observation: _Observation) -> Response:
+        if command.verb.change is not None:
+            facts = at_rest(command.action.name, observation.facts, observation.look.work)
+            observation = replace(observation, facts=facts)
         if isinstance(command.verb.change, RolloutChange):
             observation = replace(observation, facts=command.verb.change.prepare(command.args, observation.facts))
         if command.verb.change is not None:
@@ -550,7 +555,11 @@ class CommandProcessor:
         return replace(plan, steps=steps, hosts=hosts, findings=(*clocks, *plan.findings))
 
     def replan(self, approved: Plan, requirements: ApprovalRequirements) -> ReplanResult:
-        """Gather fresh facts and plan the command again. Raise `UserError` if the facts are unavailable."""
+        """Gather fresh facts and plan the command again.
+
+        Raises:
+            UserError: The facts are unavailable, or only a lock or task of the bot's own run is in the way.
+        """
         if not approved.cluster:
             return ReplanResult(None, approved)
         if approved.parent:
@@ -558,16 +567,30 @@ class CommandProcessor:
         command, cluster = self._parse(approved), self.clusters[ClusterName(approved.cluster)]
         collector = replace(self._collector(cluster, command), rechecked=approved.preconditions)
         facts = _gather(collector, command)
+        result = self._plan_again(approved, requirements, command, _Observation(cluster, collector, facts))
+        later_facts = at_rest(command.action.name, facts, collector.work)
+        if later_facts is facts or planner.stale_reason(approved, result.plan) is None:
+            return result
+        later = self._plan_again(approved, requirements, command, _Observation(cluster, collector, later_facts))
+        if planner.stale_reason(approved, later.plan) is None:
+            raise UserError(_BEHIND_OWN_WORK)
+        return later
+
+    def _plan_again(
+        self, approved: Plan, requirements: ApprovalRequirements, command: Command, observation: _Observation
+    ) -> ReplanResult:
+        cluster = observation.cluster
+        facts = observation.facts
         findings = planner.run_checks(command, facts)
         if _has_blocker(findings):
             return ReplanResult(facts, replace(approved, findings=findings))
-        plan = self._build_plan(command, _Observation(cluster, collector, facts), approved.line, requirements, findings)
+        plan = self._build_plan(command, observation, approved.line, requirements, findings)
         if routine.is_routine(approved):
             plan = with_backup_overlap(plan, partial(self.schedule_of, cluster.name))
             plan = with_snapshot_conflicts(plan, partial(self.schedule_of, cluster.name))
             plan = routine.with_verdict(plan, command, facts)
-            plan = with_rollout_effects(plan, requirements, self.schedule_of(cluster.name), facts, collector)
-        return ReplanResult(facts, plan)
+            plan = with_rollout_effects(plan, requirements, self.schedule_of(cluster.name), facts, observation.look)
+        return ReplanResult(facts, with_approved_power_state(approved, plan))
 
     def plan_child(
         self, parent: Plan, parent_id: str, position: int, requirements: ApprovalRequirements
@@ -871,6 +894,7 @@ WHICH_CLUSTER = Text("Which cluster? Add --cluster with one of: {known}")
 NO_CHANNEL = Text("Cluster {cluster} has no channel for approvals. Add one to its `channels` in the config.")
 NO_SECRET = Text("This command needs {name} in [clusters.{cluster}]. Add it to the config.")
 READ_ONLY_CLUSTER = Text("Cluster {cluster} is read-only")
+_BEHIND_OWN_WORK = Text("Waiting for an earlier request to release its guests")
 _NO_REQUESTERS = Text(
     "“{action}” is refused until a policy names who may request it. Reads and --dry-run still work. {fix}",
     code="policy.no-requesters",

@@ -83,7 +83,7 @@ def _describe_guests(request: Request) -> Iterator[GuestWork]:
         has_failed = not is_active and any(run.progress is not Progress.DONE for run in steps)
         operation = _choose_operation(request.plan.verb, guest)
         nodes = frozenset(filter(None, (guest.node, guest.target)))
-        yield GuestWork(guest.vmid, operation, nodes, guest.status, ended_us, has_failed)
+        yield GuestWork(guest.vmid, operation, nodes, guest.status, ended_us, has_failed, guest.snapshot)
         for vmid, runs in guest.partners.items():
             yield GuestWork(vmid, operation, nodes, "running" if runs else "stopped", ended_us, has_failed)
 

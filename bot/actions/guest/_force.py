@@ -18,6 +18,7 @@ from bot.cluster.operations.reboot.guests import steps
 from bot.cluster.placement.checks import check_balancer
 from bot.cluster.pve.resources import LXC
 from bot.cluster.pve.usage import FAILED_STATES
+from bot.cluster.work import Operation
 from bot.core.action import Finding, FollowupReads, Json, Report, Severity, Step, blocker
 from bot.core.attachments import WebTarget
 from bot.core.evidence_links import guest_report, link_evidence
@@ -110,13 +111,27 @@ def _is_frozen(guest: Selected) -> bool:
 def check_lock(args: ShutdownArgs, guest: Selected) -> list[Finding]:
     """Add the ways out of a hung snapshot. Stopping its task is none: the VM could freeze later, and stay frozen."""
     refusals = [*checks.check_lock(guest)]
-    has_snapshot_lock = guest.entry.lock == "snapshot" and guest.entry.kind != LXC
-    if not (is_forced(args) and has_snapshot_lock and guest.status == RUNNING):
+    if guest.entry.lock != "snapshot" or not is_forced(args) or not _may_hang_in_snapshot(guest):
         return refusals
+    fix = _describe_hung_snapshot(guest)
+    return [replace(refusal, fix=fix) if refusal.code == checks.LOCKED.code else refusal for refusal in refusals]
+
+
+def _warn_of_snapshot(guest: Selected) -> Iterator[Finding]:
+    """Give the same ways out to a request that waits for the bot's own snapshot."""
+    work = guest.work_ahead
+    if work and work.operation is Operation.SNAPSHOT and _may_hang_in_snapshot(guest):
+        yield Finding(Severity.WARNING, _AWAITS_SNAPSHOT.format(guest=guest.label), _describe_hung_snapshot(guest))
+
+
+def _may_hang_in_snapshot(guest: Selected) -> bool:
+    return guest.entry.kind != LXC and guest.status == RUNNING
+
+
+def _describe_hung_snapshot(guest: Selected) -> Text:
     # For an HA resource, `qm stop` only asks HA, which does not skip the lock (qemu-server 9.2.6, API2/Qemu.pm).
     stop = (_STOP_HA_BY_HAND if guest.is_ha else _STOP_BY_HAND).format(node=guest.node, vmid=str(guest.id))
-    fix = _HUNG_SNAPSHOT.format(stop=stop, diagnose=suggest("diagnose", has_button=False))
-    return [replace(refusal, fix=fix) if refusal.code == checks.LOCKED.code else refusal for refusal in refusals]
+    return _HUNG_SNAPSHOT.format(stop=stop, diagnose=suggest("diagnose", has_button=False))
 
 
 def _check_release(guest: Selected) -> list[Finding]:
@@ -173,6 +188,7 @@ def check_stop(guest: Selected) -> list[Finding]:
 
 def _describe_stop(guest: Selected) -> Iterator[Finding]:
     values = {"guest": guest.label}
+    yield from _warn_of_snapshot(guest)
     yield from _paused.warn_of_force(guest)
     yield Finding(Severity.WARNING, _LOSES_DATA.format(**values))
     yield Finding(Severity.WARNING, _STAYS_OFF.format(**values))
@@ -248,6 +264,7 @@ def _check_resettable(guest: Selected) -> Iterator[Finding]:
 
 def _describe_reset(guest: Selected) -> Iterator[Finding]:
     values = {"guest": guest.label, "status": guest.status}
+    yield from _warn_of_snapshot(guest)
     yield from _paused.warn_of_force(guest)
     yield Finding(Severity.WARNING, _LOSES_DATA.format(**values))
     yield Finding(Severity.WARNING, _BOOTS.format(**values))
@@ -353,6 +370,7 @@ _MIGRATING = Text(
 _WENT_DOWN = Text(
     "{guest} has shut down since the request, so it was not reset. To start it: `{start}`", code="guest.reset-too-late"
 )
+_AWAITS_SNAPSHOT = Text("{guest} cannot be forced until its snapshot has ended", code="guest.force-awaits-snapshot")
 _HUNG_SNAPSHOT = Text(
     "Check {suggestion}. If the snapshot hangs, end any stuck fsfreeze hook inside the VM. Do not stop the task: "
     "the VM could freeze later. As a last resort, which loses unsaved data, {stop}. "

@@ -8,7 +8,6 @@ from dataclasses import replace
 from bot.actions.guest import _paused
 from bot.actions.guest.facts import BACKUP_LOCK, HIBERNATED_LOCK, Selected
 from bot.actions.guest.reads import RUNNING, STOPPED
-from bot.cluster.backups.running import check_running_backup
 from bot.cluster.fitness import Part
 from bot.cluster.ha.checks import CLEAR_WHILE_RUNNING
 from bot.cluster.ha.status import ERROR
@@ -82,11 +81,9 @@ def _describe_node(guest: Selected) -> list[Finding]:
 
 
 def check_lock(guest: Selected) -> Iterator[Finding]:
-    """Refuse a locked guest, and say how to get rid of the lock."""
+    """Refuse a locked guest, and say how to get rid of the lock. A plan does not see the bot's own (`at_rest`)."""
     lock, tasks = guest.entry.lock, guest.facts.backup_tasks.by_node.get(guest.node)
-    if listed := [*check_running_backup(guest.views, guest.id, guest.label, guest.node)]:
-        yield from listed
-    elif lock == HIBERNATED_LOCK:
+    if lock == HIBERNATED_LOCK:
         yield offer(blocker(HIBERNATED.format(guest=guest.label)), guest.command("start"))
     elif lock == BACKUP_LOCK and tasks and tasks.upids:
         yield blocker(BACKUP_RUNNING.format(guest=guest.label, node=guest.node), WAIT_FOR_TASK)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import ClassVar, Self, cast
 
@@ -26,6 +26,7 @@ from bot.cluster.pve.resources import Resource, Resources
 from bot.cluster.pve.storage_space import StorageSpace
 from bot.cluster.pve.task_history import TaskHistory
 from bot.cluster.quorum.views import ClusterViews
+from bot.cluster.work import GuestWork, Operation
 from bot.core.action import NOT_QUERIED, FollowupReads, PerNode, followups_in
 from bot.core.guest_label import guest_label
 from bot.core.i18n import Text, UserError
@@ -157,8 +158,16 @@ class Selected:
         return self.is_standalone or self.node in self.views.ring
 
     @property
+    def work_ahead(self) -> GuestWork | None:
+        """What a run of the bot is doing to the guest. A plan waits for its end, whereas a result describes the present."""
+        return None if self.facts.approved else self.views.work.find_operation(self.node, self.id)
+
+    @property
     def state(self) -> GuestState | None:
-        return self.facts.states.by_node.get(self.node)
+        state = self.facts.states.by_node.get(self.node)
+        if state and self.work_ahead:
+            return replace(state, status=self.views.work.status_at_rest(self.node, self.id, state.status))
+        return state
 
     @property
     def volumes(self) -> GuestVolumes:
@@ -189,7 +198,14 @@ class Selected:
     def ha_state(self) -> str:
         """The HA manager's state of the guest; "" if it has none."""
         manager = self.facts.ha_facts.state
-        return manager.services.get(self.sid, ("", ""))[1] if manager and self.is_ha else ""
+        state = manager.services.get(self.sid, ("", ""))[1] if manager and self.is_ha else ""
+        if state in {"migrate", "relocate"} and self.is_being_migrated:
+            return "stopped" if self.status == "stopped" else "started"
+        return state
+
+    @property
+    def is_being_migrated(self) -> bool:
+        return self.work_ahead is not None and self.work_ahead.operation is Operation.MIGRATION
 
     @property
     def other_nodes(self) -> tuple[NodeName, ...]:
@@ -214,7 +230,10 @@ def select(args: Args, facts: Facts) -> Selected:
         if not entries:
             raise UserError(SHARED_ID.format(id=selector.id, nodes=", ".join(entry.node for entry in same_id)))
     entry = resolve_guest(selector, entries)
-    return Selected(entry, cast("Facts", seen_from(NodeName(entry.node), facts)))
+    guest = Selected(entry, cast("Facts", seen_from(NodeName(entry.node), facts)))
+    if guest.is_being_migrated:  # its process on the other node is no second copy
+        return replace(guest, facts=replace(guest.facts, processes=NOT_QUERIED))
+    return guest
 
 
 def state_reads(args: Args, facts: Facts) -> FollowupReads:

@@ -8,7 +8,6 @@ from dataclasses import dataclass, field, replace
 from bot.actions.guest import _claims, _copies, _paused, binding, checks, outcome, start
 from bot.actions.guest.facts import BACKUP_LOCK, Args, Facts, PowerFacts, Selected, config_reads, select, state_reads
 from bot.actions.guest.reads import RUNNING, STOPPED, GuestProcess
-from bot.cluster.backups.running import check_running_backup
 from bot.cluster.health.guests.paused import IO_ERROR_STATE
 from bot.cluster.pve.guest_selector import GuestList
 from bot.cluster.pve.guest_state import GUEST_PID, GUEST_STATUS
@@ -84,7 +83,7 @@ def _check(args: _ResumeArgs, facts: Facts) -> list[Finding]:
 def _check_lock(guest: Selected) -> list[Finding]:
     """Allow a disk error during a backup, which pauses a VM only as `paused` or `prelaunch`."""
     if guest.entry.lock == BACKUP_LOCK and guest.status == IO_ERROR_STATE:
-        return [*check_running_backup(guest.views, guest.id, guest.label, guest.node)]
+        return []
     return [] if guest.status == RUNNING else [*checks.check_lock(guest)]
 
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 from bot.actions.guest import _claims, binding, checks, outcome, scripts
 from bot.actions.guest.facts import BACKUP_LOCK, HIBERNATED_LOCK, Args, Facts, Selected, select, state_reads
 from bot.actions.guest.reads import config_path
-from bot.cluster.backups.running import check_running_backup
 from bot.cluster.operations.evacuate import refusals
 from bot.core.action import Finding, Report, Severity, Step, Subcommand, blocker
 from bot.core.i18n import Text
@@ -14,8 +13,16 @@ from bot.core.preconditions import precondition
 
 def check(args: Args, facts: Facts) -> list[Finding]:
     guest = select(args, facts)
-    in_backup = [*check_running_backup(guest.views, guest.id, guest.label, guest.node)]
-    return checks.check_node(guest) or in_backup or _check_lock(guest)
+    return checks.check_node(guest) or _check_own_work(guest) or _check_lock(guest)
+
+
+def _check_own_work(guest: Selected) -> list[Finding]:
+    work = guest.views.work
+    run = work.find_run(guest.node, guest.id)
+    if run is None:
+        return []
+    text = _IN_BACKUP if work.is_backing_up(guest.node, guest.id) else _IN_USE
+    return [blocker(text.format(guest=guest.label, id=run.request), _SEE_REQUEST.format(id=run.request))]
 
 
 def _check_lock(guest: Selected) -> list[Finding]:
@@ -66,6 +73,9 @@ OTHER_LOCK = Text(
     "{guest} is locked ({lock}). The bot clears only backup locks, because other operations may have left changes half done",
     code="guest.other-lock",
 )
+_IN_BACKUP = Text("{guest} is locked until the backup of request {id} ends", code="guest.in-backup")
+_IN_USE = Text("Request {id} is working on {guest}, and releases its own lock", code="guest.in-request")
+_SEE_REQUEST = Text("To see its progress or stop it: {suggestion}").suggest("requests {id}")
 NO_BACKUP = Text("No backup task on {node} includes {guest}", code="guest.no-backup-task")
 OTHER_SOFTWARE = Text("If other software backs up this guest, check that it is idle")
 

@@ -106,8 +106,6 @@ def check(args: AddArgs, facts: Facts) -> list[Finding]:
         *facts.offerable(_check_guest(args, facts)),
     ]:
         return bad
-    if args.state != "ignored" and (bad := [*facts.check_backup(args.sid)]):
-        return bad
     stopping = [*shutdown.check(args, facts)]
     if bad := [finding for finding in stopping if finding.blocks]:
         return bad

@@ -2,12 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 
 from bot.actions.ha.args import AttemptCount, DisarmMode, RequestedState, ServiceId
-from bot.cluster.backups.running import check_running_backup
 from bot.cluster.ha.balancer import LoadBalancer
 from bot.cluster.ha.commands import CrmCommands, check_commands
 from bot.cluster.ha.config import HaResource
@@ -149,10 +147,10 @@ class Facts(HaFacts):
             return guest.id in processes.kinds
         return bool(self.views.online(guest.node)) and guest.status != "stopped"
 
-    def check_backup(self, sid: ServiceId) -> Iterator[Finding]:
-        """Refuse a guest that a running backup lists, unless it has been recovered from that backup's node."""
-        guest = self.guest(sid)
-        return check_running_backup(self.views, sid.id, self.full_sid(sid), guest.node if guest else "")
+    def lasting_lock(self, guest: Resource) -> str:
+        """Return the guest's lock, unless it is that of a run which this change waits for."""
+        lock = self.file.any.lock if self.file.any else guest.lock
+        return "" if self.views.work.find_lock_owner(guest.node, guest.id, lock) else lock
 
     def full_sid(self, sid: ServiceId) -> str:
         """Expand a bare VMID to `vm:100` or `ct:100`, using the guest list or else the HA configuration."""

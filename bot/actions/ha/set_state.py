@@ -76,14 +76,9 @@ def describe_impact(args: SetArgs, facts: Facts) -> Iterator[Finding]:
         yield from watchdog_release_note(args, facts)
 
 
-def _check_backup(args: SetArgs, facts: Facts) -> Iterator[Finding]:
-    if args.state != "ignored":  # HA would start or stop the guest
-        yield from facts.check_backup(args.sid)
-
-
 def _check_rollback_lock(args: SetArgs, facts: Facts) -> Iterator[Finding]:
-    file = facts.file.any
-    if args.state == "started" and file and file.lock == "rollback":
+    guest = facts.guest(args.sid)
+    if args.state == "started" and guest and facts.lasting_lock(guest) == "rollback":
         refusal = blocker(_LOCKED_BY_ROLLBACK.format(sid=facts.full_sid(args.sid)))
         yield link_evidence(refusal, guest_report(args.sid.id))
 
@@ -91,7 +86,6 @@ def _check_rollback_lock(args: SetArgs, facts: Facts) -> Iterator[Finding]:
 def check(args: SetArgs, facts: Facts) -> list[Finding]:
     if bad := check_prerequisites(facts, (facts.resources, checks.GUESTS_LABEL)) or [
         *check_managed(args, facts),
-        *_check_backup(args, facts),
         *_check_rollback_lock(args, facts),
     ]:
         return bad

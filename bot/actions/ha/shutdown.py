@@ -75,7 +75,7 @@ def check(args: AddArgs | SetArgs, facts: Facts) -> Iterator[Finding]:
         return
     if not facts.may_run(guest):
         return
-    lock = facts.file.any.lock if facts.file.any else guest.lock
+    lock = facts.lasting_lock(guest)
     if lock or guest.status not in {"running", "unknown"}:
         refusal = blocker(_CANNOT_SHUT_DOWN.format(sid=sid, state=lock or guest.status))
         yield link_evidence(refusal, guest_report(guest.id))

@@ -148,7 +148,7 @@ def _offer_starts(recovery: Recovery, outcomes: Mapping[int, str]) -> Iterator[F
     for guest in filter(None, moved):
         lock = recovery.entry(guest).lock
         if lock and lock != "suspended":  # a start resumes a hibernated VM
-            fix = advise_on_lock(guest, lock, recovery.facts.views.measures)
+            fix = advise_on_lock(guest, lock, recovery.facts.views.work)
             yield Finding(Severity.WARNING, _describe_stopped(recovery, guest), fix)
         elif recovery.may_have_run(guest):
             stopped.append(guest)

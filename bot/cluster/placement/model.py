@@ -41,7 +41,6 @@ class ClusterModel:
         conditions: What the guests' own nodes reported, if they were asked. It adds to the configurations.
         settings: Likewise for bandwidth limits and the replication state.
         newer_disks: The bot's record of the disks that recoveries have left behind.
-        backups: The node and VMID of each guest that a running `guest backup` lists. These count as locked.
         arrivals: By VMID, the nodes on which a running request may start a guest, or to which it migrates one.
     """
 
@@ -56,7 +55,6 @@ class ClusterModel:
     disk_evidence: DiskEvidence = field(default_factory=DiskEvidence, kw_only=True)
     newer_disks: tuple[NewerDisk, ...] = field(default=(), kw_only=True)
     fitness: Fitness = field(default_factory=Fitness, kw_only=True)
-    backups: Collection[tuple[str, int]] = field(default=(), kw_only=True)
     arrivals: Mapping[int, Collection[str]] = field(default_factory=dict, kw_only=True)
 
     def guest(self, vmid: int) -> Guest | None:
@@ -108,7 +106,7 @@ class ClusterModel:
         guest = Guest(reported, self.resources.guests.get(reported.id), node=node, needs=needs, is_known=is_known)
         conditions = replace(
             reported,
-            lock=reported.lock or needs.lock or ("backup" if (node, reported.id) in self.backups else ""),
+            lock=reported.lock or needs.lock,
             disks=self._disks(guest),
             devices=reported.devices if reported.is_asked else self._devices(guest),
             mounts=reported.mounts or needs.mounts,

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any, ClassVar, Self
 
 from bot.cluster.parsing.json_output import read_json
@@ -23,12 +23,13 @@ _REPLACING_TYPES = frozenset({"qmcreate", "qmrestore", "qmdestroy", "vzcreate", 
 
 @dataclass(frozen=True)
 class Task:
-    """`id` is usually a VMID. It is empty for a backup of several guests. `age_s` is 0 if unknown."""
+    """`id` is usually a VMID. It is empty for a backup of several guests. The times are 0 if unknown."""
 
     node: str
     type: str
     id: str = ""
     age_s: int = field(default=0, compare=False)
+    started_s: int = field(default=0, compare=False)
 
 
 @dataclass(frozen=True)
@@ -95,8 +96,10 @@ class BackupJobs:
 
 def _parse_task(row: dict[str, Any], now_s: int) -> Task:
     started_s = row.get("starttime")
-    age_s = max(0, now_s - started_s) if isinstance(started_s, int) else 0
-    return Task(str(row["node"]), str(row["type"]), str(row.get("id") or ""), age_s)
+    task = Task(str(row["node"]), str(row["type"]), str(row.get("id") or ""))
+    if isinstance(started_s, int):
+        return replace(task, age_s=max(0, now_s - started_s), started_s=started_s)
+    return task
 
 
 def _replacement_times(rows: list[dict[str, Any]]) -> dict[int, int]:

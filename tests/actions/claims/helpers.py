@@ -1,9 +1,6 @@
 """Plan commands on the demo's sample cluster while other requests are running."""
 
-from dataclasses import replace
-from types import SimpleNamespace
-
-from bot.cluster.measures import NO_MEASURES, GuestRun
+from bot.cluster.work import Run, Work
 from bot.commands.planner import stale_reason
 from bot.demo.cluster.model.pve import GuestSnapshot
 from tests.actions.recover.helpers import DEAD, sample_site
@@ -28,18 +25,12 @@ def running(site, line, number=0):
     """Return the run of a command at the step `number`."""
     plan = in_process.run(site, line).plan
     claims = plan.claims.with_steps(range(number, len(plan.steps)))
-    return GuestRun("62w7tc2bxa", plan.summary, claims, plan.steps[number])
+    return Run("62w7tc2bxa", plan.summary, claims=claims, step=plan.steps[number])
 
 
 def beside(*runs):
     """Return the options of a cluster with these runs."""
-    record = SimpleNamespace(
-        measures=NO_MEASURES,
-        at_us=0,
-        store=lambda _measures: None,
-        with_running_step=lambda measures: replace(measures, guest_runs=runs),
-    )
-    return {"load_measures": lambda: record}
+    return {"load_work": lambda _read_us: Work(runs)}
 
 
 def recheck(site, asked, **options):

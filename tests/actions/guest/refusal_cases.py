@@ -190,6 +190,7 @@ REFUSALS = SELECTION | SHARED | POWER | RESUME | MIGRATION | BACKUPS | SNAPSHOTS
 TESTED_SEPARATELY = {
     "guest.may-run-elsewhere": "drills/test_guest_care.py",
     "guest.reset-too-late": "services/execution/test_handover.py",
+    "guest.in-request": "drills/test_own_work.py",
     "guest.in-backup": "actions/guest/test_backup.py",
     "guest.backup-suspends-protected": "actions/guest/test_backup.py",
     "guest.backup-storage-inactive": "actions/guest/test_backup_checks.py",

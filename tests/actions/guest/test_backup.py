@@ -25,6 +25,7 @@ from bot.demo.cluster.model.guests import NFS, GuestSpec
 from bot.demo.cluster.model.state import ClusterState, Layout, Power
 from bot.demo.cluster.workloads import with_shared_disks
 from bot.services._measure_record import load_record
+from bot.services.waits.status import load_status
 from bot.slack.views.request_card import render_card
 from bot.store import SqlLedger
 from bot.store.db.errors import StorageError
@@ -123,11 +124,8 @@ def test_backup_releases_the_cluster_locks_its_guests_and_survives_a_restart(sit
     assert "200: 50%" in card
     assert "Stop now" in card
     assert dict(site.cluster.situation.pve_of("pve01").locks).keys() == {100, 200}
-    waiting = ("guest reboot 101", "guest start 103", "guest backup 103", "guest snapshot 101", "guest unlock 100")
-    for line in (*waiting, "ha set 101 --state stopped", "ha add 103"):
+    for line in ("guest unlock 100", "guest unlock 101"):
         assert "guest.in-backup" in site.blockers(line), line
-    for line in ("guest migrate 101 pve03", "evacuate pve01 --keep 100,102"):
-        assert {"guest.in-backup", "evacuate.guest-locked"}.intersection(site.blockers(line)), line
 
     other = site.confirm("guest migrate 300 pve02")
     site.tick()
@@ -143,6 +141,44 @@ def test_backup_releases_the_cluster_locks_its_guests_and_survives_a_restart(sit
     assert [ticket.node for ticket in site.nodes.started if ticket.id.startswith(id_)] == ["pve01", "pve02"]
     assert site.plan("guest reboot 101")
     assert SqlLedger(site.engine, site.clock).verify().is_intact
+
+
+@pytest.mark.parametrize("is_earlier", [False, True])
+@pytest.mark.parametrize(
+    "line",
+    [
+        "guest reboot 200",
+        "guest shutdown 200,300",
+        "guest start 103",
+        "guest backup 103",
+        "guest backup 102",
+        "guest migrate 101 pve03",
+        "ha set 101 --state stopped",
+        "ha add 103",
+        "evacuate pve02",
+        "reboot pve03",
+    ],
+)
+def test_request_waits_out_a_backup(site, line, is_earlier):
+    waiting = site.submit(line) if is_earlier else None
+    backup = site.start("guest backup web,db,old,mail")
+    site.tick(GUEST_S / 4)
+    waiting = waiting or site.submit(line)
+    site.act(InteractionType.APPROVE, waiting, *([ALICE] if is_routine(site.get(waiting).plan) else []))
+    site.tick()
+    assert site.get(waiting).state is State.APPROVED
+    assert [other.entry.id for other in load_status(site.bot.requests, site.get(waiting)).ahead] == [backup]
+    assert site.run_to_end(backup, GUEST_S).state is State.SUCCEEDED
+    ended = site.run_to_end(waiting, GUEST_S)
+    assert ended.state is State.SUCCEEDED, ended.why
+
+
+@pytest.mark.parametrize("line", ["evacuate pve03", "ha add 300", "ha set 101 --state ignored"])
+def test_cluster_change_that_meets_no_lock_runs_beside_a_backup(site, line):
+    backup = site.start("guest backup web,db,old")
+    other = site.confirm(line)
+    site.tick()
+    assert (site.get(backup).state, site.get(other).state) == (State.RUNNING, State.SUCCEEDED)
 
 
 def test_a_guest_that_migrates_after_its_own_task_still_counts_as_backed_up(site):

@@ -143,7 +143,7 @@ def test_each_refusal_has_a_case() -> None:
         "ha.locked-by-rollback",
         "placement.ha-overwrites-newer-disks",
     )
-    in_guest_tests = ("guest.cannot-start", "guest.in-backup", "guest.volume-missing", "placement.cannot-run")
+    in_guest_tests = ("guest.cannot-start", "guest.volume-missing", "placement.cannot-run")
     assert {*CASES, *MISSING_NODE_REFUSALS, *in_drills, *in_guest_tests} == refusal_codes("ha")
 
 

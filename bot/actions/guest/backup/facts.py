@@ -191,8 +191,7 @@ class NodeBackup:
     @property
     def is_by_bot(self) -> bool:
         """Whether a running request of the bot backs up these guests."""
-        running = self.guests[0].views.measures.backups
-        return any((self.node, guest.id) in running for guest in self.guests)
+        return any(guest.views.work.is_backing_up(self.node, guest.id) for guest in self.guests)
 
     def excluded_disks(self, guest: Selected) -> tuple[str, ...]:
         options = self.facts.options.by_node.get(self.node) or self.facts.options.any or BackupOptions()

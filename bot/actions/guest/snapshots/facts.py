@@ -20,6 +20,7 @@ from bot.cluster.pve.snapshot_support import SnapshotMethod, VolumeSnapshots, lo
 from bot.cluster.pve.storage_space import StorageSpace
 from bot.cluster.pve.storages import Storages
 from bot.cluster.room import Pools
+from bot.cluster.work import Operation
 from bot.core.action import (
     NOT_QUERIED,
     Finding,
@@ -74,7 +75,18 @@ class GuestWithSnapshots:
 
     @property
     def listed(self) -> GuestSnapshots:
-        return self.facts.snapshots.by_node.get(self.guest.node) or GuestSnapshots()
+        """The snapshots. A plan sees them as they will be once the bot has taken or deleted the unfinished one."""
+        listed = self.facts.snapshots.by_node.get(self.guest.node) or GuestSnapshots()
+        work = self.guest.work_ahead
+        if work is None or not work.snapshot:
+            return listed
+        snapshots = []
+        for snapshot in listed.snapshots:
+            if snapshot.name != work.snapshot or work.operation is Operation.ROLLBACK:
+                snapshots.append(snapshot)
+            elif work.operation is Operation.SNAPSHOT:
+                snapshots.append(replace(snapshot, state=""))
+        return replace(listed, snapshots=tuple(snapshots))
 
     @property
     def replication_jobs(self) -> list[ReplicationJob]:

@@ -8,7 +8,6 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from functools import cached_property
 
-from bot.cluster.backups.running import check_running_backup
 from bot.cluster.fitness import Part
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.storage.snapshot_room import SnapshotDisks
@@ -281,7 +280,7 @@ class _Search:
         guest = snapshot.guest
         if snapshot.is_unfinished or guest.lock or guest.is_template or not self._is_node_usable(guest.node):
             return False
-        if any(check_running_backup(self.health.views, guest.id, "", NodeName(guest.node))):
+        if self.health.views.work.find_run(guest.node, guest.id):
             return False
         is_writable = all(self._is_volume_usable(NodeName(guest.node), disk) for disk in volumes)
         return is_writable and not (self._is_kept_for_replication(guest, volumes) or self._is_in_use(snapshot, volumes))

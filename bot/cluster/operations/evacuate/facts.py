@@ -183,7 +183,6 @@ class Evacuation:
             facts.settings,
             disk_evidence=facts.disk_evidence,
             newer_disks=self.views.measures.newer_disks,
-            backups=self.views.measures.backups,
             fitness=self.views.fitness,
         )
 

@@ -89,7 +89,6 @@ class Facts(HaFacts):
             self.settings,
             disk_evidence=self.disk_evidence,
             newer_disks=self.views.measures.newer_disks,
-            backups=self.views.measures.backups,
             fitness=self.views.fitness,
         )
 

@@ -7,7 +7,6 @@ from collections.abc import Callable, Collection
 from dataclasses import replace
 from typing import TypeVar
 
-from bot.cluster.backups.running import after_backups
 from bot.cluster.health import changes as health_checks
 from bot.cluster.host.versions import PveVersion
 from bot.cluster.operations import start_check
@@ -128,7 +127,6 @@ def at_rest(facts: Facts) -> Facts:
     started_by_backup = {guest.id for guest in listed if _after_backup(guest).status != guest.status}
     return replace(
         facts,
-        quorum=after_backups(facts.quorum),
         resources=_map(resources, facts.resources),
         conditions=_map(conditions, facts.conditions),
         # The processes include those that end with their backup.

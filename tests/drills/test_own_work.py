@@ -1,0 +1,143 @@
+"""Requests, reports and the watch while the bot's own run holds a guest's lock."""
+
+import json
+from dataclasses import replace
+
+import pytest
+
+from bot.approvals.request import State
+from bot.commands.planner import stale_reason
+from bot.core.i18n import UserError
+from bot.demo.cluster.model import pmxcfs
+from tests.drills.drill import play
+from tests.drills.test_doubt import lose
+from tests.drills.test_overlaps import DELETION, SNAPSHOTS, go_on, hold, locks
+
+SNAPSHOT, ROLLBACK, MIGRATION = "guest snapshot 200 new", "guest rollback 200 before", "guest migrate 200 pve03"
+WARNING = "this plan no longer fits"
+
+
+def card(drill):
+    return json.dumps(drill.deployment.render_card(drill.request), ensure_ascii=False)
+
+
+def codes(drill, line):
+    drill.play(f"type {line}")
+    return {finding.code for finding in drill.answer.report.findings}
+
+
+def set_locks(drill, by_vmid):
+    drill.site.cluster.change(lambda state: pmxcfs.write(state, "pve01", locks=tuple(by_vmid.items())))
+
+
+def hide_tasks(drill):
+    """As when the tasks are read just before the lock is set."""
+    drill.site.cluster.change(lambda state: replace(state, guest_tasks=()))
+
+
+@pytest.mark.parametrize(
+    ("ahead", "line"),
+    [
+        (SNAPSHOT, "guest reboot 200"),
+        (SNAPSHOT, "guest shutdown 100,200"),
+        (SNAPSHOT, "guest shutdown 200 --force"),
+        (SNAPSHOT, "guest delsnapshot 200 new"),
+        (SNAPSHOT, "guest backup 200"),
+        (SNAPSHOT, "evacuate pve02"),
+        (DELETION, "guest migrate 200 pve03"),
+        (DELETION, "reboot pve02"),
+        (ROLLBACK, "guest shutdown 200"),
+        (ROLLBACK, "guest snapshot 200 after"),
+        ("guest shutdown 200", "guest snapshot 200 cold"),
+        ("guest shutdown 200", "guest snapshot 100,200 cold"),
+        ("guest shutdown 200", DELETION),
+        ("guest migrate 100 pve03", "reboot pve02"),
+    ],
+)
+def test_request_waits_for_the_run_ahead_and_then_runs(ahead, line):
+    drill, id_ = hold(SNAPSHOTS, ahead, "Roll" if ahead == ROLLBACK else "")
+    assert locks(drill) or "shutdown" in ahead
+    drill.play(f"type {line}")
+    assert drill.answer.proposal, drill.answer.report
+    go_on(drill, "approve; run")
+    assert drill.request.state is State.APPROVED
+    assert id_ in card(drill)
+    assert WARNING not in card(drill)
+    go_on(drill, "release; wait 60; run")
+    assert drill.request.state is State.SUCCEEDED, drill.request.why
+
+
+@pytest.mark.parametrize(
+    ("ahead", "line", "effect"),
+    [
+        (MIGRATION, "guest snapshot 200", "to pve03"),
+        (MIGRATION, "evacuate pve02", "to pve03"),
+        ("evacuate pve02", "guest shutdown 200", "off pve02"),
+        ("guest shutdown 200", "guest snapshot 200 --ram", "stops VM 200"),
+        ("guest shutdown 200", "guest migrate 200 pve03", "stops VM 200"),
+        (ROLLBACK, "guest reboot 200", "restarts VM 200"),
+    ],
+)
+def test_card_says_that_the_run_ahead_will_supersede_it(ahead, line, effect):
+    drill, _ = hold(SNAPSHOTS, ahead, "Roll" if ahead == ROLLBACK else "")
+    drill.play(f"type {line}")
+    assert drill.answer.proposal, drill.answer.report
+    assert effect in card(drill)
+    assert WARNING in card(drill)
+    go_on(drill, "approve; release; wait 60; run")
+    assert drill.request.state is State.SUPERSEDED
+
+
+def test_snapshot_of_a_guest_that_has_started_since_is_superseded():
+    drill = play(f"{SNAPSHOTS}; type guest snapshot 300; type guest start 300; approve; run")
+    assert drill.deployment.bot.requests.find([State.SUPERSEDED])
+
+
+@pytest.mark.parametrize(
+    ("ahead", "title"),
+    [(SNAPSHOT, ""), (DELETION, ""), (ROLLBACK, "Roll"), (MIGRATION, ""), ("update --all", "igrate")],
+)
+def test_own_lock_is_not_reported_as_stale(ahead, title):
+    drill, _ = hold(SNAPSHOTS, ahead, title)
+    (vmid,) = locks(drill)
+    hide_tasks(drill)
+    for line in (f"guests {vmid}", "guests", "tasks", "diagnose", "status"):
+        assert "guest.left-locked" not in codes(drill, line), line
+    assert "guest.locked-by-request" in codes(drill, f"guests {vmid}")
+    assert "guest.in-request" in codes(drill, f"guest unlock {vmid}")
+    drill.play("watch")
+    assert "unlock" not in drill.shown
+
+
+@pytest.mark.parametrize(("vmid", "lock"), [(100, "snapshot"), (200, "migrate")])
+def test_other_lock_beside_a_run_is_still_stale(vmid, lock):
+    drill, _ = hold(SNAPSHOTS, SNAPSHOT)
+    hide_tasks(drill)
+    set_locks(drill, locks(drill) | {vmid: lock})
+    assert "guest.left-locked" in codes(drill, f"guests {vmid}")
+    assert "guest.locked" in codes(drill, f"guest reboot {vmid}")
+
+
+def test_lock_of_a_run_with_an_unknown_outcome_points_to_that_run():
+    drill = lose(play(SNAPSHOTS), SNAPSHOT, "", "lose-step")
+    set_locks(drill, {200: "snapshot"})
+    for line in ("guests 200", "tasks", "diagnose"):
+        reported = codes(drill, line)
+        assert "guest.locked-by-unknown-request" in reported, line
+        assert "guest.left-locked" not in reported
+    go_on(drill, "resolve; wait 60")
+    assert "guest.left-locked" in codes(drill, "guests 200")
+
+
+def test_lock_that_is_still_shown_just_after_the_run_is_waited_out():
+    drill = play(f"{SNAPSHOTS}; type guest reboot 200")
+    reboot = drill.request
+    go_on(drill, f"type {SNAPSHOT}; approve; run")
+    set_locks(drill, {200: "snapshot"})
+    replan = drill.deployment.bot.runner.workflow.replan
+    assert "guest.left-locked" not in codes(drill, "guests 200")
+    with pytest.raises(UserError, match="earlier request"):
+        replan(reboot.plan, reboot.requirements)
+    drill.play("wait 60")
+    assert "guest.left-locked" in codes(drill, "guests 200")
+    assert stale_reason(reboot.plan, replan(reboot.plan, reboot.requirements).plan)
