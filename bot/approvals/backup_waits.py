@@ -8,6 +8,8 @@ from typing import Any
 from bot.core.claims import Claims, ClaimType
 from bot.core.plan import Plan
 
+FORCE_WAITS = "guest.force-awaits-backup"
+
 
 @dataclass(frozen=True)
 class BackupWaits:
@@ -22,6 +24,8 @@ class BackupWaits:
         claims = plan.claims
         if plan.action == "poweroff" or (claims and claims.type is ClaimType.NODE):
             return cls(is_for_all=True)  # a backup may write to the node that stops
+        if claims and claims.type is ClaimType.FORCE and all(finding.code != FORCE_WAITS for finding in plan.findings):
+            return cls()  # vzdump locks one guest at a time, and has not got to these or is done with them
         if plan.action == "guest" and claims:
             is_backup = plan.verb == "backup"  # vzdump runs one task at a time on a node
             return cls(claims.guests, claims.nodes if is_backup else frozenset())

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from typing import Any
 
+from bot.approvals.request import Request
 from bot.cluster.changes.approved_guests import LIST_KEY, ApprovedGuest, ApprovedGuests, split_preconditions
 from bot.cluster.operations.moved_guests import find_moved_guests
 from bot.cluster.pve.guest_selector import guest_type
@@ -40,13 +41,15 @@ def with_approved_power_state(approved: Plan, now: Plan) -> Plan:
     return replace(now, preconditions={**now.preconditions, **changed})
 
 
-def warn_of_superseding(ahead: Plan, ahead_id: str, plan: Plan) -> Finding | None:
-    """Return a warning if the change ahead will leave a guest in a state for which the plan was not made."""
+def warn_of_superseding(plan: Plan, queue: Iterable[Request]) -> list[Finding]:
+    """Warn of the first change ahead that will leave a guest in a state for which the plan was not made."""
     if plan.claims and plan.claims.type is ClaimType.EMERGENCY:
-        return None
-    effects = _effects_on_guests(ahead, plan) if plan.action == "guest" else _effects_on_drain(ahead, plan)
-    effect = next(effects, None)
-    return Finding(Severity.WARNING, _SUPERSEDES.format(id=ahead_id, effect=effect), _ASK_AGAIN) if effect else None
+        return []
+    find_effects = _effects_on_guests if plan.action == "guest" else _effects_on_drain
+    for ahead in queue:
+        if effect := next(find_effects(ahead.plan, plan), None):
+            return [Finding(Severity.WARNING, _SUPERSEDES.format(id=ahead.id, effect=effect), _ASK_AGAIN)]
+    return []
 
 
 def _effects_on_guests(ahead: Plan, plan: Plan) -> Iterator[Text]:

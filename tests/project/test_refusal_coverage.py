@@ -39,7 +39,6 @@ VOLUMES = (
 )
 NEWER_DISKS = ("placement.overwrites-newer-disks",)  # in tests/drills/test_newer_disks.py, like HA's
 CANNOT_RUN = ("placement.cannot-run",)  # in tests/cluster/placement/test_start_needs.py
-IN_BACKUP = ("guest.in-backup",)  # in tests/actions/guest/test_backup.py
 HALF_ROLLED_BACK = ("guest.half-rolled-back",)  # in tests/drills/test_ha_states.py
 HA_NO_SPACE = ("placement.ha-no-space",)  # in tests/actions/patch_day/test_room.py
 CONTESTED = ("qdevice.vote-contested",)  # in test_qdevice_vote.py of tests/lab and tests/drills
@@ -82,7 +81,6 @@ TABLES = {
         HALF_ROLLED_BACK,
         ("ha.locked-by-rollback",),  # in tests/drills/test_ha_states.py
         ("placement.ha-overwrites-newer-disks",),
-        IN_BACKUP,
         CANNOT_RUN,
         ("guest.cannot-start",),  # beside CANNOT_RUN
         ("guest.volume-missing",),  # in tests/actions/guest/rollback_cases.py

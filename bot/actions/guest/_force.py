@@ -19,7 +19,7 @@ from bot.cluster.placement.checks import check_balancer
 from bot.cluster.pve.resources import LXC
 from bot.cluster.pve.usage import FAILED_STATES
 from bot.cluster.work import Operation
-from bot.core.action import Finding, FollowupReads, Json, Report, Severity, Step, blocker
+from bot.core.action import NOT_QUERIED, Finding, FollowupReads, Json, Report, Severity, Step, blocker
 from bot.core.attachments import WebTarget
 from bot.core.evidence_links import guest_report, link_evidence
 from bot.core.i18n import Text, UserError, suggest
@@ -117,11 +117,14 @@ def check_lock(args: ShutdownArgs, guest: Selected) -> list[Finding]:
     return [replace(refusal, fix=fix) if refusal.code == checks.LOCKED.code else refusal for refusal in refusals]
 
 
-def _warn_of_snapshot(guest: Selected) -> Iterator[Finding]:
-    """Give the same ways out to a request that waits for the bot's own snapshot."""
+def _warn_of_wait(guest: Selected) -> Iterator[Finding]:
+    """Say that the bot's own snapshot or backup has to end first, and give the way out."""
     work = guest.work_ahead
     if work and work.operation is Operation.SNAPSHOT and _may_hang_in_snapshot(guest):
         yield Finding(Severity.WARNING, _AWAITS_SNAPSHOT.format(guest=guest.label), _describe_hung_snapshot(guest))
+    has_backup_lock = guest.facts.backup_tasks != NOT_QUERIED  # they are read only for that lock
+    if has_backup_lock and guest.views.work.is_backing_up(guest.node, guest.id):
+        yield Finding(Severity.WARNING, _AWAITS_BACKUP.format(guest=guest.label))
 
 
 def _may_hang_in_snapshot(guest: Selected) -> bool:
@@ -188,7 +191,7 @@ def check_stop(guest: Selected) -> list[Finding]:
 
 def _describe_stop(guest: Selected) -> Iterator[Finding]:
     values = {"guest": guest.label}
-    yield from _warn_of_snapshot(guest)
+    yield from _warn_of_wait(guest)
     yield from _paused.warn_of_force(guest)
     yield Finding(Severity.WARNING, _LOSES_DATA.format(**values))
     yield Finding(Severity.WARNING, _STAYS_OFF.format(**values))
@@ -264,7 +267,7 @@ def _check_resettable(guest: Selected) -> Iterator[Finding]:
 
 def _describe_reset(guest: Selected) -> Iterator[Finding]:
     values = {"guest": guest.label, "status": guest.status}
-    yield from _warn_of_snapshot(guest)
+    yield from _warn_of_wait(guest)
     yield from _paused.warn_of_force(guest)
     yield Finding(Severity.WARNING, _LOSES_DATA.format(**values))
     yield Finding(Severity.WARNING, _BOOTS.format(**values))
@@ -369,6 +372,9 @@ _MIGRATING = Text(
 )
 _WENT_DOWN = Text(
     "{guest} has shut down since the request, so it was not reset. To start it: `{start}`", code="guest.reset-too-late"
+)
+_AWAITS_BACKUP = Text(
+    "{guest} cannot be forced until its backup has ended or is stopped", code="guest.force-awaits-backup"
 )
 _AWAITS_SNAPSHOT = Text("{guest} cannot be forced until its snapshot has ended", code="guest.force-awaits-snapshot")
 _HUNG_SNAPSHOT = Text(

@@ -181,6 +181,16 @@ def test_cluster_change_that_meets_no_lock_runs_beside_a_backup(site, line):
     assert (site.get(backup).state, site.get(other).state) == (State.RUNNING, State.SUCCEEDED)
 
 
+def test_forced_stop_waits_only_while_the_backup_is_at_its_guest(site):
+    backup = site.start("guest backup web,db,mail")
+    site.tick(GUEST_S / 4)
+    locked, listed = site.confirm("guest shutdown 200 --force"), site.confirm("guest reboot 101 --force")
+    site.tick()
+    assert (site.get(locked).state, site.get(listed).state) == (State.APPROVED, State.SUCCEEDED)
+    assert [other.entry.id for other in load_status(site.bot.requests, site.get(locked)).ahead] == [backup]
+    assert site.run_to_end(locked, GUEST_S).state is State.SUCCEEDED
+
+
 def test_a_guest_that_migrates_after_its_own_task_still_counts_as_backed_up(site):
     id_ = site.start("guest backup web,db,old,mail")
     site.tick(GUEST_S * 1.5)
