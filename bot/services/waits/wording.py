@@ -8,6 +8,7 @@ from bot.approvals.labels import STATE_LABELS
 from bot.approvals.queue import MAX_ORDINARY_RUNS
 from bot.approvals.request import Progress, Request, State
 from bot.approvals.timers import first_start_us
+from bot.commands.earlier_changes import warn_of_superseding
 from bot.core.action import Cell, Finding, Severity
 from bot.core.claims import ClaimType
 from bot.core.i18n import Text, join_texts
@@ -89,6 +90,7 @@ def describe_start_limit(request: Request) -> Text:
 def queue_findings(request: Request, status: QueueStatus) -> list[Finding]:
     """Warn of a deadline that may not cover the wait, and show an urgent request its way out."""
     findings = describe_way_out(request, status)
+    findings += warn_of_superseding(request.plan, (other.request for other in status.blockers if other.request))
     if _has_to_wait(request, status) and not request.requirements.max_wait_s and not request.parent_id:
         findings.append(Finding(Severity.WARNING, _MAY_EXPIRE.format(limit=describe_start_limit(request))))
     return findings
