@@ -10,8 +10,6 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Self
 
-from bot.core.action import Step
-from bot.core.claims import Claims
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.timeparse import format_timestamp
@@ -182,21 +180,6 @@ class TemporaryHaState:
 
 
 @dataclass(frozen=True)
-class GuestRun:
-    """A request outside the cluster lock that is running, or whose outcome is unknown.
-
-    Attributes:
-        claims: Its claims, with the steps that are running or may yet run.
-        step: The step that may be running.
-    """
-
-    request: str
-    summary: Text
-    claims: Claims
-    step: Step | None = None
-
-
-@dataclass(frozen=True)
 class RecordDamage:
     """The stored record was found damaged. It is settled once all nodes have been seen in one quorum."""
 
@@ -209,7 +192,7 @@ class RecordDamage:
 
 @dataclass(frozen=True)
 class OpenMeasures:
-    """The open entries, oldest first. All but `unread`, `last_guests`, `backups` and `guest_runs` are stored by name.
+    """The open entries, oldest first. All but `unread` and `last_guests` are stored by name.
 
     Attributes:
         last_recovery_us: The time of the latest recovery that was added, so that HA's log reopens no entry.
@@ -219,7 +202,6 @@ class OpenMeasures:
             stays until `return`.
         last_guests: The guests that each absent or removed node may have had when it went silent, or None if the bot
             did not see them shortly before.
-        backups: The request whose running backup lists a guest, by node and VMID. That guest counts as locked.
     """
 
     forced: tuple[ForcedQuorum, ...] = ()
@@ -236,9 +218,7 @@ class OpenMeasures:
     overwritten: tuple[NewerDisk, ...] = ()
     back_from_power_off: tuple[NodeName, ...] = field(default=(), compare=False)
     last_guests: Mapping[str, tuple[int, ...] | None] = field(default_factory=dict, compare=False)
-    backups: Mapping[tuple[str, int], str] = field(default_factory=dict, kw_only=True)
     ha_states: tuple[TemporaryHaState, ...] = field(default=(), kw_only=True)
-    guest_runs: tuple[GuestRun, ...] = field(default=(), kw_only=True)
 
     def ha_state_of(self, vmid: int) -> TemporaryHaState | None:
         """Return the guest's entry, if it was seen in a state that a step has left."""

@@ -42,9 +42,8 @@ class Document:
 
 
 def encode(document: Document) -> str:
-    values = asdict(replace(document, measures=replace(document.measures, unread=None, guest_runs=())))
+    values = asdict(replace(document, measures=replace(document.measures, unread=None)))
     del values["measures"]["last_guests"]  # the baseline has them
-    del values["measures"]["backups"], values["measures"]["guest_runs"]  # the requests have them
     values["measures"].update(values.pop("unknown_entries"))
     values.update(values.pop("unknown_keys"))
     return json.dumps(values)
@@ -59,8 +58,6 @@ def decode(text: str) -> tuple[Document, list[str]]:
         return Document(), ["record"]
     damaged: list[str] = []
     entries.pop("unread", None)
-    entries.pop("backups", None)
-    entries.pop("guest_runs", None)
     measures = OpenMeasures(**_take_fields(OpenMeasures, entries, damaged))
     document = Document(measures.with_damage(measures.damage), **_take_fields(Document, values, damaged))
     return replace(document, unknown_keys=values, unknown_entries=entries), damaged

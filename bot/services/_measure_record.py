@@ -6,14 +6,13 @@ meanwhile. A step is therefore never ended by reads that were made before it ran
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import partial, reduce
 
-from bot.approvals.repository import CorruptRequestError, QueueEntry, RequestRepository, StoredMeasures
+from bot.approvals.repository import CorruptRequestError, RequestRepository, StoredMeasures
 from bot.approvals.request import BUSY, Progress, Request, State
-from bot.cluster.measures import NO_MEASURES, GuestRun, OpenMeasures, RecordDamage
+from bot.cluster.measures import NO_MEASURES, OpenMeasures, RecordDamage
 from bot.cluster.operations.observation import Baseline
 from bot.cluster.operations.outage.record import OUTAGE_KEY
 from bot.commands.processor import Cluster
@@ -32,7 +31,6 @@ from bot.services._measures_from_runs import (
     combine,
     resolved_steps,
 )
-from bot.services.execution.background import find_locked_guests
 
 _ENDED = (State.SUCCEEDED, State.FAILED, State.ABORTED, State.RECONCILED)
 _MAX_UNSTORED_EVENTS = 500  # each load searches the audit events since the record was stored
@@ -55,7 +53,6 @@ class MeasureRecord:
     stored: StoredMeasures
     document: Document
     running: Request | None = None
-    backups: Mapping[tuple[str, int], str] = field(default_factory=dict)
     shared: list[Request] = field(default_factory=list)
 
     @property
@@ -80,19 +77,10 @@ class MeasureRecord:
         return apply_to_outage(stored, self.running) if self.running else stored
 
     def with_running_step(self, measures: OpenMeasures) -> OpenMeasures:
-        measures = replace(measures, backups=self.backups) if self.backups else measures
-        measures = replace(measures, guest_runs=tuple(self._guest_runs())) if self.shared else measures
         run = self.running.current_step if self.running else None
         if self.running and run and run.progress in IN_DOUBT:
             return apply_step(measures, self.running, run)
         return measures
-
-    def _guest_runs(self) -> Iterator[GuestRun]:
-        for request in self.shared:
-            entry = QueueEntry.of(request)
-            step = request.plan.steps[min(entry.started_steps)] if entry.started_steps else None
-            if entry.claims:
-                yield GuestRun(request.id, request.plan.summary, entry.claims, step)
 
     def store(self, measures: OpenMeasures, baseline: Baseline | None = None) -> None:
         text = encode(replace(self.document, measures=measures, baseline=baseline or self.baseline))
@@ -112,7 +100,6 @@ def load_record(requests: RequestRepository, cluster: str) -> MeasureRecord:
     earlier, damaged = decode(stored.text) if stored.version else (Document(), [])
     is_first = bool(damaged) or not stored.version
     record = MeasureRecord(requests, replace(stored, seq=stored.head_seq), earlier)
-    record.backups = find_locked_guests(requests, cluster)
     if is_first:
         record.document = replace(earlier, measures=NO_MEASURES, last_request="", power_requests={}, outage_request="")
         record.document = replace(record.document, shared_steps={}, shared_seq=0)

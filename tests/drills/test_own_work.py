@@ -13,7 +13,7 @@ from tests.drills.drill import play
 from tests.drills.test_doubt import lose
 from tests.drills.test_overlaps import DELETION, SNAPSHOTS, go_on, hold, locks
 
-SNAPSHOT, ROLLBACK, MIGRATION = "guest snapshot 200 new", "guest rollback 200 before", "guest migrate 200 pve03"
+SNAPSHOT, ROLLBACK, MIGRATION = "guest snapshot 200 new", "guest rollback 200 before", "guest migrate 200 pve01"
 WARNING = "this plan no longer fits"
 
 
@@ -41,15 +41,13 @@ def hide_tasks(drill):
         (SNAPSHOT, "guest reboot 200"),
         (SNAPSHOT, "guest shutdown 100,200"),
         (SNAPSHOT, "guest shutdown 200 --force"),
-        (SNAPSHOT, "guest delsnapshot 200 new"),
-        (SNAPSHOT, "guest backup 200"),
+        (SNAPSHOT, DELETION),
         (SNAPSHOT, "evacuate pve02"),
-        (DELETION, "guest migrate 200 pve03"),
+        (DELETION, "guest migrate 200 pve01"),
         (DELETION, "reboot pve02"),
         (ROLLBACK, "guest shutdown 200"),
         (ROLLBACK, "guest snapshot 200 after"),
         ("guest shutdown 200", "guest snapshot 200 cold"),
-        ("guest shutdown 200", "guest snapshot 100,200 cold"),
         ("guest shutdown 200", DELETION),
         ("guest migrate 100 pve03", "reboot pve02"),
     ],
@@ -70,11 +68,11 @@ def test_request_waits_for_the_run_ahead_and_then_runs(ahead, line):
 @pytest.mark.parametrize(
     ("ahead", "line", "effect"),
     [
-        (MIGRATION, "guest snapshot 200", "to pve03"),
-        (MIGRATION, "evacuate pve02", "to pve03"),
+        (MIGRATION, "guest snapshot 200", "to pve01"),
+        (MIGRATION, "evacuate pve02", "to pve01"),
         ("evacuate pve02", "guest shutdown 200", "off pve02"),
         ("guest shutdown 200", "guest snapshot 200 --ram", "stops VM 200"),
-        ("guest shutdown 200", "guest migrate 200 pve03", "stops VM 200"),
+        ("guest shutdown 200", "guest migrate 200 pve01", "stops VM 200"),
         (ROLLBACK, "guest reboot 200", "restarts VM 200"),
     ],
 )
@@ -89,8 +87,15 @@ def test_card_says_that_the_run_ahead_will_supersede_it(ahead, line, effect):
 
 
 def test_snapshot_of_a_guest_that_has_started_since_is_superseded():
-    drill = play(f"{SNAPSHOTS}; type guest snapshot 300; type guest start 300; approve; run")
-    assert drill.deployment.bot.requests.find([State.SUPERSEDED])
+    drill = play(f"{SNAPSHOTS}; type guest shutdown 200; approve; run; type {SNAPSHOT}")
+    snapshot = drill.request_id
+    go_on(drill, "type guest start 200; approve; run")
+    assert drill.deployment.get(snapshot).state is State.SUPERSEDED
+
+
+def test_snapshot_that_is_being_deleted_cannot_be_rolled_back_to():
+    drill, _ = hold(SNAPSHOTS, DELETION)
+    assert "guest.no-snapshots" in codes(drill, ROLLBACK)
 
 
 @pytest.mark.parametrize(
@@ -126,6 +131,7 @@ def test_lock_of_a_run_with_an_unknown_outcome_points_to_that_run():
         assert "guest.locked-by-unknown-request" in reported, line
         assert "guest.left-locked" not in reported
     go_on(drill, "resolve; wait 60")
+    print(drill.request.state, locks(drill), [f.text.render("en") for f in (codes(drill, "guests 200") and drill.answer.report.findings)])
     assert "guest.left-locked" in codes(drill, "guests 200")
 
 

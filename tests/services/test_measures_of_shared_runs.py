@@ -16,6 +16,7 @@ from bot.core.i18n import verbatim
 from bot.services._measure_record import load_record
 from bot.services.monitoring.incidents import expected_issues
 from bot.services.monitoring.open_runs import find_open_runs
+from bot.services.own_work import load_work
 from bot.store.db.engine import write_tx
 from bot.store.db.tables import open_measures
 from bot.store.repositories.requests import SqlRequestRepository, insert_request
@@ -91,7 +92,8 @@ def test_fence_that_overtakes_a_guest_run_is_recorded_at_once():
     execute(drill, delete(open_measures))
     for measures in (stored, in_effect(drill)):
         assert [fence.node for fence in measures.fences] == ["pve05", "pve02"]
-        assert [(run.request, run.step) for run in measures.guest_runs] == [(guest_run.id, guest_run.plan.steps[0])]
+    work = load_work(drill.deployment.bot.requests, drill.deployment.cluster_name, None)
+    assert [(run.request, run.step) for run, _ in work.guest_runs] == [(guest_run.id, guest_run.plan.steps[0])]
 
 
 def test_each_run_holds_its_own_ha_state(runs):
@@ -102,7 +104,6 @@ def test_each_run_holds_its_own_ha_state(runs):
     runs.move("second", Trigger.SUCCEED)
     assert runs.holders() == {200: "first"}
     assert runs.load().stored.version == runs.load().stored.version
-    assert "guest_runs" not in runs.load().stored.text
 
 
 def test_forced_stop_during_a_node_run_is_applied_once(runs):

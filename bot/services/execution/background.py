@@ -1,13 +1,11 @@
-"""What a run that has released its cluster still does: its Proxmox tasks, and the guests that they lock."""
+"""What a run that has released its cluster still does: its Proxmox tasks."""
 
 from __future__ import annotations
 
 from dataclasses import asdict, replace
 
-from bot.approvals.repository import RequestRepository
-from bot.approvals.request import Progress, Request, State
+from bot.approvals.request import Progress, Request
 from bot.cluster.backups.running import STOPPED_NODES_KEY, TASKS_KEY, BackupTask, find_upid, follows_task
-from bot.cluster.changes.approved_guests import ApprovedGuests
 from bot.core.action import NOT_YET, Json
 from bot.core.plan import Plan
 
@@ -21,20 +19,6 @@ def find_tasks(request: Request) -> dict[int, str]:
     started = (run for run in request.steps if run.progress is Progress.DONE and not steps[run.number].wait)
     upids = {steps[run.number].on: find_upid(run.said) for run in started}
     return {number: upids[step.on] for number, step in enumerate(steps) if follows_task(step) and step.on in upids}
-
-
-def find_locked_guests(requests: RequestRepository, cluster: str) -> dict[tuple[str, int], str]:
-    """Return the request of each guest that an unfinished task lists, by node and VMID."""
-    locked = {}
-    for request in requests.find((State.RUNNING,), cluster=cluster):
-        if not request.is_background:
-            continue
-        unfinished = (number for number in find_tasks(request) if request.steps[number].progress in UNFINISHED)
-        nodes = {request.plan.steps[number].on for number in unfinished}
-        for guest in ApprovedGuests.from_stored(request.plan.preconditions).guests:
-            if guest.node in nodes:
-                locked[guest.node, guest.vmid] = request.id
-    return locked
 
 
 def with_task_results(request: Request) -> Plan:

@@ -181,6 +181,13 @@ def test_cluster_change_that_meets_no_lock_runs_beside_a_backup(site, line):
     assert (site.get(backup).state, site.get(other).state) == (State.RUNNING, State.SUCCEEDED)
 
 
+def test_backup_of_a_list_outlasts_a_shutdown(site):
+    backup = site.submit("guest backup 200,300")
+    assert site.run_to_end(site.confirm("guest shutdown 200")).state is State.SUCCEEDED
+    site.act(InteractionType.APPROVE, backup, *([ALICE] if is_routine(site.get(backup).plan) else []))
+    assert site.run_to_end(backup, GUEST_S).state is State.SUCCEEDED
+
+
 def test_forced_stop_waits_only_while_the_backup_is_at_its_guest(site):
     backup = site.start("guest backup web,db,mail")
     site.tick(GUEST_S / 4)

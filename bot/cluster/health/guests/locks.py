@@ -224,4 +224,5 @@ CHECK = declare(
             "lock", {("vmid",): (_STALE, _OLD)}, topic="locks", resolved=Text("Guest {vmid} no longer has a stale lock")
         ),
     ),
+    without_alert=(_OF_UNKNOWN_RUN.code,),  # the request's card asks for its outcome
 )
