@@ -125,13 +125,13 @@ def test_other_lock_beside_a_run_is_still_stale(vmid, lock):
 
 def test_lock_of_a_run_with_an_unknown_outcome_points_to_that_run():
     drill = lose(play(SNAPSHOTS), SNAPSHOT, "", "lose-step")
+    drill.site.hidden.clear()
     set_locks(drill, {200: "snapshot"})
     for line in ("guests 200", "tasks", "diagnose"):
         reported = codes(drill, line)
         assert "guest.locked-by-unknown-request" in reported, line
         assert "guest.left-locked" not in reported
     go_on(drill, "resolve; wait 60")
-    print(drill.request.state, locks(drill), [f.text.render("en") for f in (codes(drill, "guests 200") and drill.answer.report.findings)])
     assert "guest.left-locked" in codes(drill, "guests 200")
 
 

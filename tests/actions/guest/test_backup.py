@@ -151,7 +151,6 @@ def test_backup_releases_the_cluster_locks_its_guests_and_survives_a_restart(sit
         "guest shutdown 200,300",
         "guest start 103",
         "guest backup 103",
-        "guest backup 102",
         "guest migrate 101 pve03",
         "ha set 101 --state stopped",
         "ha add 103",
@@ -171,6 +170,14 @@ def test_request_waits_out_a_backup(site, line, is_earlier):
     assert site.run_to_end(backup, GUEST_S).state is State.SUCCEEDED
     ended = site.run_to_end(waiting, GUEST_S)
     assert ended.state is State.SUCCEEDED, ended.why
+
+
+def test_second_backup_on_a_node_waits_for_the_first(site):
+    site.start("guest backup web")
+    second = site.confirm("guest backup db")
+    site.tick()
+    assert site.get(second).state is State.APPROVED
+    assert site.run_to_end(second, GUEST_S).state is State.SUCCEEDED
 
 
 @pytest.mark.parametrize("line", ["evacuate pve03", "ha add 300", "ha set 101 --state ignored"])
