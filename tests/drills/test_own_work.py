@@ -125,7 +125,7 @@ def test_other_lock_beside_a_run_is_still_stale(vmid, lock):
 
 def test_lock_of_a_run_with_an_unknown_outcome_points_to_that_run():
     drill = lose(play(SNAPSHOTS), SNAPSHOT, "", "lose-step")
-    drill.site.hidden.clear()
+    drill.play("reconnect")
     set_locks(drill, {200: "snapshot"})
     for line in ("guests 200", "tasks", "diagnose"):
         reported = codes(drill, line)
