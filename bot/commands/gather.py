@@ -479,7 +479,7 @@ class FactCollector:
                 read = reduce(getattr, path.split("."), facts)
                 self.quoted_hooks.update(upid for logs in read.by_node.values() for upid in logs.with_hook_output)
                 by_node = {node: logs.reveal_hook_output() for node, logs in read.by_node.items()}
-                facts = _with_field(facts, path, replace(read, by_node=by_node))
+                facts = with_field(facts, path, replace(read, by_node=by_node))
         return facts
 
     def _with_dismissals(self, facts: Any, kinds: Mapping[str, Any]) -> Any:
