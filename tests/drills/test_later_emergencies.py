@@ -113,13 +113,18 @@ def test_list_counts_a_migrated_guest_whose_new_node_has_failed(emergency):
 
 @pytest.mark.parametrize(
     ("cluster", "line", "rest"),
-    [("3 ha", "migrate 200,202,100 pve03", ["100"]), ("3 ha replication", "snapshot 200,202", [])],
+    [
+        ("3 ha", "migrate 200,202,100 pve03", ["100"]),
+        ("3 ha", "reboot 200,202,100", ["100"]),
+        ("3 ha", "shutdown 200,202,100", ["100"]),
+        ("3 ha replication", "snapshot 200,202", []),
+    ],
 )
 def test_stopped_list_continues_without_the_forced_guest(cluster, line, rest):
     change = Overtaken(cluster, f"guest {line}", "200")
     change.play("type guest shutdown 202 --force; approve; run; release")
     assert change.request.state is State.ABORTED
-    assert change.done == [200]
+    assert change.done == ([200, 202] if line.startswith("shutdown") else [200])
     assert [offer.split()[2] for offer in change.offers] == rest
     assert {ACTED, LEFT} & {finding.code for finding in change.report.findings}
     assert '"again"' not in json.dumps(change.drill.deployment.render_card(change.request))

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 
 from bot.approvals.integrity import integrity_error
 from bot.approvals.repository import RequestRepository
-from bot.approvals.request import ABANDONED, Progress, Request, State, StepRun
+from bot.approvals.request import Progress, Request, State, StepRun
 from bot.cluster.operations.reboot.guests import force
 from bot.core.claims import ClaimType, GuestStep
 from bot.core.i18n import UserError
@@ -65,13 +65,6 @@ class Handover:
             for step in _guest_steps(forced, ClaimType.FORCE):
                 if (step.node, step.guest) in guests and force.can_hand_over(forced.plan.steps[step.number].argv):
                     yield forced, step.number
-
-
-def is_overruled_by_force(requests: RequestRepository, request: Request) -> bool:
-    """Return whether a forced request that stopped this shutdown or reboot is still to be carried out, or has been."""
-    is_stopped = request.stop_by and _guest_steps(request, ClaimType.CLEAN_STOP)
-    overruling = _load_overruling(requests, request) if is_stopped else ()
-    return any(_guest_steps(other, ClaimType.FORCE) and other.state not in ABANDONED for other in overruling)
 
 
 def _load_overruling(requests: RequestRepository, request: Request) -> Iterator[Request]:

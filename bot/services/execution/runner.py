@@ -39,7 +39,7 @@ from bot.core.run_result import NEVER_RAN_KEY, UNSENT_KEY
 from bot.core.time_windows import is_within
 from bot.core.units import SECOND_US
 from bot.services.approval_service import LookupFactory, UserDirectory
-from bot.services.execution._handover import Handover, is_overruled_by_force
+from bot.services.execution._handover import Handover
 from bot.services.execution._report_stop import ReportStop
 from bot.services.execution._restored_ha_states import observe_ha_states
 from bot.services.execution._silent_node import NodeOffError, PowerWatch
@@ -555,9 +555,7 @@ class Runner:
             aborted = outcomes.with_failure_report(Transition(Trigger.ABORT, why), report)
             return self._record_end(request, aborted, report)
 
-        # The report would offer to force a guest for which a forced request is waiting.
-        needs_report = number > 0 and not is_overruled_by_force(self.requests, request)
-        return self._end_with_failure_report(request, number, before, abort) if needs_report else abort(None)
+        return self._end_with_failure_report(request, number, before, abort) if number else abort(None)
 
     def _record_end(self, request: Request, transition: Transition, report: Report | None) -> Request:
         def edit(current: Request, _at_us: int) -> RequestUpdate:

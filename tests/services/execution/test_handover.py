@@ -166,7 +166,10 @@ def test_the_reboot_of_another_guest_in_the_list_finishes():
     clean = scenario.overrule("guest reboot 100,200", "guest shutdown 200 --force", 100)
     assert_state(clean, State.ABORTED)
     assert [run.progress for run in clean.steps] == [Progress.DONE, Progress.TODO]
-    assert clean.id not in scenario.reports
+    report = scenario.reports[clean.id]
+    assert {"guest.later-emergency", "guest.left-to-emergency"} & {finding.code for finding in report.findings}
+    assert not report.commands
+    assert not any(finding.command for finding in report.findings)
 
 
 def test_a_reboot_whose_start_fails_is_a_failure():
