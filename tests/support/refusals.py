@@ -142,6 +142,8 @@ NOT_APPLICABLE = {
         "risk.can-accept",
         # Warnings in the result of a list.
         "guest.down",
+        "guest.later-emergency",
+        "guest.left-to-emergency",
         "ha.service-not-restored",
     },
     "evacuate evacuate": {*_OF_REPAIR_OFFERS, *_OF_BALANCER},
