@@ -11,6 +11,7 @@ from bot.cluster.pve.guest_config import NODES_DIR
 from bot.cluster.pve.resources import QEMU
 from bot.core.i18n import Text
 from bot.core.preconditions import precondition
+from bot.core.script_files import load_script
 
 MOVE_NAME, START_NAME, ABANDON_NAME = "recover-config", "start-recovered-guest", "abandon-guest"
 DETACH_NAME = "recover-without-disks"
@@ -42,33 +43,10 @@ from=$1 to=$2
 {MOVE_COMMAND}
 """
 
-# The note is quoted to every reader, so it leaves out what a hook script may have printed ahead of the error.
-# A failed start exits with 0, so that the other guests still start. Its note stays, and a later step fails the run.
 UNLOCK_COMMAND, START_COMMAND = '"$tool" unlock "$id"', '"$tool" start "$id"'
-START = f"""set -eu
-tool=$1 id=$2 note=$3 pending=$4 up_s=$5 unlock=$6
-runs() {{ [ "$("$tool" status "$id")" = "status: running" ]; }}
-log=$(mktemp)
-trap 'rm -f "$log"' EXIT
-if ! runs; then
-  [ -z "$unlock" ] || {UNLOCK_COMMAND} >"$log" 2>&1 || true
-  code=0
-  timeout -k 10 {START_TIMEOUT_S} {OWN_SCOPE} {START_COMMAND} >>"$log" 2>&1 || code=$?
-  cat "$log"
-  if ! runs; then
-    case $code in
-      0 | 124 | 137) error= ;;
-      *) error=$({{ grep -m 1 '^kvm: ' "$log" || :; grep . "$log" | tail -n 1; }} | tr '\\n' ' ' | cut -c -300) ;;
-    esac
-    echo "$pending ${{error}}exit code $code" >"$note"
-    echo "ERROR: guest $id did not start" >&2
-    exit 0
-  fi
-fi
-rm -f "$note"
-echo "pve-cluster-bot: guest $id is running"
-sleep "$up_s"
-"""
+START = load_script(
+    __name__, "start.sh", UNLOCK=UNLOCK_COMMAND, START=START_COMMAND, TIMEOUT_S=START_TIMEOUT_S, OWN_SCOPE=OWN_SCOPE
+)
 
 CONNECT, SILENT = absence.CONNECT, absence.SILENT
 require_silence, require_same_ring = absence.require_silence, absence.require_same_ring

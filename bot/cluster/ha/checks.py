@@ -22,6 +22,7 @@ from bot.core.suggestion import Suggestion
 from bot.core.units import SECOND_US
 
 T = TypeVar("T")
+_IN_ERROR_CODE = "ha.service-error"
 STALE_S = 30  # pve-ha-manager 5.2.0, API2/HA/Status.pm
 _TAKEOVER_S = 150  # the manager lock expires after 120 s; the next master then needs a round to write
 
@@ -239,7 +240,7 @@ def check_service_errors(ha: Ha, configured: HaResources | None = None) -> Itera
 
 def advise_for_running(finding: Finding, running: Collection[int]) -> Finding:
     """Replace the advice of a finding about a VM that runs in the error state, for which `ha set` is refused."""
-    if finding.code != IN_ERROR.code or not finding.command:
+    if finding.code != _IN_ERROR_CODE or not finding.command:
         return finding
     sid = str(finding.text.values["sid"])
     vmid = next(iter(finding.subject.guests), 0)
@@ -283,7 +284,7 @@ def check_active_lrms(views: ClusterViews, ha: Ha, lrms: Lrms) -> Iterator[Findi
 
 
 _AGO = Text("{duration} ago")
-IN_ERROR = Text("{sid} on {node} is in error state: HA has stopped trying to recover it", code="ha.service-error")
+IN_ERROR = Text("{sid} on {node} is in error state: HA has stopped trying to recover it", code=_IN_ERROR_CODE)
 CLEAR_ERROR = Text(
     "Fix the cause on {node}, then clear the error and start the guest: `{suggestion}`. To move it to another "
     "node first, use `--state stopped`"
