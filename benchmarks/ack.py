@@ -30,8 +30,8 @@ from bot.app.web.health import Health
 from bot.app.web.metrics import Metrics
 from bot.app.web.signature import SignatureGuard
 from bot.approvals.requirements import ApprovalRequirements
-from bot.commands.help import with_help
 from bot.commands.processor import CommandProcessor
+from bot.commands.replies.help import with_help
 from bot.core.events import Event
 from bot.core.identity import Account, MembershipStatus, User
 from bot.core.names import Secret

@@ -10,7 +10,7 @@ from statistics import median
 from benchmarks.figure import Figure
 from benchmarks.million import EVENTS, MEAN_US, START_US, Log, million_event_log
 from bot import store
-from bot.commands.parser import parse
+from bot.commands.syntax.parser import parse
 from bot.core.action import Report, Severity
 from bot.core.i18n import verbatim
 from bot.core.identity import Account, MembershipStatus, User

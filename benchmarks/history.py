@@ -47,10 +47,10 @@ LINES = (
 _WORKER = """
 import gc, json, sys, time
 from bot import store
-from bot.commands.parser import parse
+from bot.commands.syntax.parser import parse
 from bot.core.identity import Account, MembershipStatus, User
 from bot.services.audit import action, history_action
-from bot.services.audit.history_service import HistoryService
+from bot.services.history.service import HistoryService
 from bot.services.audit.service import AuditService, AuditSettings
 from bot.services.clock import now_us
 gc.freeze()  # as `serve` does after its imports

@@ -22,7 +22,7 @@ from bot.core.names import NodeName
 from bot.core.plan import hash_plan
 from bot.core.units import SECOND_US
 from bot.services.clock import now_us
-from bot.slack.outbound._queue_watch import QueueWatch
+from bot.slack.outbound.queue_watch import QueueWatch
 from bot.store.db.engine import write_tx
 from bot.store.db.tables import request, request_step
 from bot.store.repositories.requests import encode_request, encode_step

@@ -16,11 +16,11 @@ from bot.cluster.health.guests.locks import check_backup_locks
 from bot.cluster.health.guests.quorum_effects import without_refused_changes
 from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.health.task_context import with_task_context
-from bot.cluster.host.upgrade_log import UpgradeLog
+from bot.cluster.host.logs.upgrade_log import UpgradeLog
 from bot.cluster.parsing.results import select_nodes
-from bot.cluster.pve.guest_index import GuestIndex
-from bot.cluster.pve.guest_selector import GuestSelector, resolve_guest
-from bot.cluster.pve.task_history import TaskHistory, TaskLogs
+from bot.cluster.pve.guests.index import GuestIndex
+from bot.cluster.pve.guests.selector import GuestSelector, resolve_guest
+from bot.cluster.pve.tasks.history import TaskHistory, TaskLogs
 from bot.cluster.pve.vzdump_jobs import VzdumpJob
 from bot.cluster.task_failures.findings import describe_failures, select_persistent
 from bot.cluster.task_failures.tasks import FailureFacts

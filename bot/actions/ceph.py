@@ -12,13 +12,13 @@ from bot.cluster.health.evidence import ceph_check_of, with_evidence
 from bot.cluster.health.host.mtus import check_ceph_mtus
 from bot.cluster.health.listing import with_problems
 from bot.cluster.health.reads import NO_ANSWERS
-from bot.cluster.host.addresses import Addresses
 from bot.cluster.host.file_systems import FileSystems
+from bot.cluster.host.network.addresses import Addresses
 from bot.cluster.host.root_disk import RootDisk
 from bot.cluster.host.unit_faults import UnitFaults
 from bot.cluster.pve.ceph import Ceph
 from bot.cluster.pve.networks import ConfiguredNetworks
-from bot.cluster.pve.storages import Storages
+from bot.cluster.pve.storage.storages import Storages
 from bot.cluster.pveceph.followups import retry_query, with_retry
 from bot.cluster.pveceph.health import (
     HARMLESS_CHECKS,

@@ -22,19 +22,19 @@ from bot.cluster.health.nodes.power import PowerReading, with_power
 from bot.cluster.health.overview import OverviewFacts
 from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.host.clock import Clock
+from bot.cluster.host.logs.previous_boot import PreviousBoot
 from bot.cluster.host.pressure import GuestIo, Pressure
-from bot.cluster.host.previous_boot import PreviousBoot
 from bot.cluster.host.root_disk import RootDisk, RootInodes
 from bot.cluster.host.services import Daemons
 from bot.cluster.host.versions import Booted, CorosyncVersion, PveVersion
 from bot.cluster.parsing.results import absent_hosts, worst_severity
-from bot.cluster.pve.guests import GuestCount, Guests
+from bot.cluster.pve.guests.counts import GuestCount, Guests
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.cluster.pve.node_usage import NodeUsage, parse_node_usage
 from bot.cluster.pve.published_load import published_load
 from bot.cluster.pve.rrd_history import RrdHistory
-from bot.cluster.pve.task_history import TaskHistory
+from bot.cluster.pve.tasks.history import TaskHistory
 from bot.cluster.quorum.quorumtool import Quorum
 from bot.cluster.quorum.views import ClusterViews, errors_by_node, format_by_value, pmxcfs_outages
 from bot.cluster.recent_evidence.subjects import NodeEvidence

@@ -16,9 +16,9 @@ from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.health.storage.replication import NEVER, OVERDUE
 from bot.cluster.host.versions import Booted
 from bot.cluster.operations import replication_jobs
-from bot.cluster.pve.guest_index import GuestIndex
-from bot.cluster.pve.guest_selector import GuestSelector, resolve_guest
-from bot.cluster.pve.replication import JobState, Replication, ReplicationJob, ReplicationStates
+from bot.cluster.pve.guests.index import GuestIndex
+from bot.cluster.pve.guests.selector import GuestSelector, resolve_guest
+from bot.cluster.pve.storage.replication import JobState, Replication, ReplicationJob, ReplicationStates
 from bot.core.action import (
     NOT_QUERIED,
     Action,
@@ -31,11 +31,11 @@ from bot.core.action import (
     Severity,
     Subcommand,
 )
-from bot.core.ages import format_age
 from bot.core.guest_label import given_name
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName, truncate
 from bot.core.redact import redact_log
+from bot.core.times.ages import format_age
 
 _HEALTHY = frozenset({"ok", "syncing"})
 _CHECKS = registry.select("replication", "recovery", "leftovers")

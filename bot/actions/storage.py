@@ -22,7 +22,7 @@ from bot.cluster.health.snapshot_list import explain_snapshots, with_snapshots
 from bot.cluster.health.storage.snapshots import ListedSnapshot, SnapshotFacts
 from bot.cluster.health.storage.status import ZFS_HUNG, find_shortages, storages_sharing_space
 from bot.cluster.pve.pools import StorageLog, ThinPool, ThinPools, ZfsErrors, ZfsPools
-from bot.cluster.pve.storages import Storage, Storages
+from bot.cluster.pve.storage.storages import Storage, Storages
 from bot.cluster.pve.usage import StorageUsage
 from bot.cluster.recent_evidence.subjects import StorageEvidence, cluster_tasks
 from bot.cluster.task_failures.findings import describe_failures

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from bot import store
 from bot.core.action import Json
 from bot.core.i18n import Text, UserError, join_texts
-from bot.core.timeparse import format_timestamp
+from bot.core.times.parsing import format_timestamp
 from bot.ledger.checkpoint import Checkpoint, Keyring, SignedCheckpoint
 
 

@@ -13,11 +13,11 @@ from sqlalchemy import Engine
 
 from bot import store
 from bot.app import heap
-from bot.app._schema_watch import build_stopped_app, watch_schema
 from bot.app.container import SharedResources
 from bot.app.factories import base
 from bot.app.factories.base import Connect
 from bot.app.instance import Instance
+from bot.app.schema_watch import build_stopped_app, watch_schema
 from bot.app.setup_changes import last_setup_change, watch_setup_changes
 from bot.app.signals import ProcessSignals, wait_for_any
 from bot.app.web.app import build_server

@@ -9,7 +9,6 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, replace
 
-from bot.approvals._stop_reply import describe_stop
 from bot.approvals.labels import STATE_LABELS
 from bot.approvals.lost_step import UNCHECKED, StepCheck
 from bot.approvals.messages import Interaction, InteractionType
@@ -35,6 +34,7 @@ from bot.approvals.requirements import (
     is_reader,
     missing_approvals,
 )
+from bot.approvals.stop_reply import describe_stop
 from bot.approvals.timers import quiet_until_us
 from bot.approvals.waiting import waits_for_others
 from bot.core.free_text import require_short
@@ -44,8 +44,8 @@ from bot.core.names import truncate
 from bot.core.plan import hash_plan
 from bot.core.rollout import Scope
 from bot.core.step_ticket import BACKGROUND_WAIT_NAME
-from bot.core.time_windows import is_within, next_closing_us, windows_open_between
-from bot.core.timeparse import format_timestamp
+from bot.core.times.parsing import format_timestamp
+from bot.core.times.windows import is_within, next_closing_us, windows_open_between
 from bot.core.units import SECOND_US
 
 ANSWERS: Mapping[InteractionType, Verdict] = {

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from bot.approvals.request import Request
 from bot.approvals.requirements import can_run_in_window
 from bot.core.i18n import Text, UserError
-from bot.core.time_windows import windows_open_between
+from bot.core.times.windows import windows_open_between
 from bot.core.units import MINUTE_US
 
 MAX_PENDING_PER_PERSON = 5

@@ -8,7 +8,7 @@ from enum import StrEnum
 from bot.approvals.request import Request, State, Transition, Trigger
 from bot.approvals.waiting import waits_for_others
 from bot.core.i18n import Text
-from bot.core.time_windows import is_within, next_closing_us, windows_open_at
+from bot.core.times.windows import is_within, next_closing_us, windows_open_at
 from bot.core.units import MINUTE_US, SECOND_US
 
 REMIND_AT = (0.5, 0.8)  # fractions of the approval period

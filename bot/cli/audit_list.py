@@ -16,16 +16,16 @@ from bot.cli.options import AsJson, ConfigFile, Filters, LimitOption
 from bot.cli.output import language, print_json, print_report, print_stderr
 from bot.core.action import Cell, Json, Report, Severity, Table
 from bot.core.i18n import Text, UserError
-from bot.core.timeparse import Calendar
+from bot.core.times.parsing import Calendar
 from bot.ledger.query import FULL_ACCESS, AuditQuery, Entry, LedgerReader, Scope
 from bot.services.audit.args import ListArgs
 from bot.services.audit.filters import Caller, resolve_filters
-from bot.services.audit.history_action import SearchArgs, Selector
-from bot.services.audit.history_filters import HistorySearch, resolve_search
 from bot.services.audit.listing import DETAILS_COLUMN, REQUEST, DisplayContext
 from bot.services.audit.service import AuditSettings, KnownFilterValues, format_command
 from bot.services.audit.steps import read_plans, requests_with_steps
 from bot.services.clock import now_us
+from bot.services.history.action import SearchArgs, Selector
+from bot.services.history.filters import HistorySearch, resolve_search
 
 
 def list_(
@@ -86,7 +86,7 @@ def _history_hint(source: LedgerSession, which: ListArgs) -> Text | None:
         return None
     if not records.history(search.query, limit=1).rows:
         return None
-    from bot.services.audit.history_service import IN_HISTORY  # deferred for faster startup
+    from bot.services.history.service import IN_HISTORY  # deferred for faster startup
 
     command = shlex.join(["pve-cluster-bot", "history", *which.filters, *["--mine"] * which.mine])
     return IN_HISTORY.format(command=command)

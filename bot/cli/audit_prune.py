@@ -25,7 +25,7 @@ from bot.config.loader import Config, database_url
 from bot.config.private_files import make_private
 from bot.core.action import Json
 from bot.core.i18n import Text, UserError
-from bot.core.timeparse import Calendar, count_of, parse_time_range
+from bot.core.times.parsing import Calendar, count_of, parse_time_range
 from bot.core.units import SECOND_US
 from bot.ledger import verify_audit
 from bot.ledger.checkpoint import Signer

@@ -16,21 +16,21 @@ from bot.app.factories.paced_reads import is_timeout
 from bot.approvals.repository import CorruptRequestError
 from bot.approvals.request import OPEN, State
 from bot.cli import next_steps
-from bot.cli._check_bmcs import check_bmcs
-from bot.cli._check_key_copy import check_key_copy, report_unlisted_files
-from bot.cli._check_privileges import NO_CHANGES as NO_CHANGES  # noqa: PLC0414 - a released name
-from bot.cli._check_privileges import check_privileges
-from bot.cli._check_snoozes import check_open_snoozes
-from bot.cli._slack_setup import find_token_mistake, unsaved_proxy
+from bot.cli.check_bmcs import check_bmcs
+from bot.cli.check_key_copy import check_key_copy, report_unlisted_files
+from bot.cli.check_privileges import NO_CHANGES as NO_CHANGES  # noqa: PLC0414 - a released name
+from bot.cli.check_privileges import check_privileges
 from bot.cli.check_readers import check_readers
 from bot.cli.check_settings import check_audit_file, check_watches
+from bot.cli.check_snoozes import check_open_snoozes
 from bot.cli.database_findings import check_anchors, check_other_logs, check_owners
 from bot.cli.options import AsJson, ConfigFile
 from bot.cli.output import format_finding, language, print_json, print_line
 from bot.cli.progress import notice_if_slow
-from bot.commands.approval_summary import check_routine
-from bot.commands.node_reads import NodeRead
+from bot.cli.slack_setup import find_token_mistake, unsaved_proxy
 from bot.commands.policy import OPT_IN_ACTIONS, RISKS
+from bot.commands.reads.node_reads import NodeRead
+from bot.commands.replies.approval_summary import check_routine
 from bot.config.loader import Config, ConfigError, resolve_secret, secret_references
 from bot.config.open_changes import check_disabled_changes, check_open_changes
 from bot.connectors.ssh.messages import ADDRESS_FAILURES, SUDO_REFUSED, reader_command

@@ -30,8 +30,8 @@ from bot.cluster.health.corosync.power_loss import NO_POWER
 from bot.cluster.quorum.standalone import is_cluster_only
 from bot.commands.result import Response
 from bot.commands.rollout.status import describe_activity, label_state, rollout_data
-from bot.commands.tokenizer import truncate_line
-from bot.commands.usage import common_options, options
+from bot.commands.syntax.tokenizer import truncate_line
+from bot.commands.syntax.usage import common_options, options
 from bot.core import progress
 from bot.core.action import Finding, Json, Severity
 from bot.core.i18n import Language, Text
@@ -127,7 +127,7 @@ def do(
 def _run_recorded(config: Path, command: InboundCommand, path: Path, *, as_json: bool) -> NoReturn:
     """Run a read or dry run, and save its recording before printing anything, in case the printing is what fails."""
     from bot.app.factories import approvals  # deferred for faster startup
-    from bot.cli._recording import open_recording
+    from bot.cli.recording import open_recording
 
     with base.LedgerSession.open(base.load_config(config)) as session, open_recording(path) as recording:
         engine = session.ledger.engine
@@ -156,12 +156,12 @@ def _print_progress(notice: Text) -> None:
 
 
 def _print(answer: Response) -> None:
-    from bot.commands.planner import DryRunReport  # deferred for faster startup
+    from bot.commands.plans.planner import DryRunReport  # deferred for faster startup
 
     if answer.understood:
         print_stderr(answer.understood.render(language()))
     if isinstance(answer.report, DryRunReport) and answer.report.plan:
-        from bot.cli._dry_run import print_dry_run
+        from bot.cli.dry_run import print_dry_run
 
         print_dry_run(answer.report, answer.report.plan, language())
     elif answer.report:

@@ -20,10 +20,13 @@ from bot.core.action import Json, Report
 from bot.core.events import Event, EventType
 from bot.core.i18n import Text, UserError
 from bot.ledger.history import HistoryPage
-from bot.services.audit import history_rows, history_task_rows
-from bot.services.audit.history_action import Cursor, SearchArgs, Selector
-from bot.services.audit.history_filters import HistorySearch
-from bot.services.audit.history_tasks import (
+from bot.services.audit.listing import DisplayContext
+from bot.services.clock import now_us
+from bot.services.history import rows as history_rows
+from bot.services.history import task_rows as history_task_rows
+from bot.services.history.action import Cursor, SearchArgs, Selector
+from bot.services.history.filters import HistorySearch
+from bot.services.history.tasks import (
     NO_TASKS,
     SHELL_HINT,
     read_tasks,
@@ -31,8 +34,6 @@ from bot.services.audit.history_tasks import (
     why_no_tasks,
     with_namesake_node,
 )
-from bot.services.audit.listing import DisplayContext
-from bot.services.clock import now_us
 
 DEFAULT_LIMIT = 50
 

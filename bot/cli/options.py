@@ -11,7 +11,7 @@ import typer
 
 from bot.cli.output import language
 from bot.cli.service import layout
-from bot.commands.bare_periods import name_period
+from bot.commands.syntax.bare_periods import name_period
 from bot.core.i18n import Text, UserError
 from bot.services.audit.args import Filter
 

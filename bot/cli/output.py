@@ -15,7 +15,7 @@ from rich.table import Table as Grid
 from rich.text import Text as Styled
 
 from bot.approvals.labels import with_severity
-from bot.commands.parser import SLASH
+from bot.commands.syntax.parser import SLASH
 from bot.core.action import Cell, CodeBlock, Finding, Json, Report, Section, Severity, Table
 from bot.core.control_characters import escape_controls
 from bot.core.i18n import Language, Text, replace_surrogates

@@ -7,7 +7,7 @@ from typing import Any
 
 from typer.core import TyperGroup
 
-from bot.cli._commands import COMMANDS, LazyCommands
+from bot.cli.commands import COMMANDS, LazyCommands
 from bot.core.i18n import Text
 
 

@@ -1,7 +1,7 @@
 """The record of what is still open in a cluster after an emergency.
 
-Requests open its entries (`services/_measures_from_runs.py`). Observations end them, and add what HA or an
-administrator did (`operations/observed_measures.py`). Checks read it as `ClusterViews.measures`.
+Requests open its entries (`services/measures/from_runs.py`). Observations end them, and add what HA or an
+administrator did (`operations/measures/observed_measures.py`). Checks read it as `ClusterViews.measures`.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ from typing import Self
 
 from bot.core.i18n import Text
 from bot.core.names import NodeName
-from bot.core.timeparse import format_timestamp
+from bot.core.times.parsing import format_timestamp
 
 
 @dataclass(frozen=True)

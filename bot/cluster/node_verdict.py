@@ -11,7 +11,7 @@ from bot.core.bmc import BmcState, Power
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 from bot.core.silence import is_silence
-from bot.core.timeparse import format_timestamp
+from bot.core.times.parsing import format_timestamp
 
 # Errors that only a running SSH server causes.
 SSH_ANSWERS = ("ssh.host-key-", "ssh.login-refused", "ssh.sudo-", "ssh.second-factor", "ssh.publickey-disabled")

@@ -10,7 +10,7 @@ from bot.core.action import Finding, Severity, Subject
 from bot.core.guest_label import guest_label
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
-from bot.core.timeparse import format_timestamp
+from bot.core.times.parsing import format_timestamp
 from bot.core.units import SECOND_US
 
 

@@ -15,8 +15,8 @@ from typing import Self
 from bot.cluster.pve import usage
 from bot.cluster.pve.remedies import space_remedy
 from bot.cluster.pve.resources import Resources
-from bot.cluster.pve.storage_space import ON_NODES, Pool, StorageSpace
-from bot.cluster.pve.storages import Storage, Storages
+from bot.cluster.pve.storage.space import ON_NODES, Pool, StorageSpace
+from bot.cluster.pve.storage.storages import Storage, Storages
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.preconditions import precondition

@@ -11,9 +11,9 @@ from statistics import fmean
 from bot.cluster.health.reads import is_reader_error
 from bot.cluster.pve.rrd_history import MINUTES, RrdHistory, Series, merge_peaks, merge_series
 from bot.core.action import Finding, Json, PerNode, Report, Severity
-from bot.core.ages import format_age
 from bot.core.attachments import COMMENT, Attachment, NavButton, picture_attachment
 from bot.core.i18n import Language, Text, join_texts, per_language
+from bot.core.times.ages import format_age
 
 _PERCENT = ((0.01, Text("{percent}%"), Text("%")),)
 _SIZES = ((1 << 20, Text("{n} MiB"), Text("MiB")), (1 << 30, Text("{n} GiB"), Text("GiB")))

@@ -13,8 +13,8 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 from enum import Enum
 
-from bot.cluster.pve.guest_index import GuestEntry
-from bot.cluster.pve.task_history import BACKUP, CONSOLE_TYPES, TaskEntry, TaskHistory
+from bot.cluster.pve.guests.index import GuestEntry
+from bot.cluster.pve.tasks.history import BACKUP, CONSOLE_TYPES, TaskEntry, TaskHistory
 from bot.core.action import Step
 from bot.core.claims import Claims
 from bot.core.i18n import Text

@@ -4,7 +4,7 @@
 belong in `bot.actions`.
 
 A line that is no command goes to `phrases`, which matches it to a command or to buttons. `read_log` collects a command's
-reads for its audit event, and `bot.services._audited_reads` condenses them.
+reads for its audit event, and `bot.services.audited_reads` condenses them.
 
 The commands that a report suggests are values, which `suggestions` turns into buttons
 (docs/development/suggestions.md). If the report is about a silent node, `_way_out` adds the commands that lead on.

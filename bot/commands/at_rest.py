@@ -11,15 +11,15 @@ from dataclasses import replace
 from functools import reduce
 from typing import Any, get_args, get_origin
 
-from bot.cluster.pve.guest_index import GuestIndex
-from bot.cluster.pve.guest_needs import GuestConfigs
-from bot.cluster.pve.guest_processes import GuestProcesses
+from bot.cluster.pve.guests.index import GuestIndex
+from bot.cluster.pve.guests.needs import GuestConfigs
+from bot.cluster.pve.guests.processes import GuestProcesses
 from bot.cluster.pve.migration import MoveConditions
 from bot.cluster.pve.resources import Resources
-from bot.cluster.pve.task_activity import RecentTasks
-from bot.cluster.pve.tasks import Tasks
+from bot.cluster.pve.tasks.activity import RecentTasks
+from bot.cluster.pve.tasks.running import Tasks
 from bot.cluster.work import Work
-from bot.commands.gather import declared_fields, with_field
+from bot.commands.reads.gather import declared_fields, with_field
 from bot.core.action import PerNode
 
 # An emergency does not wait, so it has to see the locks of the steps that it passes.

@@ -8,8 +8,8 @@ from typing import cast
 
 from bot.approvals.requirements import ANYONE, NO_ACCESS, REQUESTER, ApprovalRequirements, ApproverQuota, is_reader
 from bot.cluster.host.services import PMXCFS
-from bot.commands import _routine_commands
-from bot.commands.parser import Command
+from bot.commands.plans import routine_commands
+from bot.commands.syntax.parser import Command
 from bot.core.action import Finding, Risk, Severity
 from bot.core.declared_command import RUN_ACTION, policy_name
 from bot.core.i18n import Text, UserError, join_texts
@@ -288,7 +288,7 @@ def approver_quotas(
     default = DEFAULTS[risk or RISKS.get((action, subcommand), Risk.DESTRUCTIVE)]
     approving = [rule for rule in matching if f"{action} {subcommand}" not in rule.approvals_except]
     waiving = [rule for rule in matching if rule.self_confirm_routine and rule.groups]
-    if waiving and is_routine and (action, subcommand) in _routine_commands.COMMANDS:
+    if waiving and is_routine and (action, subcommand) in routine_commands.COMMANDS:
         default = DEFAULTS[Risk.CHANGE]
         approving = [rule for rule in approving if rule not in waiving]
     return _merge_quotas(default, approving)

@@ -26,20 +26,16 @@ from bot.cluster.operations.rollout.child import ChildFacts
 from bot.cluster.operations.rollout.command import RolloutChange
 from bot.cluster.pve.web_interface import WebInterface
 from bot.cluster.work import NO_WORK, Work
-from bot.commands import _broken_nodes, link_owner, parser, planner, policy, routine
-from bot.commands._backup_overlap import with_backup_overlap
-from bot.commands._cut_evidence import with_cut_evidence
-from bot.commands._everyday_help import everyday_help
-from bot.commands._receiver_health import with_receiver_health
-from bot.commands._recent_evidence import with_evidence
-from bot.commands._reinstalled_nodes import explain_reinstalled, find_suspects
-from bot.commands._snapshot_conflicts import with_snapshot_conflicts
-from bot.commands._way_out import add_way_out, find_silent_subject, point_to_impact
-from bot.commands.approval_summary import ClusterPolicy
+from bot.commands import policy
 from bot.commands.at_rest import at_rest
-from bot.commands.button_check import ButtonCheck
 from bot.commands.earlier_changes import with_approved_power_state
-from bot.commands.gather import (
+from bot.commands.phrases.matcher import has_word_as_name, interpret
+from bot.commands.plans import broken_nodes, planner, routine
+from bot.commands.plans.backup_overlap import with_backup_overlap
+from bot.commands.plans.cut_evidence import with_cut_evidence
+from bot.commands.plans.receiver_health import with_receiver_health
+from bot.commands.plans.snapshot_conflicts import with_snapshot_conflicts
+from bot.commands.reads.gather import (
     BACKGROUND,
     ApiReader,
     BmcClient,
@@ -50,16 +46,22 @@ from bot.commands.gather import (
     SlowReader,
     StepExecutor,
 )
-from bot.commands.help import help_report
-from bot.commands.parser import Command
-from bot.commands.phrases.matcher import has_word_as_name, interpret
-from bot.commands.resolver import KnownNames, UnresolvedNodeError, resolve
+from bot.commands.replies.approval_summary import ClusterPolicy
+from bot.commands.replies.button_check import ButtonCheck
+from bot.commands.replies.everyday_help import everyday_help
+from bot.commands.replies.help import help_report
+from bot.commands.replies.recent_evidence import with_evidence
+from bot.commands.replies.reinstalled_nodes import explain_reinstalled, find_suspects
+from bot.commands.replies.suggestions import add_suggestions
+from bot.commands.replies.way_out import add_way_out, find_silent_subject, point_to_impact
 from bot.commands.result import LocalChange, Proposal, ReplanResult, Response
 from bot.commands.rollout.child import ChildPlanner, with_newer_packages
 from bot.commands.rollout.effects import RolloutSchedule, with_rollout_effects
 from bot.commands.rollout.plan import with_scope
 from bot.commands.rollout.window import is_rollout, pin_window, pinned_line
-from bot.commands.suggestions import add_suggestions
+from bot.commands.syntax import link_owner, parser
+from bot.commands.syntax.parser import Command
+from bot.commands.syntax.resolver import KnownNames, UnresolvedNodeError, resolve
 from bot.commands.verdicts import Halt, Ready, Skip, Wait
 from bot.core.action import (
     NOT_QUERIED,
@@ -485,7 +487,7 @@ class CommandProcessor:
         findings = self._name_cluster_in_fixes(planner.run_checks(command, facts), cluster)
         if _has_blocker(findings):
             if observation:
-                findings = _broken_nodes.with_causes(command, findings, observation.look.fitness)
+                findings = broken_nodes.with_causes(command, findings, observation.look.fitness)
             return replace(base, report=planner.blocked_report(command, findings), blocked=True)
         plan = make_plan(requirements, findings)
         if _has_blocker(plan.findings):
@@ -542,7 +544,7 @@ class CommandProcessor:
         if cluster.executor is None:
             raise UserError(READ_ONLY_CLUSTER.format(cluster=cluster.name))
         plan = planner.build_plan(command, cluster.name, line, observation.facts, requirements, findings)
-        unfit = tuple(_broken_nodes.check_steps(command, plan.steps, findings, observation.look.fitness))
+        unfit = tuple(broken_nodes.check_steps(command, plan.steps, findings, observation.look.fitness))
         if any(finding.blocks for finding in unfit):  # the notes describe a run, and their advice needs the node too
             plan = replace(plan, findings=tuple(kept for kept in plan.findings if kept.level is not Severity.NOTE))
         plan = replace(plan, findings=(*unfit, *plan.findings))

@@ -8,7 +8,7 @@ from typing import Any
 
 from bot.approvals.request import Request
 from bot.approvals.requirements import ApprovalRequirements
-from bot.commands.read_log import OutputDigest
+from bot.commands.reads.read_log import OutputDigest
 from bot.core.action import Report
 from bot.core.attachments import WebLink
 from bot.core.i18n import Text, join_texts

@@ -16,7 +16,7 @@ from bot.core.declared_command import RUN_ACTION, policy_name
 from bot.core.hardware_id import HardwareId
 from bot.core.i18n import Text
 from bot.core.opt_in import names_action
-from bot.core.time_windows import windows_overlap
+from bot.core.times.windows import windows_overlap
 
 ACCOUNT = re.compile(r"(?:(E\w+)/)?(T\w+)/([UW]\w+)")
 ANYONE = "*"

@@ -12,10 +12,10 @@ from typing import Annotated, Any
 
 from pydantic import Field, PrivateAttr, ValidationError
 
-from bot.config._misreadings import find_misreadings
 from bot.config.cross_checks import check_action_names, cross_check
 from bot.config.declared_commands import CommandName, CommandTable
 from bot.config.errors import describe_error
+from bot.config.misreadings import find_misreadings
 from bot.config.proxy import INVALID_PROXY, normalize_proxy
 from bot.config.schema import (
     NAMED_REFERENCES,

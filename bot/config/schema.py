@@ -14,11 +14,11 @@ from pydantic_core import PydanticCustomError
 from bot.approvals.requirements import ApprovalRequirements
 from bot.config.cross_checks import ACCOUNT, BMC_PORTS
 from bot.config.proxy import has_credentials, normalize_proxy
-from bot.core import time_windows
 from bot.core.action import Risk
-from bot.core.daily_time import DailyTime
 from bot.core.i18n import UserError
 from bot.core.names import NodeName
+from bot.core.times import windows as time_windows
+from bot.core.times.daily_time import DailyTime
 from bot.ledger.query import Scope
 
 REFERENCE = re.compile(r"(env|file|credential):(.+)", re.DOTALL)

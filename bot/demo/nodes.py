@@ -12,11 +12,11 @@ from typing import Self
 
 import paramiko
 
-from bot.demo._guest_faults import list_guests, with_fault
 from bot.demo.cluster.model.state import QNETD, ClusterState, Power, Service
 from bot.demo.cluster.output.files import guests
 from bot.demo.cluster.simulated import SimulatedCluster
 from bot.demo.cluster.workloads import sample_cluster
+from bot.demo.guest_faults import list_guests, with_fault
 from bot.demo.sshd import CommandRunner, Endpoint, known_hosts, new_private_key, parse_private_key, public_key_line
 
 KEY, KNOWN_HOSTS, HOST_KEYS, PORTS = "id_ed25519", "known_hosts", "host_keys.json", "node_ports.json"

@@ -6,8 +6,8 @@ from collections.abc import Iterator
 
 from bot.actions.run import build_action
 from bot.app.factories import base
-from bot.commands.help import marked_summary, with_help
-from bot.commands.usage import usage
+from bot.commands.replies.help import marked_summary, with_help
+from bot.commands.syntax.usage import usage
 from bot.config.declared_commands import CommandTable
 from bot.core.i18n import Text
 from bot.demo.cluster.handlers.unit_restart import RESTART_UNIT

@@ -43,7 +43,7 @@ from bot.approvals.requirements import (
     can_view,
 )
 from bot.approvals.timers import TimerType
-from bot.commands.planner import describe_policy_change
+from bot.commands.plans.planner import describe_policy_change
 from bot.core.action import Json
 from bot.core.errors import BotError
 from bot.core.events import Event, EventType
@@ -52,7 +52,7 @@ from bot.core.identity import Account, User, check_membership
 from bot.core.names import truncate
 from bot.core.plan import Plan
 from bot.core.redact import redact
-from bot.core.timeparse import format_timestamp
+from bot.core.times.parsing import format_timestamp
 from bot.services.request_timers import Reminder, ReminderRenderer
 
 Alert = Callable[[Request, Text], tuple[OutboundMessage, ...]]

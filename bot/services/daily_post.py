@@ -7,7 +7,7 @@ from dataclasses import dataclass, field, replace
 from typing import Protocol
 
 from bot.approvals.messages import DEADLINE_KEY, OutboundMessage
-from bot.core.daily_time import DailyTime
+from bot.core.times.daily_time import DailyTime
 from bot.core.units import MINUTE_US
 
 _MAX_DELAY_US = 12 * 60 * MINUTE_US  # after that, the next post is closer

@@ -25,13 +25,13 @@ from bot.approvals.requirements import (
 )
 from bot.commands.duplicates import DuplicateRequestError
 from bot.commands.phrases.answer import answer_line, answer_script_line
-from bot.commands.plan_format import package_changes
+from bot.commands.plans.formatting import package_changes
+from bot.commands.plans.submission import Submission, build_request
 from bot.commands.processor import CollectorHook, CommandProcessor
-from bot.commands.read_log import LoggedRead, collecting_reads
+from bot.commands.reads.read_log import LoggedRead, collecting_reads
+from bot.commands.replies.web_links import add_links, needs_links
 from bot.commands.result import Proposal, Response
 from bot.commands.rollout.schedule import require_free_window
-from bot.commands.submission import Submission, build_request
-from bot.commands.web_links import add_links, needs_links
 from bot.core import progress
 from bot.core.action import Json
 from bot.core.events import Event, EventType
@@ -40,12 +40,12 @@ from bot.core.identity import Account, MembershipStatus, User
 from bot.core.names import truncate
 from bot.core.redact import redact
 from bot.core.units import SECOND_US
-from bot.services._audited_reads import list_each_read, list_node_digests, merge_reads
-from bot.services._missing_approvers import list_ways_out
 from bot.services.approval_service import ApprovalService
+from bot.services.audited_reads import list_each_read, list_node_digests, merge_reads
 from bot.services.duplicate_search import DuplicateSearch, mention_identical, show_duplicate
 from bot.services.execution.stopping import refine_or_keep
 from bot.services.interim_messages import InterimMessages
+from bot.services.missing_approvers import list_ways_out
 from bot.services.waits.status import load_status_for
 from bot.services.waits.wording import queue_lines
 

@@ -10,7 +10,7 @@ from threading import Event, Lock, Thread
 import structlog
 
 from bot.approvals.messages import SLASH_COMMAND, InboundCommand, OutboundMessage
-from bot.commands.gather import FactCollector
+from bot.commands.reads.gather import FactCollector
 from bot.commands.result import Response
 from bot.core import progress
 from bot.core.i18n import Text, UserError

@@ -12,7 +12,7 @@ from bot.approvals.request import Request, State, StepRun
 from bot.approvals.requirements import ApproverQuota
 from bot.cluster.changes.absence import Absence, address_probes
 from bot.cluster.conf.model import CorosyncConf
-from bot.cluster.host.reachability import Paths
+from bot.cluster.host.network.reachability import Paths
 from bot.cluster.links.state import LinkStats
 from bot.cluster.node_verdict import NodeVerdict
 from bot.cluster.pve.api_status import ApiStatus
@@ -21,8 +21,8 @@ from bot.cluster.pve.members import Members
 from bot.cluster.quorum.quorumtool import Quorum
 from bot.cluster.quorum.views import ClusterViews
 from bot.commands import policy
-from bot.commands.gather import FactCollector
 from bot.commands.processor import Cluster, CommandProcessor
+from bot.commands.reads.gather import FactCollector
 from bot.core.action import NOT_QUERIED, FollowupReads, NodeUnreachableError, PerNode
 from bot.core.bmc import Bmcs, BmcState, Power
 from bot.core.i18n import Text
@@ -30,8 +30,8 @@ from bot.core.names import ClusterName, NodeName
 from bot.core.silence import is_silence
 from bot.core.step_ticket import START_WITHIN_S, StepOutcome, StepStatus, interpret_status, ticket_id, unit_name
 from bot.core.units import SECOND_US
-from bot.services._measures_from_runs import switches_power_off
 from bot.services.execution.step_monitor import build_ticket
+from bot.services.measures.from_runs import switches_power_off
 
 _LATEST_START_US = 2 * START_WITHIN_S * SECOND_US  # the node's clock decides, and may be behind
 

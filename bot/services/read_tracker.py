@@ -8,8 +8,8 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, replace
 from threading import Lock
 
-from bot.commands.gather import FactCollector
-from bot.commands.preliminary import NOT_YET, preliminary
+from bot.commands.reads.gather import FactCollector
+from bot.commands.replies.preliminary import NOT_YET, preliminary
 from bot.commands.result import Response
 from bot.core.action import CommandResult, NodeUnreachableError, RemoteCommand
 from bot.core.names import NodeName

@@ -9,13 +9,13 @@ from typing import Any
 from bot.actions.impact.data import STOPPED_ELSEWHERE
 from bot.approvals.repository import RequestRepository
 from bot.cluster.measures import OpenMeasures
-from bot.commands.parser import Command
+from bot.commands.syntax.parser import Command
 from bot.core.action import Finding, Json, Report, Severity, Subject
 from bot.core.guest_label import guest_label
 from bot.core.i18n import Text, UserError
 from bot.core.names import ClusterName, NodeName, abbreviate
 from bot.core.units import SECOND_US
-from bot.services._measure_record import load_record
+from bot.services.measures.record import load_record
 
 
 def with_recoveries(requests: RequestRepository, command: Command, cluster: ClusterName, report: Report) -> Report:

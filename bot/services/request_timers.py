@@ -15,7 +15,7 @@ from bot.approvals.repository import QueueEntry, RequestRepository, RequestUpdat
 from bot.approvals.request import Request, State, Transition, Trigger
 from bot.approvals.requirements import ApprovalRequirements, can_view
 from bot.approvals.timers import Timer, TimerType
-from bot.commands.planner import describe_policy_change
+from bot.commands.plans.planner import describe_policy_change
 from bot.commands.processor import CommandProcessor
 from bot.core.events import EventType
 from bot.core.i18n import Text, UserError, join_texts

@@ -13,19 +13,19 @@ from bot.approvals.repository import RequestRepository
 from bot.approvals.request import OPEN, Request, State
 from bot.approvals.requirements import describe_approvers
 from bot.commands import policy
-from bot.commands.parser import Command
-from bot.commands.plan_format import format_steps
-from bot.commands.plan_outline import format_outline
+from bot.commands.plans.formatting import format_steps
+from bot.commands.plans.outline import format_outline
 from bot.commands.policy import Rule
 from bot.commands.rollout.format import describe_downtime, describe_scope, guest_labels
 from bot.commands.rollout.schedule import describe_waits
 from bot.commands.rollout.status import STARTS, describe_activity, label_state, rollout_data, scheduled_start_us
+from bot.commands.syntax.parser import Command
 from bot.core.action import Action, Cell, Finding, Json, NoFacts, Report, Severity, Subcommand, Table
 from bot.core.attachments import NavButton
 from bot.core.i18n import Text, UserError, verbatim
 from bot.core.identity import User
 from bot.core.names import ClusterName, truncate
-from bot.core.timeparse import format_timestamp
+from bot.core.times.parsing import format_timestamp
 from bot.services.approval_service import ApprovalService, describe_missing
 from bot.services.waits import snapshot_freeze
 from bot.services.waits.status import load_status

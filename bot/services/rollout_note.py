@@ -8,9 +8,9 @@ from bot.approvals.repository import CorruptRequestError, RequestRepository
 from bot.approvals.request import Request
 from bot.cluster.health.brief import select_findings
 from bot.cluster.health.headlines import split_lead
-from bot.commands.parser import Command
 from bot.commands.rollout.schedule import HELD, find_schedule
 from bot.commands.rollout.status import describe_activity, is_scheduled
+from bot.commands.syntax.parser import Command
 from bot.core.action import Finding, Json, Report, Severity
 from bot.core.i18n import Text, UserError, suggest
 from bot.core.names import ClusterName

@@ -19,7 +19,7 @@ from bot.approvals.integrity import integrity_error
 from bot.approvals.messages import OutboundMessage
 from bot.approvals.repository import BOT, ClusterBusyError, NewChild, RequestRepository, RequestUpdate, request_event
 from bot.approvals.request import Request, State, Transition, Trigger
-from bot.commands.planner import describe_policy_change
+from bot.commands.plans.planner import describe_policy_change
 from bot.commands.processor import CommandProcessor
 from bot.commands.rollout.effects import concerns_failed_guest
 from bot.commands.rollout.schedule import HELD, describe_release, find_conflict, find_schedule, replaces
@@ -29,7 +29,7 @@ from bot.core.i18n import Text, UserError, join_texts
 from bot.core.plan import Plan
 from bot.core.rollout import PLANNER_VERSION, Scope, soak_ends_us
 from bot.core.scope_check import PLANNER_CHANGED
-from bot.core.time_windows import is_within
+from bot.core.times.windows import is_within
 from bot.core.units import MINUTE_US, SECOND_US
 from bot.services.approval_service import LookupFactory, UserDirectory
 from bot.services.clock_lead import MAX_LEAD_US, describe_lead

@@ -7,15 +7,16 @@ from dataclasses import dataclass
 from typing import Any
 
 from bot.approvals.messages import InboundCommand, OutboundMessage
-from bot.commands import parser, policy
+from bot.commands import policy
 from bot.commands.phrases.other_clusters import points_elsewhere
 from bot.commands.processor import CommandProcessor
 from bot.commands.result import Response
+from bot.commands.syntax import parser
 from bot.core.action import Risk
 from bot.core.i18n import Text, UserError
 from bot.core.identity import User
 from bot.core.names import ClusterName
-from bot.core.timeparse import format_timestamp
+from bot.core.times.parsing import format_timestamp
 from bot.services.overview.action import NAME as OVERVIEW
 
 # Reads that concern keys or accounts, that may hold secrets, or that only open a form.

@@ -14,17 +14,17 @@ from bot.actions.tasks.report import describe_failure
 from bot.approvals.repository import BOT
 from bot.cluster.health.guests.stopped import dismissed_guest
 from bot.cluster.parsing.results import no_answer_finding
-from bot.cluster.pve.guest_sightings import guest_name
+from bot.cluster.pve.guests.sightings import guest_name
 from bot.commands import policy
-from bot.commands.gather import FactCollector
-from bot.commands.parser import Command, parse
 from bot.commands.processor import Cluster, CommandProcessor
+from bot.commands.reads.gather import FactCollector
+from bot.commands.syntax.parser import Command, parse
 from bot.core.action import Json, Report, Severity
 from bot.core.events import Event, EventType
 from bot.core.i18n import Text, join_texts
 from bot.core.identity import User
 from bot.core.names import ClusterName
-from bot.core.timeparse import format_timestamp
+from bot.core.times.parsing import format_timestamp
 from bot.core.units import SECOND_US
 from bot.services.monitoring.snooze_actions import Reason
 from bot.services.monitoring.snoozes import WITH_REASON, Snooze, SnoozeRepository

@@ -5,14 +5,14 @@ from dataclasses import replace
 
 import pytest
 
-from bot.actions.logs._report import build_report
 from bot.actions.logs.facts import Args, Facts
 from bot.actions.logs.journal import Journal
+from bot.actions.logs.report import build_report
 from bot.cluster.host.clock import Clock
 from bot.cluster.host.unit_kinds import SPAWN_FAILED_ID
-from bot.commands.allowed_reads import AllowedRead
 from bot.commands.phrases.answer import answer_line
 from bot.commands.policy import Rule
+from bot.commands.reads.allowed_reads import AllowedRead
 from bot.connectors.ssh import messages
 from bot.core.action import PerNode, Severity
 from bot.core.identity import MembershipStatus

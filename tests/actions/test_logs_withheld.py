@@ -9,7 +9,7 @@ import pytest
 
 from bot.actions.logs.journal import Journal
 from bot.cluster.parsing.journal import parse_journal
-from bot.cluster.pve.task_history import DIRECTORY, TaskHistory, TaskLogs
+from bot.cluster.pve.tasks.history import DIRECTORY, TaskHistory, TaskLogs
 from bot.core.action import CommandResult
 from bot.core.redact import has_credential, redact_log
 from bot.services.execution.step_monitor import StepMonitor

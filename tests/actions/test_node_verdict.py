@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from bot.commands.phrases.answer import answer_line
-from bot.commands.planner import stale_reason
+from bot.commands.plans.planner import stale_reason
 from bot.commands.policy import Rule
 from bot.core.action import Severity
 from bot.core.bmc import Power

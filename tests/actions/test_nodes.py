@@ -7,8 +7,8 @@ import pytest
 from bot.actions.nodes import Args, Facts, nodes_to_query, report
 from bot.cluster.host.clock import Clock
 from bot.cluster.host.versions import Booted, PveVersion
-from bot.cluster.pve.guests import Guests
-from bot.commands.gather import FactCollector
+from bot.cluster.pve.guests.counts import Guests
+from bot.commands.reads.gather import FactCollector
 from bot.core.action import Report, Severity
 from bot.core.i18n import Text
 from bot.core.names import NodeName

@@ -6,7 +6,7 @@ import pytest
 
 from bot.approvals.requirements import ANYONE, REQUESTER, ApproverQuota
 from bot.commands import policy
-from bot.commands.parser import parse
+from bot.commands.syntax.parser import parse
 from bot.core.action import Risk, Severity
 from bot.core.bmc import Power
 from bot.core.i18n import UserError

@@ -17,11 +17,11 @@ from bot.app.factories.base import all_actions
 from bot.approvals.requirements import REQUESTER
 from bot.cluster.backups.running import follows_task
 from bot.cluster.quorum.quorumtool import Quorum
-from bot.commands.gather import declared_fields
-from bot.commands.help import marked_summary, with_help
-from bot.commands.parser import Command, parse
-from bot.commands.planner import build_plan
+from bot.commands.plans.planner import build_plan
 from bot.commands.policy import DEFAULTS, RISKS, requirements_for, risk_of
+from bot.commands.reads.gather import declared_fields
+from bot.commands.replies.help import marked_summary, with_help
+from bot.commands.syntax.parser import Command, parse
 from bot.core.action import Action, AnySubcommand, Change, PerNode, Risk
 from bot.core.bmc import BmcCommand, Power
 from bot.core.i18n import Text

@@ -3,7 +3,7 @@
 import pytest
 
 from bot.core.bmc import Power
-from bot.demo.cluster.handlers.remove import pvecm_delnode
+from bot.demo.cluster.handlers.membership.remove import pvecm_delnode
 from bot.demo.cluster.program import Invocation
 from bot.demo.cluster.simulated import SimulatedCluster, pve_prod
 from tests.support.fake_bmcs import FakeBmcs

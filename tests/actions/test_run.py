@@ -7,11 +7,11 @@ import pytest
 from bot.actions.run import build_action
 from bot.approvals.messages import InteractionType
 from bot.approvals.request import State
-from bot.commands.parser import IncompleteCommandError, parse
 from bot.commands.phrases.answer import answer_line
 from bot.commands.phrases.rules import NO_SERVICE
-from bot.commands.planner import READ_ONLY_SETUP
+from bot.commands.plans.planner import READ_ONLY_SETUP
 from bot.commands.policy import Rule, requester_groups
+from bot.commands.syntax.parser import IncompleteCommandError, parse
 from bot.core.action import Risk, Severity
 from bot.core.declared_command import DeclaredCommand, DeclaredParameter
 from bot.core.i18n import UserError

@@ -7,7 +7,7 @@ import pytest
 from bot.actions.status import HA, Facts, StatusArgs, report
 from bot.cluster.ha.status import Lrms
 from bot.cluster.health.evidence import symptom_codes
-from bot.commands.gather import FactCollector
+from bot.commands.reads.gather import FactCollector
 from bot.core.action import CommandResult, Report, Severity
 from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName

@@ -2,7 +2,7 @@
 
 from bot.actions import status
 from bot.cli.output import print_report
-from bot.commands.gather import FactCollector
+from bot.commands.reads.gather import FactCollector
 from bot.demo.cluster import SimulatedCluster
 from bot.slack.outbound.replies import render_report
 from tests.support.simulated_nodes import SimulatedNodes

@@ -6,7 +6,7 @@ import json
 from typing import Any
 
 from bot.actions.wizard import Facts, report
-from bot.commands.gather import FactCollector
+from bot.commands.reads.gather import FactCollector
 from bot.core.action import NoArgs, Report, Severity
 from bot.core.i18n import verbatim
 from tests.actions.build_cluster.helpers import Answers, Hosts, cluster_answers

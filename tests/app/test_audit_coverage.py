@@ -14,8 +14,8 @@ import typer
 from bot.app.factories.base import all_actions
 from bot.approvals.messages import InboundCommand
 from bot.cli import app
-from bot.commands.help import with_help
 from bot.commands.processor import CommandProcessor
+from bot.commands.replies.help import with_help
 from bot.core.action import Action, AnySubcommand
 from bot.core.events import EventType
 from bot.core.identity import Account, MembershipStatus, User

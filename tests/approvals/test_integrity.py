@@ -12,7 +12,7 @@ from bot.approvals.integrity import RequestEvent, integrity_error
 from bot.approvals.repository import RequestUpdate, events_for_update
 from bot.approvals.request import Progress, Request, State, StepRun, Transition, Trigger, Verdict, Vote
 from bot.approvals.requirements import ANYONE, ApprovalRequirements, ApproverQuota
-from bot.commands.submission import creation_event
+from bot.commands.plans.submission import creation_event
 from bot.core.plan import hash_plan
 from tests.support.builders import ALICE, BOB, CAROL, NOON_US, make_plan, make_request
 

@@ -20,8 +20,8 @@ from bot.approvals.requirements import (
     missing_approvals,
 )
 from bot.commands import policy
-from bot.commands.parser import parse
 from bot.commands.policy import Rule
+from bot.commands.syntax.parser import parse
 from bot.core.action import Risk
 from bot.core.i18n import UserError
 from bot.core.identity import User

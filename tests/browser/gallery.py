@@ -10,12 +10,12 @@ from bot.actions.build.checks import ALREADY_COMPLETE, EVEN
 from bot.actions.corosync.edit import SINCE, TEXT
 from bot.approvals.request import State
 from bot.cluster.quorum.checks import OFFLINE, POWER
-from bot.commands.parser import parse
 from bot.commands.result import Response
+from bot.commands.syntax.parser import parse
 from bot.core.action import Finding, Report, Severity
 from bot.core.i18n import Text
 from bot.core.names import ClusterName
-from bot.core.timeparse import Calendar
+from bot.core.times.parsing import Calendar
 from bot.core.units import SECOND_US
 from bot.services.monitoring.incidents import Incident, IncidentEntry
 from bot.services.monitoring.snapshot import HealthIssue

@@ -5,8 +5,8 @@ from dataclasses import replace
 import pytest
 from playwright.sync_api import expect
 
-from bot.cluster.pve.guest_freeze import describe_failed_thaw, describe_frozen_vm
-from bot.cluster.pve.guest_index import GuestEntry
+from bot.cluster.pve.guests.freeze import describe_failed_thaw, describe_frozen_vm
+from bot.cluster.pve.guests.index import GuestEntry
 from bot.core.action import Report
 from bot.slack.outbound.replies import render_report
 from tests.actions.guest.rollback_cases import ROLLBACK

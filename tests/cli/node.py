@@ -14,7 +14,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from bot.actions import load_actions
-from bot.commands.node_reads import NodeRead, list_node_reads
+from bot.commands.reads.node_reads import NodeRead, list_node_reads
 from bot.connectors.ssh.reader import READER_PATH, Reader
 from bot.demo.cluster.simulated import SimulatedCluster
 from tests.connectors.ssh.sshd import SSHD, Sshd, running_sshd

@@ -7,10 +7,10 @@ from contextlib import ExitStack
 import pytest
 
 from bot.app.factories import base
-from bot.cli._check_bmcs import check_bmcs
-from bot.cli._config_filters import numbered_placeholders
-from bot.cli._recorded_reads import FILTERS
+from bot.cli.check_bmcs import check_bmcs
+from bot.cli.config_filters import numbered_placeholders
 from bot.cli.init import config_file, files
+from bot.cli.recorded_reads import FILTERS
 from bot.cluster.host.dmi import Dmi
 from bot.config.loader import ConfigError, load, resolve_secret, secret_references
 from bot.core.action import ParseError

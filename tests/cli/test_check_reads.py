@@ -7,7 +7,7 @@ import pytest
 from bot.app.factories.paced_reads import ask_paced
 from bot.cli.check import check_reads
 from bot.cluster.pveceph.osds import OsdStates
-from bot.commands.node_reads import list_node_reads
+from bot.commands.reads.node_reads import list_node_reads
 from bot.connectors.ssh.login import Login
 from bot.connectors.ssh.messages import COMMAND_TIMEOUT, unreachable_error
 from bot.core.action import CommandResult, RemoteCommand

@@ -9,7 +9,7 @@ import pytest
 from bot.actions import load_actions
 from bot.app.factories.base import node_reader
 from bot.cluster.health.nodes.time_sync import TimeSync
-from bot.commands.allowed_reads import list_allowed_reads
+from bot.commands.reads.allowed_reads import list_allowed_reads
 from bot.connectors.ssh.reader import Reader, sudoers_rule
 from bot.connectors.ssh.sudoers import sudoers_line
 from tests.cli.node import NEEDED, USER, Node, running_node, skip_reason

@@ -4,8 +4,8 @@ from types import SimpleNamespace
 
 import pytest
 
-from bot.cli.init._copy_first import _DROP_IN, CopyFirstOffer
-from bot.cli.init._shells import AccessLog
+from bot.cli.init.copy_first import _DROP_IN, CopyFirstOffer
+from bot.cli.init.shells import AccessLog
 from bot.cluster.host.ssh_keys import parse_key
 from bot.connectors.ssh.key_copy import KeyLine, RootKeys
 from bot.core.i18n import UserError

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from bot.actions import load_actions
-from bot.commands.help import with_help
+from bot.commands.replies.help import with_help
 from bot.demo.cluster.simulated import SimulatedCluster
 from bot.demo.nodes import SimulatedNodes
 from tests.cli.shell import NODES, ROOT, SLACK, Shell

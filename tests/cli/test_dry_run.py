@@ -4,10 +4,10 @@ from dataclasses import replace
 
 import pytest
 
-from bot.cli._dry_run import print_dry_run
-from bot.commands.plan_summary import describe_preconditions, describe_quorum, group_steps
-from bot.commands.planner import dry_run_report
-from bot.commands.whole_commands import whole_commands
+from bot.cli.dry_run import print_dry_run
+from bot.commands.plans.planner import dry_run_report
+from bot.commands.plans.summary import describe_preconditions, describe_quorum, group_steps
+from bot.commands.plans.whole_commands import whole_commands
 from bot.core.action import Finding, Severity
 from bot.core.i18n import verbatim
 from bot.core.rollout import GuestImpact

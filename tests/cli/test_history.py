@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from bot.services.audit.history_translation import translate_stored
+from bot.services.history.translation import translate_stored
 from tests.release.test_upgrade import mid_update, server, site, with_rollouts  # noqa: F401 - fixtures
 from tests.release.upgrade_fixture.deployment import Deployment
 

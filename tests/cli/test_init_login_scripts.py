@@ -6,7 +6,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from bot.cli.init._node_login import NodeLogin
+from bot.cli.init.node_login import NodeLogin
 from bot.connectors.ssh.reader import READER_PATH, sudoers_rule
 from bot.core.i18n import UserError
 from tests.support.script_sandbox import Sandbox

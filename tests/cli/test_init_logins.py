@@ -7,9 +7,9 @@ import pytest
 import tomlkit
 
 from bot.cli.init import config_file
-from bot.cli.init._node_login import LoginState
-from bot.cli.init._reader_access import earlier_sources, merge_sources
-from bot.cli.init._shells import HostGroup
+from bot.cli.init.node_login import LoginState
+from bot.cli.init.reader_access import earlier_sources, merge_sources
+from bot.cli.init.shells import HostGroup
 from tests.cli.shell import SLACK
 
 KEY = "ssh-ed25519 AAAA"

@@ -7,7 +7,7 @@ import pytest
 
 from bot.app.factories import base
 from bot.cli.init import files, template
-from bot.cli.init._reader_access import require_no_root_hop
+from bot.cli.init.reader_access import require_no_root_hop
 from bot.config.loader import load
 from bot.core.events import EventType
 from bot.core.i18n import UserError

@@ -2,7 +2,7 @@ import shlex
 import subprocess
 from unittest.mock import Mock
 
-from bot.cli.init._node_login import NodeLogin
+from bot.cli.init.node_login import NodeLogin
 
 
 def test_reader_can_exceed_the_limit_of_one_argument():

@@ -7,8 +7,8 @@ from dataclasses import replace
 
 import pytest
 
-from bot.cli._check_key_copy import check_key_copy
-from bot.cli.init._key_copy import Edit, plan_edit
+from bot.cli.check_key_copy import check_key_copy
+from bot.cli.init.key_copy import Edit, plan_edit
 from bot.connectors.ssh.key_copy import COPY_COMMENT, RootKeys, edit_argv
 from bot.connectors.ssh.login import Login
 from bot.core.action import ParseError, Severity

@@ -6,7 +6,7 @@ from bot.app.factories.base import _rule, all_actions, config_snapshot
 from bot.approvals.requirements import REQUESTER
 from bot.cli.init import config_file, template
 from bot.commands import policy
-from bot.commands.parser import parse
+from bot.commands.syntax.parser import parse
 from bot.config.loader import ConfigError
 
 NEW = template.render("prod", '{ name = "pve01", host = "192.0.2.1" }')

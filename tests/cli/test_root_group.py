@@ -5,7 +5,7 @@ from typer.main import get_command
 from typer.testing import CliRunner
 
 from bot.cli import app
-from bot.cli._commands import COMMANDS
+from bot.cli.commands import COMMANDS
 
 
 def run(line):

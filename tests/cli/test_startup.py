@@ -15,7 +15,7 @@ from bot.app.factories.configuration import list_action_names
 from bot.app.loading import import_without, loading_code
 from bot.cli.do import shell_account
 from bot.cli.init.template import render
-from bot.commands.help import with_help
+from bot.commands.replies.help import with_help
 from tests.cli.shell import NODES, SLACK, Shell
 
 SCRIPT = """

@@ -7,8 +7,8 @@ from dataclasses import dataclass, field
 from ipaddress import ip_interface
 from typing import TypeVar
 
-from bot.cluster.host.addresses import Addresses, Interface
-from bot.cluster.host.reachability import Paths, Ping, PingResult, Port, PortState
+from bot.cluster.host.network.addresses import Addresses, Interface
+from bot.cluster.host.network.reachability import Paths, Ping, PingResult, Port, PortState
 from bot.cluster.links.planned import PlannedLinks
 from bot.core.action import PerNode
 from bot.core.i18n import Text

@@ -8,7 +8,7 @@ from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.live_fit import comparison_steps
 from bot.cluster.placement.model import ClusterModel
 from bot.cluster.placement.risks import find_risks
-from bot.cluster.pve.guest_needs import GuestNeeds
+from bot.cluster.pve.guests.needs import GuestNeeds
 from bot.cluster.pve.machines import Machine, QemuPackages, RunningMachines
 from bot.cluster.pve.migration import GuestConditions
 from bot.core.action import CommandResult, PerNode

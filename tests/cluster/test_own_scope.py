@@ -4,7 +4,7 @@ import os
 import re
 import subprocess
 
-from bot.cluster.operations.reboot.guests.scripts import OWN_SCOPE
+from bot.cluster.operations.guests.scripts import OWN_SCOPE
 
 
 def test_each_start_has_a_new_scope():

@@ -7,8 +7,8 @@ import subprocess
 import pytest
 
 from bot.cluster.changes.guards import build_guard
-from bot.cluster.pve.storage_space import ON_NODES, Pool, StorageSpace, ThinMetadata
-from bot.cluster.pve.storages import Storages
+from bot.cluster.pve.storage.space import ON_NODES, Pool, StorageSpace, ThinMetadata
+from bot.cluster.pve.storage.storages import Storages
 from bot.cluster.room import Pools, Verdict, Write
 from bot.core.action import CommandResult, ParseError
 from bot.demo.cluster.guard import run_guard

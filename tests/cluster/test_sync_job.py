@@ -3,7 +3,7 @@
 import pytest
 
 from bot.cluster.operations.sync_job import sync_job_step
-from bot.cluster.pve.replication import ReplicationJob
+from bot.cluster.pve.storage.replication import ReplicationJob
 from tests.support.script_sandbox import Sandbox
 
 LOCKED = "can't lock file '/var/lock/pvesr.lck' - got timeout"

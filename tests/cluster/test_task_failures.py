@@ -3,7 +3,7 @@
 from pathlib import Path
 
 from bot.cluster.placement.failed_targets import find_failed_targets
-from bot.cluster.pve.task_history import TaskHistory
+from bot.cluster.pve.tasks.history import TaskHistory
 from bot.cluster.task_failures.tasks import FailureFacts
 from bot.core.action import CommandResult, PerNode
 

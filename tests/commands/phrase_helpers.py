@@ -5,9 +5,9 @@ from dataclasses import replace
 from types import SimpleNamespace
 
 from bot.app.factories.base import all_actions
-from bot.commands.help import with_help
 from bot.commands.phrases.answer import answer_line
 from bot.commands.processor import CommandProcessor
+from bot.commands.replies.help import with_help
 from bot.core.action import Report, Severity
 from bot.core.i18n import verbatim
 from bot.core.plan import Host

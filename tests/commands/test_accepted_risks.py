@@ -3,8 +3,8 @@
 import pytest
 
 from bot.approvals.requirements import ANYONE, REQUESTER
-from bot.commands.parser import parse
 from bot.commands.policy import Rule, requirements_for
+from bot.commands.syntax.parser import parse
 from tests.support.in_process import ACTIONS
 
 RULES = [Rule(groups=frozenset({"operators"}))]

@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 
 from bot.actions import load_actions
-from bot.commands.aliases import FRENCH_ACTIONS, FRENCH_SUBCOMMANDS, expand_alias, matches_keyword
-from bot.commands.help import with_help
-from bot.commands.parser import parse
+from bot.commands.replies.help import with_help
+from bot.commands.syntax.aliases import FRENCH_ACTIONS, FRENCH_SUBCOMMANDS, expand_alias, matches_keyword
+from bot.commands.syntax.parser import parse
 from bot.core.i18n import UserError
 from bot.services.audit.action import ACTION as AUDIT
 from bot.services.requests_command import ACTION as REQUESTS

@@ -11,8 +11,8 @@ import pytest
 from bot.actions import load_actions
 from bot.app.factories.base import node_reader
 from bot.cluster.health.nodes.time_sync import TimeSync
-from bot.commands.allowed_reads import list_allowed_reads
-from bot.commands.gather import FactCollector, declared_fields
+from bot.commands.reads.allowed_reads import list_allowed_reads
+from bot.commands.reads.gather import FactCollector, declared_fields
 from bot.connectors.ssh import messages
 from bot.connectors.ssh.login import Login
 from bot.core.action import Severity

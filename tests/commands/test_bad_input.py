@@ -12,15 +12,15 @@ from bot.actions.certs.acme.args import AcmeId, DnsProvider, Domain, EmailAddres
 from bot.actions.ha.args import ServiceId
 from bot.cluster.conf.packed import Digest, PackedConf
 from bot.cluster.links.args import LinkNumber
-from bot.cluster.pve.guest_selector import GuestList, GuestSelector
-from bot.cluster.pve.replication import JobIds
-from bot.commands.examples import EXAMPLES
-from bot.commands.help import with_help
-from bot.commands.parser import parse
+from bot.cluster.pve.guests.selector import GuestList, GuestSelector
+from bot.cluster.pve.storage.replication import JobIds
 from bot.commands.policy import Rule
 from bot.commands.processor import Cluster, CommandProcessor
+from bot.commands.replies.examples import EXAMPLES
+from bot.commands.replies.help import with_help
 from bot.commands.result import Response
-from bot.commands.usage import options, positionals
+from bot.commands.syntax.parser import parse
+from bot.commands.syntax.usage import options, positionals
 from bot.core.action import (
     Action,
     AnySubcommand,

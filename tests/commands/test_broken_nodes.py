@@ -6,9 +6,9 @@ import pytest
 
 from bot.cluster.fitness import Fitness, NodeFault, Part, PmxcfsHang
 from bot.cluster.host.root_disk import RootInodes
-from bot.commands._broken_nodes import check_steps
-from bot.commands.examples import examples_of
-from bot.commands.parser import parse
+from bot.commands.plans.broken_nodes import check_steps
+from bot.commands.replies.examples import examples_of
+from bot.commands.syntax.parser import parse
 from bot.core.action import CommandResult, Severity
 from bot.core.i18n import verbatim
 from bot.demo.cluster.model.state import Power, Service

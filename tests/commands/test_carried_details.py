@@ -6,8 +6,8 @@ from dataclasses import replace
 import pytest
 
 from bot.app.factories.base import all_actions
-from bot.commands.parser import parse
-from bot.commands.suggestions import carry_reason_and_ticket
+from bot.commands.replies.suggestions import carry_reason_and_ticket
+from bot.commands.syntax.parser import parse
 from bot.core.action import Report, Severity
 from bot.core.i18n import verbatim
 from bot.slack.outbound.notices import RequestNotices

@@ -2,7 +2,7 @@
 
 import pytest
 
-from bot.commands.parser import parse
+from bot.commands.syntax.parser import parse
 from tests.support.in_process import ACTIONS
 
 

@@ -9,7 +9,7 @@ import pytest
 from bot.cluster.pve.combined_reads import ask_combined
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.resources import Resources
-from bot.cluster.pve.tasks import BackupJobs, Tasks
+from bot.cluster.pve.tasks.running import BackupJobs, Tasks
 from bot.connectors.ssh import messages
 from bot.core.action import RemoteCommand
 from tests.commands.test_shared_reads import Nodes, failing

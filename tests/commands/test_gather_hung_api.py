@@ -4,7 +4,7 @@ from types import SimpleNamespace
 from bot.cluster.pve.api_status import ApiStatus
 from bot.cluster.pve.members import Members
 from bot.cluster.quorum.quorumtool import Quorum
-from bot.commands.gather import FactCollector
+from bot.commands.reads.gather import FactCollector
 from bot.connectors.ssh.messages import COMMAND_TIMEOUT
 from bot.core.action import CommandResult, NodeUnreachableError, PerNode
 from bot.demo.cluster.simulated import SimulatedCluster

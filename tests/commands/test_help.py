@@ -6,10 +6,10 @@ from dataclasses import replace
 import pytest
 
 from bot.app.factories.base import all_actions
-from bot.commands._everyday_help import everyday_help
-from bot.commands.help import TOPICS, help_report, with_help
-from bot.commands.parser import parse
-from bot.commands.usage import usage
+from bot.commands.replies.everyday_help import everyday_help
+from bot.commands.replies.help import TOPICS, help_report, with_help
+from bot.commands.syntax.parser import parse
+from bot.commands.syntax.usage import usage
 from bot.core.action import Report, Severity
 from bot.core.i18n import Text, UserError
 from bot.slack.outbound.replies import render_report

@@ -3,7 +3,7 @@ import pytest
 from bot.cluster.ha import checks as ha_checks
 from bot.cluster.quorum.views import USE_CONSOLE
 from bot.commands.policy import Rule
-from bot.commands.suggestions import add_suggestions
+from bot.commands.replies.suggestions import add_suggestions
 from bot.core.action import Finding, Report, Severity, Subject
 from bot.core.i18n import Text, join_texts, literal, verbatim
 from tests.support.in_process import ACTIONS, OPT_IN_RULES

@@ -1,7 +1,7 @@
 """`check` requires exactly the reads that the released sudoers list allows."""
 
 from bot.actions import load_actions
-from bot.commands.node_reads import _REQUIRED_FACTS, list_node_reads
+from bot.commands.reads.node_reads import _REQUIRED_FACTS, list_node_reads
 from bot.connectors.ssh.sudoers import sudoers_line
 from tests.support.released_sudoers import released_sudoers
 

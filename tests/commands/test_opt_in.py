@@ -7,9 +7,9 @@ import pytest
 
 from bot.app.factories.base import load_config
 from bot.approvals.requirements import ApproverQuota
-from bot.commands.parser import parse
 from bot.commands.policy import OPT_IN_ACTIONS, RISKS, Rule, authorize, is_authorized, requirements_for
-from bot.commands.suggestions import add_suggestions
+from bot.commands.replies.suggestions import add_suggestions
+from bot.commands.syntax.parser import parse
 from bot.config.open_changes import check_disabled_changes, check_open_changes
 from bot.core.action import Finding, Report, Risk, Severity
 from bot.core.i18n import UserError, verbatim

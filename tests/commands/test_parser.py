@@ -9,10 +9,10 @@ from hypothesis import strategies as st
 
 from bot.actions import load_actions
 from bot.app.factories.base import all_actions
-from bot.commands.aliases import ALIASES
-from bot.commands.help import with_help
-from bot.commands.parser import Command, parse
-from bot.commands.tokenizer import tokenize, truncate_line
+from bot.commands.replies.help import with_help
+from bot.commands.syntax.aliases import ALIASES
+from bot.commands.syntax.parser import Command, parse
+from bot.commands.syntax.tokenizer import tokenize, truncate_line
 from bot.core.action import Action
 from bot.core.i18n import Text, UserError
 from bot.core.names import ClusterName, NodeName

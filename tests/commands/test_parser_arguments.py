@@ -9,8 +9,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from bot.commands.parser import parse
-from bot.commands.usage import usage
+from bot.commands.syntax.parser import parse
+from bot.commands.syntax.usage import usage
 from bot.core.i18n import UserError
 from bot.core.names import NodeName
 from tests.support.stub_actions import stub_action, stub_subcommand

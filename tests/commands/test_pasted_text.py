@@ -2,7 +2,7 @@
 
 import pytest
 
-from bot.commands.tokenizer import tokenize
+from bot.commands.syntax.tokenizer import tokenize
 from bot.core.i18n import UserError
 
 MARKS = ["`{}`", "*{}*", "_{}_", "~{}~", "```{}```", "```\n{}\n```", "*_`{}`_*"]

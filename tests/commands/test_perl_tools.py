@@ -3,8 +3,8 @@
 import pytest
 
 from bot.actions import load_actions
-from bot.commands.gather import FactCollector
 from bot.commands.processor import CommandProcessor
+from bot.commands.reads.gather import FactCollector
 from bot.core.action import CommandResult, RemoteCommand
 from bot.demo.cluster.simulated import SimulatedCluster, pve_prod
 from bot.services.monitoring import snapshot

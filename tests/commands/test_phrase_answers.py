@@ -6,11 +6,11 @@ from types import SimpleNamespace
 
 import pytest
 
-from bot.commands.phrases import _coverage, rules, vocabulary
+from bot.commands.phrases import coverage, rules, vocabulary
 from bot.commands.phrases.answer import answer_line, answer_script_line
 from bot.commands.phrases.matcher import interpret
 from bot.commands.processor import Cluster
-from bot.commands.resolver import KnownNames
+from bot.commands.syntax.resolver import KnownNames
 from bot.core.action import Report, Severity
 from bot.core.i18n import verbatim
 from bot.demo.cluster.model.guests import GuestSpec
@@ -73,13 +73,13 @@ def test_model_labelled_phrase(healthy, phrase, expected):
 
 
 def test_reports_list_only_known_concepts():
-    listed = " ".join((_coverage._WORDING, *_coverage._ANSWERS.values(), *_coverage._LIMITS, *_coverage._IN_GUEST))
+    listed = " ".join((coverage._WORDING, *coverage._ANSWERS.values(), *coverage._LIMITS, *coverage._IN_GUEST))
     assert set(listed.split()) <= {*vocabulary.VERBS, *vocabulary.TOPICS, *vocabulary.MOODS, "via_bmc"}
 
 
 def test_every_read_with_a_verdict_says_what_it_answers():
     reads = {rule.read.split()[0] for rule in (*rules.ALWAYS, *rules.READS) if rule.read}
-    unlisted = {action for action in reads if not _coverage.name_report(action)}
+    unlisted = {action for action in reads if not coverage.name_report(action)}
     assert unlisted == {
         *("ack", "audit", "corosync", "expected", "help", "history", "impact", "logs", "pmxcfs", "requests", "snooze")
     }

@@ -3,10 +3,10 @@
 import pytest
 
 from bot.app.factories.base import all_actions
-from bot.commands.help import with_help
-from bot.commands.parser import parse
 from bot.commands.phrases import rules
 from bot.commands.phrases.matcher import interpret
+from bot.commands.replies.help import with_help
+from bot.commands.syntax.parser import parse
 from bot.core.i18n import UserError
 from tests.commands.phrase_helpers import demo_processor
 

@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 
-from bot.commands.phrases._grammar import is_disruptive
 from bot.commands.phrases.answer import answer_line, answer_script_line
+from bot.commands.phrases.grammar import is_disruptive
 from bot.commands.phrases.matcher import interpret
 from bot.core.action import Finding, Report, Severity
 from bot.core.i18n import suggest, verbatim

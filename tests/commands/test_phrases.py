@@ -5,10 +5,10 @@ from pathlib import Path
 
 import pytest
 
-from bot.commands import parser
 from bot.commands.phrases import rules, vocabulary
 from bot.commands.phrases.answer import answer_line, answer_script_line
 from bot.commands.policy import Rule
+from bot.commands.syntax import parser
 from tests.commands.phrase_helpers import demo_processor, outcome
 from tests.support.builders import ALICE
 

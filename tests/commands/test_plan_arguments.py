@@ -16,8 +16,8 @@ from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
 from bot.cluster.conf.parser import ConfSyntaxError, parse
-from bot.commands.parser import parse as parse_line
-from bot.commands.usage import options
+from bot.commands.syntax.parser import parse as parse_line
+from bot.commands.syntax.usage import options
 from bot.core.action import Step
 from bot.core.i18n import UserError
 from tests.actions.test_registry import ACTIONS, EXAMPLES

@@ -12,18 +12,20 @@ from bot.cluster.health.changes import SoakFacts
 from bot.cluster.health.facts import field_of
 from bot.cluster.health.host.multipath import MultipathMaps
 from bot.cluster.host.clock import Clock
-from bot.cluster.host.kernel_log import KernelLog
+from bot.cluster.host.logs.kernel_log import KernelLog
 from bot.cluster.links import state as links
 from bot.cluster.operations.evacuate import placement
+from bot.cluster.operations.guests import facts as guest_facts
 from bot.cluster.operations.reboot import gates
 from bot.cluster.operations.reboot.guests import drain
-from bot.cluster.operations.reboot.guests import facts as guest_facts
 from bot.cluster.packages.transaction import PendingUpgrade
-from bot.cluster.pve import guest_needs, guests, usage
+from bot.cluster.pve import usage
 from bot.cluster.pve.config_digest import ConfigDigest
+from bot.cluster.pve.guests import counts as guests
+from bot.cluster.pve.guests import needs as guest_needs
 from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.cluster.pve.resources import Resources
-from bot.commands import gather
+from bot.commands.reads import gather
 from bot.connectors.ssh import messages
 from bot.core.action import PerNode
 from bot.demo.cluster.model.state import ClusterState, Layout, Power

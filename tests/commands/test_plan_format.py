@@ -5,7 +5,7 @@ from __future__ import annotations
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from bot.commands.plan_format import MIN_ABBREVIATED_LENGTH, find_repeats, format_steps
+from bot.commands.plans.formatting import MIN_ABBREVIATED_LENGTH, find_repeats, format_steps
 from bot.core.action import Step
 from bot.core.i18n import Text, verbatim
 from tests.support.builders import PVE01, PVE02

@@ -5,9 +5,9 @@ from dataclasses import replace
 import pytest
 
 from bot.cluster.changes.guards import build_guard, require_conf
-from bot.commands.plan_summary import describe_preconditions, describe_quorum, fold_findings, group_steps
-from bot.commands.planner import stale_reason
-from bot.commands.step_commands import main_commands
+from bot.commands.plans.planner import stale_reason
+from bot.commands.plans.step_commands import main_commands
+from bot.commands.plans.summary import describe_preconditions, describe_quorum, fold_findings, group_steps
 from bot.core.action import Finding, Severity, Step, Votes
 from bot.core.i18n import verbatim
 from bot.core.plan import parse_plan

@@ -6,9 +6,9 @@ from typing import ClassVar, Self
 
 import pytest
 
-from bot.commands.gather import FactCollector, _parse_results
 from bot.commands.policy import RISKS, Rule
 from bot.commands.processor import Cluster, CommandProcessor, _with_secret
+from bot.commands.reads.gather import FactCollector, _parse_results
 from bot.core.action import (
     NOT_QUERIED,
     Action,

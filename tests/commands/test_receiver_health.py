@@ -9,12 +9,12 @@ from types import SimpleNamespace
 import pytest
 
 from bot.cluster.ha.log import FenceLog
-from bot.cluster.host.kernel_log import KernelLog
-from bot.cluster.host.previous_boot import PreviousBoot
+from bot.cluster.host.logs.kernel_log import KernelLog
+from bot.cluster.host.logs.previous_boot import PreviousBoot
 from bot.cluster.host.root_disk import RootDisk
 from bot.cluster.measures import NO_MEASURES
-from bot.cluster.pve.task_history import DIRECTORY
-from bot.commands import planner
+from bot.cluster.pve.tasks.history import DIRECTORY
+from bot.commands.plans import planner
 from bot.commands.verdicts import Ready
 from bot.connectors.ssh import messages
 from bot.core import bmc

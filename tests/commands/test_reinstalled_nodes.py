@@ -8,7 +8,7 @@ import pytest
 
 from bot.cluster.conf.model import CorosyncConf
 from bot.cluster.pve.members import Members
-from bot.commands.gather import FactCollector
+from bot.commands.reads.gather import FactCollector
 from bot.connectors.ssh import host_keys, messages
 from bot.core.action import CommandResult, NodeUnreachableError, Severity
 from bot.core.i18n import verbatim

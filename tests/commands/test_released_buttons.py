@@ -5,8 +5,8 @@ from pathlib import Path
 from pkgutil import resolve_name
 
 from bot.app.factories.base import all_actions
-from bot.commands.log_advice import logs_for_advice
-from bot.commands.suggestions import button_of
+from bot.commands.replies.log_advice import logs_for_advice
+from bot.commands.replies.suggestions import button_of
 
 RELEASED = json.loads(Path(__file__).with_name("released_buttons.json").read_text())
 VALUES = {

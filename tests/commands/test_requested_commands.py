@@ -9,7 +9,7 @@ from bot.app.factories import base
 from bot.cli.init import config_file, template
 from bot.core.action import CommandResult
 from bot.core.plan import Host
-from bot.demo.cluster.handlers.keys import root_public_key
+from bot.demo.cluster.handlers.membership.keys import root_public_key
 from bot.demo.cluster.model.defects import NONE
 from bot.demo.cluster.model.state import ClusterState, Layout, Power
 from bot.demo.cluster.simulated import SimulatedCluster

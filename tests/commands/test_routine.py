@@ -11,12 +11,12 @@ from bot.approvals.requirements import ANYONE, REQUESTER, ApproverQuota
 from bot.cli.init import config_file, template
 from bot.cluster.measures import MissedChange, NewerDisk, OpenMeasures, Origin, RecoveredGuest
 from bot.commands import policy
-from bot.commands.approval_summary import check_routine
-from bot.commands.examples import examples_of
-from bot.commands.help import with_help
-from bot.commands.parser import parse
-from bot.commands.planner import stale_reason
-from bot.commands.routine import is_routine, with_verdict
+from bot.commands.plans.planner import stale_reason
+from bot.commands.plans.routine import is_routine, with_verdict
+from bot.commands.replies.approval_summary import check_routine
+from bot.commands.replies.examples import examples_of
+from bot.commands.replies.help import with_help
+from bot.commands.syntax.parser import parse
 from bot.config.loader import ConfigError
 from bot.core.action import Finding, Severity
 from bot.core.bmc import Power

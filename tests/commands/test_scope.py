@@ -5,10 +5,10 @@ import re
 import pytest
 
 from bot.app.factories.base import all_actions
-from bot.commands import spelling
-from bot.commands.parser import parse
 from bot.commands.phrases import rules
-from bot.commands.usage import options
+from bot.commands.syntax import spelling
+from bot.commands.syntax.parser import parse
+from bot.commands.syntax.usage import options
 from bot.core.i18n import Text, UserError
 from tests.commands.phrase_helpers import demo_processor, outcome
 

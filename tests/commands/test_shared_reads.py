@@ -10,9 +10,9 @@ from bot.cluster.ha.status import Ha, Lrms
 from bot.cluster.links.state import LinkStats
 from bot.cluster.pve.config_digest import FILES, ConfigDigest
 from bot.cluster.pve.node_metrics import NodeMetrics
-from bot.cluster.pve.storages import Storages
-from bot.commands import gather
-from bot.commands.gather import FactCollector
+from bot.cluster.pve.storage.storages import Storages
+from bot.commands.reads import gather
+from bot.commands.reads.gather import FactCollector
 from bot.connectors.ssh import messages
 from bot.core.action import CommandResult, NodeUnreachableError, ParseError
 from bot.demo.cluster.model.state import ClusterState, Layout, Power

@@ -8,8 +8,8 @@ from types import SimpleNamespace
 import pytest
 
 from bot.actions import load_actions
-from bot.commands.gather import FactCollector
 from bot.commands.processor import CommandProcessor
+from bot.commands.reads.gather import FactCollector
 from bot.commands.result import Response
 from bot.core.action import CommandResult, NodeUnreachableError, RemoteCommand, Severity
 from bot.core.names import NodeName

@@ -13,14 +13,14 @@ from bot.actions import load_actions
 from bot.cluster.changes.conf_lock import LOCK, ConfChange
 from bot.cluster.conf.parser import parse as parse_conf
 from bot.cluster.conf.parser import render, with_version_bumped
-from bot.commands.gather import FactCollector
-from bot.commands.parser import Command, parse
-from bot.commands.planner import build_plan, stale_reason
+from bot.commands.plans.planner import build_plan, stale_reason
 from bot.commands.policy import requirements_for
+from bot.commands.reads.gather import FactCollector
+from bot.commands.syntax.parser import Command, parse
 from bot.core.action import CommandResult, NodeUnreachableError, RemoteCommand
 from bot.core.names import ClusterName
 from bot.core.plan import Plan
-from bot.demo.cluster.handlers.conf_update import with_text
+from bot.demo.cluster.handlers.corosync.conf_update import with_text
 from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.state import ClusterState, Layout, Power
 from bot.demo.cluster.output.files import corosync_conf

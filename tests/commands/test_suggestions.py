@@ -10,7 +10,7 @@ import pytest
 from bot.actions import load_actions
 from bot.app.factories.base import all_actions
 from bot.commands.processor import Cluster, CommandProcessor
-from bot.commands.suggestions import add_suggestions, button_of, extract_command
+from bot.commands.replies.suggestions import add_suggestions, button_of, extract_command
 from bot.core.action import Finding, NoArgs, Report, Severity
 from bot.core.i18n import Text, join_texts, literal, suggest, verbatim
 from bot.core.names import ClusterName

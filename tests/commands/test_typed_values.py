@@ -4,8 +4,8 @@ import shlex
 
 import pytest
 
-from bot.commands.parser import parse
-from bot.commands.resolver import KnownNames, resolve
+from bot.commands.syntax.parser import parse
+from bot.commands.syntax.resolver import KnownNames, resolve
 from bot.core.i18n import UserError
 from bot.services.monitoring import snooze_actions
 from tests.commands.rollout.test_window import WEDNESDAY, pin

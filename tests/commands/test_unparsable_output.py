@@ -13,10 +13,10 @@ from bot.actions import load_actions
 from bot.cluster.conf.files import LocalConf, SharedConf
 from bot.cluster.ha.commands import CrmCommands
 from bot.cluster.host.cluster_units import StrayFiles
-from bot.cluster.host.interfaces_file import ConfiguredPorts
+from bot.cluster.host.network.interfaces_file import ConfiguredPorts
 from bot.cluster.host.versions import PveVersion
-from bot.commands.node_reads import list_node_reads
 from bot.commands.processor import Cluster, CommandProcessor
+from bot.commands.reads.node_reads import list_node_reads
 from bot.core.action import CommandResult, Fact, NodeUnreachableError, ParseError, RemoteCommand
 from bot.core.identity import Account, MembershipStatus, User
 from bot.core.names import ClusterName, NodeName

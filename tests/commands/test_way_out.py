@@ -4,8 +4,8 @@ from dataclasses import replace
 
 import pytest
 
-from bot.commands import parser
 from bot.commands.policy import Rule
+from bot.commands.syntax import parser
 from bot.core.bmc import BmcState, Power
 from bot.core.introspect import field_types
 from bot.slack.outbound.replies import render_report

@@ -13,7 +13,7 @@ from pydantic import BaseModel
 
 from bot.actions import load_actions
 from bot.app.factories import base
-from bot.commands.help import with_help
+from bot.commands.replies.help import with_help
 from bot.config.loader import Config, ConfigError, database_url, load, parse
 
 EXAMPLE = Path(__file__).parents[2] / "config.example.toml"

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from bot.cli.init import config_file, template
-from bot.cli.init._daily_option import parse_daily_time
+from bot.cli.init.daily_option import parse_daily_time
 from bot.core.i18n import UserError
 
 BASE = template.render("lab", '{ name = "pve01", host = "192.0.2.1" }')

@@ -26,20 +26,20 @@ from bot.cluster.ha.log import FenceLog
 from bot.cluster.ha.package import HaPackage
 from bot.cluster.ha.status import Ha, Lrms
 from bot.cluster.health.pinned_host_keys import PinnedHostKeys
-from bot.cluster.host.addresses import Addresses
 from bot.cluster.host.boot_state import BootState
 from bot.cluster.host.candidates import Candidates
 from bot.cluster.host.clock import Clock
 from bot.cluster.host.hardware import Interfaces, Processor
 from bot.cluster.host.identity import Identity
 from bot.cluster.host.mounts import Mounts
+from bot.cluster.host.network.addresses import Addresses
+from bot.cluster.host.network.udp_sockets import UdpSockets
 from bot.cluster.host.repositories import Repositories, SourceOrigins
 from bot.cluster.host.root_disk import RootDisk, RootInodes
 from bot.cluster.host.services import Daemons, RestartableDaemons, Services
 from bot.cluster.host.shutdown_jobs import ShutdownJobs
 from bot.cluster.host.ssh_client import SshClient, SshLogin
 from bot.cluster.host.ssh_keys import HostKeys, LoginKeys, OwnKey
-from bot.cluster.host.udp_sockets import UdpSockets
 from bot.cluster.host.versions import Booted, CorosyncVersion, PveVersion
 from bot.cluster.links.state import LinkStats
 from bot.cluster.packages.boot_path import BootPath
@@ -48,24 +48,24 @@ from bot.cluster.packages.kernels import Kernels
 from bot.cluster.packages.space import PackageSpace, UpgradeSize
 from bot.cluster.packages.transaction import PendingUpgrade
 from bot.cluster.pve.config_digest import ConfigDigest
-from bot.cluster.pve.guest_index import GuestIndex
-from bot.cluster.pve.guest_processes import GuestProcesses
+from bot.cluster.pve.guests.index import GuestIndex
+from bot.cluster.pve.guests.processes import GuestProcesses
 from bot.cluster.pve.key_lists import KeyLists
-from bot.cluster.pve.local_volumes import LocalVolumes
 from bot.cluster.pve.node_dirs import NodeFiles
 from bot.cluster.pve.node_metrics import FullMetrics, NodeMetrics
 from bot.cluster.pve.pools import StorageLog
-from bot.cluster.pve.replicas import ReplicaSnapshots
-from bot.cluster.pve.replication import ReplicationStates
 from bot.cluster.pve.resources import Resources
-from bot.cluster.pve.storage_space import StorageSpace
-from bot.cluster.pve.storages import Storages
-from bot.cluster.pve.task_history import TaskHistory
+from bot.cluster.pve.storage.local_volumes import LocalVolumes
+from bot.cluster.pve.storage.replicas import ReplicaSnapshots
+from bot.cluster.pve.storage.replication import ReplicationStates
+from bot.cluster.pve.storage.space import StorageSpace
+from bot.cluster.pve.storage.storages import Storages
+from bot.cluster.pve.tasks.history import TaskHistory
 from bot.cluster.pve.usage import ClusterUsage
 from bot.cluster.pve.vzdump_jobs import VzdumpJobs
 from bot.cluster.quorum.qdevice import QdeviceDaemon, QdeviceLog
 from bot.cluster.quorum.quorumtool import Quorum
-from bot.commands.gather import NodeReader
+from bot.commands.reads.gather import NodeReader
 from bot.core.action import CommandResult, Fact, NodeUnreachableError, ParseError, RemoteCommand
 from tests.support import recorded_host
 from tests.support.declared_checks import DECLARED_FACTS

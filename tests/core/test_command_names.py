@@ -2,9 +2,9 @@
 
 import pytest
 
-from bot.cluster.host.bridges import Bridges
+from bot.cluster.host.network.bridges import Bridges
 from bot.cluster.host.unit_faults import UnitFaults
-from bot.cluster.pve.guest_processes import GuestProcesses
+from bot.cluster.pve.guests.processes import GuestProcesses
 from bot.core.command_names import name_command
 from tests.field.states import healthy
 

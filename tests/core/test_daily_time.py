@@ -6,7 +6,7 @@ import pytest
 from pydantic import ValidationError
 
 from bot.config.schema import WatchTable
-from bot.core.daily_time import DailyTime
+from bot.core.times.daily_time import DailyTime
 from bot.core.units import MINUTE_US, SECOND_US
 
 

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from bot.approvals.step_output import first_error, last_message
-from bot.cluster.pve.task_history import DIRECTORY, TaskEntry, TaskLogs
+from bot.cluster.pve.tasks.history import DIRECTORY, TaskEntry, TaskLogs
 from bot.core.action import CommandResult
 from bot.core.failure_cause import find_cause
 

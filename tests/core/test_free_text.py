@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 from bot.approvals.decisions import BreakGlassPolicy, decide
 from bot.approvals.messages import Interaction, InteractionType
 from bot.approvals.requirements import ApprovalRequirements, require_reason_and_ticket
-from bot.commands.tokenizer import tokenize
+from bot.commands.syntax.tokenizer import tokenize
 from bot.core.free_text import MAX_FREE_TEXT_LENGTH
 from bot.core.i18n import UserError
 from tests.support.builders import BOB, NOON_US, make_request

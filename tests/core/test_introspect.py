@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from bot.actions import load_actions
-from bot.commands.parser import parse
+from bot.commands.syntax.parser import parse
 from bot.core.introspect import format_command
 
 ACTIONS = load_actions()

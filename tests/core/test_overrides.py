@@ -4,7 +4,7 @@ import pytest
 
 from bot.actions import load_actions
 from bot.cluster.operations.reboot.args import Args
-from bot.commands.suggestions import add_suggestions
+from bot.commands.replies.suggestions import add_suggestions
 from bot.core.action import Finding, Report, Severity, blocker
 from bot.core.i18n import Text, UserError
 from bot.core.overrides import AcceptedRisks, end_with_safe_way, with_offer

@@ -8,7 +8,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from bot.config.cross_checks import cross_check
-from bot.core.time_windows import DAYS, is_within, parse, windows_open_between
+from bot.core.times.windows import DAYS, is_within, parse, windows_open_between
 
 OFFICE = "Mon-Fri 08:00-18:00 Europe/Paris"
 

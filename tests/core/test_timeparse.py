@@ -11,7 +11,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from bot.core.i18n import UserError
-from bot.core.timeparse import (
+from bot.core.times.parsing import (
     MAX_TIME_US,
     Calendar,
     TimeRange,

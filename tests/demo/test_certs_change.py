@@ -7,8 +7,8 @@ from functools import partial
 from zlib import crc32
 
 from bot.actions import load_actions
-from bot.commands.gather import FactCollector
-from bot.commands.parser import parse
+from bot.commands.reads.gather import FactCollector
+from bot.commands.syntax.parser import parse
 from bot.core.action import Report, Severity
 from bot.core.names import Secret
 from bot.core.step_ticket import StepOutcome, StepTicket

@@ -6,9 +6,9 @@ from dataclasses import replace
 import pytest
 
 from bot.approvals.messages import InteractionType
-from bot.cluster.pve.task_history import BACKUP, TaskHistory
-from bot.cluster.pve.task_log import TaskLogTail
-from bot.cluster.pve.task_names import log_command
+from bot.cluster.pve.tasks.history import BACKUP, TaskHistory
+from bot.cluster.pve.tasks.log import TaskLogTail
+from bot.cluster.pve.tasks.names import log_command
 from bot.core.action import CommandResult, Severity
 from bot.demo.cluster.changes import resolve_program
 from bot.demo.cluster.model import pmxcfs

@@ -4,8 +4,8 @@ from dataclasses import replace
 
 import pytest
 
-from bot.cluster.pve.task_history import TaskHistory
-from bot.cluster.pve.tasks import Task, Tasks
+from bot.cluster.pve.tasks.history import TaskHistory
+from bot.cluster.pve.tasks.running import Task, Tasks
 from bot.core.action import CommandResult
 from bot.demo.cluster.changes import resolve_program
 from bot.demo.cluster.simulated import pve_prod

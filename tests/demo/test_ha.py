@@ -12,7 +12,7 @@ from bot.actions.ha.args import RequestedState, ServiceId
 from bot.actions.ha.facts import AddArgs, DisarmArgs, Facts, RemoveArgs, SetArgs
 from bot.cluster.ha.config import HaResources
 from bot.cluster.ha.status import Ha
-from bot.cluster.pve.guest_config import GuestFile
+from bot.cluster.pve.guests.config import GuestFile
 from bot.core.action import NoArgs, Step
 from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.simulated import SimulatedCluster

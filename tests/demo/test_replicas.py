@@ -1,6 +1,6 @@
 """The demo's answer to the read of ZFS replicas."""
 
-from bot.cluster.pve.replicas import ReplicaSnapshots
+from bot.cluster.pve.storage.replicas import ReplicaSnapshots
 from bot.core.action import CommandResult
 from bot.demo.cluster.simulated import SimulatedCluster, pve_new
 from bot.demo.cluster.workloads import sample_cluster

@@ -8,9 +8,9 @@ import pytest
 
 from bot.actions.remove import scripts
 from bot.cluster.certs.facts import ServedCertificate
-from bot.cluster.changes.join import trust
 from bot.cluster.host.ssh_keys import HostKeys, LoginKeys, OwnKey
-from bot.cluster.pve.guest_config import LocalGuests
+from bot.cluster.operations.join import trust
+from bot.cluster.pve.guests.config import LocalGuests
 from bot.cluster.pve.key_lists import KeyLists
 from bot.cluster.pve.node_dirs import NodeFolders
 from bot.core.names import NodeName

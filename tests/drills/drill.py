@@ -33,8 +33,8 @@ from bot.approvals.decisions import ANSWERS
 from bot.approvals.messages import Interaction, InteractionType
 from bot.approvals.request import BUSY, Progress, State
 from bot.approvals.requirements import REQUESTER
-from bot.commands.button_check import FOR_LATER
-from bot.commands.parser import parse
+from bot.commands.replies.button_check import FOR_LATER
+from bot.commands.syntax.parser import parse
 from bot.core.action import Severity
 from bot.core.bmc import Power
 from bot.core.i18n import UserError

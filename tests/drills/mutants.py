@@ -4,7 +4,7 @@ import re
 from contextlib import ExitStack, contextmanager
 from unittest.mock import patch
 
-from bot.actions.guest import _copies
+from bot.actions.guest import copies
 from bot.actions.guest.backup import protection
 from bot.actions.ha import shutdown
 from bot.actions.links import remove
@@ -62,13 +62,13 @@ def _without_overwrite_question():
 
 def _without_doubt_about_copies():
     """Suspect a copy only of a guest whose recovery is on record."""
-    find_doubt = _copies._find_doubt
+    find_doubt = copies._find_doubt
 
     def find_recovery(guest, verdict):
         doubt = find_doubt(guest, verdict)
-        return doubt if doubt is _copies._WAS_THERE else None
+        return doubt if doubt is copies._WAS_THERE else None
 
-    yield patch.object(_copies, "_find_doubt", find_recovery)
+    yield patch.object(copies, "_find_doubt", find_recovery)
 
 
 def _without_ha_forecast():

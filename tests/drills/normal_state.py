@@ -3,7 +3,7 @@
 from bot.approvals.request import BUSY
 from bot.core.action import Severity
 from bot.demo.cluster.handlers.replication import replication_jobs
-from bot.services._measure_record import load_record
+from bot.services.measures.record import load_record
 from tests.drills.node_faults import has_broken_service
 
 _HISTORY = {"last_recovery_us", "back_from_power_off", "overwritten"}  # nothing in these can be repaired

@@ -6,7 +6,7 @@ from enum import StrEnum
 
 from bot.actions.return_node.failback import LEFT_KEY
 from bot.cluster.operations.sync_job import SYNC_NAME
-from bot.commands.parser import parse
+from bot.commands.syntax.parser import parse
 from bot.core.action import Severity
 from bot.core.plan import Plan
 from bot.core.units import SECOND_US

@@ -10,7 +10,7 @@ from bot.core.action import CommandResult
 from bot.core.step_ticket import interpret_status
 from bot.core.units import SECOND_US
 from bot.demo.cluster.handlers.dmi import hardware_id
-from bot.demo.cluster.handlers.keys import root_public_key
+from bot.demo.cluster.handlers.membership.keys import root_public_key
 from bot.demo.cluster.handlers.processes import running_guests
 from bot.demo.cluster.model import pmxcfs, thin_pools
 from bot.demo.cluster.model.state import Power, Service

@@ -2,7 +2,7 @@
 
 import re
 
-from bot.commands.parser import parse
+from bot.commands.syntax.parser import parse
 from tests.support.in_process import ACTIONS
 
 _ABOUT_DATA = "newer data saved"

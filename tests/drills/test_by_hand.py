@@ -7,11 +7,11 @@ from sqlalchemy import delete
 
 from bot.cluster.measures import NO_MEASURES
 from bot.cluster.pve.pools import ZfsPools
-from bot.cluster.pve.replicas import ReplicaSnapshots
+from bot.cluster.pve.storage.replicas import ReplicaSnapshots
 from bot.core.action import Severity
 from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.program import ProcessOutput
-from bot.services.outages import find_outage
+from bot.services.measures.outages import find_outage
 from bot.store.db.tables import open_measures
 from tests.drills.drill import play
 from tests.drills.normal_state import find_leftovers

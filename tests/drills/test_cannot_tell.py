@@ -11,7 +11,7 @@ from bot.commands.policy import Rule
 from bot.connectors.ssh import messages
 from bot.core.i18n import UserError
 from bot.core.step_ticket import StepStatus
-from bot.services.outages import find_outage
+from bot.services.measures.outages import find_outage
 from bot.store import verify_database
 from tests.drills.drill import play
 from tests.drills.test_doubt import BACK, in_effect, lose

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from bot.commands.parser import parse
+from bot.commands.syntax.parser import parse
 from tests.drills.changes import CARE, LEFT_OUT, TYPED
 from tests.drills.goals import Goals
 from tests.drills.oracle import Limit

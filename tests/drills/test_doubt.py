@@ -8,7 +8,7 @@ from sqlalchemy import update
 from bot.approvals.messages import InteractionType
 from bot.approvals.request import State
 from bot.core.action import Severity
-from bot.services.outages import find_outage
+from bot.services.measures.outages import find_outage
 from bot.store.db.tables import open_measures
 from tests.drills.drill import play
 from tests.drills.test_open_measures import OUTDATED, OUTDATED_SURVIVOR, RUN, blockers, execute, go_on, record

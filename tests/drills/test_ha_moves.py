@@ -5,7 +5,7 @@ from unittest.mock import patch
 
 import pytest
 
-from bot.actions.return_node import _failback_checks
+from bot.actions.return_node import failback_checks
 from bot.approvals.request import State
 from bot.cluster.changes import boot_harm
 from bot.cluster.ha.balancer import LoadBalancer
@@ -184,7 +184,7 @@ def test_rule_that_appears_after_the_approval_supersedes_the_request():
     ("module", "check", "option", "harm"),
     [
         (boot_harm, "check_failback", "--keep-disks", "newest disk lost"),
-        (_failback_checks, "describe_arrivals", "--no-migrate --accept replication", "unannounced move"),
+        (failback_checks, "describe_arrivals", "--no-migrate --accept replication", "unannounced move"),
     ],
 )
 def test_oracle_notices_a_broken_promise(variant, module, check, option, harm):

@@ -12,7 +12,7 @@ from bot.demo.cluster import changes
 from bot.demo.cluster.handlers import ha_manager
 from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.program import ProcessOutput, Program, single_stage
-from bot.services._ha_states_from_runs import apply_ha_steps
+from bot.services.measures.ha_states_from_runs import apply_ha_steps
 from tests.drills.drill import play
 from tests.drills.normal_state import find_leftovers
 from tests.drills.test_doubt import edit_record

@@ -6,7 +6,7 @@ import pytest
 
 from bot.approvals.request import State
 from bot.cluster.measures import NO_MEASURES
-from bot.commands.planner import stale_reason
+from bot.commands.plans.planner import stale_reason
 from bot.slack.outbound.replies import render_report
 from bot.slack.views.refusal_forms import render_accept_button
 from tests.drills.deployment import find_buttons

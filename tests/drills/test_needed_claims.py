@@ -5,7 +5,7 @@ import json
 import pytest
 
 from bot.approvals.request import Progress, State
-from bot.demo.cluster.handlers import guests
+from bot.demo.cluster.handlers.guests import api as guests
 from tests.drills.test_overlaps import assert_runs_at_once, go_on, hold
 
 LISTS = [

@@ -12,9 +12,9 @@ from bot.cluster.measures import NO_MEASURES
 from bot.cluster.pve.usage import ClusterUsage
 from bot.core.action import Risk
 from bot.core.i18n import Text, UserError
-from bot.core.timeparse import format_timestamp
+from bot.core.times.parsing import format_timestamp
 from bot.demo.cluster.model.state import Service
-from bot.services._measure_record import load_record
+from bot.services.measures.record import load_record
 from bot.store import SqlRequestRepository
 from bot.store.db.engine import write_tx
 from bot.store.db.tables import open_measures

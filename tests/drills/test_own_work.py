@@ -6,7 +6,7 @@ from dataclasses import replace
 import pytest
 
 from bot.approvals.request import State
-from bot.commands.planner import stale_reason
+from bot.commands.plans.planner import stale_reason
 from bot.core.i18n import UserError
 from bot.demo.cluster.model import pmxcfs
 from tests.drills.drill import play

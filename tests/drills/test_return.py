@@ -9,7 +9,7 @@ from bot.cluster.measures import NO_MEASURES
 from bot.core.i18n import UserError
 from bot.demo.cluster.handlers.replication import replication_jobs
 from bot.demo.cluster.model import pmxcfs
-from bot.services._measure_record import load_record
+from bot.services.measures.record import load_record
 from tests.drills.drill import play
 from tests.drills.test_newer_disks import PREFERS_OLD_NODE, RUN, blockers, write_files
 from tests.support.rollout_harness import CLUSTER

@@ -5,10 +5,10 @@ from datetime import UTC
 
 import pytest
 
-from bot.cluster.pve.replication import Replication, ReplicationJob
+from bot.cluster.pve.storage.replication import Replication, ReplicationJob
 from bot.commands.policy import Rule
 from bot.core.action import Severity
-from bot.core.timeparse import Calendar
+from bot.core.times.parsing import Calendar
 from bot.services import requests_command
 from bot.slack.views.home import render_home
 from bot.slack.views.home_data import HomeData, HomeLoader

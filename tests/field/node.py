@@ -212,7 +212,7 @@ class Node:
         return 0 if len(lines) == len(names) else 2, "".join(lines), ""
 
     def do_bash(self, args):
-        """Only the probes of `bot.cluster.host.reachability` and `bot.cluster.host.ssh_trust`."""
+        """Only the probes of `bot.cluster.host.network.reachability` and `bot.cluster.host.ssh_trust`."""
         if args[2:3] == ["trust"]:
             return _ok("".join(f"{address} 0|\n" for address in args[3::2]))
         if "ping_()" not in args[1]:

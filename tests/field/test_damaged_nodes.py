@@ -3,7 +3,7 @@
 import pytest
 
 from bot.app.factories.base import node_reader
-from bot.cluster.host.kernel_log import KernelLog
+from bot.cluster.host.logs.kernel_log import KernelLog
 from bot.services.monitoring.snapshot import issue_keys
 from tests.cluster.health.host.test_kernel_log import BAD, EXT4, SDA, WARNING, faults, findings, kernel, read
 from tests.field.journal import logging

@@ -2,7 +2,7 @@
 
 import pytest
 
-from bot.cluster.pve.guest_exits import GuestExits
+from bot.cluster.pve.guests.exits import GuestExits
 from tests.actions.patch_day.test_failed_starts import CLEAR, in_error
 from tests.cluster.health.guests.test_down import recording, stopped
 from tests.field.states import finding_text, healthy

@@ -3,7 +3,7 @@
 import pytest
 
 from bot.cluster.operations.rollout.effects import TOLERATED
-from bot.cluster.pve.task_history import DIRECTORY, TaskHistory
+from bot.cluster.pve.tasks.history import DIRECTORY, TaskHistory
 from tests.field.node import NOW
 from tests.field.test_migration_targets import cluster
 from tests.field.test_tasks_and_locks import DAY_S, Site

@@ -10,7 +10,7 @@ from types import SimpleNamespace
 import pytest
 
 from bot.cluster.host.repositories import LISTS, REFRESH_OK, Repositories
-from bot.cluster.pve.task_history import TaskHistory
+from bot.cluster.pve.tasks.history import TaskHistory
 from bot.commands.processor import Cluster
 from bot.core.action import Severity
 from bot.services.overview.hourly_facts import read_hourly_facts

@@ -7,17 +7,17 @@ from zoneinfo import ZoneInfo
 
 import pytest
 
-from bot.cluster.host.upgrade_log import UpgradeLog
-from bot.cluster.pve.guest_exits import GuestExits
+from bot.cluster.host.logs.upgrade_log import UpgradeLog
+from bot.cluster.pve.guests.exits import GuestExits
 from bot.commands.policy import Rule
 from bot.commands.processor import Cluster
 from bot.core.action import CommandResult, Severity
 from bot.ledger.history import HistoryQuery
 from bot.ledger.query import AuditQuery
-from bot.services.audit.history_filters import HistorySearch
-from bot.services.audit.history_task_rows import table_report
-from bot.services.audit.history_tasks import read_tasks
 from bot.services.audit.listing import DisplayContext
+from bot.services.history.filters import HistorySearch
+from bot.services.history.task_rows import table_report
+from bot.services.history.tasks import read_tasks
 from tests.cluster.health.guests.test_down import stopped
 from tests.field.node import NOW
 from tests.field.states import finding_text

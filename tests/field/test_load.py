@@ -5,7 +5,7 @@ import json
 import pytest
 
 from bot.cluster.health.host.multipath import MultipathMaps
-from bot.cluster.host.kernel_log import KernelLog
+from bot.cluster.host.logs.kernel_log import KernelLog
 from bot.cluster.host.pressure import GuestIo, Pressure
 from bot.cluster.packages.essentials import EssentialPackages
 from bot.core.action import CommandResult, ParseError, Severity

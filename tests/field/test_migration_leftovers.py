@@ -5,10 +5,10 @@ The outputs are trimmed from Proxmox VE 9.2 on LVM-thin, after pve03 had lost po
 
 import pytest
 
-from bot.cluster.pve.guest_needs import GuestConfigs
-from bot.cluster.pve.guest_processes import GuestProcesses
-from bot.cluster.pve.local_volumes import LocalVolumes
-from bot.cluster.pve.task_history import TaskHistory
+from bot.cluster.pve.guests.needs import GuestConfigs
+from bot.cluster.pve.guests.processes import GuestProcesses
+from bot.cluster.pve.storage.local_volumes import LocalVolumes
+from bot.cluster.pve.tasks.history import TaskHistory
 from tests.field.node import NOW
 from tests.field.player import play
 

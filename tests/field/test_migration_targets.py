@@ -3,11 +3,11 @@
 import pytest
 
 from bot.actions.guest.reads import GuestState
-from bot.cluster.host.bridges import Bridges
-from bot.cluster.host.kernel_log import KernelLog
-from bot.cluster.pve.guest_index import GuestEntry
+from bot.cluster.host.logs.kernel_log import KernelLog
+from bot.cluster.host.network.bridges import Bridges
+from bot.cluster.pve.guests.index import GuestEntry
 from bot.cluster.pve.machines import QemuPackages
-from bot.cluster.pve.task_history import TaskHistory
+from bot.cluster.pve.tasks.history import TaskHistory
 from tests.field.planning import PlanningNodes
 from tests.field.player import load
 from tests.field.test_replaced_reads import task

@@ -17,9 +17,9 @@ from bot.cluster.health.declaration import InStatus
 from bot.cluster.health.evidence import symptom_codes, without_evidence
 from bot.cluster.health.guests import backups, paused
 from bot.cluster.packages.transaction import PendingUpgrade
-from bot.cluster.pve.task_history import TaskHistory
+from bot.cluster.pve.tasks.history import TaskHistory
 from bot.cluster.pve.vzdump_jobs import VzdumpJobs
-from bot.commands.parser import parse
+from bot.commands.syntax.parser import parse
 from bot.connectors.ssh import messages
 from bot.core.action import Finding, Severity
 from bot.core.i18n import verbatim
@@ -30,7 +30,7 @@ from bot.services import overview
 from bot.services.clock import now_us
 from bot.services.monitoring import snapshot
 from bot.services.monitoring.snapshot import HealthIssue
-from bot.services.overview._faults import Fault
+from bot.services.overview.faults import Fault
 from bot.services.overview.hourly_facts import HourlyFacts
 from bot.services.overview.report import build_report
 from bot.services.overview.state import OverviewState

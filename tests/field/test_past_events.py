@@ -2,8 +2,8 @@
 
 import pytest
 
-from bot.cluster.host.previous_boot import PreviousBoot
-from bot.cluster.pve.guest_exits import GuestExits
+from bot.cluster.host.logs.previous_boot import PreviousBoot
+from bot.cluster.pve.guests.exits import GuestExits
 from bot.core.action import Severity
 from bot.services.monitoring.snapshot import issue_keys
 from tests.cluster.health.guests.test_down import KILLED_AT, guest_codes, oom_killed, stopped

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from bot.actions.logs.journal import Journal
-from bot.cluster.host.error_log import ErrorLog
+from bot.cluster.host.logs.error_log import ErrorLog
 from bot.commands.policy import Rule
 from bot.connectors.ssh import messages
 from bot.core.action import CommandResult, Severity

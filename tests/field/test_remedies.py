@@ -3,7 +3,7 @@
 import pytest
 
 from bot.cluster.pve.remedies import storage_remedy
-from bot.cluster.pve.storages import Storage
+from bot.cluster.pve.storage.storages import Storage
 from tests.field.states import NODES, State
 from tests.support.backup_site import HOUR, Site
 from tests.support.in_process import run

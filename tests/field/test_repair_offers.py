@@ -6,8 +6,8 @@ from unittest.mock import Mock
 import pytest
 
 from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
-from bot.cluster.host.daemon_log import DaemonLog
 from bot.cluster.host.daemon_probe import DaemonProbe
+from bot.cluster.host.logs.daemon_log import DaemonLog
 from bot.cluster.host.unit_faults import UnitFaults
 from bot.cluster.parsing.journal import LogLine
 from bot.commands.policy import Rule

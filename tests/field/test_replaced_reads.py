@@ -9,8 +9,8 @@ import pytest
 
 from bot.cluster.health.host.bond_ports import BondPorts
 from bot.cluster.host.daemon_probe import WAIT_S, DaemonProbe
-from bot.cluster.pve.guest_exits import GuestExits
-from bot.cluster.pve.guest_processes import GuestProcesses
+from bot.cluster.pve.guests.exits import GuestExits
+from bot.cluster.pve.guests.processes import GuestProcesses
 from bot.core.action import CommandResult
 from tests.field.journal import logging, run_both
 from tests.field.node import NOW

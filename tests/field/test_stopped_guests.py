@@ -2,7 +2,7 @@
 
 import pytest
 
-from bot.cluster.pve.guest_exits import GuestExits
+from bot.cluster.pve.guests.exits import GuestExits
 from bot.core.action import Severity
 from tests.cluster.health.guests.test_down import stopped
 from tests.field.journal import logging

@@ -9,11 +9,11 @@ import pytest
 
 from bot.cluster.ha.config import HaResources
 from bot.cluster.ha.status import Ha
-from bot.cluster.pve.guest_config import LocalGuests
-from bot.cluster.pve.guest_index import GuestIndex
-from bot.cluster.pve.guest_needs import GuestConfigs
+from bot.cluster.pve.guests.config import LocalGuests
+from bot.cluster.pve.guests.index import GuestIndex
+from bot.cluster.pve.guests.needs import GuestConfigs
 from bot.cluster.pve.recovery_state import RecoveryState
-from bot.commands.suggestions import extract_command
+from bot.commands.replies.suggestions import extract_command
 from bot.core.action import CommandResult, RemoteCommand
 from bot.core.names import NodeName
 from bot.demo.cluster.model.state import QNETD, Power, Service
@@ -91,14 +91,14 @@ DISARMS = re.compile(r"disarm HA|HA is disarmed|ha disarm", re.IGNORECASE)
 # Messages that may name such a command without disarming HA first, by module and a part of their text.
 HARMLESS = {
     # Two only mention it, and the third is for a cluster that already lacks quorum.
-    "bot/actions/corosync/restore/_checks.py": ("as under `pmxcfs -l`", "before you restart", "These files differ"),
+    "bot/actions/corosync/restore/checks.py": ("as under `pmxcfs -l`", "before you restart", "These files differ"),
     "bot/actions/corosync/service/restart.py": ("/pve-cluster corosync stop",),  # which checks HA itself
     "bot/actions/reset/__init__.py": ("Separates a node",),  # these three only describe the action
     "bot/actions/updates/__init__.py": ("Simulates",),
     "bot/actions/updates/repair.py": ("Packages may restart",),
-    "bot/cluster/changes/create/checks.py": ("On {node}:",),  # a standalone host
-    "bot/cluster/changes/create/plan.py": ("Create cluster",),
-    "bot/cluster/changes/join/report.py": ("Only while {node} is outside the cluster",),
+    "bot/cluster/operations/create/checks.py": ("On {node}:",),  # a standalone host
+    "bot/cluster/operations/create/plan.py": ("Create cluster",),
+    "bot/cluster/operations/join/report.py": ("Only while {node} is outside the cluster",),
     "bot/cluster/quorum/rival_check.py": ("stop corosync-qdevice` on {rivals}",),  # they already lack quorum
     "bot/commands/processor.py": ("On both {node}",),  # the node is ahead, so its clock steps back
     "bot/services/inbox_worker.py": ("Evacuate the node",),

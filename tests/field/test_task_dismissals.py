@@ -6,8 +6,8 @@ from unittest.mock import Mock
 
 import pytest
 
-from bot.app.factories._safety import SafetyFactory
 from bot.app.factories.approvals import with_snoozes
+from bot.app.factories.safety import SafetyFactory
 from bot.commands.policy import Rule
 from bot.commands.processor import Cluster, CommandProcessor
 from bot.core.action import Risk

@@ -7,21 +7,21 @@ from datetime import UTC
 import pytest
 
 from bot.actions.guest.reads import GuestState
-from bot.cluster.pve.guest_exits import GuestExits
-from bot.cluster.pve.guest_index import GuestEntry
-from bot.cluster.pve.task_history import TaskEntry, TaskHistory
-from bot.cluster.pve.task_log import TaskLogTail
-from bot.cluster.pve.task_names import log_command
+from bot.cluster.pve.guests.exits import GuestExits
+from bot.cluster.pve.guests.index import GuestEntry
+from bot.cluster.pve.tasks.history import TaskEntry, TaskHistory
+from bot.cluster.pve.tasks.log import TaskLogTail
+from bot.cluster.pve.tasks.names import log_command
 from bot.cluster.task_records.evidence import SCOPE_PREFIX, BackupStops, TaskUnits
-from bot.commands.planner import stale_reason
+from bot.commands.plans.planner import stale_reason
 from bot.commands.processor import Cluster
 from bot.core.action import CommandResult, RemoteCommand, Severity
 from bot.ledger.history import HistoryQuery
 from bot.ledger.query import AuditQuery
-from bot.services.audit.history_filters import HistorySearch
-from bot.services.audit.history_task_rows import table_report
-from bot.services.audit.history_tasks import read_tasks
 from bot.services.audit.listing import DisplayContext
+from bot.services.history.filters import HistorySearch
+from bot.services.history.task_rows import table_report
+from bot.services.history.tasks import read_tasks
 from bot.services.sharing import is_shareable
 from tests.cluster.health.guests.test_down import stopped
 from tests.field.node import NOW

@@ -6,10 +6,10 @@ from pathlib import Path
 
 import pytest
 
-from bot.cluster.pve.guest_config import NODES_DIR
-from bot.cluster.pve.task_activity import RecentTasks
-from bot.cluster.pve.task_history import DIRECTORY
-from bot.commands.gather import FactCollector
+from bot.cluster.pve.guests.config import NODES_DIR
+from bot.cluster.pve.tasks.activity import RecentTasks
+from bot.cluster.pve.tasks.history import DIRECTORY
+from bot.commands.reads.gather import FactCollector
 from bot.connectors.ssh import messages
 from bot.core.action import CommandResult, Severity
 from bot.services.monitoring import snapshot

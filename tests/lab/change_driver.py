@@ -13,9 +13,9 @@ from bot.app.factories.base import Connect
 from bot.approvals.messages import InboundCommand, Interaction, InteractionType, OutboundMessage
 from bot.approvals.request import Request, State, StepRun
 from bot.approvals.requirements import REQUESTER
+from bot.commands.plans.submission import Submission, build_request
 from bot.commands.processor import CommandProcessor
 from bot.commands.result import Response
-from bot.commands.submission import Submission, build_request
 from bot.config.loader import Config, database_url, resolve_secret
 from bot.core.action import Report
 from bot.core.events import Event, EventType

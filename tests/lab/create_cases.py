@@ -8,7 +8,7 @@ from functools import partial
 from threading import Thread
 
 from bot.approvals.request import State
-from bot.cluster.changes.create.report import ONLY_KEY_LEFT, OTHER_CLUSTER, UNCHANGED
+from bot.cluster.operations.create.report import ONLY_KEY_LEFT, OTHER_CLUSTER, UNCHANGED
 from tests.lab import faults
 from tests.lab.lab import Lab
 from tests.lab.matrix import Refusal, Scenario, StepFailure

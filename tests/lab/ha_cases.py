@@ -7,7 +7,7 @@ from contextlib import AbstractContextManager, contextmanager
 
 from bot.actions.ha import arm, disarm, remove, reporting
 from bot.approvals.request import State
-from bot.cluster.operations.reboot.guests.steps import STILL_RUNNING
+from bot.cluster.operations.guests.steps import STILL_RUNNING
 from tests.lab.certs_cases import stub_tool
 from tests.lab.corosync_cases import wait_settled, without_corosync
 from tests.lab.lab import Lab

@@ -8,7 +8,7 @@ from bot.cluster.packages.boot_path import ESP_LIST
 from bot.cluster.packages.facts import PackageFacts
 from bot.cluster.packages.next_boot import NextBoot
 from bot.cluster.packages.overview import is_reboot_due
-from bot.commands.gather import FactCollector
+from bot.commands.reads.gather import FactCollector
 from bot.core.step_ticket import StepOutcome
 from tests.lab.disk import KERNEL
 from tests.lab.dummy_packages import FAIL_FLAG, Package, kernel

@@ -11,7 +11,7 @@ import pytest
 
 from bot.approvals.messages import InteractionType
 from bot.approvals.request import Progress, Request, State
-from bot.cluster.changes.create.plan import MARKER
+from bot.cluster.operations.create.plan import MARKER
 from bot.config.loader import load
 from bot.core.action import Report, Severity
 from bot.core.names import ClusterName

@@ -9,7 +9,7 @@ import pytest
 
 from bot.approvals.request import State
 from bot.config.loader import load
-from bot.services.execution._turns import stop_overruled
+from bot.services.execution.turns import stop_overruled
 from tests.connectors.ssh.sshd import until
 from tests.lab.certs_cases import stub_tool
 from tests.lab.change_driver import ChangeDriver, assert_state, at_step, describe_run, open_driver

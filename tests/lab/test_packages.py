@@ -8,7 +8,7 @@ from bot.actions.update.packages import NodeUpdate
 from bot.approvals.request import State
 from bot.cluster.packages.dpkg import require_dpkg_clean
 from bot.cluster.packages.facts import PackageFacts
-from bot.commands.gather import FactCollector
+from bot.commands.reads.gather import FactCollector
 from bot.config.loader import load
 from bot.core.action import Severity
 from bot.core.step_ticket import StepOutcome

@@ -7,7 +7,7 @@ import pytest
 
 from bot.app.factories import base
 from bot.cluster.operations.reboot import boot, gates
-from bot.commands.gather import FactCollector
+from bot.commands.reads.gather import FactCollector
 from bot.core.action import NOT_YET, NodeUnreachableError
 from tests.lab.network import connector
 from tests.lab.one_step import PVE01, REFUSED, SUCCEEDED

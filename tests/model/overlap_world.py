@@ -14,8 +14,8 @@ from bot.approvals.messages import InboundCommand, Interaction, InteractionType
 from bot.approvals.queue import find_runnable
 from bot.approvals.request import Progress, Request, State
 from bot.approvals.requirements import ApprovalRequirements, ApproverQuota
+from bot.commands.plans.submission import build_request
 from bot.commands.result import Proposal, ReplanResult
-from bot.commands.submission import build_request
 from bot.core.action import Risk, Step
 from bot.core.i18n import UserError, verbatim
 from bot.core.names import NodeName, Secret

@@ -13,8 +13,8 @@ from typing import Any
 from bot.approvals.messages import InboundCommand, Interaction, InteractionType
 from bot.approvals.queue import find_runnable
 from bot.approvals.request import Progress, Request, State
+from bot.commands.plans.submission import build_request
 from bot.commands.result import Proposal
-from bot.commands.submission import build_request
 from bot.core.i18n import UserError
 from bot.core.names import NodeName, Secret
 from bot.core.plan import Plan

@@ -10,23 +10,23 @@ from pathlib import PurePath
 from pkgutil import walk_packages
 
 import bot
-from bot.actions.daemon import _start_step
+from bot.actions.daemon import start_step
 from bot.actions.guest.reads import GuestProcess
 from bot.actions.recover import scripts as recover_scripts
 from bot.actions.remove import scripts as remove_scripts
-from bot.cli.init import _copy_first
-from bot.cli.init._node_login import _REPLACE_LINES, NodeLogin
+from bot.cli.init import copy_first
 from bot.cli.init.bot_key import SURVEY
+from bot.cli.init.node_login import _REPLACE_LINES, NodeLogin
 from bot.cluster.changes.guards import build_guard
 from bot.cluster.ha.shutdown import _NO_WATCHDOG, require_policy
 from bot.cluster.host.apt import AptTrial
 from bot.cluster.host.bystanders import Bystanders
-from bot.cluster.host.reachability import Paths
+from bot.cluster.host.network.reachability import Paths
 from bot.cluster.host.root_disk import RootInodes
 from bot.cluster.host.ssh_trust import SshTrust
+from bot.cluster.operations.guests.steps import require_guests
 from bot.cluster.operations.outage import scripts as outage_scripts
 from bot.cluster.operations.reboot import boot, gates, record
-from bot.cluster.operations.reboot.guests.steps import require_guests
 from bot.cluster.packages import next_boot
 from bot.cluster.pve.members import Members
 from bot.connectors.ssh import enrollment, step_unit
@@ -64,14 +64,14 @@ PERL = {
     "bot.actions.guest.backup.scripts.ARCHIVES",
     "bot.cluster.backups.listing._REDUCE",
     "bot.cluster.backups.listing._REDUCE_WITH_PROTECTED",
-    "bot.cluster.host._kernel_log_scripts._NIC_WORKS",
-    "bot.cluster.host._kernel_log_scripts._PERL_SCRIPT",
-    "bot.cluster.host.error_log._SCRIPT",
+    "bot.cluster.host.logs.kernel_log_scripts._NIC_WORKS",
+    "bot.cluster.host.logs.kernel_log_scripts._PERL_SCRIPT",
+    "bot.cluster.host.logs.error_log._SCRIPT",
     "bot.cluster.host.unit_faults._SCRIPT",
-    "bot.cluster.host.upgrade_log._SCRIPT",
+    "bot.cluster.host.logs.upgrade_log._SCRIPT",
     "bot.cluster.pve.combined_reads._SCRIPT",
-    "bot.cluster.pve.guest_snapshots._SCRIPT",
-    "bot.cluster.pve.task_history._EXCERPT",
+    "bot.cluster.pve.guests.snapshots._SCRIPT",
+    "bot.cluster.pve.tasks.history._EXCERPT",
     "bot.connectors.ssh.reader._TEMPLATE",
 }
 _MARKER = re.compile(r"@[A-Z_]+@")  # replaced when a plan is made
@@ -165,7 +165,7 @@ def rare_scripts():
     yield Script(build_guard(outage_scripts.HA_IGNORES, outage_scripts.HA_ARMED, online), origin="outage")
     yield Script(build_guard(require_policy(NODE), outage_scripts.NO_SHUTDOWN), origin="shutdown policy")
     yield Script(build_guard(_NO_WATCHDOG), origin="released watchdog")
-    yield Script(build_guard(_start_step._NO_WATCHDOG), origin="restart of pve-cluster")
+    yield Script(build_guard(start_step._NO_WATCHDOG), origin="restart of pve-cluster")
     yield Script(recover_scripts.CONNECT, "bash", "recover, connection probe")
     values = "kernel=6.17.4-1-pve running=6.17.2-1-pve planned=zfs"
     yield Script(build_guard(values, next_boot._REQUIRE_MODULES, next_boot._REQUIRE_MENU_ENTRY), origin="next boot")
@@ -203,7 +203,7 @@ def enrollment_scripts():
     with suppress(UserError):  # the stand-in gives no answer
         PeerSsh(ssh, NODE, "10.0.0.2").run("true")
     yield Script(_REPLACE_LINES, origin="init")
-    for argv in (SURVEY, _copy_first._ARGV, RootKeys.ARGV, edit_argv("/root/.ssh/authorized_keys2", (), ())):
+    for argv in (SURVEY, copy_first._ARGV, RootKeys.ARGV, edit_argv("/root/.ssh/authorized_keys2", (), ())):
         yield from in_command(argv, "init")
     for text in (ROOT_SHELL, *ssh.scripts):
         yield Script(text, origin="init")

@@ -18,9 +18,9 @@ ACTIONS = all_actions()
 # The advice whose own first command is no read, by where its evidence is.
 ALLOWED = {
     "`link_evidence` or `advise_after_evidence` puts the subject's report first": {
-        "actions/guest/_force.py:_MAY_HALT_AGAIN",
+        "actions/guest/force.py:_MAY_HALT_AGAIN",
         "actions/guest/checks.py:CLEAR_ERROR",
-        "actions/return_node/_failback_report.py:_START",
+        "actions/return_node/failback_report.py:_START",
         "cluster/ha/checks.py:CLEAR_ERROR",
         "cluster/health/guests/down.py:_FIX_CAUSE",
         "cluster/health/guests/down.py:_FIX_START",
@@ -46,10 +46,10 @@ ALLOWED = {
         "actions/qdevice/setup.py:FAILURE_HEADLINES",
         "actions/recover/report.py:FINISH",
         "actions/updates/repair.py:NOT_REPAIRED",
-        "cluster/changes/create/report.py:UNCHANGED",
+        "cluster/operations/create/report.py:UNCHANGED",
     },
     "a table of advice, in which this entry suggests `diagnose`": {"cluster/operations/evacuate/checks.py:FIXES"},
-    "the card of a retry that was asked for": {"actions/ha/_clear_error.py:_CLEARS"},
+    "the card of a retry that was asked for": {"actions/ha/clear_error.py:_CLEARS"},
     "nothing failed that could be retried": {
         "cluster/health/nodes/service_repairs.py:_RESTART",
         "cluster/pve/remedies.py:_MAINTENANCE",

@@ -15,9 +15,9 @@ import typer
 from bot.app.factories.base import all_actions, build_processor
 from bot.approvals.requirements import describe_approvers
 from bot.cli import app
-from bot.commands.help import with_help
-from bot.commands.parser import parse
 from bot.commands.policy import requirements_for
+from bot.commands.replies.help import with_help
+from bot.commands.syntax.parser import parse
 from bot.config.loader import parse as parse_config
 from bot.core.names import ClusterName
 

@@ -15,7 +15,7 @@ from bot.actions.remove.scripts import ARCHIVES as NODES
 from bot.app.factories.base import all_actions
 from bot.cli import app
 from bot.cluster.changes.conf_swap import BACKUPS
-from bot.commands.help import with_help
+from bot.commands.replies.help import with_help
 from bot.core.events import EventType
 from bot.demo.cluster.model.state import Service
 from bot.slack.api.manifest import BOT_SCOPES

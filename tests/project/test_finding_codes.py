@@ -9,8 +9,8 @@ import pytest
 import bot
 from bot.cluster.certs import ca_checks
 from bot.cluster.certs.facts import Certificates
-from bot.commands._refusal_causes import NO_QUORUM, NODE_ABSENT
-from bot.commands.suggestions import add_suggestions
+from bot.commands.replies.refusal_causes import NO_QUORUM, NODE_ABSENT
+from bot.commands.replies.suggestions import add_suggestions
 from bot.core.action import Report, Severity, blocker
 from bot.core.i18n import verbatim
 from tests.support.finding_codes import record_uncoded

@@ -16,7 +16,7 @@ import typer
 
 from bot.app.factories.base import all_actions
 from bot.cli import app
-from bot.commands.help import with_help
+from bot.commands.replies.help import with_help
 
 ROOT = Path(__file__).parents[2]
 DOCS = ROOT / "docs"

@@ -11,7 +11,7 @@ from hashlib import sha256
 import pytest
 
 from bot.actions import load_actions
-from bot.commands.allowed_reads import list_allowed_reads
+from bot.commands.reads.allowed_reads import list_allowed_reads
 from bot.connectors.ssh.reader import Reader
 from tests.project.script_files import PINS, ROOT, SCRIPT_FILES
 

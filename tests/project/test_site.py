@@ -11,8 +11,8 @@ from pathlib import Path
 import pytest
 
 from bot.app.factories.base import all_actions
-from bot.commands.help import with_help
-from bot.commands.usage import usage
+from bot.commands.replies.help import with_help
+from bot.commands.syntax.usage import usage
 
 pytestmark = pytest.mark.integration
 

@@ -24,16 +24,16 @@ ALLOWED = {
     "implements the matching": {
         "core/stored_sentences.py:matches": 1,
         "core/stored_sentences.py:occurs_in": 1,
-        "services/overview/_findings.py:is_standalone": 1,
+        "services/overview/findings.py:is_standalone": 1,
         "core/stored_sentences.py:starts": 1,
         "core/i18n.py:__post_init__": 1,
         "core/i18n.py:is_from": 1,
     },
     "looks for a command, a name or the marks of a list or diff, never for prose": {
         "approvals/next_steps.py:_list_closing_steps": 1,
-        "commands/log_advice.py:logs_for_advice": 1,
-        "commands/preliminary.py:preliminary": 1,
-        "commands/suggestions.py:extract_command": 1,
+        "commands/replies/log_advice.py:logs_for_advice": 1,
+        "commands/replies/preliminary.py:preliminary": 1,
+        "commands/replies/suggestions.py:extract_command": 1,
         "slack/outbound/notices.py:_direct_reports": 1,
         "slack/views/request_summary.py:requester_rows": 1,
         "slack/views/request_summary.py:render_diff": 1,
@@ -52,7 +52,7 @@ ALLOWED = {
         "slack/outbound/replies.py:_render_full": 1,
         "slack/outbound/replies.py:_render_finding": 2,
         "slack/views/next_step.py:without_repeats": 2,
-        "slack/views/_result.py:_render_step": 1,
+        "slack/views/result.py:_render_step": 1,
         "slack/views/progress.py:_without_quoted": 3,
         "slack/views/brief.py:render_brief": 2,
         "slack/views/request_summary.py:_render_group": 1,
@@ -63,13 +63,13 @@ ALLOWED = {
         "cluster/conf/offline_edit.py:apply_settings": 1,
     },
     "tells whether the approvers saw the same question, whatever it is": {
-        "commands/planner.py:_is_unanswered": 1,
+        "commands/plans/planner.py:_is_unanswered": 1,
     },
     "translates, or reads an answer in the user's language": {
         "cli/init/prompts.py:confirm": 1,
         "cli/init/settings_stage.py:_parse_yes_or_no": 1,
-        "services/audit/history_rows.py:_summary": 1,
-        "services/audit/history_translation.py:_matches": 1,
+        "services/history/rows.py:_summary": 1,
+        "services/history/translation.py:_matches": 1,
     },
 }
 

@@ -10,13 +10,13 @@ from bot.cluster.host.apt import AptTrial
 from bot.cluster.host.candidates import Candidates
 from bot.cluster.host.hardware import Interfaces, Processor
 from bot.cluster.host.mounts import Mounts
-from bot.cluster.host.reachability import Paths, Ping, Port
-from bot.cluster.host.resolver import KnownNames
+from bot.cluster.host.network.reachability import Paths, Ping, Port
+from bot.cluster.host.network.resolver import KnownNames
+from bot.cluster.host.network.udp_sockets import UdpSockets
 from bot.cluster.host.root_disk import RootInodes
 from bot.cluster.host.services import DisabledUnits
 from bot.cluster.host.ssh_keys import HostKeys
 from bot.cluster.host.ssh_trust import SshTrust
-from bot.cluster.host.udp_sockets import UdpSockets
 from bot.cluster.links import failover_test
 from bot.cluster.links.failover_test import NftTables, RevertTimer
 from bot.cluster.packages.transaction import PinnedUpgrade

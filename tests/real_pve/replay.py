@@ -5,7 +5,7 @@ from dataclasses import dataclass, replace
 from functools import cache
 from pathlib import Path
 
-from bot.cli._recording import recorded_argv
+from bot.cli.recording import recorded_argv
 from bot.connectors.ssh import messages
 from bot.core.action import BackupExemptions, CommandResult, NodeUnreachableError, RemoteCommand
 from bot.core.i18n import verbatim

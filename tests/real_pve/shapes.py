@@ -10,7 +10,7 @@ from collections import defaultdict
 from functools import cache
 
 from bot.cluster.ha.status import Ha, Lrms
-from bot.cluster.pve.guests import Guests
+from bot.cluster.pve.guests.counts import Guests
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.migration import MoveConditions
 from bot.cluster.pve.resources import Resources

@@ -7,17 +7,17 @@ from random import Random
 
 import pytest
 
-from bot.cli._config_filters import numbered_placeholders
-from bot.cli._recorded_reads import FILTERS
+from bot.cli.config_filters import numbered_placeholders
+from bot.cli.recorded_reads import FILTERS
 from bot.cluster.conf.files import SharedConf
 from bot.cluster.conf.packed import PackedConf
 from bot.cluster.host.temporary_login import BriefLogins
-from bot.cluster.pve.guest_config import GuestFile
-from bot.cluster.pve.guest_needs import GuestConfigs
+from bot.cluster.pve.guests.config import GuestFile
+from bot.cluster.pve.guests.needs import GuestConfigs
 from bot.cluster.pve.migration import MoveConditions
-from bot.commands.allowed_reads import list_allowed_reads
-from bot.commands.node_reads import list_node_reads
-from bot.commands.reader_masks import declared_masks
+from bot.commands.reads.allowed_reads import list_allowed_reads
+from bot.commands.reads.node_reads import list_node_reads
+from bot.commands.reads.reader_masks import declared_masks
 from bot.core.action import CommandResult
 from bot.demo.cluster.simulated import SimulatedCluster, pve_new
 from bot.demo.cluster.workloads import sample_cluster

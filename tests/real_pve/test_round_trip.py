@@ -6,8 +6,8 @@ from contextlib import closing
 
 import pytest
 
-from bot.cli._recording import _redact_output, open_recording
 from bot.cli.do import shell_account
+from bot.cli.recording import _redact_output, open_recording
 from bot.cluster.certs.facts import ServedCertificate
 from bot.cluster.pve.pools import StorageLog
 from bot.core.action import BackupExemptions, CommandResult, RemoteCommand

@@ -5,8 +5,8 @@ from importlib import import_module
 
 from bot.app.factories import base
 from bot.approvals.request import State
-from bot.commands.parser import parse
 from bot.commands.policy import risk_of
+from bot.commands.syntax.parser import parse
 from bot.core.action import CommandResult, Risk
 from tests.actions.evacuate import test_end_to_end as end_to_end
 from tests.release.surface import ROOT

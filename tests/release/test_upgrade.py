@@ -20,7 +20,7 @@ import pytest
 from bot import store
 from bot.approvals.integrity import integrity_error
 from bot.approvals.request import State
-from bot.commands import planner
+from bot.commands.plans import planner
 from bot.core.plan import parse_plan
 from bot.core.rollout import PLANNER_VERSION
 from bot.core.scope_check import PLANNER_CHANGED

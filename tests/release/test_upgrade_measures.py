@@ -8,10 +8,10 @@ from itertools import count
 import pytest
 
 from bot.app.factories.base import node_reader
-from bot.cli.init._key_copy import plan_edit
+from bot.cli.init.key_copy import plan_edit
 from bot.connectors.ssh.reader import sudoers_rule
 from bot.demo.cluster import persistence
-from bot.services._measure_record import find_power_requests, load_record
+from bot.services.measures.record import find_power_requests, load_record
 from tests.cli import test_key_copy as keys
 from tests.cli.test_key_copy import node
 from tests.release import test_upgrade as upgrade

@@ -7,7 +7,7 @@ import json
 import pytest
 
 from bot.app.factories.base import node_reader
-from bot.commands.routine import is_routine
+from bot.commands.plans.routine import is_routine
 from bot.connectors.ssh.reader import sudoers_rule
 from bot.core.plan import parse_plan
 from tests.demo.request_cards import OPS

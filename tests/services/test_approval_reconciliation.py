@@ -10,7 +10,7 @@ from sqlalchemy import Engine
 from bot.approvals.messages import InteractionType
 from bot.approvals.request import State
 from bot.approvals.requirements import ANYONE, REQUESTER, ApprovalRequirements, ApproverQuota
-from bot.commands.submission import Submission
+from bot.commands.plans.submission import Submission
 from bot.core.events import Event, EventType
 from bot.core.i18n import UserError
 from bot.core.identity import Account, MembershipStatus, User

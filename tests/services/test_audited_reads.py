@@ -14,12 +14,12 @@ from bot.app.factories.base import all_actions
 from bot.app.factories.overview import build_overview
 from bot.approvals.messages import InboundCommand
 from bot.cli.init import template
-from bot.commands.examples import examples_of
-from bot.commands.gather import OutputDigest
 from bot.commands.policy import OPT_IN_ACTIONS, Rule
 from bot.commands.processor import Cluster, CommandProcessor
+from bot.commands.reads.gather import OutputDigest
+from bot.commands.replies.examples import examples_of
 from bot.config.schema import AuditTable
-from bot.services._audited_reads import list_each_read, list_node_digests, merge_reads
+from bot.services.audited_reads import list_each_read, list_node_digests, merge_reads
 from bot.store.db.tables import audit_event
 from tests.support.builders import ALICE
 from tests.support.rollout_harness import CHANNEL, RolloutHarness, three_nodes

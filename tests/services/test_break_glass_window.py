@@ -8,7 +8,7 @@ from bot.approvals.integrity import integrity_error
 from bot.approvals.messages import Interaction, InteractionType
 from bot.approvals.repository import RequestUpdate
 from bot.approvals.request import State, Transition, Trigger
-from bot.commands.submission import Submission
+from bot.commands.plans.submission import Submission
 from bot.config.schema import BreakGlassTable
 from bot.core.events import Event, EventType
 from bot.core.i18n import UserError

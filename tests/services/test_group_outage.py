@@ -10,8 +10,8 @@ from sqlalchemy import Engine
 from bot.approvals.messages import InteractionType
 from bot.approvals.request import State
 from bot.approvals.requirements import ANYONE, ApprovalRequirements, ApproverQuota
+from bot.commands.plans.submission import Submission
 from bot.commands.policy import Rule
-from bot.commands.submission import Submission
 from bot.core.action import Risk
 from bot.core.events import Event, EventType
 from bot.core.i18n import UserError

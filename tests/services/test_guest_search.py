@@ -8,7 +8,7 @@ from bot.demo.cluster.model.guests import GuestSpec
 from bot.demo.cluster.model.state import ClusterState, Layout, Power
 from bot.demo.cluster.simulated import SimulatedCluster
 from bot.demo.slack.kit.elements import SUGGESTIONS
-from bot.services.overview._guest_search import search_guests
+from bot.services.overview.guest_search import search_guests
 from bot.slack.views.guest_search import OPTIONS_MAX, render_options
 from tests.services.test_overview import Fleet, only_ops
 from tests.support.builders import ALICE, CAROL

@@ -13,8 +13,8 @@ import pytest
 
 from bot.actions import load_actions
 from bot.cli import progress as terminal
-from bot.commands.gather import FactCollector
 from bot.commands.processor import CommandProcessor
+from bot.commands.reads.gather import FactCollector
 from bot.commands.result import Response
 from bot.core import progress
 from bot.core.action import RemoteCommand

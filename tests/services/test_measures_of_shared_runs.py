@@ -8,12 +8,12 @@ from sqlalchemy import delete
 from bot.approvals.repository import RequestUpdate
 from bot.approvals.request import Progress, State, StepRun, Transition, Trigger
 from bot.cluster.measures import NewerDisk, Origin
-from bot.cluster.operations.reboot.guests import force
+from bot.cluster.operations.guests import force
 from bot.core import overrides
 from bot.core.action import Finding, Severity, Step
 from bot.core.claims import Claims, ClaimType, GuestStep
 from bot.core.i18n import verbatim
-from bot.services._measure_record import load_record
+from bot.services.measures.record import load_record
 from bot.services.monitoring.incidents import expected_issues
 from bot.services.monitoring.open_runs import find_open_runs
 from bot.services.own_work import load_work
@@ -153,7 +153,7 @@ def test_late_answer_accepts_no_loss_from_a_later_recovery(runs):
 
 
 def test_rebuilt_record_has_an_old_unresolved_run(runs, monkeypatch):
-    monkeypatch.setattr("bot.services._measure_record._RECENT_CLAIMS", 1)
+    monkeypatch.setattr("bot.services.measures.record._RECENT_CLAIMS", 1)
     runs.force("old", 200)
     runs.move("old", Trigger.LOSE)
     runs.force("new", 201)

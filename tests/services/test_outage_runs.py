@@ -10,22 +10,22 @@ from sqlalchemy import insert, select
 from bot.approvals.messages import Interaction, InteractionType
 from bot.approvals.request import Progress, State
 from bot.cluster.ha.shutdown import DONE_IF_KEEPING_QUORUM, ShutdownPolicy, keep_quorum
-from bot.cluster.host.addresses import Addresses
+from bot.cluster.host.network.addresses import Addresses
 from bot.cluster.host.ssh_client import SshClient, SshLogin
+from bot.cluster.operations.guests.scripts import START_ALL_NAME
 from bot.cluster.operations.outage.scripts import BEGIN_SHUTDOWN_NAME, SHUT_DOWN_NAME, SHUTDOWN_DONE_NAME
 from bot.cluster.operations.reboot.boot import ARM_POWEROFF_NAME
-from bot.cluster.operations.reboot.guests.scripts import START_ALL_NAME
 from bot.cluster.pve.resources import Resources
 from bot.connectors.ssh.messages import LOGIN_REFUSED
 from bot.core.action import NOT_YET, CommandResult, NodeUnreachableError, RemoteCommand, Severity
 from bot.core.step_ticket import ticket_id
-from bot.demo.cluster.handlers import preflight
+from bot.demo.cluster.handlers.membership import preflight
 from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.guests import NFS, GuestSpec
 from bot.demo.cluster.model.reboot import RebootFault
 from bot.demo.cluster.model.state import Power
 from bot.demo.cluster.output.files import guests
-from bot.services.outages import find_outage
+from bot.services.measures.outages import find_outage
 from bot.store.db.tables import request as request_table
 from tests.actions.patch_day.failed_osds import fail_osds
 from tests.support.builders import ALICE, BOB

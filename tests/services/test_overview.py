@@ -15,15 +15,15 @@ from bot.approvals.request import State
 from bot.cli.output import print_report
 from bot.cluster.packages.transaction import PendingUpgrade
 from bot.cluster.pve.node_metrics import NodeMetrics
-from bot.cluster.pve.storages import Storages
-from bot.cluster.pve.task_history import TaskHistory
-from bot.commands.parser import parse
+from bot.cluster.pve.storage.storages import Storages
+from bot.cluster.pve.tasks.history import TaskHistory
 from bot.commands.policy import Rule
 from bot.commands.processor import Cluster, CommandProcessor
+from bot.commands.syntax.parser import parse
 from bot.core.action import BackupExemptions, CommandResult, Severity
 from bot.core.events import Event, EventType
 from bot.core.i18n import UserError, verbatim
-from bot.core.timeparse import format_timestamp
+from bot.core.times.parsing import format_timestamp
 from bot.core.units import MINUTE_US, SECOND_US
 from bot.demo.cluster.model.defects import Defects
 from bot.demo.cluster.model.state import ClusterState

@@ -5,8 +5,8 @@ import pytest
 from bot import store
 from bot.approvals.request import Progress, Request, State, StepRun
 from bot.approvals.requirements import ApprovalRequirements
-from bot.cluster.host.previous_boot import PreviousBoot
-from bot.commands.parser import parse
+from bot.cluster.host.logs.previous_boot import PreviousBoot
+from bot.commands.syntax.parser import parse
 from bot.core.action import Risk, Severity, Step
 from bot.core.bmc import BmcCommand, Power
 from bot.core.i18n import verbatim

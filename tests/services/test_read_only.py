@@ -8,11 +8,11 @@ import pytest
 
 from bot.approvals.messages import InteractionType
 from bot.approvals.request import State
-from bot.commands.examples import examples_of
-from bot.commands.parser import parse
-from bot.commands.planner import READ_ONLY_SETUP
+from bot.commands.plans.planner import READ_ONLY_SETUP
 from bot.commands.policy import Rule
 from bot.commands.processor import CommandProcessor
+from bot.commands.replies.examples import examples_of
+from bot.commands.syntax.parser import parse
 from bot.core.action import Risk
 from bot.core.identity import MembershipStatus
 from tests.support.builders import ALICE, BOB

@@ -7,7 +7,7 @@ import pytest
 
 from bot.approvals.repository import StoredMeasures
 from bot.approvals.request import Progress, State, StepRun
-from bot.commands.parser import parse
+from bot.commands.syntax.parser import parse
 from bot.core.i18n import UserError, verbatim
 from bot.services.recovery_note import with_recoveries
 from tests.actions.impact import site as impact_site

@@ -7,16 +7,16 @@ from zoneinfo import ZoneInfo
 import pytest
 
 from bot.approvals.request import State
-from bot.commands.parser import parse
-from bot.commands.suggestions import add_suggestions
+from bot.commands.replies.suggestions import add_suggestions
+from bot.commands.syntax.parser import parse
 from bot.core.action import Brief, Finding, Report, Severity
 from bot.core.i18n import UserError, suggest, verbatim
-from bot.core.timeparse import format_timestamp
+from bot.core.times.parsing import format_timestamp
 from bot.ledger.history import HistoryPage, HistoryQuery, HistoryRow, Position
 from bot.ledger.query import AuditQuery
-from bot.services.audit.history_filters import HistorySearch
-from bot.services.audit.history_rows import slack_report, table_report
 from bot.services.audit.listing import DisplayContext
+from bot.services.history.filters import HistorySearch
+from bot.services.history.rows import slack_report, table_report
 from bot.services.requests_command import ACTION, list_report
 from bot.services.rollout_note import with_rollout
 from bot.slack.outbound.replies import render_report

@@ -11,9 +11,9 @@ from bot.app.factories.base import _rule
 from bot.approvals.messages import InteractionType
 from bot.approvals.request import State
 from bot.cli.init import config_file, template
-from bot.cluster.pve.guest_exits import GuestExits
-from bot.cluster.pve.task_history import TaskHistory
-from bot.commands.routine import is_routine
+from bot.cluster.pve.guests.exits import GuestExits
+from bot.cluster.pve.tasks.history import TaskHistory
+from bot.commands.plans.routine import is_routine
 from bot.core.action import CommandResult
 from bot.core.units import SECOND_US
 from bot.demo.cluster.model import pmxcfs

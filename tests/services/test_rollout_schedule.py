@@ -7,7 +7,7 @@ from sqlalchemy import select
 
 from bot.approvals.messages import InboundCommand, InteractionType
 from bot.approvals.request import State
-from bot.cluster.host.previous_boot import PreviousBoot
+from bot.cluster.host.logs.previous_boot import PreviousBoot
 from bot.commands.policy import Rule
 from bot.services.requests_command import list_report
 from bot.slack.outbound.replies import render_report

@@ -9,7 +9,7 @@ from babel.dates import format_datetime
 
 from bot.commands.rollout.window import pinned_line
 from bot.core.i18n import UserError
-from bot.core.timeparse import TIME_REPEATED
+from bot.core.times.parsing import TIME_REPEATED
 from bot.core.units import SECOND_US
 from bot.slack.views.request_card import render_card
 from tests.commands.rollout.test_window import pin

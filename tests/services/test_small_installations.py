@@ -7,8 +7,8 @@ import pytest
 
 from bot.approvals.messages import InboundCommand
 from bot.cli.do import _exit_code
-from bot.commands.help import with_help
 from bot.commands.policy import Rule
+from bot.commands.replies.help import with_help
 from bot.core.action import Severity
 from bot.services.approval_service import ApprovalService
 from bot.slack.outbound.replies import render_report

@@ -7,10 +7,10 @@ import pytest
 
 from bot.approvals.outcomes import with_result
 from bot.approvals.request import State
+from bot.commands.plans.routine import is_routine
 from bot.commands.processor import CommandProcessor
-from bot.commands.routine import is_routine
 from bot.core.action import Severity
-from bot.demo.cluster.handlers import snapshots
+from bot.demo.cluster.handlers.guests import snapshots
 from bot.demo.cluster.model.guests import GuestSpec
 from bot.demo.cluster.program import ProcessOutput, single_stage
 from tests.actions.patch_day.harness import rendered

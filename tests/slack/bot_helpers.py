@@ -23,9 +23,9 @@ from bot.app.web.health import Health
 from bot.app.web.metrics import Metrics
 from bot.app.web.signature import SignatureGuard
 from bot.approvals.messages import InboundCommand, OutboundMessage
-from bot.commands.help import with_help
+from bot.commands.plans.submission import Submission
 from bot.commands.processor import CommandProcessor
-from bot.commands.submission import Submission
+from bot.commands.replies.help import with_help
 from bot.config.loader import Config, load
 from bot.core.events import Event
 from bot.core.identity import Account, MembershipStatus, User

@@ -10,7 +10,7 @@ from bot.app.factories.overview_posts import build_daily_posts
 from bot.config.schema import ClusterTable, WatchTable
 from bot.core.identity import Account
 from bot.core.secure_setup import SecureSetup
-from bot.core.timeparse import Calendar
+from bot.core.times.parsing import Calendar
 from bot.demo.cluster import SimulatedCluster
 from bot.services.inbox_worker import InboxWorker
 from bot.slack.outbound.replies import build_replies

@@ -21,9 +21,9 @@ from bot.app.factories.approvals import Dependencies, build_approval_services
 from bot.app.factories.snoozes import build_snooze_handler
 from bot.approvals.repository import RequestUpdate
 from bot.approvals.request import Request, State, Transition, Trigger
-from bot.commands.help import with_help
 from bot.commands.policy import Rule
 from bot.commands.processor import Cluster, CommandProcessor, LocalHandler
+from bot.commands.replies.help import with_help
 from bot.config.loader import Config
 from bot.config.schema import AuditTable, BreakGlassTable, ReadingTable, SlackTable
 from bot.core.events import EventType
@@ -32,9 +32,9 @@ from bot.core.names import ClusterName
 from bot.demo.slack.server import LocalSlack
 from bot.services.approval_service import ApprovalService, CurrentPolicyView
 from bot.services.audit.action import ACTION as AUDIT
-from bot.services.audit.history_action import ACTION as HISTORY
 from bot.services.clock import now_us
 from bot.services.execution.local_dispatcher import LocalDispatcher
+from bot.services.history.action import ACTION as HISTORY
 from bot.services.inbox_worker import InboxWorker
 from bot.services.requests_command import ACTION, NAME
 from bot.slack.api.client import async_client, sync_client

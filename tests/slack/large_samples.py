@@ -16,7 +16,7 @@ from bot.core.action import CodeBlock, Finding, Report, Severity, Step, Table
 from bot.core.i18n import Language, verbatim
 from bot.core.names import ClusterName, NodeName
 from bot.core.plan import Host, Plan
-from bot.core.timeparse import Calendar
+from bot.core.times.parsing import Calendar
 from bot.services.monitoring.incidents import Incident, IncidentEntry
 from bot.services.monitoring.snapshot import CERTS, LINKS, STATUS, HealthIssue, HealthSnapshot, Verdict
 from bot.services.request_timers import Reminder

@@ -19,7 +19,7 @@ from bot.app.web.reloadable import ReloadableApp
 from bot.approvals.repository import RequestUpdate
 from bot.approvals.request import State, Transition
 from bot.cli.init import template
-from bot.commands.parser import SLASH
+from bot.commands.syntax.parser import SLASH
 from bot.config.loader import database_url
 from bot.core.i18n import verbatim
 from bot.core.plan import Host

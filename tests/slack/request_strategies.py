@@ -13,7 +13,7 @@ from hypothesis import strategies as st
 
 from bot.approvals.request import Progress, Request, State, StepRun, Verdict, Vote
 from bot.approvals.requirements import ANYONE, ApprovalRequirements, ApproverQuota
-from bot.commands.plan_format import abridge_packages, package_changes
+from bot.commands.plans.formatting import abridge_packages, package_changes
 from bot.core.action import Finding, Severity, Step, Votes
 from bot.core.i18n import Language, verbatim
 from bot.core.identity import Account

@@ -5,8 +5,8 @@ from __future__ import annotations
 from dataclasses import replace
 
 from bot.approvals.request import Progress, Request, State, StepRun, Verdict, Vote
+from bot.cluster.operations.guests import scripts
 from bot.cluster.operations.reboot import phases
-from bot.cluster.operations.reboot.guests import scripts
 from bot.core.action import Finding, Step
 from bot.core.i18n import verbatim
 from bot.core.identity import Account

@@ -9,7 +9,7 @@ import pytest
 
 from bot.core.action import Json
 from bot.core.events import Event, EventType
-from bot.core.timeparse import local_time
+from bot.core.times.parsing import local_time
 from bot.slack.views.block_kit import FORM_ACTION_ID
 from tests.slack.handlers.test_command_form import elements
 from tests.slack.harness import SlackHarness

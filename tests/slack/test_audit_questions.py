@@ -12,7 +12,7 @@ from bot import store
 from bot.core.events import Event, EventType
 from bot.ledger.history import HistoryQuery
 from bot.ledger.query import AuditQuery
-from bot.services.audit.history_rows import csv_lines
+from bot.services.history.rows import csv_lines
 from tests.slack.test_audit import page_buttons, record_events, shown, turn_page
 
 pytestmark = pytest.mark.integration

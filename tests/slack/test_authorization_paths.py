@@ -19,8 +19,8 @@ from sqlalchemy import Engine, func, select
 from bot.approvals.messages import InteractionType
 from bot.approvals.repository import RequestUpdate
 from bot.approvals.request import Request, State
-from bot.commands.parser import SLASH
-from bot.commands.submission import Submission
+from bot.commands.plans.submission import Submission
+from bot.commands.syntax.parser import SLASH
 from bot.core.events import Event, EventType
 from bot.core.i18n import verbatim
 from bot.demo.slack.server import LocalSlack

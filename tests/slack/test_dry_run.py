@@ -7,7 +7,7 @@ from sqlalchemy import delete
 
 from bot import store
 from bot.approvals.messages import DRY_RUN_KEY, InboundCommand
-from bot.commands.planner import DryRunReport, dry_run_report
+from bot.commands.plans.planner import DryRunReport, dry_run_report
 from bot.commands.policy import Rule
 from bot.commands.result import Response
 from bot.core.action import Finding, Severity, Step, blocker

@@ -9,8 +9,8 @@ import pytest
 from bot.app.factories.overview_posts import build_overview_posts
 from bot.approvals.messages import InboundCommand, InteractionType
 from bot.commands.policy import Rule
-from bot.core.daily_time import DailyTime
 from bot.core.i18n import verbatim
+from bot.core.times.daily_time import DailyTime
 from bot.core.units import MINUTE_US
 from bot.demo.slack.kit.lint import lint_blocks
 from bot.slack.views import home_data

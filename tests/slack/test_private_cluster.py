@@ -8,7 +8,7 @@ from itertools import product
 import pytest
 
 from bot.approvals.request import Progress, State, StepRun, Trigger
-from bot.cluster.pve.task_history import TaskLogs
+from bot.cluster.pve.tasks.history import TaskLogs
 from bot.core.action import CommandResult
 from bot.core.events import Event, EventType
 from bot.demo.cluster.model.guest_starts import start_guest

@@ -8,9 +8,9 @@ import pytest
 from sqlalchemy import Engine
 
 from bot.approvals.request import State
-from bot.commands.help import with_help
-from bot.commands.parser import parse
 from bot.commands.policy import RISKS, Rule
+from bot.commands.replies.help import with_help
+from bot.commands.syntax.parser import parse
 from bot.core.events import EventType
 from bot.demo.slack.server import LocalSlack
 from bot.services.requests_command import ACTION, INTERACTIONS, MAX_LISTED, list_report

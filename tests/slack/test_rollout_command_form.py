@@ -2,7 +2,7 @@
 
 from dataclasses import replace
 
-from bot.commands.parser import parse
+from bot.commands.syntax.parser import parse
 from bot.slack.views.command_form import CommandMetadata, FormChoices, build_command_line, render_command_form
 from tests.support.in_process import ACTIONS
 

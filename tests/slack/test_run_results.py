@@ -17,7 +17,7 @@ from bot.core.action import Finding, Report, Severity
 from bot.core.i18n import Text
 from bot.ledger.history import HistoryQuery
 from bot.ledger.query import AuditQuery
-from bot.services.audit import history_rows
+from bot.services.history import rows as history_rows
 from bot.services.requests_command import list_report, request_report
 from bot.slack.views.home import _render_request
 from bot.slack.views.home_data import ActionableRequest

@@ -9,7 +9,7 @@ import pytest
 from sqlalchemy import Engine
 
 from bot.commands.policy import Rule
-from bot.core.time_windows import DAYS
+from bot.core.times.windows import DAYS
 from bot.demo.slack.server import LocalSlack
 from tests.slack.harness import SlackHarness
 

@@ -16,7 +16,7 @@ from bot.core.identity import Account
 from bot.core.names import Secret
 from bot.ledger.checkpoint import Signer
 from bot.ledger.formats.cursor import FeedCursor
-from bot.services._measure_record import load_record
+from bot.services.measures.record import load_record
 from bot.services.monitoring.snoozes import SNOOZE, Snooze
 from bot.store import (
     SignedExport,

@@ -9,16 +9,16 @@ import pytest
 from bot import store
 from bot.app.factories.attachments import ExportFileWriter
 from bot.app.factories.base import all_actions
-from bot.commands.parser import parse
 from bot.commands.policy import Rule
+from bot.commands.syntax.parser import parse
 from bot.core.events import Event, EventType
 from bot.core.i18n import UserError
 from bot.ledger.query import AuditQuery, Scope
 from bot.services.audit.export_service import ExportService
-from bot.services.audit.history_service import HistoryService
 from bot.services.audit.permissions import ReadPermissions
 from bot.services.audit.restrictions import ClusterAddress
 from bot.services.audit.service import AuditService, AuditSettings
+from bot.services.history.service import HistoryService
 from tests.support.builders import ALICE, BOB, NOON_US
 
 MEMBER = replace(ALICE, groups=frozenset({"team"}))

@@ -11,7 +11,7 @@ from bot.approvals.messages import Interaction, InteractionType
 from bot.approvals.repository import RequestUpdate
 from bot.approvals.request import Request, Transition, Trigger
 from bot.approvals.requirements import ANYONE, ApprovalRequirements, ApproverQuota
-from bot.commands.submission import Submission
+from bot.commands.plans.submission import Submission
 from bot.core.events import Event, EventType
 from bot.core.i18n import UserError, verbatim
 from bot.core.identity import Account, User

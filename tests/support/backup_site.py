@@ -7,7 +7,7 @@ from dataclasses import dataclass, field, replace
 from bot.cluster.backups.guest_files import ChangeTimes
 from bot.cluster.backups.listing import NAME
 from bot.cluster.backups.status import BackupTasks
-from bot.cluster.pve.task_history import DIRECTORY
+from bot.cluster.pve.tasks.history import DIRECTORY
 from bot.core.action import CommandResult, NodeUnreachableError
 from bot.demo.cluster.simulated import SimulatedCluster, pve_prod
 from bot.services.clock import now_us

@@ -8,8 +8,8 @@ from functools import partial
 from typing import Any
 
 from bot.cluster.conf.packed import PackedConf
-from bot.commands.gather import FactCollector
-from bot.commands.parser import parse
+from bot.commands.reads.gather import FactCollector
+from bot.commands.syntax.parser import parse
 from bot.core.action import CommandResult, NodeUnreachableError, PerNode, RemoteCommand, Report
 from bot.core.i18n import verbatim
 from bot.core.names import NodeName

@@ -8,7 +8,7 @@ from bot.cluster.ha.status import Lrms
 from bot.cluster.host.clock import Clock
 from bot.cluster.host.root_disk import RootDisk, RootInodes
 from bot.cluster.host.services import Daemons
-from bot.cluster.pve.guest_processes import GuestProcesses
+from bot.cluster.pve.guests.processes import GuestProcesses
 from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.cluster.pve.pools import ThinPools, ZfsPools
 from bot.cluster.pve.run_record import RunRecords

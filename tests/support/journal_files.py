@@ -9,7 +9,7 @@ from dataclasses import replace
 import pytest
 
 from bot.actions.logs.journal import Journal
-from bot.commands.allowed_reads import AllowedRead
+from bot.commands.reads.allowed_reads import AllowedRead
 from bot.connectors.ssh.reader import Reader
 from bot.core.action import CommandResult
 from bot.core.names import NodeName

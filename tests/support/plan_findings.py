@@ -14,13 +14,14 @@ from typing import Any
 import pytest
 
 from bot.actions import load_actions
-from bot.actions.run._change import build_subcommand
+from bot.actions.run.change import build_subcommand
 from bot.cluster.health import registry
 from bot.commands.processor import CommandProcessor
 from bot.commands.rollout.child import ChildPlanner
 from bot.core.action import Finding, Report, Step, blocker
 from bot.core.plan import Plan
-from bot.services.audit import export_plan, history_action
+from bot.services.audit import export_plan
+from bot.services.history import action as history_action
 from tests.support.source_scan import SourceScan, resolve
 
 LIST = Path(__file__).parents[1] / "data" / "plan_findings.toml"
@@ -171,7 +172,7 @@ def _is_planned_by_bot(plan: Plan) -> bool:
     frame = inspect.currentframe()
     while (module := frame.f_globals.get("__name__", "")) in {__name__, "dataclasses"}:
         frame = frame.f_back
-    is_planner = module.startswith("bot.commands.") and module != "bot.commands.plan_format"  # copies stored plans
+    is_planner = module.startswith("bot.commands.") and module != "bot.commands.plans.formatting"  # copies stored plans
     return is_planner and plan.action in _action_names()
 
 

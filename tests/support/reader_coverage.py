@@ -3,7 +3,7 @@
 from functools import cache
 
 from bot.app.factories.base import node_reader
-from bot.commands import gather
+from bot.commands.reads import gather
 
 MISSING: dict[str, tuple[str, ...]] = {}
 NEEDS_ROOT = {"PinnedUpgrade"}  # read only while a rollout runs

@@ -11,8 +11,8 @@ from collections.abc import Callable, Iterator, Mapping
 from types import ModuleType
 
 from bot.actions import load_actions
-from bot.actions.guest._lists.request import ListRequest
-from bot.actions.guest._lists.subcommands import with_lists
+from bot.actions.guest.lists.request import ListRequest
+from bot.actions.guest.lists.subcommands import with_lists
 from bot.core.action import Finding, blocker
 from tests.support.source_scan import SourceScan, resolve
 

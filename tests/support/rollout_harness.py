@@ -10,7 +10,7 @@ from pathlib import Path
 
 from sqlalchemy import Engine
 
-from bot.app.factories._safety import SafetyFactory
+from bot.app.factories.safety import SafetyFactory
 from bot.approvals.messages import InboundCommand, Interaction, InteractionType
 from bot.approvals.queue import find_runnable
 from bot.approvals.request import Request

@@ -9,8 +9,8 @@ from unittest.mock import patch
 from bot.actions.guest.backup.scripts import START as START_BACKUP
 from bot.cluster.backups.running import TASKS_KEY, find_upid, follows_task
 from bot.cluster.pve.combined_reads import ask_combined
-from bot.commands.button_check import FOR_LATER
-from bot.commands.planner import stale_reason
+from bot.commands.plans.planner import stale_reason
+from bot.commands.replies.button_check import FOR_LATER
 from bot.core.action import Severity
 from bot.demo.cluster import guard, probes
 from tests.actions.patch_day.harness import PatchDay

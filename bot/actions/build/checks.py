@@ -7,12 +7,12 @@ from dataclasses import replace
 
 from bot.actions.build.facts import Args, Facts
 from bot.actions.build.state import BuildState
-from bot.cluster.changes.create import checks as create_checks
-from bot.cluster.changes.join import checks as join_checks
-from bot.cluster.changes.join import impact
-from bot.cluster.changes.join.checks import check_new_node, check_new_node_answers
-from bot.cluster.changes.join.state import JoinState, votes_after_join
 from bot.cluster.links.node_args import NodeLinks
+from bot.cluster.operations.create import checks as create_checks
+from bot.cluster.operations.join import checks as join_checks
+from bot.cluster.operations.join import impact
+from bot.cluster.operations.join.checks import check_new_node, check_new_node_answers
+from bot.cluster.operations.join.state import JoinState, votes_after_join
 from bot.cluster.quorum.votes import as_votes, count_tolerated_failures, votes_needed
 from bot.core.action import Finding, Severity, Votes, blocker
 from bot.core.i18n import Text

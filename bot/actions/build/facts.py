@@ -5,10 +5,10 @@ from __future__ import annotations
 from dataclasses import KW_ONLY, dataclass, fields, replace
 from typing import Any
 
-from bot.cluster.changes.create import facts as create
-from bot.cluster.changes.join import facts as join
 from bot.cluster.corosync.service import CorosyncPackage
 from bot.cluster.links.node_args import NodeLinks
+from bot.cluster.operations.create import facts as create
+from bot.cluster.operations.join import facts as join
 from bot.cluster.parsing.results import exclude_nodes
 from bot.cluster.pve.writable import Writable
 from bot.core.action import OtherClusters, PerNode

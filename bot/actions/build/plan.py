@@ -9,12 +9,12 @@ from bot.actions.build import checks
 from bot.actions.build.facts import Args, Facts
 from bot.actions.build.state import BuildState
 from bot.cluster.changes import guards
-from bot.cluster.changes.create.plan import create_step
 from bot.cluster.changes.guards import STATUS_FUNCTIONS
-from bot.cluster.changes.join.plan import add_node_steps, require_member
-from bot.cluster.changes.join.state import JoinState, routable_addresses
 from bot.cluster.host.shell_retry import RETRY_FOR
 from bot.cluster.links.node_args import NodeLinks
+from bot.cluster.operations.create.plan import create_step
+from bot.cluster.operations.join.plan import add_node_steps, require_member
+from bot.cluster.operations.join.state import JoinState, routable_addresses
 from bot.core.action import Json, Step, Votes
 from bot.core.i18n import Text
 from bot.core.suggestion import Suggestion

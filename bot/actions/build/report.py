@@ -9,11 +9,11 @@ from bot.actions.build.checks import current_votes, even_votes_warning
 from bot.actions.build.facts import Args, Facts
 from bot.actions.build.plan import step_nodes
 from bot.actions.build.state import BuildState
-from bot.cluster.changes.create import report as create_report
-from bot.cluster.changes.create.report import verify_creation
-from bot.cluster.changes.join import report as join_report
-from bot.cluster.changes.join.report import verify_join
 from bot.cluster.links.node_args import NodeLinks
+from bot.cluster.operations.create import report as create_report
+from bot.cluster.operations.create.report import verify_creation
+from bot.cluster.operations.join import report as join_report
+from bot.cluster.operations.join.report import verify_join
 from bot.core.action import Finding, Json, Report, Severity
 from bot.core.i18n import Text, suggest
 from bot.core.introspect import format_line

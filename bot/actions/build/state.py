@@ -11,17 +11,17 @@ from functools import cached_property
 from typing import Any, TypeVar
 
 from bot.actions.build.facts import Args, Facts
-from bot.cluster.changes.create import facts as create_facts
-from bot.cluster.changes.create.facts import planned_links
-from bot.cluster.changes.join import checks as join_checks
-from bot.cluster.changes.join import facts as join_facts
-from bot.cluster.changes.join.facts import Peer
-from bot.cluster.changes.join.state import JoinState
 from bot.cluster.conf.model import DEFAULT_PRIORITY, CorosyncConf, Node
 from bot.cluster.conf.parser import Section, parse
 from bot.cluster.links.args import LinkAddress
 from bot.cluster.links.node_args import NodeLinks
 from bot.cluster.links.planned import combined_probe_commands
+from bot.cluster.operations.create import facts as create_facts
+from bot.cluster.operations.create.facts import planned_links
+from bot.cluster.operations.join import checks as join_checks
+from bot.cluster.operations.join import facts as join_facts
+from bot.cluster.operations.join.facts import Peer
+from bot.cluster.operations.join.state import JoinState
 from bot.cluster.parsing.results import select_nodes
 from bot.cluster.pve.members import MemberEntry, Members
 from bot.cluster.quorum.quorumtool import Member, Quorum, QuorumView

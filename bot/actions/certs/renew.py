@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 
-from bot.actions.certs import _archive, checks, messages, steps
+from bot.actions.certs import archive, checks, messages, steps
 from bot.actions.certs.facts import Facts, current_votes
 from bot.actions.certs.status import format_date
 from bot.cluster.certs import faults
@@ -32,7 +32,7 @@ def check(args: Args, facts: Facts) -> list[Finding]:
         *checks.check_ca_intact(facts),
         *checks.check_ca_key(facts),
         *checks.check_ca_expiry(facts),
-        *_archive.warn_archived(args.node, facts),
+        *archive.warn_archived(args.node, facts),
         *warn_custom_certificate(args.node, facts),
         *_notes(args.node, facts),
     ]
@@ -66,7 +66,7 @@ def summarize(args: Args, facts: Facts) -> Text:
 
 
 def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
-    return *_archive.archive_steps(args.node, facts), steps.renew(args.node, facts), steps.reload(args.node)
+    return *archive.archive_steps(args.node, facts), steps.renew(args.node, facts), steps.reload(args.node)
 
 
 def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
@@ -86,7 +86,7 @@ def predict_votes(args: Args, facts: Facts) -> tuple[Votes | None, Votes | None]
 
 
 def describe_undo(_args: Args, _facts: Facts) -> Text:
-    return _archive.describe_archive(_args.node, _facts) or UNDO
+    return archive.describe_archive(_args.node, _facts) or UNDO
 
 
 def report(args: Args, before: Facts, after: Facts) -> Report:

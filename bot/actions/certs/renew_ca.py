@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from bot.actions.certs import _archive, checks, messages, renew, steps
+from bot.actions.certs import archive, checks, messages, renew, steps
 from bot.actions.certs.checks import NODE_OFFLINE
 from bot.actions.certs.facts import Facts, current_votes
 from bot.actions.certs.renew import certificate_table, was_renewed
@@ -31,7 +31,7 @@ def check(_args: NoArgs, facts: Facts) -> list[Finding]:
     findings = [*checks.check_cluster(facts), *checks.check_nodes(nodes, facts), *_check_all_online(nodes, facts)]
     return [
         *findings,
-        *(warning for node in nodes for warning in _archive.warn_archived(node, facts)),
+        *(warning for node in nodes for warning in archive.warn_archived(node, facts)),
         *_warn_custom_certificates(facts),
         *_impact(facts),
     ]
@@ -95,7 +95,7 @@ def plan(_args: NoArgs, facts: Facts) -> tuple[Step, ...]:
     nodes = (facts.first_member, *(node for node in facts.queried_members if node != facts.first_member))
     planned = [*_removal_steps(facts)]
     for node in nodes:
-        planned += [*_archive.archive_steps(node, facts), steps.renew(node, facts), steps.reload(node)]
+        planned += [*archive.archive_steps(node, facts), steps.renew(node, facts), steps.reload(node)]
     return tuple(planned)
 
 

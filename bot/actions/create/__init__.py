@@ -1,14 +1,14 @@
 """`/pve-cluster create NAME`: create a one-node cluster.
 
-The checks and the step are in `bot.cluster.changes.create`, shared with `build`.
+The checks and the step are in `bot.cluster.operations.create`, shared with `build`.
 """
 
 from __future__ import annotations
 
 from bot.actions.create import plan
-from bot.cluster.changes.create.checks import check
-from bot.cluster.changes.create.facts import Args, Facts, followup_facts
-from bot.cluster.changes.create.report import failure_report
+from bot.cluster.operations.create.checks import check
+from bot.cluster.operations.create.facts import Args, Facts, followup_facts
+from bot.cluster.operations.create.report import failure_report
 from bot.core.action import Action, Subcommand, change_from_module
 from bot.core.i18n import Text
 

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from bot.cluster.changes.create.facts import Args, Facts, link_addresses
-from bot.cluster.changes.create.plan import create_step
-from bot.cluster.changes.create.report import failure_report, verify_creation
 from bot.cluster.links.args import LinkAddress
+from bot.cluster.operations.create.facts import Args, Facts, link_addresses
+from bot.cluster.operations.create.plan import create_step
+from bot.cluster.operations.create.report import failure_report, verify_creation
 from bot.cluster.quorum.votes import votes_needed
 from bot.core.action import Json, Report, Severity, Step, Votes
 from bot.core.i18n import Text, suggest

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from bot.actions.daemon import _start, facts, report, restart
+from bot.actions.daemon import facts, report, restart, start
 from bot.cluster.host.services import PMXCFS
 from bot.core.action import Action, Subcommand
 from bot.core.i18n import Text
@@ -22,7 +22,7 @@ ACTION = Action(
             followup_reads=facts.followup_reads,
             change=restart.CHANGE,
         ),
-        _start.START,
+        start.START,
     ),
     help=Text(
         "`start` starts a node's stopped and failed services in order, such as pve-cluster and the HA services. It needs "

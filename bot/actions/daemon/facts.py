@@ -18,14 +18,14 @@ from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.host.bystanders import Bystanders
 from bot.cluster.host.clock import Clock
 from bot.cluster.host.cluster_units import RRDCACHED, STARTABLE, ClusterUnits, StrayFiles
-from bot.cluster.host.daemon_log import DaemonLog
 from bot.cluster.host.daemon_probe import PROBED, DaemonProbe, DaemonProcess
 from bot.cluster.host.identity import Identity
+from bot.cluster.host.logs.daemon_log import DaemonLog
 from bot.cluster.host.services import COROSYNC, PMXCFS, RESTARTABLE, RestartableDaemons, Service
 from bot.cluster.host.shutdown_jobs import ShutdownJobs
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.node_metrics import NodeMetrics
-from bot.cluster.pve.replication import Replication
+from bot.cluster.pve.storage.replication import Replication
 from bot.cluster.pve.usage import ClusterUsage
 from bot.cluster.quorum.fingerprints import Fingerprints
 from bot.cluster.quorum.quorumtool import Quorum

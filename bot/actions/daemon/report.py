@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from bot.actions.daemon import _start_report
+from bot.actions.daemon import start_report
 from bot.actions.daemon.facts import Args, Facts
 from bot.cluster.health.node_health import STALE_S
 from bot.cluster.host.daemon_probe import PORTS
@@ -17,7 +17,7 @@ from bot.core.units import SECOND_US
 
 def report(args: Args, _before: Facts, after: Facts) -> Report:
     if args.unit == PMXCFS:
-        return _start_report.report_start(args.node, after)
+        return start_report.report_start(args.node, after)
     service, values = after.service(args), {"node": args.node, "unit": args.unit}
     log = after.log.by_node.get(args.node)
     findings = tuple(check_disabled(args, after))
@@ -90,10 +90,10 @@ _TRY_AGAIN = Text("To restart it as a hung daemon: {suggestion}").suggest("daemo
 UNSTABLE = Text("{unit} is running on {node}, but its restart did not pass the check")
 DOWN = Text("{unit} is not running on {node}")
 UNVERIFIED = Text("Cannot check whether {unit} is running on {node}")
-ERROR = _start_report.ERROR
+ERROR = start_report.ERROR
 DISABLED = Text("{unit} is disabled on {node}, so it does not start at boot", code="daemon.disabled")
 ENABLE = Text("On {node}: systemctl enable {unit}")
 CHECK_STATUS = Text("On {node}: {log_command}").suggest_log("systemctl status {unit}")
-READ_JOURNAL = _start_report.READ_JOURNAL
+READ_JOURNAL = start_report.READ_JOURNAL
 CHECK_STORAGE = Text("On {node}, look for a storage that hangs: pvesm status")
 FULL_RESTART = Text("If it hangs, on {node}: systemctl restart {unit}. This closes open consoles")

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any
 
-from bot.actions.daemon import _pmxcfs, _rejoin, _selection, _sparing, _start_report, _start_step, report, script
+from bot.actions.daemon import pmxcfs, rejoin, report, script, selection, sparing, start_report, start_step
 from bot.actions.daemon.facts import IS_HA, Args, Facts
 from bot.cluster.changes.guards import build_guard, require_hostname
 from bot.cluster.host.cluster_units import RRDCACHED
@@ -43,7 +43,7 @@ def _check_cluster_service(args: Args, facts: Facts) -> list[Finding]:
     if service is None:
         return [blocker(NOT_INSTALLED.format(**values))]
     if service.load == "masked":
-        return [blocker(MASKED.format(**values), _selection.UNMASK.format(**values))]
+        return [blocker(MASKED.format(**values), selection.UNMASK.format(**values))]
     is_stuck = args.unit == RRDCACHED and facts.is_rrdcached_stuck(args.node)
     if service.is_changing and not is_stuck:
         return [blocker(CHANGING.format(**values))]
@@ -51,7 +51,7 @@ def _check_cluster_service(args: Args, facts: Facts) -> list[Finding]:
         return [blocker(_NOT_RUNNING.format(**values), _START.format(**values))]
     if args.unit != PMXCFS:
         return [blocker((IS_HA if args.unit in HA_UNITS else _ONLY_STARTED).format(**values), FIND_CAUSE)]
-    findings = [*_pmxcfs.check_restart(args.node, facts), *_sparing.check(args, facts)]
+    findings = [*pmxcfs.check_restart(args.node, facts), *sparing.check(args, facts)]
     return overrides.with_offer(findings, "daemon restart", args)
 
 
@@ -66,11 +66,11 @@ def _check_unit(args: Args, facts: Facts) -> list[Finding]:
         return [blocker(CHANGING.format(**values))]
     if members is None or not members.mounted:
         states = facts.units.by_node.get(args.node)
-        fix = _start_report.START_ALL.format(node=args.node) if states and states.is_down(PMXCFS) else FIND_CAUSE
+        fix = start_report.START_ALL.format(node=args.node) if states and states.is_down(PMXCFS) else FIND_CAUSE
         return [blocker(NO_PMXCFS.format(**values), fix)]
     if args.unit == "pvescheduler" and not service.is_running and _sends_to_newer_disks(args.node, facts):
         return [blocker(_MAY_OVERWRITE.format(**values), _START.format(**values))]
-    return [*_sparing.check(args, facts), *_notes(args, facts, service)]
+    return [*sparing.check(args, facts), *_notes(args, facts, service)]
 
 
 def _sends_to_newer_disks(node: NodeName, facts: Facts) -> bool:
@@ -94,7 +94,7 @@ def _notes(args: Args, facts: Facts, service: Service) -> Iterator[Finding]:
 
 def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
     if args.unit == PMXCFS:
-        return (*_sparing.plan(args, facts), _start_step.restart_pmxcfs(args.node, facts))
+        return (*sparing.plan(args, facts), start_step.restart_pmxcfs(args.node, facts))
     is_hung = facts.is_hung(args)
     step = Step(
         args.node,
@@ -104,7 +104,7 @@ def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
         timeout_s=script.HUNG_TIMEOUT_S if is_hung else script.TIMEOUT_S,
         key_commands=script.key_commands(args.unit, is_hung=is_hung),
     )
-    return (*_sparing.plan(args, facts), step)
+    return (*sparing.plan(args, facts), step)
 
 
 def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
@@ -122,11 +122,11 @@ OTHER_HOST = Text(
     "The host at the address of {node} is named {host}. Check the nodes in config.toml", code="daemon.other-host"
 )
 NOT_INSTALLED = Text("{unit} is not installed on {node}", code="daemon.not-installed")
-MASKED = _selection.MASKED
+MASKED = selection.MASKED
 UNMASK = Text("On {node}: systemctl unmask {unit}; systemctl enable --now {unit}")
-CHANGING = _selection.CHANGING
+CHANGING = selection.CHANGING
 NO_PMXCFS = Text("/etc/pve is not available on {node}, and {unit} cannot work without it", code="daemon.no-pmxcfs")
-FIND_CAUSE = _rejoin.DIAGNOSE
+FIND_CAUSE = rejoin.DIAGNOSE
 _NO_SUCH_NODE = Text("This cluster has no node “{node}”. Nodes: {known}", code="daemon.no-such-node")
 _SHUTS_DOWN = Text("{node} is shutting down", code="daemon.node-shuts-down")
 _NOT_RUNNING = Text("{unit} is not running on {node}", code="daemon.not-running")

@@ -8,7 +8,6 @@ from __future__ import annotations
 from dataclasses import dataclass, field, replace
 
 from bot.actions.diagnose import join, report
-from bot.cluster.changes.join.facts import Facts as JoinFacts
 from bot.cluster.health import registry
 from bot.cluster.health.declaration import with_reads
 from bot.cluster.health.facts import Facts, NodeArgs, followup_facts
@@ -16,7 +15,8 @@ from bot.cluster.health.guests import backups
 from bot.cluster.health.nodes.power import power_followups
 from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.health.task_reads import tasks_of
-from bot.cluster.host.upgrade_log import UpgradeLog
+from bot.cluster.host.logs.upgrade_log import UpgradeLog
+from bot.cluster.operations.join.facts import Facts as JoinFacts
 from bot.cluster.pve.config_digest import ConfigDigest
 from bot.core.action import NOT_QUERIED, Action, Brief, NoArgs, PerNode, Report, Subcommand
 from bot.core.i18n import Text

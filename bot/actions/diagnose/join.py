@@ -6,12 +6,12 @@ from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
 from bot.actions.diagnose.report import build_report
-from bot.cluster.changes.join import checks, messages
-from bot.cluster.changes.join.checks import check_prerequisites, check_requirements
-from bot.cluster.changes.join.facts import Args, Facts, Peer
-from bot.cluster.changes.join.state import JoinState
 from bot.cluster.health.evidence import rank_findings
 from bot.cluster.health.facts import NodeArgs
+from bot.cluster.operations.join import checks, messages
+from bot.cluster.operations.join.checks import check_prerequisites, check_requirements
+from bot.cluster.operations.join.facts import Args, Facts, Peer
+from bot.cluster.operations.join.state import JoinState
 from bot.core.action import Finding, FollowupReads, Report, Severity
 from bot.core.i18n import Text, suggest
 from bot.core.names import NodeName

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 
-from bot.cluster.changes.join.messages import NOT_LISTED
 from bot.cluster.health import registry
 from bot.cluster.health.causes import group_by_cause
 from bot.cluster.health.corosync import quorum
@@ -19,7 +18,8 @@ from bot.cluster.health.reads import Reads
 from bot.cluster.health.repairs import offer_repairs
 from bot.cluster.health.task_context import with_task_context
 from bot.cluster.health.task_reads import tasks_of
-from bot.cluster.host.upgrade_log import UpgradeLog
+from bot.cluster.host.logs.upgrade_log import UpgradeLog
+from bot.cluster.operations.join.messages import NOT_LISTED
 from bot.cluster.parsing.results import no_answer_finding
 from bot.cluster.quorum import views
 from bot.cluster.quorum.views import pmxcfs_outages

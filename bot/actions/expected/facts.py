@@ -14,8 +14,8 @@ from bot.cluster.impact.storage import CephReads
 from bot.cluster.node_verdict import NodeVerdict
 from bot.cluster.operations.fencing import PowerFacts
 from bot.cluster.pve.api_status import ApiStatus
-from bot.cluster.pve.guest_processes import GuestProcesses
-from bot.cluster.pve.guests import Guests
+from bot.cluster.pve.guests.counts import Guests
+from bot.cluster.pve.guests.processes import GuestProcesses
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.usage import ClusterUsage
 from bot.cluster.quorum import qdevice_votes

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 
 from bot.cluster.changes.ha_overwrites import FailbackFacts
 from bot.cluster.changes.return_offers import check_return_buttons
-from bot.cluster.pve.replication import Replication
+from bot.cluster.pve.storage.replication import Replication
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, PerNode
 

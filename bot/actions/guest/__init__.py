@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from bot.actions.guest import _menus, unlock
-from bot.actions.guest._emergencies import with_emergencies
-from bot.actions.guest._lists.migration import MigrationList
-from bot.actions.guest._lists.power import RebootList, ResumeList, ShutdownList, StartList
-from bot.actions.guest._lists.subcommands import with_lists
+from bot.actions.guest import menus, unlock
 from bot.actions.guest.backup import subcommand as backup
+from bot.actions.guest.emergencies import with_emergencies
+from bot.actions.guest.lists.migration import MigrationList
+from bot.actions.guest.lists.power import RebootList, ResumeList, ShutdownList, StartList
+from bot.actions.guest.lists.subcommands import with_lists
 from bot.actions.guest.snapshots import delete, rollback
 from bot.actions.guest.snapshots.create import SnapshotList
 from bot.cluster.operations.ha_effects import with_ha_effects
@@ -30,12 +30,12 @@ ACTION = Action(
         with_ha_effects(with_lists(ShutdownList), "guest shutdown", lambda _args, facts: facts.ha_facts),
         with_lists(RebootList),
         with_lists(ResumeList),
-        _menus.with_target_menu(_MIGRATE),
+        menus.with_target_menu(_MIGRATE),
         with_emergencies(unlock.SUBCOMMAND),
         with_lists(SnapshotList),
-        replace(_ROLLBACK, menu=_menus.ROLLBACK_POINTS),
-        replace(with_emergencies(delete.SUBCOMMAND), menu=_menus.SNAPSHOTS),
-        replace(backup.SUBCOMMAND, menu=_menus.STORAGES),
+        replace(_ROLLBACK, menu=menus.ROLLBACK_POINTS),
+        replace(with_emergencies(delete.SUBCOMMAND), menu=menus.SNAPSHOTS),
+        replace(backup.SUBCOMMAND, menu=menus.STORAGES),
     ),
     help=Text(
         "GUEST is the VMID or name of a VM or container. HA resources start and migrate through HA. Without NODE, "

@@ -5,7 +5,7 @@ from __future__ import annotations
 from bot.actions.guest.facts import Args, Facts, Selected, select
 from bot.cluster.changes import guards, guest_guards
 from bot.cluster.operations.evacuate import plan
-from bot.cluster.operations.reboot.guests.steps import host_guard, require_ignore_mode
+from bot.cluster.operations.guests.steps import host_guard, require_ignore_mode
 from bot.core.action import Json
 from bot.core.i18n import Text
 from bot.core.preconditions import precondition

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from bot.actions.guest import _paused
+from bot.actions.guest import paused
 from bot.actions.guest.facts import BACKUP_LOCK, HIBERNATED_LOCK, Selected
 from bot.actions.guest.reads import RUNNING, STOPPED
 from bot.cluster.fitness import Part
@@ -108,8 +108,8 @@ def check_responsive(guest: Selected) -> Iterator[Finding]:
         return
     text = _BY_STATUS.get(guest.status, FAILED if guest.status in FAILED_STATES else PAUSED)
     refusal = blocker(text.format(**values))
-    if _paused.can_resume(guest):
-        yield _paused.with_advice(refusal, guest)
+    if paused.can_resume(guest):
+        yield paused.with_advice(refusal, guest)
     elif guest.status in FAILED_STATES:
         yield offer(refusal, "diagnose")
     else:

@@ -13,18 +13,18 @@ from bot.cluster.ha.facts import service_id
 from bot.cluster.health import changes
 from bot.cluster.health.inquorate_guests import InquorateFacts
 from bot.cluster.operations import start_check
-from bot.cluster.operations.reboot.guests import facts as guests
-from bot.cluster.operations.reboot.guests.status import seen_from
-from bot.cluster.operations.reboot.guests.steps import DEFAULT_SHUTDOWN_S, TOOLS
+from bot.cluster.operations.guests import facts as guests
+from bot.cluster.operations.guests.status import seen_from
+from bot.cluster.operations.guests.steps import DEFAULT_SHUTDOWN_S, TOOLS
 from bot.cluster.placement import facts as placement
 from bot.cluster.placement.ha_reactions import may_react
-from bot.cluster.pve.guest_index import GuestEntry, GuestIndex
-from bot.cluster.pve.guest_needs import GuestConfigs
-from bot.cluster.pve.guest_selector import GuestList, GuestSelector, guest_type, resolve_guest
-from bot.cluster.pve.guest_volumes import GuestVolumes
+from bot.cluster.pve.guests.index import GuestEntry, GuestIndex
+from bot.cluster.pve.guests.needs import GuestConfigs
+from bot.cluster.pve.guests.selector import GuestList, GuestSelector, guest_type, resolve_guest
+from bot.cluster.pve.guests.volumes import GuestVolumes
 from bot.cluster.pve.resources import Resource, Resources
-from bot.cluster.pve.storage_space import StorageSpace
-from bot.cluster.pve.task_history import TaskHistory
+from bot.cluster.pve.storage.space import StorageSpace
+from bot.cluster.pve.tasks.history import TaskHistory
 from bot.cluster.quorum.views import ClusterViews
 from bot.cluster.work import GuestWork, Operation
 from bot.core.action import NOT_QUERIED, FollowupReads, PerNode, followups_in
@@ -32,7 +32,7 @@ from bot.core.guest_label import guest_label
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName, Number
 from bot.core.overrides import AcceptedRisks
-from bot.core.timeparse import count_of
+from bot.core.times.parsing import count_of
 
 BACKUP_LOCK, HIBERNATED_LOCK = "backup", "suspended"
 MAX_TIMEOUT_S = 3600

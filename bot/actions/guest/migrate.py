@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from functools import cached_property
 
-from bot.actions.guest import _claims, binding, checks, outcome
+from bot.actions.guest import binding, checks, claims, outcome
 from bot.actions.guest.facts import Facts, MigrateArgs, Selected, select, state_reads
 from bot.actions.guest.reads import STOPPED
 from bot.cluster.health.changes import Dependencies, check_dependencies
@@ -21,7 +21,7 @@ from bot.cluster.operations.evacuate.plan import RUN, migration_steps
 from bot.cluster.placement.guest import is_seen_running
 from bot.cluster.placement.transfer import copied_disks
 from bot.cluster.pve.args import NodeNames
-from bot.cluster.pve.guest_index import GuestEntry
+from bot.cluster.pve.guests.index import GuestEntry
 from bot.cluster.pve.resources import Resources
 from bot.cluster.pve.usage import FAILED_STATES
 from bot.core import overrides
@@ -137,12 +137,12 @@ def claim(args: MigrateArgs, facts: Facts, steps: tuple[Step, ...], earlier: _Mo
     parts = []
     for mover, target in placed.moves:
         selected = replace(guest, entry=GuestEntry(mover.id, mover.kind, mover.node))
-        part = _claims.claim_guest(selected, steps, resources=_claims.balancer_keys(guest))
+        part = claims.claim_guest(selected, steps, resources=claims.balancer_keys(guest))
         storages = {disk.storage for disk in copied_disks(model, mover, target)}
-        part = _claims.with_space(part, model, model.pools, target, fills=storages)
+        part = claims.with_space(part, model, model.pools, target, fills=storages)
         parts.append(replace(part, nodes=part.nodes | {target}))
     arrivals = [(target, mover.id) for mover, target in placed.moves if mover.runs]
-    return _claims.with_arrivals(_claims.merge(parts), facts, arrivals)
+    return claims.with_arrivals(claims.merge(parts), facts, arrivals)
 
 
 def summarize(args: MigrateArgs, facts: Facts) -> Text:

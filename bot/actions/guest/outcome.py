@@ -12,8 +12,8 @@ from bot.actions.guest.facts import Args, Facts, Selected, select
 from bot.actions.guest.reads import RUNNING, STOPPED
 from bot.cluster.health.ha.unrestored import describe_unrestored
 from bot.cluster.operations.evacuate.checks import COMMAND
-from bot.cluster.pve.task_history import TaskHistory
-from bot.cluster.pve.task_names import suggest_log
+from bot.cluster.pve.tasks.history import TaskHistory
+from bot.cluster.pve.tasks.names import suggest_log
 from bot.cluster.quorum.votes import as_votes
 from bot.core.action import Change, Finding, Json, Report, Severity, Votes
 from bot.core.i18n import Text

@@ -7,9 +7,9 @@ from typing import ClassVar, Self
 
 from bot.actions.guest import scripts
 from bot.cluster.operations.evacuate.plan import CONFIG_DIRS
-from bot.cluster.operations.reboot.guests.steps import TOOLS
-from bot.cluster.pve.guest_config import NODES_DIR
-from bot.cluster.pve.guest_index import GuestEntry
+from bot.cluster.operations.guests.steps import TOOLS
+from bot.cluster.pve.guests.config import NODES_DIR
+from bot.cluster.pve.guests.index import GuestEntry
 from bot.core.action import CommandResult, ParseError
 
 RUNNING, STOPPED = "running", "stopped"

@@ -7,14 +7,14 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bot.actions.guest import _claims, _force, binding, checks, outcome, scripts, shutdown
+from bot.actions.guest import binding, checks, claims, force, outcome, scripts, shutdown
 from bot.actions.guest.facts import Facts, PowerFacts, Selected, ShutdownArgs, boot_reads, ha_move_reads, select
 from bot.actions.guest.reads import RUNNING, STOPPED
 from bot.cluster.changes.approved_guests import ApprovedGuest
+from bot.cluster.operations.guests import scripts as power
+from bot.cluster.operations.guests.steps import longest_shutdown_s
 from bot.cluster.operations.ha_effects import check_ha_effects
-from bot.cluster.operations.reboot.guests import scripts as power
-from bot.cluster.operations.reboot.guests.steps import longest_shutdown_s
-from bot.cluster.pve import protected
+from bot.cluster.pve.guests import protected
 from bot.cluster.pve.resources import LXC
 from bot.core.action import Finding, FollowupReads, Json, Report, Severity, Step, Subcommand, blocker
 from bot.core.claims import Claims, ClaimType
@@ -35,16 +35,16 @@ def check(args: ShutdownArgs, facts: Facts) -> list[Finding]:
         [*protected.check_shutdown(facts.protected, [guest.id])]
         or checks.check_node(guest)
         or [*checks.check_template(guest)]
-        or _force.check_lock(args, guest)
-        or _force.refuse_late_reset(args, guest)
+        or force.check_lock(args, guest)
+        or force.refuse_late_reset(args, guest)
         or [*_check_running(guest)]
     )
     if refused:
         return refused
-    if _force.is_forced(args):
-        return _force.check_reset(guest)
+    if force.is_forced(args):
+        return force.check_reset(guest)
     refused = [
-        *_force.mention_force(checks.check_responsive(guest), guest, "reboot"),
+        *force.mention_force(checks.check_responsive(guest), guest, "reboot"),
         *checks.check_ha(guest, "started"),
     ]
     findings = refused or [*_describe(guest, args.timeout_s), *checks.boot_warnings(guest)]
@@ -99,12 +99,12 @@ def preconditions(args: ShutdownArgs, facts: Facts) -> dict[str, Json]:
 
 
 def _claim(args: ShutdownArgs, facts: Facts, planned: tuple[Step, ...]) -> Claims:
-    return _claims.claim_guest(select(args, facts), planned, ClaimType.CLEAN_STOP, boots=True)
+    return claims.claim_guest(select(args, facts), planned, ClaimType.CLEAN_STOP, boots=True)
 
 
 def summarize(args: ShutdownArgs, facts: Facts) -> Text:
     guest = select(args, facts)
-    summary = _force.RESET_SUMMARY if _force.is_forced(args) else SUMMARY
+    summary = force.RESET_SUMMARY if force.is_forced(args) else SUMMARY
     return summary.format(guest=guest.label, node=guest.node)
 
 
@@ -128,7 +128,7 @@ def _has_same_process(args: ShutdownArgs, before: Facts, after: Facts) -> bool:
 
 def _offer_force(result: Report, guest: Selected) -> Report:
     """Offer a reset or, since a container has none, the forced stop."""
-    return _force.offer_force(result, guest, "shutdown" if guest.entry.kind == LXC else "reboot")
+    return force.offer_force(result, guest, "shutdown" if guest.entry.kind == LXC else "reboot")
 
 
 SUMMARY = Text("Reboot {guest} on {node}")
@@ -147,17 +147,17 @@ BY_HA = Text("HA starts the VM again, which takes a little longer", code="guest.
 SUBCOMMAND = Subcommand(
     name="reboot",
     summary=Text("Reboot a guest"),
-    args=_force.ForceArgs,
+    args=force.ForceArgs,
     facts=PowerFacts,
-    followup_reads=_force.unless_forced(_followup_reads, _force.reset_reads),
-    report=_force.unless_forced(report, _force.report_reset),
+    followup_reads=force.unless_forced(_followup_reads, force.reset_reads),
+    report=force.unless_forced(report, force.report_reset),
     change=outcome.guest_change(
         summary=summarize,
         check=check,
-        plan=_force.unless_forced(plan, _force.plan_reset),
-        preconditions=_force.unless_forced(preconditions, _force.reset_preconditions),
-        claims=_force.unless_forced(_claim, _claims.claim_forced),
+        plan=force.unless_forced(plan, force.plan_reset),
+        preconditions=force.unless_forced(preconditions, force.reset_preconditions),
+        claims=force.unless_forced(_claim, claims.claim_forced),
         undo=lambda _args, _facts: NO_UNDO,
-        failure_report=_force.unless_forced(_failure_report, _force.report_failed_reset),
+        failure_report=force.unless_forced(_failure_report, force.report_failed_reset),
     ),
 )

@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 
-from bot.actions.guest import _claims, _copies, _paused, binding, checks, outcome, start
+from bot.actions.guest import binding, checks, claims, copies, outcome, paused, start
 from bot.actions.guest.facts import BACKUP_LOCK, Args, Facts, PowerFacts, Selected, config_reads, select, state_reads
 from bot.actions.guest.reads import RUNNING, STOPPED, GuestProcess
 from bot.cluster.health.guests.paused import IO_ERROR_STATE
-from bot.cluster.pve.guest_selector import GuestList
-from bot.cluster.pve.guest_state import GUEST_PID, GUEST_STATUS
-from bot.cluster.pve.guest_volumes import CURRENT, VolumeKind, fault_pattern, require_no_fault
+from bot.cluster.pve.guests.selector import GuestList
+from bot.cluster.pve.guests.state import GUEST_PID, GUEST_STATUS
+from bot.cluster.pve.guests.volumes import CURRENT, VolumeKind, fault_pattern, require_no_fault
 from bot.cluster.pve.resources import LXC
 from bot.cluster.pve.usage import RESUMABLE_STATES
 from bot.core import overrides
@@ -60,7 +60,7 @@ def _followup_reads(args: Args, facts: Facts) -> FollowupReads:
         **state_reads(args, facts),
         **config_reads(guest),
         "processes": dict.fromkeys(others, GuestProcess.argv(guest.id)),
-        "power_states": _copies.bmc_reads(guest),
+        "power_states": copies.bmc_reads(guest),
     }
 
 
@@ -76,7 +76,7 @@ def _check(args: _ResumeArgs, facts: Facts) -> list[Finding]:
     if refused:
         return refused
     power_states = facts.power_states if isinstance(facts, _ResumeFacts) else NOT_QUERIED
-    findings = [*_copies.check_before_resume(guest, power_states), *_describe(guest)]
+    findings = [*copies.check_before_resume(guest, power_states), *_describe(guest)]
     return overrides.with_offer(findings, "guest resume", args)
 
 
@@ -98,7 +98,7 @@ def _check_state(guest: Selected) -> Iterator[Finding]:
         yield checks.offer(blocker(_NO_MONITOR.format(**values)), "diagnose")
     elif guest.status == RUNNING:
         yield blocker(_NOT_PAUSED.format(**values))
-    elif guest.status in _paused.LEFT_BY_TASKS:
+    elif guest.status in paused.LEFT_BY_TASKS:
         yield checks.offer(blocker(_BY_TASK.format(**values)), f"tasks {guest.id}")
     elif guest.status not in RESUMABLE_STATES:
         yield checks.offer(blocker(_HALTED.format(**values)), details)
@@ -111,19 +111,19 @@ def _check_ha(guest: Selected) -> Iterator[Finding]:
 
 
 def _check_storages(guest: Selected) -> Iterator[Finding]:
-    faults = _paused.find_faults(guest)
+    faults = paused.find_faults(guest)
     if faults and guest.status == IO_ERROR_STATE:
         text = _WOULD_PAUSE.format(guest=guest.label, storages=", ".join(fault.storage for fault in faults))
-        yield _paused.with_advice(blocker(text), guest)
+        yield paused.with_advice(blocker(text), guest)
 
 
 def _describe(guest: Selected) -> Iterator[Finding]:
-    storages = ", ".join(_paused.storages_of(guest))
+    storages = ", ".join(paused.storages_of(guest))
     if guest.status != IO_ERROR_STATE:
         yield Finding(Severity.NOTE, _CONTINUES.format(guest=guest.label))
-        for fault in _paused.find_faults(guest):
+        for fault in paused.find_faults(guest):
             yield Finding(Severity.WARNING, _MAY_PAUSE.format(guest=guest.label, why=fault.text))
-    elif not _paused.has_unchecked_disks(guest):
+    elif not paused.has_unchecked_disks(guest):
         yield Finding(Severity.NOTE, _REPEATS_WRITES.format(guest=guest.label, storages=storages))
     else:
         yield Finding(Severity.WARNING, _STORAGE_UNCHECKED.format(guest=guest.label))
@@ -146,7 +146,7 @@ def _plan(args: Args, facts: Facts) -> tuple[Step, ...]:
 
 def _require_working_pools(guest: Selected) -> str:
     """Check the pools, since a full one holds a write for a minute, and the step would not see the next pause."""
-    pattern = fault_pattern(CURRENT, VolumeKind.DISK, _paused.UNWRITABLE)
+    pattern = fault_pattern(CURRENT, VolumeKind.DISK, paused.UNWRITABLE)
     return require_no_fault(guest.id, CURRENT, _POOLS_WORK, pattern)
 
 
@@ -224,7 +224,7 @@ SUBCOMMAND = Subcommand(
         check=_check,
         plan=_plan,
         preconditions=_preconditions,
-        claims=_claims.claim_selected,
+        claims=claims.claim_selected,
         undo=lambda _args, _facts: NO_UNDO,
         failure_report=_failure_report,
     ),

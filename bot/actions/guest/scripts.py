@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from bot.cluster.operations.reboot.guests.force import LAST_RESET
-from bot.cluster.operations.reboot.guests.scripts import OWN_SCOPE
-from bot.cluster.pve.guest_state import GUEST_PID, GUEST_STATUS, IS_STOPPED, QUICK_POLL_S
+from bot.cluster.operations.guests.force import LAST_RESET
+from bot.cluster.operations.guests.scripts import OWN_SCOPE
+from bot.cluster.pve.guests.state import GUEST_PID, GUEST_STATUS, IS_STOPPED, QUICK_POLL_S
 from bot.core.script_files import load_script
 
 STATE_NAME, PROCESS_NAME, BACKUPS_NAME = "guest-state", "guest-process", "guest-backups"

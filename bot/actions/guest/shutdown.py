@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from bot.actions.guest import _claims, _force, _paused, binding, checks, outcome
+from bot.actions.guest import binding, checks, claims, force, outcome, paused
 from bot.actions.guest.facts import (
     Facts,
     PowerFacts,
@@ -19,11 +19,11 @@ from bot.actions.guest.facts import (
 )
 from bot.actions.guest.reads import STOPPED
 from bot.cluster.operations.evacuate.plan import RUN
-from bot.cluster.operations.reboot.guests import steps
+from bot.cluster.operations.guests import steps
 from bot.cluster.operations.start_check import warn_of_no_start
 from bot.cluster.placement.checks import check_balancer
-from bot.cluster.pve import protected
-from bot.cluster.pve.task_operations import STOP
+from bot.cluster.pve.guests import protected
+from bot.cluster.pve.tasks.operations import STOP
 from bot.cluster.task_failures.findings import describe_failures, select_persistent
 from bot.core.action import Finding, FollowupReads, Report, Severity, Step, Subcommand, blocker
 from bot.core.claims import Claims, ClaimType
@@ -34,7 +34,7 @@ _SETTLE_S = 60  # HA takes up to three rounds to record a resource that it has t
 
 def _followup_reads(args: ShutdownArgs, facts: Facts) -> FollowupReads:
     guest = select(args, facts)
-    configs = _paused.storage_reads(guest) if _force.is_forced(args) else config_reads(guest)
+    configs = paused.storage_reads(guest) if force.is_forced(args) else config_reads(guest)
     return {**state_reads(args, facts), **start_check_reads(guest), **configs, **ha_move_reads(guest)}
 
 
@@ -45,16 +45,16 @@ def check(args: ShutdownArgs, facts: Facts) -> list[Finding]:
         or checks.check_node(guest)
         or [*checks.check_template(guest)]
         or [*_check_running(args, guest)]
-        or _force.check_lock(args, guest)
+        or force.check_lock(args, guest)
     )
     if refused:
         return refused
     no_start = warn_of_no_start(guest.facts.model, guest.resource, guest.volumes, guest.label)
-    if _force.is_forced(args):
-        findings = _force.check_stop(guest)
+    if force.is_forced(args):
+        findings = force.check_stop(guest)
         return findings if any(finding.blocks for finding in findings) else [*findings, *no_start]
     refused = [
-        *_force.mention_force(checks.check_responsive(guest), guest, "shutdown"),
+        *force.mention_force(checks.check_responsive(guest), guest, "shutdown"),
         *checks.check_ha(guest, "started"),
     ]
     if refused:
@@ -69,7 +69,7 @@ def _check_earlier_shutdowns(guest: Selected) -> Iterator[Finding]:
 
 
 def _check_running(args: ShutdownArgs, guest: Selected) -> Iterator[Finding]:
-    if guest.status == STOPPED and not _force.outlasts_shutdown(args, guest):
+    if guest.status == STOPPED and not force.outlasts_shutdown(args, guest):
         fix = KEEP_STOPPED.format(sid=guest.sid) if guest.ha_state == "started" else None
         yield blocker(ALREADY_STOPPED.format(guest=guest.label), fix)
 
@@ -93,12 +93,12 @@ def plan(args: ShutdownArgs, facts: Facts) -> tuple[Step, ...]:
 
 
 def _claim(args: ShutdownArgs, facts: Facts, planned: tuple[Step, ...]) -> Claims:
-    return _claims.claim_guest(select(args, facts), planned, ClaimType.CLEAN_STOP)
+    return claims.claim_guest(select(args, facts), planned, ClaimType.CLEAN_STOP)
 
 
 def summarize(args: ShutdownArgs, facts: Facts) -> Text:
     guest = select(args, facts)
-    summary = _force.STOP_SUMMARY if _force.is_forced(args) else SUMMARY
+    summary = force.STOP_SUMMARY if force.is_forced(args) else SUMMARY
     return summary.format(guest=guest.label, node=guest.node)
 
 
@@ -106,11 +106,11 @@ def report(args: ShutdownArgs, _before: Facts, after: Facts) -> Report:
     guest = select(args, after)
     if guest.status == STOPPED and after.approved_guest.is_ha and guest.ha_state != "stopped":
         return outcome.conclude(guest, DONE, is_done=False, failure=HA_DISAGREES)
-    return _force.offer_force(outcome.conclude(guest, DONE, is_done=guest.status == STOPPED), guest, "shutdown")
+    return force.offer_force(outcome.conclude(guest, DONE, is_done=guest.status == STOPPED), guest, "shutdown")
 
 
 def _failure_report(args: ShutdownArgs, before: Facts, after: Facts, number: int) -> Report:
-    return _force.offer_force(outcome.failure_report(args, before, after, number), select(args, after), "shutdown")
+    return force.offer_force(outcome.failure_report(args, before, after, number), select(args, after), "shutdown")
 
 
 SUMMARY = Text("Shut down {guest} on {node}")
@@ -134,18 +134,18 @@ STARTS_AT_BOOT = Text("The guest starts again when {node} boots (onboot)", code=
 SUBCOMMAND = Subcommand(
     name="shutdown",
     summary=Text("Shut a guest down"),
-    args=_force.ForceArgs,
+    args=force.ForceArgs,
     facts=PowerFacts,
     followup_reads=_followup_reads,
-    report=_force.unless_forced(report, _force.report_stop),
+    report=force.unless_forced(report, force.report_stop),
     change=outcome.guest_change(
         summary=summarize,
         check=check,
-        plan=_force.unless_forced(plan, _force.plan_stop),
-        preconditions=_force.unless_forced(binding.preconditions, _force.preconditions),
-        claims=_force.unless_forced(_claim, _claims.claim_forced),
+        plan=force.unless_forced(plan, force.plan_stop),
+        preconditions=force.unless_forced(binding.preconditions, force.preconditions),
+        claims=force.unless_forced(_claim, claims.claim_forced),
         undo=lambda args, facts: RUN.format(line=suggest(select(args, facts).command("start"))),
         settle_s=_SETTLE_S,
-        failure_report=_force.unless_forced(_failure_report, outcome.failure_report),
+        failure_report=force.unless_forced(_failure_report, outcome.failure_report),
     ),
 )

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field, replace
 
-from bot.actions.guest import _claims, _copies, binding, checks, outcome
+from bot.actions.guest import binding, checks, claims, copies, outcome
 from bot.actions.guest.facts import (
     HIBERNATED_LOCK,
     Args,
@@ -23,15 +23,15 @@ from bot.cluster.health.ha.unrestored import check_half_rollback
 from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.health.task_reads import tasks_of
 from bot.cluster.operations.evacuate.plan import RUN
-from bot.cluster.operations.reboot.guests import steps
+from bot.cluster.operations.guests import steps
 from bot.cluster.placement.capacity import Intake
 from bot.cluster.placement.checks import check_balancer
 from bot.cluster.placement.ha_moves import check_ha_moves
 from bot.cluster.placement.start_volumes import check_volumes
-from bot.cluster.pve.guest_selector import GuestList
+from bot.cluster.pve.guests.selector import GuestList
 from bot.cluster.pve.power_failures import explain_failures, failed_tasks, quote_failure
-from bot.cluster.pve.task_history import TaskHistory, TaskLogs
-from bot.cluster.pve.task_operations import BY_TYPE, HA_REQUESTS, SHUTDOWN, START
+from bot.cluster.pve.tasks.history import TaskHistory, TaskLogs
+from bot.cluster.pve.tasks.operations import BY_TYPE, HA_REQUESTS, SHUTDOWN, START
 from bot.cluster.task_failures.rollbacks import find_failed_rollbacks
 from bot.core import overrides
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, PerNode, Report, Severity, Step, Subcommand, blocker
@@ -62,7 +62,7 @@ class _StartFacts(PowerFacts):
 def _followup_reads(args: Args, facts: Facts) -> FollowupReads:
     if not (facts.approved and isinstance(facts, _StartFacts)):
         guest = select(args, facts)
-        return {**start_reads(args, facts), **ha_move_reads(guest), "power_states": _copies.bmc_reads(guest)}
+        return {**start_reads(args, facts), **ha_move_reads(guest), "power_states": copies.bmc_reads(guest)}
     failed = failed_tasks(facts.history, {select(args, facts).id})
     return {**start_reads(args, facts), "task_logs": {node: TaskLogs.argv(tasks) for node, tasks in failed.items()}}
 
@@ -108,7 +108,7 @@ def _quote_last_start(guest: Selected, warnings: Iterable[Finding]) -> Iterator[
 
 def _check_risks(args: Args, guest: Selected) -> list[Finding]:
     power_states = guest.facts.power_states if isinstance(guest.facts, _StartFacts) else NOT_QUERIED
-    findings = [*_copies.check_unread_nodes(guest, power_states), *check_half_rollback(guest.views, guest.id)]
+    findings = [*copies.check_unread_nodes(guest, power_states), *check_half_rollback(guest.views, guest.id)]
     if guest.is_ha:
         online = [node for node in guest.views.ids if guest.views.online(node)]
         findings += check_ha_moves(guest.facts.model, [guest.id], online)
@@ -176,7 +176,7 @@ def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
 
 
 def _claim(args: Args, facts: Facts, planned: tuple[Step, ...]) -> Claims:
-    return _claims.claim_guest(select(args, facts), planned, boots=True)
+    return claims.claim_guest(select(args, facts), planned, boots=True)
 
 
 def summarize(args: Args, facts: Facts) -> Text:
@@ -216,8 +216,8 @@ RUNS_ELSEWHERE = Text(
 STOP_COPY = Text(
     "Unless it is migrating, shut that copy down from inside the guest first. If a failed migration left it, see {suggestion}"
 ).suggest("diagnose")
-NOT_CHECKED = _copies.NOT_CHECKED
-CONFIRM_OFF = _copies.CONFIRM_OFF
+NOT_CHECKED = copies.NOT_CHECKED
+CONFIRM_OFF = copies.CONFIRM_OFF
 BY_HA = Text("HA starts {guest} and keeps it running: its requested state becomes started", code="guest.ha-start")
 ARMS_WATCHDOG = Text(
     "With an active HA resource, {node} resets {seconds} s after losing quorum", code="guest.arms-watchdog"

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from bot.actions.guest import _claims, binding, checks, outcome, scripts
+from bot.actions.guest import binding, checks, claims, outcome, scripts
 from bot.actions.guest.facts import BACKUP_LOCK, HIBERNATED_LOCK, Args, Facts, Selected, select, state_reads
 from bot.actions.guest.reads import config_path
 from bot.cluster.operations.evacuate import refusals
@@ -91,7 +91,7 @@ SUBCOMMAND = Subcommand(
         check=check,
         plan=plan,
         preconditions=binding.preconditions,
-        claims=_claims.claim_selected,
+        claims=claims.claim_selected,
         undo=lambda _args, _facts: NO_UNDO,
     ),
 )

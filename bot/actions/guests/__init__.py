@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bot.actions.guests import dismiss
-from bot.actions.guests._detail_reads import followup_reads
+from bot.actions.guests.detail_reads import followup_reads
 from bot.actions.guests.facts import Facts, GuestsArgs
 from bot.actions.guests.report import report
 from bot.core.action import Action, Subcommand

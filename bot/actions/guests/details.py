@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from bot.actions.guests._care import describe_addresses, describe_last_backup, describe_snapshots
-from bot.actions.guests._gateways import check_gateways
-from bot.actions.guests._space import check_storages, describe_file_systems
-from bot.actions.guests._usage import cpu_percent
+from bot.actions.guests.care import describe_addresses, describe_last_backup, describe_snapshots
 from bot.actions.guests.facts import UNKNOWN, Facts, ListedGuest
-from bot.cluster.pve.guest_needs import Disk, GuestNeeds
-from bot.cluster.pve.guest_selector import guest_type
-from bot.cluster.pve.replication import ReplicationJob
+from bot.actions.guests.gateways import check_gateways
+from bot.actions.guests.space import check_storages, describe_file_systems
+from bot.actions.guests.usage import cpu_percent
+from bot.cluster.pve.guests.needs import Disk, GuestNeeds
+from bot.cluster.pve.guests.selector import guest_type
+from bot.cluster.pve.storage.replication import ReplicationJob
 from bot.core.action import Cell, Json, Report, Severity
 from bot.core.attachments import WebTarget
 from bot.core.guest_label import guest_label

@@ -9,7 +9,7 @@ from bot.actions.guests import facts as listing
 from bot.actions.guests.details import describe_state, name_guest
 from bot.cluster.health.guests.down import find_down_guests
 from bot.cluster.health.guests.stopped import MEANT_TO_BE_OFF, STOPPED, StoppedGuest
-from bot.cluster.pve.guest_selector import GuestList, resolve_guest
+from bot.cluster.pve.guests.selector import GuestList, resolve_guest
 from bot.core.action import Finding, FollowupReads, NodeUnreachableError, Report, Severity, Subcommand
 from bot.core.i18n import Text, UserError, join_texts
 from bot.core.names import NodeName, truncate

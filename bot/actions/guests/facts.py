@@ -19,25 +19,25 @@ from bot.cluster.health.listing import ListingFacts
 from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.health.storage.snapshots import SnapshotFacts
 from bot.cluster.host.guest_support import GuestSupport
-from bot.cluster.host.kernel_log import KernelLog
+from bot.cluster.host.logs.kernel_log import KernelLog
 from bot.cluster.parsing.results import select_nodes
-from bot.cluster.pve.guest_addresses import GuestAddresses
-from bot.cluster.pve.guest_exits import GuestExits
-from bot.cluster.pve.guest_file_systems import GuestFileSystems
-from bot.cluster.pve.guest_freeze import FreezeLogs
-from bot.cluster.pve.guest_index import GuestEntry, GuestIndex
-from bot.cluster.pve.guest_needs import GuestConfigs
-from bot.cluster.pve.guest_processes import GuestProcesses
-from bot.cluster.pve.guest_selector import GuestSelector, guest_type
-from bot.cluster.pve.guest_snapshots import GuestSnapshots, UnfinishedSnapshots
-from bot.cluster.pve.guest_volumes import GuestVolumes
+from bot.cluster.pve.guests.addresses import GuestAddresses
+from bot.cluster.pve.guests.exits import GuestExits
+from bot.cluster.pve.guests.file_systems import GuestFileSystems
+from bot.cluster.pve.guests.freeze import FreezeLogs
+from bot.cluster.pve.guests.index import GuestEntry, GuestIndex
+from bot.cluster.pve.guests.needs import GuestConfigs
+from bot.cluster.pve.guests.processes import GuestProcesses
+from bot.cluster.pve.guests.selector import GuestSelector, guest_type
+from bot.cluster.pve.guests.snapshots import GuestSnapshots, UnfinishedSnapshots
+from bot.cluster.pve.guests.volumes import GuestVolumes
 from bot.cluster.pve.pools import ThinPools, ZfsPools
-from bot.cluster.pve.replication import Replication
 from bot.cluster.pve.rrd_history import RrdHistory
-from bot.cluster.pve.storage_space import StorageSpace
-from bot.cluster.pve.storages import Storages
-from bot.cluster.pve.task_activity import RecentTasks
-from bot.cluster.pve.task_history import BACKUP, TaskEntry, TaskHistory
+from bot.cluster.pve.storage.replication import Replication
+from bot.cluster.pve.storage.space import StorageSpace
+from bot.cluster.pve.storage.storages import Storages
+from bot.cluster.pve.tasks.activity import RecentTasks
+from bot.cluster.pve.tasks.history import BACKUP, TaskEntry, TaskHistory
 from bot.cluster.pve.usage import ClusterUsage, GuestStatus
 from bot.cluster.pve.vzdump_jobs import PoolMembers, VzdumpJobs
 from bot.cluster.room import Pools

@@ -7,14 +7,14 @@ from collections.abc import Container, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import TypeVar
 
-from bot.actions.guests._buttons import change_buttons, details_line
-from bot.actions.guests._causes import find_causes, request_evidence
-from bot.actions.guests._frozen import check_frozen
-from bot.actions.guests._selection import select_guests
-from bot.actions.guests._snapshots import report_snapshots
-from bot.actions.guests._usage import SORT_COLUMNS, format_usage, rank_by_usage
+from bot.actions.guests.buttons import change_buttons, details_line
+from bot.actions.guests.causes import find_causes, request_evidence
 from bot.actions.guests.details import describe_guest, describe_state, guest_to_json, name_guest
 from bot.actions.guests.facts import UNKNOWN, Facts, GuestsArgs, ListedGuest
+from bot.actions.guests.frozen import check_frozen
+from bot.actions.guests.selection import select_guests
+from bot.actions.guests.snapshots import report_snapshots
+from bot.actions.guests.usage import SORT_COLUMNS, format_usage, rank_by_usage
 from bot.cluster.health import failed_tasks, registry
 from bot.cluster.health.coverage import REFUSED
 from bot.cluster.health.guests.down import find_down_guests
@@ -24,9 +24,9 @@ from bot.cluster.health.guests.quorum_effects import without_refused_changes
 from bot.cluster.health.host.container_volumes import find_damaged_containers
 from bot.cluster.health.host.kernel_log import covering_damage
 from bot.cluster.health.listing import MAX_ROWS, with_problems, with_table
-from bot.cluster.pve.guest_index import GuestIndex
-from bot.cluster.pve.guest_needs import GuestNeeds
-from bot.cluster.pve.guest_selector import guest_type
+from bot.cluster.pve.guests.index import GuestIndex
+from bot.cluster.pve.guests.needs import GuestNeeds
+from bot.cluster.pve.guests.selector import guest_type
 from bot.cluster.task_failures.findings import describe_failures
 from bot.cluster.usage_graph import graph_button, report_graph
 from bot.core.action import Cell, Finding, Json, PerNode, Report, Severity, Table

@@ -9,7 +9,6 @@ from collections.abc import Callable
 from typing import TypeAlias, TypeVar
 
 from bot.actions.ha import (
-    _takeover,
     add,
     arm,
     disarm,
@@ -20,6 +19,7 @@ from bot.actions.ha import (
     shutdown,
     status,
     steps,
+    takeover,
 )
 from bot.actions.ha.facts import (
     AddArgs,
@@ -67,7 +67,7 @@ ADD = Subcommand(
     summary=Text("Add a guest to HA"),
     args=AddArgs,
     facts=ArmFacts,
-    followup_reads=_takeover.followup_reads,
+    followup_reads=takeover.followup_reads,
     report=add.report,
     change=Change(
         summary=add.summarize,
@@ -76,7 +76,7 @@ ADD = Subcommand(
         preconditions=steps.resource_preconditions,
         guests=lambda args, _facts: (args.sid.id,),
         undo=add.describe_undo,
-        statement=_takeover.statement,
+        statement=takeover.statement,
         votes=steps.predict_votes,
         settle_s=reporting.SETTLE_S,
         failure_report=_resource_failure_report(add.report),
@@ -115,7 +115,7 @@ SET = Subcommand(
         preconditions=steps.resource_preconditions,
         guests=lambda args, _facts: (args.sid.id,),
         undo=set_state.describe_undo,
-        statement=_takeover.statement,
+        statement=takeover.statement,
         votes=steps.predict_votes,
         settle_s=reporting.SETTLE_S,
         failure_report=_resource_failure_report(set_state.report),

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bot.actions.ha import _failback, _takeover, messages, shutdown, steps
+from bot.actions.ha import failback, messages, shutdown, steps, takeover
 from bot.actions.ha.args import ServiceId
 from bot.actions.ha.checks import (
     ALREADY_MANAGED,
@@ -24,7 +24,7 @@ from bot.actions.ha.steps import DEFAULT_STATE
 from bot.cluster.ha import checks
 from bot.cluster.ha.facts import service_id
 from bot.cluster.ha.status import ERROR
-from bot.cluster.pve.guest_needs import GuestNeeds
+from bot.cluster.pve.guests.needs import GuestNeeds
 from bot.core import overrides
 from bot.core.action import Finding, Report, Severity, Step, blocker
 from bot.core.i18n import Text
@@ -41,7 +41,7 @@ def plan(args: AddArgs, facts: Facts) -> tuple[Step, ...]:
     options = [word for name, value in given if value is not None for word in (name, str(int(value)))]
     words = ("add", facts.full_sid(args.sid), "--state", requested_state(args), *options)
     request = steps.resource_step(args, facts, ADD, *words)
-    return (*_takeover.confirm_steps(args, facts), *shutdown.plan(args, facts, request))
+    return (*takeover.confirm_steps(args, facts), *shutdown.plan(args, facts, request))
 
 
 def requested_state(args: AddArgs) -> str:
@@ -109,7 +109,7 @@ def check(args: AddArgs, facts: Facts) -> list[Finding]:
     stopping = [*shutdown.check(args, facts)]
     if bad := [finding for finding in stopping if finding.blocks]:
         return bad
-    moves = [*_takeover.check(args, facts), *_failback.check_resource(args, facts)]
+    moves = [*takeover.check(args, facts), *failback.check_resource(args, facts)]
     return overrides.with_offer(
         [*moves, *warn_disarmed(facts), *stopping, *describe_impact(args, facts)], "ha add", args
     )

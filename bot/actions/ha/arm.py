@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bot.actions.ha import _failback, messages, missing_nodes, shutdown, steps
+from bot.actions.ha import failback, messages, missing_nodes, shutdown, steps
 from bot.actions.ha.checks import NOT_DISARMED, check_disarm_supported, check_prerequisites, failure_count
 from bot.actions.ha.facts import ArmArgs, Facts
 from bot.actions.ha.reporting import build_report
@@ -19,7 +19,7 @@ from bot.core.i18n import Text
 
 def followup_reads(args: NoArgs, facts: Facts) -> FollowupReads:
     probes = missing_nodes.followup_probes(args, facts)
-    return {**shutdown.arming_reads(args, facts), **probes, **_failback.followup_reads(args, facts)}
+    return {**shutdown.arming_reads(args, facts), **probes, **failback.followup_reads(args, facts)}
 
 
 def summarize(_args: NoArgs, facts: Facts) -> Text:
@@ -63,7 +63,7 @@ def check(_args: NoArgs, facts: Facts) -> list[Finding]:
     if blockers := [finding for finding in findings if finding.blocks]:
         return blockers
     args = _args if isinstance(_args, ArmArgs) else ArmArgs()
-    return overrides.with_offer([*findings, *_failback.check_all(facts), *describe_impact(facts)], "ha arm", args)
+    return overrides.with_offer([*findings, *failback.check_all(facts), *describe_impact(facts)], "ha arm", args)
 
 
 def report(_args: NoArgs, _before: Facts, after: Facts) -> Report:

@@ -13,7 +13,7 @@ from bot.cluster.ha import checks
 from bot.cluster.ha.package import DISARM_SINCE
 from bot.cluster.ha.relocation import would_relocate
 from bot.cluster.ha.status import Ha
-from bot.cluster.pve import protected
+from bot.cluster.pve.guests import protected
 from bot.cluster.quorum.standalone import NO_HA
 from bot.cluster.quorum.votes import as_votes
 from bot.core.action import Finding, PerNode, Severity, blocker

@@ -19,7 +19,7 @@ from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.host.candidates import Candidates
 from bot.cluster.host.guest_support import GuestSupport
 from bot.cluster.host.hardware import Processor
-from bot.cluster.host.reachability import Paths
+from bot.cluster.host.network.reachability import Paths
 from bot.cluster.host.services import Daemons
 from bot.cluster.links.state import LinkStats
 from bot.cluster.placement.facts import PlacementFacts
@@ -27,16 +27,16 @@ from bot.cluster.placement.model import ClusterModel
 from bot.cluster.placement.newer_disks import DiskEvidence
 from bot.cluster.pve import power_failures
 from bot.cluster.pve.api_status import ApiStatus
-from bot.cluster.pve.guest_config import GuestFile
-from bot.cluster.pve.guest_needs import GuestConfigs
-from bot.cluster.pve.guest_processes import GuestProcesses
-from bot.cluster.pve.guest_volumes import GuestVolumes
+from bot.cluster.pve.guests.config import GuestFile
+from bot.cluster.pve.guests.needs import GuestConfigs
+from bot.cluster.pve.guests.processes import GuestProcesses
+from bot.cluster.pve.guests.volumes import GuestVolumes
 from bot.cluster.pve.key_lists import KeyLists
 from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.cluster.pve.resources import Resource, Resources
-from bot.cluster.pve.storage_space import StorageSpace
-from bot.cluster.pve.storages import Storages
-from bot.cluster.pve.task_history import TaskHistory, TaskLogs
+from bot.cluster.pve.storage.space import StorageSpace
+from bot.cluster.pve.storage.storages import Storages
+from bot.cluster.pve.tasks.history import TaskHistory, TaskLogs
 from bot.core.action import NOT_QUERIED, ApprovedPreconditions, Finding, FollowupReads, NoArgs, PerNode
 from bot.core.bmc import Bmcs, BmcState
 from bot.core.names import NodeName

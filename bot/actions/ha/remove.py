@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from shlex import join
 
-from bot.actions.ha import _failback, messages, steps
+from bot.actions.ha import failback, messages, steps
 from bot.actions.ha.args import RequestedState
 from bot.actions.ha.checks import (
     UNPROTECTED,
@@ -25,7 +25,7 @@ from bot.core.i18n import Text
 
 
 def followup_reads(args: RemoveArgs, facts: Facts) -> FollowupReads:
-    return {**_failback.followup_reads(args, facts), **followup_facts(args, facts)}
+    return {**failback.followup_reads(args, facts), **followup_facts(args, facts)}
 
 
 def without_resource(args: RemoveArgs, facts: MoveFacts) -> MoveFacts:

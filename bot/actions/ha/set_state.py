@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bot.actions.ha import _clear_error, _failback, _takeover, shutdown, steps
+from bot.actions.ha import clear_error, failback, shutdown, steps, takeover
 from bot.actions.ha.checks import (
     STARTS,
     STATE_UNCHANGED,
@@ -24,7 +24,7 @@ from bot.cluster.ha import checks
 from bot.cluster.ha.status import ERROR
 from bot.cluster.health.ha.unrestored import check_half_rollback
 from bot.cluster.pve.power_failures import explain_failures
-from bot.cluster.pve.task_history import TaskHistory
+from bot.cluster.pve.tasks.history import TaskHistory
 from bot.core import overrides
 from bot.core.action import Finding, FollowupReads, Report, Severity, Step, blocker
 from bot.core.evidence_links import guest_report, link_evidence
@@ -33,7 +33,7 @@ from bot.core.i18n import Text
 
 def followup_reads(args: SetArgs, facts: Facts) -> FollowupReads:
     """For a resource in error, also request the tasks, which say what failed."""
-    reads = _takeover.followup_reads(args, facts)
+    reads = takeover.followup_reads(args, facts)
     if args.sid.id not in facts.failed_guests:
         return reads
     return {**reads, "tasks": dict.fromkeys(facts.views.ring, TaskHistory.ARGV)}
@@ -46,8 +46,8 @@ def summarize(args: SetArgs, facts: Facts) -> Text:
 def plan(args: SetArgs, facts: Facts) -> tuple[Step, ...]:
     title = SET.format(state=args.state)
     request = steps.resource_step(args, facts, title, "set", facts.full_sid(args.sid), "--state", str(args.state))
-    prepare = _clear_error.plan if args.sid.id in facts.failed_guests else shutdown.plan
-    return (*_takeover.confirm_steps(args, facts), *prepare(args, facts, request))
+    prepare = clear_error.plan if args.sid.id in facts.failed_guests else shutdown.plan
+    return (*takeover.confirm_steps(args, facts), *prepare(args, facts, request))
 
 
 def describe_undo(args: SetArgs, facts: Facts) -> Text:
@@ -91,7 +91,7 @@ def check(args: SetArgs, facts: Facts) -> list[Finding]:
         return bad
     config, status, sid = facts.service_config(args.sid), facts.service_status(args.sid), facts.full_sid(args.sid)
     if status and status[1] == ERROR:
-        findings = [*_clear_error.check(args, facts, status[0])]
+        findings = [*clear_error.check(args, facts, status[0])]
         if blockers := [finding for finding in findings if finding.blocks]:
             return blockers
         return [*_check_risks(args, facts), *findings, *describe_impact(args, facts)]
@@ -117,7 +117,7 @@ def _check_request(args: SetArgs, facts: Facts) -> list[Finding]:
 
 
 def _check_risks(args: SetArgs, facts: Facts) -> list[Finding]:
-    findings = [*_takeover.check(args, facts), *_failback.check_resource(args, facts)]
+    findings = [*takeover.check(args, facts), *failback.check_resource(args, facts)]
     if args.state == "started":
         findings += check_half_rollback(facts.views, args.sid.id)
     return overrides.with_offer(findings, "ha set", args)

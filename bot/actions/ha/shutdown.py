@@ -16,9 +16,9 @@ from bot.cluster.changes.guards import build_guard
 from bot.cluster.ha.checks import suggest_arming
 from bot.cluster.ha.config import IGNORED
 from bot.cluster.ha.facts import followup_guests, service_id
-from bot.cluster.operations.reboot.guests import steps as power
+from bot.cluster.operations.guests import steps as power
 from bot.cluster.operations.start_check import warn_of_no_start
-from bot.cluster.pve.guest_volumes import GuestVolumes
+from bot.cluster.pve.guests.volumes import GuestVolumes
 from bot.cluster.pve.resources import QEMU, Resource
 from bot.core.action import Finding, FollowupReads, Report, Severity, Step, blocker
 from bot.core.evidence_links import guest_report, link_evidence

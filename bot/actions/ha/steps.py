@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from shlex import join, quote
 
-from bot.actions.ha import _takeover
+from bot.actions.ha import takeover
 from bot.actions.ha.facts import Facts, ResourceArgs
 from bot.cluster.changes import guards
 from bot.cluster.ha.checks import HA_NOT_DISARMED, MASTER_CURRENT
 from bot.cluster.ha.config import HaResources
-from bot.cluster.pve.guest_config import NODES_DIR
+from bot.cluster.pve.guests.config import NODES_DIR
 from bot.cluster.pve.resources import QEMU
 from bot.cluster.quorum.votes import as_votes
 from bot.core.action import Json, Step, Votes
@@ -58,7 +58,7 @@ def resource_guard(args: ResourceArgs, facts: Facts, state: str | None, node: No
             (HAS_STATE if state else NOT_IN_HA).format(sid=name),
         ),
         *_guest_location_guard(args, facts),
-        *_takeover.guard_lines(args, facts, node),
+        *takeover.guard_lines(args, facts, node),
     )
 
 
@@ -101,7 +101,7 @@ def resource_preconditions(args: ResourceArgs, facts: Facts) -> dict[str, Json]:
         "guest": [guest.node, guest.kind] if guest else None,
         "armed": [*sorted(facts.armed)],
         "rules": [*facts.rules_of(args.sid)],
-        **_takeover.preconditions(args, facts, require_executor(facts)),
+        **takeover.preconditions(args, facts, require_executor(facts)),
     }
 
 

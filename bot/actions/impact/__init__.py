@@ -14,7 +14,7 @@ from bot.cluster.impact.absent_nodes import AbsentNodeFacts
 from bot.cluster.impact.outage import assess_outages
 from bot.cluster.impact.summary import rank
 from bot.cluster.pve.power_failures import explain_failures, failed_tasks
-from bot.cluster.pve.task_history import TaskHistory, TaskLogs
+from bot.cluster.pve.tasks.history import TaskHistory, TaskLogs
 from bot.cluster.quorum.views import check_views
 from bot.core.action import NOT_QUERIED, Action, FollowupReads, Json, PerNode, Report, Severity, Subcommand
 from bot.core.bmc import BmcState

@@ -25,10 +25,10 @@ from bot.cluster.placement.guest import Guest
 from bot.cluster.quorum.checks import check_forced_quorum, check_margin
 from bot.cluster.quorum.rival_check import check_rivals
 from bot.core.action import NOT_QUERIED, Finding, Json, PerNode, Report, Severity, Subject, Table
-from bot.core.ages import format_age
 from bot.core.bmc import BmcState
 from bot.core.i18n import Text, join_texts, suggest, verbatim
 from bot.core.names import abbreviate
+from bot.core.times.ages import format_age
 
 _MAX_ROWS, _MAX_GROUPS, _MAX_REASONS, _MAX_BUTTONS = 12, 6, 3, 3
 

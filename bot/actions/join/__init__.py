@@ -1,14 +1,14 @@
 """`/pve-cluster join MEMBER --node NEW`: add a node, replacing its /etc/pve with the cluster's.
 
-The checks, steps and reports are in `bot.cluster.changes.join`, shared with `build`.
+The checks, steps and reports are in `bot.cluster.operations.join`, shared with `build`.
 """
 
 from __future__ import annotations
 
 from bot.actions.join import plan
-from bot.cluster.changes.join.checks import check, followup_facts
-from bot.cluster.changes.join.facts import Args, Facts
-from bot.cluster.changes.join.report import failure_report, report
+from bot.cluster.operations.join.checks import check, followup_facts
+from bot.cluster.operations.join.facts import Args, Facts
+from bot.cluster.operations.join.report import failure_report, report
 from bot.core.action import Action, Subcommand, change_from_module
 from bot.core.i18n import Text
 

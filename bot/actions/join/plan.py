@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from bot.cluster.changes.join import plan as join_plan
-from bot.cluster.changes.join.facts import Args, Facts
-from bot.cluster.changes.join.state import JoinState, routable_addresses, votes_after_join
+from bot.cluster.operations.join import plan as join_plan
+from bot.cluster.operations.join.facts import Args, Facts
+from bot.cluster.operations.join.state import JoinState, routable_addresses, votes_after_join
 from bot.cluster.quorum.votes import as_votes
 from bot.core.action import Json, Step, Votes
 from bot.core.i18n import Text

@@ -14,8 +14,8 @@ from bot.actions.links.facts import AddFacts, count_redundant_links
 from bot.cluster.changes.conf_update import general_blockers
 from bot.cluster.conf.edit import with_link
 from bot.cluster.conf.model import DEFAULT_PRIORITY, CorosyncConf, is_ip
-from bot.cluster.host.addresses import Network
-from bot.cluster.host.reachability import Paths
+from bot.cluster.host.network.addresses import Network
+from bot.cluster.host.network.reachability import Paths
 from bot.cluster.links import preflight
 from bot.cluster.links.args import LinkNumber
 from bot.cluster.links.node_args import NodeAddress

@@ -7,8 +7,8 @@ from dataclasses import dataclass
 
 from bot.cluster.changes import conf_update
 from bot.cluster.conf.model import CorosyncConf, newest_conf
-from bot.cluster.host.addresses import Addresses
-from bot.cluster.host.reachability import Paths
+from bot.cluster.host.network.addresses import Addresses
+from bot.cluster.host.network.reachability import Paths
 from bot.cluster.links import state
 from bot.cluster.links.state import LinkPair, LinkStats, link_pairs
 from bot.core.action import NOT_QUERIED, PerNode

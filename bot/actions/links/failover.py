@@ -41,7 +41,7 @@ from bot.core.action import Cell, CodeBlock, Finding, Json, PerNode, Report, Sev
 from bot.core.i18n import Text, UserError, suggest
 from bot.core.names import NodeName
 from bot.core.suggestion import Suggestion
-from bot.core.timeparse import count_of, format_timestamp
+from bot.core.times.parsing import count_of, format_timestamp
 
 PASSIVE = "passive"
 MIN_SECONDS, MAX_SECONDS = (

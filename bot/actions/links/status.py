@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from bot.cluster.conf.model import CorosyncConf, newest_conf
 from bot.cluster.health.headlines import lead_with_cause
-from bot.cluster.host.addresses import Addresses
+from bot.cluster.host.network.addresses import Addresses
 from bot.cluster.links.checks import check_links, no_answer_findings, problem_pairs
 from bot.cluster.links.state import LinkFacts, LinkPair, link_pairs, stopped_nodes
 from bot.cluster.parsing.results import absent_hosts, worst_severity
@@ -14,7 +14,7 @@ from bot.cluster.pve.members import Members
 from bot.cluster.quorum.standalone import report_cluster_only
 from bot.core.action import Cell, Finding, FollowupReads, Json, NoArgs, Report, Severity, Table
 from bot.core.i18n import Text, suggest, verbatim
-from bot.core.timeparse import format_timestamp
+from bot.core.times.parsing import format_timestamp
 
 MAX_ROWS = 30  # more rows would hide the important ones, and Slack truncates them
 

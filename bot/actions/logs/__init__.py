@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bot.actions.logs import facts
-from bot.actions.logs._report import build_report
+from bot.actions.logs.report import build_report
 from bot.core.action import Action, Subcommand
 from bot.core.i18n import Text
 

@@ -9,7 +9,7 @@ import re
 from dataclasses import dataclass
 from typing import ClassVar, NamedTuple, Self
 
-from bot.cluster.host.journal_entries import ENTRY_FUNCTIONS, SETTINGS
+from bot.cluster.host.logs.journal_entries import ENTRY_FUNCTIONS, SETTINGS
 from bot.cluster.host.unit_kinds import LOG_UNIT_PATTERN
 from bot.cluster.parsing.perl_read import perl_read
 from bot.core.action import CommandResult, ParseError

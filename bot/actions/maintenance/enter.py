@@ -25,7 +25,7 @@ from bot.cluster.operations.maintenance.impact import (
     pinned_warning,
     suggest_evacuate,
 )
-from bot.cluster.pve import protected
+from bot.cluster.pve.guests import protected
 from bot.cluster.quorum.qnetd_choice import rival_power_reads
 from bot.cluster.quorum.views import ClusterViews
 from bot.core import overrides

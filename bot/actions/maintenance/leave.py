@@ -12,7 +12,7 @@ from bot.cluster.operations.maintenance.facts import Args, Facts
 from bot.cluster.operations.maintenance.impact import arriving_services, no_failback_note
 from bot.cluster.placement.ha_moves import check_arrivals
 from bot.cluster.placement.transfer import copied_disks
-from bot.cluster.pve import protected
+from bot.cluster.pve.guests import protected
 from bot.core import overrides
 from bot.core.action import Finding, Json, Report, Severity, Step, blocker
 from bot.core.i18n import Text

@@ -15,7 +15,7 @@ from bot.cluster.quorum.standalone import NO_HA, report_cluster_only
 from bot.core.action import Finding, NoArgs, PerNode, Report, Severity
 from bot.core.i18n import Text
 from bot.core.names import NodeName, format_list
-from bot.core.timeparse import format_timestamp
+from bot.core.times.parsing import format_timestamp
 
 
 @dataclass(frozen=True, kw_only=True)

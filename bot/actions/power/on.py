@@ -15,7 +15,7 @@ from bot.cluster.operations.fencing import check_bmc, find_witness
 from bot.cluster.operations.outage.record import Outage
 from bot.cluster.operations.reboot import boot
 from bot.cluster.placement.arrival_notes import describe_arrivals
-from bot.cluster.pve.replication import ReplicationJob
+from bot.cluster.pve.storage.replication import ReplicationJob
 from bot.cluster.quorum.votes import as_votes, likely_votes_with, votes_with
 from bot.core.action import Finding, Severity, Step, Votes, blocker
 from bot.core.bmc import WAKE_ON_LAN, Power

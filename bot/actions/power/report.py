@@ -8,7 +8,7 @@ from bot.cluster.changes.return_offers import check_return_buttons, leads_to_ret
 from bot.cluster.changes.way_back import offer_next_node
 from bot.cluster.operations.boot_check import with_split
 from bot.cluster.operations.replication_jobs import CHECK_BOOT, RESUME
-from bot.cluster.pve.replication import ReplicationJob, format_job_ids
+from bot.cluster.pve.storage.replication import ReplicationJob, format_job_ids
 from bot.cluster.quorum.checks import check_qdevice_after_boot
 from bot.cluster.quorum.votes import suggest_expected
 from bot.core.action import Finding, Json, Report, Severity

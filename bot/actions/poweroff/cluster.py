@@ -12,20 +12,20 @@ from bot.cluster.ha.config import HaResources
 from bot.cluster.impact.storage_guests import serves
 from bot.cluster.node_verdict import NodeState
 from bot.cluster.operations import start_check
+from bot.cluster.operations.guests.steps import TOOLS
 from bot.cluster.operations.outage.facts import Facts, find_leftovers, followup_facts
 from bot.cluster.operations.outage.record import OUTAGE_KEY, Outage, StoppedGuest
 from bot.cluster.operations.outage.steps import down_steps, is_hyperconverged
 from bot.cluster.operations.reboot import gates, stalled
 from bot.cluster.operations.reboot.args import MAX_MINUTES, Minutes
-from bot.cluster.operations.reboot.guests.steps import TOOLS
 from bot.cluster.operations.reboot.plan import BAD_MINUTES
 from bot.cluster.placement.facts import PlacementFacts
 from bot.cluster.placement.model import ClusterModel
-from bot.cluster.pve.guest_needs import GuestNeeds
-from bot.cluster.pve.guest_volumes import GuestVolumes
-from bot.cluster.pve.onboot import OnBoot, Startup
+from bot.cluster.pve.guests.needs import GuestNeeds
+from bot.cluster.pve.guests.onboot import OnBoot, Startup
+from bot.cluster.pve.guests.volumes import GuestVolumes
 from bot.cluster.pve.resources import Resource, Resources
-from bot.cluster.pve.storages import Storage
+from bot.cluster.pve.storage.storages import Storage
 from bot.core import overrides
 from bot.core.action import (
     NOT_QUERIED,

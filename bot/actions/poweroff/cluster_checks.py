@@ -11,14 +11,14 @@ from bot.cluster.ha.shutdown import check_policy
 from bot.cluster.ha.status import DISARMED, IGNORE_MODE, Ha
 from bot.cluster.node_verdict import NodeState
 from bot.cluster.operations.corosync_service import checks as corosync
+from bot.cluster.operations.guests.steps import label
 from bot.cluster.operations.outage.facts import Facts
 from bot.cluster.operations.outage.record import Outage
 from bot.cluster.operations.reboot import gates
 from bot.cluster.operations.reboot.guests.drain import ONBOOT
-from bot.cluster.operations.reboot.guests.steps import label
-from bot.cluster.pve import protected
-from bot.cluster.pve.onboot import OnBoot
-from bot.cluster.pve.tasks import Tasks
+from bot.cluster.pve.guests import protected
+from bot.cluster.pve.guests.onboot import OnBoot
+from bot.cluster.pve.tasks.running import Tasks
 from bot.cluster.pveceph.health import CHECK_MONITORS, SEE_DETAIL
 from bot.core.action import NOT_QUERIED, Finding, PerNode, Severity, blocker
 from bot.core.bmc import BmcState

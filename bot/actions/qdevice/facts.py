@@ -10,9 +10,9 @@ from typing import Any
 from bot.cluster.changes import guards
 from bot.cluster.changes.conf_lock import ConfChange
 from bot.cluster.conf.model import CorosyncConf, Device, is_ip
-from bot.cluster.host.addresses import Addresses
 from bot.cluster.host.apt import AptTrial
-from bot.cluster.host.reachability import Paths
+from bot.cluster.host.network.addresses import Addresses
+from bot.cluster.host.network.reachability import Paths
 from bot.cluster.host.ssh_keys import HostKeys, OwnKey
 from bot.cluster.host.ssh_trust import SshTrust
 from bot.cluster.host.temporary_login import BriefLogins

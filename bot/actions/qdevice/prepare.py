@@ -13,12 +13,12 @@ from bot.actions.qdevice import common, messages, qnetd_host
 from bot.actions.qdevice.facts import QdeviceState, SetupArgs
 from bot.actions.qdevice.qnetd_host import explain_apt_failure
 from bot.cluster.changes import guards
-from bot.cluster.changes.join.messages import MAKE_HOST_KEYS
-from bot.cluster.changes.join.state import routable_addresses
 from bot.cluster.host import apt, temporary_login
 from bot.cluster.host.apt import AptObstacle, AptTrial
 from bot.cluster.host.ssh_keys import LoginKey, add_known_hosts_argv, remove_known_hosts_argv
 from bot.cluster.host.temporary_login import VALID_HOURS
+from bot.cluster.operations.join.messages import MAKE_HOST_KEYS
+from bot.cluster.operations.join.state import routable_addresses
 from bot.core.action import Finding, Json, Severity, Step, blocker
 from bot.core.i18n import Text
 from bot.core.names import NodeName

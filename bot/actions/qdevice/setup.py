@@ -13,7 +13,7 @@ from bot.actions.qdevice.followup import QNETD_PORT
 from bot.actions.qdevice.prepare import check_preparation
 from bot.cluster.changes import guards
 from bot.cluster.conf.lint.quorum import QDEVICE_CONFLICTS
-from bot.cluster.host.reachability import PortState
+from bot.cluster.host.network.reachability import PortState
 from bot.cluster.host.ssh_trust import LOGIN, LoginStatus
 from bot.cluster.links.preflight import PORT_STATE_LABELS
 from bot.cluster.quorum.qdevice import NSS_DB

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 from functools import partial
 
-from bot.actions.reboot import _broken
+from bot.actions.reboot import broken
 from bot.cluster.operations.reboot import report as reports
 from bot.cluster.operations.reboot.args import Args
 from bot.cluster.operations.reboot.facts import Facts, FactsWithoutUpdates, run_reads
@@ -19,14 +19,14 @@ from bot.core.introspect import format_command
 
 
 def _result(args: Args, before: Facts, after: Facts) -> Report:
-    if _broken.FAULT_KEY in after.approved:
-        return _broken.report(args.node, after)
+    if broken.FAULT_KEY in after.approved:
+        return broken.report(args.node, after)
     return reports.result(reports.approved_changes(args.node, after), before)
 
 
 def _failure(args: Args, _before: Facts, after: Facts, _step: int) -> Report:
-    if _broken.FAULT_KEY in after.approved:
-        return _broken.report(args.node, after)
+    if broken.FAULT_KEY in after.approved:
+        return broken.report(args.node, after)
     left, obstacles = reports.approved_changes(args.node, after), NextBoot(after, args.node).outcome()
     return reports.failure(left, format_command("reboot", args), obstacles)
 
@@ -41,9 +41,9 @@ _ONE_NODE = Subcommand(
     report=_result,
     # Rollouts plan with `run`, and never skip a drain.
     change=replace(
-        declare_change("reboot", _broken.choose_run, _failure),
+        declare_change("reboot", broken.choose_run, _failure),
         run=partial(NodeRun, "reboot"),
-        claims=lambda args, facts, steps: _broken.choose_run(args, facts).claim(steps),
+        claims=lambda args, facts, steps: broken.choose_run(args, facts).claim(steps),
     ),
 )
 ACTION = Action(

@@ -17,7 +17,7 @@ from bot.cluster.operations.fencing import check_bmc, check_protected, describe_
 from bot.cluster.operations.replica_nodes import offer_replica_nodes
 from bot.cluster.placement.checks import check_memory
 from bot.cluster.placement.messages import format_guests
-from bot.cluster.pve.protected import UNPROTECT
+from bot.cluster.pve.guests.protected import UNPROTECT
 from bot.cluster.quorum.forcing import advise_from_power
 from bot.cluster.quorum.views import NODES_UNKNOWN
 from bot.core import overrides

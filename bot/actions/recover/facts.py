@@ -9,15 +9,15 @@ from bot.cluster.backups import facts as backups
 from bot.cluster.backups.facts import BackupFacts
 from bot.cluster.changes.absence import Absence, address_probes
 from bot.cluster.health.reads import NO_ANSWERS
-from bot.cluster.host.reachability import Paths
+from bot.cluster.host.network.reachability import Paths
 from bot.cluster.impact import facts as impact
 from bot.cluster.impact.facts import ImpactFacts
 from bot.cluster.links.state import LinkStats
 from bot.cluster.node_verdict import NodeVerdict
 from bot.cluster.operations.fencing import PowerFacts
 from bot.cluster.pve.api_status import ApiStatus
+from bot.cluster.pve.guests.onboot import Startup
 from bot.cluster.pve.key_lists import KeyLists
-from bot.cluster.pve.onboot import Startup
 from bot.cluster.pve.recovery_state import RecoveryState
 from bot.core.action import (
     NOT_QUERIED,

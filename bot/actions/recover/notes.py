@@ -19,13 +19,13 @@ from bot.cluster.placement.checks import note_unread_hardware, note_unread_optio
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.messages import DETAIL, format_guests
 from bot.cluster.pve.args import GuestIds
-from bot.cluster.pve.guest_config import NODES_DIR
-from bot.cluster.pve.replication import ReplicationJob
+from bot.cluster.pve.guests.config import NODES_DIR
+from bot.cluster.pve.storage.replication import ReplicationJob
 from bot.core.action import Finding, Severity
-from bot.core.ages import format_age
 from bot.core.i18n import Text, join_texts, suggest
 from bot.core.introspect import format_line
 from bot.core.overrides import REPLICATION
+from bot.core.times.ages import format_age
 
 _MAX_REASONS = 3
 

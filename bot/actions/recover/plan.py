@@ -19,11 +19,11 @@ from bot.cluster.changes.guest_runs import with_unfinished_steps
 from bot.cluster.changes.off_proof import ask_about_accepted
 from bot.cluster.changes.power import confirm_off_step
 from bot.cluster.operations.fencing import ATTEST_NOT_WORKING, fence_step
-from bot.cluster.operations.reboot.guests.scripts import RUNNING, RUNNING_NAME
+from bot.cluster.operations.guests.scripts import RUNNING, RUNNING_NAME
 from bot.cluster.operations.replication_jobs import DISABLE_JOB, stop_job_step
 from bot.cluster.placement.guest import Guest
 from bot.cluster.pve.recovery_state import note_path
-from bot.cluster.pve.replication import ReplicationJob
+from bot.cluster.pve.storage.replication import ReplicationJob
 from bot.cluster.quorum.votes import as_votes
 from bot.core.action import Json, Step, Votes
 from bot.core.bmc import Power

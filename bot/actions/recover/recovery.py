@@ -15,12 +15,12 @@ from bot.cluster.impact.targets import Options, Target, TargetFinder
 from bot.cluster.placement.capacity import Intake
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.transfer import ZFS
-from bot.cluster.pve.guest_index import GuestEntry, GuestIndex
-from bot.cluster.pve.guest_needs import Disk
-from bot.cluster.pve.onboot import Startup
+from bot.cluster.pve.guests.index import GuestEntry, GuestIndex
+from bot.cluster.pve.guests.needs import Disk
+from bot.cluster.pve.guests.onboot import Startup
 from bot.cluster.pve.recovery_state import RecoveryState
-from bot.cluster.pve.replicas import Replica
-from bot.cluster.pve.replication import ReplicationJob
+from bot.cluster.pve.storage.replicas import Replica
+from bot.cluster.pve.storage.replication import ReplicationJob
 from bot.core import overrides
 from bot.core.bmc import Power
 from bot.core.i18n import Text

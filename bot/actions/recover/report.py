@@ -6,9 +6,9 @@ from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
 from bot.actions.recover import checks, notes
-from bot.actions.recover._locks import advise_on_lock
 from bot.actions.recover.args import Args
 from bot.actions.recover.facts import DETACHED, TARGETS, TO_ABANDON, TO_START, TO_STOP, UNEVEN, Facts
+from bot.actions.recover.locks import advise_on_lock
 from bot.actions.recover.recovery import Recovery
 from bot.cluster.changes.return_offers import leads_to_return, offer_return
 from bot.cluster.ha.recovery import HaOutcome
@@ -16,7 +16,7 @@ from bot.cluster.impact.reversal import warn_of_reversal
 from bot.cluster.operations.replication_jobs import CHECK_BOOT
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.messages import format_guests
-from bot.cluster.pve.replication import ReplicationJob, format_job_ids
+from bot.cluster.pve.storage.replication import ReplicationJob, format_job_ids
 from bot.core.action import Finding, Json, Report, Severity, Table
 from bot.core.evidence_links import guest_report, link_evidence
 from bot.core.i18n import Text, suggest

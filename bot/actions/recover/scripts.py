@@ -5,9 +5,9 @@ from __future__ import annotations
 from bot.cluster.changes import absence, guards
 from bot.cluster.ha.config import HaResources
 from bot.cluster.ha.status import Ha
-from bot.cluster.operations.reboot.guests.scripts import OWN_SCOPE
+from bot.cluster.operations.guests.scripts import OWN_SCOPE
 from bot.cluster.placement.guest import Guest
-from bot.cluster.pve.guest_config import NODES_DIR
+from bot.cluster.pve.guests.config import NODES_DIR
 from bot.cluster.pve.resources import QEMU
 from bot.core.i18n import Text
 from bot.core.preconditions import precondition

@@ -11,8 +11,8 @@ from bot.actions.remove.facts import Args, Removal
 from bot.cluster.changes import guards
 from bot.cluster.fitness import Part
 from bot.cluster.ha.config import HaRule
-from bot.cluster.pve.guest_config import NODES_DIR
-from bot.cluster.pve.replication import ReplicationJob
+from bot.cluster.pve.guests.config import NODES_DIR
+from bot.cluster.pve.storage.replication import ReplicationJob
 from bot.cluster.quorum.views import format_by_value
 from bot.core.action import Finding, Json, Severity, Step, blocker
 from bot.core.i18n import Text

@@ -12,17 +12,17 @@ from bot.cluster.ha.clock import NO_CLOCKS
 from bot.cluster.ha.config import HaResources, HaRules
 from bot.cluster.ha.status import Ha, Lrms
 from bot.cluster.host.clock import Clock
-from bot.cluster.host.reachability import Paths
+from bot.cluster.host.network.reachability import Paths
 from bot.cluster.pve.api_status import ApiStatus
 from bot.cluster.pve.backup_jobs import BackupJobConfig
 from bot.cluster.pve.ceph import Ceph
-from bot.cluster.pve.guest_config import LocalGuests
-from bot.cluster.pve.guests import Guests
+from bot.cluster.pve.guests.config import LocalGuests
+from bot.cluster.pve.guests.counts import Guests
 from bot.cluster.pve.key_lists import KeyLists
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.node_dirs import NodeFolders
-from bot.cluster.pve.replication import Replication
-from bot.cluster.pve.storages import Storages
+from bot.cluster.pve.storage.replication import Replication
+from bot.cluster.pve.storage.storages import Storages
 from bot.cluster.pveceph.conf import CephConf
 from bot.cluster.pveceph.crush import CephCrushMap
 from bot.cluster.pveceph.health import CephStatus

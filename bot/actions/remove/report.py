@@ -9,7 +9,7 @@ from bot.actions.remove import ceph_checks, cleanup, offline, quorum, resources
 from bot.actions.remove.ceph import CephRemoval
 from bot.actions.remove.facts import Args, Facts, Removal
 from bot.cluster.changes.conf_lock import HELD_S
-from bot.cluster.pve.guest_config import NODES_DIR
+from bot.cluster.pve.guests.config import NODES_DIR
 from bot.cluster.pve.key_lists import HOSTS, LOGINS
 from bot.cluster.pveceph.health import check_monitor_count
 from bot.core.action import CodeBlock, Finding, Json, Report, Severity, Table

@@ -9,7 +9,7 @@ from bot.actions.remove import recovery, refusals
 from bot.actions.remove.facts import Facts, Removal
 from bot.cluster.ha.config import GROUP, HaRule
 from bot.cluster.placement.newer_disks import warn_of_recorded
-from bot.cluster.pve.replication import ReplicationJob
+from bot.cluster.pve.storage.replication import ReplicationJob
 from bot.core.action import Finding, PerNode, Severity, blocker
 from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName

@@ -6,9 +6,9 @@ from typing import Any
 
 from bot.actions.reset import stale
 from bot.actions.reset.facts import Args, Facts
-from bot.cluster.changes.join import lockout
 from bot.cluster.host.identity import Identity
 from bot.cluster.host.repair_advice import START_PMXCFS_FIRST
+from bot.cluster.operations.join import lockout
 from bot.cluster.placement.newer_disks import warn_of_recorded
 from bot.cluster.quorum.views import ClusterViews
 from bot.cluster.quorum.votes import votes_needed

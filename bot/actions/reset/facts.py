@@ -11,10 +11,10 @@ from bot.cluster.host.identity import Identity
 from bot.cluster.host.mounts import Mounts
 from bot.cluster.host.ssh_keys import LoginKeys
 from bot.cluster.parsing.results import exclude_nodes
-from bot.cluster.pve.guest_config import LocalGuests
-from bot.cluster.pve.guests import Guests
+from bot.cluster.pve.guests.config import LocalGuests
+from bot.cluster.pve.guests.counts import Guests
 from bot.cluster.pve.members import Members
-from bot.cluster.pve.storages import Storages
+from bot.cluster.pve.storage.storages import Storages
 from bot.cluster.quorum.quorumtool import Quorum, QuorumView
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import PerNode

@@ -11,9 +11,9 @@ from bot.actions.reset.facts import Args, Facts
 from bot.actions.reset.scripts import BACKUPS, KEY_COMMANDS, separation_argv
 from bot.cluster.certs.facts import NODE
 from bot.cluster.changes import guards
-from bot.cluster.changes.join import lockout
 from bot.cluster.host.identity import CONF
 from bot.cluster.host.mounts import SHARED
+from bot.cluster.operations.join import lockout
 from bot.cluster.quorum.votes import as_votes
 from bot.core.action import Finding, Json, Report, Severity, Step, Votes
 from bot.core.i18n import Text, suggest

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from bot.actions.return_node._cluster_boot import with_boot_check
-from bot.actions.return_node._dispatch import with_failback
 from bot.actions.return_node.cluster import WHOLE_CLUSTER
+from bot.actions.return_node.cluster_boot import with_boot_check
+from bot.actions.return_node.dispatch import with_failback
 from bot.actions.return_node.plan import RETURN
 from bot.cluster.operations.ha_effects import with_ha_effects
 from bot.core.action import Action

@@ -16,8 +16,8 @@ from bot.cluster.ha.arrivals import Arrivals, forecast_arrivals
 from bot.cluster.ha.recovery import forecast_recovery
 from bot.cluster.ha.status import ERROR
 from bot.cluster.measures import NewerDisk
+from bot.cluster.operations.guests.status import seen_from
 from bot.cluster.operations.reboot import guests
-from bot.cluster.operations.reboot.guests.status import seen_from
 from bot.cluster.overwrites import find_disk
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.messages import DETAIL
@@ -25,8 +25,8 @@ from bot.cluster.placement.model import ClusterModel
 from bot.cluster.placement.obstacles import departure_obstacles, host_obstacle
 from bot.cluster.placement.risks import DATA_LOSS_CODES
 from bot.cluster.placement.start_needs import arrival_obstacle
-from bot.cluster.pve import protected
-from bot.cluster.pve.replication import Replication, ReplicationJob
+from bot.cluster.pve.guests import protected
+from bot.cluster.pve.storage.replication import Replication, ReplicationJob
 from bot.core import overrides
 from bot.core.action import Finding, PerNode
 from bot.core.i18n import Text

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 
-from bot.actions.return_node import _messages, power, while_off
-from bot.actions.return_node._after_boot import boot_wait, returning_vms
+from bot.actions.return_node import messages, power, while_off
+from bot.actions.return_node.after_boot import boot_wait, returning_vms
 from bot.actions.return_node.while_off import ReturnFacts
 from bot.cluster.ha.checks import from_main_partition
 from bot.cluster.operations.boot_check import with_split
@@ -21,7 +21,7 @@ from bot.cluster.placement.arrival_notes import describe_arrivals
 from bot.cluster.placement.live_fit import comparison_steps
 from bot.cluster.pve.args import GuestIds
 from bot.cluster.pve.run_record import RunRecord
-from bot.cluster.pve.storages import Storages
+from bot.cluster.pve.storage.storages import Storages
 from bot.cluster.pveceph.followups import with_retry
 from bot.cluster.pveceph.health import UNRESPONSIVE, check_health, cluster_status
 from bot.cluster.pveceph.steps import unset_noout, wait_for_daemons
@@ -286,7 +286,7 @@ def _power_preconditions(node: NodeName, facts: ReturnFacts) -> dict[str, Json]:
 
 def _summarize(args: Args, facts: ReturnFacts) -> Text:
     if facts.powers_on(args.node):
-        return (_messages.ONLY_POWER_ON if facts.only_powers_on(args.node) else _messages.POWER_ON_AND_RETURN).format(
+        return (messages.ONLY_POWER_ON if facts.only_powers_on(args.node) else messages.POWER_ON_AND_RETURN).format(
             node=args.node
         )
     if facts.record_of(args.node):

@@ -6,8 +6,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from functools import cached_property
 
-from bot.actions.return_node import _messages
-from bot.actions.return_node._after_boot import describe_comparison, returning_vms
+from bot.actions.return_node import messages
+from bot.actions.return_node.after_boot import describe_comparison, returning_vms
 from bot.actions.return_node.power import PowerFacts, planned_nodes
 from bot.cluster.changes import guards
 from bot.cluster.ha.log import FenceLog
@@ -22,8 +22,8 @@ from bot.cluster.placement.checks import check_moves
 from bot.cluster.placement.risks import RUNS_DISABLED_JOB
 from bot.cluster.placement.volumes import IN_USE
 from bot.cluster.pve.recovery_state import RecoveryState
-from bot.cluster.pve.replication import ReplicationJob
 from bot.cluster.pve.run_record import RunRecord, record_path
+from bot.cluster.pve.storage.replication import ReplicationJob
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import NOT_QUERIED, Finding, PerNode, Severity, Step, Subject, blocker
 from bot.core.i18n import Text
@@ -84,11 +84,11 @@ def refusals(node: NodeName, facts: ReturnFacts) -> Iterator[Finding]:
     elif facts.powers_on(node):
         return
     elif facts.was_removed(node):
-        yield blocker(_messages.REMOVED.format(node=node))
+        yield blocker(messages.REMOVED.format(node=node))
     elif node in facts.bmc.errors or facts.views.verdict(node).is_off:
         yield blocker(*facts.why_not(node))
     else:
-        yield blocker(_messages.NOT_OFF.format(node=node), _messages.RETRY_LATER)
+        yield blocker(messages.NOT_OFF.format(node=node), messages.RETRY_LATER)
 
 
 def overwriting_jobs(node: NodeName, facts: ReturnFacts) -> list[str]:
@@ -120,7 +120,7 @@ def _check_boot(node: NodeName, facts: ReturnFacts) -> Iterator[Finding]:
 def check(left: Leftovers, facts: ReturnFacts) -> Iterator[Finding]:
     """Check what can be checked without the node, and name the rest."""
     node, stored = left.node, facts.power_off_of(left.node)
-    yield Finding(Severity.WARNING, _POWERS_ON.format(node=node, id=stored["request"]), _messages.HANDS_OFF)
+    yield Finding(Severity.WARNING, _POWERS_ON.format(node=node, id=stored["request"]), messages.HANDS_OFF)
     yield from _check_boot(node, facts)
     if facts.is_unseen(node):
         if facts.only_powers_on(node):
@@ -139,7 +139,7 @@ def check(left: Leftovers, facts: ReturnFacts) -> Iterator[Finding]:
         moves = [(guest, host, node) for id_, host in left.displaced.away.items() if (guest := model.guest(id_))]
         yield from (finding for finding in check_moves(model, moves) if finding.code in unreported)
     if left.displaced.away:
-        yield Finding(Severity.WARNING, _messages.UNCHECKED.format(node=node), _CHECK_FIRST.format(node=node))
+        yield Finding(Severity.WARNING, messages.UNCHECKED.format(node=node), _CHECK_FIRST.format(node=node))
         yield from describe_comparison(node, returning_vms(left))
 
 

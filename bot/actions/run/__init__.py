@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Sequence
 
-from bot.actions.run._arguments import describe_usage
-from bot.actions.run._change import build_subcommand, report_result
-from bot.actions.run._declaration import check_declaration
+from bot.actions.run.arguments import describe_usage
+from bot.actions.run.change import build_subcommand, report_result
+from bot.actions.run.declaration import check_declaration
 from bot.core.action import Action, Finding, Json, NoArgs, NoFacts, Report, Severity, Subcommand
 from bot.core.declared_command import LIST_SUBCOMMAND, RUN_ACTION, DeclaredCommand
 from bot.core.i18n import Text, join_texts, verbatim

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from bot.actions.tasks import _log, dismiss, facts, report
+from bot.actions.tasks import dismiss, facts, log, report
 from bot.core.action import Action, Subcommand
 from bot.core.i18n import Text
 
@@ -21,7 +21,7 @@ ACTION = Action(
             on=lambda args: (args.node,) if args.node else None,
             followup_reads=facts.followup_reads,
         ),
-        _log.SUBCOMMAND,
+        log.SUBCOMMAND,
         Subcommand(
             name="dismiss",
             summary=Text("Dismiss the warning about a failed task"),

@@ -8,26 +8,26 @@ from typing import Self
 from bot.cluster.backups.guest_files import ChangeTimes
 from bot.cluster.certs.facts import Certificates
 from bot.cluster.health.guests import stuck_tasks
+from bot.cluster.host.logs.upgrade_log import UpgradeLog
 from bot.cluster.host.repositories import Repositories
 from bot.cluster.host.services import Daemons, Services
-from bot.cluster.host.upgrade_log import UpgradeLog
 from bot.cluster.parsing.results import select_nodes
-from bot.cluster.pve.guest_index import GuestIndex
-from bot.cluster.pve.guest_selector import GuestSelector, resolve_guest
-from bot.cluster.pve.guest_snapshots import UnfinishedSnapshots
+from bot.cluster.pve.guests.index import GuestIndex
+from bot.cluster.pve.guests.selector import GuestSelector, resolve_guest
+from bot.cluster.pve.guests.snapshots import UnfinishedSnapshots
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.migration_targets import MigrationTargets
 from bot.cluster.pve.node_metrics import NodeMetrics
-from bot.cluster.pve.task_activity import RunningBackups, TaskLogTimes
-from bot.cluster.pve.task_history import BACKUP, CONSOLE_TYPES, TaskEntry, TaskErrors, TaskHistory, TaskLogs
-from bot.cluster.pve.task_operations import CERTIFICATE, SERVICE
+from bot.cluster.pve.tasks.activity import RunningBackups, TaskLogTimes
+from bot.cluster.pve.tasks.history import BACKUP, CONSOLE_TYPES, TaskEntry, TaskErrors, TaskHistory, TaskLogs
+from bot.cluster.pve.tasks.operations import CERTIFICATE, SERVICE
 from bot.cluster.pve.vzdump_jobs import VzdumpJobs
 from bot.cluster.task_failures.tasks import FailuresInPeriod
 from bot.cluster.work import NO_WORK, Work
 from bot.core.action import NOT_QUERIED, FollowupReads, PerNode
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName, Number
-from bot.core.timeparse import count_of
+from bot.core.times.parsing import count_of
 
 DEFAULT_DAYS = 7
 DAY_S = 86_400

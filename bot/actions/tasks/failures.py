@@ -7,8 +7,8 @@ from dataclasses import dataclass, field
 from bot.actions.tasks.facts import Args, Facts, failures_in_period, is_backup_job, recent_tasks
 from bot.cluster.health import facts as health
 from bot.cluster.health.failed_tasks import is_obsolete
-from bot.cluster.pve.task_excuses import Excuse
-from bot.cluster.pve.task_history import TaskEntry, TaskErrors
+from bot.cluster.pve.tasks.excuses import Excuse
+from bot.cluster.pve.tasks.history import TaskEntry, TaskErrors
 from bot.cluster.task_failures.tasks import FailureFacts, TaskFailure
 from bot.core.i18n import Text
 from bot.core.names import NodeName

@@ -23,10 +23,10 @@ from bot.cluster.health.guests.stuck_tasks import find_stuck_tasks
 from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.health.task_context import with_context
 from bot.cluster.parsing.results import no_answer_finding
-from bot.cluster.pve.task_excuses import Excuse
-from bot.cluster.pve.task_history import BACKUP, TaskEntry, TaskErrors
-from bot.cluster.pve.task_names import suggest_log
-from bot.cluster.pve.task_operations import BY_TYPE, REFRESH
+from bot.cluster.pve.tasks.excuses import Excuse
+from bot.cluster.pve.tasks.history import BACKUP, TaskEntry, TaskErrors
+from bot.cluster.pve.tasks.names import suggest_log
+from bot.cluster.pve.tasks.operations import BY_TYPE, REFRESH
 from bot.cluster.pve.usage import ClusterUsage
 from bot.cluster.task_failures.findings import FIX_REFRESH
 from bot.core.action import Finding, Json, Report, Severity, Subject, Table

@@ -8,7 +8,7 @@ from dataclasses import asdict, dataclass, replace
 from bot.cluster.health.coverage import not_checked
 from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.health.reads import NO_ANSWERS
-from bot.cluster.host.upgrade_log import UpgradeLog, split_runs
+from bot.cluster.host.logs.upgrade_log import UpgradeLog, split_runs
 from bot.cluster.packages.checks import check_new_configs, check_packages, check_space, without_vendors
 from bot.cluster.packages.essentials import EssentialPackages, check_essentials
 from bot.cluster.packages.facts import PackageFacts
@@ -22,9 +22,9 @@ from bot.cluster.quorum.quorumtool import Quorum
 from bot.cluster.quorum.votes import failure_tolerance
 from bot.cluster.task_failures.upgrades import name_packages
 from bot.core.action import NOT_QUERIED, Cell, CodeBlock, Finding, FollowupReads, Json, PerNode, Report, Severity, Table
-from bot.core.ages import format_age
 from bot.core.i18n import Text, join_texts, suggest, verbatim
 from bot.core.names import NodeName
+from bot.core.times.ages import format_age
 
 MAX_LISTED = 15  # per group of nodes; `--node` lists all
 

@@ -8,9 +8,9 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from bot.actions.wizard.networks import DEFAULT_LINK_COUNT, SharedNetwork, shared_networks
-from bot.cluster.host.addresses import Addresses
 from bot.cluster.host.identity import Identity
-from bot.cluster.host.resolver import OwnName
+from bot.cluster.host.network.addresses import Addresses
+from bot.cluster.host.network.resolver import OwnName
 from bot.cluster.parsing.results import no_answer_finding
 from bot.cluster.pve.members import Members
 from bot.core.action import Action, Finding, Json, NoArgs, PerNode, Report, Severity, Subcommand, Table

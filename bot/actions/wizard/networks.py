@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from bot.cluster.host.addresses import Addresses, Network
-from bot.cluster.host.resolver import OwnName
+from bot.cluster.host.network.addresses import Addresses, Network
+from bot.cluster.host.network.resolver import OwnName
 from bot.core.action import PerNode
 from bot.core.names import NodeName
 

@@ -14,18 +14,18 @@ from sqlalchemy import Engine
 
 from bot import store
 from bot.app.factories import attachments, base, signing
-from bot.app.factories._safety import SafetyFactory
 from bot.app.factories.attachments import AttachmentBuilder
 from bot.app.factories.base import SHELL_TEAM, Connect, ShellDirectory
+from bot.app.factories.safety import SafetyFactory
 from bot.app.factories.snoozes import build_snooze_handler
 from bot.app.verify_ledger import HOW_TO_PROVE, NO_CHECKPOINTS, Verifier
 from bot.approvals.messages import InboundCommand
 from bot.approvals.request import Request
 from bot.approvals.requirements import ApprovalRequirements
 from bot.commands import policy
-from bot.commands.parser import Command
 from bot.commands.processor import Cluster, CommandProcessor, LocalHandler
 from bot.commands.result import Response
+from bot.commands.syntax.parser import Command
 from bot.config.loader import Config, resolve_secret
 from bot.connectors.bmc.client import ClusterBmcs
 from bot.connectors.charts.renderer import why_unavailable
@@ -39,8 +39,6 @@ from bot.ledger.checkpoint import SignedCheckpoint
 from bot.services import requests_command, rollouts
 from bot.services.approval_service import ApprovalService, UserLookup
 from bot.services.audit.action import NAME as AUDIT
-from bot.services.audit.history_action import NAME as HISTORY
-from bot.services.audit.history_service import HistoryService
 from bot.services.audit.service import AuditService
 from bot.services.clock import monotonic_us, now_us
 from bot.services.execution import resumption
@@ -48,6 +46,8 @@ from bot.services.execution.local_dispatcher import LocalDispatcher
 from bot.services.execution.retry import RetryScheduler
 from bot.services.execution.runner import Runner
 from bot.services.execution.step_monitor import StepMonitor
+from bot.services.history.action import NAME as HISTORY
+from bot.services.history.service import HistoryService
 from bot.services.inbox_worker import CommandHandler, HandledCommand, store_handled
 from bot.services.lost_steps import LostSteps
 from bot.services.monitoring.post_run import INTERVAL_S, DriftCheck, Reminders, ReminderSchedule

@@ -16,7 +16,7 @@ from bot.config.private_files import write_private
 from bot.connectors.charts.renderer import ChartRenderer
 from bot.core.i18n import Text, UserError
 from bot.core.identity import Account, User
-from bot.core.timeparse import format_iso_utc
+from bot.core.times.parsing import format_iso_utc
 from bot.ledger.checkpoint import Signer
 from bot.services.audit.args import Format
 from bot.services.audit.export_service import ExportService, ExportSpec

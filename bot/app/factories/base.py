@@ -25,11 +25,11 @@ from bot.app.factories.people import actors_by_person, short_account
 from bot.approvals.requirements import ANYONE, ApproverQuota
 from bot.cluster.host.dmi import Dmi
 from bot.cluster.pve.combined_reads import ask_combined
-from bot.commands.gather import ApiReader
-from bot.commands.help import with_help
-from bot.commands.node_reads import NodeRead, list_node_reads
 from bot.commands.policy import DENY_BY_DEFAULT, OPT_IN_ACTIONS, RISKS, Rule, find_operators, is_enabled
 from bot.commands.processor import Cluster, CommandProcessor
+from bot.commands.reads.gather import ApiReader
+from bot.commands.reads.node_reads import NodeRead, list_node_reads
+from bot.commands.replies.help import with_help
 from bot.config.loader import Config, database_url, resolve_secret, resolve_token, slack_proxy
 from bot.config.open_changes import inspect_setup
 from bot.config.schema import (
@@ -66,11 +66,11 @@ from bot.ledger.config_events import FlatConfig, flatten
 from bot.ledger.query import Scope
 from bot.services import requests_command
 from bot.services.audit.action import ACTION as AUDIT
-from bot.services.audit.history_action import ACTION as HISTORY
 from bot.services.audit.permissions import ReadPermissions
 from bot.services.audit.restrictions import ClusterAddress
 from bot.services.audit.service import AuditSettings
 from bot.services.clock import system_time_us
+from bot.services.history.action import ACTION as HISTORY
 from bot.services.monitoring import snooze_actions
 from bot.services.overview.action import ACTION as OVERVIEW
 from bot.slack.api.settings import Group, SlackSettings
@@ -230,7 +230,7 @@ def _login(config: Config, specific: ClusterSshTable, node: NodeTable | QnetdTab
 @cache
 def node_reader() -> Reader:
     """Return this version's reader, through which the read-only login reads as root."""
-    from bot.commands.allowed_reads import list_allowed_reads  # deferred for faster startup
+    from bot.commands.reads.allowed_reads import list_allowed_reads  # deferred for faster startup
 
     return Reader(list_allowed_reads(load_actions()))
 

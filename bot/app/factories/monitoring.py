@@ -10,7 +10,7 @@ from sqlalchemy import Engine
 
 from bot import store
 from bot.app.factories import base
-from bot.app.factories._safety import SafetyFactory
+from bot.app.factories.safety import SafetyFactory
 from bot.approvals.repository import RequestRepository
 from bot.cluster.pve.combined_reads import ask_combined
 from bot.commands.processor import Cluster

@@ -7,7 +7,7 @@ from collections.abc import Callable
 from sqlalchemy import Engine
 
 from bot import store
-from bot.app.factories._safety import SafetyFactory
+from bot.app.factories.safety import SafetyFactory
 from bot.approvals.repository import RequestRepository
 from bot.commands.processor import CommandProcessor
 from bot.config.loader import Config

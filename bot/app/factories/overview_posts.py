@@ -8,8 +8,8 @@ from functools import partial
 from sqlalchemy import Engine
 
 from bot.config.loader import Config
-from bot.core.daily_time import DailyTime
 from bot.core.names import ClusterName
+from bot.core.times.daily_time import DailyTime
 from bot.services.daily_post import DailyPost
 from bot.services.overview.service import OverviewService
 from bot.slack.outbound.overview_posts import OverviewPosts

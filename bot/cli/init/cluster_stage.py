@@ -10,13 +10,13 @@ from pathlib import Path
 from bot.app.factories import base, signing
 from bot.cli.db import upgrade_and_report
 from bot.cli.init import bot_key, config_file, files, inventory, known_hosts
-from bot.cli.init._login_refusal import explain_refusal
-from bot.cli.init._reader_access import ReaderAccess
-from bot.cli.init._root_access import RootAccess
-from bot.cli.init._shells import Entry, HostGroup, RootShells
 from bot.cli.init.audit_trail import record_setup_change
 from bot.cli.init.host_changes import HostChanges
+from bot.cli.init.login_refusal import explain_refusal
 from bot.cli.init.prompts import Prompts, tell, warn
+from bot.cli.init.reader_access import ReaderAccess
+from bot.cli.init.root_access import RootAccess
+from bot.cli.init.shells import Entry, HostGroup, RootShells
 from bot.cli.output import print_stderr
 from bot.commands.policy import OPT_IN_ACTIONS, RISKS
 from bot.config.loader import Config, database_url

@@ -16,7 +16,7 @@ import typer
 from bot.app.factories import base
 from bot.cli.check import run_checks
 from bot.cli.do import do
-from bot.cli.init._daily_option import DailyOverviewOption
+from bot.cli.init.daily_option import DailyOverviewOption
 from bot.cli.init.prompts import Prompts, tell, warn
 from bot.cli.init.settings_options import (
     BreakGlassOption,
@@ -160,13 +160,13 @@ def init(
     One node is enough for an existing cluster; without HOST, only Slack, settings and key copies are set up.
     Safe to run again. Slack tokens come from a prompt, or from SLACK_BOT_TOKEN and SLACK_APP_TOKEN.
     """
-    from bot.cli.init import (  # for faster startup
-        _key_copy,
-        _read_only,
+    from bot.cli.init import (
         cluster_stage,
         settings_stage,
-        slack_stage,
+        slack_stage,  # for faster startup
     )
+    from bot.cli.init import key_copy as init_key_copy
+    from bot.cli.init import read_only as init_read_only
     from bot.connectors.ssh.sudo_user import find_sudo_user
 
     hosts = dict.fromkeys([host] if isinstance(host, str) else host or ())
@@ -190,7 +190,7 @@ def init(
         _secure(path, prompts, operator or (), has_other_options=any((has_settings, hosts, channel, slack_url, name)))
         return
     with _resumable():
-        mode = _read_only.ReadOnlyStage(path, prompts, read_only)
+        mode = init_read_only.ReadOnlyStage(path, prompts, read_only)
         mode.begin(name)
         command = f"{_program(path)} init{option}"
         user = find_sudo_user(filter(None, (identity, ssh_config)))
@@ -209,7 +209,7 @@ def init(
             ssh_arguments=_ssh_arguments(ssh_options),
             command=command,
         )
-        copies = _key_copy.KeyCopyStage(path, prompts, key_copy, command, copy_first)
+        copies = init_key_copy.KeyCopyStage(path, prompts, key_copy, command, copy_first)
         trials = copies.trial_clusters()
         clusters = stage.enroll(destinations) if hosts else [stage.configured_cluster()]
         _set_slack_url(path, slack_url)
@@ -287,13 +287,16 @@ def _program(path: Path) -> str:
 
 def _conclude(path: Path, option: str, *, is_connected: bool) -> None:
     """Check a setup that includes Slack, and name the next step."""
-    from bot.cli.init import _single_operator, config_file  # deferred for faster startup
+    from bot.cli.init import (
+        config_file,  # deferred for faster startup
+        single_operator,
+    )
 
     is_installed = layout.is_installed_config(path)
     command = _program(path)
     if is_connected:
         has_passed = run_checks(path)
-        for line in _single_operator.describe_single_operator(base.load_config(path), path):
+        for line in single_operator.describe_single_operator(base.load_config(path), path):
             tell(line)
         if not has_passed:
             raise UserError(CHECK_FAILED.format(command=command, option=option))

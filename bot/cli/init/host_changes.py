@@ -10,8 +10,8 @@ from pathlib import Path
 import tomlkit
 
 from bot.cli.init import config_file, files, inventory, known_hosts
-from bot.cli.init._node_login import reader_user
 from bot.cli.init.inventory import ConfiguredHost
+from bot.cli.init.node_login import reader_user
 from bot.cli.init.prompts import tell, warn
 from bot.config.loader import Config
 from bot.config.user_files import read_text

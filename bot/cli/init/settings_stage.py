@@ -13,9 +13,9 @@ import tomlkit
 
 from bot.app.factories import base
 from bot.cli.do import shell_account
-from bot.cli.init import _routine_rule, config_file, files
-from bot.cli.init._daily_option import parse_daily_time
+from bot.cli.init import config_file, files, routine_rule
 from bot.cli.init.audit_trail import record_setup_change
+from bot.cli.init.daily_option import parse_daily_time
 from bot.cli.init.prompts import YES, Prompts, tell, warn
 from bot.cli.init.settings_options import LANGUAGE_FORM, LANGUAGES, SettingsOptions, split_shell_user
 from bot.cli.init.settings_toml import add_topic, is_from_init, read_topics, set_value
@@ -246,30 +246,30 @@ class SettingsStage:
     def _offer_routine(self) -> None:
         """Offer the present value as the default. Only a yes at a terminal loosens a config, never piped input."""
         config = self._config
-        number = _routine_rule.find_rule(config, OPERATORS)
-        if number is None or not self.may_ask or self.prompts.is_unattended or not self._is_open(_routine_rule.TOPIC):
+        number = routine_rule.find_rule(config, OPERATORS)
+        if number is None or not self.may_ask or self.prompts.is_unattended or not self._is_open(routine_rule.TOPIC):
             return
         rule = config.policy[number]
         if rule.self_confirm_routine:
             self._set_routine(is_on=self._offer(_ROUTINE.format(choices=_DEFAULT_YES)))
-        elif sys.stdin.isatty() and _routine_rule.KEY not in rule.model_fields_set:
+        elif sys.stdin.isatty() and routine_rule.KEY not in rule.model_fields_set:
             if self._ask(_ROUTINE.format(choices=_DEFAULT_NO), lambda answer: _parse_yes_or_no(answer, default=False)):
                 self._set_routine(is_on=True)
             else:
-                self._save(_routine_rule.TOPIC, {})
+                self._save(routine_rule.TOPIC, {})
 
     def _set_routine(self, *, is_on: bool) -> None:
         """Turn the setting on in init's own rule, or off in every rule."""
         config = self._config
         numbers = [number for number, rule in enumerate(config.policy) if rule.self_confirm_routine]
         if is_on:
-            own_rule = _routine_rule.find_rule(config, OPERATORS)
+            own_rule = routine_rule.find_rule(config, OPERATORS)
             if own_rule is None:
                 raise UserError(_ROUTINE_NEEDS_RULE.format(path=self.path))
             numbers = [] if own_rule in numbers else [own_rule]
-        _routine_rule.save(self.path, numbers, is_on=is_on)
+        routine_rule.save(self.path, numbers, is_on=is_on)
         for number in numbers:
-            key = f"policy[{number}].{_routine_rule.KEY}"
+            key = f"policy[{number}].{routine_rule.KEY}"
             self._changed.append(key)
             tell(config_file.FILLED.format(key=key, path=self.path, value=_as_toml(is_on)))
 

@@ -10,11 +10,11 @@ from pathlib import Path
 from typing import TypeVar
 
 from bot.app.factories import base
-from bot.cli._slack_setup import PROXY_FILE, find_token_mistake, unsaved_proxy
 from bot.cli.init import config_file, files
 from bot.cli.init.audit_trail import record_setup_change
 from bot.cli.init.prompts import Prompts, tell, warn
 from bot.cli.init.settings_toml import is_from_init, set_value
+from bot.cli.slack_setup import PROXY_FILE, find_token_mistake, unsaved_proxy
 from bot.config.loader import Config, ConfigError, resolve_token, slack_proxy
 from bot.config.proxy import has_credentials
 from bot.config.schema import GroupTable

@@ -9,9 +9,9 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from bot.cli._slack_setup import PROXY_FILE, unsaved_proxy
 from bot.cli.service import layout
 from bot.cli.service.system import System
+from bot.cli.slack_setup import PROXY_FILE, unsaved_proxy
 from bot.config.loader import Config, database_url, resolve_secret, secret_references
 from bot.config.proxy import has_credentials
 from bot.config.schema import REFERENCE

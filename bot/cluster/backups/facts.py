@@ -10,10 +10,10 @@ from typing import Any, TypeVar
 from bot.cluster.backups.guest_files import BackupOptions
 from bot.cluster.backups.listing import BackupListings, Listing
 from bot.cluster.conf.model import CorosyncConf
-from bot.cluster.pve.guest_index import GuestEntry, GuestIndex
+from bot.cluster.pve.guests.index import GuestEntry, GuestIndex
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.node_metrics import NodeMetrics
-from bot.cluster.pve.storages import Storage, Storages
+from bot.cluster.pve.storage.storages import Storage, Storages
 from bot.cluster.pve.usage import ClusterUsage
 from bot.cluster.pve.vzdump_jobs import VzdumpJob, VzdumpJobs
 from bot.cluster.quorum.quorumtool import Quorum

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator
 
 from bot.cluster.backups.latest import latest_backup_on
 from bot.cluster.backups.status import BackupState, BackupStatusFacts
-from bot.cluster.pve.task_history import BACKUP
+from bot.cluster.pve.tasks.history import BACKUP
 from bot.cluster.task_failures.tasks import TaskFailure
 
 

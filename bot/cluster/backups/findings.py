@@ -8,12 +8,12 @@ from dataclasses import replace
 from bot.cluster.backups.latest import UNLISTED, Backup
 from bot.cluster.backups.status import BackupState, BackupStatusFacts, Failure, GuestBackups, StorageVerdict
 from bot.cluster.pve.remedies import Remedy, storage_remedy
-from bot.cluster.pve.task_names import short_name, suggest_log
+from bot.cluster.pve.tasks.names import short_name, suggest_log
 from bot.core.action import Finding, Severity, Subject
-from bot.core.ages import format_age
 from bot.core.guest_label import guest_label
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName, abbreviate
+from bot.core.times.ages import format_age
 
 _Group = list[tuple[GuestBackups, StorageVerdict]]
 _SUDO_REFUSED = "ssh.sudo-refused"

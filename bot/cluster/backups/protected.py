@@ -9,8 +9,8 @@ from bot.cluster.backups.facts import BackupFacts, Location
 from bot.cluster.backups.latest import Backup
 from bot.cluster.backups.listing import Listing
 from bot.core.action import Finding, Severity
-from bot.core.ages import format_age
 from bot.core.i18n import Text, join_texts
+from bot.core.times.ages import format_age
 
 _OLD_S = 7 * 86_400
 _MAX_LISTED = 10

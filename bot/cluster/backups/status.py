@@ -15,9 +15,9 @@ from bot.cluster.backups.guest_files import ChangeTimes
 from bot.cluster.backups.latest import UNLISTED, LatestBackup, latest_backup, latest_backup_on
 from bot.cluster.backups.listing import Listing
 from bot.cluster.parsing.results import select_nodes
-from bot.cluster.pve.guest_index import GuestEntry
-from bot.cluster.pve.storages import Storage
-from bot.cluster.pve.task_history import BACKUP, TaskEntry, TaskHistory, TaskLogs
+from bot.cluster.pve.guests.index import GuestEntry
+from bot.cluster.pve.storage.storages import Storage
+from bot.cluster.pve.tasks.history import BACKUP, TaskEntry, TaskHistory, TaskLogs
 from bot.cluster.pve.vzdump_jobs import USERS_FILE, PoolMembers, VzdumpJob
 from bot.cluster.task_failures.backup_attempts import Attempt
 from bot.cluster.task_failures.tasks import FailureFacts, FailuresInPeriod, TaskFailure

@@ -11,7 +11,7 @@ from typing import Generic, Protocol, TypeVar
 
 from bot.cluster.changes import guards
 from bot.cluster.conf.model import CorosyncConf, is_ip
-from bot.cluster.host.reachability import Paths, Ping, Port, PortState
+from bot.cluster.host.network.reachability import Paths, Ping, Port, PortState
 from bot.cluster.links.state import LinkStats
 from bot.cluster.node_verdict import NodeVerdict
 from bot.cluster.parsing.results import exclude_nodes

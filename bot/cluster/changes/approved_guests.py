@@ -13,7 +13,7 @@ from typing import Any, Self
 
 from bot.cluster.backups.latest import Backup
 from bot.cluster.backups.running import STOPPED_NODES_KEY, TASKS_KEY, BackupTask
-from bot.cluster.pve.guest_freeze import SNAPSHOT_LOG_KEY
+from bot.cluster.pve.guests.freeze import SNAPSHOT_LOG_KEY
 from bot.cluster.room import Write
 from bot.core.action import Json
 from bot.core.run_result import UNSENT_KEY

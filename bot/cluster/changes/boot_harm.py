@@ -23,7 +23,7 @@ from bot.cluster.changes.recorded_harm import (
 )
 from bot.cluster.fitness import Part
 from bot.cluster.ha.selection import HaScheduler
-from bot.cluster.pve.replication import ReplicationJob, format_job_ids
+from bot.cluster.pve.storage.replication import ReplicationJob, format_job_ids
 from bot.cluster.quorum.forced import can_gain_quorum, could_be_quorate
 from bot.cluster.quorum.outdated import check_early_start
 from bot.cluster.quorum.qdevice_votes import advise_device_first

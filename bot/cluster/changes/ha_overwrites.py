@@ -11,7 +11,7 @@ from bot.cluster.ha.balancer import LoadBalancer
 from bot.cluster.ha.config import HaResources, HaRules
 from bot.cluster.ha.selection import HaScheduler
 from bot.cluster.ha.status import Ha
-from bot.cluster.pve.replication import ReplicationJob
+from bot.cluster.pve.storage.replication import ReplicationJob
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import (
     NOT_QUERIED,

@@ -11,7 +11,7 @@ from bot.cluster.ha.arrivals import is_deferred
 from bot.cluster.ha.selection import HaScheduler
 from bot.cluster.measures import DisabledJob
 from bot.cluster.overwrites import SAVE_FIRST
-from bot.cluster.pve.replication import Replication, ReplicationJob
+from bot.cluster.pve.storage.replication import Replication, ReplicationJob
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text

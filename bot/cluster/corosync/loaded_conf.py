@@ -13,7 +13,7 @@ from bot.cluster.conf.diff import IMMUTABLE_KEYS, RESTART_KEYS
 from bot.cluster.conf.model import CorosyncConf, is_ip, link_port, link_transport
 from bot.cluster.conf.parser import Section
 from bot.cluster.corosync.cmap import LoadedTotem
-from bot.cluster.host.udp_sockets import UdpSockets
+from bot.cluster.host.network.udp_sockets import UdpSockets
 from bot.core.names import NodeName
 
 _DEFAULTS = {"version": "2", "transport": "knet", "secauth": "off", "crypto_model": "nss"}

@@ -6,7 +6,7 @@ from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
 from bot.cluster.parsing.property_string import parse_boolean, parse_properties
-from bot.cluster.pve.guest_needs import require_grep_output
+from bot.cluster.pve.guests.needs import require_grep_output
 from bot.core.action import CommandResult, ParseError
 
 

@@ -14,11 +14,11 @@ from bot.cluster.ha.status import ERROR, FENCE, MAINTENANCE, RECOVERY, Ha, Lrms
 from bot.cluster.host.clock import Clock
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import NOT_QUERIED, Finding, PerNode, Severity, Subject
-from bot.core.clock_times import as_age
 from bot.core.evidence_links import guest_report, link_evidence
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName, format_list
 from bot.core.suggestion import Suggestion
+from bot.core.times.clock_times import as_age
 from bot.core.units import SECOND_US
 
 T = TypeVar("T")

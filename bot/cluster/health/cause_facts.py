@@ -10,9 +10,9 @@ from bot.cluster.ha.commands import CrmCommands
 from bot.cluster.ha.package import HaPackage
 from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.host.candidates import Candidates
-from bot.cluster.host.daemon_log import DaemonLog
 from bot.cluster.host.daemon_probe import PORTS, DaemonProbe
-from bot.cluster.host.interfaces_file import ConfiguredPorts
+from bot.cluster.host.logs.daemon_log import DaemonLog
+from bot.cluster.host.network.interfaces_file import ConfiguredPorts
 from bot.cluster.host.services import Daemons, DisabledUnits, Services
 from bot.cluster.quorum.qdevice import QdeviceDaemon, QdeviceLog, qdevice_log_queries
 from bot.cluster.quorum.views import ClusterViews

@@ -19,8 +19,8 @@ from bot.cluster.health.facts import Facts, quick_followups
 from bot.cluster.health.task_reads import tasks_of
 from bot.cluster.pve.node_dirs import NodeFolders
 from bot.cluster.pve.run_record import RunRecords
-from bot.cluster.pve.storages import Storages
-from bot.cluster.pve.task_operations import CERTIFICATE, DOWNLOAD, REFRESH
+from bot.cluster.pve.storage.storages import Storages
+from bot.cluster.pve.tasks.operations import CERTIFICATE, DOWNLOAD, REFRESH
 from bot.cluster.task_failures.findings import describe_failures
 from bot.cluster.task_failures.tasks import TaskFailure
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, PerNode, Severity

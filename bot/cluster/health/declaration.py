@@ -11,7 +11,7 @@ from typing import Any, TypedDict, TypeVar, Unpack
 from bot.cluster.ha.status import Ha
 from bot.cluster.health.facts import FOLLOWUP, Facts, field_of
 from bot.cluster.health.reads import NO_ANSWERS
-from bot.cluster.pve.guest_sightings import GuestSightings
+from bot.cluster.pve.guests.sightings import GuestSightings
 from bot.core.action import NOT_QUERIED, Finding, PerNode
 from bot.core.i18n import Text
 from bot.core.names import NodeName

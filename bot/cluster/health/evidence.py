@@ -11,7 +11,7 @@ from bot.cluster.pveceph.harm import DATA_AT_RISK, HOUSEKEEPING, SERVICE_AT_RISK
 from bot.core.action import Finding, Severity
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
-from bot.core.timeparse import format_timestamp
+from bot.core.times.parsing import format_timestamp
 
 ORDER = (Severity.BAD, Severity.WARNING, Severity.UNKNOWN, Severity.NOTE, Severity.GOOD)
 _RESTARTS = ("guest.died-earlier", "ha.node-fenced", "node.unclean-restart", "node.out-of-memory")

@@ -29,12 +29,12 @@ from bot.cluster.health.long_absence import LongAbsenceFacts
 from bot.cluster.health.node_health import NodeHealth
 from bot.cluster.health.pinned_host_keys import PinnedHostKeys
 from bot.cluster.health.reads import NO_ANSWERS
-from bot.cluster.host.addresses import Addresses
-from bot.cluster.host.bonds import Bonds, LacpRates
 from bot.cluster.host.clock import Clock
 from bot.cluster.host.daemon_probe import DaemonProbe
-from bot.cluster.host.reachability import Paths, Ping
-from bot.cluster.host.resolver import OwnName
+from bot.cluster.host.network.addresses import Addresses
+from bot.cluster.host.network.bonds import Bonds, LacpRates
+from bot.cluster.host.network.reachability import Paths, Ping
+from bot.cluster.host.network.resolver import OwnName
 from bot.cluster.host.root_disk import RootDisk, RootInodes
 from bot.cluster.host.services import COROSYNC, Daemons, Services
 from bot.cluster.host.ssh_keys import HostKeys
@@ -44,15 +44,15 @@ from bot.cluster.links.state import LinkPair, LinkStats, link_pairs
 from bot.cluster.packages.dpkg import DpkgState
 from bot.cluster.packages.last_install import LastInstall
 from bot.cluster.pve.config_digest import ConfigDigest
-from bot.cluster.pve.guest_index import GuestIndex
-from bot.cluster.pve.guest_processes import GuestProcesses
+from bot.cluster.pve.guests.index import GuestIndex
+from bot.cluster.pve.guests.processes import GuestProcesses
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.node_dirs import NodeFolders
 from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.cluster.pve.pools import StorageLog, ThinPools, ZfsPools
-from bot.cluster.pve.replication import Replication, ReplicationStates
 from bot.cluster.pve.run_record import RunRecords
-from bot.cluster.pve.storages import Storage, Storages
+from bot.cluster.pve.storage.replication import Replication, ReplicationStates
+from bot.cluster.pve.storage.storages import Storage, Storages
 from bot.cluster.pve.usage import ClusterUsage, StorageUsage
 from bot.cluster.pveceph.followups import Queries, retry_query, with_retry
 from bot.cluster.pveceph.health import CephStatus

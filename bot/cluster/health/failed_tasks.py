@@ -14,8 +14,8 @@ from bot.cluster.health.nodes.renewals import REPAIR_FIRST, is_replaced
 from bot.cluster.health.task_reads import recent_tasks, tasks_of
 from bot.cluster.host.repositories import Repositories
 from bot.cluster.pve.migration_targets import MigrationTargets
-from bot.cluster.pve.task_history import BACKUP, TaskHistory, TaskLogs
-from bot.cluster.pve.task_operations import CERTIFICATE, CLONE, CREATE, MIGRATE, SERVICE, START
+from bot.cluster.pve.tasks.history import BACKUP, TaskHistory, TaskLogs
+from bot.cluster.pve.tasks.operations import CERTIFICATE, CLONE, CREATE, MIGRATE, SERVICE, START
 from bot.cluster.pve.vzdump_jobs import VzdumpJobs
 from bot.cluster.task_failures.findings import UNRESOLVED, describe_failures, select_persistent
 from bot.cluster.task_failures.storages import find_named_storage

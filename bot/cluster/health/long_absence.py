@@ -11,9 +11,9 @@ from bot.cluster.ha.status import Lrms
 from bot.cluster.quorum.views import ClusterViews
 from bot.cluster.quorum.votes import failure_tolerance, predict_reload
 from bot.core.action import NOT_QUERIED, FactGroup, FollowupReads, PerNode
-from bot.core.ages import format_age
 from bot.core.i18n import Text
 from bot.core.names import NodeName, abbreviate
+from bot.core.times.ages import format_age
 from bot.core.units import SECOND_US
 
 _LONG_S = 2 * 86_400

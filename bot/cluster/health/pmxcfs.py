@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from bot.cluster.corosync import pmxcfs_log
 from bot.cluster.health.evidence import log_evidence, unit_evidence, with_evidence
 from bot.cluster.health.facts import Facts
-from bot.cluster.host.name_repair import fix_hosts
+from bot.cluster.host.network.name_repair import fix_hosts
 from bot.cluster.host.repair_advice import THEN_START_UNITS
 from bot.cluster.host.services import PMXCFS
 from bot.cluster.quorum.views import NO_PMXCFS, START_PMXCFS

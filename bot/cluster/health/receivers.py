@@ -23,13 +23,13 @@ from bot.cluster.health.host.multipath import MultipathMaps
 from bot.cluster.health.pinned_host_keys import PinnedHostKeys
 from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.health.task_reads import tasks_of
-from bot.cluster.host.addresses import Addresses
+from bot.cluster.host.network.addresses import Addresses
 from bot.cluster.host.ssh_keys import HostKeys
 from bot.cluster.host.versions import PveVersion
-from bot.cluster.pve.guest_processes import GuestProcesses
+from bot.cluster.pve.guests.processes import GuestProcesses
 from bot.cluster.pve.node_dirs import NodeFolders
 from bot.cluster.pve.run_record import RunRecords
-from bot.cluster.pve.task_history import TaskHistory
+from bot.cluster.pve.tasks.history import TaskHistory
 from bot.cluster.pveceph.health import CephStatus
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, PerNode, Severity
 from bot.core.i18n import Text

@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from importlib import import_module
 from pkgutil import iter_modules
 
-from bot.cluster.health import _migration_leftovers, declaration, failed_tasks, host, open_measures
+from bot.cluster.health import declaration, failed_tasks, host, migration_leftovers, open_measures
 from bot.cluster.health.ceph import osds
 from bot.cluster.health.ceph import status as ceph
 from bot.cluster.health.ceph.causes import explain_down_daemons
@@ -63,7 +63,7 @@ CHECKS = (
     interrupted.CHECK,
     copies.CHECK,
     stuck_tasks.CHECK,
-    _migration_leftovers.CHECK,
+    migration_leftovers.CHECK,
     locks.CHECK,
     ha_migrations.CHECK,
     replication.CHECK,

@@ -11,14 +11,14 @@ from bot.cluster.health.listing import MAX_ROWS
 from bot.cluster.health.reads import is_reader_error
 from bot.cluster.health.storage.snapshot_room import FREE_FIRST
 from bot.cluster.health.storage.snapshots import BlockedMigration, ListedSnapshot, SnapshotFacts, SnapshotOrigin
-from bot.cluster.pve.guest_selector import guest_type
+from bot.cluster.pve.guests.selector import guest_type
 from bot.core.action import Cell, Finding, Json, Report, Severity, Subject, Table
-from bot.core.ages import format_age
 from bot.core.attachments import NavButton
 from bot.core.guest_label import guest_label
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import NodeName, truncate
 from bot.core.sizes import format_bytes
+from bot.core.times.ages import format_age
 
 _MAX_BUTTONS = 5
 

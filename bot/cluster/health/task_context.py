@@ -6,8 +6,8 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
 from bot.cluster.health.evidence import with_evidence
-from bot.cluster.pve.task_history import BACKUP
-from bot.cluster.pve.task_operations import MIGRATE, START
+from bot.cluster.pve.tasks.history import BACKUP
+from bot.cluster.pve.tasks.operations import MIGRATE, START
 from bot.cluster.task_failures.findings import UNRESOLVED, advise_debug_start
 from bot.cluster.task_failures.tasks import FailureFacts, TaskFailure
 from bot.cluster.task_failures.upgrades import describe_upgrades_before

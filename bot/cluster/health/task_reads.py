@@ -8,8 +8,8 @@ from bot.cluster.health.declaration import members
 from bot.cluster.health.facts import Facts
 from bot.cluster.host.repositories import Repositories
 from bot.cluster.pve.migration_targets import MigrationTargets
-from bot.cluster.pve.task_activity import RecentTasks
-from bot.cluster.pve.task_history import TaskHistory, TaskLogs
+from bot.cluster.pve.tasks.activity import RecentTasks
+from bot.cluster.pve.tasks.history import TaskHistory, TaskLogs
 from bot.cluster.pve.vzdump_jobs import VzdumpJobs
 from bot.cluster.task_failures.tasks import FailureFacts
 from bot.core.names import NodeName

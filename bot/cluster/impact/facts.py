@@ -11,8 +11,8 @@ from bot.cluster.ha.facts import HaFacts, followup_guests
 from bot.cluster.ha.log import FenceLog
 from bot.cluster.ha.selection import HaScheduler
 from bot.cluster.health.reads import NO_ANSWERS
-from bot.cluster.host.addresses import Addresses
 from bot.cluster.host.file_systems import FileSystems
+from bot.cluster.host.network.addresses import Addresses
 from bot.cluster.host.root_disk import RootDisk, RootInodes
 from bot.cluster.host.services import Daemons
 from bot.cluster.node_verdict import NodeVerdict
@@ -21,15 +21,15 @@ from bot.cluster.placement.facts import PlacementFacts
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.model import ClusterModel
 from bot.cluster.pve.ceph import Ceph
-from bot.cluster.pve.datasets import ZfsDatasets
-from bot.cluster.pve.guest_index import GuestIndex
-from bot.cluster.pve.local_volumes import LocalVolumes
+from bot.cluster.pve.guests.index import GuestIndex
 from bot.cluster.pve.pools import ZfsErrors, ZfsPools
-from bot.cluster.pve.replicas import Replica, ReplicaEvidence, ReplicaSnapshots, find_replicas, replica_reads
-from bot.cluster.pve.replication import Replication, ReplicationStates
 from bot.cluster.pve.resources import Resources
-from bot.cluster.pve.storages import Storages
-from bot.cluster.pve.tasks import Tasks
+from bot.cluster.pve.storage.datasets import ZfsDatasets
+from bot.cluster.pve.storage.local_volumes import LocalVolumes
+from bot.cluster.pve.storage.replicas import Replica, ReplicaEvidence, ReplicaSnapshots, find_replicas, replica_reads
+from bot.cluster.pve.storage.replication import Replication, ReplicationStates
+from bot.cluster.pve.storage.storages import Storages
+from bot.cluster.pve.tasks.running import Tasks
 from bot.cluster.pveceph.crush import CephCrushMap
 from bot.cluster.pveceph.followups import retry_query
 from bot.cluster.pveceph.health import CephStatus

@@ -12,9 +12,9 @@ from dataclasses import dataclass
 from bot.cluster.impact.facts import ImpactFacts
 from bot.cluster.impact.replica_notes import OVERDUE_AFTER_S
 from bot.cluster.placement.guest import Guest
-from bot.cluster.pve.guest_needs import Disk
-from bot.cluster.pve.replicas import dataset_of
-from bot.cluster.pve.tasks import Tasks
+from bot.cluster.pve.guests.needs import Disk
+from bot.cluster.pve.storage.replicas import dataset_of
+from bot.cluster.pve.tasks.running import Tasks
 from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text
 from bot.core.names import NodeName, abbreviate

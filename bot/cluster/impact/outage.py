@@ -16,8 +16,8 @@ from bot.cluster.impact.storage import CephImpact, StorageLoss
 from bot.cluster.impact.targets import TargetFinder
 from bot.cluster.impact.verdicts import GuestAssessor, GuestImpact, Verdict
 from bot.cluster.placement.guest import Guest
-from bot.cluster.pve.replicas import dataset_of
-from bot.cluster.pve.replication import ReplicationJob
+from bot.cluster.pve.storage.replicas import dataset_of
+from bot.cluster.pve.storage.replication import ReplicationJob
 from bot.cluster.quorum.votes import as_votes, votes_without
 from bot.core.action import Votes
 from bot.core.i18n import Text

@@ -6,8 +6,8 @@ from collections.abc import Iterator
 
 from bot.cluster.impact.facts import ImpactFacts
 from bot.cluster.placement.guest import Guest
-from bot.cluster.pve.replicas import Replica, dataset_of
-from bot.cluster.pve.replication import ReplicationJob
+from bot.cluster.pve.storage.replicas import Replica, dataset_of
+from bot.cluster.pve.storage.replication import ReplicationJob
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from bot.cluster.changes.boot_harm import warn_of_reversal as warn_of_reversal  # noqa: PLC0414
 from bot.cluster.ha.recovery import expects_master, forecast_recovery
 from bot.cluster.impact.facts import ImpactFacts
-from bot.cluster.pve.replication import ReplicationJob
+from bot.cluster.pve.storage.replication import ReplicationJob
 from bot.core.names import NodeName
 
 

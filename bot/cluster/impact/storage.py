@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 
 from bot.cluster.impact.facts import ImpactFacts
 from bot.cluster.pve.ceph import Ceph
-from bot.cluster.pve.storages import Storage, Storages
+from bot.cluster.pve.storage.storages import Storage, Storages
 from bot.cluster.pveceph.copies import count_copies, estimate_copies
 from bot.cluster.pveceph.crush import CephCrushMap
 from bot.cluster.pveceph.followups import with_retry

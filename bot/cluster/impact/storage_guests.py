@@ -7,7 +7,7 @@ from collections.abc import Collection
 
 from bot.cluster.impact.facts import ImpactFacts
 from bot.cluster.placement.guest import Guest
-from bot.cluster.pve.storages import Storage
+from bot.cluster.pve.storage.storages import Storage
 from bot.core.names import NodeName
 
 _HOST = re.compile(r"\[(.+)\](?::\d+)?|([^:]+):\d+|(.+)")

@@ -24,8 +24,8 @@ from bot.cluster.placement.risks import (
 )
 from bot.cluster.placement.start_needs import start_doubt, start_obstacle
 from bot.cluster.placement.volumes import missing_content
-from bot.cluster.pve.guest_needs import Disk
-from bot.cluster.pve.replicas import Replica
+from bot.cluster.pve.guests.needs import Disk
+from bot.cluster.pve.storage.replicas import Replica
 from bot.cluster.task_failures.findings import UNRESOLVED, quote_failures
 from bot.core.i18n import Text
 from bot.core.names import NodeName

@@ -7,8 +7,8 @@ from dataclasses import dataclass, field
 from ipaddress import ip_address
 
 from bot.cluster.conf.model import DEFAULT_PRIORITY
-from bot.cluster.host.addresses import Addresses, Interface, Network
-from bot.cluster.host.reachability import DEFAULT_PAYLOAD, Paths, Ping, Port
+from bot.cluster.host.network.addresses import Addresses, Interface, Network
+from bot.cluster.host.network.reachability import DEFAULT_PAYLOAD, Paths, Ping, Port
 from bot.core.action import PerNode
 from bot.core.names import NodeName
 

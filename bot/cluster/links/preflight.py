@@ -10,8 +10,8 @@ from collections.abc import Iterator, Sequence
 from ipaddress import ip_address
 
 from bot.cluster.conf.model import DEFAULT_PRIORITY
-from bot.cluster.host.addresses import Addresses
-from bot.cluster.host.reachability import Paths, Ping, PingResult, PortState
+from bot.cluster.host.network.addresses import Addresses
+from bot.cluster.host.network.reachability import Paths, Ping, PingResult, PortState
 from bot.cluster.links.args import HIGHEST_PRIORITY
 from bot.cluster.links.checks import ONE_LINK, ONE_LINK_FIX
 from bot.cluster.links.planned import (

@@ -12,7 +12,7 @@ from typing import ClassVar, Self
 from bot.cluster.conf.model import CorosyncConf, is_ip
 from bot.cluster.corosync.cmap import parse_cmap
 from bot.cluster.corosync.log import CorosyncLog
-from bot.cluster.host.addresses import Addresses, is_on_link
+from bot.cluster.host.network.addresses import Addresses, is_on_link
 from bot.cluster.links.failover_log import mark_link_tests
 from bot.cluster.pve.members import Members
 from bot.core.action import NOT_QUERIED, CommandResult, ParseError, PerNode, Subject

@@ -10,8 +10,8 @@ from bot.cluster.placement import space, transfer
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.messages import format_guests
 from bot.cluster.placement.model import ClusterModel
-from bot.cluster.pve.guest_needs import Disk
-from bot.cluster.pve.storage_space import ON_NODES
+from bot.cluster.pve.guests.needs import Disk
+from bot.cluster.pve.storage.space import ON_NODES
 from bot.cluster.room import Verdict, Write
 from bot.core import overrides
 from bot.core.action import NOT_YET, Finding, Severity, Step, Subject

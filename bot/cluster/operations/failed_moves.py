@@ -11,8 +11,8 @@ from bot.cluster.operations import disk_copies
 from bot.cluster.placement.model import ClusterModel
 from bot.cluster.pve.power_failures import describe_failure
 from bot.cluster.pve.resources import LXC, Resource
-from bot.cluster.pve.task_history import TaskEntry, TaskHistory, TaskLogs
-from bot.cluster.pve.task_names import short_name
+from bot.cluster.pve.tasks.history import TaskEntry, TaskHistory, TaskLogs
+from bot.cluster.pve.tasks.names import short_name
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import Finding, FollowupReads, PerNode, Severity
 from bot.core.evidence_links import guest_report, link_evidence

@@ -12,7 +12,7 @@ from bot.cluster.host.dmi import Dmi
 from bot.cluster.impact.facts import ImpactFacts
 from bot.cluster.impact.storage import CephImpact, assess_ceph
 from bot.cluster.node_verdict import NodeVerdict
-from bot.cluster.pve.protected import check_shutdown
+from bot.cluster.pve.guests.protected import check_shutdown
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import NOT_QUERIED, FactGroup, Finding, FollowupReads, PerNode, Severity, Step, blocker
 from bot.core.bmc import Bmcs, BmcState, Power

@@ -13,9 +13,9 @@ from bot.cluster.ha.requests import Arm, Boot, HaRequest, Migrate, Remove, SetMa
 from bot.cluster.operations import rollback
 from bot.cluster.operations.disk_copies import plan_copies
 from bot.cluster.operations.evacuate import scripts as migration
+from bot.cluster.operations.guests import force
+from bot.cluster.operations.guests import scripts as power
 from bot.cluster.operations.maintenance import scripts as maintenance
-from bot.cluster.operations.reboot.guests import force
-from bot.cluster.operations.reboot.guests import scripts as power
 from bot.cluster.placement.ha_reactions import (
     check_reactions,
     find_running_arrivals,

@@ -15,7 +15,7 @@ from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.measures import NewerDisk
 from bot.cluster.overwrites import SAVE_FIRST, find_disk, with_loss
 from bot.cluster.placement.newer_disks import describe_recorded
-from bot.cluster.pve.replication import JobIds, Replication, ReplicationJob, ReplicationStates, format_job_ids
+from bot.cluster.pve.storage.replication import JobIds, Replication, ReplicationJob, ReplicationStates, format_job_ids
 from bot.cluster.quorum.votes import unchanged_votes
 from bot.core import overrides
 from bot.core.action import (

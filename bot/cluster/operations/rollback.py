@@ -6,9 +6,9 @@ from shlex import join
 
 from bot.cluster.ha.live_status import READ_HA
 from bot.cluster.operations.evacuate.scripts import LOCK_ATTEMPTS, SERVICE_STATE
-from bot.cluster.operations.reboot.guests.scripts import OWN_SCOPE
-from bot.cluster.pve.guest_state import IS_STOPPED
-from bot.cluster.pve.guest_volumes import FATAL_TO_ROLLBACK, GuestVolumes, VolumeKind, fault_pattern
+from bot.cluster.operations.guests.scripts import OWN_SCOPE
+from bot.cluster.pve.guests.state import IS_STOPPED
+from bot.cluster.pve.guests.volumes import FATAL_TO_ROLLBACK, GuestVolumes, VolumeKind, fault_pattern
 from bot.core.script_files import load_script
 
 ROLLBACK_NAME = "roll-back-guest"

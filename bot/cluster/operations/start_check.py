@@ -13,7 +13,7 @@ from bot.cluster.placement.model import ClusterModel
 from bot.cluster.placement.obstacles import NO_MAPPING
 from bot.cluster.placement.start_needs import check_start, doubt_start, refuse_start
 from bot.cluster.placement.start_volumes import check_volumes, describe_fault
-from bot.cluster.pve.guest_volumes import CURRENT, GuestVolumes, VolumeKind, VolumeState
+from bot.cluster.pve.guests.volumes import CURRENT, GuestVolumes, VolumeKind, VolumeState
 from bot.cluster.pve.mappings import Mappings
 from bot.cluster.pve.resources import Resource
 from bot.core import overrides

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bot.cluster.operations.evacuate.scripts import LOCATE_GUEST, POLL_INTERVAL_S
-from bot.cluster.pve.replication import ReplicationJob
+from bot.cluster.pve.storage.replication import ReplicationJob
 from bot.core.action import Step
 from bot.core.i18n import Text
 from bot.core.names import NodeName

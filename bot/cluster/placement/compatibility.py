@@ -6,11 +6,11 @@ from collections.abc import Iterator
 from functools import reduce
 from operator import or_
 
-from bot.cluster.host.bridges import Bridges, format_vlans
-from bot.cluster.host.ovs_bridges import VLAN_ZERO
+from bot.cluster.host.network.bridges import Bridges, format_vlans
+from bot.cluster.host.network.ovs_bridges import VLAN_ZERO
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.model import ClusterModel
-from bot.cluster.pve.guest_needs import Nic
+from bot.cluster.pve.guests.needs import Nic
 from bot.cluster.pve.machines import Machine
 from bot.cluster.pve.resources import QEMU
 from bot.core.i18n import Text

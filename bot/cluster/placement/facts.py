@@ -8,21 +8,21 @@ from functools import cached_property, partial
 
 from bot.cluster.ha.balancer import LoadBalancer
 from bot.cluster.host.boot_state import BootState
-from bot.cluster.host.bridges import Bridges
 from bot.cluster.host.guest_support import GuestSupport
 from bot.cluster.host.hardware import Interfaces, Processor
-from bot.cluster.host.kernel_log import KernelLog
-from bot.cluster.host.ovs_bridges import OvsBridges
+from bot.cluster.host.logs.kernel_log import KernelLog
+from bot.cluster.host.network.bridges import Bridges
+from bot.cluster.host.network.ovs_bridges import OvsBridges
 from bot.cluster.host.shutdown_jobs import ShutdownJobs
 from bot.cluster.placement.failed_targets import FailedTargets, find_failed_targets
 from bot.cluster.pve.firewall import FirewalledGuests
-from bot.cluster.pve.guest_needs import GuestConfigs, GuestNeeds
-from bot.cluster.pve.guest_processes import GuestProcesses
+from bot.cluster.pve.guests.needs import GuestConfigs, GuestNeeds
+from bot.cluster.pve.guests.processes import GuestProcesses
 from bot.cluster.pve.machines import MachinePins, QemuPackages, RunningMachines
 from bot.cluster.pve.mappings import Mappings
 from bot.cluster.pve.raw_options import RawOptions
-from bot.cluster.pve.snippets import Snippets
-from bot.cluster.pve.storage_space import StorageSpace
+from bot.cluster.pve.storage.snippets import Snippets
+from bot.cluster.pve.storage.space import StorageSpace
 from bot.cluster.quorum.views import ClusterViews
 from bot.cluster.task_failures.tasks import FailureFacts
 from bot.core.action import NOT_QUERIED, FactGroup, FollowupReads, Json, PerNode, RecheckedPreconditions, followups_in

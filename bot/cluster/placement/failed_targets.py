@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace
 
-from bot.cluster.pve.task_operations import MIGRATE, START
+from bot.cluster.pve.tasks.operations import MIGRATE, START
 from bot.cluster.task_failures.findings import describe_failures
 from bot.cluster.task_failures.tasks import DAY_S, FailureFacts, TaskFailure
 from bot.core.action import Finding

@@ -6,7 +6,7 @@ from dataclasses import dataclass, field
 from functools import cached_property
 
 from bot.cluster.ha.status import ERROR, Ha
-from bot.cluster.pve.guest_needs import GuestNeeds
+from bot.cluster.pve.guests.needs import GuestNeeds
 from bot.cluster.pve.migration import GuestConditions
 from bot.cluster.pve.resources import QEMU, Resource
 from bot.core.guest_label import guest_label

@@ -16,7 +16,7 @@ from bot.cluster.placement import risks, space
 from bot.cluster.placement.checks import check_moves
 from bot.cluster.placement.ha_moves import refuse_overwrite
 from bot.cluster.placement.model import ClusterModel
-from bot.cluster.pve.protected import check_migration
+from bot.cluster.pve.guests.protected import check_migration
 from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName

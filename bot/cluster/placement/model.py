@@ -16,12 +16,12 @@ from bot.cluster.overwrites import find_disk
 from bot.cluster.placement.facts import PlacementFacts
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.newer_disks import DiskEvidence, describe_recorded
-from bot.cluster.pve.guest_needs import Disk, GuestNeeds
+from bot.cluster.pve.guests.needs import Disk, GuestNeeds
 from bot.cluster.pve.migration import GuestConditions, MoveConditions
 from bot.cluster.pve.migration_settings import MigrationSettings
-from bot.cluster.pve.replication import Replication, ReplicationJob
 from bot.cluster.pve.resources import QEMU, Resource, Resources
-from bot.cluster.pve.storages import Storage, Storages
+from bot.cluster.pve.storage.replication import Replication, ReplicationJob
+from bot.cluster.pve.storage.storages import Storage, Storages
 from bot.cluster.room import Pools
 from bot.core.action import NOT_QUERIED, PerNode
 from bot.core.i18n import Text, verbatim

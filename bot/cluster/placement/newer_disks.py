@@ -13,9 +13,9 @@ from functools import cached_property
 from bot.cluster.ha.checks import from_main_partition
 from bot.cluster.measures import NewerDisk
 from bot.cluster.placement.messages import DETAIL
-from bot.cluster.pve.datasets import ZfsDatasets
-from bot.cluster.pve.replicas import ReplicaSnapshots
-from bot.cluster.pve.replication import Replication, ReplicationJob, ReplicationStates
+from bot.cluster.pve.storage.datasets import ZfsDatasets
+from bot.cluster.pve.storage.replicas import ReplicaSnapshots
+from bot.cluster.pve.storage.replication import Replication, ReplicationJob, ReplicationStates
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import NOT_QUERIED, FactGroup, Finding, FollowupReads, PerNode, Severity, followups_in
 from bot.core.i18n import Text, join_texts

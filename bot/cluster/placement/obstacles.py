@@ -9,7 +9,7 @@ from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.model import ClusterModel
 from bot.cluster.placement.start_needs import arrival_obstacle
 from bot.cluster.placement.transfer import ZFS
-from bot.cluster.pve.guest_needs import Disk
+from bot.cluster.pve.guests.needs import Disk
 from bot.cluster.pve.resources import LXC
 from bot.core.i18n import Text
 from bot.core.names import NodeName

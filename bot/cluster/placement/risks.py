@@ -11,7 +11,7 @@ from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.model import ClusterModel
 from bot.cluster.placement.obstacles import too_few_cpus
 from bot.cluster.placement.start_needs import arrival_obstacle, start_doubt, start_obstacle
-from bot.cluster.pve.guest_needs import Disk
+from bot.cluster.pve.guests.needs import Disk
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 from bot.core.overrides import NETWORK, NO_START

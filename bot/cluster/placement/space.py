@@ -9,7 +9,7 @@ from bot.cluster.placement import transfer
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.messages import format_guests
 from bot.cluster.placement.model import ClusterModel
-from bot.cluster.pve.guest_needs import Disk
+from bot.cluster.pve.guests.needs import Disk
 from bot.cluster.room import COPY_MARGIN, Room, Verdict, Write
 from bot.core.action import Finding, Severity, Subject, blocker
 from bot.core.i18n import Text, join_texts

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 
 from bot.cluster.placement.start_needs import doubt_start, refuse_start
-from bot.cluster.pve.guest_volumes import CURRENT, GuestVolumes, VolumeFault, VolumeKind, VolumeState
+from bot.cluster.pve.guests.volumes import CURRENT, GuestVolumes, VolumeFault, VolumeKind, VolumeState
 from bot.cluster.pve.resources import LXC, Resource
 from bot.core.action import Finding, blocker
 from bot.core.i18n import Text, verbatim

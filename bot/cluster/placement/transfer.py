@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.model import ClusterModel
-from bot.cluster.pve.guest_needs import Disk
+from bot.cluster.pve.guests.needs import Disk
 from bot.core.names import NodeName
 
 ZFS = "zfspool"

@@ -11,7 +11,7 @@ from collections.abc import Iterator, Sequence
 
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.model import ClusterModel
-from bot.cluster.pve.guest_needs import Disk
+from bot.cluster.pve.guests.needs import Disk
 from bot.cluster.pve.resources import LXC
 from bot.core.guest_label import guest_label
 from bot.core.i18n import Text

@@ -7,7 +7,7 @@ from dataclasses import replace
 from typing import TypeAlias
 
 from bot.cluster.pve.resources import Resources
-from bot.cluster.pve.tasks import BackupJobs, Tasks
+from bot.cluster.pve.tasks.running import BackupJobs, Tasks
 from bot.core.action import CommandResult, NodeUnreachableError, RemoteCommand
 from bot.core.names import NodeName
 

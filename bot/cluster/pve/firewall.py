@@ -6,7 +6,7 @@ import re
 from dataclasses import dataclass
 from typing import ClassVar, Self
 
-from bot.cluster.pve.guest_needs import require_grep_output
+from bot.cluster.pve.guests.needs import require_grep_output
 from bot.core.action import CommandResult, ParseError
 from bot.core.masks import NO_SECRETS, Masks
 

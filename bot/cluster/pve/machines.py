@@ -8,8 +8,8 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import ClassVar, NamedTuple, Self
 
-from bot.cluster.pve.guest_config import NODES_DIR
-from bot.cluster.pve.guest_needs import require_grep_output
+from bot.cluster.pve.guests.config import NODES_DIR
+from bot.cluster.pve.guests.needs import require_grep_output
 from bot.core.action import CommandResult, ParseError
 
 Version = tuple[int, ...]

@@ -9,7 +9,7 @@ from itertools import pairwise
 from typing import Any, Protocol, Self
 
 from bot.cluster.parsing.json_output import read_json
-from bot.cluster.pve.guest_needs import Disk, GuestConfigs, parse_needs
+from bot.cluster.pve.guests.needs import Disk, GuestConfigs, parse_needs
 from bot.cluster.pve.resources import LXC, QEMU, Resources
 from bot.core.action import READ_TIMEOUT_S, CommandResult, ParseError, PerNode, RemoteCommand
 from bot.core.i18n import Text, UserError

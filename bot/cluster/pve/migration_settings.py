@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from typing import Self
 
 from bot.cluster.parsing.json_output import read_json
-from bot.cluster.pve.storages import migration_limit
+from bot.cluster.pve.storage.storages import migration_limit
 from bot.core.action import CommandResult, ParseError
 from bot.core.names import NodeName
 

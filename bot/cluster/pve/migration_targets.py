@@ -7,8 +7,8 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
-from bot.cluster.pve.guest_needs import require_grep_output
-from bot.cluster.pve.task_history import DIRECTORY, TaskEntry
+from bot.cluster.pve.guests.needs import require_grep_output
+from bot.cluster.pve.tasks.history import DIRECTORY, TaskEntry
 from bot.core.action import CommandResult
 from bot.core.masks import Masks
 

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from ipaddress import ip_network
 from typing import ClassVar, Self
 
-from bot.cluster.host.addresses import Network
+from bot.cluster.host.network.addresses import Network
 from bot.core.action import CommandResult, ParseError
 from bot.core.masks import NO_SECRETS, Masks
 

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator
 
-from bot.cluster.pve.task_excuses import had_nothing_to_do
-from bot.cluster.pve.task_history import TaskEntry, TaskHistory, TaskLogs
-from bot.cluster.pve.task_names import suggest_log
-from bot.cluster.pve.task_operations import BY_TYPE, HA_REQUESTS, SHUTDOWN, START, STOP
+from bot.cluster.pve.tasks.excuses import had_nothing_to_do
+from bot.cluster.pve.tasks.history import TaskEntry, TaskHistory, TaskLogs
+from bot.cluster.pve.tasks.names import suggest_log
+from bot.cluster.pve.tasks.operations import BY_TYPE, HA_REQUESTS, SHUTDOWN, START, STOP
 from bot.core.action import Finding, PerNode, Severity, Subject
-from bot.core.ages import format_age
 from bot.core.i18n import Text
 from bot.core.names import NodeName
+from bot.core.times.ages import format_age
 
 _TYPES = frozenset(type_ for type_, operation in BY_TYPE.items() if operation in {START, STOP, SHUTDOWN}) - HA_REQUESTS
 _MAX_LOGS = 40  # per node

@@ -11,7 +11,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Self
 
-from bot.cluster.pve.guest_config import NODES_DIR
+from bot.cluster.pve.guests.config import NODES_DIR
 from bot.core.action import CommandResult, ParseError
 
 NAME = "recovery-state"

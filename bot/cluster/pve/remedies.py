@@ -10,7 +10,7 @@ import re
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from bot.cluster.pve.storages import Storage
+from bot.cluster.pve.storage.storages import Storage
 from bot.core.i18n import Text
 
 _NO_ROUTE = "Connection (refused|timed out)|No route to host|Network is unreachable"

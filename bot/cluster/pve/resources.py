@@ -9,7 +9,7 @@ from typing import Any, ClassVar, Self
 
 from bot.cluster.parsing.json_output import read_json
 from bot.cluster.parsing.perl_read import perl_read
-from bot.cluster.pve.guest_processes import GuestProcesses
+from bot.cluster.pve.guests.processes import GuestProcesses
 from bot.core.action import CommandResult, ParseError, PerNode
 from bot.core.i18n import UserError
 from bot.core.names import NodeName

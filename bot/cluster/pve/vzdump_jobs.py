@@ -11,7 +11,7 @@ from typing import ClassVar, Self
 
 from bot.cluster.parsing.section_config import MAX_FILE_BYTES, ConfigSection, parse_sections, split_head_output
 from bot.cluster.pve import vzdump_cron
-from bot.cluster.pve.guest_needs import require_grep_output
+from bot.cluster.pve.guests.needs import require_grep_output
 from bot.cluster.pve.schedule import max_interval_s
 from bot.core.action import CommandResult, ParseError
 from bot.core.units import SECOND_US

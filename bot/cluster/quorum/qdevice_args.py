@@ -6,7 +6,7 @@ from ipaddress import IPv6Address, ip_address, ip_network
 from typing import Self
 
 from bot.cluster.conf.model import is_ip
-from bot.cluster.host.addresses import Network
+from bot.cluster.host.network.addresses import Network
 from bot.core.i18n import Text, UserError
 from bot.core.names import truncate
 

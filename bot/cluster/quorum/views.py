@@ -16,9 +16,9 @@ from bot.cluster.measures import NO_MEASURES, ForcedQuorum, OpenMeasures
 from bot.cluster.node_verdict import OVER_API, NodeVerdict
 from bot.cluster.pve.api_status import ApiStatus
 from bot.cluster.pve.members import Members
-from bot.cluster.quorum._reinstalled import describe_new_host_key, describe_standalone
 from bot.cluster.quorum.forced import could_be_quorate, holds_majority, is_lowered
 from bot.cluster.quorum.quorumtool import QdeviceVotes, Quorum, QuorumView
+from bot.cluster.quorum.reinstalled import describe_new_host_key, describe_standalone
 from bot.cluster.work import NO_WORK, Work
 from bot.core.action import NOT_QUERIED, Finding, ParseError, PerNode, Severity, Subject
 from bot.core.bmc import BmcState

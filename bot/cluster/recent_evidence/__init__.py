@@ -1,4 +1,4 @@
 """What recently happened to a guest, node or storage: its failed task, its error lines, and who acted on it.
 
-A report only names its subject. `bot.commands._recent_evidence` adds what the user may read.
+A report only names its subject. `bot.commands.replies.recent_evidence` adds what the user may read.
 """

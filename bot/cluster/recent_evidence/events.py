@@ -7,9 +7,9 @@ from collections.abc import Container, Iterator, Sequence
 from dataclasses import dataclass, replace
 from enum import StrEnum
 
-from bot.cluster.host.error_log import MAX_REPEATS, ErrorLine
-from bot.cluster.host.journal_entries import guest_pattern
-from bot.cluster.host.upgrade_log import PackageUpgrade, split_runs
+from bot.cluster.host.logs.error_log import MAX_REPEATS, ErrorLine
+from bot.cluster.host.logs.journal_entries import guest_pattern
+from bot.cluster.host.logs.upgrade_log import PackageUpgrade, split_runs
 from bot.cluster.recent_evidence.facts import EvidenceFacts, operations_scope
 from bot.cluster.recent_evidence.subjects import EvidenceRequest, NodeEvidence
 from bot.cluster.task_failures.tasks import TaskFailure, without_numbers

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Collection
 from dataclasses import dataclass, field, replace
 
-from bot.cluster.host.error_log import ErrorLog
-from bot.cluster.host.upgrade_log import UpgradeLog
+from bot.cluster.host.logs.error_log import ErrorLog
+from bot.cluster.host.logs.upgrade_log import UpgradeLog
 from bot.cluster.recent_evidence.subjects import EvidenceRequest
 from bot.cluster.task_records import facts as task_facts
 from bot.cluster.task_records.facts import TaskFacts, TaskScope

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 
-from bot.cluster.host.error_log import MAX_REPEATS
-from bot.cluster.pve.task_names import log_command
+from bot.cluster.host.logs.error_log import MAX_REPEATS
+from bot.cluster.pve.tasks.names import log_command
 from bot.cluster.recent_evidence.events import (
     Kind,
     RecentEvent,
@@ -18,11 +18,11 @@ from bot.cluster.recent_evidence.facts import EvidenceFacts
 from bot.cluster.recent_evidence.subjects import EvidenceRequest
 from bot.cluster.task_failures.findings import advise_debug_start
 from bot.core.action import CodeBlock, Finding, Json, Report, Severity
-from bot.core.ages import format_age
 from bot.core.attachments import NavButton
 from bot.core.i18n import Text, join_texts
 from bot.core.names import abbreviate
-from bot.core.timeparse import format_iso_utc
+from bot.core.times.ages import format_age
+from bot.core.times.parsing import format_iso_utc
 from bot.core.units import SECOND_US
 
 TASKS, LOGS = "tasks", "logs"

@@ -11,11 +11,11 @@ from typing import ClassVar
 
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.failed_tasks import find_current
-from bot.cluster.host.error_log import ERROR_WORDS, ErrorLine
-from bot.cluster.host.journal_entries import guest_pattern
-from bot.cluster.pve.task_excuses import had_nothing_to_do
-from bot.cluster.pve.task_history import TaskEntry
-from bot.cluster.pve.task_operations import HA_REQUESTS, MIGRATE, REBOOT, START, STOP
+from bot.cluster.host.logs.error_log import ERROR_WORDS, ErrorLine
+from bot.cluster.host.logs.journal_entries import guest_pattern
+from bot.cluster.pve.tasks.excuses import had_nothing_to_do
+from bot.cluster.pve.tasks.history import TaskEntry
+from bot.cluster.pve.tasks.operations import HA_REQUESTS, MIGRATE, REBOOT, START, STOP
 from bot.cluster.task_failures.storages import storage_pattern
 from bot.cluster.task_failures.tasks import DAY_S, FailureFacts, TaskFailure, guest_of, operation_of
 from bot.cluster.task_records.facts import TaskScope

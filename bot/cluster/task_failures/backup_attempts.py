@@ -8,7 +8,7 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 from typing import Self
 
-from bot.cluster.pve.task_history import TaskEntry, TaskErrors
+from bot.cluster.pve.tasks.history import TaskEntry, TaskErrors
 from bot.cluster.pve.vzdump_jobs import parse_arguments
 
 # These errors end a task before it logs its command (pve-manager, VZDump.pm: new).

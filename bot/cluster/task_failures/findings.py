@@ -4,15 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 
-from bot.cluster.pve.task_history import BACKUP, TaskEntry
-from bot.cluster.pve.task_names import log_command, short_name
-from bot.cluster.pve.task_operations import REFRESH
+from bot.cluster.pve.tasks.history import BACKUP, TaskEntry
+from bot.cluster.pve.tasks.names import log_command, short_name
+from bot.cluster.pve.tasks.operations import REFRESH
 from bot.cluster.task_failures.tasks import TaskFailure, without_numbers
 from bot.core.action import Finding, Severity, Subject
-from bot.core.ages import format_age
 from bot.core.failure_cause import lacks_hook_message, without_details
 from bot.core.i18n import Text
 from bot.core.names import NodeName, abbreviate
+from bot.core.times.ages import format_age
 
 _MIN_RELATED = 3
 

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Collection, Sequence
 
-from bot.cluster.pve.guest_needs import Disk
-from bot.cluster.pve.snapshot_support import rolls_back_atomically
-from bot.cluster.pve.storages import Storages
-from bot.cluster.pve.task_excuses import Excuse
-from bot.cluster.pve.task_history import TaskEntry
+from bot.cluster.pve.guests.needs import Disk
+from bot.cluster.pve.storage.snapshot_support import rolls_back_atomically
+from bot.cluster.pve.storage.storages import Storages
+from bot.cluster.pve.tasks.excuses import Excuse
+from bot.cluster.pve.tasks.history import TaskEntry
 from bot.cluster.task_failures.tasks import FailureFacts, TaskFailure
 from bot.core.names import NodeName
 

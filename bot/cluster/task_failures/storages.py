@@ -5,8 +5,8 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping
 
-from bot.cluster.pve.storages import Storage
-from bot.cluster.pve.task_history import TaskEntry
+from bot.cluster.pve.storage.storages import Storage
+from bot.cluster.pve.tasks.history import TaskEntry
 
 
 def find_named_storage(task: TaskEntry, error: str, storages: Mapping[str, Storage]) -> str:

@@ -10,14 +10,14 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 
+from bot.cluster.host.logs.upgrade_log import PackageUpgrade, UpgradeLog
 from bot.cluster.host.repositories import Repositories
-from bot.cluster.host.upgrade_log import PackageUpgrade, UpgradeLog
 from bot.cluster.parsing.results import select_nodes
-from bot.cluster.pve import task_operations
 from bot.cluster.pve.migration_targets import MigrationTargets
-from bot.cluster.pve.task_excuses import Excuse, find_excuse
-from bot.cluster.pve.task_history import BACKUP, CONSOLE_TYPES, TaskEntry, TaskErrors, TaskHistory, TaskLogs
-from bot.cluster.pve.task_operations import (
+from bot.cluster.pve.tasks import operations as task_operations
+from bot.cluster.pve.tasks.excuses import Excuse, find_excuse
+from bot.cluster.pve.tasks.history import BACKUP, CONSOLE_TYPES, TaskEntry, TaskErrors, TaskHistory, TaskLogs
+from bot.cluster.pve.tasks.operations import (
     CREATE,
     DESTROY,
     DOWNLOAD,
@@ -29,7 +29,7 @@ from bot.cluster.pve.task_operations import (
     STOP,
 )
 from bot.cluster.pve.vzdump_jobs import VzdumpJobs
-from bot.cluster.task_failures import _backup_runs
+from bot.cluster.task_failures import backup_runs
 from bot.cluster.task_failures.backup_attempts import Attempt
 from bot.core.action import NOT_QUERIED, FactGroup, FollowupReads, PerNode, followups_in
 from bot.core.failure_cause import without_details
@@ -294,7 +294,7 @@ class FailureFacts(FactGroup):
             attempt for attempt in self._backups_by_node[failure.node] if attempt.task not in self._excused_tasks
         )
         later = [attempt for attempt in on_node if _order(attempt.task) > _order(failure.task)]
-        return _backup_runs.find_awaited_storages(self._backups[failure.task], later, self._job_storages(failure) or ())
+        return backup_runs.find_awaited_storages(self._backups[failure.task], later, self._job_storages(failure) or ())
 
     @cached_property
     def backups_by_guest(self) -> dict[int, list[Attempt]]:
@@ -403,7 +403,7 @@ class FailureFacts(FactGroup):
 
     def _job_storages(self, failure: TaskFailure) -> set[str] | None:
         files = self.job_files.by_node.get(failure.node)
-        return None if files is None else _backup_runs.job_storages(files.jobs, failure.node, failure.vmid)
+        return None if files is None else backup_runs.job_storages(files.jobs, failure.node, failure.vmid)
 
     def _log_of(self, task: TaskEntry) -> TaskErrors:
         return self.logs.by_node.get(NodeName(task.node), TaskLogs()).by_upid.get(task.upid, TaskErrors())
@@ -441,7 +441,7 @@ class FailureFacts(FactGroup):
         task = failure.task
         if attempt := self._backups.get(task):
             storages = self._job_storages(failure)
-            is_scheduled = _backup_runs.is_scheduled(attempt, self._log_of(task), storages)
+            is_scheduled = backup_runs.is_scheduled(attempt, self._log_of(task), storages)
             failure = replace(failure, storage=attempt.storage_among(storages or ()) or "", is_scheduled=is_scheduled)
         cause = failure.error.removeprefix(f"{task.status}: ")
         own_error = failure.error.removesuffix(cause) + without_details(cause)
@@ -461,7 +461,7 @@ class FailureFacts(FactGroup):
             attempt for attempt in self.backups_by_guest.get(vmid, ()) if _order(attempt.task) > _order(failure.task)
         )
         storages = self._job_storages(failure) or ()
-        return _backup_runs.is_guest_backed_up(self._backups[failure.task], vmid, later, storages)
+        return backup_runs.is_guest_backed_up(self._backups[failure.task], vmid, later, storages)
 
     def _is_refreshed(self, failure: TaskFailure) -> bool:
         """Return whether apt has succeeded without a task, as in `updates refresh` or a shell."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from bot.cluster.host.upgrade_log import PackageUpgrade
+from bot.cluster.host.logs.upgrade_log import PackageUpgrade
 from bot.cluster.task_failures.tasks import TaskFailure
 from bot.core.i18n import Text
 

@@ -7,8 +7,8 @@ from dataclasses import dataclass, replace
 from enum import StrEnum
 
 from bot.cluster.pve.migration_targets import MigrationTargets
-from bot.cluster.pve.task_history import ROOT, TaskEntry
-from bot.cluster.pve.task_operations import SHUTDOWN
+from bot.cluster.pve.tasks.history import ROOT, TaskEntry
+from bot.cluster.pve.tasks.operations import SHUTDOWN
 from bot.cluster.task_records.evidence import SCOPE_PREFIX, BackupStop, BackupStops, TaskMarkers, TaskUnits
 from bot.cluster.task_records.facts import (
     OPERATIONS,

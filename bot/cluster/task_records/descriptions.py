@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from bot.cluster.pve.guest_selector import guest_type
+from bot.cluster.pve.guests.selector import guest_type
 from bot.cluster.task_records.attribution import TaskOrigin, TaskRecord
 from bot.core.i18n import Text, verbatim
 

@@ -10,8 +10,8 @@ from datetime import UTC, datetime
 from typing import ClassVar, Self
 
 from bot.cluster.parsing.json_output import read_json
-from bot.cluster.pve.guest_needs import require_grep_output
-from bot.cluster.pve.task_history import DIRECTORY, ROOT, TaskEntry
+from bot.cluster.pve.guests.needs import require_grep_output
+from bot.cluster.pve.tasks.history import DIRECTORY, ROOT, TaskEntry
 from bot.core.action import CommandResult, ParseError
 from bot.core.masks import NO_SECRETS, Masks
 

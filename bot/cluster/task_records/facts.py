@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from bot.cluster.host.upgrade_log import UpgradeLog
+from bot.cluster.host.logs.upgrade_log import UpgradeLog
 from bot.cluster.pve.migration_targets import MigrationTargets
-from bot.cluster.pve.task_history import BACKUP, ROOT, TaskEntry, TaskHistory
-from bot.cluster.pve.task_operations import BY_TYPE, CERTIFICATE, CLONE, DOWNLOAD, REFRESH, SERVICE
+from bot.cluster.pve.tasks.history import BACKUP, ROOT, TaskEntry, TaskHistory
+from bot.cluster.pve.tasks.operations import BY_TYPE, CERTIFICATE, CLONE, DOWNLOAD, REFRESH, SERVICE
 from bot.cluster.task_records.evidence import BackupStops, TaskMarkers, TaskUnits
 from bot.core.action import NOT_QUERIED, FollowupReads, PerNode
 from bot.core.names import NodeName

@@ -8,9 +8,9 @@ from dataclasses import replace
 from itertools import pairwise
 from statistics import median
 
-from bot.cluster.pve import task_operations
-from bot.cluster.pve.task_history import ROOT, TaskEntry, TaskHistory
-from bot.cluster.pve.task_operations import BY_TYPE, HA_REQUESTS, MIGRATE, REBOOT, RESET, SHUTDOWN, START, STOP
+from bot.cluster.pve.tasks import operations as task_operations
+from bot.cluster.pve.tasks.history import ROOT, TaskEntry, TaskHistory
+from bot.cluster.pve.tasks.operations import BY_TYPE, HA_REQUESTS, MIGRATE, REBOOT, RESET, SHUTDOWN, START, STOP
 from bot.cluster.task_records.attribution import TaskOrigin, TaskRecord, attribute_task
 from bot.cluster.task_records.descriptions import describe_actor
 from bot.cluster.task_records.evidence import TaskUnits

@@ -6,20 +6,21 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cache, partial
 
-from bot.commands import parser, policy
-from bot.commands.gather import OutputDigest
-from bot.commands.phrases._claims import lead_with, lead_with_free_memory, lead_with_node
-from bot.commands.phrases._coverage import name_report
-from bot.commands.phrases._grammar import is_disruptive
+from bot.commands import policy
+from bot.commands.phrases.claims import lead_with, lead_with_free_memory, lead_with_node
+from bot.commands.phrases.coverage import name_report
+from bot.commands.phrases.grammar import is_disruptive
 from bot.commands.phrases.lexicon import concepts_of, split_words
 from bot.commands.phrases.matcher import MAX_OFFERS, Interpretation, has_word_as_name, interpret
 from bot.commands.phrases.other_clusters import Locator
 from bot.commands.phrases.reading import GuestNames
-from bot.commands.planner import DryRunReport
+from bot.commands.plans.planner import DryRunReport
 from bot.commands.processor import WHICH_CLUSTER, CollectorHook, CommandProcessor
-from bot.commands.resolver import KnownNames
+from bot.commands.reads.gather import OutputDigest
+from bot.commands.replies.suggestions import button_of, keep_buttons
 from bot.commands.result import Response, describe_unused
-from bot.commands.suggestions import button_of, keep_buttons
+from bot.commands.syntax import parser
+from bot.commands.syntax.resolver import KnownNames
 from bot.core.action import Finding, Report, Severity
 from bot.core.i18n import Text, UserError, join_texts
 from bot.core.identity import User

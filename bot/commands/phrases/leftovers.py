@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterable, Sequence
 
 from bot.commands.phrases import rules
-from bot.commands.phrases._coverage import describe_limit, is_answered, name_report
+from bot.commands.phrases.coverage import describe_limit, is_answered, name_report
 from bot.commands.phrases.lexicon import concepts_of, split_parts, split_words
 from bot.commands.phrases.qualifiers import PUNCTUATION
 from bot.commands.phrases.reading import Reading, Term

@@ -6,9 +6,9 @@ import re
 from collections.abc import Iterable, Mapping
 from difflib import get_close_matches
 
-from bot.commands.aliases import fold
 from bot.commands.phrases.vocabulary import FILLER, MOODS, RELATED, TOPICS, VERBS
-from bot.commands.spelling import closest
+from bot.commands.syntax.aliases import fold
+from bot.commands.syntax.spelling import closest
 
 _WORD = re.compile(r"[^\W_]+(?:[-_.:][^\W_]+)*")
 _CONTRACTION = re.compile(

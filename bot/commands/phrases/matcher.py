@@ -11,23 +11,23 @@ from itertools import pairwise, takewhile
 from typing import Literal
 
 from bot.cluster.pve.args import NodeNames
-from bot.cluster.pve.guest_selector import GuestList, GuestSelector
-from bot.commands import parser
-from bot.commands.aliases import expand_alias, fold, translate_action
+from bot.cluster.pve.guests.selector import GuestList, GuestSelector
 from bot.commands.phrases import rules
-from bot.commands.phrases._directions import find_contradiction, find_directions, pair_targets
-from bot.commands.phrases._grammar import Sentence, is_disruptive, is_prohibition
+from bot.commands.phrases.directions import find_contradiction, find_directions, pair_targets
+from bot.commands.phrases.grammar import Sentence, is_disruptive, is_prohibition
 from bot.commands.phrases.leftovers import find_limits, find_unused, rule_concepts
 from bot.commands.phrases.lexicon import concepts_of, is_verb, split_words
 from bot.commands.phrases.qualifiers import split_qualifiers
 from bot.commands.phrases.reading import GuestNames, Reading, read_phrase
 from bot.commands.phrases.rules import PhraseRule
 from bot.commands.phrases.vocabulary import VERBS
-from bot.commands.resolver import KnownNames, resolve
 from bot.commands.result import describe_unused
-from bot.commands.spelling import action_hint
-from bot.commands.tokenizer import tokenize
-from bot.commands.usage import common_options, options, positionals
+from bot.commands.syntax import parser
+from bot.commands.syntax.aliases import expand_alias, fold, translate_action
+from bot.commands.syntax.resolver import KnownNames, resolve
+from bot.commands.syntax.spelling import action_hint
+from bot.commands.syntax.tokenizer import tokenize
+from bot.commands.syntax.usage import common_options, options, positionals
 from bot.core.action import Action, AnySubcommand
 from bot.core.declared_command import LIST_SUBCOMMAND, RUN_ACTION
 from bot.core.i18n import Text, UserError, join_texts

@@ -7,16 +7,16 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
 from bot.cluster.pve.args import NodeNames
-from bot.cluster.pve.guest_selector import GuestList, GuestSelector
-from bot.commands import parser
-from bot.commands.gather import NO_SUCH_NODE
-from bot.commands.phrases._claims import lead_with
+from bot.cluster.pve.guests.selector import GuestList, GuestSelector
+from bot.commands.phrases.claims import lead_with
 from bot.commands.phrases.lexicon import concepts_of, split_words
 from bot.commands.phrases.matcher import MAX_OFFERS
 from bot.commands.phrases.reading import GuestNames
 from bot.commands.processor import WHICH_CLUSTER, CommandProcessor
-from bot.commands.resolver import UNRESOLVED_NODE, KnownNames, resolve
+from bot.commands.reads.gather import NO_SUCH_NODE
 from bot.commands.result import Response
+from bot.commands.syntax import parser
+from bot.commands.syntax.resolver import UNRESOLVED_NODE, KnownNames, resolve
 from bot.core.action import Finding, Severity
 from bot.core.i18n import Text, UserError, join_texts
 from bot.core.names import ClusterName, NodeName

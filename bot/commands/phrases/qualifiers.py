@@ -9,10 +9,10 @@ from datetime import UTC
 
 from bot.commands.phrases.lexicon import concepts_of, is_verb, split_words
 from bot.commands.phrases.vocabulary import ARTICLES, EXCEPTIONS, LATER, NOW, UNTIL_EVENT
-from bot.commands.spelling import closest
-from bot.core.durations import NUMBER_WORDS
+from bot.commands.syntax.spelling import closest
 from bot.core.i18n import UserError
-from bot.core.timeparse import (
+from bot.core.times.durations import NUMBER_WORDS
+from bot.core.times.parsing import (
     AmbiguousMonthError,
     Calendar,
     calendar_words,

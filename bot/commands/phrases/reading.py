@@ -7,16 +7,16 @@ from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass, field, replace
 
 from bot.cluster.host.cluster_units import STARTABLE
-from bot.commands.aliases import fold
-from bot.commands.phrases._free_names import FreeName, find_people, find_reason, find_snapshot, find_storage
-from bot.commands.phrases._word_names import may_name_guest
+from bot.commands.phrases.free_names import FreeName, find_people, find_reason, find_snapshot, find_storage
 from bot.commands.phrases.lexicon import concepts_of, concepts_of_typo, correct_typo, is_verb, split_parts, split_words
 from bot.commands.phrases.qualifiers import split_qualifiers, time_values
 from bot.commands.phrases.vocabulary import TOPICS, VERBS
-from bot.commands.resolver import KnownNames
-from bot.commands.spelling import closest
-from bot.core.durations import NUMBER_WORDS
+from bot.commands.phrases.word_names import may_name_guest
+from bot.commands.syntax.aliases import fold
+from bot.commands.syntax.resolver import KnownNames
+from bot.commands.syntax.spelling import closest
 from bot.core.names import ClusterName
+from bot.core.times.durations import NUMBER_WORDS
 
 GuestNames = Callable[[ClusterName | None], Collection[str] | None]
 """Return the names of a cluster's guests, or None if they cannot be read."""

@@ -15,10 +15,10 @@ from bot.cluster.operations.rollout import child, obstacles, soak, window
 from bot.cluster.operations.rollout.child import ChildFacts
 from bot.cluster.operations.rollout.effects import effects_of
 from bot.cluster.operations.rollout.failed_guests import RUNNING_KEY, list_running
-from bot.commands import planner
-from bot.commands.gather import FactCollector
-from bot.commands.parser import Command
+from bot.commands.plans import planner
+from bot.commands.reads.gather import FactCollector
 from bot.commands.result import ReplanResult
+from bot.commands.syntax.parser import Command
 from bot.commands.verdicts import Halt, Ready, Skip, Wait
 from bot.core import scope_check
 from bot.core.action import Finding, NodeUnreachableError, Report, blocker

@@ -16,17 +16,17 @@ from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.model import ClusterModel
 from bot.cluster.placement.obstacles import migration_obstacle
 from bot.cluster.placement.transfer import copied_disks
-from bot.cluster.pve.guest_selector import guest_type
-from bot.commands.gather import FactCollector
+from bot.cluster.pve.guests.selector import guest_type
+from bot.commands.plans.routine import is_routine
+from bot.commands.reads.gather import FactCollector
 from bot.commands.rollout.format import list_nodes
 from bot.commands.rollout.schedule import find_schedule, find_skipped_nodes
-from bot.commands.routine import is_routine
 from bot.core.action import Finding, Severity
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.plan import Plan
 from bot.core.rollout import NodeScope, Scope
-from bot.core.timeparse import format_timestamp
+from bot.core.times.parsing import format_timestamp
 from bot.core.units import SECOND_US
 
 # Under any policy, these are no sign of an incident, and change nothing that was approved.

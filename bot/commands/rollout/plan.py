@@ -12,7 +12,7 @@ from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.plan import Host, Plan
 from bot.core.rollout import HostIdentity, NodeScope, Scope
-from bot.core.timeparse import local_time
+from bot.core.times.parsing import local_time
 from bot.core.units import SECOND_US
 
 

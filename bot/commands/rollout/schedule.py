@@ -14,12 +14,12 @@ from bot.cluster.operations.rollout.args import When
 from bot.cluster.packages.transaction import PackageChange
 from bot.commands.rollout.format import list_nodes
 from bot.commands.rollout.window import MAX_DAYS
-from bot.commands.tokenizer import tokenize
+from bot.commands.syntax.tokenizer import tokenize
 from bot.core.action import Finding, Severity
 from bot.core.i18n import Text, UserError, join_texts
 from bot.core.rollout import NodeScope, Scope
-from bot.core.time_windows import windows_close_at
-from bot.core.timeparse import local_time
+from bot.core.times.parsing import local_time
+from bot.core.times.windows import windows_close_at
 from bot.core.units import MINUTE_US, SECOND_US
 
 _MAX_OPEN = 1_000

@@ -11,7 +11,7 @@ from bot.approvals.waiting import waits_for_requester
 from bot.core.action import Json
 from bot.core.i18n import Text, join_texts
 from bot.core.rollout import EarlierChild, Scope, soak_ends_us
-from bot.core.timeparse import format_timestamp
+from bot.core.times.parsing import format_timestamp
 
 
 def label_state(request: Request, now_us: int | None = None) -> tuple[str, Text]:

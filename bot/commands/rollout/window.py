@@ -9,13 +9,13 @@ from zoneinfo import ZoneInfo
 
 from bot.approvals.requirements import ApprovalRequirements
 from bot.cluster.operations.rollout.args import Args, When, Zone
-from bot.commands.parser import Command
-from bot.commands.tokenizer import tokenize
+from bot.commands.syntax.parser import Command
+from bot.commands.syntax.tokenizer import tokenize
 from bot.core.i18n import Text, UserError
 from bot.core.introspect import format_line
-from bot.core.time_grammar import Moment, parse_moment, parse_window
-from bot.core.time_windows import windows_close_at
-from bot.core.timeparse import fold, future_time, local_time
+from bot.core.times.grammar import Moment, parse_moment, parse_window
+from bot.core.times.parsing import fold, future_time, local_time
+from bot.core.times.windows import windows_close_at
 from bot.core.units import MINUTE_US, SECOND_US
 
 _HOUR_US = 60 * MINUTE_US

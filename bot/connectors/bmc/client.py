@@ -13,10 +13,10 @@ from importlib.util import find_spec
 from pathlib import Path
 from typing import TypeVar
 
-from bot.connectors.bmc import _sockets  # noqa: F401 - a thread could register its exit handler too late
-from bot.connectors.bmc._resources import ends_reading
+from bot.connectors.bmc import sockets  # noqa: F401 - a thread could register its exit handler too late
 from bot.connectors.bmc.ipmi import IpmiSession
 from bot.connectors.bmc.refused_logins import LoginRefusals
+from bot.connectors.bmc.resources import ends_reading
 from bot.connectors.bmc.session import (
     LOGIN_REFUSED,
     MALFORMED,

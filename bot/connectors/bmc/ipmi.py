@@ -38,7 +38,7 @@ class IpmiSession:
         try:
             socket.getaddrinfo(endpoint.host, endpoint.port)
             self._worker = subprocess.Popen(
-                (sys.executable, "-P", Path(__file__).with_name("_ipmi_worker.py")),
+                (sys.executable, "-P", Path(__file__).with_name("ipmi_worker.py")),
                 stdin=subprocess.PIPE,
                 stdout=subprocess.PIPE,
                 stderr=subprocess.DEVNULL,

@@ -13,10 +13,10 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-from bot.connectors.bmc import _events, session
-from bot.connectors.bmc._faults import FaultSearch
-from bot.connectors.bmc._https import PATH, HttpsClient, peer_fingerprint
-from bot.connectors.bmc._resources import Resource, Resources, link_at, links_at, list_at, text_at, value_at
+from bot.connectors.bmc import events, session
+from bot.connectors.bmc.faults import FaultSearch
+from bot.connectors.bmc.https import PATH, HttpsClient, peer_fingerprint
+from bot.connectors.bmc.resources import Resource, Resources, link_at, links_at, list_at, text_at, value_at
 from bot.connectors.bmc.session import MALFORMED, TIMEOUT, BmcBusyError, Endpoint, Login, System
 from bot.core.bmc import BmcError, BmcEvent, BmcUnconfirmedError, Power
 from bot.core.hardware_id import HardwareId
@@ -97,7 +97,7 @@ class RedfishSession:
         return FaultSearch(self._details, self._systems[system.path], self._login).run(is_quick=is_quick)
 
     def read_events(self, system: System) -> tuple[BmcEvent, ...] | None:
-        return _events.read_events(self._details, self._systems[system.path], self._login)
+        return events.read_events(self._details, self._systems[system.path], self._login)
 
     def _get_detail(self, path: str) -> Resource:
         if self._may_read_details and not self._may_read_details.is_set():

@@ -14,7 +14,7 @@ from dataclasses import dataclass
 from functools import lru_cache
 from itertools import islice
 
-from bot.connectors.ssh import _supervisor
+from bot.connectors.ssh import supervisor
 from bot.connectors.ssh.command_line import KILL_AFTER_S, NO_STDIN, SUDO, wrap_with_timeout
 from bot.connectors.ssh.reader import Reader
 from bot.core.action import MAX_OUTPUT_BYTES, RemoteCommand
@@ -22,9 +22,9 @@ from bot.core.errors import BotError
 
 GREETING = b"pve-cluster-bot batch 1\n"
 TIMED_OUT, SIGNALLED = -1, -2  # in place of an exit code
-SLOTS = _supervisor.SLOTS
-SLOT_S = _supervisor.SLOT_S
-MAX_READS = _supervisor.MAX_READS
+SLOTS = supervisor.SLOTS
+SLOT_S = supervisor.SLOT_S
+MAX_READS = supervisor.MAX_READS
 # OpenSSH accepts packets of 256 KiB, and Linux passes the shell an argument of 128 KiB. Only nodes get more than the
 # 32 KiB that every server accepts (RFC 4253, 6.1).
 MAX_LINE_BYTES = 64_000
@@ -43,7 +43,7 @@ while (@ARGV) {
 }
 supervise(@settings, @jobs);
 """
-_ONE_LINE = " ".join(re.sub(r"(?m)^ *#.*", "", _supervisor.SUPERVISOR + _MAIN).split())
+_ONE_LINE = " ".join(re.sub(r"(?m)^ *#.*", "", supervisor.SUPERVISOR + _MAIN).split())
 # These variables would make Perl count characters instead of bytes (perlrun).
 _PERL = "env -u PERL_UNICODE -u PERLIO -u PERL5OPT LC_ALL=C perl"
 _PREFIX = f"exec {_PERL} -e {shlex.quote(_ONE_LINE)} {SLOTS} {SLOT_S} {KILL_AFTER_S}"

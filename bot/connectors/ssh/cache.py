@@ -8,7 +8,7 @@ from collections.abc import Callable, Sequence
 from concurrent.futures import Future, wait
 from dataclasses import dataclass
 
-from bot.connectors.ssh._pmxcfs_gate import SkippedReadError
+from bot.connectors.ssh.pmxcfs_gate import SkippedReadError
 from bot.core.action import CommandResult, NodeUnreachableError, RemoteCommand
 from bot.core.i18n import Text
 

@@ -12,7 +12,7 @@ from cryptography.hazmat.primitives import serialization
 
 from bot.core.i18n import Text
 from bot.core.names import truncate
-from bot.core.timeparse import format_timestamp
+from bot.core.times.parsing import format_timestamp
 from bot.core.units import SECOND_US
 
 LAST_DATE_S = 253_402_300_799  # the end of year 9999

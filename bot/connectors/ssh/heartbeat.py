@@ -11,9 +11,9 @@ from dataclasses import dataclass, replace
 import structlog
 
 from bot.connectors.ssh import jump, messages
-from bot.connectors.ssh._login_stage import LoginStage
 from bot.connectors.ssh.cache import Answer
 from bot.connectors.ssh.login import Login
+from bot.connectors.ssh.login_stage import LoginStage
 from bot.connectors.ssh.persistent import PersistentConnection
 from bot.core.action import NodeUnreachableError, RemoteCommand
 from bot.core.names import NodeName

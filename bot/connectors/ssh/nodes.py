@@ -10,19 +10,19 @@ from contextlib import suppress
 from functools import partial
 
 from bot.connectors.ssh import messages
-from bot.connectors.ssh._login_limiter import LoginLimiter
-from bot.connectors.ssh._peer_progress import observe_peers
-from bot.connectors.ssh._pmxcfs_gate import SUSPECT_AFTER_S, PmxcfsGate
-from bot.connectors.ssh._replacements import Replacements
 from bot.connectors.ssh.batch import PendingRead, unanswered
 from bot.connectors.ssh.batch_protocol import split_batches
 from bot.connectors.ssh.connection import Connect, connect_tcp
 from bot.connectors.ssh.heartbeat import ClusterHeartbeat, NodeHeartbeat
 from bot.connectors.ssh.jump import Router
 from bot.connectors.ssh.login import Login
+from bot.connectors.ssh.login_limiter import LoginLimiter
 from bot.connectors.ssh.messages import unreachable_error
+from bot.connectors.ssh.peer_progress import observe_peers
 from bot.connectors.ssh.persistent import PersistentConnection
+from bot.connectors.ssh.pmxcfs_gate import SUSPECT_AFTER_S, PmxcfsGate
 from bot.connectors.ssh.probe import SshProbe, probe_node
+from bot.connectors.ssh.replacements import Replacements
 from bot.connectors.ssh.step_executor import NodeStepExecutor
 from bot.core.action import CommandResult, NodeUnreachableError, RemoteCommand
 from bot.core.names import NodeName

@@ -14,14 +14,14 @@ from typing import cast
 import paramiko
 
 from bot.connectors.ssh import messages
-from bot.connectors.ssh._login_limiter import LoginLimiter
-from bot.connectors.ssh._login_stage import LoginStage
-from bot.connectors.ssh._replacements import RETRY_REFUSED_S
 from bot.connectors.ssh.batch import BatchSession, PendingRead, unanswered
 from bot.connectors.ssh.connection import Connect, LoginAbortedError, close_transport, open_connection
 from bot.connectors.ssh.host_keys import HostKey
 from bot.connectors.ssh.login import Login
+from bot.connectors.ssh.login_limiter import LoginLimiter
+from bot.connectors.ssh.login_stage import LoginStage
 from bot.connectors.ssh.messages import unreachable_error
+from bot.connectors.ssh.replacements import RETRY_REFUSED_S
 from bot.connectors.ssh.session import ConnectionLostError, Session, SessionTimeoutError
 from bot.connectors.ssh.transport import Transport
 from bot.connectors.ssh.tunnel import open_tunnel

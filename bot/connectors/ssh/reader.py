@@ -9,14 +9,14 @@ from functools import cache, cached_property
 from hashlib import sha256
 from typing import TYPE_CHECKING
 
-from bot.connectors.ssh import _supervisor
+from bot.connectors.ssh import supervisor
 from bot.connectors.ssh.command_line import KILL_AFTER_S, SUDO, wrap_with_timeout
 from bot.core import redact
 from bot.core.action import RemoteCommand, replacement_of
 from bot.core.script_files import load_script
 
 if TYPE_CHECKING:
-    from bot.commands.allowed_reads import AllowedRead
+    from bot.commands.reads.allowed_reads import AllowedRead
 
 READER_PATH = "/usr/local/sbin/pve-cluster-bot-reader"
 _TEMPLATE = load_script(__name__, "reader.pl")
@@ -83,10 +83,10 @@ class Reader:
             "SECRETS": "\n".join(f"    {_quote(pattern)}," for pattern in _secret_patterns()),
             "EXIT_REFUSED": _EXIT_REFUSED,
             "KILL_AFTER_S": KILL_AFTER_S,
-            "SUPERVISOR": _supervisor.SUPERVISOR,
-            "SLOTS": _supervisor.SLOTS,
-            "SLOT_S": _supervisor.SLOT_S,
-            "MAX_READS": _supervisor.MAX_READS,
+            "SUPERVISOR": supervisor.SUPERVISOR,
+            "SLOTS": supervisor.SLOTS,
+            "SLOT_S": supervisor.SLOT_S,
+            "MAX_READS": supervisor.MAX_READS,
         }
         return re.sub(f"@({'|'.join(values)})@", lambda match: str(values[match[1]]), _TEMPLATE)
 

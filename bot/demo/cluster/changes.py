@@ -7,24 +7,14 @@ from dataclasses import replace
 from functools import partial
 
 from bot.cluster.operations.outage.scripts import TRY_TO_START
-from bot.demo.cluster._guest_locks import with_guest_lock
-from bot.demo.cluster.handlers import (
-    acme,
-    ceph,
-    certs,
-    cleanup,
-    corosync_service,
-    create,
-    guest_power,
-    guests,
-    ha_manager,
-    join,
-    qdevice,
-    qnetd,
-    remove,
-    unit_restart,
-)
-from bot.demo.cluster.handlers.corosync_tools import NO_CLUSTER, NO_CMAP
+from bot.demo.cluster.guest_locks import with_guest_lock
+from bot.demo.cluster.handlers import acme, ceph, certs, ha_manager, unit_restart
+from bot.demo.cluster.handlers.corosync import qdevice, qnetd
+from bot.demo.cluster.handlers.corosync import service as corosync_service
+from bot.demo.cluster.handlers.corosync.tools import NO_CLUSTER, NO_CMAP
+from bot.demo.cluster.handlers.guests import api as guests
+from bot.demo.cluster.handlers.guests import power as guest_power
+from bot.demo.cluster.handlers.membership import cleanup, create, join, remove
 from bot.demo.cluster.model import votes
 from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.program import Effect, Invocation, ProcessOutput, Program, Scripts, no_effect, single_stage

@@ -7,12 +7,12 @@ from collections.abc import Callable, Mapping
 
 from bot.cluster.backups.running import FOLLOW_NAME
 from bot.cluster.operations.evacuate.scripts import REPLICATION_NAME
+from bot.cluster.operations.guests import force
+from bot.cluster.operations.guests.scripts import RUNNING_NAME
 from bot.cluster.operations.outage.scripts import SHUTDOWN_DONE_NAME
-from bot.cluster.operations.reboot.guests import force
-from bot.cluster.operations.reboot.guests.scripts import RUNNING_NAME
-from bot.demo.cluster.handlers import guest_backup
-from bot.demo.cluster.handlers.guest_power import check_running, shutdown_result
-from bot.demo.cluster.handlers.shutdown_tasks import answer_handover
+from bot.demo.cluster.handlers.guests import backup as guest_backup
+from bot.demo.cluster.handlers.guests.power import check_running, shutdown_result
+from bot.demo.cluster.handlers.guests.shutdown_tasks import answer_handover
 from bot.demo.cluster.host import HostContext
 from bot.demo.cluster.program import ProcessOutput
 

@@ -15,27 +15,22 @@ from bot.demo.cluster.handlers import (
     acme,
     ceph,
     certs,
-    cleanup,
-    conf_update,
-    corosync_service,
     disk,
     etc_pve,
-    guest_power,
-    guests,
     ha,
     ha_manager,
-    keys,
-    link_test,
     machine,
     network,
     packages,
-    preflight,
-    qdevice,
     reboot,
     run_record,
     sockets,
-    ssh_trust,
 )
+from bot.demo.cluster.handlers.corosync import conf_update, link_test, qdevice
+from bot.demo.cluster.handlers.corosync import service as corosync_service
+from bot.demo.cluster.handlers.guests import api as guests
+from bot.demo.cluster.handlers.guests import power as guest_power
+from bot.demo.cluster.handlers.membership import cleanup, keys, preflight, ssh_trust
 from bot.demo.cluster.host import Argv, Files, HostContext, ReadHandler
 from bot.demo.cluster.model.state import Service
 from bot.demo.cluster.program import ProcessOutput

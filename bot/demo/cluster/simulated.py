@@ -15,19 +15,14 @@ from bot.cluster.pve import combined_reads
 from bot.core.step_ticket import PROBE_PREFIX
 from bot.demo.cluster import guard, persistence, probes, reads, tickets
 from bot.demo.cluster.changes import resolve_program
-from bot.demo.cluster.handlers import (
-    corosync_tools,
-    guest_backup,
-    guest_power,
-    ha,
-    packages,
-    processes,
-    qnetd,
-    replication,
-)
+from bot.demo.cluster.handlers import ha, packages, processes, replication
+from bot.demo.cluster.handlers.corosync import qnetd
+from bot.demo.cluster.handlers.corosync import tools as corosync_tools
+from bot.demo.cluster.handlers.guests import backup as guest_backup
+from bot.demo.cluster.handlers.guests import power as guest_power
+from bot.demo.cluster.handlers.guests.shutdown_tasks import end_if_asked
 from bot.demo.cluster.handlers.ha_rounds import HaRounds
 from bot.demo.cluster.handlers.reboot import DOWNTIME_S
-from bot.demo.cluster.handlers.shutdown_tasks import end_if_asked
 from bot.demo.cluster.host import HostContext
 from bot.demo.cluster.model.ca import CaRegistry
 from bot.demo.cluster.model.defects import DEMO, Defects

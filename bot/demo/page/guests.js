@@ -1,4 +1,4 @@
-// The switches for the faults of one simulated guest. See bot/demo/_guest_faults.py.
+// The switches for the faults of one simulated guest. See bot/demo/guest_faults.py.
 
 import { element, keep } from "./dom.js";
 import { language, say } from "./language.js";

@@ -8,7 +8,7 @@ from typing import Any
 from bot.approvals.messages import INTERIM
 from bot.core.errors import BotError
 from bot.demo.slack import block_actions, modals, payloads, view_submission
-from bot.demo.slack._card_watch import CardWatch, request_of
+from bot.demo.slack.card_watch import CardWatch, request_of
 from bot.demo.slack.delivery import ACK_S, Ack, Delivery
 from bot.demo.slack.dispatcher import DeliveryDispatcher
 from bot.demo.slack.kit.elements import SUGGESTIONS

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 
 from bot.approvals.repository import BOT
 from bot.core.i18n import Text, verbatim
-from bot.core.timeparse import local_time
+from bot.core.times.parsing import local_time
 from bot.ledger.query import ActivityKey
 from bot.services.audit.listing import DisplayContext
 from bot.services.audit.time_buckets import TimeBuckets, format_range

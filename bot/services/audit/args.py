@@ -8,7 +8,7 @@ from difflib import get_close_matches
 from enum import StrEnum, nonmember
 from typing import Self
 
-from bot.commands.audit_filters import FILTER_ALIASES, FILTER_NAMES
+from bot.commands.syntax.audit_filters import FILTER_ALIASES, FILTER_NAMES
 from bot.core.i18n import Text, UserError
 from bot.core.names import truncate
 from bot.ledger.checkpoint import SignedCheckpoint, parse_checkpoint

@@ -8,8 +8,8 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
-from bot.commands.parser import Command
 from bot.commands.result import LocalChange
+from bot.commands.syntax.parser import Command
 from bot.core.action import Finding, Json, Report, Severity
 from bot.core.attachments import Attachment
 from bot.core.events import Event, EventType

@@ -9,11 +9,11 @@ from dataclasses import dataclass, field, replace
 from difflib import get_close_matches
 from typing import Protocol
 
-from bot.commands.audit_filters import ROLE_FILTERS
+from bot.commands.syntax.audit_filters import ROLE_FILTERS
 from bot.core.events import EventType
 from bot.core.i18n import Text, UserError, suggest
 from bot.core.names import ClusterName, NodeName, truncate
-from bot.core.timeparse import Calendar, fold, parse_since, parse_time_range
+from bot.core.times.parsing import Calendar, fold, parse_since, parse_time_range
 from bot.ledger.query import AuditQuery, ReadAccess, Scope
 from bot.services.audit.args import Filter, ListArgs, RequestIdArg
 

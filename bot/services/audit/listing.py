@@ -15,10 +15,10 @@ from bot.core.attachments import NavButton
 from bot.core.events import EventType
 from bot.core.i18n import Language, Text, join_texts, per_language, verbatim
 from bot.core.names import ClusterName, truncate
-from bot.core.timeparse import local_time
+from bot.core.times.parsing import local_time
 from bot.ledger.labels import EVENT_DESCRIPTIONS
 from bot.ledger.query import Entry, Page
-from bot.services.audit._step_outline import outline_plan
+from bot.services.audit.step_outline import outline_plan
 from bot.services.audit.steps import RecordedPlan, read_plan, read_step
 
 MAX_COUNT = 1000

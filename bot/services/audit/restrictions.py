@@ -6,7 +6,7 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 
 from bot.commands import policy
-from bot.commands.parser import Command
+from bot.commands.syntax.parser import Command
 from bot.core.i18n import Text
 from bot.core.names import ClusterName
 from bot.ledger.entries import ClusterTraces

@@ -8,29 +8,29 @@ from datetime import tzinfo
 from zoneinfo import ZoneInfo, ZoneInfoNotFoundError
 
 from bot.commands import policy
-from bot.commands.parser import Command
 from bot.commands.policy import Rule
+from bot.commands.syntax.parser import Command
 from bot.core.action import Finding, Json, Report, Severity
 from bot.core.events import Event, EventType
 from bot.core.i18n import Text, UserError, join_texts, suggest
 from bot.core.identity import User
 from bot.core.names import ClusterName
-from bot.core.timeparse import MAX_TIME_US, Calendar, format_iso_utc
+from bot.core.times.parsing import MAX_TIME_US, Calendar, format_iso_utc
 from bot.ledger.checkpoint import SignedCheckpoint
 from bot.ledger.query import AuditQuery, Entry, LedgerReader, Page, ReadAccess
 from bot.services.audit import chart_report
-from bot.services.audit._read_runs import EventRun, fetch_folded_page
-from bot.services.audit._request_summary import Relatives, summary_report
-from bot.services.audit._request_views import plan_report
-from bot.services.audit._trail import Trail
 from bot.services.audit.action import ACTION
 from bot.services.audit.args import HistoryArgs, ListArgs, RequestIdArg, ShowArgs, View
 from bot.services.audit.filters import Caller, resolve_filters
-from bot.services.audit.history import history_report
 from bot.services.audit.listing import MAX_COUNT, DisplayContext, event_report, note_hidden_clusters, page_report
 from bot.services.audit.permissions import ReadPermissions, may_read_history, resolve_access
+from bot.services.audit.read_runs import EventRun, fetch_folded_page
+from bot.services.audit.request_summary import Relatives, summary_report
+from bot.services.audit.request_views import plan_report
 from bot.services.audit.restrictions import ClusterAddress, find_traces, find_withheld
 from bot.services.audit.steps import read_plans, requests_with_steps
+from bot.services.audit.timeline import history_report
+from bot.services.audit.trail import Trail
 
 READING = Command(ACTION, ACTION.subcommands[0], ListArgs())
 PAGE_SIZE = 10

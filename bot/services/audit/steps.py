@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from hashlib import sha256
 from itertools import pairwise
 
-from bot.commands.step_commands import changed_files
+from bot.commands.plans.step_commands import changed_files
 from bot.core.action import Json, Step
 from bot.core.events import EventType
 from bot.core.i18n import Text, join_texts, verbatim
@@ -104,7 +104,7 @@ def read_step(detail: Mapping[str, Json], recorded: RecordedPlan | None) -> Reco
 
 
 def outline_step(step: Step) -> RecordedStep:
-    from bot.commands.whole_commands import whole_commands  # deferred for faster startup
+    from bot.commands.plans.whole_commands import whole_commands  # deferred for faster startup
 
     commands = tuple(map(_format_command, whole_commands(step)))
     if step.argv == ("true",) or (step.wait and not commands):

@@ -16,9 +16,9 @@ from bot.approvals.request import Progress, Request, State, StepRun, Transition,
 from bot.core.events import EventType
 from bot.core.i18n import Text
 from bot.core.step_ticket import StepOutcome
-from bot.services._measure_record import get_readable
-from bot.services._measures_from_runs import switches_power_off
 from bot.services.execution.step_monitor import StepMonitor
+from bot.services.measures.from_runs import switches_power_off
+from bot.services.measures.record import get_readable
 from bot.services.periodic import Job
 
 INTERVAL_S = 5.0

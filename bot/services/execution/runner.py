@@ -25,9 +25,9 @@ from bot.approvals.repository import (
 from bot.approvals.request import NEVER_RAN, Progress, Request, State, StepRun, Transition, Trigger
 from bot.approvals.timers import NOT_RUN, transition_for_missed_start
 from bot.cluster.backups.running import follows_task
-from bot.commands.button_check import FOR_LATER
-from bot.commands.planner import stale_reason
+from bot.commands.plans.planner import stale_reason
 from bot.commands.processor import CommandProcessor
+from bot.commands.replies.button_check import FOR_LATER
 from bot.core import progress
 from bot.core.action import NodeUnreachableError, Report, Severity
 from bot.core.bmc import NODE_OFF, powered_on
@@ -36,26 +36,26 @@ from bot.core.errors import BotError
 from bot.core.i18n import Text, UserError
 from bot.core.plan import Plan
 from bot.core.run_result import NEVER_RAN_KEY, UNSENT_KEY
-from bot.core.time_windows import is_within
+from bot.core.times.windows import is_within
 from bot.core.units import SECOND_US
 from bot.services.approval_service import LookupFactory, UserDirectory
-from bot.services.execution._handover import Handover
-from bot.services.execution._report_stop import ReportStop
-from bot.services.execution._restored_ha_states import observe_ha_states
-from bot.services.execution._silent_node import NodeOffError, PowerWatch
-from bot.services.execution._snapshot_logs import with_snapshot_logs
-from bot.services.execution._task_follower import TaskFollower
-from bot.services.execution._turns import is_behind_run, require_turn, stop_overruled, supersede_passed
-from bot.services.execution._unprotected_disks import report_unprotected, with_disk_warning
 from bot.services.execution.authorization import approval_error
 from bot.services.execution.background import find_tasks, with_task_results
 from bot.services.execution.bmc_steps import BmcStep
 from bot.services.execution.children import OUTDATED_CODE, RETRY_US, ChildCheck, FreshPlans, scope_error
+from bot.services.execution.handover import Handover
 from bot.services.execution.later_emergencies import with_later_emergencies
 from bot.services.execution.memory_wait import require_memory
+from bot.services.execution.report_stop import ReportStop
+from bot.services.execution.restored_ha_states import observe_ha_states
 from bot.services.execution.resumption import NOT_CONTINUED, was_resumed
+from bot.services.execution.silent_node import NodeOffError, PowerWatch
+from bot.services.execution.snapshot_logs import with_snapshot_logs
 from bot.services.execution.step_monitor import StepMonitor, UnreadableStatusError
 from bot.services.execution.stopping import RunStoppedError, finish_or_detach, read_unless_stopped, refine_or_keep
+from bot.services.execution.task_follower import TaskFollower
+from bot.services.execution.turns import is_behind_run, require_turn, stop_overruled, supersede_passed
+from bot.services.execution.unprotected_disks import report_unprotected, with_disk_warning
 from bot.services.periodic import ShutdownRequestedError
 from bot.services.waits import snapshot_freeze
 from bot.services.waits.expiry import explain_missed_start

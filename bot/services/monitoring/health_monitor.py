@@ -11,24 +11,20 @@ import structlog
 from bot.approvals.repository import RequestRepository
 from bot.approvals.request import Request, State
 from bot.cluster.host.services import PMXCFS
-from bot.commands.gather import INTERACTIVE
 from bot.commands.policy import Rule, is_enabled
 from bot.commands.processor import Cluster
+from bot.commands.reads.gather import INTERACTIVE
 from bot.core.action import Risk
 from bot.core.bmc import BmcState
 from bot.core.i18n import Text, UserError
 from bot.core.names import ClusterName, NodeName
-from bot.core.time_windows import is_within
+from bot.core.times.windows import is_within
 from bot.core.units import MINUTE_US, SECOND_US
-from bot.services._measure_record import with_measures
 from bot.services.clock import host_clock
-from bot.services.monitoring import _early_polls, _orphaned_alerts, _sightings, snapshot
-from bot.services.monitoring._contact import Contact
-from bot.services.monitoring._flapping import follow_failures
-from bot.services.monitoring._shutdowns import follow_shutdowns
-from bot.services.monitoring._snoozed_alerts import apply_snoozes
-from bot.services.monitoring._stopped_guests import follow_guests, list_stopped
-from bot.services.monitoring._witnesses import OVERDUE_US, Witnesses
+from bot.services.measures.record import with_measures
+from bot.services.monitoring import early_polls, orphaned_alerts, sightings, snapshot
+from bot.services.monitoring.contact import Contact
+from bot.services.monitoring.flapping import follow_failures
 from bot.services.monitoring.incidents import (
     Incident,
     MonitorState,
@@ -43,9 +39,13 @@ from bot.services.monitoring.open_runs import find_open_runs, find_planned_outag
 from bot.services.monitoring.planned_outage import RETURNED
 from bot.services.monitoring.repository import MonitorLease, SnapshotRepository
 from bot.services.monitoring.run_effects import active_steps
+from bot.services.monitoring.shutdowns import follow_shutdowns
 from bot.services.monitoring.snapshot import HealthIssue, HealthSnapshot
+from bot.services.monitoring.snoozed_alerts import apply_snoozes
 from bot.services.monitoring.snoozes import Snooze, is_snoozed
+from bot.services.monitoring.stopped_guests import follow_guests, list_stopped
 from bot.services.monitoring.unstable_link import count_drops, is_unstable
+from bot.services.monitoring.witnesses import OVERDUE_US, Witnesses
 from bot.services.periodic import JOB_FAILED
 
 log = structlog.get_logger()
@@ -115,7 +115,7 @@ class HealthMonitor:
     heartbeats: Mapping[ClusterName, Callable[[], Mapping[NodeName, int]]] = field(default_factory=dict, kw_only=True)
     hosts_of: Callable[[str], Collection[str]] = field(default=lambda _cluster: (), kw_only=True)
     end_dismissals: Callable[[str, Collection[str], int], None] = field(default=lambda *_: None, kw_only=True)
-    _schedules: dict[str, _early_polls.Schedule] = field(default_factory=dict, init=False)
+    _schedules: dict[str, early_polls.Schedule] = field(default_factory=dict, init=False)
     _unreleased: dict[str, MonitorLease] = field(default_factory=dict, init=False)
     _unwatched_at_start: set[str] | None = field(default=None, init=False)
     _bmc_asked: dict[ClusterName, set[NodeName]] = field(default_factory=dict, init=False)
@@ -147,7 +147,7 @@ class HealthMonitor:
         with self._recording_errors(name):
             if lease := self._take(name, watched.every_us):
                 try:
-                    if not _early_polls.must_postpone(lease.memory, self.now_us(), watched.every_us):
+                    if not early_polls.must_postpone(lease.memory, self.now_us(), watched.every_us):
                         self._poll(lease, watched)
                 finally:
                     self._release(lease)
@@ -165,7 +165,7 @@ class HealthMonitor:
         losses = self._losses(name)
         self._start_bmc_reads(name, losses)
         schedule.handled &= losses
-        due = _early_polls.due_losses(losses - schedule.handled, self.now_us())
+        due = early_polls.due_losses(losses - schedule.handled, self.now_us())
         if not due or schedule.is_paused(self.now_us()):
             return
         with self._recording_errors(name):
@@ -192,7 +192,7 @@ class HealthMonitor:
         if self._unwatched_at_start is None:
             self._unwatched_at_start = set(orphans)
         for name, state in orphans.items():
-            if name in self._unwatched_at_start or _orphaned_alerts.is_abandoned(state, self.now_us()):
+            if name in self._unwatched_at_start or orphaned_alerts.is_abandoned(state, self.now_us()):
                 with self._recording_errors(name), self._leased(name) as lease:
                     if lease:
                         self._close_alerts(lease)
@@ -222,7 +222,7 @@ class HealthMonitor:
             self._unreleased[lease.cluster] = lease
             raise
 
-    def _poll_early(self, name: ClusterName, due: Sequence[_early_polls.Loss]) -> None:
+    def _poll_early(self, name: ClusterName, due: Sequence[early_polls.Loss]) -> None:
         watched = self.watched[name]
         schedule = self._schedule(name)
         with self._leased(name) as lease:
@@ -232,21 +232,21 @@ class HealthMonitor:
             schedule.membership_timeout_us = memory.contact.membership_timeout_us
             # A poll that failed may have been stored, but not announced.
             is_needed = schedule.failures or any(loss.awaits_poll(memory) for loss in due)
-            if is_needed and _early_polls.may_poll_early(memory, watched.every_us):
+            if is_needed and early_polls.may_poll_early(memory, watched.every_us):
                 self._poll(lease, watched, is_early=self.now_us() - memory.judged_us < watched.every_us)
         schedule.note_handled(due)
 
-    def _schedule(self, name: str) -> _early_polls.Schedule:
-        return self._schedules.setdefault(name, _early_polls.Schedule())
+    def _schedule(self, name: str) -> early_polls.Schedule:
+        return self._schedules.setdefault(name, early_polls.Schedule())
 
-    def _losses(self, name: ClusterName) -> set[_early_polls.Loss]:
+    def _losses(self, name: ClusterName) -> set[early_polls.Loss]:
         if name not in self.heartbeats:
             return set()
         node_count = len(self.clusters[name].nodes.names)
         return self._schedule(name).list_losses(self.heartbeats[name](), self.watched[name].every_us, node_count)
 
     def _silent_since(self, name: ClusterName) -> dict[str, int]:
-        starts = _early_polls.silent_since(self.heartbeats[name]() if name in self.heartbeats else {})
+        starts = early_polls.silent_since(self.heartbeats[name]() if name in self.heartbeats else {})
         return {node: since_us for node, since_us in starts.items() if self.now_us() - since_us >= OVERDUE_US}
 
     def _cut_off_since(self, name: ClusterName) -> int:
@@ -254,7 +254,7 @@ class HealthMonitor:
         starts = self._silent_since(name)
         return max(starts.values()) if starts and len(starts) == len(self.clusters[name].nodes.names) else 0
 
-    def _start_bmc_reads(self, name: ClusterName, losses: set[_early_polls.Loss]) -> None:
+    def _start_bmc_reads(self, name: ClusterName, losses: set[early_polls.Loss]) -> None:
         """Ask ahead of the poll, which does not wait for a slow BMC."""
         bmcs = self.clusters[name].bmcs
         if bmcs is None:
@@ -278,7 +278,7 @@ class HealthMonitor:
 
     def _poll(self, lease: MonitorLease, watched: WatchSettings, *, is_early: bool = False) -> None:
         name = ClusterName(lease.cluster)
-        if _orphaned_alerts.is_of_other_cluster(lease.memory, self.hosts_of(name)):
+        if orphaned_alerts.is_of_other_cluster(lease.memory, self.hosts_of(name)):
             lease = self._close_alerts(lease)
         before = lease.memory
         self._schedule(name).membership_timeout_us = before.contact.membership_timeout_us
@@ -291,11 +291,11 @@ class HealthMonitor:
         held = self._held_keys(name, witnesses, snoozes) | _too_recent_keys(before, now)
         lease = self._with_sightings(lease, now, held, is_early=is_early)
         memory = self._evaluate(lease, now, is_in_outage=is_in_outage).memory
-        suspected = _sightings.suspected_after(before, memory, witnesses)
-        missed = _sightings.missed_after(before, memory, witnesses)
+        suspected = sightings.suspected_after(before, memory, witnesses)
+        missed = sightings.missed_after(before, memory, witnesses)
         contact = self._contact(name, witnesses, is_held=not _silence_keys(witnesses, snoozes).isdisjoint(suspected))
         contact = replace(contact, drops=count_drops(before, now, snoozes))
-        ahead_us = _early_polls.time_ahead_us(before, now.at_us, watched.every_us)
+        ahead_us = early_polls.time_ahead_us(before, now.at_us, watched.every_us)
         if contact.open_silence or before.contact.open_silence:  # keep the early polls for real failures
             ahead_us = min(ahead_us, before.ahead_us)
         intended = (*(key for key in memory.meant if key.split()[0] != RETURNED), *returned)
@@ -320,7 +320,7 @@ class HealthMonitor:
     ) -> MonitorLease:
         """Select what this poll may confirm: a dead node, and what was first seen a whole interval ago."""
         name = ClusterName(lease.cluster)
-        witnessed = _early_polls.witnessed_issues(lease.memory, now, self._losses(name))
+        witnessed = early_polls.witnessed_issues(lease.memory, now, self._losses(name))
         latest_us = now.at_us - self.watched[name].every_us
         earlier = {key: at_us for key, at_us in lease.memory.suspected.items() if not is_early or at_us <= latest_us}
         suspected = {key: at_us for key, at_us in {**earlier, **witnessed}.items() if key not in held}
@@ -377,7 +377,7 @@ class HealthMonitor:
 
     def _close_alerts(self, lease: MonitorLease) -> MonitorLease:
         """End all incidents, and keep those whose messages are still to be edited."""
-        memory = _orphaned_alerts.close_incidents(lease.memory, self.now_us())
+        memory = orphaned_alerts.close_incidents(lease.memory, self.now_us())
         events = [*transition_events(lease.cluster, lease.memory, memory)]
         lease = replace(lease, memory=memory)
         if not self.snapshots.keep(lease, events=events):
@@ -415,7 +415,7 @@ class HealthMonitor:
         runs = [*find_open_runs(self.requests, name), *find_power_offs(self.requests, name)]
         built = snapshot.with_reader_errors(snapshot.build_snapshot(facts, at_us, runs), collector.reader_errors)
         if built.observed and (conf := facts.views.file):
-            self._schedule(name).membership_timeout_us = _early_polls.membership_timeout_us(conf.timeouts)
+            self._schedule(name).membership_timeout_us = early_polls.membership_timeout_us(conf.timeouts)
         return replace(built, troubles=tuple(self._without_disabled_fix(issue, name) for issue in built.troubles))
 
     def _apply_outage(self, lease: MonitorLease, now: HealthSnapshot) -> tuple[HealthSnapshot, bool, tuple[str, ...]]:

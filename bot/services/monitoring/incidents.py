@@ -15,7 +15,7 @@ from bot.core.events import Event, EventType
 from bot.core.i18n import Text, join_texts
 from bot.core.plan import Plan
 from bot.core.units import MINUTE_US
-from bot.services.monitoring._contact import Contact, decode_contact
+from bot.services.monitoring.contact import Contact, decode_contact
 from bot.services.monitoring.guest_faults import Fault, Faults
 from bot.services.monitoring.resolution import cleared_guests, describe_resolution
 from bot.services.monitoring.run_effects import predicts_no_margin

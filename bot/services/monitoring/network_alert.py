@@ -14,13 +14,13 @@ from bot.core.action import Severity
 from bot.core.events import Event
 from bot.core.i18n import Text
 from bot.core.units import SECOND_US
-from bot.services.monitoring._absence_effects import open_entries
-from bot.services.monitoring._contact import Contact, Silence
-from bot.services.monitoring._flapping import follow_failures
-from bot.services.monitoring._witnesses import GRACE_US
+from bot.services.monitoring.absence_effects import open_entries
+from bot.services.monitoring.contact import Contact, Silence
+from bot.services.monitoring.flapping import follow_failures
 from bot.services.monitoring.incidents import Incident, IncidentEntry, MonitorState, transition_events
 from bot.services.monitoring.snapshot import STATUS, HealthIssue, HealthSnapshot, Verdict, freeze_text
 from bot.services.monitoring.unstable_link import UNSTABLE, update_warning
+from bot.services.monitoring.witnesses import GRACE_US
 
 CHANNEL_PREFIX = "#"
 _KIND = "cluster-unreachable"

@@ -6,8 +6,8 @@ from dataclasses import replace
 
 from bot.cluster.health.nodes.power import PowerReading, describe_hardware
 from bot.core.bmc import Power
-from bot.core.clock_times import with_clock_times
 from bot.core.i18n import Text, join_texts
+from bot.core.times.clock_times import with_clock_times
 from bot.core.units import MINUTE_US
 from bot.services.monitoring.incidents import Incident, IncidentEntry, MonitorState, ShownPower
 from bot.services.monitoring.snapshot import (

@@ -18,16 +18,16 @@ from bot.cluster.health.nodes.power import can_power_on_all, reading_of, with_po
 from bot.cluster.parsing.results import worst_severity
 from bot.cluster.pve.run_record import record_path
 from bot.cluster.quorum.checks import OFFLINE, POWER
-from bot.commands.parser import Command
+from bot.commands.syntax.parser import Command
 from bot.core.action import Finding, Report, Severity, Step
 from bot.core.bmc import powered_on, was_not_needed
 from bot.core.i18n import Text, UserError
 from bot.core.names import ClusterName, NodeName
 from bot.core.units import SECOND_US
-from bot.services._measure_record import find_power_requests, load_record
-from bot.services._measures_from_runs import is_power_cut
+from bot.services.measures.from_runs import is_power_cut
+from bot.services.measures.outages import find_outage
+from bot.services.measures.record import find_power_requests, load_record
 from bot.services.monitoring.planned_outage import PlannedOutage
-from bot.services.outages import find_outage
 
 _SHUTDOWN_S = 180  # the LRM may outlive sshd, whose silence ends the run
 

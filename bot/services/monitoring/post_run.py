@@ -22,7 +22,7 @@ from bot.core.events import EventType
 from bot.core.i18n import Text, UserError
 from bot.core.plan import Plan
 from bot.core.units import SECOND_US
-from bot.services.monitoring._followed_requests import FollowedRequests
+from bot.services.monitoring.followed_requests import FollowedRequests
 from bot.services.own_work import describe_run, load_work
 
 log = structlog.get_logger()

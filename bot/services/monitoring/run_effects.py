@@ -13,7 +13,7 @@ from bot.cluster.ha import checks as ha_checks
 from bot.cluster.health.corosync.membership import WAITING_GUESTS
 from bot.cluster.health.node_health import PMXCFS_ERROR
 from bot.cluster.operations.reboot import phases
-from bot.commands.parser import parse
+from bot.commands.syntax.parser import parse
 from bot.core.action import Step
 from bot.core.bmc import powered_on
 from bot.core.plan import Plan

@@ -38,16 +38,16 @@ from bot.cluster.health.nodes.power import (
 from bot.cluster.health.open_measures import find_overwrites, find_protection
 from bot.cluster.health.overview import OverviewFacts, check_overview
 from bot.cluster.health.reads import NO_ANSWERS, NO_READER, reader_finding
-from bot.cluster.host.previous_boot import PreviousBoot
+from bot.cluster.host.logs.previous_boot import PreviousBoot
 from bot.cluster.links import state
 from bot.cluster.pveceph import health as ceph_health
 from bot.cluster.quorum.views import ClusterViews
 from bot.cluster.quorum.votes import failure_tolerance
-from bot.commands.log_advice import logs_for_finding
+from bot.commands.replies.log_advice import logs_for_finding
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, NoArgs, PerNode, Severity, Subject
-from bot.core.clock_times import with_clock_times
 from bot.core.i18n import Text, join_texts, literal
 from bot.core.names import NodeName
+from bot.core.times.clock_times import with_clock_times
 from bot.core.units import SECOND_US
 from bot.services.monitoring import open_runs
 from bot.services.monitoring.figures import Figures, build_figures, decode_figures

@@ -9,7 +9,7 @@ from bot.core.action import Action, NoFacts, Report, Subcommand
 from bot.core.i18n import Text, UserError
 from bot.core.names import truncate
 from bot.core.redact import redact
-from bot.core.timeparse import parse_duration_s
+from bot.core.times.parsing import parse_duration_s
 from bot.core.units import SECOND_US
 from bot.services.monitoring.snoozes import ACK, DEFAULT_DURATIONS, SNOOZE
 

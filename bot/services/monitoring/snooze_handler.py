@@ -10,8 +10,8 @@ from typing import TypeVar
 from bot.approvals.messages import OutboundMessage
 from bot.cluster.health.evidence import symptom_codes
 from bot.commands import policy
-from bot.commands.parser import Command, parse
 from bot.commands.processor import Cluster, CommandProcessor
+from bot.commands.syntax.parser import Command, parse
 from bot.core.action import Finding, Json, Report, Severity
 from bot.core.attachments import NavButton
 from bot.core.events import Event, EventType

@@ -12,7 +12,7 @@ from bot.core.action import Json, Severity
 from bot.core.events import Event
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import abbreviate
-from bot.core.timeparse import format_timestamp
+from bot.core.times.parsing import format_timestamp
 from bot.services.monitoring.snapshot import WATCHED, HealthIssue
 
 SNOOZE, ACK = "snooze", "ack"

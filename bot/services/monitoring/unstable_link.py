@@ -9,8 +9,8 @@ from bot.cluster.health.declaration import Resolution
 from bot.core.action import Severity
 from bot.core.i18n import Text
 from bot.core.units import MINUTE_US
-from bot.services.monitoring._absence_effects import open_entries
-from bot.services.monitoring._contact import Contact, Drops
+from bot.services.monitoring.absence_effects import open_entries
+from bot.services.monitoring.contact import Contact, Drops
 from bot.services.monitoring.incidents import Incident, IncidentEntry, MonitorState
 from bot.services.monitoring.snapshot import OFF, SILENT_KINDS, HealthIssue, HealthSnapshot, freeze_text
 from bot.services.monitoring.snoozes import Snooze

@@ -14,13 +14,13 @@ from bot.cluster.host.repositories import Subscription
 from bot.cluster.packages.facts import PackageFacts, subscription_reads
 from bot.cluster.packages.overview import is_reboot_due, pending_count
 from bot.cluster.packages.space import PackageSpace, UpgradeSize
-from bot.commands.gather import FactCollector
+from bot.commands.reads.gather import FactCollector
 from bot.core.action import NOT_QUERIED, PerNode, Severity
 from bot.core.names import NodeName
 from bot.core.units import MINUTE_US
 from bot.services.monitoring import snapshot
 from bot.services.monitoring.figures import Figures
-from bot.services.overview._down_guests import DownGuests, read_down_guests
+from bot.services.overview.down_guests import DownGuests, read_down_guests
 
 _INTERVAL_US = 60 * MINUTE_US
 STALE_US = _INTERVAL_US + 10 * MINUTE_US

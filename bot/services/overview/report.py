@@ -9,15 +9,16 @@ from functools import cached_property
 from bot.cluster.health.evidence import ORDER
 from bot.cluster.packages.overview import PENDING, REBOOT_DUE, UNKNOWN
 from bot.core.action import Cell, Finding, Report, Section, Severity, Table
-from bot.core.ages import format_age
 from bot.core.attachments import NavButton
 from bot.core.i18n import Text, join_texts, verbatim
-from bot.core.timeparse import format_timestamp
+from bot.core.times.ages import format_age
+from bot.core.times.parsing import format_timestamp
 from bot.core.units import MINUTE_US
 from bot.services.monitoring.figures import NodeFigures
-from bot.services.overview._data import cluster_data
-from bot.services.overview._faults import DIAGNOSE, FULL_DIAGNOSIS, FULL_STATUS, Fault
-from bot.services.overview._findings import (
+from bot.services.overview.action import NAME
+from bot.services.overview.data import cluster_data
+from bot.services.overview.faults import DIAGNOSE, FULL_DIAGNOSIS, FULL_STATUS, Fault
+from bot.services.overview.findings import (
     BACKUPS_CODE,
     HEALTHY,
     UPDATES_CODE,
@@ -26,16 +27,15 @@ from bot.services.overview._findings import (
     is_unread,
     list_findings,
 )
-from bot.services.overview._snoozes import list_wide_snoozes
-from bot.services.overview._summary import (
+from bot.services.overview.snoozes import list_wide_snoozes
+from bot.services.overview.state import OverviewState, cpu_percent, memory_percent
+from bot.services.overview.summary import (
     describe_backups,
     describe_briefly,
     describe_in_full,
     describe_upkeep,
     join_parts,
 )
-from bot.services.overview.action import NAME
-from bot.services.overview.state import OverviewState, cpu_percent, memory_percent
 
 _MAX_IN_FULL = 5
 _MANY, _MAX_IN_FULL_OF_MANY = 12, 1  # so that 30 troubled clusters fit one message

@@ -12,9 +12,9 @@ import structlog
 
 from bot.approvals.request import OPEN, State
 from bot.commands import policy
-from bot.commands.parser import Command, parse
 from bot.commands.processor import CommandProcessor
-from bot.commands.read_log import LoggedRead, collecting_reads, log_read
+from bot.commands.reads.read_log import LoggedRead, collecting_reads, log_read
+from bot.commands.syntax.parser import Command, parse
 from bot.core.action import Report
 from bot.core.i18n import Text, UserError
 from bot.core.identity import User
@@ -22,8 +22,8 @@ from bot.core.names import ClusterName
 from bot.core.units import MINUTE_US
 from bot.services.monitoring.figures import Figures
 from bot.services.monitoring.snapshot import OFF, HealthSnapshot
-from bot.services.overview._guest_search import offer_lookup, search_guests
 from bot.services.overview.action import NAME
+from bot.services.overview.guest_search import offer_lookup, search_guests
 from bot.services.overview.hourly_facts import (
     HourlyFactRepository,
     HourlyFacts,

@@ -12,8 +12,8 @@ from bot.commands.earlier_changes import warn_of_superseding
 from bot.core.action import Cell, Finding, Severity
 from bot.core.claims import ClaimType
 from bot.core.i18n import Text, join_texts
-from bot.core.time_windows import next_closing_us, windows_open_at
-from bot.core.timeparse import format_timestamp
+from bot.core.times.parsing import format_timestamp
+from bot.core.times.windows import next_closing_us, windows_open_at
 from bot.core.units import MINUTE_US, SECOND_US
 from bot.services.waits.passing import passed_rows
 from bot.services.waits.status import MAX_NAMED, OtherChange, QueueStatus

@@ -6,7 +6,7 @@ import json
 from collections.abc import Iterable, Mapping
 from urllib.parse import quote
 
-from bot.commands.parser import SLASH
+from bot.commands.syntax.parser import SLASH
 from bot.core.action import Json
 
 # Every Web API method that the bot calls, and the scope it needs (docs.slack.dev/reference/methods).

@@ -19,7 +19,7 @@ from slack_sdk.web.async_client import AsyncWebClient
 from bot.core.i18n import Language, UserError
 from bot.core.identity import Account, User
 from bot.core.names import ClusterName
-from bot.core.timeparse import Calendar
+from bot.core.times.parsing import Calendar
 from bot.core.units import SECOND_US
 from bot.services.periodic import ItemFailures
 from bot.slack.api.errors import CALL_ERRORS, parse_failure

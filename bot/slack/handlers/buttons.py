@@ -25,7 +25,6 @@ from bot.services.approval_service import ApprovalService, describe_missing
 from bot.services.inbox_worker import TOO_LONG
 from bot.services.waits.status import load_status_for
 from bot.slack.api.errors import CALL_ERRORS
-from bot.slack.handlers._view_buttons import ViewButtons
 from bot.slack.handlers.commands import AFTER_ACK_TIMEOUT_S, LANGUAGE_TIMEOUT_S, CommandReceiver
 from bot.slack.handlers.modal_window import PLACEHOLDER, Modal
 from bot.slack.handlers.payloads import (
@@ -43,6 +42,7 @@ from bot.slack.handlers.payloads import (
     value_of,
     with_thread,
 )
+from bot.slack.handlers.view_buttons import ViewButtons
 from bot.slack.outbound.plan_files import PlanFiles
 from bot.slack.views import answer_modal, cannot_tell, guest_search, modals
 from bot.slack.views.block_kit import PAGE_ACTION_IDS, SHARE_ACTION_ID, escape

@@ -9,11 +9,12 @@ from typing import Any, get_type_hints
 import structlog
 from slack_bolt.async_app import AsyncAck, AsyncApp, AsyncRespond
 
-from bot.cluster.host.addresses import Addresses
-from bot.commands import link_owner, parser, policy
-from bot.commands.gather import FactCollector
-from bot.commands.parser import Command, IncompleteCommandError
+from bot.cluster.host.network.addresses import Addresses
+from bot.commands import policy
 from bot.commands.processor import CommandProcessor
+from bot.commands.reads.gather import FactCollector
+from bot.commands.syntax import link_owner, parser
+from bot.commands.syntax.parser import Command, IncompleteCommandError
 from bot.core.action import NOT_QUERIED, PerNode
 from bot.core.guest_label import guest_label
 from bot.core.i18n import Text, UserError

@@ -15,8 +15,8 @@ from slack_bolt.async_app import AsyncAck, AsyncApp
 from slack_bolt.error import BoltUnhandledRequestError
 
 from bot.approvals.messages import SLASH_COMMAND, InboundCommand
-from bot.commands.parser import SLASH
-from bot.commands.tokenizer import truncate_line
+from bot.commands.syntax.parser import SLASH
+from bot.commands.syntax.tokenizer import truncate_line
 from bot.core.i18n import Language, Text, UserError
 from bot.core.identity import Account
 from bot.slack.handlers.recorder import InboxRecorder

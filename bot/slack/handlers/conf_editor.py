@@ -11,11 +11,11 @@ import structlog
 from slack_bolt.async_app import AsyncAck, AsyncApp
 
 from bot.cluster.conf.packed import MAX_CONF_LENGTH, PAYLOAD_TOO_LARGE, PackedConf
-from bot.commands import parser
-from bot.commands.parser import Command
 from bot.commands.processor import CommandProcessor
 from bot.commands.result import Response
-from bot.commands.tokenizer import MAX_LINE_LENGTH
+from bot.commands.syntax import parser
+from bot.commands.syntax.parser import Command
+from bot.commands.syntax.tokenizer import MAX_LINE_LENGTH
 from bot.core.i18n import Language, Text, UserError
 from bot.core.identity import Account, User
 from bot.core.names import ClusterName

@@ -9,8 +9,9 @@ from typing import Any
 
 from slack_bolt.async_app import AsyncAck, AsyncApp, AsyncRespond
 
-from bot.commands import parser, policy
+from bot.commands import policy
 from bot.commands.processor import CommandProcessor
+from bot.commands.syntax import parser
 from bot.core.i18n import Text, UserError
 from bot.core.identity import Account
 from bot.slack.api.errors import CALL_ERRORS

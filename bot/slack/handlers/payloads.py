@@ -8,7 +8,7 @@ from typing import Any
 
 from bot.approvals.messages import InboundCommand, Interaction, InteractionType
 from bot.approvals.request import Request
-from bot.commands.tokenizer import tokenize, truncate_line
+from bot.commands.syntax.tokenizer import tokenize, truncate_line
 from bot.core.identity import Account
 from bot.slack.views.block_kit import clean
 from bot.slack.views.modals import SUBMIT_LABELS, RequestMetadata

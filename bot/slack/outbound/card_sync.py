@@ -32,8 +32,8 @@ from bot.slack.api.errors import (
 from bot.slack.api.rate_limit import BACKGROUND_MAX, COPY_MAX, RateLimits, UpdateBudget
 from bot.slack.api.shared_channels import SharedChannelGuard
 from bot.slack.outbound import card_failures
-from bot.slack.outbound._queue_watch import QueueWatch
 from bot.slack.outbound.delivery import send_message
+from bot.slack.outbound.queue_watch import QueueWatch
 from bot.slack.views import block_kit
 from bot.slack.views.request_card import RenderedCard, fallbacks, render_card
 

@@ -33,8 +33,8 @@ from bot.services.monitoring.outage_alert import OUTAGE_KINDS, is_outage, topic_
 from bot.services.monitoring.snapshot import CEPH, MARGIN, OFF, QUORUM, HealthIssue, is_standalone_verdict
 from bot.services.monitoring.snoozes import ACK, SNOOZE, command_for
 from bot.slack.api.errors import BAD_BLOCKS, PermanentError, classify_error, parse_failure
-from bot.slack.outbound._network_alert import render_network_alert
 from bot.slack.outbound.delivery import with_link
+from bot.slack.outbound.network_alert import render_network_alert
 from bot.slack.views import block_kit
 from bot.slack.views.block_kit import Block, Object
 from bot.slack.views.button_labels import clarify_buttons

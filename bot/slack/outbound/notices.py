@@ -14,18 +14,18 @@ from bot.approvals.request import Progress, Request, State, Verdict
 from bot.approvals.timers import TimerType
 from bot.cluster.health.headlines import states
 from bot.cluster.packages.checks import NEW_CONFIGS
+from bot.commands.replies.suggestions import carry_reason_and_ticket
 from bot.commands.rollout.schedule import HELD
 from bot.commands.rollout.status import label_state
-from bot.commands.suggestions import carry_reason_and_ticket
 from bot.core.action import Finding, Report, Severity
 from bot.core.i18n import Language, Text, join_texts
 from bot.core.run_result import summarize_report, worst_level
-from bot.core.timeparse import format_timestamp
+from bot.core.times.parsing import format_timestamp
 from bot.core.units import SECOND_US
 from bot.services.request_timers import Reminder
 from bot.services.requests_command import PERSON
-from bot.slack.outbound._waiting_notices import WaitingNotices
 from bot.slack.outbound.replies import render_report, split_messages
+from bot.slack.outbound.waiting_notices import WaitingNotices
 from bot.slack.views import block_kit
 from bot.slack.views.next_step import mark_main_button, without_repeats
 from bot.slack.views.notification import shorten

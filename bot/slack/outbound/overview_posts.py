@@ -6,11 +6,12 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 
 from bot.approvals.messages import OutboundMessage
-from bot.commands import parser, policy
+from bot.commands import policy
+from bot.commands.syntax import parser
 from bot.core.i18n import Language, Text, UserError
 from bot.core.identity import User
 from bot.core.names import ClusterName
-from bot.core.timeparse import format_timestamp
+from bot.core.times.parsing import format_timestamp
 from bot.core.units import MINUTE_US
 from bot.services.monitoring.snapshot import CERTS, LINKS, STATUS, HealthSnapshot
 from bot.services.overview.action import NAME

@@ -17,15 +17,15 @@ from bot.approvals.messages import (
     OutboundMessage,
 )
 from bot.cluster.health.headlines import split_lead
-from bot.commands.parser import SLASH
-from bot.commands.planner import DryRunReport
+from bot.commands.plans.planner import DryRunReport
 from bot.commands.result import Response
+from bot.commands.syntax.parser import SLASH
 from bot.core.action import Finding, Json, Report, Severity
 from bot.core.i18n import Language, Text
 from bot.core.identity import User
 from bot.core.names import truncate
 from bot.core.overrides import CAN_ACCEPT, end_with_safe_way
-from bot.core.timeparse import format_timestamp
+from bot.core.times.parsing import format_timestamp
 from bot.services.monitoring.snoozes import ACK
 from bot.services.sharing import is_shareable
 from bot.slack.views import block_kit

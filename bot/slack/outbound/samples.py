@@ -10,7 +10,7 @@ from typing import Any
 from bot.approvals.messages import InboundCommand
 from bot.approvals.request import Progress, Request, State, StepRun
 from bot.approvals.requirements import ApprovalRequirements, ApproverQuota, describe_approvers
-from bot.commands.planner import DryRunReport
+from bot.commands.plans.planner import DryRunReport
 from bot.commands.result import Response
 from bot.core.action import CodeBlock, Finding, Json, Report, Risk, Section, Severity, Step, Table
 from bot.core.attachments import NavButton
@@ -19,7 +19,7 @@ from bot.core.identity import Account, MembershipStatus, User
 from bot.core.names import ClusterName, NodeName
 from bot.core.plan import Host, Plan, hash_plan
 from bot.core.rollout import ClusterShape, NodeScope, Scope
-from bot.core.timeparse import format_timestamp
+from bot.core.times.parsing import format_timestamp
 from bot.core.units import SECOND_US
 from bot.ledger.checkpoint import Checkpoint, Receipt, SignedCheckpoint
 from bot.services.monitoring.incidents import Incident, IncidentEntry

@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 from bot.approvals.messages import DEADLINE_KEY, OutboundMessage
 from bot.core.action import Report
 from bot.core.i18n import Language, Text, join_texts
-from bot.core.timeparse import format_timestamp
+from bot.core.times.parsing import format_timestamp
 from bot.services.monitoring.snoozes import Snooze, name_targets
 from bot.slack.views import block_kit
 

@@ -20,7 +20,7 @@ from bot.core.action import Cell, CodeBlock, Finding, Json, Severity, Table
 from bot.core.attachments import NavButton, WebLink
 from bot.core.control_characters import UNSAFE_CHARACTERS as UNSAFE_CHARACTERS  # noqa: PLC0414 - its public name
 from bot.core.i18n import Language, Text
-from bot.core.timeparse import TIMESTAMP_PATTERN, parse_timestamp
+from bot.core.times.parsing import TIMESTAMP_PATTERN, parse_timestamp
 from bot.core.units import SECOND_US
 
 DATE_FORMAT = "{date_num} {time_secs}"

@@ -9,7 +9,7 @@ from bot.cluster.changes.return_offers import OVERWRITES
 from bot.cluster.health.brief import Selection, is_data_risk, needs_evidence, select_findings
 from bot.cluster.health.evidence import ceph_check_of, evidence_of, without_evidence
 from bot.cluster.health.headlines import split_lead
-from bot.commands.parser import SLASH
+from bot.commands.syntax.parser import SLASH
 from bot.core.action import Brief, Finding, Json, Report, Severity
 from bot.core.attachments import NavButton
 from bot.core.i18n import Language, Text, literal

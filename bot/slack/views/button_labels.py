@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import takewhile
 
-from bot.commands.parser import SLASH
+from bot.commands.syntax.parser import SLASH
 from bot.core.action import Json
 from bot.core.i18n import Language
 from bot.core.names import truncate

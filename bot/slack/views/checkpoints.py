@@ -12,7 +12,7 @@ from bot.approvals.request import Request
 from bot.core.action import Finding, Json, Severity
 from bot.core.events import canonical
 from bot.core.i18n import Language, Text, UserError
-from bot.core.timeparse import format_timestamp
+from bot.core.times.parsing import format_timestamp
 from bot.ledger.checkpoint import Receipt, SignedCheckpoint, parse_checkpoint
 from bot.slack.views import block_kit
 from bot.slack.views.block_kit import VALUE_MAX, Block, Object, plain

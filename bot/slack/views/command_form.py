@@ -8,25 +8,25 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, cast
 
-from bot.cluster.changes.join.facts import Peer
 from bot.cluster.links.args import LinkAddress
 from bot.cluster.links.node_args import NodeAddress, NodeLinks
+from bot.cluster.operations.join.facts import Peer
 from bot.cluster.pve.args import NodeNames
 from bot.cluster.quorum.qdevice_args import DeviceAddress
-from bot.commands.audit_filters import ROLE_FILTERS
-from bot.commands.link_owner import takes_node_from_links
-from bot.commands.parser import Command
-from bot.commands.usage import Parameter, common_options, field_label, options, positionals
+from bot.commands.syntax.audit_filters import ROLE_FILTERS
+from bot.commands.syntax.link_owner import takes_node_from_links
+from bot.commands.syntax.parser import Command
+from bot.commands.syntax.usage import Parameter, common_options, field_label, options, positionals
 from bot.core.action import Json
 from bot.core.i18n import Language, Text, UserError
 from bot.core.menus import Menu
 from bot.core.names import NodeName, truncate
 from bot.core.overrides import AcceptedRisks
-from bot.core.timeparse import Calendar, local_time, parse_time_range
+from bot.core.times.parsing import Calendar, local_time, parse_time_range
 from bot.services.audit.args import Filter
-from bot.services.audit.history_action import Selector
-from bot.slack.views._form_titles import FORM_TITLES
+from bot.services.history.action import Selector
 from bot.slack.views.block_kit import CHECKBOXES_MAX, HEADER_MAX, Object, clean, plain
+from bot.slack.views.form_titles import FORM_TITLES
 from bot.slack.views.modals import ModalMetadata
 from bot.slack.views.refusal_forms import render_risk_checkboxes
 

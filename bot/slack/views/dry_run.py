@@ -9,8 +9,8 @@ from itertools import zip_longest
 from typing import NamedTuple
 
 from bot.cluster.changes.conf_update import DIFF
-from bot.commands.plan_summary import fold_findings
-from bot.commands.planner import NEEDS, DryRunReport
+from bot.commands.plans.planner import NEEDS, DryRunReport
+from bot.commands.plans.summary import fold_findings
 from bot.commands.rollout.format import describe_downtime, guest_labels
 from bot.core.action import Finding, Json, Severity
 from bot.core.i18n import Language, Text
@@ -18,8 +18,8 @@ from bot.core.overrides import end_with_safe_way
 from bot.core.plan import Plan
 from bot.services.inbox_worker import TOO_LONG
 from bot.slack.views import block_kit, modals
-from bot.slack.views._finding_order import is_harmless, rank_risk
 from bot.slack.views.block_kit import Block, Object, plain
+from bot.slack.views.finding_order import is_harmless, rank_risk
 from bot.slack.views.phases import DETAILS, find_phases, render_phases
 from bot.slack.views.plan import render_plan, render_preconditions
 from bot.slack.views.request_summary import (

@@ -6,14 +6,14 @@ import re
 from collections.abc import Iterator, Sequence
 
 from bot.approvals.request import NEVER_RAN, Progress, Request, StepRun
-from bot.cluster.operations.reboot.guests import scripts
+from bot.cluster.operations.guests import scripts
 from bot.cluster.operations.reboot.record import without_write
 from bot.cluster.pveceph.shutdown import IO_PAUSE
 from bot.commands.rollout.format import list_guests
 from bot.core.action import Step
 from bot.core.i18n import Text, join_texts
 from bot.core.rollout import GuestImpact
-from bot.services.audit.history import format_elapsed
+from bot.services.audit.timeline import format_elapsed
 
 _SHUTDOWNS = frozenset({scripts.SHUTDOWN_NAME, scripts.HA_SHUTDOWN_NAME})
 _STARTS = frozenset({scripts.START_NAME, scripts.START_ALL_NAME, scripts.STARTED_NAME})

@@ -6,12 +6,12 @@ from itertools import chain
 
 from bot.approvals.messages import InteractionType
 from bot.approvals.outcomes import with_result
-from bot.commands.parser import SLASH
 from bot.commands.rollout.status import label_state
+from bot.commands.syntax.parser import SLASH
 from bot.core.action import Cell, Finding, Json, Report, Severity
 from bot.core.i18n import Language, Text, literal
 from bot.core.names import truncate
-from bot.core.timeparse import TIMESTAMP_PATTERN, Calendar
+from bot.core.times.parsing import TIMESTAMP_PATTERN, Calendar
 from bot.core.units import SECOND_US
 from bot.services.monitoring.snapshot import STATUS
 from bot.services.overview.hourly_facts import HourlyFacts

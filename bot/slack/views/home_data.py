@@ -11,16 +11,16 @@ from bot.approvals.messages import Interaction, InteractionType
 from bot.approvals.repository import RequestRepository
 from bot.approvals.request import OPEN, Request, State
 from bot.commands import policy
-from bot.commands.parser import parse
 from bot.commands.processor import CommandProcessor
 from bot.commands.rollout.status import describe_activity
+from bot.commands.syntax.parser import parse
 from bot.core.action import Cell, Report
 from bot.core.i18n import Text, UserError
 from bot.core.identity import Account, User
 from bot.core.names import ClusterName
 from bot.services.approval_service import CurrentPolicyView, PolicySource, may_request
-from bot.services.audit.history_service import HistoryService
 from bot.services.audit.service import AuditService, RecentEvents
+from bot.services.history.service import HistoryService
 from bot.services.monitoring.repository import SnapshotRepository
 from bot.services.monitoring.snapshot import CERTS, LINKS, STATUS, HealthSnapshot
 from bot.services.monitoring.snoozes import Snooze

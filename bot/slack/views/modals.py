@@ -16,16 +16,16 @@ from bot.core.action import Finding, Json, Severity
 from bot.core.free_text import require_short
 from bot.core.i18n import Language, Text, UserError
 from bot.core.plan import Plan
-from bot.core.timeparse import format_timestamp
+from bot.core.times.parsing import format_timestamp
 from bot.services.waits.status import QueueStatus
 from bot.services.waits.wording import describe_start_limit, queue_rows, start_limit_rows
 from bot.slack.views import block_kit
-from bot.slack.views._power_cut import is_power_cut, render_power_cut
-from bot.slack.views._queue import claims_rows, render_advice
 from bot.slack.views.block_kit import Block, Object, plain
 from bot.slack.views.phases import render_phases
 from bot.slack.views.plan import render_plan, render_preconditions
+from bot.slack.views.power_cut import is_power_cut, render_power_cut
 from bot.slack.views.progress import STEPS_MAX, render_progress, render_progress_without_output
+from bot.slack.views.queue import claims_rows, render_advice
 from bot.slack.views.request_summary import (
     is_routine_alone,
     render_diff,

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 from itertools import zip_longest
 
-from bot.commands.parser import SLASH
+from bot.commands.syntax.parser import SLASH
 from bot.core.action import Finding, Report
 from bot.core.i18n import Language
 from bot.slack.views.block_kit import COMMAND_ACTION_ID, Block

@@ -8,12 +8,12 @@ from dataclasses import replace
 from itertools import groupby
 
 from bot.approvals.labels import with_severity
-from bot.commands.parser import SLASH
+from bot.commands.syntax.parser import SLASH
 from bot.core.action import Finding, Json, Section, Severity
 from bot.core.attachments import NavButton
 from bot.core.i18n import Language, verbatim
 from bot.core.names import truncate
-from bot.core.timeparse import TIMESTAMP_PATTERN
+from bot.core.times.parsing import TIMESTAMP_PATTERN
 from bot.slack.views import block_kit
 from bot.slack.views.block_kit import (
     COMMAND_ACTION_ID,

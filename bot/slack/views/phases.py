@@ -7,8 +7,8 @@ from itertools import groupby
 
 from bot.approvals.labels import STATE_ICONS
 from bot.approvals.request import Progress, Request, State
-from bot.commands.plan_summary import group_steps
-from bot.commands.whole_commands import list_calls, whole_commands
+from bot.commands.plans.summary import group_steps
+from bot.commands.plans.whole_commands import list_calls, whole_commands
 from bot.core.i18n import Language, Text
 from bot.core.plan import Plan
 from bot.slack.views import block_kit

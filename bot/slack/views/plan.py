@@ -5,9 +5,9 @@ from __future__ import annotations
 from dataclasses import replace
 from functools import partial
 
-from bot.commands.plan_format import abridge_packages, describe_timeout, format_packages, format_steps
-from bot.commands.plan_summary import describe_preconditions
-from bot.commands.planner import STEP
+from bot.commands.plans.formatting import abridge_packages, describe_timeout, format_packages, format_steps
+from bot.commands.plans.planner import STEP
+from bot.commands.plans.summary import describe_preconditions
 from bot.core.action import Cell, CodeBlock, Step, Table, Votes
 from bot.core.i18n import Language, Text, verbatim
 from bot.core.plan import Plan

@@ -6,7 +6,7 @@ import shlex
 
 from bot.approvals.requirements import REASON_REQUIRED, TICKET_REQUIRED
 from bot.commands.result import Response
-from bot.commands.tokenizer import tokenize
+from bot.commands.syntax.tokenizer import tokenize
 from bot.core import overrides
 from bot.core.action import Json
 from bot.core.attachments import NavButton

@@ -16,16 +16,16 @@ from bot.approvals.requirements import describe_approvers, missing_approvals
 from bot.approvals.timers import last_deadline_us
 from bot.approvals.waiting import waits_for_others, waits_for_requester
 from bot.cluster.changes.approved_guests import LIST_KEY
-from bot.commands.plan_format import without_read_scripts
-from bot.commands.plan_summary import group_steps
+from bot.commands.plans.formatting import without_read_scripts
+from bot.commands.plans.routine import is_routine
+from bot.commands.plans.summary import group_steps
 from bot.commands.rollout.status import is_scheduled, label_state
-from bot.commands.routine import is_routine
 from bot.core.action import Cell, Finding, Severity
 from bot.core.i18n import Language, Text, join_texts
 from bot.core.identity import MembershipStatus, User
 from bot.core.plan import Plan
 from bot.core.step_ticket import NODE_STATE_DIR, ticket_id, unit_name
-from bot.core.timeparse import format_timestamp
+from bot.core.times.parsing import format_timestamp
 from bot.core.units import SECOND_US
 from bot.services.execution.step_monitor import reports_silence
 from bot.services.inbox_worker import TOO_LONG
@@ -33,17 +33,15 @@ from bot.services.waits import snapshot_freeze
 from bot.services.waits.status import OtherChange, QueueStatus
 from bot.services.waits.wording import queue_rows, start_limit_rows
 from bot.slack.views import block_kit
-from bot.slack.views._power_cut import is_power_cut, render_power_cut
-from bot.slack.views._queue import render_advice, render_way_out
-from bot.slack.views._result import may_undo, render_next_steps
-from bot.slack.views._task_progress import describe_task_progress
 from bot.slack.views.block_kit import Block, Object
 from bot.slack.views.cannot_tell import CANNOT_TELL
 from bot.slack.views.modals import CONFIRM, fits_in_modal
 from bot.slack.views.notification import shorten
 from bot.slack.views.phases import find_phases, render_phase_progress, render_phases
 from bot.slack.views.plan import plan_text, render_plan
+from bot.slack.views.power_cut import is_power_cut, render_power_cut
 from bot.slack.views.progress import OUTPUT_MAX, render_progress, render_progress_without_output
+from bot.slack.views.queue import render_advice, render_way_out
 from bot.slack.views.request_summary import (
     explanation_rows,
     is_routine_alone,
@@ -62,8 +60,10 @@ from bot.slack.views.request_summary import (
     request_button,
     summarize_outcome,
 )
+from bot.slack.views.result import may_undo, render_next_steps
 from bot.slack.views.rollout_card import activity_rows, render_downtime, render_nodes, render_scope
 from bot.slack.views.rollout_report import find_worst_of_rollout
+from bot.slack.views.task_progress import describe_task_progress
 
 TARGET_LENGTH = 1_100  # characters, without the buttons; notes are shown only while the card stays below it
 PHASED_LENGTH = 1_650  # the card of a plan with phases shows commands only while it stays below this

@@ -8,19 +8,19 @@ from dataclasses import replace
 from bot.approvals.outcomes import describe_outcome
 from bot.approvals.request import Request
 from bot.cluster.changes.conf_update import DIFF
-from bot.commands.plan_format import FEW_PACKAGES, format_packages, package_changes
-from bot.commands.plan_summary import StepGroup, describe_quorum, fold_findings, group_steps
+from bot.commands.plans.formatting import FEW_PACKAGES, format_packages, package_changes
+from bot.commands.plans.routine import is_routine
+from bot.commands.plans.step_commands import changed_files, is_scripted
+from bot.commands.plans.summary import StepGroup, describe_quorum, fold_findings, group_steps
+from bot.commands.plans.whole_commands import format_calls, list_calls
 from bot.commands.rollout.format import describe_scope
-from bot.commands.routine import is_routine
-from bot.commands.step_commands import changed_files, is_scripted
-from bot.commands.whole_commands import format_calls, list_calls
 from bot.core.action import Cell, CodeBlock, Finding, Severity, Step
 from bot.core.i18n import Language, Text, per_language, verbatim
 from bot.core.names import abbreviate
 from bot.core.plan import Plan
 from bot.slack.views import block_kit
-from bot.slack.views._finding_order import LOSSES, is_harmless, rank_risk
 from bot.slack.views.block_kit import Block, Object
+from bot.slack.views.finding_order import LOSSES, is_harmless, rank_risk
 from bot.slack.views.plan import UNDO, render_preconditions
 
 RISKS = (Severity.BAD, Severity.WARNING, Severity.UNKNOWN)

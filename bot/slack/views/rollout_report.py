@@ -23,15 +23,15 @@ from bot.cluster.operations.reboot.leftovers import OFFLINE
 from bot.commands.rollout.format import list_nodes
 from bot.commands.rollout.schedule import describe_release, release_line
 from bot.commands.rollout.status import label_state
-from bot.commands.tokenizer import tokenize
+from bot.commands.syntax.tokenizer import tokenize
 from bot.core.action import ROLLOUT_OPTIONS, Cell, Finding, Report, Severity
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.rollout import NodeScope, Scope
 from bot.core.run_result import find_worst, worst_level
 from bot.core.stored_sentences import NODE_NOT_BACK
-from bot.core.timeparse import format_iso_utc
+from bot.core.times.parsing import format_iso_utc
 from bot.core.units import SECOND_US
-from bot.services.audit.history import format_elapsed
+from bot.services.audit.timeline import format_elapsed
 from bot.slack.views.guest_downtime import describe_guest_downtime
 
 NEWER_CODE = "rollout.newer-packages"

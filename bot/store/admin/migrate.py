@@ -15,7 +15,7 @@ from sqlalchemy import Connection, Engine, column, delete, false, inspect, selec
 
 from bot.core.events import Event, EventType
 from bot.core.i18n import Text
-from bot.store.admin._running_bots import lock_out_bots, require_no_replicas
+from bot.store.admin.running_bots import lock_out_bots, require_no_replicas
 from bot.store.db.engine import open_engine, parse_url, read_tx, write_tx
 from bot.store.db.errors import StorageError, display_url
 from bot.store.db.postgres import allow_long_write

@@ -24,8 +24,8 @@ from bot.ledger.query import FULL_ACCESS, ReadAccess
 from bot.ledger.verify_audit import FORMAT
 from bot.store.db.engine import read_tx
 from bot.store.db.tables import audit_event
-from bot.store.ledger._attribution import Attribution
 from bot.store.ledger.archives import ChainStart, load_chain_start
+from bot.store.ledger.attribution import Attribution
 from bot.store.ledger.chain import LedgerRow, decode_row, select_rows
 from bot.store.ledger.checkpoints import leaves_between
 from bot.store.ledger.outputs import export_output

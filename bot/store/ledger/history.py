@@ -30,9 +30,9 @@ from bot.ledger.history import (
 )
 from bot.ledger.query import AuditQuery, ReadAccess
 from bot.store.db.tables import IS_CHILD, audit_archive, audit_event, request, request_step, request_vote
-from bot.store.ledger._history_text import change_may_contain, incident_may_contain
 from bot.store.ledger.history_incidents import describe_incident
 from bot.store.ledger.history_plans import PlanOutline, may_match, outline_plan
+from bot.store.ledger.history_text import change_may_contain, incident_may_contain
 from bot.store.ledger.run_results import load_results
 
 # The work of a search is counted in bytes of stored plans. Each row costs about as much as this on top.

@@ -32,8 +32,8 @@ from bot.ledger.query import QUARTER_US, Activity, ActivityKey, AuditQuery, Entr
 from bot.store.db.engine import read_tx
 from bot.store.db.tables import IS_CHILD, audit_event
 from bot.store.db.tables import request as request_table
-from bot.store.ledger._hidden_events import is_shown
 from bot.store.ledger.chain import LedgerRow
+from bot.store.ledger.hidden_events import is_shown
 from bot.store.ledger.history import load_participants, search_history
 from bot.store.ledger.outputs import load_output
 from bot.store.ledger.repository import SqlLedger

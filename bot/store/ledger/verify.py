@@ -19,10 +19,10 @@ from bot.ledger.checkpoint import Keyring, SignedCheckpoint, parse_checkpoint
 from bot.store.db.engine import read_tx
 from bot.store.db.errors import describe_decode_error
 from bot.store.db.tables import CHAIN, audit_event, audit_head
-from bot.store.ledger._stored_checkpoints import StoredCheckpoints
 from bot.store.ledger.archives import NO_SEAL_EVENT, Archive, ChainStart, load_archives, load_chain_start
 from bot.store.ledger.chain import VerificationResult, check_row, decode_row, select_rows
 from bot.store.ledger.checkpoints import decode_checkpoint, decode_frontier
+from bot.store.ledger.stored_checkpoints import StoredCheckpoints
 from bot.store.ledger.verify_parallel import ParallelReader
 from bot.store.ledger.verify_requests import RequestReplay
 from bot.store.ledger.verify_scan import (

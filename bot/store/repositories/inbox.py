@@ -13,7 +13,7 @@ from sqlalchemy.dialects import postgresql, sqlite
 
 from bot.approvals.messages import InboundCommand, Interaction, InteractionType, OutboundMessage
 from bot.approvals.repository import BOT
-from bot.commands.submission import Submission
+from bot.commands.plans.submission import Submission
 from bot.core.action import Json
 from bot.core.events import Event, EventType, canonical
 from bot.core.i18n import Text

@@ -61,7 +61,7 @@ from bot.approvals.request import (
     next_state,
 )
 from bot.approvals.rollout_outcomes import holds_later_rollouts
-from bot.commands.submission import Submission, creation_event
+from bot.commands.plans.submission import Submission, creation_event
 from bot.core.claims import conflicts, outdates_recheck
 from bot.core.events import Event, EventType
 from bot.core.i18n import Text, literal
@@ -75,7 +75,7 @@ from bot.store.db.tables import request as table
 from bot.store.ledger.chain import append_event
 from bot.store.ledger.outputs import TAIL_CHARS, store_output
 from bot.store.ledger.run_results import load_results
-from bot.store.repositories import _claim_events, _ended_requests, _measures, _rollout_turns
+from bot.store.repositories import claim_events, ended_requests, measures, rollout_turns
 from bot.store.repositories.cards import add_missing_cards, card_destinations, insert_cards, mark_cards_stale
 
 log = structlog.get_logger()
@@ -145,7 +145,7 @@ class SqlRequestRepository:
 
     def head_seq(self) -> int:
         with read_tx(self.engine) as connection:
-            return _claim_events.read_head_seq(connection)
+            return claim_events.read_head_seq(connection)
 
     def require_open(self) -> None:
         self.require()
@@ -188,7 +188,7 @@ class SqlRequestRepository:
     def find_ended(self, states: Collection[State], after_seq: int, limit: int) -> EndedRequests:
         newest = _select_newest([[state] for state in sorted(states)], true(), limit).limit(limit)
         with read_tx(self.engine) as connection:
-            return _ended_requests.find(connection, states, after_seq, newest)
+            return ended_requests.find(connection, states, after_seq, newest)
 
     def find_by_precondition(self, states: Collection[State], cluster: str, key: str) -> list[Request]:
         """Return the cluster's requests of any age whose plan has an object under this precondition, newest first."""
@@ -201,18 +201,18 @@ class SqlRequestRepository:
 
     def load_measures(self, cluster: str) -> StoredMeasures:
         with read_tx(self.engine) as connection:
-            return _measures.load(connection, cluster, self._clock.read(connection))
+            return measures.load(connection, cluster, self._clock.read(connection))
 
     def store_measures(self, stored: StoredMeasures, *others: StoredMeasures) -> bool:
-        return _measures.store(self.engine, [stored, *others])
+        return measures.store(self.engine, [stored, *others])
 
     def find_measure_clusters(self) -> list[str]:
         with read_tx(self.engine) as connection:
-            return _measures.find_clusters(connection)
+            return measures.find_clusters(connection)
 
     def find_claims(self, cluster: str, after_seq: int, last_seq: int) -> list[tuple[int, str, str]]:
         with read_tx(self.engine) as connection:
-            return _measures.find_claims(connection, cluster, after_seq, last_seq)
+            return measures.find_claims(connection, cluster, after_seq, last_seq)
 
     def due(self, now_us: int, limit: int = 100) -> list[Request]:
         """Return the requests whose timer has elapsed."""
@@ -261,7 +261,7 @@ class SqlRequestRepository:
             insert_request(connection, child, (), at_us, self.stamp)
             # The child's event has locked the audit log, so no other rollout can begin or end until the commit.
             is_held = not earlier and self._find_holding_rollout(connection, parent)
-            if is_held or _rollout_turns.find_rollout_ahead(connection, parent):
+            if is_held or rollout_turns.find_rollout_ahead(connection, parent):
                 raise ClusterBusyError(child.cluster)
             for change in family.initial_updates(parent, new, at_us):
                 child = self._apply_update(connection, child, change, at_us)
@@ -272,14 +272,14 @@ class SqlRequestRepository:
 
     def find_rollout_ahead(self, rollout: Request) -> str:
         with read_tx(self.engine) as connection:
-            return _rollout_turns.find_rollout_ahead(connection, rollout)
+            return rollout_turns.find_rollout_ahead(connection, rollout)
 
     def find_holding_rollout(self, rollout: Request) -> str:
         with read_tx(self.engine) as connection:
             return self._find_holding_rollout(connection, rollout)
 
     def _find_holding_rollout(self, connection: Connection, rollout: Request) -> str:
-        for other in self._load_all(connection, _rollout_turns.select_unfinished_since(rollout)):
+        for other in self._load_all(connection, rollout_turns.select_unfinished_since(rollout)):
             if holds_later_rollouts(other, self._readable_children(connection, other)):
                 return other.id
         return ""
@@ -556,7 +556,7 @@ def load_queue(connection: Connection) -> list[QueueEntry]:
         except _DECODE_ERRORS:
             request = None
         if request and not request.is_rollout:
-            overruling = _claim_events.find_overruling(connection, row.id) if request.stop_by else frozenset()
+            overruling = claim_events.find_overruling(connection, row.id) if request.stop_by else frozenset()
             entries.append(replace(QueueEntry.of(request), overruled_by=overruling))
         elif row.state in BUSY:  # without claims, so it holds the whole cluster
             times = (row.approved_us, row.not_before_us)
@@ -600,7 +600,7 @@ def _require_no_conflict(connection: Connection, request: Request, checked_seq: 
 
 def _was_overtaken(connection: Connection, line: Sequence[QueueEntry], claimant: QueueEntry, checked_seq: int) -> bool:
     """Return whether a conflicting run has outdated the claimant's recheck, or an emergency was approved during it."""
-    ran_ids, approved_ids = _claim_events.find_changed(connection, claimant.cluster, checked_seq)
+    ran_ids, approved_ids = claim_events.find_changed(connection, claimant.cluster, checked_seq)
     for id_ in ran_ids - {claimant.id}:
         other = _load_if_readable(connection, id_)
         if other is None or outdates_recheck(other.plan.claims, claimant.claims):

@@ -13,10 +13,10 @@ from bot.actions.build.state import followup_facts
 from bot.cluster.certs.facts import ServedCertificate
 from bot.cluster.host.ssh_keys import HOST_KEY_FILES
 from bot.cluster.pve.tfa import Tfa
-from bot.commands import planner
-from bot.commands.gather import FactCollector
-from bot.commands.parser import parse
+from bot.commands.plans import planner
 from bot.commands.policy import requirements_for
+from bot.commands.reads.gather import FactCollector
+from bot.commands.syntax.parser import parse
 from bot.core.action import CommandResult, NodeUnreachableError, RemoteCommand
 from bot.core.i18n import Text, verbatim
 from bot.core.names import ClusterName, NodeName

@@ -11,7 +11,7 @@ from bot.actions import load_actions
 from bot.actions.build.report import failure_report, report
 from bot.cluster.host.leftovers import KEY
 from bot.cluster.links.node_args import NodeLinks
-from bot.commands.suggestions import add_suggestions
+from bot.commands.replies.suggestions import add_suggestions
 from bot.core.action import Report, Severity
 from bot.core.i18n import UserError, verbatim
 from bot.core.names import NodeName

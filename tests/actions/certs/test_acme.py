@@ -18,7 +18,7 @@ from bot.actions.certs.acme.facts import Facts
 from bot.cluster.certs.acme import AcmeAccounts, AcmePlugins, NodeAcme
 from bot.cluster.certs.facts import CUSTOM, NODE
 from bot.cluster.host.identity import Identity
-from bot.commands.parser import parse
+from bot.commands.syntax.parser import parse
 from bot.core.action import CommandResult, Finding, ParseError, PerNode, Step
 from bot.core.i18n import UserError
 from bot.core.names import NodeName

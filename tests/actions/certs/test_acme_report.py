@@ -10,7 +10,7 @@ from bot.actions.certs.acme import account, args, domain, listing, order, plugin
 from bot.actions.certs.acme.facts import Facts
 from bot.cluster.certs.acme import AcmeAccounts, AcmePlugins
 from bot.cluster.certs.facts import CUSTOM, ServedCertificate
-from bot.commands.parser import parse
+from bot.commands.syntax.parser import parse
 from bot.core.action import NoArgs, PerNode, Severity
 from bot.core.i18n import UserError, verbatim
 from tests.actions.certs.test_acme import ACTIONS, A, C, found, having_custom

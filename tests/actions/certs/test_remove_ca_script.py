@@ -5,7 +5,7 @@ import tarfile
 
 import pytest
 
-from bot.actions.certs import _archive
+from bot.actions.certs import archive as certs_archive
 from bot.actions.certs.scripts import CA_FILES, archive_and_remove
 from bot.core.step_ticket import NODE_STATE_DIR
 from tests.support.script_sandbox import Sandbox
@@ -41,7 +41,7 @@ def test_nothing_is_removed_if_writing_or_verifying_fails(node, option):
 def test_archiving_a_nodes_files_leaves_the_ca(node):
     key = "nodes/pve01/pve-ssl.key"
     node.write(f"/etc/pve/{key}", "damaged")
-    assert node.run(("sh", "-c", _archive._SCRIPT, "archive-certificates", key)).exit == 0
+    assert node.run(("sh", "-c", certs_archive._SCRIPT, "archive-certificates", key)).exit == 0
     assert node.files("/etc/pve") == FILES
     (archive,) = node.path(NODE_STATE_DIR).iterdir()
     with tarfile.open(archive) as tar:

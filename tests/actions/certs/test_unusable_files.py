@@ -2,7 +2,7 @@
 
 import pytest
 
-from bot.commands.gather import FactCollector
+from bot.commands.reads.gather import FactCollector
 from bot.demo.cluster.model.cert_files import damage
 from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.simulated import SimulatedCluster

@@ -14,7 +14,7 @@ from bot.cluster.certs.ca import CERTIFICATE, AuthorityDigest, AuthorityFiles
 from bot.cluster.certs.facts import CA, CUSTOM, NODE, Certificates, ServedCertificate
 from bot.cluster.pve.node_dirs import NodeFiles
 from bot.cluster.pve.writable import Writable
-from bot.commands.suggestions import extract_command
+from bot.commands.replies.suggestions import extract_command
 from bot.core.action import NoArgs, PerNode, Severity
 from bot.core.i18n import verbatim
 from bot.core.names import NodeName

@@ -1,7 +1,7 @@
 """Plan commands on the demo's sample cluster while other requests are running."""
 
 from bot.cluster.work import Run, Work
-from bot.commands.planner import stale_reason
+from bot.commands.plans.planner import stale_reason
 from bot.demo.cluster.model.pve import GuestSnapshot
 from tests.actions.recover.helpers import DEAD, sample_site
 from tests.support import in_process

@@ -5,7 +5,7 @@ from dataclasses import replace
 
 import pytest
 
-from bot.cluster.pve.onboot import Startup
+from bot.cluster.pve.guests.onboot import Startup
 from bot.core.action import CommandResult, ParseError
 from bot.core.bmc import Power
 from bot.core.claims import conflicts, overrules

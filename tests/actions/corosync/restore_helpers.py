@@ -4,7 +4,7 @@ from dataclasses import replace
 from functools import cache
 
 from bot.actions.corosync.restore import RESTORE
-from bot.commands.gather import FactCollector
+from bot.commands.reads.gather import FactCollector
 from bot.core.names import NodeName
 from bot.demo.cluster.model.state import Service
 from tests.actions.patch_day.harness import PLAIN, PatchDay

@@ -20,7 +20,7 @@ from bot.cluster.conf.lint.totem import CONSENSUS
 from bot.cluster.corosync.cmap import LoadedTotem, RunningConfig
 from bot.cluster.corosync.conf_test import ConfTest
 from bot.cluster.corosync.service import CorosyncPackage
-from bot.commands.parser import parse
+from bot.commands.syntax.parser import parse
 from bot.core.action import Finding, NoArgs, PerNode, Severity
 from bot.core.i18n import verbatim
 from bot.core.names import NodeName

@@ -18,7 +18,7 @@ from bot.cluster.corosync.conf_test import ConfTest
 from bot.cluster.corosync.service import CorosyncUnit
 from bot.cluster.ha.status import Ha
 from bot.cluster.host.identity import Identity
-from bot.cluster.host.udp_sockets import UdpSockets
+from bot.cluster.host.network.udp_sockets import UdpSockets
 from bot.cluster.operations.corosync_service import checks
 from bot.cluster.operations.corosync_service.facts import Args, Facts, RestartArgs
 from bot.cluster.pve.writable import Writable

@@ -26,7 +26,7 @@ from bot.cluster.conf.parser import parse, render, with_version_bumped
 from bot.cluster.corosync.cmap import LoadedTotem, RunningConfig
 from bot.cluster.corosync.conf_test import Candidate
 from bot.cluster.corosync.service import CorosyncPackage
-from bot.commands.parser import parse as parse_line
+from bot.commands.syntax.parser import parse as parse_line
 from bot.core.action import Finding, PerNode, Severity
 from bot.core.i18n import Text, UserError, verbatim
 from bot.core.names import NodeName

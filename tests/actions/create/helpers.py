@@ -7,9 +7,9 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import partial
 
-from bot.cluster.changes.create.facts import Args, Facts, followup_facts
-from bot.commands.gather import FactCollector
-from bot.commands.parser import parse
+from bot.cluster.operations.create.facts import Args, Facts, followup_facts
+from bot.commands.reads.gather import FactCollector
+from bot.commands.syntax.parser import parse
 from bot.core.action import CommandResult, NodeUnreachableError, RemoteCommand
 from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName

@@ -7,9 +7,9 @@ from typing import Any
 
 import pytest
 
-from bot.cluster.changes.create.checks import CLOCK, LEFTOVERS, PEER_IN_CLUSTER, check
-from bot.cluster.changes.create.facts import Facts, followup_facts
-from bot.commands.gather import FactCollector
+from bot.cluster.operations.create.checks import CLOCK, LEFTOVERS, PEER_IN_CLUSTER, check
+from bot.cluster.operations.create.facts import Facts, followup_facts
+from bot.commands.reads.gather import FactCollector
 from bot.core.action import CommandResult, Finding
 from bot.core.i18n import verbatim
 from bot.core.names import NodeName

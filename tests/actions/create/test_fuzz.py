@@ -11,10 +11,10 @@ from hypothesis import strategies as st
 
 from bot.actions import load_actions
 from bot.actions.create import plan
-from bot.cluster.changes.create.facts import Args, Facts
-from bot.cluster.host.resolver import OwnName
+from bot.cluster.host.network.resolver import OwnName
 from bot.cluster.links.args import LinkAddress
-from bot.commands.parser import SLASH, parse
+from bot.cluster.operations.create.facts import Args, Facts
+from bot.commands.syntax.parser import SLASH, parse
 from bot.core.action import PerNode
 from bot.core.i18n import UserError
 from bot.core.names import ClusterName, NodeName, Number

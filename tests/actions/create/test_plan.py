@@ -9,9 +9,9 @@ from pathlib import Path
 import pytest
 
 from bot.actions import load_actions
-from bot.commands import planner
-from bot.commands.parser import parse
+from bot.commands.plans import planner
 from bot.commands.policy import requirements_for
+from bot.commands.syntax.parser import parse
 from bot.core.i18n import UserError
 from bot.core.names import ClusterName
 from bot.core.plan import Plan

@@ -7,7 +7,7 @@ import json
 import pytest
 
 from bot.actions.create import plan
-from bot.cluster.changes.create.report import failure_report
+from bot.cluster.operations.create.report import failure_report
 from bot.core.action import CommandResult, Report, Severity
 from bot.core.i18n import verbatim
 from bot.core.names import NodeName

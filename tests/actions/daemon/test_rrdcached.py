@@ -2,7 +2,7 @@
 
 import pytest
 
-from bot.actions.daemon import _start_step
+from bot.actions.daemon import start_step
 from bot.cluster.host.unit_faults import UnitFaults
 from tests.actions.daemon.test_pmxcfs import LINE, hung
 from tests.actions.daemon.test_scripts import PROGRAMS
@@ -84,5 +84,5 @@ def test_orderly_restart_is_left_alone():
 )
 def test_step_ends_only_a_crashed_or_stuck_unit(tmp_path, mode, before, after, ends, exit_):
     node = Sandbox(tmp_path, {"/state": before, "/next": after}, PROGRAMS | {"systemctl": SYSTEMCTL})
-    assert node.run((*_start_step._COMMAND, mode, "rrdcached")).exit == exit_
+    assert node.run((*start_step._COMMAND, mode, "rrdcached")).exit == exit_
     assert [word for word in " ".join(node.calls).split() if word in {"stop", "kill"}] == ends

@@ -8,9 +8,9 @@ import pytest
 from bot.approvals.requirements import ANYONE, REQUESTER
 from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
 from bot.cluster.host.cluster_units import STARTABLE, ClusterUnits, StrayFiles
-from bot.cluster.host.daemon_log import DaemonLog
-from bot.commands.parser import parse
+from bot.cluster.host.logs.daemon_log import DaemonLog
 from bot.commands.policy import Rule, authorize, requirements_for
+from bot.commands.syntax.parser import parse
 from bot.core.action import Severity
 from bot.core.i18n import UserError
 from bot.demo.cluster.model.state import Power, Service

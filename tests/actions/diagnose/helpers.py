@@ -6,7 +6,7 @@ import json
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
-from bot.commands.parser import parse
+from bot.commands.syntax.parser import parse
 from bot.core.action import CommandResult, Finding, NodeUnreachableError, RemoteCommand, Report
 from bot.core.i18n import Text
 from bot.demo.cluster.model.defects import NONE, Defects

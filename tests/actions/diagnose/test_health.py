@@ -10,8 +10,8 @@ from bot.cli.check import check_reads
 from bot.cluster.health.corosync import service as corosync
 from bot.cluster.health.evidence import symptom_codes
 from bot.cluster.host.services import Daemons
-from bot.commands.gather import FactCollector
-from bot.commands.node_reads import list_node_reads
+from bot.commands.reads.gather import FactCollector
+from bot.commands.reads.node_reads import list_node_reads
 from bot.connectors.ssh import messages
 from bot.connectors.ssh.login import Login
 from bot.connectors.ssh.sudoers import sudoers_line

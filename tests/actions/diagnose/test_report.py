@@ -7,7 +7,7 @@ import json
 import pytest
 
 from bot.actions import load_actions
-from bot.commands.suggestions import add_suggestions
+from bot.commands.replies.suggestions import add_suggestions
 from bot.core.action import Severity
 from bot.demo.cluster.model.defects import NONE
 from bot.demo.cluster.model.state import ClusterState, Layout

@@ -11,14 +11,14 @@ from functools import partial
 from typing import Any
 
 from bot.cluster.operations.evacuate.facts import Args, Facts
-from bot.cluster.pve.guest_needs import GuestConfigs
-from bot.cluster.pve.guest_processes import GuestProcesses
+from bot.cluster.pve.guests.needs import GuestConfigs
+from bot.cluster.pve.guests.processes import GuestProcesses
 from bot.cluster.pve.resources import Resources
-from bot.cluster.pve.storage_space import StorageSpace
-from bot.commands import planner
-from bot.commands.gather import FactCollector
-from bot.commands.parser import parse
+from bot.cluster.pve.storage.space import StorageSpace
+from bot.commands.plans import planner
 from bot.commands.policy import requirements_for
+from bot.commands.reads.gather import FactCollector
+from bot.commands.syntax.parser import parse
 from bot.core.action import CommandResult, Finding, NodeUnreachableError, RemoteCommand, Report
 from bot.core.i18n import Text, verbatim
 from bot.core.names import ClusterName, NodeName

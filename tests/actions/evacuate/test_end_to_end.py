@@ -11,7 +11,7 @@ import pytest
 
 from bot.approvals.messages import InboundCommand, Interaction, InteractionType
 from bot.approvals.request import State
-from bot.cluster.pve.guest_needs import GuestConfigs
+from bot.cluster.pve.guests.needs import GuestConfigs
 from bot.cluster.pve.migration import MoveConditions
 from bot.cluster.pve.resources import Resources
 from bot.commands.processor import Cluster, CommandProcessor

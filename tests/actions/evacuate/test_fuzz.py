@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 
 from bot.actions import load_actions
 from bot.cluster.operations.evacuate import plan, scripts
-from bot.commands.parser import parse
+from bot.commands.syntax.parser import parse
 from bot.core.i18n import UserError
 from tests.actions.create.test_fuzz import odd
 from tests.actions.evacuate.helpers import default_facts

@@ -10,9 +10,9 @@ import pytest
 
 from bot.actions import load_actions
 from bot.cluster.operations.evacuate import plan, scripts
-from bot.cluster.pve.guest_needs import GuestConfigs
+from bot.cluster.pve.guests.needs import GuestConfigs
 from bot.cluster.pve.migration import CONCURRENCY, MoveConditions
-from bot.commands.allowed_reads import list_allowed_reads
+from bot.commands.reads.allowed_reads import list_allowed_reads
 from bot.core.action import NOT_QUERIED, NOT_YET, PerNode
 from tests.cluster.placement.test_reads import run
 

@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from bot.cluster.operations.evacuate.plan import preconditions, return_command
-from bot.commands.tokenizer import MAX_LINE_LENGTH
+from bot.commands.syntax.tokenizer import MAX_LINE_LENGTH
 from bot.core.action import ApprovedPreconditions, ProtectedGuests
 from bot.slack.views.block_kit import VALUE_MAX
 from tests.actions.evacuate.helpers import (

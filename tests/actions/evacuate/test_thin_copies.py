@@ -9,8 +9,8 @@ import pytest
 
 from bot.cluster.operations.disk_copies import CHECK_NAME
 from bot.cluster.operations.failed_moves import explain
-from bot.cluster.pve.storage_space import ON_NODES
-from bot.cluster.pve.task_history import TaskHistory
+from bot.cluster.pve.storage.space import ON_NODES
+from bot.cluster.pve.tasks.history import TaskHistory
 from bot.core.action import NOT_YET, CommandResult, PerNode, Severity
 from bot.demo.cluster.guard import run_guard
 from bot.demo.cluster.model import pmxcfs

@@ -8,10 +8,10 @@ from dataclasses import dataclass, field
 
 from bot.actions.expected.facts import Args, Facts
 from bot.actions.expected.set_votes import check
-from bot.commands import planner
-from bot.commands.gather import FactCollector
-from bot.commands.parser import parse
+from bot.commands.plans import planner
 from bot.commands.policy import requirements_for
+from bot.commands.reads.gather import FactCollector
+from bot.commands.syntax.parser import parse
 from bot.core.action import CommandResult, NodeUnreachableError
 from bot.core.i18n import Text, verbatim
 from bot.core.names import ClusterName, NodeName, Number

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 from bot.actions.expected.show import Facts
 from bot.cluster.quorum.checks import check_forced_quorum
-from bot.commands.gather import FactCollector
+from bot.commands.reads.gather import FactCollector
 from bot.demo.cluster.model.state import ClusterState, Layout
 from bot.demo.cluster.simulated import SimulatedCluster
 from tests.actions.recover.helpers import Site

@@ -12,10 +12,10 @@ from bot.actions import load_actions
 from bot.actions.expected import ACTION, set_votes
 from bot.actions.expected.facts import Args, Facts
 from bot.approvals.requirements import describe_approvers
-from bot.commands import planner
-from bot.commands.gather import FactCollector
-from bot.commands.parser import parse
+from bot.commands.plans import planner
 from bot.commands.policy import requirements_for
+from bot.commands.reads.gather import FactCollector
+from bot.commands.syntax.parser import parse
 from bot.core.action import Finding, Severity, Votes
 from bot.core.i18n import verbatim
 from bot.core.names import ClusterName, Number

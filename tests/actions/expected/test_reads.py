@@ -6,7 +6,7 @@ import pytest
 
 from bot.actions.expected import show as expected
 from bot.actions.qdevice import status as qdevice
-from bot.commands.gather import FactCollector
+from bot.commands.reads.gather import FactCollector
 from bot.core.action import NoArgs, Report, Severity
 from bot.core.i18n import verbatim
 from tests.support.recorded_nodes import SITUATIONS, RecordedNodes, stopped

@@ -4,10 +4,10 @@ import json
 import re
 from dataclasses import replace
 
-from bot.cluster.pve.guest_config import NODES_DIR, GuestFile
-from bot.cluster.pve.guest_needs import GuestConfigs
+from bot.cluster.pve.guests.config import NODES_DIR, GuestFile
+from bot.cluster.pve.guests.needs import GuestConfigs
 from bot.cluster.pve.resources import Resources
-from bot.cluster.pve.storages import Storages
+from bot.cluster.pve.storage.storages import Storages
 from bot.demo.cluster.model.defects import NONE
 from bot.demo.cluster.simulated import SimulatedCluster
 from tests.actions.guest.test_commands import PLAIN, EditedNodes, written

@@ -3,8 +3,8 @@
 from dataclasses import replace
 
 from bot.actions import load_actions
-from bot.commands.gather import FactCollector
-from bot.commands.parser import parse
+from bot.commands.reads.gather import FactCollector
+from bot.commands.syntax.parser import parse
 from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.defects import NONE
 from bot.demo.cluster.model.pve import GuestSnapshot

@@ -3,7 +3,7 @@
 from dataclasses import dataclass, field, replace
 
 from bot.actions.guest import scripts
-from bot.demo.cluster.handlers.guests import NODE_MEMORY
+from bot.demo.cluster.handlers.guests.api import NODE_MEMORY
 from bot.demo.cluster.model.pve import GuestSnapshot
 from bot.demo.cluster.model.state import ClusterState, Power
 from tests.actions.guest.extended_configs import NFS, ExtendedNodes, with_files

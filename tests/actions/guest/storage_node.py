@@ -5,10 +5,10 @@ import subprocess
 from dataclasses import dataclass, field, replace
 from functools import partial
 
-from bot.cluster.pve.guest_snapshots import GuestSnapshots
-from bot.cluster.pve.guest_volumes import GuestVolumes
+from bot.cluster.pve.guests.snapshots import GuestSnapshots
+from bot.cluster.pve.guests.volumes import GuestVolumes
 from bot.cluster.pve.machines import QemuPackages
-from bot.demo.cluster.handlers import snapshots
+from bot.demo.cluster.handlers.guests import snapshots
 from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.guests import GuestSpec
 from bot.demo.cluster.model.pve import GuestSnapshot

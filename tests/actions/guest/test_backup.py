@@ -12,9 +12,9 @@ from bot.approvals.request import Progress, State
 from bot.approvals.requirements import ApproverQuota
 from bot.cluster.backups.running import TASKS_KEY
 from bot.cluster.measures import Origin, RecoveredGuest
-from bot.cluster.pve.tasks import BackupJobs
+from bot.cluster.pve.tasks.running import BackupJobs
 from bot.cluster.pve.vzdump_jobs import parse_arguments
-from bot.commands.routine import is_routine
+from bot.commands.plans.routine import is_routine
 from bot.core import bmc
 from bot.core.action import CommandResult, NodeUnreachableError, ParseError
 from bot.core.events import EventType
@@ -24,7 +24,7 @@ from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.guests import NFS, GuestSpec
 from bot.demo.cluster.model.state import ClusterState, Layout, Power
 from bot.demo.cluster.workloads import with_shared_disks
-from bot.services._measure_record import load_record
+from bot.services.measures.record import load_record
 from bot.services.waits.status import load_status
 from bot.slack.views.request_card import render_card
 from bot.store import SqlLedger

@@ -11,12 +11,12 @@ from bot.approvals.messages import InteractionType
 from bot.approvals.request import Progress, State
 from bot.cluster.backups.guest_files import BackupOptions
 from bot.cluster.host.mounts import Mounts
-from bot.cluster.pve.guest_snapshots import GuestSnapshots
-from bot.cluster.pve.storage_space import StorageSpace
-from bot.cluster.pve.task_activity import RunningBackups
-from bot.cluster.pve.tasks import BackupJobs
+from bot.cluster.pve.guests.snapshots import GuestSnapshots
+from bot.cluster.pve.storage.space import StorageSpace
+from bot.cluster.pve.tasks.activity import RunningBackups
+from bot.cluster.pve.tasks.running import BackupJobs
 from bot.cluster.pve.vzdump_jobs import parse_arguments
-from bot.commands.routine import is_routine
+from bot.commands.plans.routine import is_routine
 from bot.core.units import SECOND_US
 from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.guests import NFS, GuestSpec

@@ -13,7 +13,7 @@ from bot.actions.guest.backup import scripts
 from bot.actions.guest.backup.reads import BackupArchive, GuestArchives
 from bot.cluster.backups.listing import MARKER
 from bot.cluster.backups.running import FOLLOW_NAME, STOP, find_upid
-from bot.cluster.pve.guest_freeze import FreezeLog
+from bot.cluster.pve.guests.freeze import FreezeLog
 from bot.core.action import NOT_YET, ParseError
 from tests.support.script_sandbox import Sandbox
 

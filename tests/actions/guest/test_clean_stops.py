@@ -4,9 +4,9 @@ from dataclasses import replace
 
 import pytest
 
+from bot.cluster.operations.guests import scripts
 from bot.cluster.operations.outage.record import Outage
 from bot.cluster.operations.outage.steps import up_steps
-from bot.cluster.operations.reboot.guests import scripts
 from bot.core.action import Severity
 from bot.core.run_result import NEVER_RAN_KEY
 from bot.demo.cluster.handlers import ha

@@ -7,8 +7,8 @@ import pytest
 from bot.actions.guest import scripts
 from bot.cluster.corosync.log import CorosyncLog
 from bot.cluster.ha.status import Ha
-from bot.cluster.pve.task_history import DIRECTORY, TaskHistory
-from bot.commands.aliases import expand_alias
+from bot.cluster.pve.tasks.history import DIRECTORY, TaskHistory
+from bot.commands.syntax.aliases import expand_alias
 from bot.core.action import CommandResult, Severity
 from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.defects import NONE

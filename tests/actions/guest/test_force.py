@@ -7,13 +7,13 @@ import pytest
 from bot.actions.guest import scripts
 from bot.cluster.ha.requests import SetState
 from bot.cluster.operations.ha_effects import _read_requests
-from bot.commands.planner import stale_reason
-from bot.commands.routine import is_routine
-from bot.commands.step_commands import main_commands
+from bot.commands.plans.planner import stale_reason
+from bot.commands.plans.routine import is_routine
+from bot.commands.plans.step_commands import main_commands
 from bot.core.action import Severity
 from bot.demo.cluster.handlers import ha
 from bot.slack.outbound.replies import render_report
-from bot.slack.views._finding_order import rank_risk
+from bot.slack.views.finding_order import rank_risk
 from tests.actions.guest.test_commands import (
     HA,
     STANDALONE,

@@ -11,8 +11,8 @@ import pytest
 
 from bot.actions.guest import resume, scripts
 from bot.actions.guest.reads import GuestState
-from bot.cluster.operations.reboot.guests import force
-from bot.cluster.operations.reboot.guests.scripts import HA_SHUTDOWN
+from bot.cluster.operations.guests import force
+from bot.cluster.operations.guests.scripts import HA_SHUTDOWN
 from bot.core.action import NOT_YET
 from tests.connectors.ssh.sshd import until
 from tests.support.guest_files import add_container, add_vm

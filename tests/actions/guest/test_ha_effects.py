@@ -9,8 +9,8 @@ import pytest
 from bot.approvals.requirements import ApproverQuota
 from bot.cluster.ha.config import HaRules
 from bot.cluster.pve.firewall import FirewalledGuests
-from bot.commands.planner import stale_reason
-from bot.commands.routine import is_routine
+from bot.commands.plans.planner import stale_reason
+from bot.commands.plans.routine import is_routine
 from bot.core.action import CommandResult
 from tests.cluster.ha.recorded_ha import build_processor
 from tests.support.builders import ALICE

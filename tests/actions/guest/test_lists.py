@@ -5,9 +5,9 @@ from dataclasses import replace
 import pytest
 
 from bot.cluster.pve.resources import Resources
-from bot.commands.parser import parse as parse_line
-from bot.commands.planner import stale_reason
-from bot.commands.routine import is_routine, with_verdict
+from bot.commands.plans.planner import stale_reason
+from bot.commands.plans.routine import is_routine, with_verdict
+from bot.commands.syntax.parser import parse as parse_line
 from bot.core.action import Severity
 from bot.core.plan import parse_plan
 from bot.demo.cluster.model.state import Power

@@ -7,7 +7,7 @@ import pytest
 
 from bot.actions.guest import scripts
 from bot.actions.guest.reads import GuestState
-from bot.cluster.pve.guest_index import GuestEntry
+from bot.cluster.pve.guests.index import GuestEntry
 from bot.demo.cluster.model.state import Power
 from tests.actions.guest import test_ha_effects as effects
 from tests.actions.guest.refusal_cases import HA_STOPPED, REFUSALS, STOPS, TESTED_SEPARATELY, Case, in_maintenance

@@ -6,8 +6,8 @@ from functools import partial
 import pytest
 
 from bot.actions.guest import resume, scripts
-from bot.commands.gather import FactCollector
-from bot.commands.parser import parse
+from bot.commands.reads.gather import FactCollector
+from bot.commands.syntax.parser import parse
 from bot.core.action import Severity
 from bot.demo.cluster.model.guests import GuestSpec
 from bot.demo.cluster.model.pve import GuestSnapshot

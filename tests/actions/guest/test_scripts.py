@@ -11,7 +11,7 @@ import pytest
 from bot.actions.guest import scripts
 from bot.actions.guest.reads import GuestBackupTasks, GuestProcess, GuestState
 from bot.cluster.operations.evacuate.scripts import arrival_probe
-from bot.cluster.operations.reboot.guests import scripts as shared
+from bot.cluster.operations.guests import scripts as shared
 from bot.core.action import CommandResult, ParseError
 from tests.support.guest_files import VM_STOPS, add_container, add_vm, add_vm_process, under
 

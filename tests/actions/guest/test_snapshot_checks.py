@@ -5,12 +5,12 @@ from dataclasses import replace
 import pytest
 
 from bot.actions.guest.reads import GuestState
-from bot.cluster.pve.guest_index import GuestEntry
-from bot.cluster.pve.guest_snapshots import GuestSnapshots
+from bot.cluster.pve.guests.index import GuestEntry
+from bot.cluster.pve.guests.snapshots import GuestSnapshots
 from bot.cluster.pve.machines import QemuPackages
 from bot.cluster.pve.resources import Resources
-from bot.cluster.pve.storage_space import StorageSpace
-from bot.cluster.pve.storages import Storages
+from bot.cluster.pve.storage.space import StorageSpace
+from bot.cluster.pve.storage.storages import Storages
 from bot.core.action import Severity
 from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.guests import GuestSpec

@@ -5,9 +5,9 @@ from functools import partial
 
 import pytest
 
-from bot.cluster.pve.guest_snapshots import GuestSnapshots
-from bot.cluster.pve.storage_space import StorageSpace
-from bot.cluster.pve.storages import Storages
+from bot.cluster.pve.guests.snapshots import GuestSnapshots
+from bot.cluster.pve.storage.space import StorageSpace
+from bot.cluster.pve.storage.storages import Storages
 from bot.core.action import Severity
 from bot.demo.cluster.model import thin_pools
 from bot.demo.cluster.model.guests import GuestSpec

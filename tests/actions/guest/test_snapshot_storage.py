@@ -5,9 +5,9 @@ from functools import partial
 
 import pytest
 
-from bot.cluster.pve.guest_volumes import GuestVolumes
+from bot.cluster.pve.guests.volumes import GuestVolumes
 from bot.cluster.pve.machines import RunningMachines
-from bot.cluster.pve.storage_space import StorageSpace
+from bot.cluster.pve.storage.space import StorageSpace
 from bot.cluster.pveceph.health import CephStatus
 from bot.cluster.pveceph.health_detail import CephHealthDetail
 from bot.core.action import CommandResult, Severity

@@ -5,11 +5,11 @@ from dataclasses import replace
 import pytest
 
 from bot.actions.guest import scripts
-from bot.cluster.pve.guest_snapshots import GuestSnapshots
-from bot.cluster.pve.guest_volumes import GuestVolumes
+from bot.cluster.pve.guests.snapshots import GuestSnapshots
+from bot.cluster.pve.guests.volumes import GuestVolumes
 from bot.cluster.pve.pools import ZfsPools
-from bot.cluster.pve.snapshot_support import VolumeSnapshots
-from bot.cluster.pve.storages import Storages
+from bot.cluster.pve.storage.snapshot_support import VolumeSnapshots
+from bot.cluster.pve.storage.storages import Storages
 from bot.core.action import NodeUnreachableError
 from bot.core.i18n import verbatim
 from bot.demo.cluster.model.pve import GuestSnapshot

@@ -4,10 +4,10 @@ from dataclasses import replace
 
 import pytest
 
-from bot.cluster.pve.guest_snapshots import GuestSnapshots
-from bot.cluster.pve.snapshot_support import VolumeSnapshots
-from bot.commands import routine
-from bot.commands.planner import stale_reason
+from bot.cluster.pve.guests.snapshots import GuestSnapshots
+from bot.cluster.pve.storage.snapshot_support import VolumeSnapshots
+from bot.commands.plans import routine
+from bot.commands.plans.planner import stale_reason
 from bot.core.action import Severity
 from bot.core.plan import Risk
 from bot.demo.cluster.model import pmxcfs

@@ -9,7 +9,7 @@ from bot.actions.ha.facts import Facts
 from bot.cluster.ha.config import HaResource, HaResources, HaRule, HaRules
 from bot.cluster.ha.package import HaPackage
 from bot.cluster.ha.status import Ha, Lrm, Lrms
-from bot.cluster.pve.guest_config import GuestFile
+from bot.cluster.pve.guests.config import GuestFile
 from bot.cluster.pve.resources import LXC, QEMU, Resource, Resources, StorageUsage
 from bot.core.action import PerNode
 from bot.core.names import NodeName

@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 from bot.actions.ha import remove
 from bot.actions.ha.args import NOT_A_SID, REJECTED_STATES, AttemptCount, DisarmMode, RequestedState, ServiceId
 from bot.actions.ha.facts import RemoveArgs
-from bot.cluster.pve.guest_config import GuestFile
+from bot.cluster.pve.guests.config import GuestFile
 from bot.core.i18n import UserError
 from tests.actions.ha.helpers import FILE, facts, service_in_state
 

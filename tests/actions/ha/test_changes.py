@@ -16,8 +16,8 @@ from bot.actions.ha.facts import AddArgs, DisarmArgs, Facts, RemoveArgs, SetArgs
 from bot.cluster.ha.config import HaResource, HaResources, HaRule, HaRules
 from bot.cluster.ha.package import HaPackage
 from bot.cluster.ha.status import Ha, Lrms
-from bot.cluster.pve.guest_config import GuestFile
-from bot.cluster.pve.guest_processes import GuestProcesses
+from bot.cluster.pve.guests.config import GuestFile
+from bot.cluster.pve.guests.processes import GuestProcesses
 from bot.cluster.pve.writable import Writable
 from bot.core.action import CommandResult, Finding, NoArgs, PerNode, ProtectedGuests, Severity
 from bot.core.i18n import Text, verbatim

@@ -11,7 +11,7 @@ from bot.cluster.ha.package import HaPackage
 from bot.cluster.ha.status import Ha, Lrms
 from bot.cluster.ha.watchdog import WatchdogState
 from bot.cluster.host.clock import Clock
-from bot.cluster.pve.task_history import TaskHistory
+from bot.cluster.pve.tasks.history import TaskHistory
 from bot.core.action import CommandResult, NodeUnreachableError, PerNode, Severity
 from bot.core.i18n import verbatim
 from tests.real_pve.replay import ReplayedNodes, records

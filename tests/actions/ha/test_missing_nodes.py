@@ -9,9 +9,9 @@ from bot.actions.ha.args import RequestedState, ServiceId
 from bot.actions.ha.facts import AddArgs, SetArgs
 from bot.cluster.ha.config import HaResource, HaResources
 from bot.cluster.ha.status import Ha, Lrm, Lrms
-from bot.cluster.host.reachability import Paths
+from bot.cluster.host.network.reachability import Paths
 from bot.cluster.pve.api_status import ApiStatus
-from bot.cluster.pve.guest_processes import GuestProcesses
+from bot.cluster.pve.guests.processes import GuestProcesses
 from bot.connectors.ssh import messages
 from bot.core import bmc
 from bot.core.action import CommandResult, NoArgs, PerNode

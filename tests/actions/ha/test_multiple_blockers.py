@@ -7,7 +7,7 @@ import pytest
 from bot.actions.ha import add, arm, checks, disarm
 from bot.actions.ha.args import ServiceId
 from bot.actions.ha.facts import AddArgs, DisarmArgs
-from bot.cluster.pve.guest_config import GuestFile
+from bot.cluster.pve.guests.config import GuestFile
 from bot.core.action import Finding, NoArgs
 from bot.core.i18n import Text
 from tests.actions.ha.helpers import OLD, UNUSED, facts

@@ -6,8 +6,8 @@ from dataclasses import dataclass, field, replace
 
 from bot.cluster.backups.guest_files import BackupOptions
 from bot.cluster.backups.listing import NAME as LISTING
-from bot.cluster.pve.guest_needs import GuestConfigs
-from bot.cluster.pve.guest_processes import GuestProcesses
+from bot.cluster.pve.guests.needs import GuestConfigs
+from bot.cluster.pve.guests.processes import GuestProcesses
 from bot.cluster.pve.resources import Resources
 from bot.connectors.ssh import messages
 from bot.core.action import CommandResult

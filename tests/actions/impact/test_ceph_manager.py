@@ -5,7 +5,7 @@ from dataclasses import dataclass, field, fields
 
 import pytest
 
-from bot.cluster.pve.storages import Storages
+from bot.cluster.pve.storage.storages import Storages
 from bot.cluster.pveceph.health import NO_RESPONSE
 from bot.cluster.pveceph.maps import CephPlacementGroups
 from bot.core.action import CommandResult, Severity

@@ -7,8 +7,8 @@ import pytest
 from bot.actions.recover.facts import TARGETS, TO_START
 from bot.cluster.ha.log import FenceLog
 from bot.cluster.pve.ceph import Ceph
-from bot.cluster.pve.guest_index import GuestIndex
-from bot.cluster.pve.storages import Storages
+from bot.cluster.pve.guests.index import GuestIndex
+from bot.cluster.pve.storage.storages import Storages
 from bot.cluster.pveceph.maps import CephOsdMap, CephPlacementGroups
 from bot.core.action import Severity
 from bot.demo.cluster.simulated import SimulatedCluster, pve_new, pve_prod

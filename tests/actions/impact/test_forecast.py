@@ -8,13 +8,13 @@ import pytest
 
 from bot.cluster.ha.log import FenceLog
 from bot.cluster.ha.status import Ha
-from bot.cluster.pve.datasets import ZfsDatasets
-from bot.cluster.pve.replicas import ReplicaSnapshots
-from bot.cluster.pve.replication import Replication, ReplicationStates
-from bot.cluster.pve.snippets import Snippets
-from bot.cluster.pve.storages import Storages
-from bot.cluster.pve.task_history import TaskHistory
-from bot.cluster.pve.tasks import Tasks
+from bot.cluster.pve.storage.datasets import ZfsDatasets
+from bot.cluster.pve.storage.replicas import ReplicaSnapshots
+from bot.cluster.pve.storage.replication import Replication, ReplicationStates
+from bot.cluster.pve.storage.snippets import Snippets
+from bot.cluster.pve.storage.storages import Storages
+from bot.cluster.pve.tasks.history import TaskHistory
+from bot.cluster.pve.tasks.running import Tasks
 from bot.cluster.pve.usage import ClusterUsage
 from bot.core.action import Severity
 from bot.demo.cluster.model import votes

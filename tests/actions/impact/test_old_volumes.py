@@ -6,9 +6,9 @@ from bot.cluster.ha.config import HaResources
 from bot.cluster.impact.facts import ImpactFacts, followup_facts
 from bot.cluster.impact.outage import assess_outages
 from bot.cluster.impact.summary import summarize_failure
-from bot.cluster.pve.local_volumes import LocalVolumes
-from bot.cluster.pve.replicas import ReplicaSnapshots
-from bot.cluster.pve.replication import Replication
+from bot.cluster.pve.storage.local_volumes import LocalVolumes
+from bot.cluster.pve.storage.replicas import ReplicaSnapshots
+from bot.cluster.pve.storage.replication import Replication
 from bot.core.action import Severity
 from tests.actions.impact.site import HA_VM, REPLICATED, Site
 from tests.actions.impact.test_forecast import recovered_by_ha

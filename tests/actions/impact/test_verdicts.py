@@ -6,10 +6,10 @@ import pytest
 
 from bot.cluster.ha.config import HaResources, HaRules
 from bot.cluster.host.hardware import Interfaces
-from bot.cluster.pve.guest_needs import GuestConfigs
-from bot.cluster.pve.replicas import ReplicaSnapshots
+from bot.cluster.pve.guests.needs import GuestConfigs
 from bot.cluster.pve.resources import Resources
-from bot.cluster.pve.storages import Storages
+from bot.cluster.pve.storage.replicas import ReplicaSnapshots
+from bot.cluster.pve.storage.storages import Storages
 from bot.core.action import Severity
 from tests.actions.impact.site import CONTAINER, GIB, HA_VM, REPLICATED, VM, Site
 

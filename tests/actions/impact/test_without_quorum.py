@@ -2,10 +2,10 @@
 
 import pytest
 
-from bot.cluster.pve.guest_exits import GuestExits
-from bot.cluster.pve.guest_index import GuestIndex
-from bot.cluster.pve.guest_processes import GuestProcesses
-from bot.commands.gather import FactCollector
+from bot.cluster.pve.guests.exits import GuestExits
+from bot.cluster.pve.guests.index import GuestIndex
+from bot.cluster.pve.guests.processes import GuestProcesses
+from bot.commands.reads.gather import FactCollector
 from bot.core.action import Severity, Subject
 from bot.services.monitoring import snapshot
 from tests.actions.impact.site import CONTAINER, HA_VM, REPLICATED, VM, Site

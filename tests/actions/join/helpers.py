@@ -8,19 +8,19 @@ from dataclasses import dataclass
 from functools import partial
 
 from bot.cluster.certs.facts import Certificates, ServedCertificate
-from bot.cluster.changes.join.checks import check, followup_facts
-from bot.cluster.changes.join.facts import Args, Facts
 from bot.cluster.host.leftovers import FILES as LEFT
 from bot.cluster.host.leftovers import Leftovers
-from bot.cluster.host.resolver import OwnName
+from bot.cluster.host.network.resolver import OwnName
 from bot.cluster.host.ssh_keys import HOST_KEY_FILES, HostKeys, LoginKeys, OwnKey
 from bot.cluster.host.versions import CorosyncVersion, PveVersion
-from bot.cluster.pve.guest_config import LocalGuests
+from bot.cluster.operations.join.checks import check, followup_facts
+from bot.cluster.operations.join.facts import Args, Facts
+from bot.cluster.pve.guests.config import LocalGuests
 from bot.cluster.pve.tfa import Tfa
-from bot.commands import planner
-from bot.commands.gather import FactCollector
-from bot.commands.parser import parse
+from bot.commands.plans import planner
 from bot.commands.policy import requirements_for
+from bot.commands.reads.gather import FactCollector
+from bot.commands.syntax.parser import parse
 from bot.core.action import CommandResult, NodeUnreachableError, RemoteCommand
 from bot.core.i18n import Text
 from bot.core.names import ClusterName, NodeName

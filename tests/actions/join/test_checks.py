@@ -7,10 +7,10 @@ import re
 import pytest
 
 from bot.actions import load_actions
-from bot.cluster.changes.join.checks import check
-from bot.cluster.changes.join.facts import Fingerprint, Peer
-from bot.cluster.changes.join.state import JoinState
-from bot.commands.parser import parse
+from bot.cluster.operations.join.checks import check
+from bot.cluster.operations.join.facts import Fingerprint, Peer
+from bot.cluster.operations.join.state import JoinState
+from bot.commands.syntax.parser import parse
 from bot.core.i18n import UserError, verbatim
 from bot.demo.cluster.model.ca import SimulatedCa
 from bot.demo.cluster.model.state import Layout

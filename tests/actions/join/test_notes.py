@@ -6,8 +6,8 @@ import pytest
 
 from bot.actions import load_actions
 from bot.cluster.changes.conf_update import OFFLINE_NODE_OUTDATED
-from bot.cluster.changes.join.checks import check
-from bot.commands.suggestions import add_suggestions
+from bot.cluster.operations.join.checks import check
+from bot.commands.replies.suggestions import add_suggestions
 from bot.core.action import Report, Severity
 from bot.core.i18n import verbatim
 from tests.actions.join import helpers

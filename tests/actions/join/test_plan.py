@@ -12,8 +12,8 @@ from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
 from bot.actions import load_actions
-from bot.cluster.changes.join.checks import check
-from bot.commands.parser import parse
+from bot.cluster.operations.join.checks import check
+from bot.commands.syntax.parser import parse
 from bot.core.i18n import UserError
 from tests.actions.join import helpers
 from tests.actions.join.helpers import CONF, NEW, OVER_API, OVER_SSH, gather_facts, make_plan

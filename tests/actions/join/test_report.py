@@ -7,9 +7,9 @@ import json
 import pytest
 
 from bot.actions import load_actions
-from bot.cluster.changes.join.report import HEADLINES, JoinProgress, failure_report, report
 from bot.cluster.host.leftovers import FILES, KEY, SHARED_CONF
-from bot.commands.suggestions import add_suggestions
+from bot.cluster.operations.join.report import HEADLINES, JoinProgress, failure_report, report
+from bot.commands.replies.suggestions import add_suggestions
 from bot.core.action import Report, Severity
 from bot.core.i18n import verbatim
 from tests.actions.join import helpers

@@ -11,8 +11,8 @@ from pathlib import Path
 
 import pytest
 
-from bot.cluster.changes.join import trust
 from bot.cluster.host.ssh_keys import LoginKey
+from bot.cluster.operations.join import trust
 from bot.core.names import NodeName
 from tests.connectors.ssh.sshd import until
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from bot.cluster.changes.join.checks import check
+from bot.cluster.operations.join.checks import check
 from bot.core.i18n import verbatim
 from tests.actions.join import helpers
 from tests.actions.join.helpers import OVER_API, Answers, args, gather_facts, make_plan

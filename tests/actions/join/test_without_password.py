@@ -8,7 +8,7 @@ from types import SimpleNamespace
 import pytest
 
 from bot.actions import load_actions
-from bot.commands.planner import stale_reason
+from bot.commands.plans.planner import stale_reason
 from bot.commands.processor import Cluster, CommandProcessor
 from bot.core.names import ClusterName
 from bot.core.plan import Host, Plan

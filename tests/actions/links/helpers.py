@@ -11,7 +11,7 @@ from bot.actions.links.facts import AddFacts, Facts
 from bot.cluster.conf.files import LocalConf, SharedConf
 from bot.cluster.conf.model import CorosyncConf
 from bot.cluster.conf.parser import parse as parsed
-from bot.commands.parser import Command, parse
+from bot.commands.syntax.parser import Command, parse
 from bot.core.action import Finding, PerNode
 from bot.core.names import NodeName
 from bot.demo.cluster.simulated import SimulatedCluster

@@ -15,7 +15,7 @@ from bot.cluster.conf.files import SharedConf
 from bot.cluster.corosync.cmap import LoadedTotem
 from bot.cluster.corosync.conf_test import Candidate
 from bot.cluster.corosync.service import CorosyncPackage
-from bot.cluster.host.addresses import Addresses, Interface
+from bot.cluster.host.network.addresses import Addresses, Interface
 from bot.cluster.links import preflight
 from bot.cluster.links.state import LinkStats
 from bot.core.action import PerNode

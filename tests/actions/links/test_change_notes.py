@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from bot.cluster.host.addresses import Addresses
-from bot.cluster.host.reachability import Paths
+from bot.cluster.host.network.addresses import Addresses
+from bot.cluster.host.network.reachability import Paths
 from bot.core.action import PerNode, Severity
 from bot.core.i18n import verbatim
 from bot.core.names import NodeName

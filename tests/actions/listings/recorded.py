@@ -3,10 +3,10 @@
 import json
 import subprocess
 
-from bot.cluster.pve.guest_index import GuestIndex
+from bot.cluster.pve.guests.index import GuestIndex
 from bot.cluster.pve.node_metrics import FullMetrics, NodeMetrics
 from bot.cluster.pve.pools import StorageLog, ThinPools, ZfsErrors, ZfsPools
-from bot.cluster.pve.storages import Storages
+from bot.cluster.pve.storage.storages import Storages
 from bot.cluster.pve.vzdump_jobs import PoolMembers
 from bot.core.action import CommandResult
 from tests.real_pve.replay import DATA, replay

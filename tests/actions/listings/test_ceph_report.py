@@ -3,7 +3,7 @@
 import pytest
 
 from bot.cluster.pve.ceph import Ceph
-from bot.cluster.pve.storages import Storages
+from bot.cluster.pve.storage.storages import Storages
 from bot.cluster.pveceph.health import NO_RESPONSE, CephStatus
 from bot.cluster.pveceph.osds import OsdStates
 from bot.connectors.ssh import messages

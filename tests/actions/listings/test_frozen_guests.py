@@ -6,8 +6,8 @@ from dataclasses import replace
 import pytest
 
 from bot.cluster.backups.listing import NAME as LISTING
-from bot.cluster.pve.guest_freeze import FreezeLogs
-from bot.cluster.pve.task_history import DIRECTORY, TaskHistory
+from bot.cluster.pve.guests.freeze import FreezeLogs
+from bot.cluster.pve.tasks.history import DIRECTORY, TaskHistory
 from bot.core.action import Severity
 from tests.actions.listings.test_guest_details import (
     ADDRESSES,

@@ -6,7 +6,7 @@ from dataclasses import replace
 import pytest
 
 from bot.cluster.health.listing import MAX_ROWS
-from bot.cluster.pve.guest_index import GuestIndex
+from bot.cluster.pve.guests.index import GuestIndex
 from bot.cluster.pve.node_metrics import FullMetrics, NodeMetrics
 from bot.cluster.pve.vzdump_jobs import PoolMembers
 from bot.core.action import CommandResult, ParseError, Severity

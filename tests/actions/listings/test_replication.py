@@ -6,8 +6,8 @@ import pytest
 
 from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
 from bot.cluster.host.versions import Booted
-from bot.cluster.pve.guest_index import GuestIndex
-from bot.cluster.pve.replication import Replication, ReplicationStates
+from bot.cluster.pve.guests.index import GuestIndex
+from bot.cluster.pve.storage.replication import Replication, ReplicationStates
 from bot.core.action import Severity
 from tests.actions.listings.recorded import RECORDED, ask, index_lines
 from tests.field.player import play

@@ -7,7 +7,7 @@ from dataclasses import replace
 import pytest
 
 from bot.app.factories.base import node_reader
-from bot.cluster.pve.snapshot_index import SnapshotIndex, ZfsSnapshots
+from bot.cluster.pve.guests.snapshot_index import SnapshotIndex, ZfsSnapshots
 from bot.core.action import CommandResult, ParseError, Severity
 from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.pve import GuestSnapshot

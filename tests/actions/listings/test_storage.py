@@ -3,7 +3,7 @@
 import pytest
 
 from bot.cluster.pve.pools import ZfsPools
-from bot.cluster.pve.storages import Storages
+from bot.cluster.pve.storage.storages import Storages
 from bot.core.action import Severity
 from tests.actions.listings.recorded import RECORDED, ask
 from tests.field.player import play

@@ -8,9 +8,9 @@ from types import SimpleNamespace
 from uuid import uuid4
 
 from bot.actions import load_actions
-from bot.commands.gather import FactCollector
-from bot.commands.parser import parse
 from bot.commands.processor import CommandProcessor
+from bot.commands.reads.gather import FactCollector
+from bot.commands.syntax.parser import parse
 from bot.core.action import NOT_YET
 from bot.core.plan import Host
 from bot.core.step_ticket import PROBE_PREFIX

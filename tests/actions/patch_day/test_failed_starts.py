@@ -4,8 +4,8 @@ from dataclasses import replace
 
 import pytest
 
-from bot.cluster.operations.reboot.guests.scripts import RUNNING_NAME
-from bot.cluster.pve.guest_processes import GuestProcesses
+from bot.cluster.operations.guests.scripts import RUNNING_NAME
+from bot.cluster.pve.guests.processes import GuestProcesses
 from bot.core.action import Severity
 from bot.demo.cluster.model.guests import NFS, GuestSpec
 from tests.actions.patch_day.harness import NODES, PatchDay, codes

@@ -7,16 +7,16 @@ import pytest
 
 from bot.cluster.ha.balancer import LoadBalancer
 from bot.cluster.ha.status import Ha
+from bot.cluster.operations.guests import scripts
 from bot.cluster.operations.reboot import phases
-from bot.cluster.operations.reboot.guests import scripts
 from bot.cluster.operations.reboot.record import write_step
-from bot.cluster.pve.guest_needs import GuestConfigs
-from bot.cluster.pve.onboot import Startup
+from bot.cluster.pve.guests.needs import GuestConfigs
+from bot.cluster.pve.guests.onboot import Startup
 from bot.cluster.pve.resources import Resources
 from bot.cluster.pve.run_record import RunRecord
-from bot.cluster.pve.storages import Storages
+from bot.cluster.pve.storage.storages import Storages
 from bot.cluster.pveceph.health import CephStatus
-from bot.commands.planner import stale_reason
+from bot.commands.plans.planner import stale_reason
 from bot.core.action import Severity
 from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.packages import NEW_KERNEL, PVE, published_updates

@@ -2,7 +2,7 @@
 
 import pytest
 
-from bot.cluster.host.kernel_log import KernelLog
+from bot.cluster.host.logs.kernel_log import KernelLog
 from bot.commands.verdicts import Halt
 from bot.core.action import Severity
 from tests.actions.patch_day.harness import PatchDay, codes

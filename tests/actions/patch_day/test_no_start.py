@@ -5,11 +5,11 @@ from dataclasses import replace
 import pytest
 
 from bot.cluster.host.guest_support import GuestSupport
-from bot.cluster.pve.guest_needs import GuestConfigs
-from bot.commands.planner import stale_reason
+from bot.cluster.pve.guests.needs import GuestConfigs
+from bot.commands.plans.planner import stale_reason
 from bot.commands.verdicts import Halt, Ready
 from bot.core.action import Severity
-from bot.demo.cluster.handlers import snapshots
+from bot.demo.cluster.handlers.guests import snapshots
 from bot.demo.cluster.model.state import ClusterState, Layout
 from bot.demo.cluster.program import ProcessOutput
 from bot.services.clock import now_us

@@ -16,9 +16,9 @@ from bot.cluster.packages.dpkg import DpkgState
 from bot.cluster.packages.transaction import PackageChange, PinnedUpgrade
 from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.cluster.pve.resources import Resources
-from bot.cluster.pve.tasks import BackupJobs
+from bot.cluster.pve.tasks.running import BackupJobs
 from bot.cluster.pveceph.shutdown import CephNode
-from bot.commands.planner import stale_reason
+from bot.commands.plans.planner import stale_reason
 from bot.commands.verdicts import Halt, Ready, Skip, Wait
 from bot.core.action import NOT_YET, NodeUnreachableError, Severity
 from bot.core.i18n import verbatim

@@ -8,10 +8,10 @@ import pytest
 from bot.approvals.limits import require_no_rollout
 from bot.cluster.operations.reboot import phases
 from bot.cluster.operations.rollout import survey
-from bot.cluster.pve.guest_processes import GuestProcesses
+from bot.cluster.pve.guests.processes import GuestProcesses
 from bot.cluster.pve.resources import Resources
 from bot.cluster.pveceph.shutdown import CephNode
-from bot.commands.submission import build_request
+from bot.commands.plans.submission import build_request
 from bot.core.action import PerNode
 from bot.core.i18n import UserError
 from bot.core.plan import parse_plan

@@ -6,8 +6,8 @@ import pytest
 
 from bot.actions import load_actions
 from bot.approvals.request import State
-from bot.commands.parser import parse
-from bot.commands.routine import is_routine, with_verdict
+from bot.commands.plans.routine import is_routine, with_verdict
+from bot.commands.syntax.parser import parse
 from bot.core.action import Severity
 from bot.demo.cluster.model import pmxcfs, thin_pools
 from bot.demo.cluster.model.guests import NFS, GuestSpec

@@ -6,7 +6,7 @@ from itertools import groupby
 import pytest
 
 from bot.cluster.operations.reboot import phases
-from bot.commands.planner import stale_reason
+from bot.commands.plans.planner import stale_reason
 from bot.core.action import Severity
 from bot.demo.cluster.model.packages import NEW_KERNEL, PVE, published_updates
 from tests.actions.patch_day.harness import NODES, PLAIN, PatchDay, codes, with_ha_and_ceph

@@ -8,7 +8,7 @@ from bot.cluster.operations.reboot import phases, restarts
 from bot.cluster.operations.reboot.facts import RECORD_KEY
 from bot.cluster.packages.transaction import PackageChange
 from bot.cluster.pve.run_record import RunRecord
-from bot.commands.plan_summary import describe_quorum
+from bot.commands.plans.summary import describe_quorum
 from bot.core.action import Severity
 from bot.demo.cluster.model import packages
 from bot.demo.cluster.simulated import pve_prod

@@ -3,7 +3,7 @@
 import pytest
 
 from bot.actions import load_actions
-from bot.commands.parser import parse
+from bot.commands.syntax.parser import parse
 from bot.core.i18n import UserError
 from bot.core.introspect import format_command
 

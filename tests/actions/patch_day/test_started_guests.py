@@ -3,7 +3,7 @@
 import pytest
 
 from bot.approvals.request import State
-from bot.commands.planner import stale_reason
+from bot.commands.plans.planner import stale_reason
 from bot.demo.cluster.model.guests import NFS, GuestSpec
 from tests.actions.patch_day.harness import PatchDay
 from tests.actions.patch_day.test_guest_outcomes import edit_rows

@@ -7,8 +7,8 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Any
 
-from bot.commands.gather import FactCollector
-from bot.commands.parser import parse
+from bot.commands.reads.gather import FactCollector
+from bot.commands.syntax.parser import parse
 from bot.core.action import CommandResult, Finding, NodeUnreachableError, RemoteCommand
 from bot.core.i18n import verbatim
 from bot.core.names import NodeName

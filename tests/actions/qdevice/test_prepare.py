@@ -9,7 +9,7 @@ import pytest
 
 from bot.actions import load_actions
 from bot.cluster.host.apt import NAME
-from bot.commands.parser import parse
+from bot.commands.syntax.parser import parse
 from bot.core.action import Severity, Step
 from tests.actions.qdevice.helpers import (
     ADDRESS,

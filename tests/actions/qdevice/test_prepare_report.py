@@ -11,7 +11,7 @@ from bot.actions import load_actions
 from bot.actions.qdevice import prepare, qnetd_host, remove, setup
 from bot.cluster.host.apt import NAME, AptObstacle, AptTrial
 from bot.cluster.quorum.qnetd import Qnetd
-from bot.commands.parser import parse
+from bot.commands.syntax.parser import parse
 from bot.core.action import Finding, PerNode, Severity
 from bot.core.names import NodeName
 from tests.actions.qdevice.helpers import QNETD, WITH_QDEVICE, RawAnswer

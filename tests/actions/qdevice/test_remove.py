@@ -14,7 +14,7 @@ from bot.actions import load_actions
 from bot.actions.qdevice import common, remove
 from bot.actions.qdevice.facts import QdeviceState
 from bot.cluster.quorum.qdevice import NSS_DB, QdeviceDaemon, QdeviceStore, QdeviceUnit
-from bot.commands.parser import parse
+from bot.commands.syntax.parser import parse
 from bot.core.action import Change, PerNode, Severity
 from bot.core.names import NodeName
 from bot.demo.cluster.model.state import ClusterState, Power

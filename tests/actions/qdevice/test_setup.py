@@ -15,7 +15,7 @@ from bot.actions.qdevice.setup import FAILURE_HEADLINES, SetupProgress
 from bot.cluster.conf.model import CorosyncConf
 from bot.cluster.pve.members import Members
 from bot.cluster.quorum.qdevice import NSS_DB, TRANSFER_FILES
-from bot.commands.parser import parse
+from bot.commands.syntax.parser import parse
 from bot.core.action import Severity
 from bot.core.i18n import UserError
 from bot.demo.cluster.model.state import QNETD as QNETD_HOST

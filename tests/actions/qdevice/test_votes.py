@@ -17,7 +17,7 @@ from bot.core.action import NoArgs, PerNode, Severity, Votes
 from bot.core.i18n import UserError, suggest, verbatim
 from bot.core.names import Number
 from bot.demo.cluster import guard
-from bot.demo.cluster.handlers import corosync_tools
+from bot.demo.cluster.handlers.corosync import tools as corosync_tools
 from bot.demo.cluster.model import votes
 from bot.demo.cluster.program import ProcessOutput
 from tests.actions.qdevice.helpers import gather_facts

@@ -6,13 +6,13 @@ from dataclasses import replace
 
 from bot.cluster.ha import live_status
 from bot.cluster.operations.reboot import gates
-from bot.commands.gather import FactCollector
+from bot.commands.reads.gather import FactCollector
 from bot.connectors.ssh import step_unit
 from bot.core.action import CommandResult, PerNode
 from bot.core.names import NodeName
 from bot.core.step_ticket import PROBE_PREFIX, StepTicket
 from bot.demo.cluster import guard, reads
-from bot.demo.cluster.handlers import corosync_tools
+from bot.demo.cluster.handlers.corosync import tools as corosync_tools
 from bot.demo.cluster.model.defects import NONE
 from bot.demo.cluster.model.state import ClusterState, Layout
 from bot.demo.cluster.program import ProcessOutput

@@ -8,7 +8,7 @@ import pytest
 from bot.cluster.changes.guards import build_guard
 from bot.cluster.host.boot_state import BOOT_ID, SCHEDULED_SHUTDOWN
 from bot.cluster.operations.reboot import boot, gates
-from bot.cluster.pve.tasks import BackupJob, BackupJobs, Task, Tasks
+from bot.cluster.pve.tasks.running import BackupJob, BackupJobs, Task, Tasks
 from bot.core.action import NOT_YET, CommandResult, PerNode
 from bot.core.i18n import verbatim
 from bot.core.preconditions import UNDESCRIBED, describe

@@ -6,8 +6,8 @@ import subprocess
 import pytest
 
 from bot.cluster.operations.evacuate.scripts import REPLICATION_IDLE
-from bot.cluster.operations.reboot.guests import scripts
-from bot.cluster.pve.onboot import OnBoot, Startup, StartupOption
+from bot.cluster.operations.guests import scripts
+from bot.cluster.pve.guests.onboot import OnBoot, Startup, StartupOption
 from bot.core.action import NOT_YET, CommandResult
 from tests.support.guest_files import VM_STARTS, VM_STOPS, add_container, add_vm, under
 

@@ -11,8 +11,8 @@ from bot.cluster.operations.evacuate.scripts import RETRY_LOCKED
 from bot.cluster.operations.reboot.args import Args
 from bot.cluster.operations.reboot.guests import Drain, Facts, Restore, followup_facts, require_no_running_guests
 from bot.cluster.pve.args import GuestIds, NodeNames
-from bot.cluster.pve.onboot import OnBoot
-from bot.commands.gather import FactCollector
+from bot.cluster.pve.guests.onboot import OnBoot
+from bot.commands.reads.gather import FactCollector
 from bot.core.action import PerNode
 from bot.core.names import NodeName
 from bot.core.overrides import AcceptedRisks

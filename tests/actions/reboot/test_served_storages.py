@@ -2,7 +2,7 @@
 
 import pytest
 
-from bot.cluster.pve.storages import Storages
+from bot.cluster.pve.storage.storages import Storages
 from bot.demo.cluster.simulated import pve_new
 from tests.actions.impact.site import VM, Site
 from tests.support.in_process import run

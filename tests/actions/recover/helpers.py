@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field, replace
 
-from bot.commands.gather import FactCollector
-from bot.commands.parser import parse
 from bot.commands.processor import Cluster, CommandProcessor
+from bot.commands.reads.gather import FactCollector
+from bot.commands.syntax.parser import parse
 from bot.core.action import CommandResult, NodeUnreachableError
 from bot.core.names import ClusterName
 from bot.demo.cluster import workloads

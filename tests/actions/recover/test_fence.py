@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from bot.commands.planner import stale_reason
+from bot.commands.plans.planner import stale_reason
 from bot.core.action import Severity
 from bot.core.bmc import Power
 from tests.actions.recover.helpers import DEAD, FIRST, RECOVER, SECOND, sample_site

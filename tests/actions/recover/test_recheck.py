@@ -10,9 +10,9 @@ import time
 import pytest
 
 from bot.cluster.backups import listing
-from bot.cluster.pve.guest_config import NODES_DIR
+from bot.cluster.pve.guests.config import NODES_DIR
 from bot.cluster.pve.recovery_state import RecoveryState
-from bot.commands.planner import stale_reason
+from bot.commands.plans.planner import stale_reason
 from bot.commands.processor import Cluster, CommandProcessor
 from bot.core.action import CommandResult
 from bot.core.names import ClusterName

@@ -10,9 +10,9 @@ from dataclasses import replace
 import pytest
 
 from bot.cluster.pve import recovery_state
-from bot.cluster.pve.guest_config import NODES_DIR
+from bot.cluster.pve.guests.config import NODES_DIR
 from bot.cluster.pve.recovery_state import RecoveryState, StartNote
-from bot.commands.planner import stale_reason
+from bot.commands.plans.planner import stale_reason
 from bot.core.action import CommandResult, NodeUnreachableError, Severity
 from bot.core.i18n import Text
 from bot.demo.cluster.model import votes

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from bot.actions import load_actions
 from bot.actions.remove.facts import Args, Facts
-from bot.commands import planner
-from bot.commands.parser import parse
+from bot.commands.plans import planner
 from bot.commands.policy import requirements_for
+from bot.commands.syntax.parser import parse
 from bot.core.names import ClusterName
 from bot.core.plan import Plan
 from tests.actions.remove.helpers import (

@@ -14,11 +14,11 @@ from bot.actions.remove.facts import Args, Facts
 from bot.cluster.changes.conf_lock import ConfChange
 from bot.cluster.ha.config import HaRules
 from bot.cluster.pve.ceph import Ceph
-from bot.cluster.pve.guest_config import LocalGuests
-from bot.cluster.pve.guests import Guests
+from bot.cluster.pve.guests.config import LocalGuests
+from bot.cluster.pve.guests.counts import Guests
 from bot.cluster.pve.key_lists import KeyLists
 from bot.cluster.pve.node_dirs import NodeFolders
-from bot.commands.gather import FactCollector
+from bot.commands.reads.gather import FactCollector
 from bot.core.action import CommandResult, Finding
 from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName

@@ -11,7 +11,7 @@ from bot.actions.remove.checks import check
 from bot.actions.remove.facts import Args, Facts
 from bot.actions.remove.report import failure_report, report
 from bot.cluster.pveceph.health import NO_RESPONSE, CephStatus
-from bot.commands.gather import FactCollector
+from bot.commands.reads.gather import FactCollector
 from bot.core.action import NOT_YET, CommandResult, Severity
 from bot.core.i18n import verbatim
 from bot.demo.cluster.guard import run_guard

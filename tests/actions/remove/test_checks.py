@@ -9,7 +9,7 @@ import pytest
 
 from bot.actions import load_actions
 from bot.actions.remove.facts import Args
-from bot.commands.parser import parse
+from bot.commands.syntax.parser import parse
 from bot.core.i18n import UserError, verbatim
 from bot.core.names import NodeName
 from tests.actions.expected.helpers import api_status

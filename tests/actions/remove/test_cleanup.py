@@ -14,9 +14,9 @@ from bot.actions.remove import report
 from bot.actions.remove.checks import check
 from bot.actions.remove.facts import Facts
 from bot.actions.remove.report import failure_report
-from bot.commands import planner
-from bot.commands.parser import parse
+from bot.commands.plans import planner
 from bot.commands.policy import requirements_for
+from bot.commands.syntax.parser import parse
 from bot.core.action import CommandResult, Finding, Report, Severity
 from bot.core.i18n import verbatim
 from bot.core.names import ClusterName

@@ -15,9 +15,9 @@ from bot.actions import load_actions
 from bot.actions.remove import report
 from bot.actions.remove.facts import Args, Facts
 from bot.actions.remove.report import failure_report
-from bot.commands import planner
-from bot.commands.parser import parse
+from bot.commands.plans import planner
 from bot.commands.policy import requirements_for, risk_of
+from bot.commands.syntax.parser import parse
 from bot.core.action import CommandResult, Json, Report, Severity, Votes
 from bot.core.i18n import UserError, verbatim
 from bot.core.names import ClusterName, NodeName

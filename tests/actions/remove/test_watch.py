@@ -8,7 +8,7 @@ import pytest
 
 from bot.actions.remove import plan, report
 from bot.actions.remove.facts import Args, Facts
-from bot.cluster.host.reachability import Paths, Port, PortState
+from bot.cluster.host.network.reachability import Paths, Port, PortState
 from bot.cluster.measures import NO_MEASURES
 from bot.cluster.quorum.views import QuorumWithMeasures
 from bot.cluster.work import Run, Work

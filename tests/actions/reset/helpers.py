@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from bot.actions.reset.facts import Facts
-from bot.commands.gather import FactCollector
+from bot.commands.reads.gather import FactCollector
 from bot.core.action import CommandResult
 from bot.core.i18n import Text
 from bot.core.names import NodeName

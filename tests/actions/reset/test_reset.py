@@ -14,10 +14,10 @@ from bot.actions import load_actions
 from bot.actions.reset import plan
 from bot.actions.reset.checks import check
 from bot.actions.reset.facts import Args, Facts
-from bot.commands import planner
-from bot.commands.gather import FactCollector
-from bot.commands.parser import parse
+from bot.commands.plans import planner
 from bot.commands.policy import requirements_for
+from bot.commands.reads.gather import FactCollector
+from bot.commands.syntax.parser import parse
 from bot.core.action import CommandResult, Severity
 from bot.core.i18n import UserError, verbatim
 from bot.core.names import ClusterName, NodeName

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from bot.cluster.pve.task_history import DIRECTORY, TaskHistory, TaskLogs
+from bot.cluster.pve.tasks.history import DIRECTORY, TaskHistory, TaskLogs
 from bot.connectors.ssh import messages
 from bot.core.action import CommandResult, ParseError, Severity
 from bot.demo.cluster.simulated import SimulatedCluster

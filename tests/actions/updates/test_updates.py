@@ -11,7 +11,7 @@ from bot.cluster.packages.boot_path import DkmsModule
 from bot.cluster.packages.facts import subscription_reads
 from bot.cluster.packages.overview import next_request
 from bot.cluster.packages.transaction import PackageChange
-from bot.commands.gather import FactCollector
+from bot.commands.reads.gather import FactCollector
 from bot.core.action import PerNode, Severity
 from bot.core.events import EventType
 from bot.core.i18n import verbatim
@@ -19,8 +19,8 @@ from bot.demo.cluster import SimulatedCluster
 from bot.demo.cluster.handlers.packages import set_packages
 from bot.demo.cluster.model.packages import NEW_KERNEL, OLD_KERNEL
 from bot.ledger.query import Entry
-from bot.services.audit.history import history_report
 from bot.services.audit.listing import DisplayContext
+from bot.services.audit.timeline import history_report
 from bot.slack.views.plan import plan_text
 from tests.support.healthy_cluster import HealthyNodes
 from tests.support.in_process import run

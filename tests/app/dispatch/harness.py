@@ -18,9 +18,9 @@ from sqlalchemy import Engine, func, select, update
 from bot.approvals.messages import InboundCommand, Interaction, InteractionType
 from bot.approvals.request import OPEN, Request, State
 from bot.approvals.requirements import ApproverQuota
+from bot.commands.plans.submission import build_request
 from bot.commands.policy import Rule
 from bot.commands.processor import CommandProcessor
-from bot.commands.submission import build_request
 from bot.core.identity import Account
 from bot.services.clock import now_us
 from bot.store import SqlInbox, SqlLedger, SqlRequestRepository, open_engine

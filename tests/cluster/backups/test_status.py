@@ -7,7 +7,7 @@ from bot.cluster.backups.latest import latest_backup
 from bot.cluster.backups.status import followup_facts
 from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.cluster.pve.vzdump_jobs import PoolMembers, VzdumpJobs
-from bot.commands.gather import FactCollector
+from bot.commands.reads.gather import FactCollector
 from bot.connectors.ssh import messages
 from bot.core.action import BackupExemptions, Severity
 from tests.support.backup_site import DAY, HOUR, STORAGES, Site, job

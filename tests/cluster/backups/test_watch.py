@@ -7,8 +7,8 @@ import pytest
 
 from bot.cluster.backups.status import BackupTasks
 from bot.cluster.pve.vzdump_jobs import VzdumpJobs
-from bot.commands.parser import parse
 from bot.commands.processor import Cluster, CommandProcessor
+from bot.commands.syntax.parser import parse
 from bot.connectors.ssh import messages
 from bot.connectors.ssh.cache import ReadCache
 from bot.core.action import BackupExemptions

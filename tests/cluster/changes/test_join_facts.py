@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from bot.cluster.certs.facts import PeerCertificate, ServedCertificate
-from bot.cluster.host.resolver import KnownNames
+from bot.cluster.host.network.resolver import KnownNames
 from bot.cluster.host.ssh_keys import AUTHORIZED_KEYS, HOST_KEY_FILES, HostKeys, LoginKey, LoginKeys, OwnKey, parse_key
 from bot.cluster.pve.tfa import Tfa
 from bot.core.action import CommandResult, ParseError

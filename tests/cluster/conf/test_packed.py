@@ -12,7 +12,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from bot.cluster.conf.packed import MAX_CONF_LENGTH, Digest, PackedConf
-from bot.commands.tokenizer import tokenize
+from bot.commands.syntax.tokenizer import tokenize
 from bot.core.i18n import UserError
 
 

@@ -16,7 +16,7 @@ from bot.cluster.health.declaration import InRollout, InStatus
 from bot.cluster.health.facts import field_of
 from bot.cluster.operations.rollout import obstacles
 from bot.cluster.operations.rollout.effects import TOLERATED
-from bot.commands.gather import FactCollector
+from bot.commands.reads.gather import FactCollector
 from bot.core.action import Finding, PerNode, Severity, Subject
 from bot.core.i18n import verbatim
 from bot.demo.cluster.model.state import ClusterState

@@ -6,7 +6,7 @@ import pytest
 
 from bot.cluster.health import changes
 from bot.cluster.health.facts import quick_followups
-from bot.commands.gather import FactCollector
+from bot.commands.reads.gather import FactCollector
 from bot.connectors.ssh import messages
 from bot.connectors.ssh.sudoers import sudoers_line
 from bot.core.names import NodeName

@@ -12,9 +12,9 @@ from bot.cluster.health.coverage import CHECKS as TOPICS
 from bot.cluster.health.facts import quick_followups
 from bot.cluster.health.guests.backups import FactsWithBackups
 from bot.cluster.packages.last_install import LastInstall
-from bot.cluster.pve.replication import ReplicationJob
+from bot.cluster.pve.storage.replication import ReplicationJob
 from bot.cluster.pve.usage import ClusterUsage
-from bot.commands.gather import FactCollector
+from bot.commands.reads.gather import FactCollector
 from bot.core.action import CommandResult, Severity, Subject
 from bot.demo.cluster.model.packages import NodePackages
 from bot.services.monitoring import snapshot

@@ -5,10 +5,10 @@ from ipaddress import ip_interface
 
 import pytest
 
-from bot.cluster.host.addresses import Addresses, Interface
 from bot.cluster.host.identity import Identity
-from bot.cluster.host.name_repair import fix_hostname, fix_hosts, rename_command
-from bot.cluster.host.resolver import OwnName
+from bot.cluster.host.network.addresses import Addresses, Interface
+from bot.cluster.host.network.name_repair import fix_hostname, fix_hosts, rename_command
+from bot.cluster.host.network.resolver import OwnName
 
 OTHERS = "10.0.1.11 pve01 old-pve02\n10.0.2.12 pve02.ring.lan\n# 127.0.1.1 pve02\n"
 

@@ -11,10 +11,10 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from bot.cluster.host.addresses import Addresses, Interface
-from bot.cluster.host.bonds import Bonds
 from bot.cluster.host.leftovers import FILES, Leftovers
-from bot.cluster.host.resolver import OwnName
+from bot.cluster.host.network.addresses import Addresses, Interface
+from bot.cluster.host.network.bonds import Bonds
+from bot.cluster.host.network.resolver import OwnName
 from bot.cluster.links.args import LinkAddress
 from bot.core.action import CommandResult, ParseError
 from bot.core.i18n import UserError

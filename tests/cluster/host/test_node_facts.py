@@ -6,7 +6,7 @@ import pytest
 
 from bot.cluster.host.identity import CONF, Identity
 from bot.cluster.host.mounts import Mount, Mounts
-from bot.cluster.pve.guest_config import LocalGuests
+from bot.cluster.pve.guests.config import LocalGuests
 from bot.core.action import CommandResult, ParseError
 from bot.core.names import NodeName
 from tests.support.recorded_nodes import answers

@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from bot.cluster.host.reachability import Paths, Ping, PingResult, Port, PortState
+from bot.cluster.host.network.reachability import Paths, Ping, PingResult, Port, PortState
 from bot.core.action import READ_TIMEOUT_S, CommandResult, ParseError
 from bot.core.names import NodeName
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from bot.cluster.host.udp_sockets import UdpSockets
+from bot.cluster.host.network.udp_sockets import UdpSockets
 from bot.core.action import CommandResult, ParseError
 from bot.core.names import NodeName
 

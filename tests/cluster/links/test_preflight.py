@@ -7,7 +7,7 @@ from dataclasses import replace
 
 import pytest
 
-from bot.cluster.host.reachability import Paths, Ping, PingResult, Port, PortState
+from bot.cluster.host.network.reachability import Paths, Ping, PingResult, Port, PortState
 from bot.cluster.links import preflight
 from bot.cluster.links.planned import PlannedLinks, peers_in_subnets, probe_commands
 from bot.cluster.links.preflight import check_planned_links, suggest_link_order, suggest_link_priority

@@ -5,9 +5,9 @@ import re
 
 import pytest
 
-from bot.cluster.host.bridges import Bridges, format_vlans
-from bot.cluster.host.kernel_log import KernelLog
-from bot.cluster.host.ovs_bridges import OvsBridges
+from bot.cluster.host.logs.kernel_log import KernelLog
+from bot.cluster.host.network.bridges import Bridges, format_vlans
+from bot.cluster.host.network.ovs_bridges import OvsBridges
 from bot.cluster.impact.targets import NO_BRIDGE, Target
 from bot.cluster.packages.transaction import PendingUpgrade
 from bot.cluster.placement.risks import FAULTS_LOGGED

@@ -5,9 +5,9 @@ from dataclasses import replace
 import pytest
 
 from bot.cluster.placement.newer_disks import DiskEvidence
-from bot.cluster.pve.datasets import ZfsDatasets
-from bot.cluster.pve.replicas import ReplicaSnapshots
-from bot.cluster.pve.replication import ReplicationJob, ReplicationStates
+from bot.cluster.pve.storage.datasets import ZfsDatasets
+from bot.cluster.pve.storage.replicas import ReplicaSnapshots
+from bot.cluster.pve.storage.replication import ReplicationJob, ReplicationStates
 from bot.core.action import PerNode
 from tests.actions.impact.site import REPLICATED, Site
 from tests.support.in_process import run

@@ -3,7 +3,7 @@
 import pytest
 
 from bot.cluster.host.boot_state import BootState
-from bot.cluster.pve.snippets import Snippets
+from bot.cluster.pve.storage.snippets import Snippets
 from tests.actions.evacuate.helpers import EvacuationNodes
 from tests.actions.evacuate.test_checks import guest_targets
 from tests.actions.impact.site import REPLICATED, Site

@@ -5,10 +5,10 @@ import json
 import pytest
 
 from bot.cluster.ha.requests import SetState
-from bot.cluster.host.bridges import Bridges
 from bot.cluster.host.hardware import Interfaces, Processor
+from bot.cluster.host.network.bridges import Bridges
 from bot.cluster.placement.ha_reactions import check_reactions
-from bot.cluster.pve.snippets import Snippets
+from bot.cluster.pve.storage.snippets import Snippets
 from tests.actions.evacuate.helpers import EvacuationNodes, args, gather_facts
 from tests.actions.evacuate.test_checks import guest_targets, manager
 from tests.actions.impact.site import VM

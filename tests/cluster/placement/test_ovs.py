@@ -2,9 +2,9 @@
 
 import pytest
 
-from bot.cluster.host.bridges import Bridges
 from bot.cluster.host.hardware import Interfaces
-from bot.cluster.host.ovs_bridges import OvsBridges
+from bot.cluster.host.network.bridges import Bridges
+from bot.cluster.host.network.ovs_bridges import OvsBridges
 from tests.actions.evacuate.helpers import check, gather_facts
 from tests.actions.impact.site import HA_VM
 from tests.cluster.placement.test_compatibility import site_with

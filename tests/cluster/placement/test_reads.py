@@ -8,7 +8,7 @@ import pytest
 
 from bot.cluster.host.hardware import Interfaces, Processor
 from bot.cluster.operations.evacuate import scripts
-from bot.cluster.pve.guest_needs import Disk, GuestConfigs, GuestNeeds, Nic
+from bot.cluster.pve.guests.needs import Disk, GuestConfigs, GuestNeeds, Nic
 from bot.cluster.pve.mappings import Mappings
 from bot.cluster.pve.migration import CONCURRENCY, MoveConditions
 from bot.core.action import NOT_QUERIED, CommandResult, ParseError, PerNode

@@ -5,9 +5,9 @@ from types import SimpleNamespace
 
 import pytest
 
-from bot.cluster.pve.guest_needs import GuestConfigs
+from bot.cluster.pve.guests.needs import GuestConfigs
 from bot.cluster.pve.migration import CONCURRENCY, MoveConditions
-from bot.commands.planner import stale_reason
+from bot.commands.plans.planner import stale_reason
 from bot.core.action import NOT_QUERIED, PerNode
 from tests.actions.evacuate.helpers import build_plan, gather_facts
 from tests.actions.evacuate.test_checks import manager

@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from bot.cluster.pve.guest_addresses import AddressGap, GuestAddresses
+from bot.cluster.pve.guests.addresses import AddressGap, GuestAddresses
 from bot.core.action import CommandResult, ParseError
 from tests.support.recorded_host import recorded
 

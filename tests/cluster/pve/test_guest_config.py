@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from bot.cluster.pve.guest_config import NODES_DIR, SCRIPT, GuestFile
+from bot.cluster.pve.guests.config import NODES_DIR, SCRIPT, GuestFile
 from bot.core.action import CommandResult, ParseError
 from bot.core.names import NodeName
 

@@ -4,8 +4,8 @@ import json
 
 import pytest
 
-from bot.cluster.pve.guest_addresses import AddressGap
-from bot.cluster.pve.guest_file_systems import GuestFileSystem, GuestFileSystems
+from bot.cluster.pve.guests.addresses import AddressGap
+from bot.cluster.pve.guests.file_systems import GuestFileSystem, GuestFileSystems
 from bot.core.action import CommandResult, ParseError
 from tests.support.recorded_host import recorded
 

@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 
-from bot.cluster.pve.guest_freeze import FREEZE_LINES, check_freeze
-from bot.cluster.pve.guest_index import GuestEntry
+from bot.cluster.pve.guests.freeze import FREEZE_LINES, check_freeze
+from bot.cluster.pve.guests.index import GuestEntry
 
 VM, CONTAINER = GuestEntry(100, "qemu", "pve01"), GuestEntry(100, "lxc", "pve01")
 FREEZE, THAW, DISABLED = "guest.freeze-failed", "guest.thaw-failed", "guest.freeze-disabled"

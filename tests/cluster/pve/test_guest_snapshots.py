@@ -6,10 +6,15 @@ from pathlib import Path
 
 import pytest
 
-from bot.cluster.pve.guest_needs import Disk
-from bot.cluster.pve.guest_snapshots import GuestSnapshots
-from bot.cluster.pve.snapshot_support import SnapshotMethod, VolumeSnapshots, find_unsupported_volumes, snapshot_method
-from bot.cluster.pve.storages import Storage, Storages
+from bot.cluster.pve.guests.needs import Disk
+from bot.cluster.pve.guests.snapshots import GuestSnapshots
+from bot.cluster.pve.storage.snapshot_support import (
+    SnapshotMethod,
+    VolumeSnapshots,
+    find_unsupported_volumes,
+    snapshot_method,
+)
+from bot.cluster.pve.storage.storages import Storage, Storages
 from bot.core.action import CommandResult, ParseError
 from tests.support.guest_files import under
 

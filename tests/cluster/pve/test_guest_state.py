@@ -8,7 +8,7 @@ import pytest
 
 from bot.actions.guest import scripts
 from bot.actions.guest.reads import GuestState
-from bot.cluster.pve.guest_index import GuestEntry
+from bot.cluster.pve.guests.index import GuestEntry
 from bot.core.action import CommandResult, ParseError, replacement_of
 from tests.support.guest_files import add_container, add_vm, add_vm_process, under
 

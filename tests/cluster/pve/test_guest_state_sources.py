@@ -6,10 +6,10 @@ import pytest
 
 from bot.actions.guest.reads import GuestProcess, GuestState
 from bot.cluster.operations.evacuate.scripts import LOCATE_GUEST
-from bot.cluster.operations.reboot.guests.scripts import SHUTDOWN, START
-from bot.cluster.pve.guest_index import GuestEntry
-from bot.cluster.pve.guest_processes import GuestProcesses
-from bot.commands.gather import _call
+from bot.cluster.operations.guests.scripts import SHUTDOWN, START
+from bot.cluster.pve.guests.index import GuestEntry
+from bot.cluster.pve.guests.processes import GuestProcesses
+from bot.commands.reads.gather import _call
 from bot.core.action import CommandResult, ParseError
 from tests.cluster.pve.test_guest_state import read_state
 from tests.support.guest_files import VM_STOPS, _write, add_container, add_vm, under

@@ -5,7 +5,7 @@ import subprocess
 
 import pytest
 
-from bot.cluster.pve.local_volumes import LocalVolumes
+from bot.cluster.pve.storage.local_volumes import LocalVolumes
 from bot.core.action import CommandResult, ParseError
 
 CONFIG = """\

@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 from bot.cluster.ha.status import Ha
 from bot.cluster.host.clock import Clock
 from bot.cluster.host.versions import Booted, CorosyncVersion, PveVersion
-from bot.cluster.pve.guests import GuestCount, Guests
+from bot.cluster.pve.guests.counts import GuestCount, Guests
 from bot.cluster.pve.members import MemberEntry, Members
 from bot.cluster.quorum.qdevice import QdeviceDaemon
 from bot.core.action import CommandResult, ParseError

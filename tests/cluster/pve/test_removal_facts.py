@@ -13,8 +13,8 @@ from bot.cluster.parsing.section_config import ConfigSection, parse_sections
 from bot.cluster.pve.ceph import Ceph
 from bot.cluster.pve.key_lists import HOSTS, LOGINS, KeyLists
 from bot.cluster.pve.node_dirs import NodeFolders
-from bot.cluster.pve.replication import Replication, ReplicationJob
-from bot.cluster.pve.storages import Storage, Storages
+from bot.cluster.pve.storage.replication import Replication, ReplicationJob
+from bot.cluster.pve.storage.storages import Storage, Storages
 from bot.core.action import CommandResult, ParseError
 from bot.core.names import NodeName
 

@@ -2,12 +2,12 @@
 
 import pytest
 
-from bot.cluster.pve.datasets import ZfsDatasets
-from bot.cluster.pve.guest_needs import parse_needs
+from bot.cluster.pve.guests.needs import parse_needs
 from bot.cluster.pve.pools import ZfsPools
-from bot.cluster.pve.replicas import ReplicaEvidence, ReplicaSnapshots, find_replicas
-from bot.cluster.pve.replication import JobState, Replication, ReplicationJob, ReplicationStates
-from bot.cluster.pve.storages import Storage, Storages
+from bot.cluster.pve.storage.datasets import ZfsDatasets
+from bot.cluster.pve.storage.replicas import ReplicaEvidence, ReplicaSnapshots, find_replicas
+from bot.cluster.pve.storage.replication import JobState, Replication, ReplicationJob, ReplicationStates
+from bot.cluster.pve.storage.storages import Storage, Storages
 from bot.core.action import PerNode
 from bot.core.i18n import verbatim
 from tests.support.recorded_zfs import outputs, parsed

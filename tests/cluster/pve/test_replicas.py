@@ -5,10 +5,10 @@ import subprocess
 
 import pytest
 
-from bot.cluster.pve.guest_needs import parse_needs
-from bot.cluster.pve.replicas import Replica, ReplicaSnapshots, find_replicas, replica_reads
-from bot.cluster.pve.replication import Replication, ReplicationJob
-from bot.cluster.pve.storages import Storages
+from bot.cluster.pve.guests.needs import parse_needs
+from bot.cluster.pve.storage.replicas import Replica, ReplicaSnapshots, find_replicas, replica_reads
+from bot.cluster.pve.storage.replication import Replication, ReplicationJob
+from bot.cluster.pve.storage.storages import Storages
 from bot.core.action import CommandResult, ParseError, PerNode
 from bot.core.i18n import verbatim
 

@@ -7,7 +7,7 @@ import pytest
 
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.resources import Resources
-from bot.cluster.pve.storages import Storages
+from bot.cluster.pve.storage.storages import Storages
 from bot.cluster.pve.usage import ClusterUsage, parse_guests
 from bot.core.action import CommandResult, ParseError
 from tests.real_pve.replay import records

@@ -2,7 +2,7 @@
 
 import subprocess
 
-from bot.cluster.pve.snippets import Snippets
+from bot.cluster.pve.storage.snippets import Snippets
 from bot.core.action import CommandResult
 
 CONFIG = """\

@@ -3,7 +3,7 @@
 import pytest
 
 from bot.cluster.impact.storage_guests import serves
-from bot.cluster.pve.storages import Storages
+from bot.cluster.pve.storage.storages import Storages
 from bot.core.action import CommandResult
 
 

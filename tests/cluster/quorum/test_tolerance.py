@@ -7,7 +7,7 @@ import pytest
 from bot.actions.status import Facts
 from bot.cluster.quorum.checks import check_qdevice_after_boot
 from bot.cluster.quorum.votes import failure_tolerance, votes_without
-from bot.commands.gather import FactCollector
+from bot.commands.reads.gather import FactCollector
 from bot.core.action import PerNode, Severity
 from bot.core.i18n import verbatim
 from bot.demo.cluster.model.state import QNETD

@@ -6,12 +6,12 @@ from datetime import datetime
 import pytest
 
 from bot.approvals.requirements import parse_requirements
-from bot.commands.parser import parse
 from bot.commands.policy import Rule, requirements_for
-from bot.commands.resolver import KnownNames, resolve
 from bot.commands.rollout import window
-from bot.core import timeparse
+from bot.commands.syntax.parser import parse
+from bot.commands.syntax.resolver import KnownNames, resolve
 from bot.core.i18n import UserError
+from bot.core.times import parsing as timeparse
 from tests.support.in_process import ACTIONS
 
 WEDNESDAY = "2026-11-25T14:00:20+01:00"

@@ -2,10 +2,10 @@
 
 import pytest
 
-from bot.connectors.bmc._events import read_events
-from bot.connectors.bmc._faults import FaultSearch
-from bot.connectors.bmc._messages import describe_entry
-from bot.connectors.bmc._resources import Resources
+from bot.connectors.bmc.events import read_events
+from bot.connectors.bmc.faults import FaultSearch
+from bot.connectors.bmc.messages import describe_entry
+from bot.connectors.bmc.resources import Resources
 from bot.connectors.bmc.session import REJECTED, BmcBusyError, Login
 from bot.core.bmc import BmcError, BmcEvent
 from bot.core.names import Secret

@@ -9,7 +9,7 @@ import pytest
 
 from bot.actions.status import Facts, StatusArgs, report
 from bot.cluster.links.diagram import vote_change_json
-from bot.commands.gather import FactCollector
+from bot.commands.reads.gather import FactCollector
 from bot.connectors.charts.renderer import ChartRenderer
 from bot.core.action import Votes
 from bot.core.attachments import MAX_ALT_LENGTH

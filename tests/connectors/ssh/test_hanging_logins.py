@@ -14,11 +14,11 @@ from bot.cluster.ha.status import Lrms
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.connectors.ssh import messages, persistent
-from bot.connectors.ssh._login_limiter import LoginLimiter
-from bot.connectors.ssh._peer_progress import observe_peers
 from bot.connectors.ssh.batch import PendingRead
 from bot.connectors.ssh.heartbeat import NodeHeartbeat
 from bot.connectors.ssh.login import Login
+from bot.connectors.ssh.login_limiter import LoginLimiter
+from bot.connectors.ssh.peer_progress import observe_peers
 from bot.connectors.ssh.persistent import PersistentConnection
 from bot.core.action import CommandResult, NodeUnreachableError
 from tests.connectors.ssh.sshd import PVE01, call, running_sshd, until

@@ -16,10 +16,10 @@ from bot.cluster.pve.resources import Resources
 from bot.cluster.pveceph.health import CephStatus
 from bot.cluster.pveceph.maps import CephOsdMap
 from bot.cluster.quorum.quorumtool import Quorum
-from bot.connectors.ssh import _pmxcfs_gate, messages, nodes
-from bot.connectors.ssh._pmxcfs_gate import SkippedReadError
+from bot.connectors.ssh import messages, nodes, pmxcfs_gate
 from bot.connectors.ssh.cache import ReadCache
 from bot.connectors.ssh.login import Login
+from bot.connectors.ssh.pmxcfs_gate import SkippedReadError
 from bot.core.action import CommandResult, RemoteCommand
 from tests.connectors.ssh.sshd import PVE01, until
 
@@ -82,9 +82,9 @@ def node(monkeypatch):
     node = Node()
     monkeypatch.setattr(nodes, "PersistentConnection", lambda *_: node)
     monkeypatch.setattr(nodes, "SUSPECT_AFTER_S", 3 * SCALE)
-    monkeypatch.setattr(_pmxcfs_gate, "_HUNG_AFTER_S", 20 * SCALE)
-    monkeypatch.setattr(_pmxcfs_gate, "_TRIAL_S", 0.15)
-    monkeypatch.setattr(_pmxcfs_gate, "_LOGIN_TRIAL_S", 0.15)
+    monkeypatch.setattr(pmxcfs_gate, "_HUNG_AFTER_S", 20 * SCALE)
+    monkeypatch.setattr(pmxcfs_gate, "_TRIAL_S", 0.15)
+    monkeypatch.setattr(pmxcfs_gate, "_LOGIN_TRIAL_S", 0.15)
     with closing(nodes.SshNodes({PVE01: LOGIN}, now_us=int)) as node.client:
         yield node
 

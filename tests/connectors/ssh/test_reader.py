@@ -8,7 +8,7 @@ from dataclasses import replace
 import pytest
 
 from bot.actions import load_actions
-from bot.commands.allowed_reads import AllowedRead, list_allowed_reads
+from bot.commands.reads.allowed_reads import AllowedRead, list_allowed_reads
 from bot.connectors.ssh.reader import READER_PATH, Reader, is_reader_refusal
 
 pytestmark = pytest.mark.skipif(not shutil.which("perl"), reason="needs Perl")

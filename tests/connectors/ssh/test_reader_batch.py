@@ -6,7 +6,7 @@ import subprocess
 
 import pytest
 
-from bot.commands.allowed_reads import AllowedRead
+from bot.commands.reads.allowed_reads import AllowedRead
 from bot.connectors.ssh.batch_protocol import GREETING, MAX_READS, TIMED_OUT, FrameParser
 from bot.connectors.ssh.reader import is_reader_refusal
 from bot.core.action import RemoteCommand

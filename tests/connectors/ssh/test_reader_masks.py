@@ -8,12 +8,12 @@ from dataclasses import replace
 import pytest
 
 from bot.actions import load_actions
-from bot.cli._config_filters import numbered_placeholders
-from bot.cli._recorded_reads import FILTERS, reduce_output
-from bot.cli._recording import _redact_output
+from bot.cli.config_filters import numbered_placeholders
+from bot.cli.recorded_reads import FILTERS, reduce_output
+from bot.cli.recording import _redact_output
 from bot.cluster.parsing.journal import parse_journal
-from bot.commands.allowed_reads import AllowedRead, list_allowed_reads
-from bot.commands.reader_masks import _MASKS, declared_masks
+from bot.commands.reads.allowed_reads import AllowedRead, list_allowed_reads
+from bot.commands.reads.reader_masks import _MASKS, declared_masks
 from bot.connectors.ssh.reader import Reader
 from bot.core.action import CommandResult
 from bot.core.failure_cause import shorten

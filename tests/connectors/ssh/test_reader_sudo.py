@@ -12,9 +12,9 @@ from bot.cluster.corosync.conf_test import Candidate
 from bot.cluster.host.clock import Clock
 from bot.cluster.host.root_disk import RootDisk
 from bot.cluster.packages.dpkg import DpkgState
-from bot.cluster.pve.snippets import Snippets
-from bot.commands.allowed_reads import AllowedRead
-from bot.commands.gather import _call
+from bot.cluster.pve.storage.snippets import Snippets
+from bot.commands.reads.allowed_reads import AllowedRead
+from bot.commands.reads.gather import _call
 from bot.connectors.ssh.command_line import wrap_with_timeout
 from bot.connectors.ssh.nodes import SshNodes
 from bot.connectors.ssh.reader import READER_PATH, Reader, sudoers_rule

@@ -7,7 +7,8 @@ from typer.main import get_command
 
 from bot.app.factories.base import all_actions
 from bot.cli import app
-from bot.commands.aliases import (
+from bot.commands.replies.help import with_help
+from bot.commands.syntax.aliases import (
     ALIASES,
     FRENCH_ACTIONS,
     FRENCH_SUBCOMMANDS,
@@ -16,10 +17,9 @@ from bot.commands.aliases import (
     matches_keyword,
     translate_action,
 )
-from bot.commands.audit_filters import FILTER_ALIASES
-from bot.commands.help import with_help
-from bot.commands.parser import SLASH
-from bot.commands.usage import common_options, options, positionals
+from bot.commands.syntax.audit_filters import FILTER_ALIASES
+from bot.commands.syntax.parser import SLASH
+from bot.commands.syntax.usage import common_options, options, positionals
 from bot.config.loader import Config
 from bot.core.events import EventType
 from bot.services.audit.args import Filter, Format

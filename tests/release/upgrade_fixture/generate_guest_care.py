@@ -9,7 +9,7 @@ from pathlib import Path
 from unittest.mock import patch
 
 from bot.cli.do import do
-from bot.demo.cluster.handlers import guest_backup
+from bot.demo.cluster.handlers.guests import backup as guest_backup
 from bot.services.clock import advance_to
 from tests.demo.demo_process import ENGLISH
 from tests.demo.request_cards import submit_request, until

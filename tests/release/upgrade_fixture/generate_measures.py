@@ -9,10 +9,10 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from bot.approvals.request import State
-from bot.cli.init._key_copy import plan_edit
+from bot.cli.init.key_copy import plan_edit
 from bot.connectors.ssh._key_copy import edit_argv
 from bot.demo.cluster import persistence
-from bot.services._measure_record import load_record
+from bot.services.measures.record import load_record
 from tests.cli import test_key_copy as keys
 from tests.drills.drill import Drill
 from tests.release.upgrade_fixture.generate_fencing import write_release

@@ -8,7 +8,7 @@ import os
 from dataclasses import replace
 
 from bot.cli import main
-from bot.commands import planner as commands_planner
+from bot.commands.plans import planner as commands_planner
 from bot.core import plan
 
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from bot.commands.help import with_help
-from bot.commands.parser import parse
+from bot.commands.replies.help import with_help
+from bot.commands.syntax.parser import parse
 from bot.core.i18n import UserError
 from bot.services.audit.action import ACTION
 

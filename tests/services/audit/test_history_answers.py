@@ -10,15 +10,15 @@ import pytest
 
 from bot.core.action import Report
 from bot.core.i18n import UserError, literal, verbatim
-from bot.core.timeparse import Calendar
+from bot.core.times.parsing import Calendar
 from bot.ledger.history import INCIDENT, RESOLVED, HistoryPage, HistoryRow, Position
 from bot.ledger.query import FULL_ACCESS, ReadAccess, Scope
 from bot.services.audit.filters import Caller
-from bot.services.audit.history_action import SearchArgs, Selector
-from bot.services.audit.history_filters import HistorySearch, resolve_search
-from bot.services.audit.history_rows import slack_report
-from bot.services.audit.history_translation import translate_stored
 from bot.services.audit.listing import DisplayContext
+from bot.services.history.action import SearchArgs, Selector
+from bot.services.history.filters import HistorySearch, resolve_search
+from bot.services.history.rows import slack_report
+from bot.services.history.translation import translate_stored
 
 CALENDAR = Calendar(datetime.fromisoformat("2026-12-16 12:00"), UTC)  # a Wednesday
 ROW = HistoryRow(Position(1, "1"), "prod", INCIDENT, verbatim("One more failure would lose quorum"), RESOLVED)

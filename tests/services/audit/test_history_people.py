@@ -2,13 +2,13 @@
 
 from types import SimpleNamespace
 
-from bot.core.timeparse import Calendar
+from bot.core.times.parsing import Calendar
 from bot.ledger.history import HistoryQuery, Participant
 from bot.ledger.query import FULL_ACCESS, AuditQuery, Scope
 from bot.services.audit.filters import Caller
-from bot.services.audit.history_action import SearchArgs, Selector
-from bot.services.audit.history_filters import resolve_search
-from bot.services.audit.history_tasks import why_no_tasks
+from bot.services.history.action import SearchArgs, Selector
+from bot.services.history.filters import resolve_search
+from bot.services.history.tasks import why_no_tasks
 
 ALICE = frozenset({"T1/U1", "T2/U9"})
 

@@ -7,14 +7,14 @@ from unittest.mock import Mock
 
 import pytest
 
-from bot.commands.parser import parse
 from bot.commands.policy import Rule
+from bot.commands.syntax.parser import parse
 from bot.core.i18n import UserError
 from bot.ledger.history import HistoryPage
 from bot.ledger.query import Scope
-from bot.services.audit.history_service import HistoryService
 from bot.services.audit.permissions import ReadPermissions
 from bot.services.audit.service import AuditService, AuditSettings
+from bot.services.history.service import HistoryService
 from tests.commands.phrase_helpers import demo_processor
 from tests.support.builders import ALICE
 

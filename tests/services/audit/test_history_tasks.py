@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from bot.cluster.pve.task_history import TaskHistory
+from bot.cluster.pve.tasks.history import TaskHistory
 from bot.cluster.task_records.evidence import SCOPE_PREFIX, TaskMarkers
 from bot.commands.processor import Cluster
 from bot.core.action import CommandResult, NodeUnreachableError
@@ -16,10 +16,10 @@ from bot.core.step_ticket import unit_name
 from bot.core.units import SECOND_US
 from bot.ledger.history import HistoryQuery
 from bot.ledger.query import AuditQuery
-from bot.services.audit.history_filters import HistorySearch
-from bot.services.audit.history_task_rows import slack_report
-from bot.services.audit.history_tasks import read_tasks
 from bot.services.audit.listing import DisplayContext
+from bot.services.history.filters import HistorySearch
+from bot.services.history.task_rows import slack_report
+from bot.services.history.tasks import read_tasks
 
 RECORDING = Path(__file__).parents[2] / "data/tasks/who-stopped.json"
 DANA = "acceptance-dana@pve"

@@ -9,19 +9,19 @@ import pytest
 
 from bot.approvals.repository import RequestUpdate, events_for_update, request_event
 from bot.approvals.request import REVIEW_WAIVED, STATE_EVENTS, Progress, State, StepRun, Verdict
-from bot.commands.plan_summary import group_steps
-from bot.commands.step_commands import is_scripted
-from bot.commands.submission import creation_event
+from bot.commands.plans.step_commands import is_scripted
+from bot.commands.plans.submission import creation_event
+from bot.commands.plans.summary import group_steps
 from bot.core.action import Finding, Severity, Step
 from bot.core.events import EventType
 from bot.core.i18n import verbatim
 from bot.ledger.query import Entry, Page
-from bot.services.audit._request_summary import Relatives, summary_report
-from bot.services.audit._request_views import plan_report
-from bot.services.audit._trail import Trail
-from bot.services.audit.history import history_report
 from bot.services.audit.listing import DisplayContext, event_report, page_report
+from bot.services.audit.request_summary import Relatives, summary_report
+from bot.services.audit.request_views import plan_report
 from bot.services.audit.steps import read_plans
+from bot.services.audit.timeline import history_report
+from bot.services.audit.trail import Trail
 from bot.slack.outbound.replies import render_report
 from tests.project.node_scripts import plans_and_reads
 from tests.store.sample_requests import vote

@@ -7,8 +7,8 @@ import pytest
 from bot.approvals.messages import InteractionType
 from bot.approvals.outcomes import describe_outcome
 from bot.approvals.request import Progress, State
+from bot.cluster.operations.guests import force
 from bot.cluster.operations.reboot.boot import WAIT_NAME
-from bot.cluster.operations.reboot.guests import force
 from bot.core.action import NOT_YET, CommandResult, Severity
 from bot.demo.cluster.model import pmxcfs
 from tests.connectors.ssh.sshd import until

@@ -13,7 +13,7 @@ from bot.approvals.request import Progress, State, StepRun, Transition, Trigger
 from bot.commands.policy import Rule
 from bot.core.action import Risk
 from bot.core.identity import MembershipStatus
-from bot.core.time_windows import DAYS
+from bot.core.times.windows import DAYS
 from bot.services.periodic import InterruptibleSleep
 from tests.app.dispatch.harness import BOB, ONE_OTHER
 from tests.app.dispatch.nodes import NodeBehavior

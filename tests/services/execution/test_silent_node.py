@@ -5,14 +5,14 @@ from threading import Event
 
 import pytest
 
-from bot.approvals._stop_reply import describe_stop
 from bot.approvals.decisions import STOPPING
 from bot.approvals.request import State
+from bot.approvals.stop_reply import describe_stop
 from bot.cluster.operations.reboot.boot import guarded_reboot_steps, poweroff_steps
 from bot.core.action import NOT_YET
 from bot.core.bmc import Power
 from bot.core.step_ticket import START_WITHIN_S, StepStatus
-from bot.services.execution._silent_node import expects_power_off
+from bot.services.execution.silent_node import expects_power_off
 from tests.services.execution.test_waits import INSTALL, WAIT, WORK, Scenario
 from tests.support.builders import make_plan
 from tests.support.counter_action import PVE01

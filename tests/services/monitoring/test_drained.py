@@ -11,7 +11,7 @@ from bot.cluster.health import changes
 from bot.cluster.health.overview import check_overview
 from bot.cluster.operations.reboot import phases
 from bot.cluster.pve.run_record import RunRecords
-from bot.commands.gather import FactCollector
+from bot.commands.reads.gather import FactCollector
 from bot.connectors.ssh import messages
 from bot.core.action import PerNode, Severity
 from bot.core.rollout import caveats_of

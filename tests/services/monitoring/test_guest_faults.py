@@ -7,13 +7,13 @@ from types import SimpleNamespace
 import pytest
 
 from bot.cluster.backups.status import BackupTasks
-from bot.commands.parser import parse
+from bot.commands.syntax.parser import parse
 from bot.core.action import Severity
 from bot.core.units import SECOND_US
-from bot.services.monitoring._snoozed_alerts import apply_snoozes
 from bot.services.monitoring.incidents import MonitorState, decode_state, update_incidents
 from bot.services.monitoring.snapshot import decode_snapshot
 from bot.services.monitoring.snooze_handler import SnoozeHandler
+from bot.services.monitoring.snoozed_alerts import apply_snoozes
 from bot.services.monitoring.snoozes import SNOOZE, Snooze
 from tests.cluster.backups.test_watch import REFUSED, poll
 from tests.services.monitoring.test_alerts import seen

@@ -13,7 +13,7 @@ from bot.core.units import SECOND_US
 from bot.demo.cluster.model.defects import NONE
 from bot.demo.cluster.model.state import ClusterState, Layout
 from bot.demo.cluster.simulated import SimulatedCluster
-from bot.services.monitoring._contact import Contact
+from bot.services.monitoring.contact import Contact
 from bot.services.monitoring.health_monitor import HealthMonitor, MessageNotEditableError, WatchSettings
 from bot.services.monitoring.snoozes import SNOOZE, WHOLE_CLUSTER, Snooze
 from bot.slack.outbound.incidents import render_incident

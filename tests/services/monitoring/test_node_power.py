@@ -8,8 +8,8 @@ import pytest
 
 from bot.approvals.request import Trigger
 from bot.cluster.changes.power import power_off_step, power_on_step
-from bot.commands.gather import FactCollector
 from bot.commands.policy import Rule
+from bot.commands.reads.gather import FactCollector
 from bot.connectors.ssh import messages
 from bot.core.action import Severity
 from bot.core.bmc import BmcEvent, BmcState, Power

@@ -9,7 +9,7 @@ from bot.cluster.health.declaration import Observed
 from bot.core.action import Severity
 from bot.core.bmc import BmcEvent, BmcState, Power
 from bot.core.i18n import UserError, verbatim
-from bot.core.timeparse import format_timestamp
+from bot.core.times.parsing import format_timestamp
 from bot.core.units import MINUTE_US
 from bot.services.monitoring.incidents import (
     Incident,

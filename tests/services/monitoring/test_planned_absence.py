@@ -11,7 +11,7 @@ import pytest
 from bot.app.factories.approvals import with_local_handlers
 from bot.approvals.request import Trigger
 from bot.cluster.health.nodes import absence
-from bot.commands.gather import FactCollector
+from bot.commands.reads.gather import FactCollector
 from bot.connectors.ssh import messages
 from bot.core.action import PerNode, Severity
 from bot.core.units import SECOND_US

@@ -14,7 +14,7 @@ from bot.core.action import Severity
 from bot.core.i18n import verbatim
 from bot.demo.cluster.changes import resolve_program
 from bot.demo.cluster.handlers import ceph
-from bot.demo.cluster.handlers.join import ROOT_PASSWORD
+from bot.demo.cluster.handlers.membership.join import ROOT_PASSWORD
 from bot.demo.cluster.model.defects import NONE
 from bot.demo.cluster.simulated import SimulatedCluster
 from bot.services.monitoring.guest_faults import Fault

@@ -10,8 +10,8 @@ import pytest
 
 from bot.cluster.health import registry
 from bot.cluster.links.state import LinkStats
-from bot.commands.gather import FactCollector
 from bot.commands.processor import CommandProcessor
+from bot.commands.reads.gather import FactCollector
 from bot.core.action import CommandResult, NodeUnreachableError, PerNode, RemoteCommand, Severity
 from bot.core.i18n import verbatim
 from bot.core.names import NodeName

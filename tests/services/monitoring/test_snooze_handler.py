@@ -11,9 +11,9 @@ from sqlalchemy import Engine
 
 from bot.app.factories.approvals import with_snoozes
 from bot.app.factories.base import all_actions
-from bot.commands.help import with_help
 from bot.commands.policy import Rule
 from bot.commands.processor import CommandProcessor
+from bot.commands.replies.help import with_help
 from bot.commands.result import Response
 from bot.core.action import Report, Risk, Severity
 from bot.core.i18n import UserError, verbatim

@@ -8,7 +8,7 @@ import pytest
 
 from bot.app.factories.approvals import with_snoozes
 from bot.cluster.health.declaration import Observed
-from bot.cluster.pve.guest_sightings import GuestSightings
+from bot.cluster.pve.guests.sightings import GuestSightings
 from bot.commands.policy import Rule
 from bot.commands.processor import CommandProcessor
 from bot.core.action import Risk, Severity
@@ -19,9 +19,9 @@ from bot.demo.cluster.model.defects import NONE
 from bot.demo.cluster.model.guest_starts import start_guest, stop_guests
 from bot.demo.cluster.simulated import SimulatedCluster, pve_new
 from bot.demo.cluster.workloads import sample_cluster
-from bot.services.monitoring._stopped_guests import follow_guests
 from bot.services.monitoring.incidents import MonitorState
 from bot.services.monitoring.snapshot import HealthIssue, HealthSnapshot
+from bot.services.monitoring.stopped_guests import follow_guests
 from bot.services.task_dismissals import end_guest_dismissals, with_dismissals
 from bot.slack.outbound.incidents import render_incident
 from bot.store import SqlLedger, SqlSnoozeRepository

@@ -4,8 +4,8 @@ from dataclasses import dataclass, field, replace
 
 import pytest
 
-from bot.cluster.pve.task_activity import RecentTasks
-from bot.cluster.pve.task_history import DIRECTORY
+from bot.cluster.pve.tasks.activity import RecentTasks
+from bot.cluster.pve.tasks.history import DIRECTORY
 from bot.commands.processor import Cluster
 from bot.core.action import Severity
 from tests.cluster.health.storage.test_zfs_data_errors import recorded, tank

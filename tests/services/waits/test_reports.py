@@ -4,8 +4,8 @@ import pytest
 from sqlalchemy import select
 
 from bot.approvals.request import State, Trigger
-from bot.commands.parser import parse
 from bot.commands.policy import Rule
+from bot.commands.syntax.parser import parse
 from bot.services.execution.step_monitor import StepMonitor
 from bot.services.requests_command import ACTION, RequestsHandler
 from bot.store.db.tables import outbox

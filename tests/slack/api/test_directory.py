@@ -12,9 +12,9 @@ import pytest
 from bot.actions import load_actions
 from bot.approvals.messages import InboundCommand
 from bot.approvals.requirements import ANYONE, ApprovalRequirements, ApproverQuota
-from bot.commands.help import with_help
 from bot.commands.policy import Rule
 from bot.commands.processor import CommandProcessor
+from bot.commands.replies.help import with_help
 from bot.core.i18n import UserError
 from bot.core.identity import Account, MembershipStatus
 from bot.demo.slack.people import BOT_USER, ENTERPRISE, PARTNER, SLACKBOT, TEAM, Channel, Person

@@ -10,7 +10,7 @@ import pytest
 
 import bot.slack
 from bot.app.factories.base import all_actions
-from bot.commands.help import with_help
+from bot.commands.replies.help import with_help
 from bot.demo.slack.methods.registry import METHODS
 from bot.slack.api.manifest import BOT_SCOPES, SCOPES, manifest
 

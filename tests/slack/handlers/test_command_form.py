@@ -9,13 +9,12 @@ from typing import Any
 import pytest
 
 from bot.actions import load_actions
-from bot.commands.help import with_help
-from bot.commands.parser import Command, IncompleteCommandError, parse
-from bot.commands.usage import field_label
+from bot.commands.replies.help import with_help
+from bot.commands.syntax.parser import Command, IncompleteCommandError, parse
+from bot.commands.syntax.usage import field_label
 from bot.demo.cluster.simulated import SimulatedCluster
 from bot.services.audit.action import ACTION as AUDIT
 from bot.services.requests_command import ACTION as REQUESTS
-from bot.slack.views._form_titles import FORM_TITLES
 from bot.slack.views.block_kit import FORM_ACTION_ID, Object
 from bot.slack.views.command_form import (
     CommandMetadata,
@@ -26,6 +25,7 @@ from bot.slack.views.command_form import (
     render_command_form,
     validate_inputs,
 )
+from bot.slack.views.form_titles import FORM_TITLES
 from tests.demo.slack.helpers import sim, until
 from tests.slack.harness import JsonObject, SlackHarness
 from tests.support.simulated_nodes import SimulatedNodes

@@ -18,9 +18,9 @@ from bot.actions import load_actions
 from bot.actions.corosync.conf_change import ReplaceArgs
 from bot.approvals.messages import InboundCommand
 from bot.cluster.conf.packed import MAX_CONF_LENGTH
-from bot.commands.help import with_help
-from bot.commands.parser import parse
 from bot.commands.processor import Cluster, CommandProcessor
+from bot.commands.replies.help import with_help
+from bot.commands.syntax.parser import parse
 from bot.core.identity import Account, MembershipStatus, User
 from bot.core.names import ClusterName
 from bot.demo.slack.server import LocalSlack

@@ -11,7 +11,7 @@ from threading import Semaphore
 import pytest
 
 from bot.approvals.messages import InboundCommand, OutboundMessage
-from bot.commands.submission import Submission
+from bot.commands.plans.submission import Submission
 from bot.core.events import Event
 from bot.core.i18n import Text, UserError
 from bot.core.identity import Account

@@ -3,8 +3,8 @@
 import pytest
 
 from bot.app.factories.base import all_actions
-from bot.commands.parser import IncompleteCommandError, parse
 from bot.commands.policy import Rule
+from bot.commands.syntax.parser import IncompleteCommandError, parse
 from bot.core.i18n import verbatim
 from bot.demo.slack.kit.lint import lint_blocks
 from bot.slack.views.command_form import FormChoices, read_inputs, render_command_form

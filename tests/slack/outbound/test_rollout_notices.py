@@ -8,7 +8,7 @@ from bot.app.factories.base import all_actions
 from bot.approvals.messages import CARD_LINK_KEY
 from bot.approvals.request import Progress, State
 from bot.cluster.packages.checks import NEW_CONFIGS
-from bot.commands.parser import parse
+from bot.commands.syntax.parser import parse
 from bot.core.action import Finding, Report, Severity
 from bot.core.i18n import verbatim
 from bot.core.rollout import GuestImpact

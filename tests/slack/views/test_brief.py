@@ -8,7 +8,7 @@ import pytest
 from bot.actions.status import Facts, StatusArgs, report
 from bot.cluster.health.evidence import with_evidence
 from bot.cluster.health.headlines import lead_with_cause
-from bot.commands.gather import FactCollector
+from bot.commands.reads.gather import FactCollector
 from bot.core.action import Brief, Finding, Report, Severity, Subject
 from bot.core.i18n import Text, verbatim
 from bot.services.monitoring.incidents import Incident, IncidentEntry

@@ -11,10 +11,10 @@ import pytest
 import bot
 from bot.app.factories.base import all_actions
 from bot.approvals.request import Progress, State
-from bot.commands.plan_summary import describe_preconditions, fold_findings, group_steps
-from bot.commands.step_commands import changed_files, main_commands, missing_commands
+from bot.commands.plans.step_commands import changed_files, main_commands, missing_commands
+from bot.commands.plans.summary import describe_preconditions, fold_findings, group_steps
 from bot.core.preconditions import UNDESCRIBED, describe
-from bot.slack.views._finding_order import _DOWNTIME, _HARMLESS, LOSSES
+from bot.slack.views.finding_order import _DOWNTIME, _HARMLESS, LOSSES
 from bot.slack.views.modals import fits_in_modal, render_request_modal
 from bot.slack.views.request_card import CARD_OUTPUT_MAX, render_card
 from bot.slack.views.request_summary import CAUTIONS, OPTIONAL_ADVICE, RISKS

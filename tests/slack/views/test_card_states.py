@@ -14,7 +14,7 @@ from bot.approvals.requirements import ApprovalRequirements, ApproverQuota
 from bot.core.i18n import Language, verbatim
 from bot.core.identity import Account
 from bot.core.plan import hash_plan
-from bot.core.timeparse import format_timestamp
+from bot.core.times.parsing import format_timestamp
 from bot.slack.views.modals import fits_in_modal
 from bot.slack.views.request_card import render_card
 from tests.demo.request_cards import blocks_text

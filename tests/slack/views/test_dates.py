@@ -8,7 +8,7 @@ from hypothesis import strategies as st
 
 from bot.core.action import Finding, Severity, Table
 from bot.core.i18n import verbatim
-from bot.core.timeparse import format_timestamp, parse_timestamp
+from bot.core.times.parsing import format_timestamp, parse_timestamp
 from bot.demo.slack.kit.lint import lint_blocks
 from bot.slack.views import block_kit
 from tests.support.builders import NOON_US

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from bot.commands.plan_summary import StepGroup
+from bot.commands.plans.summary import StepGroup
 from bot.core.i18n import verbatim
 from bot.slack.views.modals import APPROVE, render_request_modal
 from tests.support.builders import make_plan, make_request

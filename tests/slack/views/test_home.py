@@ -19,7 +19,7 @@ from bot.core.action import Severity
 from bot.core.events import EventType
 from bot.core.i18n import Text, verbatim
 from bot.core.names import ClusterName
-from bot.core.timeparse import Calendar
+from bot.core.times.parsing import Calendar
 from bot.demo.slack.kit.lint import lint_blocks
 from bot.demo.slack.server import LocalSlack
 from bot.ledger.query import Scope

@@ -3,10 +3,10 @@
 from dataclasses import replace
 from datetime import UTC
 
-from bot.commands.gather import FactCollector
+from bot.commands.reads.gather import FactCollector
 from bot.core.action import Severity
 from bot.core.i18n import verbatim
-from bot.core.timeparse import Calendar
+from bot.core.times.parsing import Calendar
 from bot.demo.cluster import SimulatedCluster
 from bot.services.monitoring.snapshot import (
     CERTS,

@@ -8,7 +8,7 @@ import pytest
 
 from bot.approvals.request import Progress, State, StepRun
 from bot.cluster.packages.transaction import PackageChange
-from bot.commands.plan_format import abridge_packages
+from bot.commands.plans.formatting import abridge_packages
 from bot.demo.cluster.model import packages
 from bot.demo.cluster.model.defects import NONE
 from bot.demo.cluster.model.state import ClusterState, Layout

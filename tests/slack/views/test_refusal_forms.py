@@ -6,8 +6,8 @@ from types import SimpleNamespace
 import pytest
 
 from bot.approvals.messages import InboundCommand
-from bot.commands.parser import parse
 from bot.commands.policy import Rule
+from bot.commands.syntax.parser import parse
 from bot.demo.cluster.model.guests import GuestSpec
 from bot.demo.cluster.model.state import ClusterState, Layout
 from bot.slack.handlers.command_form import CommandFormHandler

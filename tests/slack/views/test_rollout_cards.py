@@ -14,7 +14,7 @@ from bot.commands.rollout.status import describe_activity, rollout_data
 from bot.core.action import Finding, Severity
 from bot.core.i18n import verbatim
 from bot.core.rollout import GuestImpact
-from bot.core.timeparse import Calendar
+from bot.core.times.parsing import Calendar
 from bot.demo.slack.kit.lint import lint_blocks
 from bot.services.requests_command import is_listed, list_report
 from bot.slack.views.home import render_home

@@ -8,8 +8,8 @@ import pytest
 
 from bot.actions.build import checks
 from bot.actions.build.checks import check
-from bot.cluster.changes.create import checks as create_checks
-from bot.cluster.changes.join import messages
+from bot.cluster.operations.create import checks as create_checks
+from bot.cluster.operations.join import messages
 from bot.core.action import Finding, Severity
 from bot.core.i18n import Text, verbatim
 from bot.slack.views.wizard.checklist import OTHER, TOPICS, UDP, build_checklist

@@ -9,8 +9,8 @@ import pytest
 
 from bot.actions.build.checks import ALREADY_COMPLETE
 from bot.app.factories.base import all_actions
-from bot.commands.parser import parse
 from bot.commands.result import Response
+from bot.commands.syntax.parser import parse
 from bot.core.action import Finding, Report, Severity
 from bot.core.i18n import Language, verbatim
 from bot.demo.slack.kit.lint import lint_blocks

@@ -6,7 +6,7 @@ import pytest
 
 from bot.approvals.repository import request_event
 from bot.approvals.request import Trigger
-from bot.commands.parser import parse
+from bot.commands.syntax.parser import parse
 from bot.core.action import Severity
 from bot.core.events import EventType
 from bot.ledger.query import Scope

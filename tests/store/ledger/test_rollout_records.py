@@ -18,9 +18,9 @@ from bot.core.plan import hash_plan
 from bot.ledger.history import RUN, HistoryQuery, HistoryRow
 from bot.ledger.mac import RowMac
 from bot.ledger.query import AuditQuery
-from bot.services.audit.history_filters import HistorySearch
-from bot.services.audit.history_rows import table_report
 from bot.services.audit.listing import DisplayContext
+from bot.services.history.filters import HistorySearch
+from bot.services.history.rows import table_report
 from bot.store import SqlCheckpoints, SqlLedger, SqlRequestRepository, verify_database
 from bot.store.admin.erase import erase_output
 from bot.store.db.engine import read_tx, write_tx

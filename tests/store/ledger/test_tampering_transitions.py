@@ -6,7 +6,7 @@ import pytest
 from sqlalchemy import Engine, update
 
 from bot.approvals.repository import request_event
-from bot.commands.submission import creation_event
+from bot.commands.plans.submission import creation_event
 from bot.core.events import Event, EventType
 from bot.store import SqlRequestRepository
 from bot.store.db.engine import write_tx

@@ -7,7 +7,7 @@ import pytest
 
 from bot.approvals.repository import PASSED_KEY, ClusterBusyError, RequestUpdate
 from bot.approvals.request import State, Transition, Trigger
-from bot.services.execution._turns import stop_overruled
+from bot.services.execution.turns import stop_overruled
 from bot.store import SqlRequestRepository, open_checked_engine
 from tests.store.conftest import now_us
 from tests.store.sample_requests import apply_triggers, corrupt_request, store_approved

@@ -9,7 +9,7 @@ from bot.cluster.measures import OpenMeasures, Origin, PowerOff
 from bot.commands.processor import Cluster
 from bot.core.plan import Host
 from bot.services.clock import now_us
-from bot.services.cluster_records import ClusterRecords
+from bot.services.measures.cluster_records import ClusterRecords
 from bot.store import SqlRequestRepository
 
 

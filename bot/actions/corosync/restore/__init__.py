@@ -2,21 +2,21 @@
 
 from __future__ import annotations
 
-from bot.actions.corosync.restore import _checks, _facts, _report, steps
+from bot.actions.corosync.restore import checks, facts, report, steps
 from bot.actions.corosync.service import start
 from bot.actions.corosync.service.replication import StartArgs
 from bot.core.action import Change, Subcommand, change_from_module
 from bot.core.i18n import Text
 
-_CHANGE: Change[StartArgs, _facts.RestoreFacts] = change_from_module(
-    steps, _checks.check, settle_s=start.SETTLE_S, failure_report=_report.failure_report
+_CHANGE: Change[StartArgs, facts.RestoreFacts] = change_from_module(
+    steps, checks.check, settle_s=start.SETTLE_S, failure_report=report.failure_report
 )
 RESTORE = Subcommand(
     name="restore",
     summary=Text("Restore a node's corosync.conf, authkey or QDevice certificates"),
     args=StartArgs,
-    facts=_facts.RestoreFacts,
-    followup_reads=_facts.followup_reads,
-    report=_report.report,
+    facts=facts.RestoreFacts,
+    followup_reads=facts.followup_reads,
+    report=report.report,
     change=_CHANGE,
 )

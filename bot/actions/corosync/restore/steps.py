@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from bot.actions.corosync.restore._facts import Comparison, RestoreFacts
+from bot.actions.corosync.restore.facts import Comparison, RestoreFacts
 from bot.actions.corosync.service import scripts, start
 from bot.cluster.changes import guards
 from bot.cluster.host.identity import CONF

@@ -9,7 +9,7 @@ from bot.cluster.changes.ha_overwrites import check_failback
 from bot.cluster.changes.recorded_harm import check_newer_disks, refuse_loss
 from bot.cluster.impact.reversal import warn_of_reversal
 from bot.cluster.operations.corosync_service.facts import Args, Facts
-from bot.cluster.pve.replication import Replication, ReplicationJob
+from bot.cluster.pve.storage.replication import Replication, ReplicationJob
 from bot.cluster.pve.usage import ClusterUsage
 from bot.core.action import Finding, FollowupReads, Severity
 from bot.core.i18n import Text

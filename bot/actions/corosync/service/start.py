@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from bot.actions.corosync.service import _second_quorum, replication, scripts
+from bot.actions.corosync.service import replication, scripts, second_quorum
 from bot.actions.corosync.service.table import node_table, report_data
 from bot.cluster.changes.return_offers import offer_return
 from bot.cluster.conf.files import config_version
 from bot.cluster.conf.lint.engine import lint
 from bot.cluster.conf.model import CorosyncConf
-from bot.cluster.host.reachability import Paths, Port, PortState
+from bot.cluster.host.network.reachability import Paths, Port, PortState
 from bot.cluster.operations.boot_check import with_split
 from bot.cluster.operations.corosync_service import checks, messages
 from bot.cluster.operations.corosync_service.checks import LINT_ERROR
@@ -43,7 +43,7 @@ _DEFAULT_QNETD_PORT = 5403  # corosync-qdevice(8)
 
 
 def followup_reads(args: Args, facts: Facts) -> FollowupReads:
-    reads = {**_second_quorum.followup_reads(args, facts), **replication.followup_reads(args, facts)}
+    reads = {**second_quorum.followup_reads(args, facts), **replication.followup_reads(args, facts)}
     if facts.views.measures.missed:  # a silent node that has power may be waiting for this vote
         reads["rival_power"] = facts.views.bmc_reads()
     port = _qnetd_port(facts)
@@ -167,7 +167,7 @@ def check(args: Args, facts: Facts) -> list[Finding]:
         *checks.check_loaded_conf([peer for peer in facts.ids if peer != node], facts),
         *checks.require_conf_facts(node, facts.change),
         *checks.check_no_pending_change(facts),
-        *_second_quorum.check(args, facts),
+        *second_quorum.check(args, facts),
         *replication.check(args, facts),
         *_notes(args, facts),
     ]

@@ -1,22 +1,22 @@
-"""The checks of `guest backup`. Each warning but one, which `commands/routine.py` lists, needs a second person."""
+"""The checks of `guest backup`. Each warning but one, which `commands/plans/routine.py` lists, needs a second person."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 
 from bot.actions.guest import checks
-from bot.actions.guest.backup._effects import check_effects
-from bot.actions.guest.backup._job_settings import describe_differences
+from bot.actions.guest.backup.effects import check_effects
 from bot.actions.guest.backup.facts import Args, Facts, NodeBackup, plan_backups
+from bot.actions.guest.backup.job_settings import describe_differences
 from bot.actions.guest.backup.protection import check_protection
 from bot.actions.guest.backup.room import check_room
 from bot.actions.guest.facts import Selected
 from bot.actions.guest.reads import STOPPED
 from bot.cluster.operations.evacuate import refusals
 from bot.cluster.placement.start_volumes import check_volumes
-from bot.cluster.pve.guest_volumes import GuestVolumes
+from bot.cluster.pve.guests.volumes import GuestVolumes
 from bot.cluster.pve.resources import LXC
-from bot.cluster.pve.task_history import BACKUP
+from bot.cluster.pve.tasks.history import BACKUP
 from bot.cluster.pve.usage import FAILED_STATES
 from bot.cluster.pve.vzdump_jobs import CRON_FILE
 from bot.core import overrides

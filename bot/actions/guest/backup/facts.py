@@ -10,26 +10,26 @@ from typing import Any, ClassVar, Self, cast
 
 from bot.actions.guest import facts as guest_facts
 from bot.actions.guest import unlock
-from bot.actions.guest._lists import parts
 from bot.actions.guest.backup.reads import GuestArchives, VzdumpDefaults
 from bot.actions.guest.facts import Selected
+from bot.actions.guest.lists import parts
 from bot.actions.guest.reads import STOPPED
 from bot.cluster.backups.guest_files import BackupOptions
 from bot.cluster.host.file_systems import FileSystems
 from bot.cluster.host.mounts import Mounts
-from bot.cluster.pve.guest_index import GuestEntry
-from bot.cluster.pve.guest_needs import Disk, GuestConfigs
-from bot.cluster.pve.guest_selector import GuestList
-from bot.cluster.pve.guest_snapshots import GuestSnapshots
-from bot.cluster.pve.guest_volumes import GuestVolumes
+from bot.cluster.pve.guests.index import GuestEntry
+from bot.cluster.pve.guests.needs import Disk, GuestConfigs
+from bot.cluster.pve.guests.selector import GuestList
+from bot.cluster.pve.guests.snapshots import GuestSnapshots
+from bot.cluster.pve.guests.volumes import GuestVolumes
 from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.cluster.pve.resources import LXC
-from bot.cluster.pve.snapshot_support import SnapshotMethod, snapshot_method
-from bot.cluster.pve.storage_space import StorageSpace
-from bot.cluster.pve.storages import Storage, Storages
-from bot.cluster.pve.task_activity import RecentTasks, RunningBackups
-from bot.cluster.pve.task_history import BACKUP
-from bot.cluster.pve.tasks import BackupJobs
+from bot.cluster.pve.storage.snapshot_support import SnapshotMethod, snapshot_method
+from bot.cluster.pve.storage.space import StorageSpace
+from bot.cluster.pve.storage.storages import Storage, Storages
+from bot.cluster.pve.tasks.activity import RecentTasks, RunningBackups
+from bot.cluster.pve.tasks.history import BACKUP
+from bot.cluster.pve.tasks.running import BackupJobs
 from bot.cluster.pve.usage import StorageUsage
 from bot.cluster.pve.vzdump_jobs import PoolMembers, VzdumpJob, VzdumpJobs, parse_command
 from bot.cluster.room import Pools

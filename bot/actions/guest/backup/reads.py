@@ -8,8 +8,8 @@ from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
 from bot.actions.guest.backup import scripts
-from bot.cluster.pve.guest_index import GuestEntry
-from bot.cluster.pve.guest_needs import require_grep_output
+from bot.cluster.pve.guests.index import GuestEntry
+from bot.cluster.pve.guests.needs import require_grep_output
 from bot.core.action import CommandResult, ParseError
 from bot.core.failure_cause import find_cause
 from bot.core.masks import NO_SECRETS, Masks

@@ -6,16 +6,16 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from bot.actions.guest import checks
-from bot.actions.guest._emergencies import name_emergencies
-from bot.actions.guest._side_effects import with_side_effects
 from bot.actions.guest.backup.facts import Args, Facts, NodeBackup, plan_backups
 from bot.actions.guest.backup.reads import BackupArchive
+from bot.actions.guest.emergencies import name_emergencies
 from bot.actions.guest.facts import Selected
+from bot.actions.guest.side_effects import with_side_effects
 from bot.cluster.backups.running import BackupTask
 from bot.cluster.changes.approved_guests import ApprovedGuest, ApprovedGuests
-from bot.cluster.pve.guest_freeze import check_freeze
-from bot.cluster.pve.task_history import BACKUP, TaskEntry
-from bot.cluster.pve.task_names import log_command
+from bot.cluster.pve.guests.freeze import check_freeze
+from bot.cluster.pve.tasks.history import BACKUP, TaskEntry
+from bot.cluster.pve.tasks.names import log_command
 from bot.core.action import Finding, Json, Report, Severity
 from bot.core.i18n import Text, join_texts
 from bot.core.run_result import STOPPED_KEY, worst_level

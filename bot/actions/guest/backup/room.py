@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from bot.actions.guest import _claims
-from bot.actions.guest.backup._job_settings import effective_option, fleecing_storage, includes_excluded_paths
+from bot.actions.guest import claims as guest_claims
 from bot.actions.guest.backup.facts import NodeBackup
+from bot.actions.guest.backup.job_settings import effective_option, fleecing_storage, includes_excluded_paths
 from bot.actions.guest.facts import Selected
 from bot.cluster.host.mounts import Mount
 from bot.cluster.pve.resources import QEMU
-from bot.cluster.pve.snapshot_support import is_thick
-from bot.cluster.pve.storage_space import Pool, StorageSpace
-from bot.cluster.pve.storages import Storage
+from bot.cluster.pve.storage.snapshot_support import is_thick
+from bot.cluster.pve.storage.space import Pool, StorageSpace
+from bot.cluster.pve.storage.storages import Storage
 from bot.cluster.room import Pools, Room, Verdict, Write
 from bot.core.action import Finding, Severity, blocker
 from bot.core.claims import Claims
@@ -91,7 +91,9 @@ def guarded_writes(backup: NodeBackup) -> list[Write]:
 def with_claimed_space(claims: Claims, backup: NodeBackup) -> Claims:
     """Claim the target, and the places of the temporary copy and the fleecing images."""
     places = {write.storage for write in _list_writes(backup)}
-    return _claims.with_space(claims, backup.facts.model, _pools_with_directories([backup]), backup.node, fills=places)
+    return guest_claims.with_space(
+        claims, backup.facts.model, _pools_with_directories([backup]), backup.node, fills=places
+    )
 
 
 def _list_writes(backup: NodeBackup) -> Iterator[Write]:

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from bot.cluster.backups.listing import MARKER
-from bot.cluster.operations.reboot.guests.scripts import OWN_SCOPE
-from bot.cluster.pve.guest_freeze import FREEZE_LINES
-from bot.cluster.pve.task_history import DIRECTORY
+from bot.cluster.operations.guests.scripts import OWN_SCOPE
+from bot.cluster.pve.guests.freeze import FREEZE_LINES
+from bot.cluster.pve.tasks.history import DIRECTORY
 from bot.core.script_files import load_script
 
 START_NAME, ARCHIVES_NAME = "start-backup", "guest-archives"

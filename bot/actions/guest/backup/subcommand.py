@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from bot.actions.guest import _claims, binding, outcome
-from bot.actions.guest._lists.parts import split
+from bot.actions.guest import binding, claims, outcome
 from bot.actions.guest.backup import checks, report, scripts
-from bot.actions.guest.backup._job_settings import choose_excluded_paths, choose_options
 from bot.actions.guest.backup.facts import STORAGE_KEY, Args, Facts, NodeBackup, followup_reads, plan_backups
+from bot.actions.guest.backup.job_settings import choose_excluded_paths, choose_options
 from bot.actions.guest.backup.protection import is_protected
 from bot.actions.guest.backup.room import guarded_writes, with_claimed_space
+from bot.actions.guest.lists.parts import split
 from bot.cluster.backups.listing import MARKER
 from bot.cluster.backups.running import FOLLOW_NAME
 from bot.cluster.changes.approved_guests import BACKUP_WRITES_KEY, LIST_KEY
@@ -84,9 +84,9 @@ def _claim(args: Args, facts: Facts, steps: tuple[Step, ...]) -> Claims:
     for backup in plan_backups(args, facts):
         numbers = [number for number, step in enumerate(steps) if step.on == backup.node]
         own_steps = [steps[number] for number in numbers]
-        guests = [_claims.claim_guest(guest, own_steps, resources=[f"vzdump@{backup.node}"]) for guest in backup.guests]
-        parts.append(with_claimed_space(_claims.renumber(_claims.merge(guests), numbers), backup))
-    return _claims.merge(parts)
+        guests = [claims.claim_guest(guest, own_steps, resources=[f"vzdump@{backup.node}"]) for guest in backup.guests]
+        parts.append(with_claimed_space(claims.renumber(claims.merge(guests), numbers), backup))
+    return claims.merge(parts)
 
 
 def _summarize(args: Args, facts: Facts) -> Text:

@@ -7,11 +7,11 @@ from dataclasses import dataclass, field, replace
 from datetime import UTC
 from itertools import count
 
-from bot.actions.guest import _claims, binding, checks, outcome
-from bot.actions.guest._lists.request import ListRequest
-from bot.actions.guest._side_effects import with_side_effects
+from bot.actions.guest import binding, checks, claims, outcome
 from bot.actions.guest.facts import Args, Facts, Selected
-from bot.actions.guest.snapshots import _effects, _storage, room
+from bot.actions.guest.lists.request import ListRequest
+from bot.actions.guest.side_effects import with_side_effects
+from bot.actions.guest.snapshots import effects, room, storage
 from bot.actions.guest.snapshots.facts import (
     GuestWithSnapshots,
     SnapshotFacts,
@@ -23,12 +23,12 @@ from bot.actions.guest.snapshots.facts import (
 from bot.cluster.changes.approved_guests import ApprovedGuest
 from bot.cluster.operations.evacuate.plan import RUN
 from bot.cluster.placement import facts as placement
-from bot.cluster.pve.guest_freeze import check_freeze
-from bot.cluster.pve.guest_selector import GuestList
-from bot.cluster.pve.guest_snapshots import SnapshotName
+from bot.cluster.pve.guests.freeze import check_freeze
+from bot.cluster.pve.guests.selector import GuestList
+from bot.cluster.pve.guests.snapshots import SnapshotName
 from bot.cluster.pve.machines import QemuPackages
 from bot.cluster.pve.resources import LXC
-from bot.cluster.pve.snapshot_support import SnapshotMethod, find_unsupported_volumes
+from bot.cluster.pve.storage.snapshot_support import SnapshotMethod, find_unsupported_volumes
 from bot.cluster.pve.usage import FAILED_STATES
 from bot.core import overrides
 from bot.core.action import Finding, FollowupReads, Json, Report, Severity, Step, Subcommand, blocker, followups_in
@@ -36,9 +36,9 @@ from bot.core.claims import Claims
 from bot.core.i18n import Text, join_texts, suggest
 from bot.core.names import truncate
 from bot.core.overrides import AcceptedRisks
-from bot.core.timeparse import local_time
+from bot.core.times.parsing import local_time
+from bot.core.times.zones import find_zone
 from bot.core.units import SECOND_US
-from bot.core.zones import find_zone
 
 SCRIPT_NAME, RAM_SCRIPT_NAME = "snapshot-guest", "snapshot-guest-with-ram"
 _COMMAND = '"$tool" snapshot "$id" "$name" --description "$description"'
@@ -106,7 +106,7 @@ def _check(args: _Args, facts: Facts) -> list[Finding]:
     refused = check_guest(subject) or [
         *_check_name(_choose_name(args, subject), subject),
         *_check_volumes(subject),
-        *_storage.check_snapshot(subject),
+        *storage.check_snapshot(subject),
         *(_check_ram(subject) if args.ram else ()),
         *(checks.check_responsive(guest) if guest.status in FAILED_STATES else ()),
     ]
@@ -114,18 +114,18 @@ def _check(args: _Args, facts: Facts) -> list[Finding]:
         return refused
     saves_ram = args.ram and subject.runs
     findings = [
-        *_effects.describe_pause(subject, saves_ram=saves_ram),
-        *_effects.check_freeze_risks(subject, saves_ram=saves_ram),
+        *effects.describe_pause(subject, saves_ram=saves_ram),
+        *effects.check_freeze_risks(subject, saves_ram=saves_ram),
         *room.check_snapshots([subject], with_ram=args.ram),
-        *_effects.check_migration(subject),
+        *effects.check_migration(subject),
         *warn_of_copies(subject),
-        *_storage.warn_of_unchecked(subject),
+        *storage.warn_of_unchecked(subject),
     ]
     if args.ram and not saves_ram:
         findings.append(Finding(Severity.NOTE, _NO_RAM.format(guest=guest.label)))
     if volumes := subject.volumes_with(SnapshotMethod.UNKNOWN):
         findings.append(Finding(Severity.WARNING, _SUPPORT_UNKNOWN.format(volumes=", ".join(volumes))))
-    return overrides.with_offer([*findings, *_effects.check_health(subject, findings)], "guest snapshot", args)
+    return overrides.with_offer([*findings, *effects.check_health(subject, findings)], "guest snapshot", args)
 
 
 def _check_name(name: str, subject: GuestWithSnapshots) -> Iterator[Finding]:
@@ -181,7 +181,7 @@ def _claim(args: _Args, facts: Facts, steps: tuple[Step, ...]) -> Claims:
     subject = GuestWithSnapshots.select(args, facts)
     guest = subject.guest
     storages = room.find_filled_storages(subject, with_ram=args.ram)
-    return _claims.with_space(_claims.claim_guest(guest, steps), facts.model, subject.pools, guest.node, fills=storages)
+    return claims.with_space(claims.claim_guest(guest, steps), facts.model, subject.pools, guest.node, fills=storages)
 
 
 def _summarize(args: _Args, facts: Facts) -> Text:

@@ -5,10 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from bot.actions.guest import _claims, _paused, binding, checks, outcome
+from bot.actions.guest import binding, checks, outcome, paused
+from bot.actions.guest import claims as guest_claims
 from bot.actions.guest.facts import Facts
-from bot.actions.guest.snapshots import _storage
-from bot.actions.guest.snapshots._effects import check_health
+from bot.actions.guest.snapshots import storage
+from bot.actions.guest.snapshots.effects import check_health
 from bot.actions.guest.snapshots.facts import (
     GuestWithSnapshots,
     SnapshotArgs,
@@ -23,8 +24,8 @@ from bot.actions.guest.snapshots.facts import (
     with_dataset_reads,
 )
 from bot.cluster.health.task_reads import tasks_of
-from bot.cluster.pve.guest_snapshots import Snapshot
-from bot.cluster.pve.snapshot_support import REPLICATION_PREFIX, SnapshotMethod, local_dataset
+from bot.cluster.pve.guests.snapshots import Snapshot
+from bot.cluster.pve.storage.snapshot_support import REPLICATION_PREFIX, SnapshotMethod, local_dataset
 from bot.cluster.task_failures.rollbacks import find_failed_rollbacks, may_be_only_copy
 from bot.core import overrides
 from bot.core.action import Finding, Report, Severity, Step, Subcommand, blocker
@@ -45,14 +46,14 @@ def _check(args: SnapshotArgs, facts: Facts) -> list[Finding]:
     snapshot = subject.find(args.snapshot)
     refused = (
         checks.check_node(subject.guest)
-        or _storage.check_missing(subject, args.snapshot)
+        or storage.check_missing(subject, args.snapshot)
         or check_guest(subject)
         or check_exists(subject, args.snapshot)
         or [*_check_replication(subject, snapshot)]
     )
     if refused:
         return refused
-    findings = [*_check_only_copy(subject, snapshot), *_storage.check_deletion(subject, snapshot)]
+    findings = [*_check_only_copy(subject, snapshot), *storage.check_deletion(subject, snapshot)]
     if not any(finding.blocks for finding in overrides.apply(findings, args.accept)):
         findings += [*_describe(subject, snapshot), *warn_of_copies(subject)]
         findings += check_health(subject, findings)
@@ -97,9 +98,7 @@ def _plan(args: SnapshotArgs, facts: Facts) -> tuple[Step, ...]:
         guest.node,
         _summarize(args, facts),
         ("sh", "-c", _SCRIPT, SCRIPT_NAME, guest.tool, str(guest.id), args.snapshot),
-        binding.guard(
-            guest, require_snapshot(snapshot), *_storage.require_for_deletion(subject, snapshot, args.accept)
-        ),
+        binding.guard(guest, require_snapshot(snapshot), *storage.require_for_deletion(subject, snapshot, args.accept)),
         timeout_s=_OVERDUE_S,
         key_commands=(_COMMAND,),
         kill_on_timeout=False,
@@ -113,8 +112,10 @@ def _claim(args: SnapshotArgs, facts: Facts, steps: tuple[Step, ...]) -> Claims:
     disks = subject.disks(subject.find(args.snapshot))
     merged = [write.storage for write in disks.merge_writes()]
     rewritten = [disk.storage for disk in disks.find_rewritten_images(subject.listed.volumes_beside(args.snapshot))]
-    claims = _claims.claim_guest(subject.guest, steps)
-    return _claims.with_space(claims, facts.model, subject.pools, subject.guest.node, fills=merged, needs=rewritten)
+    claims = guest_claims.claim_guest(subject.guest, steps)
+    return guest_claims.with_space(
+        claims, facts.model, subject.pools, subject.guest.node, fills=merged, needs=rewritten
+    )
 
 
 def _summarize(args: SnapshotArgs, facts: Facts) -> Text:
@@ -129,7 +130,7 @@ def _report(args: SnapshotArgs, before: Facts, after: Facts) -> Report:
     result = subject.conclude(args.snapshot, _DONE, is_done=snapshot is None, failure=failure)
     if result.level is not Severity.GOOD:
         return result
-    waiting = _paused.offer_after_deletion(GuestWithSnapshots.select(args, before).guest, subject.guest)
+    waiting = paused.offer_after_deletion(GuestWithSnapshots.select(args, before).guest, subject.guest)
     return replace(result, findings=(*result.findings, *waiting))
 
 

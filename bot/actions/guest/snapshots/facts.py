@@ -6,19 +6,19 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 from typing import cast
 
-from bot.actions.guest import _copies, binding, checks, outcome, start
+from bot.actions.guest import binding, checks, copies, outcome, start
 from bot.actions.guest.facts import Args, Facts, PowerFacts, Selected, select, start_reads
 from bot.actions.guest.reads import STOPPED
 from bot.cluster.health.storage.snapshot_room import SnapshotDisks
 from bot.cluster.operations.evacuate import refusals
 from bot.cluster.placement import facts as placement
-from bot.cluster.pve.guest_snapshots import GuestSnapshots, Snapshot, SnapshotName
-from bot.cluster.pve.guest_volumes import GuestVolumes
+from bot.cluster.pve.guests.snapshots import GuestSnapshots, Snapshot, SnapshotName
+from bot.cluster.pve.guests.volumes import GuestVolumes
 from bot.cluster.pve.machines import MachinePins, QemuPackages, RunningMachines
-from bot.cluster.pve.replication import ReplicationJob
-from bot.cluster.pve.snapshot_support import SnapshotMethod, VolumeSnapshots, local_dataset, snapshot_method
-from bot.cluster.pve.storage_space import StorageSpace
-from bot.cluster.pve.storages import Storages
+from bot.cluster.pve.storage.replication import ReplicationJob
+from bot.cluster.pve.storage.snapshot_support import SnapshotMethod, VolumeSnapshots, local_dataset, snapshot_method
+from bot.cluster.pve.storage.space import StorageSpace
+from bot.cluster.pve.storage.storages import Storages
 from bot.cluster.room import Pools
 from bot.cluster.work import Operation
 from bot.core.action import (
@@ -33,14 +33,14 @@ from bot.core.action import (
     blocker,
     followups_in,
 )
-from bot.core.ages import format_age
 from bot.core.bmc import BmcState
 from bot.core.i18n import Text, join_texts
 from bot.core.names import truncate
 from bot.core.overrides import AcceptedRisks
 from bot.core.preconditions import precondition
 from bot.core.staged_reads import StagedReads
-from bot.core.timeparse import format_timestamp
+from bot.core.times.ages import format_age
+from bot.core.times.parsing import format_timestamp
 from bot.core.units import SECOND_US
 
 _MAX_LISTED = 10
@@ -157,7 +157,7 @@ def snapshot_reads(args: Args, facts: Facts) -> FollowupReads:
     if any(storage.has_snapshot_chains for storage in GuestWithSnapshots(guest).storages.by_id.values()):
         versions = {"machines": RunningMachines.ARGV, "pins": MachinePins.ARGV, "qemu": QemuPackages.ARGV}
         reads |= followups_in(placement.FIELD, {name: {guest.node: argv} for name, argv in versions.items()})
-    return {**reads, "power_states": _copies.bmc_reads(guest)}
+    return {**reads, "power_states": copies.bmc_reads(guest)}
 
 
 def with_dataset_reads(args: SnapshotArgs, reads: FollowupReads) -> FollowupReads:
@@ -209,7 +209,7 @@ def check_exists(subject: GuestWithSnapshots, name: str) -> list[Finding]:
 def warn_of_copies(subject: GuestWithSnapshots) -> Iterator[Finding]:
     """Warn if a guest that is stopped here may run on a silent node, on the same disks."""
     if not subject.runs:
-        yield from _copies.check_unread_nodes(subject.guest, subject.facts.power_states)
+        yield from copies.check_unread_nodes(subject.guest, subject.facts.power_states)
 
 
 def preconditions(args: SnapshotArgs, facts: Facts) -> dict[str, Json]:

@@ -8,16 +8,17 @@ from functools import cached_property
 from shlex import join
 from typing import cast
 
-from bot.actions.guest import _claims, binding, checks, outcome
-from bot.actions.guest._side_effects import with_side_effects
+from bot.actions.guest import binding, checks, outcome
+from bot.actions.guest import claims as guest_claims
 from bot.actions.guest.facts import Facts, ha_move_reads
 from bot.actions.guest.reads import RUNNING, STOPPED
-from bot.actions.guest.snapshots import _last_backup, _storage, room
+from bot.actions.guest.side_effects import with_side_effects
 from bot.actions.guest.snapshots import facts as shared
-from bot.actions.guest.snapshots._effects import check_health
-from bot.actions.guest.snapshots._losses import check_other_users, describe_downtime, describe_losses
-from bot.actions.guest.snapshots._startable import SnapshotStart, start_check_reads
+from bot.actions.guest.snapshots import last_backup, room, storage
+from bot.actions.guest.snapshots.effects import check_health
 from bot.actions.guest.snapshots.facts import GuestWithSnapshots, SnapshotArgs, SnapshotFacts
+from bot.actions.guest.snapshots.losses import check_other_users, describe_downtime, describe_losses
+from bot.actions.guest.snapshots.startable import SnapshotStart, start_check_reads
 from bot.cluster.backups.facts import BackupFacts
 from bot.cluster.changes.approved_guests import ApprovedGuest
 from bot.cluster.changes.guards import require_output
@@ -25,18 +26,18 @@ from bot.cluster.ha.status import ERROR
 from bot.cluster.health.ceph.storages import CephStorageFacts
 from bot.cluster.operations.evacuate import refusals
 from bot.cluster.operations.evacuate.plan import replication_wait
-from bot.cluster.operations.reboot.guests import steps
+from bot.cluster.operations.guests import steps
 from bot.cluster.operations.rollback import ROLLBACK_COMMAND, ROLLBACK_NAME, rollback_argv
 from bot.cluster.operations.sync_job import sync_job_step
 from bot.cluster.placement.checks import check_balancer
 from bot.cluster.placement.ha_moves import check_ha_moves
 from bot.cluster.placement.start_needs import CANNOT_START
 from bot.cluster.placement.start_volumes import format_commands
-from bot.cluster.pve import protected
-from bot.cluster.pve.guest_snapshots import Snapshot
-from bot.cluster.pve.replication import ReplicationJob
+from bot.cluster.pve.guests import protected
+from bot.cluster.pve.guests.snapshots import Snapshot
 from bot.cluster.pve.resources import LXC
-from bot.cluster.pve.snapshot_support import REPLICATION_PREFIX, VolumeSnapshots, find_newer_blockers
+from bot.cluster.pve.storage.replication import ReplicationJob
+from bot.cluster.pve.storage.snapshot_support import REPLICATION_PREFIX, VolumeSnapshots, find_newer_blockers
 from bot.core import overrides
 from bot.core.action import Finding, FollowupReads, Json, Report, Severity, Step, Subcommand, blocker, followups_in
 from bot.core.claims import Claims
@@ -110,7 +111,7 @@ def _followup_reads(args: SnapshotArgs, facts: Facts) -> FollowupReads:
         **start_check_reads(guest),
         **ha_move_reads(guest),
         **facts.disk_evidence.followup_reads(guest.views),
-        **_last_backup.followup_reads(rollback_facts.backups, facts.rechecked_guests),
+        **last_backup.followup_reads(rollback_facts.backups, facts.rechecked_guests),
         **followups_in("ceph_storages", rollback_facts.ceph_storages.followups()),
     }
     return shared.with_dataset_reads(args, reads)
@@ -121,18 +122,18 @@ def _check(args: SnapshotArgs, facts: Facts) -> list[Finding]:
     subject, guest = rollback.subject, rollback.subject.guest
     refused = (
         checks.check_node(guest)
-        or _storage.check_repair(subject, args.snapshot)
+        or storage.check_repair(subject, args.snapshot)
         or shared.check_guest(subject)
         or [*protected.check_shutdown(facts.protected, [guest.id] if subject.runs else [])]
         or shared.check_exists(subject, args.snapshot)
         or [*_check_snapshot(rollback)]
         or [*_check_ha(rollback)]
-        or [*_last_backup.check(rollback.facts.backups, guest.id, facts.rechecked_guests)]
+        or [*last_backup.check(rollback.facts.backups, guest.id, facts.rechecked_guests)]
     )
     if refused:
         return refused
     risks = [
-        *_storage.check_rollback(subject, rollback.snapshot, rollback.facts.ceph_storages),
+        *storage.check_rollback(subject, rollback.snapshot, rollback.facts.ceph_storages),
         *check_other_users(subject, rollback.snapshot),
         *_check_start(rollback),
     ]
@@ -192,7 +193,7 @@ def _check_snapshot(rollback: _Rollback) -> Iterator[Finding]:
     elif lacking := [
         name for name in subject.datasets(snapshot) if snapshot.name not in listed.by_dataset.get(name, ())
     ]:
-        yield blocker(_storage.SNAPSHOT_MISSING.format(**values, datasets=", ".join(lacking)))
+        yield blocker(storage.SNAPSHOT_MISSING.format(**values, datasets=", ".join(lacking)))
 
 
 def _check_ha(rollback: _Rollback) -> Iterator[Finding]:
@@ -259,7 +260,7 @@ def _rollback_step(args: SnapshotArgs, rollback: _Rollback) -> Step:
         requested_state=rollback.requested_state,
         can_start=not rollback.start.obstacles,
     )
-    has_room = _storage.require_for_rollback(subject, snapshot, args.accept)
+    has_room = storage.require_for_rollback(subject, snapshot, args.accept)
     is_newest = [_require_newest(dataset, snapshot.name) for dataset in subject.datasets(snapshot)]
     return Step(
         guest.node,
@@ -285,7 +286,7 @@ def _preconditions(args: SnapshotArgs, facts: Facts) -> dict[str, Json]:
     repairs: dict[str, Json] = {"start_repairs": [*_list_repairs(rollback)]} if rollback.start.obstacles else {}
     return shared.preconditions(args, facts) | {
         **repairs,
-        **_last_backup.preconditions(rollback.facts.backups, rollback.subject.guest.id, facts.rechecked_guests),
+        **last_backup.preconditions(rollback.facts.backups, rollback.subject.guest.id, facts.rechecked_guests),
         "reverted_options": [*rollback.snapshot.changed],
         "guest_pid": state.pid if state else None,
         "told": rollback.requested_state,
@@ -296,10 +297,10 @@ def _preconditions(args: SnapshotArgs, facts: Facts) -> dict[str, Json]:
 def _claim(args: SnapshotArgs, facts: Facts, planned: tuple[Step, ...]) -> Claims:
     rollback = _Rollback.select(args, facts)
     subject, guest = rollback.subject, rollback.subject.guest
-    claims = _claims.claim_guest(guest, planned, boots=rollback.will_run)
-    claims = _claims.with_memory(claims, facts, {guest.id: rollback.start.memory})
+    claims = guest_claims.claim_guest(guest, planned, boots=rollback.will_run)
+    claims = guest_claims.with_memory(claims, facts, {guest.id: rollback.start.memory})
     storages = [write.storage for write in subject.disks(rollback.snapshot).rollback_writes()]
-    return _claims.with_space(claims, facts.model, subject.pools, guest.node, needs=storages)
+    return guest_claims.with_space(claims, facts.model, subject.pools, guest.node, needs=storages)
 
 
 def _summarize(args: SnapshotArgs, facts: Facts) -> Text:
@@ -310,7 +311,7 @@ def _summarize(args: SnapshotArgs, facts: Facts) -> Text:
 def _report(args: SnapshotArgs, before: Facts, after: Facts) -> Report:
     subject = GuestWithSnapshots.select(args, after)
     result = _judge(args, before, after)
-    if subject.guest.entry.lock == _storage.ROLLBACK_LOCK:  # the repair names the pool
+    if subject.guest.entry.lock == storage.ROLLBACK_LOCK:  # the repair names the pool
         return result
     return with_side_effects(result, [*room.check_filled_pools(subject, subject.listed.find(args.snapshot))])
 
@@ -321,7 +322,7 @@ def _judge(args: SnapshotArgs, before: Facts, after: Facts) -> Report:
     approved = ApprovedGuest.from_stored(after.approved or _preconditions(args, before))
     ran = approved.status != STOPPED
     has_old_process = ran and guest.state is not None and guest.state.pid == approved.pid
-    if guest.entry.lock == _storage.ROLLBACK_LOCK:
+    if guest.entry.lock == storage.ROLLBACK_LOCK:
         return _report_half_done(rollback)
     if has_old_process or subject.listed.current.options.get("parent") != args.snapshot:
         return subject.conclude(args.snapshot, _RUNS, is_done=False, failure=_NOT_DONE)
@@ -338,7 +339,7 @@ def _judge(args: SnapshotArgs, before: Facts, after: Facts) -> Report:
 def _report_half_done(rollback: _Rollback) -> Report:
     subject = rollback.subject
     name = rollback.snapshot.name
-    if missing := _storage.check_repair(subject, name):
+    if missing := storage.check_repair(subject, name):
         result = subject.conclude(name, _RUNS, is_done=False, failure=_LOST_DISK)
         return replace(result, findings=tuple(replace(finding, blocks=False) for finding in missing))
     return subject.conclude(name, _RUNS, is_done=False, failure=_HALF_DONE)
@@ -351,7 +352,7 @@ def _failure_report(args: SnapshotArgs, before: Facts, after: Facts, number: int
     may_be_done = number > step or (number == step and rollback.snapshot.has_ram)
     if number > step:
         result = _report(args, before, after)
-    elif subject.guest.entry.lock == _storage.ROLLBACK_LOCK:
+    elif subject.guest.entry.lock == storage.ROLLBACK_LOCK:
         result = _report_half_done(rollback)
         if result.headline.is_from(
             _LOST_DISK
@@ -361,7 +362,7 @@ def _failure_report(args: SnapshotArgs, before: Facts, after: Facts, number: int
         failure = _MAY_BE_DONE if may_be_done else _FAILED
         result = outcome.merge_down(subject.conclude(args.snapshot, _RUNS, is_done=False, failure=failure))
         is_read = subject.guest.node in subject.facts.volumes.by_node
-        causes = _storage.check_rollback(subject, rollback.snapshot, CephStorageFacts()) if is_read else ()
+        causes = storage.check_rollback(subject, rollback.snapshot, CephStorageFacts()) if is_read else ()
         warnings = [replace(cause, level=Severity.WARNING, blocks=False, override="") for cause in causes]
         result = replace(result, findings=(*warnings, *result.findings))
     findings = [*_describe_ha_leftovers(rollback), *result.findings]

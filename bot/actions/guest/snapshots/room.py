@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from bot.actions.guest.snapshots.facts import GuestWithSnapshots
-from bot.cluster.pve.guest_needs import Disk
-from bot.cluster.pve.guest_snapshots import Snapshot
+from bot.cluster.pve.guests.needs import Disk
+from bot.cluster.pve.guests.snapshots import Snapshot
 from bot.cluster.pve.resources import QEMU
-from bot.cluster.pve.snapshot_support import is_thick
-from bot.cluster.pve.storages import Storage
+from bot.cluster.pve.storage.snapshot_support import is_thick
+from bot.cluster.pve.storage.storages import Storage
 from bot.cluster.room import Verdict, Write
 from bot.core.action import Finding, Severity, blocker
 from bot.core.i18n import Text

@@ -16,9 +16,9 @@ from bot.cluster.pveceph.health import CephStatus, cluster_status
 from bot.cluster.pveceph.health_detail import PATIENT
 from bot.cluster.pveceph.osds import OsdStates
 from bot.core.action import Finding, PerNode, Severity, Subject
-from bot.core.ages import format_age
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName, abbreviate
+from bot.core.times.ages import format_age
 
 _OSD_DOWN = "OSD_DOWN"  # counts only the OSDs that are still in
 

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 from bot.cluster.health.evidence import ceph_check_of
 from bot.cluster.health.reads import NO_ANSWERS
-from bot.cluster.pve.storages import Storage
+from bot.cluster.pve.storage.storages import Storage
 from bot.cluster.pveceph.followups import detail_query, retry_query, with_retry
 from bot.cluster.pveceph.harm import DATA_AT_RISK
 from bot.cluster.pveceph.health import CephStatus, check_health

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 
 from bot.cluster.health.facts import Facts
-from bot.cluster.host.addresses import Addresses, Interface
+from bot.cluster.host.network.addresses import Addresses, Interface
 from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName

@@ -17,7 +17,7 @@ from bot.cluster.parsing.results import no_answer_finding, worst_severity
 from bot.core.action import CodeBlock, Finding, Json, PerNode, Report, Severity, Subject, Table
 from bot.core.i18n import Text, UserError, suggest
 from bot.core.names import NodeName
-from bot.core.timeparse import format_timestamp
+from bot.core.times.parsing import format_timestamp
 
 _MAX_LINES = 500
 _RECENT_US = 7 * 86_400 * 1_000_000

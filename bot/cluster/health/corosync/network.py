@@ -13,7 +13,7 @@ from bot.cluster.health.corosync.restarts import without_restart_losses
 from bot.cluster.health.declaration import EVERYWHERE, Alert, InRollout, InStatus, OnCard, Topic, declare, members
 from bot.cluster.health.evidence import ORDER, with_evidence
 from bot.cluster.health.facts import Facts, failed_pairs
-from bot.cluster.host.reachability import Ping, PingResult
+from bot.cluster.host.network.reachability import Ping, PingResult
 from bot.cluster.links import checks
 from bot.cluster.links.failover_log import mark_link_tests
 from bot.cluster.links.state import LinkPair, common_subject

@@ -7,7 +7,7 @@ from dataclasses import replace
 from typing import TypeVar
 
 from bot.cluster.health.facts import Facts
-from bot.cluster.host.previous_boot import PreviousBoot
+from bot.cluster.host.logs.previous_boot import PreviousBoot
 from bot.cluster.parsing.journal import LogLine
 from bot.core.names import NodeName
 from bot.core.units import SECOND_US

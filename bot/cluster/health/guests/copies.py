@@ -16,7 +16,7 @@ from bot.cluster.health.declaration import (
     without_ha_view,
 )
 from bot.cluster.health.facts import Facts
-from bot.cluster.pve.guest_processes import GuestProcesses
+from bot.cluster.pve.guests.processes import GuestProcesses
 from bot.cluster.pve.resources import LXC
 from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text

@@ -7,21 +7,21 @@ from collections.abc import Container, Iterator, Mapping, Sequence
 from bot.cluster.health.declaration import NODE, Alert, InRollout, InStatus, Read, Topic, declare, without_status
 from bot.cluster.health.evidence import log_evidence, with_evidence
 from bot.cluster.health.facts import Facts
-from bot.cluster.health.guests._restarted import DIED_EARLIER, RESTARTED_BY_HA, find_restarted_guests
 from bot.cluster.health.guests.quorum_effects import without_refused_changes
+from bot.cluster.health.guests.restarted import DIED_EARLIER, RESTARTED_BY_HA, find_restarted_guests
 from bot.cluster.health.guests.stopped import ALERT, MEANT_TO_BE_OFF, STOPPED, StoppedGuest
 from bot.cluster.health.node_health import STARTUP_S
-from bot.cluster.host.kernel_log import KernelLog, OomKill
+from bot.cluster.host.logs.kernel_log import KernelLog, OomKill
 from bot.cluster.parsing.journal import LogLine
-from bot.cluster.pve.guest_exits import GuestExits
-from bot.cluster.pve.guest_selector import guest_type
-from bot.cluster.pve.task_history import TaskEntry, TaskLogs
+from bot.cluster.pve.guests.exits import GuestExits
+from bot.cluster.pve.guests.selector import guest_type
+from bot.cluster.pve.tasks.history import TaskEntry, TaskLogs
 from bot.core.action import Finding, PerNode, Severity, Subject
-from bot.core.ages import format_age
 from bot.core.evidence_links import guest_report, link_evidence
 from bot.core.i18n import Text
 from bot.core.names import NodeName, abbreviate
-from bot.core.timeparse import format_timestamp
+from bot.core.times.ages import format_age
+from bot.core.times.parsing import format_timestamp
 from bot.core.units import SECOND_US
 
 # Any other process of a guest can be killed without stopping it, so it counts only if the guest then ended.

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from bot.cluster.health.declaration import InRollout, InStatus, Read, declare
 from bot.cluster.health.facts import Facts
 from bot.cluster.parsing.results import select_nodes
-from bot.cluster.pve.task_history import TaskHistory
+from bot.cluster.pve.tasks.history import TaskHistory
 from bot.cluster.task_records import interruptions
 from bot.cluster.task_records.evidence import TaskUnits
 from bot.cluster.task_records.facts import TaskFacts

@@ -10,10 +10,10 @@ from bot.cluster.health.declaration import EVERYWHERE, NODE, Alert, InRollout, I
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.guests.quorum_effects import without_refused_changes
 from bot.cluster.health.task_reads import recent_tasks, without_tasks
-from bot.cluster.pve.guest_index import GuestEntry, GuestIndex
-from bot.cluster.pve.guest_snapshots import UnfinishedSnapshots
-from bot.cluster.pve.task_activity import RecentTasks
-from bot.cluster.pve.task_history import TaskHistory
+from bot.cluster.pve.guests.index import GuestEntry, GuestIndex
+from bot.cluster.pve.guests.snapshots import UnfinishedSnapshots
+from bot.cluster.pve.tasks.activity import RecentTasks
+from bot.cluster.pve.tasks.history import TaskHistory
 from bot.cluster.work import LOCKS_OF_COPIES, Work
 from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text

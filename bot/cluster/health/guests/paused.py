@@ -17,12 +17,12 @@ from bot.cluster.health.declaration import (
     without_status,
 )
 from bot.cluster.health.facts import Facts
-from bot.cluster.health.guests._arguments import guest_argument
+from bot.cluster.health.guests.arguments import guest_argument
 from bot.cluster.health.guests.quorum_effects import without_refused_changes
 from bot.cluster.health.storage.status import FULL_PERCENT
-from bot.cluster.pve.guest_needs import GuestConfigs, GuestNeeds
+from bot.cluster.pve.guests.needs import GuestConfigs, GuestNeeds
 from bot.cluster.pve.pools import ThinPools, ZfsPools
-from bot.cluster.pve.storages import Storage
+from bot.cluster.pve.storage.storages import Storage
 from bot.core.action import Finding, Severity, Subject
 from bot.core.evidence_links import guest_report, link_evidence
 from bot.core.i18n import Text, join_texts

@@ -7,12 +7,12 @@ from dataclasses import dataclass
 
 from bot.cluster.health.declaration import NODE, Alert, Observed, Resolution
 from bot.cluster.health.facts import Facts
-from bot.cluster.health.guests._arguments import guest_argument
+from bot.cluster.health.guests.arguments import guest_argument
 from bot.cluster.health.node_health import STARTUP_S
-from bot.cluster.pve.guest_exits import EXIT_LAG_S, GuestExits, IdleGuest
-from bot.cluster.pve.guest_index import GuestIndex
-from bot.cluster.pve.guest_selector import guest_type
-from bot.cluster.pve.guest_sightings import GuestSightings, guest_name
+from bot.cluster.pve.guests.exits import EXIT_LAG_S, GuestExits, IdleGuest
+from bot.cluster.pve.guests.index import GuestIndex
+from bot.cluster.pve.guests.selector import guest_type
+from bot.cluster.pve.guests.sightings import GuestSightings, guest_name
 from bot.core.action import Finding, PerNode, Severity, Subject
 from bot.core.guest_label import guest_label
 from bot.core.i18n import Text

@@ -19,14 +19,14 @@ from bot.cluster.health.declaration import (
 )
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.task_reads import recent_tasks, without_tasks
-from bot.cluster.pve.task_activity import RecentTasks, RunningBackup, RunningBackups, TaskLogTimes
-from bot.cluster.pve.task_history import BACKUP, CONSOLE_TYPES, TaskEntry, TaskHistory
-from bot.cluster.pve.task_names import log_command, short_name
+from bot.cluster.pve.tasks.activity import RecentTasks, RunningBackup, RunningBackups, TaskLogTimes
+from bot.cluster.pve.tasks.history import BACKUP, CONSOLE_TYPES, TaskEntry, TaskHistory
+from bot.cluster.pve.tasks.names import log_command, short_name
 from bot.cluster.pve.usage import ClusterUsage
 from bot.core.action import Finding, PerNode, Severity, Subject
-from bot.core.ages import format_age
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
+from bot.core.times.ages import format_age
 
 _HOUR_S = 3600
 _MIN_AGE_S = 900

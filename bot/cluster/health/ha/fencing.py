@@ -10,13 +10,13 @@ from bot.cluster.ha.log import FenceLog
 from bot.cluster.health.declaration import InRollout, InStatus, Topic, declare
 from bot.cluster.health.evidence import is_recurring
 from bot.cluster.health.facts import Facts
-from bot.cluster.host.previous_boot import PreviousBoot
+from bot.cluster.host.logs.previous_boot import PreviousBoot
 from bot.core.action import Finding, PerNode, Severity, Subject
-from bot.core.ages import format_age
-from bot.core.clock_times import as_age
 from bot.core.i18n import Text, join_texts
 from bot.core.names import abbreviate
-from bot.core.timeparse import format_timestamp
+from bot.core.times.ages import format_age
+from bot.core.times.clock_times import as_age
+from bot.core.times.parsing import format_timestamp
 from bot.core.units import SECOND_US
 
 WARN_US, NOTE_US = (days * 86_400 * SECOND_US for days in (2, FenceLog.DAYS))

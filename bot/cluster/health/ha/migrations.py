@@ -8,13 +8,13 @@ from bot.cluster.ha.config import HaResources
 from bot.cluster.health.declaration import EVERYWHERE, Alert, InRollout, InStatus, Read, Topic, declare
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.task_reads import recent_tasks, without_tasks
-from bot.cluster.pve.task_activity import RecentTasks
-from bot.cluster.pve.task_history import TaskEntry, TaskHistory, TaskLogs
+from bot.cluster.pve.tasks.activity import RecentTasks
+from bot.cluster.pve.tasks.history import TaskEntry, TaskHistory, TaskLogs
 from bot.core.action import Finding, PerNode, Severity, Subject
-from bot.core.ages import format_age
 from bot.core.evidence_links import guest_report, link_evidence
 from bot.core.i18n import Text
 from bot.core.names import NodeName
+from bot.core.times.ages import format_age
 
 _PREFIXES = {"qmigrate": "vm", "vzmigrate": "ct"}
 _MIN_FAILURES = 5

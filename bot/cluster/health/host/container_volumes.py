@@ -8,7 +8,7 @@ from bot.cluster.health.declaration import NODE, Alert, InRollout, InStatus, Rea
 from bot.cluster.health.evidence import with_evidence
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.host.kernel_log import covering_damage, fault_evidence
-from bot.cluster.host.kernel_log import KernelLog
+from bot.cluster.host.logs.kernel_log import KernelLog
 from bot.core.action import Finding, PerNode, Severity, Subject
 from bot.core.i18n import Text
 from bot.core.names import NodeName

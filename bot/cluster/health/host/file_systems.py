@@ -6,9 +6,9 @@ import shlex
 from collections.abc import Iterator
 from dataclasses import replace
 
-from bot.cluster.health._margins import is_near
 from bot.cluster.health.declaration import Alert, InRollout, InStatus, Read, Topic, declare
 from bot.cluster.health.facts import Facts
+from bot.cluster.health.margins import is_near
 from bot.cluster.health.node_health import LOW_KIB, LOW_PERCENT
 from bot.cluster.host.file_systems import CHECK_DISK, FREE_INODES, FREE_SPACE, FileSystem, FileSystems
 from bot.cluster.host.root_disk import FULL_INODES

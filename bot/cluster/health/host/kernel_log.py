@@ -8,11 +8,11 @@ from dataclasses import replace
 from bot.cluster.health.declaration import NODE, Alert, InRollout, Topic, declare_per_node
 from bot.cluster.health.evidence import log_evidence, with_evidence
 from bot.cluster.health.facts import Facts
-from bot.cluster.host.kernel_log import WINDOW_H, FaultKind, HardwareFault, KernelLog, OomKill
+from bot.cluster.host.logs.kernel_log import WINDOW_H, FaultKind, HardwareFault, KernelLog, OomKill
 from bot.core.action import Finding, PerNode, Severity, Subject
 from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName, abbreviate
-from bot.core.timeparse import format_timestamp
+from bot.core.times.parsing import format_timestamp
 
 
 def _check(_facts: Facts, node: NodeName, log: KernelLog) -> Iterator[Finding]:

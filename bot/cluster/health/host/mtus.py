@@ -12,11 +12,11 @@ from typing import Any
 
 from bot.cluster.health.declaration import EVERYWHERE, Alert, InRollout, InStatus, Read, Topic, declare, members, unread
 from bot.cluster.health.facts import Facts
-from bot.cluster.host.addresses import Addresses, Interface, Network
+from bot.cluster.host.network.addresses import Addresses, Interface, Network
 from bot.cluster.links.preflight import MTU_FIX
 from bot.cluster.links.state import most_common_mtu
 from bot.cluster.pve.networks import ConfiguredNetworks
-from bot.cluster.pve.storages import Storages
+from bot.cluster.pve.storage.storages import Storages
 from bot.cluster.pveceph.conf import hosts_of
 from bot.core.action import Finding, PerNode, Severity, Subject
 from bot.core.i18n import Text, join_texts

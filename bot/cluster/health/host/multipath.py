@@ -13,7 +13,7 @@ from bot.cluster.health.declaration import InRollout, declare_per_node
 from bot.cluster.health.evidence import with_evidence
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.node_health import STARTUP_S
-from bot.cluster.host.kernel_log import scsi_disk_name
+from bot.cluster.host.logs.kernel_log import scsi_disk_name
 from bot.cluster.parsing.sections import build_read, match_line, split_sections
 from bot.core.action import CommandResult, Finding, ParseError, Severity
 from bot.core.i18n import Text, join_texts

@@ -10,13 +10,13 @@ from bot.cluster.health.declaration import Alert, InRollout, declare_per_node
 from bot.cluster.health.evidence import is_recurring, log_evidence, with_evidence, without_evidence
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.nodes.past_outages import WAS_OFF, check_outage
-from bot.cluster.host.previous_boot import REPORTED_S, PreviousBoot
+from bot.cluster.host.logs.previous_boot import REPORTED_S, PreviousBoot
 from bot.core.action import Finding, Severity
-from bot.core.ages import format_age
-from bot.core.clock_times import as_age
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
-from bot.core.timeparse import format_timestamp
+from bot.core.times.ages import format_age
+from bot.core.times.clock_times import as_age
+from bot.core.times.parsing import format_timestamp
 from bot.core.units import MINUTE_US
 
 UNCLEAN_RESTART = "unclean-restart"

@@ -5,8 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from ipaddress import ip_address
 
-from bot.cluster.changes.join import messages
-from bot.cluster.health import _margins, node_health
+from bot.cluster.health import margins, node_health
 from bot.cluster.health.declaration import (
     NODE,
     Alert,
@@ -24,8 +23,8 @@ from bot.cluster.health.facts import Facts
 from bot.cluster.health.nodes.stuck_sync import SYNC_STUCK, check_sync
 from bot.cluster.health.pinned_host_keys import STALE, stale_keys
 from bot.cluster.health.pmxcfs import hosts_fix
-from bot.cluster.host.addresses import Addresses
-from bot.cluster.host.resolver import OwnName
+from bot.cluster.host.network.addresses import Addresses
+from bot.cluster.host.network.resolver import NAME_LOOPBACK, NAME_NOT_LOCAL, NAME_UNKNOWN, OwnName
 from bot.cluster.host.services import CRM
 from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text, UserError
@@ -81,12 +80,12 @@ def _check_hostname(facts: Facts, node: NodeName) -> Iterator[Finding]:
 
 def _resolution_errors(own_name: OwnName, here: Addresses | None) -> Iterator[tuple[Text, str]]:
     if not own_name.addresses:
-        yield messages.NAME_UNKNOWN, ""
+        yield NAME_UNKNOWN, ""
     for address in own_name.addresses:
         if ip_address(address).is_loopback:
-            yield messages.NAME_LOOPBACK, address
+            yield NAME_LOOPBACK, address
         elif here is not None and not here.has(address):
-            yield messages.NAME_NOT_LOCAL, address
+            yield NAME_NOT_LOCAL, address
 
 
 def _clock_finding(nodes: tuple[NodeName, ...], offset_us: int, fix: Text) -> Finding:
@@ -163,7 +162,7 @@ NAMES_CHECK = declare(
     status=InStatus.PROBLEMS,
     rollout=InRollout.HALT,
     is_on_cards=True,
-    without_alert=(messages.NAME_UNKNOWN.code, messages.NAME_LOOPBACK.code, messages.NAME_NOT_LOCAL.code),
+    without_alert=(NAME_UNKNOWN.code, NAME_LOOPBACK.code, NAME_NOT_LOCAL.code),
 )
 CLOCKS_CHECK = declare(
     "clocks",
@@ -217,14 +216,14 @@ NODES_CHECK = declare(
             {NODE: (node_health.DISK_LOW,)},
             topic="disk",
             worse="disk-full",
-            near_limit=_margins.disks_near_low,
+            near_limit=margins.disks_near_low,
             resolved=Text("The root disk of {node} has enough free space"),
         ),
         Alert(
             "disk-full",
             {NODE: (node_health.DISK_FULL,)},
             topic="disk",
-            near_limit=_margins.disks_near_full,
+            near_limit=margins.disks_near_full,
             resolved=Text("The root disk of {node} is no longer full"),
         ),
         Alert(
@@ -232,14 +231,14 @@ NODES_CHECK = declare(
             {NODE: (node_health.INODES_LOW,)},
             topic="inodes",
             worse="inodes-full",
-            near_limit=_margins.inodes_near_low,
+            near_limit=margins.inodes_near_low,
             resolved=Text("The root disk of {node} has enough free inodes"),
         ),
         Alert(
             "inodes-full",
             {NODE: (node_health.INODES_FULL,)},
             topic="inodes",
-            near_limit=_margins.inodes_near_full,
+            near_limit=margins.inodes_near_full,
             resolved=Text("The root disk of {node} has free inodes again"),
         ),
     ),

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 
 from bot.cluster.health.evidence import log_evidence, with_evidence, without_evidence
-from bot.cluster.host.previous_boot import LONG_OUTAGE_S, REPORTED_S, PreviousBoot
+from bot.cluster.host.logs.previous_boot import LONG_OUTAGE_S, REPORTED_S, PreviousBoot
 from bot.core.action import Finding, Severity, Subject
-from bot.core.ages import format_age
 from bot.core.i18n import Text
 from bot.core.names import NodeName, abbreviate
-from bot.core.timeparse import format_timestamp
+from bot.core.times.ages import format_age
+from bot.core.times.parsing import format_timestamp
 from bot.core.units import MINUTE_US
 
 _DAY_S = 86_400

@@ -20,10 +20,10 @@ from bot.cluster.parsing.results import NO_ANSWER
 from bot.cluster.quorum.checks import NO_MARGIN, OFFLINE, POWER
 from bot.cluster.quorum.views import UNREACHABLE
 from bot.core.action import Finding, FollowupReads, Json, Report, followups_in
-from bot.core.ages import format_age
 from bot.core.bmc import BmcState, Power
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import NodeName, abbreviate, truncate
+from bot.core.times.ages import format_age
 
 _SILENCE = (POWERED_OFF.code, OFFLINE.code, UNREACHABLE.code, NO_ANSWER.code)  # the most specific first
 _CURRENT_S = 10

@@ -8,8 +8,8 @@ from dataclasses import replace
 from bot.cluster.certs.checks import ACME_FIX, SOON_DAYS
 from bot.cluster.certs.facts import CUSTOM, Certificate, Certificates
 from bot.cluster.health.evidence import with_sentence
-from bot.cluster.pve.task_history import TaskHistory
-from bot.cluster.pve.task_operations import CERTIFICATE
+from bot.cluster.pve.tasks.history import TaskHistory
+from bot.cluster.pve.tasks.operations import CERTIFICATE
 from bot.cluster.task_failures.findings import quote_failures
 from bot.cluster.task_failures.tasks import FailureFacts, TaskFailure, operation_of
 from bot.core.action import Finding

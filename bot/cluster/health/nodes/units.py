@@ -14,15 +14,15 @@ from bot.cluster.health.declaration import Alert, InRollout, InStatus, Read, Top
 from bot.cluster.health.evidence import evidence_of, extend_text, with_sentence, without_evidence
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.nodes import shutdown
-from bot.cluster.health.nodes._needless_units import is_destroyed_osd, is_leftover_import, is_needless_import
-from bot.cluster.health.nodes._unit_effects import alert_keys_of_effects, find_effect
+from bot.cluster.health.nodes.needless_units import is_destroyed_osd, is_leftover_import, is_needless_import
+from bot.cluster.health.nodes.unit_effects import alert_keys_of_effects, find_effect
 from bot.cluster.host.cluster_units import RRDCACHED
 from bot.cluster.host.services import COROSYNC, DAEMONS, HA_UNITS, PMXCFS
 from bot.cluster.host.unit_faults import UnitFault, UnitFaults
 from bot.core.action import Finding, Severity, Subject
-from bot.core.ages import format_age
 from bot.core.i18n import Text
 from bot.core.names import NodeName, abbreviate
+from bot.core.times.ages import format_age
 from bot.core.units import SECOND_US
 
 _QDEVICE = "corosync-qdevice"

@@ -21,11 +21,11 @@ from bot.cluster.health.declaration import (
 from bot.cluster.health.evidence import without_evidence
 from bot.cluster.health.facts import Facts
 from bot.cluster.pve.remedies import replication_remedy
-from bot.cluster.pve.replication import JobState, ReplicationJob
+from bot.cluster.pve.storage.replication import JobState, ReplicationJob
 from bot.core.action import Finding, Severity, Subject
-from bot.core.ages import format_age
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName, abbreviate
+from bot.core.times.ages import format_age
 
 _HOUR_S, _DAY_S = 3600, 86_400
 CATCH_UP_S = 600  # a failed job is retried 5 minutes later, once its target is online (ReplicationState.pm, job_status)

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable
 from dataclasses import dataclass, replace
 
-from bot.cluster.pve.guest_needs import Disk
-from bot.cluster.pve.snapshot_support import SnapshotMethod, snapshot_method
+from bot.cluster.pve.guests.needs import Disk
+from bot.cluster.pve.storage.snapshot_support import SnapshotMethod, snapshot_method
 from bot.cluster.room import Pools, Room, Verdict, Write
 from bot.core.i18n import Text
 from bot.core.names import NodeName

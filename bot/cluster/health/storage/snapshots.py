@@ -15,15 +15,15 @@ from bot.cluster.placement import refusals
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.model import ClusterModel
 from bot.cluster.placement.obstacles import departure_obstacles
-from bot.cluster.pve.guest_index import GuestEntry
-from bot.cluster.pve.guest_needs import Disk
+from bot.cluster.pve.guests.index import GuestEntry
+from bot.cluster.pve.guests.needs import Disk
+from bot.cluster.pve.guests.snapshot_index import IndexedSnapshot, SnapshotIndex, ZfsSnapshot, ZfsSnapshots
 from bot.cluster.pve.migration import GuestConditions
 from bot.cluster.pve.pools import ThinPools, ZfsPools
-from bot.cluster.pve.replication import Replication
-from bot.cluster.pve.snapshot_index import IndexedSnapshot, SnapshotIndex, ZfsSnapshot, ZfsSnapshots
-from bot.cluster.pve.snapshot_support import REPLICATION_PREFIX, has_tpm_in_chain, local_dataset
-from bot.cluster.pve.storages import Storages
-from bot.cluster.pve.task_history import TaskEntry
+from bot.cluster.pve.storage.replication import Replication
+from bot.cluster.pve.storage.snapshot_support import REPLICATION_PREFIX, has_tpm_in_chain, local_dataset
+from bot.cluster.pve.storage.storages import Storages
+from bot.cluster.pve.tasks.history import TaskEntry
 from bot.cluster.room import Pools
 from bot.cluster.task_failures.rollbacks import find_failed_rollbacks, may_be_only_copy
 from bot.cluster.task_failures.tasks import FailureFacts

@@ -7,7 +7,6 @@ import re
 from collections.abc import Collection, Iterable, Iterator
 from dataclasses import dataclass, field, replace
 
-from bot.cluster.health._margins import is_near
 from bot.cluster.health.declaration import (
     NODE,
     Alert,
@@ -22,11 +21,12 @@ from bot.cluster.health.declaration import (
 )
 from bot.cluster.health.evidence import log_evidence, with_evidence
 from bot.cluster.health.facts import Facts
+from bot.cluster.health.margins import is_near
 from bot.cluster.health.node_health import LOW_KIB, LOW_PERCENT, STARTUP_S
 from bot.cluster.host.file_systems import FileSystems
 from bot.cluster.pve.pools import ThinPool, ZfsErrors, ZfsPools
 from bot.cluster.pve.remedies import Remedy, space_remedy, storage_remedy
-from bot.cluster.pve.storages import Storage
+from bot.cluster.pve.storage.storages import Storage
 from bot.cluster.pve.usage import StorageUsage
 from bot.cluster.room import METADATA_FULL_PERCENT
 from bot.core.action import Finding, PerNode, Severity, Subject

@@ -19,11 +19,11 @@ from bot.cluster.ha.status import Ha, Lrms
 from bot.cluster.ha.watchdog import WatchdogState
 from bot.cluster.host.clock import Clock
 from bot.cluster.host.identity import Identity
-from bot.cluster.host.reachability import Paths
-from bot.cluster.host.udp_sockets import UdpSockets
-from bot.cluster.pve.guests import Guests
+from bot.cluster.host.network.reachability import Paths
+from bot.cluster.host.network.udp_sockets import UdpSockets
+from bot.cluster.pve.guests.counts import Guests
 from bot.cluster.pve.members import Members
-from bot.cluster.pve.replication import Replication
+from bot.cluster.pve.storage.replication import Replication
 from bot.cluster.pve.usage import ClusterUsage
 from bot.cluster.pve.writable import Writable
 from bot.cluster.quorum.fingerprints import Fingerprints

@@ -17,8 +17,8 @@ from bot.cluster.placement import checks as fit
 from bot.cluster.placement import risks, space, volumes
 from bot.cluster.placement.messages import DETAIL as DETAIL  # noqa: PLC0414
 from bot.cluster.placement.transfer import UNKNOWN_SIZE_H, copied_disks, has_replica, inflates, unsized_disks
-from bot.cluster.pve import protected
 from bot.cluster.pve.args import GuestIds
+from bot.cluster.pve.guests import protected
 from bot.cluster.pve.resources import LXC
 from bot.core import overrides
 from bot.core.action import Finding, Severity, Subject, blocker

@@ -25,14 +25,14 @@ from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.model import ClusterModel
 from bot.cluster.placement.newer_disks import DiskEvidence
 from bot.cluster.pve.args import GuestIds, NodeNames
-from bot.cluster.pve.guest_needs import Disk
+from bot.cluster.pve.guests.needs import Disk
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.migration import MoveConditions
 from bot.cluster.pve.migration_settings import MigrationSettings
-from bot.cluster.pve.replication import Replication
 from bot.cluster.pve.resources import Resources
-from bot.cluster.pve.storages import Storage, Storages
-from bot.cluster.pve.task_history import TaskHistory
+from bot.cluster.pve.storage.replication import Replication
+from bot.cluster.pve.storage.storages import Storage, Storages
+from bot.cluster.pve.tasks.history import TaskHistory
 from bot.cluster.quorum.quorumtool import Quorum, QuorumView
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import (

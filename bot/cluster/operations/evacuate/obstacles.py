@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from bot.cluster.operations.evacuate import refusals
 from bot.cluster.operations.evacuate.facts import Evacuation, Guest
 from bot.cluster.placement.obstacles import departure_obstacles, migration_obstacle
-from bot.cluster.pve import protected
+from bot.cluster.pve.guests import protected
 from bot.cluster.pve.resources import LXC
 from bot.core.i18n import Text
 from bot.core.names import NodeName

@@ -20,13 +20,13 @@ from bot.cluster.placement.facts import PlacementFacts
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.model import ClusterModel
 from bot.cluster.placement.newer_disks import DiskEvidence
-from bot.cluster.pve.guest_processes import GuestProcesses
+from bot.cluster.pve.guests.processes import GuestProcesses
 from bot.cluster.pve.migration import GuestConditions, MoveConditions
 from bot.cluster.pve.migration_settings import MigrationSettings
-from bot.cluster.pve.replication import Replication
 from bot.cluster.pve.resources import Resource, Resources
-from bot.cluster.pve.storages import Storages
-from bot.cluster.pve.task_history import TaskHistory
+from bot.cluster.pve.storage.replication import Replication
+from bot.cluster.pve.storage.storages import Storages
+from bot.cluster.pve.tasks.history import TaskHistory
 from bot.cluster.pveceph import shutdown
 from bot.cluster.pveceph.down_daemons import DownDaemons, down_daemon_reads
 from bot.cluster.pveceph.health import CephStatus

@@ -11,12 +11,12 @@ from bot.cluster.ha.shutdown import ShutdownPolicy
 from bot.cluster.ha.status import Ha
 from bot.cluster.operations.outage.record import Outage
 from bot.cluster.operations.reboot import gates, stalled
-from bot.cluster.pve.guest_needs import GuestConfigs
-from bot.cluster.pve.guest_processes import GuestProcesses
-from bot.cluster.pve.onboot import OnBoot, Startup
+from bot.cluster.pve.guests.needs import GuestConfigs
+from bot.cluster.pve.guests.onboot import OnBoot, Startup
+from bot.cluster.pve.guests.processes import GuestProcesses
 from bot.cluster.pve.resources import Resource, Resources
-from bot.cluster.pve.storages import Storages
-from bot.cluster.pve.tasks import Tasks
+from bot.cluster.pve.storage.storages import Storages
+from bot.cluster.pve.tasks.running import Tasks
 from bot.cluster.pveceph.down_daemons import DownDaemons, down_daemon_reads
 from bot.cluster.pveceph.health import CephStatus, cluster_status
 from bot.core.action import (

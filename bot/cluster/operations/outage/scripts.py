@@ -5,7 +5,7 @@ from __future__ import annotations
 from shlex import join
 
 from bot.cluster.ha.status import Ha
-from bot.cluster.operations.reboot.guests import scripts as guests
+from bot.cluster.operations.guests import scripts as guests
 from bot.core.action import NOT_YET
 
 SHUT_DOWN_NAME, CEPH_ACTIVE_NAME = "shut-down-guests", "ceph-active"

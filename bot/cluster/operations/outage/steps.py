@@ -10,15 +10,15 @@ from math import ceil
 from bot.cluster.changes import guards
 from bot.cluster.ha.shutdown import ShutdownPolicy, require_idle_lrm, require_policy
 from bot.cluster.ha.status import Ha
+from bot.cluster.operations.guests import scripts as guest_scripts
+from bot.cluster.operations.guests.steps import START_STOPPED, longest_shutdown_s, require_no_running_guests
 from bot.cluster.operations.outage import scripts
 from bot.cluster.operations.outage.facts import Facts
 from bot.cluster.operations.outage.record import Outage, StoppedGuest, in_batches
 from bot.cluster.operations.reboot import boot, gates
-from bot.cluster.operations.reboot.guests import scripts as guest_scripts
-from bot.cluster.operations.reboot.guests.steps import START_STOPPED, longest_shutdown_s, require_no_running_guests
 from bot.cluster.operations.reboot.phases import PREPARE, RECOVER, in_phase
-from bot.cluster.pve.onboot import Startup
-from bot.cluster.pve.storages import Storage
+from bot.cluster.pve.guests.onboot import Startup
+from bot.cluster.pve.storage.storages import Storage
 from bot.core.action import Step
 from bot.core.i18n import Text
 from bot.core.names import NodeName, format_list

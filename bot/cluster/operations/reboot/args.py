@@ -8,7 +8,7 @@ from typing import Self
 from bot.cluster.pve.args import GuestIds, NodeNames
 from bot.core.names import NodeName, Number
 from bot.core.overrides import AcceptedRisks
-from bot.core.timeparse import count_of
+from bot.core.times.parsing import count_of
 
 MAX_MINUTES = 720
 

@@ -18,7 +18,7 @@ from bot.cluster.host.boot_state import BOOT_ID, NEW_INTERFACES, REBOOT_STATUS, 
 from bot.cluster.host.shutdown_jobs import LIST_JOBS, WATCHDOG_MARKER
 from bot.cluster.operations.reboot import gates
 from bot.cluster.operations.reboot.gates import Facts
-from bot.cluster.pve.guest_config import NODES_DIR
+from bot.cluster.pve.guests.config import NODES_DIR
 from bot.cluster.pve.writable import Writable
 from bot.core.action import NOT_YET, Step
 from bot.core.i18n import Text

@@ -10,7 +10,7 @@ from typing import ClassVar
 from bot.cluster.fitness import Part
 from bot.cluster.ha.config import HaRules
 from bot.cluster.health import changes as health_checks
-from bot.cluster.host.kernel_log import KernelLog
+from bot.cluster.host.logs.kernel_log import KernelLog
 from bot.cluster.host.repositories import SourceOrigins, Subscription
 from bot.cluster.host.versions import PveVersion
 from bot.cluster.operations import failed_moves, start_check
@@ -25,15 +25,15 @@ from bot.cluster.placement import facts as placement
 from bot.cluster.placement.facts import PlacementFacts
 from bot.cluster.placement.newer_disks import DiskEvidence
 from bot.cluster.pve.config_digest import ConfigDigest
-from bot.cluster.pve.guest_volumes import GuestVolumes
+from bot.cluster.pve.guests.onboot import OnBoot, Startup
+from bot.cluster.pve.guests.volumes import GuestVolumes
 from bot.cluster.pve.migration import MoveConditions
 from bot.cluster.pve.migration_settings import MigrationSettings
 from bot.cluster.pve.node_metrics import NodeMetrics
-from bot.cluster.pve.onboot import OnBoot, Startup
-from bot.cluster.pve.replication import Replication
 from bot.cluster.pve.run_record import RunRecord, RunRecords
-from bot.cluster.pve.storages import Storages
-from bot.cluster.pve.task_history import TaskHistory
+from bot.cluster.pve.storage.replication import Replication
+from bot.cluster.pve.storage.storages import Storages
+from bot.cluster.pve.tasks.history import TaskHistory
 from bot.cluster.pveceph import shutdown as ceph
 from bot.cluster.pveceph.down_daemons import DownDaemons, down_daemon_reads
 from bot.cluster.pveceph.health import CephStatus

@@ -14,8 +14,8 @@ from bot.cluster.ha import live_status
 from bot.cluster.ha.checks import master_problem
 from bot.cluster.ha.config import HaResources
 from bot.cluster.ha.status import ERROR, FENCE, RECOVERY, Ha
-from bot.cluster.host.addresses import Addresses
 from bot.cluster.host.boot_state import BOOT_ID, NEW_INTERFACES, SCHEDULED_SHUTDOWN, BootState
+from bot.cluster.host.network.addresses import Addresses
 from bot.cluster.host.services import Daemons
 from bot.cluster.host.shutdown_jobs import ShutdownJobs
 from bot.cluster.host.ssh_client import SshClient, SshLogin
@@ -26,9 +26,9 @@ from bot.cluster.operations.corosync_service import messages
 from bot.cluster.operations.corosync_service.facts import Facts as CorosyncFacts
 from bot.cluster.operations.corosync_service.guards import before_restart
 from bot.cluster.operations.maintenance.impact import LOSES_QUORUM
-from bot.cluster.pve.guests import Guests
+from bot.cluster.pve.guests.counts import Guests
 from bot.cluster.pve.resources import Resources
-from bot.cluster.pve.tasks import HARMLESS_TYPES, TRANSFER_TYPES, BackupJobs, Tasks
+from bot.cluster.pve.tasks.running import HARMLESS_TYPES, TRANSFER_TYPES, BackupJobs, Tasks
 from bot.cluster.quorum.quorumtool import QuorumView
 from bot.cluster.quorum.rival_check import require_no_rivals
 from bot.cluster.quorum.votes import as_votes, predict_reload, votes_without

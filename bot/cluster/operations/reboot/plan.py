@@ -12,11 +12,11 @@ from bot.cluster.ha.shutdown import check_released
 from bot.cluster.health.changes import Dependencies, check_dependencies
 from bot.cluster.host.versions import PveVersion
 from bot.cluster.operations.evacuate.plan import quorum_guard
+from bot.cluster.operations.guests.steps import TOOLS, in_start_order, startup_of
 from bot.cluster.operations.ha_effects import check_ha_effects, forecast_ha_arrivals
 from bot.cluster.operations.reboot import boot, gates, guests, phases, record, report, restarts
 from bot.cluster.operations.reboot.args import MAX_MINUTES, Args
 from bot.cluster.operations.reboot.facts import RECORD_KEY, START_ORDER_KEY, Facts
-from bot.cluster.operations.reboot.guests.steps import TOOLS, in_start_order, startup_of
 from bot.cluster.operations.reboot.leftovers import POWER_ON_AND_RETURN, Leftovers, check_node, check_other_nodes
 from bot.cluster.operations.reboot.pending_sdn import check_pending_sdn
 from bot.cluster.operations.reboot.phases import in_phase

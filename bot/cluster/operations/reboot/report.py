@@ -9,10 +9,10 @@ from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 
 from bot.cluster.health.host.kernel_log import UNSTABLE_KERNEL, describe_fault
-from bot.cluster.host.kernel_log import FaultKind
+from bot.cluster.host.logs.kernel_log import FaultKind
+from bot.cluster.operations.guests.steps import label
 from bot.cluster.operations.reboot import gates, restarts, stalled
 from bot.cluster.operations.reboot.facts import Facts
-from bot.cluster.operations.reboot.guests.steps import label
 from bot.cluster.operations.reboot.leftovers import (
     NOT_RUNNING,
     POWER_ON_AND_RETURN,

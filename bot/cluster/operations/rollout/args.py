@@ -14,9 +14,9 @@ from bot.cluster.pve.args import GuestIds, NodeNames
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName, truncate
 from bot.core.overrides import AcceptedRisks
-from bot.core.timeparse import parse_duration_s
+from bot.core.times.parsing import parse_duration_s
+from bot.core.times.zones import UNKNOWN_ZONE, find_zone
 from bot.core.units import SECOND_US
-from bot.core.zones import UNKNOWN_ZONE, find_zone
 
 A = TypeVar("A", bound=NodeArgs)
 DEFAULT_SOAK_S = 600

@@ -19,7 +19,7 @@ from bot.cluster.packages.dpkg import check_dpkg
 from bot.cluster.packages.overview import is_reboot_due
 from bot.cluster.packages.transaction import PackageChange, PendingUpgrade, PinnedUpgrade
 from bot.cluster.pve.schedule import daily_gaps_s
-from bot.cluster.pve.tasks import BackupJob, BackupJobs, Tasks
+from bot.cluster.pve.tasks.running import BackupJob, BackupJobs, Tasks
 from bot.cluster.quorum.qnetd_choice import rival_power_reads
 from bot.core import scope_check
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, PerNode, Severity, blocker

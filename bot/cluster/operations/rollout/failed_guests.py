@@ -6,8 +6,8 @@ from dataclasses import dataclass
 
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.model import ClusterModel
-from bot.cluster.pve.guest_exits import GuestExits
-from bot.cluster.pve.task_history import TaskEntry, TaskHistory
+from bot.cluster.pve.guests.exits import GuestExits
+from bot.cluster.pve.tasks.history import TaskEntry, TaskHistory
 from bot.core.action import Json, PerNode
 from bot.core.units import SECOND_US
 

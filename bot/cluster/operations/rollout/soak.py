@@ -15,7 +15,7 @@ from bot.cluster.operations.reboot import gates, report
 from bot.cluster.operations.reboot.facts import Facts, followup_facts
 from bot.cluster.operations.reboot.leftovers import OFFLINE
 from bot.cluster.operations.rollout.obstacles import UNREAD
-from bot.cluster.pve.tasks import Tasks
+from bot.cluster.pve.tasks.running import Tasks
 from bot.core.action import Finding, FollowupReads, Json, Severity, blocker, followups_in
 from bot.core.i18n import Text
 from bot.core.names import NodeName

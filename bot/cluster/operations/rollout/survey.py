@@ -15,10 +15,10 @@ from bot.cluster.operations.reboot.facts import Facts, shutdown_reads
 from bot.cluster.operations.rollout.order import age_of
 from bot.cluster.packages.facts import subscription_reads
 from bot.cluster.placement import facts as placement
-from bot.cluster.pve.guest_needs import GuestConfigs, GuestNeeds
+from bot.cluster.pve.guests.needs import GuestConfigs, GuestNeeds
+from bot.cluster.pve.guests.onboot import OnBoot, Startup
 from bot.cluster.pve.migration import GuestConditions, MoveConditions
 from bot.cluster.pve.migration_settings import MigrationSettings
-from bot.cluster.pve.onboot import OnBoot, Startup
 from bot.cluster.pve.resources import Resource, Resources
 from bot.cluster.pveceph.down_daemons import down_daemon_reads
 from bot.cluster.pveceph.health import cluster_status

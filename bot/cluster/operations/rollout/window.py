@@ -16,8 +16,8 @@ from bot.cluster.operations.rollout.obstacles import HOST_CLOCK, NODE_CLOCK, UNR
 from bot.core.action import Finding, PerNode, blocker
 from bot.core.names import NodeName
 from bot.core.rollout import Scope
-from bot.core.time_windows import is_within
-from bot.core.timeparse import local_time
+from bot.core.times.parsing import local_time
+from bot.core.times.windows import is_within
 
 
 @dataclass(frozen=True)

@@ -6,8 +6,8 @@ from dataclasses import replace
 
 from bot.cluster.host.bystanders import Bystanders
 from bot.cluster.host.cluster_units import STARTABLE, StrayFiles
-from bot.cluster.host.daemon_log import DaemonLog
 from bot.cluster.host.daemon_probe import PORTS, PROBED, DaemonProbe
+from bot.cluster.host.logs.daemon_log import DaemonLog
 from bot.cluster.host.services import PMXCFS
 from bot.demo.cluster.handlers import etc_pve, ha
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bot.cluster.pve.guest_config import LocalGuests
-from bot.cluster.pve.guest_processes import GuestProcesses
+from bot.cluster.pve.guests.config import LocalGuests
+from bot.cluster.pve.guests.processes import GuestProcesses
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.output.files import guests

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from bot.cluster.packages.essentials import EssentialPackages
-from bot.cluster.pve.guest_exits import GuestExits
+from bot.cluster.pve.guests.exits import GuestExits
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.output.files import guests
 from bot.demo.cluster.program import ProcessOutput

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from bot.demo.cluster.handlers import ha
-from bot.demo.cluster.handlers.guests import move_by_ha
+from bot.demo.cluster.handlers.guests.api import move_by_ha
 from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.guests import MEMORY
 from bot.demo.cluster.model.ha_rules import HaPlacement

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from bot.cluster.host.kernel_log import KernelLog
-from bot.cluster.host.previous_boot import PreviousBoot
+from bot.cluster.host.logs.kernel_log import KernelLog
+from bot.cluster.host.logs.previous_boot import PreviousBoot
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.program import ProcessOutput
 

@@ -6,7 +6,7 @@ import json
 import re
 from typing import Any
 
-from bot.cluster.pve.replication import ReplicationStates
+from bot.cluster.pve.storage.replication import ReplicationStates
 from bot.cluster.pve.vzdump_jobs import PoolMembers
 from bot.demo.cluster.handlers.replication import replication_jobs
 from bot.demo.cluster.host import Argv, Files, HostContext, ReadHandler

@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator
 
 from bot.actions.logs.journal import Journal
-from bot.cluster.host.error_log import ERROR_WORDS, ErrorLog
+from bot.cluster.host.logs.error_log import ERROR_WORDS, ErrorLog
 from bot.cluster.parsing.journal import parse_journal
 from bot.core.units import SECOND_US
 from bot.demo.cluster.handlers.unit_faults import CHRONY_ERROR

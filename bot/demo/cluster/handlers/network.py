@@ -6,7 +6,7 @@ import json
 from collections.abc import Iterator
 
 from bot.cluster.host.leftovers import FILES
-from bot.cluster.host.reachability import PING_COUNT
+from bot.cluster.host.network.reachability import PING_COUNT
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.model import networks
 from bot.demo.cluster.model.state import ClusterState

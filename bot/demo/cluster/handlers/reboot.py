@@ -12,7 +12,7 @@ from bot.cluster.host.boot_state import REBOOT_STATUS
 from bot.cluster.host.shutdown_jobs import LIST_JOBS, WATCHDOG_MARKER, ShutdownJobs
 from bot.cluster.host.ssh_client import SshClient, SshLogin
 from bot.cluster.operations.reboot import boot
-from bot.cluster.pve.tasks import BackupJobs, Tasks
+from bot.cluster.pve.tasks.running import BackupJobs, Tasks
 from bot.demo.cluster.handlers.machine import uptime_s
 from bot.demo.cluster.handlers.processes import is_watchdog_armed
 from bot.demo.cluster.host import Argv, Files, HostContext, ReadHandler

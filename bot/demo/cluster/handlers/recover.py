@@ -13,7 +13,7 @@ from bot.cluster.changes.absence import PORTS
 from bot.cluster.pve import recovery_state
 from bot.demo.cluster.handlers.disk import FOLDERS
 from bot.demo.cluster.handlers.etc_pve import ROOT
-from bot.demo.cluster.handlers.guest_power import POWER_S
+from bot.demo.cluster.handlers.guests.power import POWER_S
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.model import networks, pmxcfs
 from bot.demo.cluster.model.guest_starts import start_guest, stop_guests

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import re
 
-from bot.cluster.pve.datasets import ZfsDatasets
-from bot.cluster.pve.local_volumes import LocalVolumes
-from bot.cluster.pve.replicas import ReplicaSnapshots
+from bot.cluster.pve.storage.datasets import ZfsDatasets
+from bot.cluster.pve.storage.local_volumes import LocalVolumes
+from bot.cluster.pve.storage.replicas import ReplicaSnapshots
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.program import ProcessOutput
 

@@ -8,7 +8,7 @@ from functools import lru_cache
 
 from bot.cluster.operations.sync_job import SYNC_NAME
 from bot.cluster.parsing.section_config import parse_sections
-from bot.cluster.pve.replication import ReplicationJob
+from bot.cluster.pve.storage.replication import ReplicationJob
 from bot.core.names import NodeName
 from bot.demo.cluster.model import pmxcfs, thin_pools
 from bot.demo.cluster.model.disks import DiskSync

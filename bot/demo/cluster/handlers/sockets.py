@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from bot.cluster.conf.model import link_port
 from bot.cluster.conf.parser import parse
-from bot.cluster.host.udp_sockets import UdpSockets
+from bot.cluster.host.network.udp_sockets import UdpSockets
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.output import files
 from bot.demo.cluster.program import ProcessOutput

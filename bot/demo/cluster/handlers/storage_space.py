@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from bot.cluster.pve.storage_space import ON_NODES, StorageSpace
+from bot.cluster.pve.storage.space import ON_NODES, StorageSpace
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.model import thin_pools
 from bot.demo.cluster.model.state import ClusterState

@@ -7,11 +7,11 @@ import re
 from collections.abc import Iterator
 
 from bot.cluster.backups.status import BackupTasks
-from bot.cluster.pve.task_activity import RecentTasks
-from bot.cluster.pve.task_history import BACKUP, DIRECTORY, ROOT, TaskHistory, TaskLogs
-from bot.cluster.pve.task_log import TaskLogTail
+from bot.cluster.pve.tasks.activity import RecentTasks
+from bot.cluster.pve.tasks.history import BACKUP, DIRECTORY, ROOT, TaskHistory, TaskLogs
+from bot.cluster.pve.tasks.log import TaskLogTail
 from bot.cluster.task_records.evidence import SCOPE_PREFIX, TaskUnits
-from bot.demo.cluster._backup_log import log_lines, task_status
+from bot.demo.cluster.backup_log import log_lines, task_status
 from bot.demo.cluster.handlers import ha
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.program import ProcessOutput

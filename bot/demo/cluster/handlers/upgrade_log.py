@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from bot.cluster.host.upgrade_log import UpgradeLog
+from bot.cluster.host.logs.upgrade_log import UpgradeLog
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.program import ProcessOutput
 

@@ -13,9 +13,9 @@ from slack_bolt.async_app import AsyncApp
 from slack_sdk.errors import SlackApiError
 
 from bot.approvals.messages import InboundCommand
-from bot.commands import parser
 from bot.commands.processor import CommandProcessor
 from bot.commands.result import Response
+from bot.commands.syntax import parser
 from bot.core.enrollment import for_cluster, init_command
 from bot.core.i18n import Language, Text, UserError
 from bot.core.identity import Account, User

@@ -6,9 +6,10 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
 from bot.cluster.certs import ca_checks, faults
-from bot.cluster.changes.create import checks as create_checks
-from bot.cluster.changes.join import impact, messages
+from bot.cluster.host.network.resolver import NAME_LOOPBACK, NAME_NOT_LOCAL, NAME_UNKNOWN
 from bot.cluster.links import preflight
+from bot.cluster.operations.create import checks as create_checks
+from bot.cluster.operations.join import impact, messages
 from bot.core.action import Finding, Severity
 from bot.core.i18n import Text
 
@@ -117,9 +118,9 @@ TOPICS = (
         (
             create_checks.UNRESOLVED,
             create_checks.HOSTNAME_NOT_LOCAL,
-            messages.NAME_UNKNOWN,
-            messages.NAME_LOOPBACK,
-            messages.NAME_NOT_LOCAL,
+            NAME_UNKNOWN,
+            NAME_LOOPBACK,
+            NAME_NOT_LOCAL,
         ),
     ),
     ChecklistTopic(

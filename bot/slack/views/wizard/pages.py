@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
-from bot.commands.parser import SLASH
 from bot.commands.result import Response
+from bot.commands.syntax.parser import SLASH
 from bot.core.action import CodeBlock, Finding, Json, Report, Severity
 from bot.core.enrollment import ONE_HOST, RUN_INIT, for_cluster
 from bot.core.i18n import Language, Text

@@ -8,7 +8,7 @@ import pytest
 from bot.cluster.host.clock import Clock
 from bot.cluster.pveceph.health import NO_RESPONSE, CephStatus
 from bot.cluster.pveceph.health_detail import RETRY_S, CephHealthDetail
-from bot.commands.gather import FactCollector
+from bot.commands.reads.gather import FactCollector
 from bot.connectors.ssh import messages
 from bot.core.action import CommandResult, ParseError, Severity
 from bot.demo.cluster.model.state import ClusterState

@@ -6,7 +6,7 @@ import pytest
 
 from bot.actions import load_actions
 from bot.cluster.quorum.views import SPLIT_BRAIN, STOP_GUESTS
-from bot.commands.suggestions import add_suggestions
+from bot.commands.replies.suggestions import add_suggestions
 from bot.core.action import Report, Severity
 from bot.core.names import NodeName
 from bot.demo.cluster.model.state import ClusterState, Layout, Power, Service

@@ -7,7 +7,7 @@ import json
 import pytest
 
 from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
-from bot.cluster.host.resolver import OwnName
+from bot.cluster.host.network.resolver import OwnName
 from bot.cluster.host.services import Services
 from bot.core.action import CommandResult
 from bot.core.names import NodeName

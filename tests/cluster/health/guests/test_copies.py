@@ -6,10 +6,10 @@ from dataclasses import replace
 import pytest
 
 from bot.cluster.operations.rollout import obstacles
-from bot.cluster.pve.guest_index import GuestIndex
-from bot.cluster.pve.guest_processes import GuestProcesses
-from bot.cluster.pve.task_activity import RecentTasks
-from bot.commands.gather import FactCollector
+from bot.cluster.pve.guests.index import GuestIndex
+from bot.cluster.pve.guests.processes import GuestProcesses
+from bot.cluster.pve.tasks.activity import RecentTasks
+from bot.commands.reads.gather import FactCollector
 from bot.core.action import CommandResult, Severity, Subject
 from bot.services.monitoring import snapshot
 from tests.field.node import NOW

@@ -2,8 +2,8 @@
 
 import pytest
 
-from bot.cluster.host.kernel_log import KernelLog
-from bot.cluster.pve.guest_exits import GuestExits
+from bot.cluster.host.logs.kernel_log import KernelLog
+from bot.cluster.pve.guests.exits import GuestExits
 from bot.core.action import Severity, Subject
 from tests.field.node import NOW
 from tests.field.states import advice, finding_text, healthy

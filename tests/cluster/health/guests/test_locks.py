@@ -3,10 +3,10 @@
 import pytest
 
 from bot.cluster.health.guests.locks import check_backup_locks
-from bot.cluster.pve.guest_index import GuestEntry, GuestIndex
-from bot.cluster.pve.task_history import TaskEntry, TaskHistory
+from bot.cluster.pve.guests.index import GuestEntry, GuestIndex
+from bot.cluster.pve.tasks.history import TaskEntry, TaskHistory
 from bot.cluster.work import NO_WORK
-from bot.commands.suggestions import extract_command
+from bot.commands.replies.suggestions import extract_command
 from tests.support.in_process import ACTIONS
 
 NOW_S = 1_800_000_000

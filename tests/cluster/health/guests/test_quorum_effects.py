@@ -3,7 +3,7 @@
 import pytest
 
 from bot.cluster.ha.status import Ha
-from bot.cluster.pve.guest_processes import GuestProcesses
+from bot.cluster.pve.guests.processes import GuestProcesses
 from tests.field.states import State, finding_text
 
 RUNNING, NO_GUESTS, UNREAD = [0, "lxc 102\n", ""], [0, "", ""], [1, "", "Input/output error\n"]

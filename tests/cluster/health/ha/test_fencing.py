@@ -2,8 +2,8 @@
 
 import pytest
 
-from bot.cluster.host.previous_boot import PreviousBoot
-from bot.commands.log_advice import logs_for_finding
+from bot.cluster.host.logs.previous_boot import PreviousBoot
+from bot.commands.replies.log_advice import logs_for_finding
 from bot.core.action import Severity
 from tests.field.journal import logging
 from tests.field.states import State, advice

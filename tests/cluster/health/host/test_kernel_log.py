@@ -2,8 +2,8 @@
 
 import pytest
 
-from bot.cluster.host.kernel_log import KernelLog
-from bot.commands.gather import FactCollector
+from bot.cluster.host.logs.kernel_log import KernelLog
+from bot.commands.reads.gather import FactCollector
 from bot.core.action import CommandResult, Severity
 from bot.services.monitoring import snapshot
 from bot.services.monitoring.snapshot import issue_keys

@@ -5,7 +5,7 @@ from ipaddress import ip_network
 
 import pytest
 
-from bot.cluster.host.addresses import Addresses
+from bot.cluster.host.network.addresses import Addresses
 from bot.cluster.pve.networks import ConfiguredNetworks
 from bot.core.action import CommandResult
 from tests.cluster.health.ceph.test_reports import reporting

@@ -6,7 +6,7 @@ import pytest
 
 from bot.cluster.health.declaration import Observed
 from bot.cluster.health.host.previous_boot import UNCLEAN_RESTART
-from bot.cluster.host.previous_boot import PreviousBoot
+from bot.cluster.host.logs.previous_boot import PreviousBoot
 from bot.core.action import Severity
 from bot.core.i18n import verbatim
 from bot.core.units import SECOND_US

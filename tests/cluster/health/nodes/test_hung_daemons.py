@@ -3,7 +3,7 @@
 import pytest
 
 from bot.cluster.host.daemon_probe import DaemonProbe
-from bot.commands.gather import FactCollector
+from bot.commands.reads.gather import FactCollector
 from bot.core.action import CommandResult, ParseError, Severity
 from bot.demo.cluster.model.defects import NONE
 from bot.demo.cluster.simulated import SimulatedCluster

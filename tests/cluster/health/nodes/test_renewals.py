@@ -4,7 +4,7 @@ import pytest
 
 from bot.cluster.certs.facts import CUSTOM, Certificate, Certificates
 from bot.cluster.health.nodes.renewals import failed_orders
-from bot.cluster.pve.task_history import TaskEntry, TaskHistory
+from bot.cluster.pve.tasks.history import TaskEntry, TaskHistory
 from bot.cluster.task_failures.tasks import DAY_S, FailureFacts
 from bot.core.action import PerNode
 from bot.core.units import SECOND_US

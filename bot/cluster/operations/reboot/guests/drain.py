@@ -12,14 +12,14 @@ from bot.cluster.operations.evacuate import facts as evacuate
 from bot.cluster.operations.evacuate.facts import Evacuation, Guest
 from bot.cluster.operations.evacuate.messages import format_guests
 from bot.cluster.operations.evacuate.placement import MAX_GUESTS, Placement, place_guests
+from bot.cluster.operations.guests import steps
+from bot.cluster.operations.guests.facts import Facts
+from bot.cluster.operations.guests.status import seen_from
 from bot.cluster.operations.maintenance import checks as ha_checks
 from bot.cluster.operations.maintenance import facts as maintenance
 from bot.cluster.operations.maintenance import impact, messages
 from bot.cluster.operations.maintenance import steps as ha_steps
 from bot.cluster.operations.reboot.args import Args
-from bot.cluster.operations.reboot.guests import steps
-from bot.cluster.operations.reboot.guests.facts import Facts
-from bot.cluster.operations.reboot.guests.status import seen_from
 from bot.cluster.operations.start_check import check_restarts
 from bot.cluster.placement import space, volumes
 from bot.cluster.placement.checks import UNCHECKED_CODES, check_return
@@ -27,8 +27,8 @@ from bot.cluster.placement.obstacles import migration_obstacle
 from bot.cluster.placement.risks import find_outage_overrides
 from bot.cluster.placement.start_needs import arrival_obstacle
 from bot.cluster.placement.transfer import copied_disks
-from bot.cluster.pve import protected
 from bot.cluster.pve.args import GuestIds
+from bot.cluster.pve.guests import protected
 from bot.cluster.pve.migration import GuestConditions, MoveConditions
 from bot.cluster.pve.resources import LXC, Resource
 from bot.core import overrides

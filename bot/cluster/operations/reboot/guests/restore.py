@@ -14,6 +14,9 @@ from bot.cluster.ha.relocation import would_relocate
 from bot.cluster.operations.disk_copies import DiskCopies, find_accepted
 from bot.cluster.operations.evacuate import checks, plan, refusals
 from bot.cluster.operations.evacuate import facts as evacuate
+from bot.cluster.operations.guests import steps
+from bot.cluster.operations.guests.facts import Facts
+from bot.cluster.operations.guests.status import seen_from
 from bot.cluster.operations.maintenance import checks as ha_checks
 from bot.cluster.operations.maintenance import facts as maintenance
 from bot.cluster.operations.maintenance import messages
@@ -21,16 +24,13 @@ from bot.cluster.operations.maintenance import scripts as ha_scripts
 from bot.cluster.operations.maintenance import steps as ha_steps
 from bot.cluster.operations.maintenance.impact import arriving_services, may_run
 from bot.cluster.operations.reboot.boot import storage_step
-from bot.cluster.operations.reboot.guests import steps
 from bot.cluster.operations.reboot.guests.drain import Drain
-from bot.cluster.operations.reboot.guests.facts import Facts
-from bot.cluster.operations.reboot.guests.status import seen_from
 from bot.cluster.placement.checks import check_return
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.ha_moves import check_arrivals
 from bot.cluster.placement.risks import OLDER_TARGET
 from bot.cluster.placement.transfer import returning_disks
-from bot.cluster.pve import protected
+from bot.cluster.pve.guests import protected
 from bot.cluster.pve.resources import LXC, QEMU, Resource
 from bot.core.action import Finding, Json, Severity, Step, Subject, blocker
 from bot.core.i18n import Text, join_texts

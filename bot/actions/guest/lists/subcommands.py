@@ -1,0 +1,51 @@
+"""Extend a subcommand for one guest, so that it also takes a list."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import replace
+from functools import partial
+from typing import Any, TypeVar
+
+from bot.actions.guest.emergencies import with_emergencies
+from bot.actions.guest.lists.parts import followup_reads
+from bot.actions.guest.lists.report import report
+from bot.actions.guest.lists.request import ListRequest
+from bot.core.action import AnySubcommand
+
+_T = TypeVar("_T")
+
+
+def with_lists(kind: type[ListRequest]) -> AnySubcommand:
+    single = with_emergencies(kind.SUBCOMMAND)
+    change = single.change
+    if change is None or change.failure_report is None:
+        raise TypeError("only a change with a failure report can take a list of guests")
+
+    def planned(for_one: Callable[..., _T], method: Callable[[ListRequest], _T]) -> Callable[..., _T]:
+        return _dispatch(for_one, lambda args, facts: method(kind(args, facts)))
+
+    return replace(
+        single,
+        followup_reads=_dispatch(single.followup_reads, partial(followup_reads, single)),
+        report=_dispatch(single.report, partial(report, kind)),
+        change=replace(
+            change,
+            summary=planned(change.summary, kind.summary),
+            check=planned(change.check, kind.check),
+            plan=planned(change.plan, kind.plan),
+            preconditions=planned(change.preconditions, kind.preconditions),
+            claims=_dispatch(change.claims, lambda args, facts, steps: kind(args, facts).claim(steps)),
+            undo=planned(change.undo, kind.undo),
+            votes=planned(change.votes, kind.votes),
+            receivers=planned(change.receivers, kind.receivers),
+            failure_report=_dispatch(change.failure_report, partial(report, kind)),
+        ),
+    )
+
+
+def _dispatch(for_one: Callable[..., _T], for_list: Callable[..., _T]) -> Callable[..., _T]:
+    def call(args: Any, *others: Any) -> _T:
+        return for_list(args, *others) if "," in args.guest else for_one(args, *others)
+
+    return call

@@ -1,0 +1,151 @@
+"""The snapshots, targets and storages that the forms of `guest` offer."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from dataclasses import replace
+from typing import cast
+
+from bot.actions.guest import checks
+from bot.actions.guest.backup import facts as backup
+from bot.actions.guest.facts import Args, Facts, MigrateArgs, Selected, select
+from bot.actions.guest.snapshots.facts import GuestWithSnapshots, check_snapshots_read
+from bot.actions.guest.snapshots.rollback import is_incomplete
+from bot.cluster.pve.guests.snapshots import GuestSnapshots, Snapshot
+from bot.cluster.pve.storage.snapshot_support import find_newer_blockers
+from bot.cluster.pve.storage.space import StorageSpace
+from bot.cluster.room import Verdict, Write
+from bot.core.action import AnySubcommand, Change, Finding, FollowupReads
+from bot.core.i18n import Text, UserError, join_texts, verbatim
+from bot.core.menus import Menu, MenuSpec, TypedArguments
+from bot.core.names import NodeName
+from bot.core.overrides import SPACE, accepts
+from bot.core.sizes import format_bytes
+from bot.core.times.ages import format_age
+
+_MAX_REASONS = 3
+
+
+def _snapshot_reads(typed: TypedArguments, facts: Facts) -> FollowupReads:
+    guest = select(Args(typed["guest"]), facts)
+    return {"snapshots": {guest.node: GuestSnapshots.argv(guest.id)}} if guest.is_reachable else {}
+
+
+def _require_reachable(guest: Selected) -> None:
+    if not guest.is_reachable:
+        raise UserError(checks.check_node(guest)[0].text)
+
+
+def _select_snapshots(typed: TypedArguments, facts: Facts) -> GuestWithSnapshots:
+    """Raise `UserError` if the guest's snapshots are unknown."""
+    subject = GuestWithSnapshots.select(Args(typed["guest"]), facts)
+    _require_reachable(subject.guest)
+    for refusal in check_snapshots_read(subject):
+        raise UserError(refusal.text)
+    return subject
+
+
+def _label_snapshots(subject: GuestWithSnapshots, snapshots: Iterable[Snapshot]) -> dict[str, Text]:
+    labels = {}
+    for snapshot in snapshots:
+        age = format_age(subject.listed.asked_at_s - snapshot.taken_s)
+        labels[snapshot.name] = join_texts((verbatim(snapshot.name), age), " · ")
+    return labels
+
+
+def _list_deletable(typed: TypedArguments, facts: Facts) -> Menu:
+    subject = _select_snapshots(typed, facts)
+    labels = _label_snapshots(subject, reversed(subject.listed.snapshots))
+    return Menu(labels, None if labels else _NO_SNAPSHOTS.format(guest=subject.guest.label))
+
+
+def _list_rollback_points(typed: TypedArguments, facts: Facts) -> Menu:
+    subject = _select_snapshots(typed, facts)
+    if not subject.listed.snapshots:
+        return Menu({}, _NO_SNAPSHOTS.format(guest=subject.guest.label))
+    possible, reasons = [], []
+    for snapshot in reversed(subject.listed.snapshots):
+        if is_incomplete(subject, snapshot):
+            reasons.append(_INCOMPLETE.format(name=snapshot.name))
+        elif find_newer_blockers(subject.listed, snapshot, subject.storages):
+            reasons.append(_NOT_NEWEST)
+        else:
+            possible.append(snapshot)
+    return Menu(_label_snapshots(subject, possible), _join_reasons(reasons))
+
+
+def with_target_menu(migrate: AnySubcommand) -> AnySubcommand:
+    """Offer the nodes that pass the checks of `migrate` itself. Its reads are the same for every target."""
+    change = cast("Change[MigrateArgs, Facts]", migrate.change)
+
+    def parse(typed: TypedArguments) -> MigrateArgs:
+        return MigrateArgs(typed["guest"], accept=typed.get("accept"))
+
+    def list_targets(typed: TypedArguments, facts: Facts) -> Menu:
+        guests = [select(Args(selector), facts) for selector in typed["guest"].selectors]
+        homes = {guest.node for guest in guests}
+        labels, reasons = {}, []
+        for node in sorted(guests[0].views.ids):
+            if homes == {node}:
+                continue
+            refusal = _first_refusal(change.check(replace(parse(typed), node=NodeName(node)), facts))
+            if refusal:
+                reasons.append(refusal)
+            else:
+                labels[str(node)] = verbatim(node)
+        return Menu(labels, _join_reasons(reasons))
+
+    def followup_reads(typed: TypedArguments, facts: Facts) -> FollowupReads:
+        return migrate.followup_reads(parse(typed), facts)
+
+    return replace(migrate, menu=MenuSpec(argument="node", build=list_targets, followup_reads=followup_reads))
+
+
+def _first_refusal(findings: Iterable[Finding]) -> Text | None:
+    return next((finding.text for finding in findings if finding.blocks), None)
+
+
+def _storage_reads(typed: TypedArguments, facts: backup.Facts) -> FollowupReads:
+    tasks = backup.plan_backups(backup.Args(typed["guest"]), facts)
+    return {"space": {task.node: StorageSpace.ARGV for task in tasks if task.guests[0].is_reachable}}
+
+
+def _list_storages(typed: TypedArguments, facts: backup.Facts) -> Menu:
+    """Offer the storages that have room for backups on every node concerned, with the first node's free space."""
+    tasks = backup.plan_backups(backup.Args(typed["guest"]), facts)
+    first, *others = map(_label_storages, tasks)
+    labels = {id_: label for id_, label in first.items() if all(id_ in storages for storages in others)}
+    reasons = []
+    for room in tasks[0].pools.judge([Write(task.node, id_, 0) for task in tasks for id_ in labels]):
+        if room.verdict is Verdict.NO_ROOM and not accepts(typed.get("accept"), SPACE):
+            reasons.append(room.describe())
+            labels = {id_: label for id_, label in labels.items() if id_ not in room.storages}
+    return Menu(labels, _join_reasons(reasons) or (None if labels else _NO_STORAGE))
+
+
+def _label_storages(task: backup.NodeBackup) -> Mapping[str, Text]:
+    _require_reachable(task.guests[0])
+    active = task.active_storages  # if pvestatd has published nothing, that does not stop a backup
+    labels = {}
+    for id_ in task.usable_storages if active is None else active:
+        if id_ in task.usable_storages:
+            pool = task.pools.find(task.node, id_)
+            labels[id_] = _STORAGE.format(storage=id_, free=format_bytes(pool.free)) if pool else verbatim(id_)
+    return labels
+
+
+def _join_reasons(reasons: Iterable[Text]) -> Text | None:
+    distinct = [*{reason.render("en"): reason for reason in reasons}.values()]
+    more = [verbatim("…")] if len(distinct) > _MAX_REASONS else []
+    return join_texts([*distinct[:_MAX_REASONS], *more], "\n") if distinct else None
+
+
+_NO_SNAPSHOTS = Text("{guest} has no snapshots")
+_INCOMPLETE = Text("Snapshot {name} is incomplete")
+_NOT_NEWEST = Text("Older snapshots are not listed: this storage rolls back only to the newest")
+_NO_STORAGE = Text("No active storage holds backups")
+_STORAGE = Text("{storage} · {free} free")
+
+ROLLBACK_POINTS = MenuSpec(argument="snapshot", build=_list_rollback_points, followup_reads=_snapshot_reads)
+SNAPSHOTS = MenuSpec(argument="snapshot", build=_list_deletable, followup_reads=_snapshot_reads)
+STORAGES = MenuSpec(argument="storage", build=_list_storages, followup_reads=_storage_reads)

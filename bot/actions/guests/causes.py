@@ -1,0 +1,67 @@
+"""What `diagnose` would say about a single guest: what its node lacks for it, and what keeps interrupting it."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass, fields, replace
+
+from bot.actions.guests.details import name_guest
+from bot.actions.guests.facts import Facts, ListedGuest
+from bot.cluster.health import facts as health
+from bot.cluster.health import registry
+from bot.cluster.health.declaration import with_reads
+from bot.cluster.host.guest_support import GuestSupport
+from bot.cluster.placement.start_volumes import check_volumes
+from bot.cluster.pve.guests.volumes import GuestVolumes
+from bot.cluster.pve.resources import Resource
+from bot.cluster.pve.tasks.history import TaskHistory
+from bot.cluster.recent_evidence.subjects import GuestEvidence, cluster_tasks
+from bot.cluster.task_failures.tasks import FailureFacts
+from bot.cluster.task_records.evidence import TaskUnits
+from bot.cluster.task_records.interruptions import unit_reads
+from bot.core.action import Finding, FollowupReads, Subject
+from bot.core.names import NodeName
+
+_CHECKS = registry.select("guest-needs", "interrupted-guests")
+
+
+@dataclass(frozen=True)
+@with_reads(_CHECKS)
+class _HealthFacts(health.Facts):
+    """The health facts, with the reads that those checks add."""
+
+
+def cause_reads(guest: ListedGuest, facts: Facts) -> FollowupReads:
+    is_answering = guest.node in facts.members.by_node
+    # Under another lock, as of a restore, the disks may not exist yet.
+    awaits_start = guest.state == "stopped" and guest.lock in {"", "rollback"} and not guest.is_template
+    return {
+        "guest_volumes": {NodeName(guest.node): GuestVolumes.argv(guest.id)} if is_answering and awaits_start else {},
+        "support": {NodeName(guest.node): GuestSupport.ARGV} if is_answering else {},
+        "task_units": unit_reads(_tasks_of(guest, facts).history),
+    }
+
+
+def find_causes(guest: ListedGuest, facts: Facts) -> Iterator[Finding]:
+    reads = {field.name: getattr(facts.health, field.name) for field in fields(facts.health)}
+    reads[health.field_of(GuestSupport)] = facts.support
+    reads[health.field_of(TaskHistory)] = _tasks_of(guest, facts).history
+    reads[health.field_of(TaskUnits)] = facts.task_units
+    for finding in registry.run(_CHECKS, _HealthFacts(**reads)):
+        if guest.id in finding.subject.guests:
+            yield finding
+    for node, volumes in facts.guest_volumes.by_node.items():
+        resource = Resource(guest.id, guest.kind, node, guest.name, guest.state, memory=0)
+        for finding in check_volumes(volumes, resource, name_guest(guest)):
+            if finding.blocks:
+                yield replace(finding, blocks=False, subject=Subject((node,), (guest.id,)))
+
+
+def request_evidence(guest: ListedGuest, facts: Facts) -> GuestEvidence:
+    uptime_s = guest.figures.uptime_s if guest.figures and guest.state != "stopped" else None
+    subject = Subject((NodeName(guest.node),), (guest.id,))
+    return GuestEvidence(subject, facts.health, _tasks_of(guest, facts), uptime_s or None)
+
+
+def _tasks_of(guest: ListedGuest, facts: Facts) -> FailureFacts:
+    return cluster_tasks(facts.health, facts.failures, NodeName(guest.node))

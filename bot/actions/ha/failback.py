@@ -1,0 +1,108 @@
+"""Keep `ha add`, `ha set` and `ha arm` from letting HA migrate a recovered guest onto its newer disks.
+
+Nor do `add` and `set` hand a guest to a broken node, or to one without KVM or the host paths that it needs.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+
+from bot.actions.ha.facts import AddArgs, Facts, MoveFacts, SetArgs
+from bot.cluster.fitness import Part
+from bot.cluster.ha.balancer import LoadBalancer
+from bot.cluster.ha.facts import followup_guests, service_id
+from bot.cluster.host.guest_support import GuestSupport
+from bot.cluster.host.hardware import Processor
+from bot.cluster.operations.start_check import check_own_start
+from bot.cluster.placement.checks import check_balancer
+from bot.cluster.placement.ha_moves import check_ha_moves
+from bot.cluster.placement.ha_reactions import may_react
+from bot.cluster.pve.guests.needs import GuestConfigs
+from bot.cluster.pve.guests.volumes import GuestVolumes
+from bot.cluster.pve.resources import Resources
+from bot.cluster.pve.storage.space import StorageSpace
+from bot.cluster.pve.storage.storages import Storages
+from bot.core.action import Finding, FollowupReads
+
+
+def followup_reads(args: object, facts: Facts) -> FollowupReads:
+    """Request the guests only if a job has not synced from its guest's node, a node is broken or HA may move any."""
+    if not isinstance(facts, MoveFacts) or not facts.views.ring:
+        return {}
+    views = facts.views
+    owners = facts.owners or {}
+    on_zfs = facts.disk_evidence.followup_reads(views)
+    has_reversed = any(owners.get(job.guest) == job.target for job in facts.disk_evidence.config(views).jobs)
+    balancer = {"balancer": {views.lowest_node: LoadBalancer.ARGV}}
+    disks = _disk_reads(facts) if may_react(facts.scheduler.with_balancer(facts.balancer)) else {}
+    may_harm = on_zfs or has_reversed or views.measures.newer_disks or views.fitness.faults
+    if not (may_harm or disks):
+        return balancer
+    return {**on_zfs, **followup_guests(args, facts), **balancer, **disks}
+
+
+def _disk_reads(facts: Facts) -> FollowupReads:
+    """Request what shows whether the disks fit that HA may copy."""
+    views = facts.views
+    return {
+        "storages": {views.lowest_node: Storages.ARGV},
+        "configs": {node: GuestConfigs.argv(node) for node in views.ring},
+        "space": dict.fromkeys(views.ring, StorageSpace.ARGV),
+    }
+
+
+def start_reads(args: AddArgs | SetArgs, facts: Facts) -> FollowupReads:
+    """Request what each member offers to guests, if HA is to run or stop this one."""
+    if args.state == "ignored" or not isinstance(facts, MoveFacts):
+        return {}
+    ring = facts.views.ring
+    owner = (facts.owners or {}).get(args.sid.id)
+    return {
+        "support": dict.fromkeys(ring, GuestSupport.ARGV),
+        "processors": dict.fromkeys(ring, Processor.ARGV),
+        "volumes": {node: GuestVolumes.argv(args.sid.id) for node in ring if node == owner},
+    }
+
+
+def check_resource(args: AddArgs | SetArgs, facts: Facts) -> Iterator[Finding]:
+    """HA migrates only started resources by itself."""
+    if args.state != "ignored":
+        yield from _check_owner(args, facts)
+    if args.state in {None, "started"}:
+        yield from _check_start(args, facts)
+        yield from _check(facts, [args.sid.id])
+    if args.state != "ignored" and isinstance(facts, MoveFacts):
+        yield from check_balancer(facts.model, without=[facts.full_sid(args.sid)])
+
+
+def _check_start(args: AddArgs | SetArgs, facts: Facts) -> Iterator[Finding]:
+    """HA leaves a running guest as it is, unless its error is cleared."""
+    guest = facts.model.guest(args.sid.id)
+    if guest and guest.resource and (not guest.runs or guest.id in facts.failed_guests):
+        volumes = facts.volumes.any if isinstance(facts, MoveFacts) else None
+        yield from check_own_start(facts.model, guest.resource, volumes or GuestVolumes(), facts.full_sid(args.sid))
+
+
+def _check_owner(args: AddArgs | SetArgs, facts: Facts) -> Iterator[Finding]:
+    """Check the node whose LRM has to act: the guest's own or, if that is missing, any to which HA may recover it."""
+    guest = facts.guest(args.sid)
+    views = facts.views
+    if guest and views.online(guest.node):
+        yield from views.fitness.without(Part.SYNC).check_source(guest.node, by_ha=True)
+    elif guest and args.state in {None, "started"}:
+        sid = service_id(guest)
+        available = [node for node in facts.nodes if views.online(node) and node not in facts.scheduler.status.asked]
+        yield from views.fitness.check_ha_targets({sid: facts.scheduler.candidates(sid, available)})
+
+
+def check_all(facts: Facts) -> Iterator[Finding]:
+    started = {sid for sid, resource in facts.scheduler.config.by_sid.items() if resource.wants_start}
+    guests = (facts.resources.any or Resources()).guests.values()
+    yield from _check(facts, {guest.id for guest in guests if service_id(guest) in started} - facts.failed_guests)
+    if isinstance(facts, MoveFacts):
+        yield from check_balancer(facts.model, arms=True)
+
+
+def _check(facts: Facts, vmids: Iterable[int]) -> Iterator[Finding]:
+    if isinstance(facts, MoveFacts):
+        yield from check_ha_moves(facts.model, vmids, [node for node in facts.nodes if facts.views.online(node)])

@@ -1,0 +1,1 @@
+"""What a node's journal, kernel and dpkg have logged."""

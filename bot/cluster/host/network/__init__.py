@@ -1,0 +1,1 @@
+"""A node's interfaces, bridges and name resolution, and what it can reach."""

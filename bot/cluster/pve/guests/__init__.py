@@ -1,0 +1,1 @@
+"""Facts about guests: their configs, processes, volumes and snapshots."""

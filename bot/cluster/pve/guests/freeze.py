@@ -1,0 +1,213 @@
+"""What the log of a snapshot or backup says about freezing and thawing its guest. The task ends OK either way.
+
+The wordings are those of qemu-server 8.4.10 and 9.2.6 (QemuConfig.pm, QemuServer/Agent.pm, VZDump/QemuServer.pm) and
+pve-container 6.1.10 (LXC/Config.pm, LXC/Command.pm). Version 8 logs an agent's silence, but not its refusals.
+"""
+
+from __future__ import annotations
+
+import re
+import shlex
+from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import dataclass, field
+from typing import ClassVar, Self
+
+from bot.cluster.pve.guests.index import GuestEntry
+from bot.cluster.pve.guests.needs import require_grep_output
+from bot.cluster.pve.guests.selector import guest_type
+from bot.cluster.pve.resources import LXC
+from bot.cluster.pve.tasks.history import BACKUP, DIRECTORY, TaskEntry
+from bot.core.action import CommandResult, Finding, ParseError, Severity, Subject
+from bot.core.failure_cause import is_labelled, message_lines, shorten, without_label
+from bot.core.guest_label import guest_label
+from bot.core.i18n import Text
+from bot.core.masks import Masks
+from bot.core.names import NodeName
+
+FREEZE_LINES = (
+    "freez|thaw|Agent is not running|command socket|^command failed: |^snapshot create failed|^ERROR: "
+    "|^INFO: (Starting Backup of VM|starting backup via|started backup task)"
+)
+"""For `grep -E` or Perl: the lines of a log that `FreezeLog.parse` needs."""
+SNAPSHOT_LOG_KEY = "snapshot_log"
+"""Where the report of `guest snapshot` finds a guest's log, among its approved preconditions."""
+
+_LOG_LINE = re.compile(rf"{DIRECTORY}/[0-9A-Fa-f]/(UPID:(?:[^:\s]*:){{7}}):(.*)")
+_BACKUP_START = re.compile(r"Starting Backup of VM (\d+) ")
+_TASK_FAILURE = re.compile(r"snapshot create failed|ERROR: Backup of VM \d+ failed|TASK ERROR")
+_SKIP = r"skipping guest(?: filesystem freeze -|-agent 'fs-freeze',) "
+# Version 9 logs "disabled" for every VM without the agent option.
+_DISABLED = re.compile(_SKIP + "(?:disabled|agent not configured) in VM options")
+_ALREADY_FROZEN = re.compile(_SKIP + "already frozen")
+_FREEZE_ERROR = re.compile(
+    _SKIP + r"|(?i:QEMU Guest Agent is not running)|unable to freeze guest fs|querying status after freezing"
+    r"|guest-fsfreeze-freeze problems|VM \d+ \w+ command 'guest-fsfreeze-freeze' failed|fsfreeze '.*' failed"
+)
+_THAW_ERROR = re.compile(
+    r"guest-fsfreeze-thaw problems|VM \d+ \w+ command 'guest-fsfreeze-thaw' failed|(?:Agent error: )?unable to thaw"
+    r"|fsthaw '.*' failed"
+    # LXC's errors do not name the command. A container's failed freeze fails the task, and is logged after that.
+    r"|command failed: |(?:failed to|short) [a-z ]+ command socket"
+)
+_MOUNT_POINT = re.compile(r"fsthaw '(/proc/\d+/root/.*)' failed")
+# The VM is off, or the mount point was not frozen.
+_NOTHING_TO_THAW = re.compile(r"VM \d+ not running|^fsthaw .* Invalid argument$")
+# Windows has thawed by itself, before the copy was made (QEMU, qga/vss-win32/requester.cpp).
+_THAWED_EARLY = "fsfreeze is limited up to"
+_SAVES_RAM = "saving VM state and RAM"
+_AGENT_REFUSALS = ("fsfreeze hook", "has been disabled", "has not been found")
+
+
+@dataclass(frozen=True)
+class FreezeLog:
+    """The lines of a task's log that report each case.
+
+    Attributes:
+        disabled: The VM's options ask for no freeze.
+        freeze_error: The freeze was skipped for another reason, or failed.
+        thaw_errors: The thaw failed, or the VM was frozen before the task, which then does not thaw it.
+    """
+
+    disabled: str = ""
+    freeze_error: str = ""
+    thaw_errors: tuple[str, ...] = ()
+
+    @classmethod
+    def parse(cls, log: str, vmid: int) -> Self:
+        """Read a snapshot's log, or the part of vzdump's that is about `vmid`."""
+        disabled = freeze_error = previous = ""
+        thaw_errors = []
+        for line in _lines_about(log, vmid):
+            message = shorten(without_label(line))
+            # vzdump logs an agent's refusal without naming the command.
+            is_refused_thaw = (
+                is_labelled(line) and message.startswith("Agent error") and "'fs-thaw' command" in previous
+            )
+            if _DISABLED.match(message):
+                disabled = message
+            elif _THAWED_EARLY in message:
+                freeze_error = freeze_error or message
+            elif is_refused_thaw or _THAW_ERROR.match(message) or _ALREADY_FROZEN.match(message):
+                was_never_frozen = any(words in freeze_error and words in message for words in _AGENT_REFUSALS)
+                if not (was_never_frozen or _NOTHING_TO_THAW.search(message)):
+                    thaw_errors.append(message)
+            elif _FREEZE_ERROR.match(message):
+                freeze_error = freeze_error or message
+            previous = line
+        return cls(disabled, freeze_error, tuple(thaw_errors))
+
+
+@dataclass(frozen=True)
+class FreezeLogs:
+    """The `FREEZE_LINES` of some tasks, by UPID."""
+
+    MAX_BYTES: ClassVar[int] = 16 << 20
+    # A job's notes, or those that a hook script sets, can mention a freeze.
+    MASKS: ClassVar[Masks] = Masks(
+        hidden=(r"(?:starting new backup job|update VM \d+): \K.+",), free_text=(r"^[^:\n]*(?::[^:\n]*){7}::\K.+",)
+    )
+
+    by_upid: Mapping[str, list[str]] = field(default_factory=dict)
+
+    @staticmethod
+    def argv(tasks: Iterable[TaskEntry]) -> tuple[str, ...]:
+        return ("grep", "-aHE", f"{FREEZE_LINES}|^{_SAVES_RAM}", *(task.log_path for task in tasks))
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        require_grep_output(output)
+        by_upid: dict[str, list[str]] = {}
+        for number, line in enumerate(filter(None, output.stdout.split("\n")), 1):
+            if not (match := _LOG_LINE.fullmatch(line)):
+                raise ParseError(f"line {number}: {line[:80]!r}")
+            by_upid.setdefault(match[1], []).append(match[2])
+        return cls(by_upid)
+
+    def of(self, task: TaskEntry, vmid: int) -> FreezeLog | None:
+        """Return None for a backup of other guests, and for a snapshot with RAM, which needs no freeze."""
+        log = "\n".join(self.by_upid.get(task.upid, ()))
+        if _SAVES_RAM in log or (task.type == BACKUP and str(vmid) not in _BACKUP_START.findall(log)):
+            return None
+        return FreezeLog.parse(log, vmid)
+
+
+def _lines_about(log: str, vmid: int) -> Iterator[str]:
+    is_about_guest = True
+    for line in message_lines(log):
+        if start := _BACKUP_START.match(line):
+            is_about_guest = int(start[1]) == vmid
+        elif _TASK_FAILURE.match(line):
+            is_about_guest = False
+        elif is_about_guest:
+            yield line
+
+
+def check_freeze(log: str, guest: GuestEntry, *, has_copy: bool = True) -> list[Finding]:
+    """Return the worst first: a Problem for a failed thaw, a warning for a failed freeze, a note for a disabled one.
+
+    Without `has_copy`, the task made no snapshot or backup, so only the thaw matters.
+    """
+    logged = FreezeLog.parse(log, guest.id)
+    findings = [describe_failed_thaw(guest, line) for line in logged.thaw_errors]
+    if has_copy and logged.freeze_error:
+        text = _NOT_FROZEN.format(guest=_label(guest), line=logged.freeze_error)
+        fix = None if guest.kind == LXC else _CHECK_AGENT
+        findings.append(Finding(Severity.WARNING, text, fix, subject=_subject(guest)))
+    elif has_copy and logged.disabled:
+        text = _FREEZE_DISABLED.format(guest=_label(guest), line=logged.disabled)
+        findings.append(Finding(Severity.NOTE, text, subject=_subject(guest)))
+    return findings
+
+
+def describe_failed_thaw(guest: GuestEntry, line: str) -> Finding:
+    return _with_remedy(_NOT_THAWED.format(line=line), guest, line)
+
+
+def describe_frozen_vm(guest: GuestEntry) -> Finding:
+    return _with_remedy(_FROZEN, guest, "")
+
+
+def _with_remedy(text: Text, guest: GuestEntry, line: str) -> Finding:
+    """Put the command into the text, because a request's card and the shell do not show a result's fixes."""
+    command = _thaw_command(guest, line)
+    text = text.format(guest=_label(guest), node=guest.node, command=command)
+    fix = None if guest.kind == LXC else _REVIVE_AGENT.format(command=command, vmid=guest.id)
+    return Finding(Severity.BAD, text, fix, subject=_subject(guest))
+
+
+def _thaw_command(guest: GuestEntry, line: str) -> str:
+    if guest.kind != LXC:
+        return f"qm guest cmd {guest.id} fsfreeze-thaw"
+    if mount_point := _MOUNT_POINT.match(line):
+        return f"fsfreeze --unfreeze {shlex.quote(mount_point[1])}"
+    return f"lxc-unfreeze -n {guest.id}"
+
+
+def _label(guest: GuestEntry) -> str:
+    return f"{guest_type(guest.kind)} {guest_label(guest.id, guest.name)}"
+
+
+def _subject(guest: GuestEntry) -> Subject:
+    return Subject((NodeName(guest.node),), (guest.id,))
+
+
+_NOT_THAWED = Text(
+    "{guest} was not thawed, and may be unable to write. On {node}, run `{command}`. Log: “{line}”",
+    code="guest.thaw-failed",
+)
+_FROZEN = Text(
+    "{guest} cannot write: its guest agent has frozen its file systems. On {node}, run `{command}`", code="guest.frozen"
+)
+_NOT_FROZEN = Text(
+    "{guest} was not frozen, so this copy is only crash-consistent, as after a power cut: “{line}”",
+    code="guest.freeze-failed",
+)
+_FREEZE_DISABLED = Text(
+    "{guest} is not set up for a freeze by the guest agent, so this copy is only crash-consistent: “{line}”",
+    code="guest.freeze-disabled",
+)
+_CHECK_AGENT = Text("For a consistent copy, check the QEMU guest agent inside the VM, then make another")
+_REVIVE_AGENT = Text(
+    "If the guest agent does not answer, restart it from the VM's console and repeat `{command}`. "
+    "As a last resort: {suggestion}"
+).suggest("guest reboot {vmid} --force", has_button=False)

@@ -1,0 +1,1 @@
+"""Facts about storages: their definitions, space, volumes and replication."""

@@ -1,0 +1,1 @@
+"""Facts about Proxmox VE's tasks: the running ones, their history and their logs."""

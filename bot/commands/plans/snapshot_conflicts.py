@@ -1,0 +1,59 @@
+"""Warn if `guest snapshot` would keep an approved rollout or change from migrating the guest."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from dataclasses import replace
+
+from bot.cluster.changes.approved_guests import ApprovedGuest, ApprovedGuests
+from bot.cluster.operations.moved_guests import find_moved_guests
+from bot.cluster.pve.guests.selector import guest_type
+from bot.commands.rollout.effects import RolloutSchedule
+from bot.core.action import Finding, Severity
+from bot.core.guest_label import guest_label
+from bot.core.i18n import Text
+from bot.core.plan import Plan
+from bot.core.times.parsing import format_timestamp
+
+_NO_MIGRATION, _NO_LIVE_MIGRATION = "guest.snapshot-pins-guest", "guest.snapshot-no-live-migration"
+
+
+def with_snapshot_conflicts(plan: Plan, load_schedule: Callable[[], RolloutSchedule]) -> Plan:
+    """Call this before the routine verdict, which the warnings decide."""
+    if (plan.action, plan.verb) != ("guest", "snapshot"):
+        return plan
+    schedule = load_schedule()
+    findings: list[Finding] = []
+    for guest in ApprovedGuests.from_stored(plan.preconditions).guests:
+        codes = {finding.code for finding in plan.findings if guest.vmid in finding.subject.guests}
+        runs = guest.status != "stopped"
+        if _NO_MIGRATION in codes or (runs and _NO_LIVE_MIGRATION in codes):
+            findings += _find_conflicts(guest, schedule, runs=runs)
+    return replace(plan, findings=(*findings, *plan.findings))
+
+
+def _find_conflicts(guest: ApprovedGuest, schedule: RolloutSchedule, *, runs: bool) -> Iterator[Finding]:
+    vmid = guest.vmid
+    node = guest.node
+    label = f"{guest_type(guest.kind)} {guest_label(vmid, guest.name)}"
+    for rollout in schedule.rollouts:
+        is_drained = any(work.node == node and work.drains for work in rollout.remaining)
+        if runs and is_drained and vmid not in rollout.scope.guests.shutdown:
+            moment = format_timestamp(rollout.begun_us or rollout.scope.start_us)
+            text = _BREAKS_ROLLOUT.format(id=rollout.parent.id, moment=moment, node=node, guest=label)
+            yield Finding(Severity.WARNING, text, _AVOID)
+    for request in schedule.waiting_changes:
+        if vmid in find_moved_guests(request.plan, with_maintenance=runs):
+            text = _BREAKS_CHANGE.format(id=request.id, words=request.plan.summary, guest=label)
+            yield Finding(Severity.WARNING, text, _AVOID)
+
+
+_BREAKS_ROLLOUT = Text(
+    "This snapshot would halt rollout {id} (from {moment}), which has to migrate {guest} off {node}",
+    code="guest.snapshot-breaks-rollout",
+)
+_BREAKS_CHANGE = Text(
+    "This snapshot would block the approved request {id} ({words}), which has to migrate {guest}",
+    code="guest.snapshot-breaks-request",
+)
+_AVOID = Text("Take the snapshot afterwards, or make a backup instead")

@@ -1,0 +1,70 @@
+"""List the fixed commands that actions run on nodes, for `check` and the reader."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+from typing import Any, get_args, get_origin
+
+from bot.cluster.pve.ceph import is_ceph_absent
+from bot.commands.reads.gather import declared_fields
+from bot.core.action import Action, CommandResult, Fact, ParseError, PerNode
+
+# One fact for each line of the sudoers list of 0.1.0. Nodes may still have that list, so every later read is optional.
+_REQUIRED_FACTS = """
+AcmeAccounts AcmePlugins Addresses AuthorityDigest AuthorityFiles Booted Ceph Certificates Clock ConfChange ConfTest
+CorosyncConf CorosyncLog CorosyncPackage CorosyncUnit CorosyncVersion Guests Ha HaLog HaPackage HaResources HaRules
+HostKeys Identity KeyLists Leftovers LinkRecord LinkStats LoadedTotem LocalConf LocalGuests LoginKeys Lrms Members
+Mounts NftTables NodeAcme NodeFiles NodeFolders OwnKey OwnName PmxcfsLog PveVersion QdeviceDaemon QdeviceStore
+Quorum Replication Resources RevertTimer RunningConfig Services Storages Tfa UdpSockets Writable
+"""
+
+
+@dataclass(frozen=True)
+class NodeRead:
+    """A command that the SSH user must be able to run, with the facts parsed from it and the actions using it."""
+
+    argv: tuple[str, ...]
+    facts: tuple[type[Fact], ...]
+    actions: tuple[str, ...]
+
+    @property
+    def is_required(self) -> bool:
+        """Whether `check` fails on a node that cannot run this command."""
+        return any(fact.__name__ in _REQUIRED_FACTS.split() and self.argv == tuple(fact.ARGV) for fact in self.facts)
+
+    def parse_error(self, output: CommandResult) -> str | None:
+        """Return an error if no fact can parse the output. One is enough: data for the others may be absent."""
+        if "ceph" in self.argv and is_ceph_absent(output):  # actions send these only to a node that uses Ceph
+            return None
+        message = ""
+        for fact in self.facts:
+            try:
+                fact.parse(output)
+            except ParseError as error:
+                message = str(error)
+            else:
+                return None
+        return message
+
+
+def list_node_reads(actions: Mapping[str, Action]) -> tuple[NodeRead, ...]:
+    """Return each command once, in the order the actions declare them."""
+    users_by_argv: dict[tuple[str, ...], list[tuple[type[Fact], str]]] = {}
+    for name, fact in _declared_facts(actions):
+        for argv in filter(None, (fact.ARGV, getattr(fact, "BRIEF_ARGV", None))):
+            users_by_argv.setdefault(tuple(argv), []).append((fact, name))
+    return tuple(NodeRead(argv, *_deduplicate(pairs)) for argv, pairs in users_by_argv.items())
+
+
+def _declared_facts(actions: Mapping[str, Action]) -> Iterator[tuple[str, type[Fact]]]:
+    for name, action in actions.items():
+        for subcommand in (form for each in action.subcommands for form in each.forms):
+            for _, kind, _ in declared_fields(subcommand.facts):
+                fact = get_args(kind)[0] if get_origin(kind) is PerNode else kind
+                if hasattr(fact, "ARGV"):  # the others are API or follow-up reads
+                    yield name, fact
+
+
+def _deduplicate(pairs: list[tuple[Any, str]]) -> tuple[tuple[type[Fact], ...], tuple[str, ...]]:
+    return tuple(dict.fromkeys(fact for fact, _ in pairs)), tuple(dict.fromkeys(name for _, name in pairs))

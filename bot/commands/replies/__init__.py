@@ -1,0 +1,1 @@
+"""Help pages, and what the pipeline adds to any reply: buttons, links, evidence and advice."""

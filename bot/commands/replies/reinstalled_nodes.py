@@ -1,0 +1,96 @@
+"""Lead a reply about a reinstalled node with what `status` says of it. Most commands see only a symptom."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, replace
+
+from bot.cluster.conf.files import LocalConf
+from bot.cluster.conf.model import CorosyncConf
+from bot.cluster.health.headlines import lead_with_cause
+from bot.cluster.pve.guests.index import GuestIndex
+from bot.cluster.pve.members import Members
+from bot.cluster.quorum.quorumtool import Quorum
+from bot.cluster.quorum.views import ClusterViews
+from bot.commands.reads.gather import FactCollector
+from bot.commands.replies.refusal_causes import NODE_ABSENT
+from bot.commands.syntax.parser import Command
+from bot.core.action import NOT_QUERIED, Finding, FollowupReads, PerNode, Report, Severity
+from bot.core.names import NodeName
+
+# The reads that would otherwise call such a node healthy, or send the user in search of a cause.
+_MEMBERSHIP_READS = frozenset({"corosync", "diagnose", "impact", "nodes"})
+# Their advice assumes that the node can rejoin or migrate its guests, or it names one step out of order.
+_WRONG_ADVICE = NODE_ABSENT | {
+    "corosync.restore-standalone",
+    "corosync.start-conf-missing",
+    "diagnose.join-incomplete",
+    "impact.may-still-run",
+    "join.name-taken",
+    "recover.node-answers",
+    "remove.has-guests",
+    "remove.node-answers-api",
+    "remove.node-answers-member",
+    "remove.node-answers-ssh",
+    "return.no-run",
+}
+
+
+@dataclass(frozen=True)
+class _Facts:
+    quorum: PerNode[Quorum]
+    members: PerNode[Members]
+    conf: PerNode[CorosyncConf]
+    local: PerNode[LocalConf]
+    index: PerNode[GuestIndex] = NOT_QUERIED
+
+    @property
+    def views(self) -> ClusterViews:
+        return ClusterViews(self.quorum, self.members, self.conf, local=self.local)
+
+    def followup_reads(self) -> FollowupReads:
+        readers = [node for node in self.views.ring if node in self.conf.by_node]
+        return {"index": dict.fromkeys(readers[:1], GuestIndex.ARGV)}
+
+    def guests_on(self, node: NodeName) -> list[int] | None:
+        index = self.index.any
+        return None if index is None else [guest.id for guest in index.by_id.values() if guest.node == node]
+
+
+def find_suspects(command: Command, report: Report, collector: FactCollector) -> list[NodeName]:
+    """Return the nodes that the reply is about and that may have been reinstalled, without a further read."""
+    named = getattr(command.args, "node", None)
+    if command.verb.change is None and command.action.name not in _MEMBERSHIP_READS:
+        return []
+    if command.action.name == "diagnose" and not named:  # it runs the health check itself
+        return []
+    suspects = list(collector.fitness.unclustered)
+    suspects += [node for node, verdict in collector.verdicts().items() if verdict.has_new_host_key]
+    if command.verb.change is None:
+        return [node for node in suspects if named in {None, node}]
+    blamed = [finding.text.values.get("node") for finding in report.findings if finding.blocks]
+    return [node for node in suspects if node == named or node in blamed]
+
+
+def explain_reinstalled(command: Command, report: Report, suspects: list[NodeName], collector: FactCollector) -> Report:
+    """Ask all nodes, since only the members know whether the cluster lists a host."""
+    facts: _Facts = collector.gather(_Facts, _Facts.followup_reads)
+    for node in suspects:
+        cause = facts.views.explain_reinstalled(node, facts.guests_on(node))
+        if cause is None:
+            continue
+        others = [
+            _without_wrong_advice(finding, node)
+            for finding in report.findings
+            if finding.blocks or (finding.code, finding.subject.nodes) != (cause.code, (node,))
+        ]
+        report = replace(report, level=Severity.BAD, findings=(cause, *others))
+        if command.action.name == "diagnose":  # its headline is a finding, and so no summary
+            report = replace(report, headline=cause.text)
+        elif command.verb.change is None:
+            report = lead_with_cause(report)
+    return report
+
+
+def _without_wrong_advice(finding: Finding, node: NodeName) -> Finding:
+    is_wrong = finding.code in _WRONG_ADVICE and finding.text.values.get("node") == node
+    return replace(finding, fix=None, command="") if is_wrong else finding

@@ -1,0 +1,165 @@
+"""Turn the commands that a report suggests into its buttons. docs/development/suggestions.md has the whole path."""
+
+from __future__ import annotations
+
+import re
+import shlex
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
+
+from bot.commands.policy import BUILT_IN_ACTIONS, OPT_IN_ACTIONS, RISKS, Rule, governing_actions, is_enabled, risk_of
+from bot.commands.replies.log_advice import logs_for_advice, logs_for_finding
+from bot.commands.syntax.parser import SLASH, parse
+from bot.core.action import Action, Finding, Report, Risk
+from bot.core.attachments import NavButton
+from bot.core.i18n import Text, UserError
+from bot.core.names import ClusterName
+from bot.core.overrides import CAN_ACCEPT
+
+_COMMAND = re.compile(rf"(?P<backtick>`?){SLASH} (?P<line>(?:[^,;:()!?“”\n]|[,:](?=\S))*)")
+_PLACEHOLDER = re.compile(r"[A-Z…{]")  # NODE, KEY=VALUE…: for the user to fill in
+_PATCHING = frozenset({"update", "updates", "reboot", "poweroff", "return"})
+_FURTHER_LOGS_MAX = 3
+_CARRIED_MAX = 1_500  # a button's value holds 2,000 characters
+
+
+def add_suggestions(
+    report: Report,
+    actions: Mapping[str, Action],
+    rules: Sequence[Rule] | None = None,
+    cluster: ClusterName | None = None,
+    *,
+    source: str = "",
+) -> Report:
+    """Fill in `Report.commands`, and `Finding.command` where it is empty. Omit commands that `rules` leave off.
+
+    `source` names the action that wrote the report. The bot's own actions suggest commands only as values, so nothing
+    that they quote can become a button. The prose of any other is searched too.
+    """
+    findings = tuple(_with_suggestion(finding, actions, source) for finding in report.findings)
+    steps = dict.fromkeys(button_of(step, actions, source) for step in report.next)
+    has_button = {"", *(finding.command for finding in findings)}
+    report = replace(report, findings=findings, commands=tuple(line for line in steps if line not in has_button))
+    if rules is None:
+        return report
+    report = keep_buttons(report, lambda line: _is_line_enabled(line, actions, rules, cluster))
+    report = replace(report, buttons=tuple(_with_cluster(button, cluster) for button in report.buttons))
+    if rules and is_enabled("logs", Risk.READ, cluster, rules):
+        return _with_log_buttons(report, reads_prose=source not in BUILT_IN_ACTIONS)
+    return report
+
+
+def button_of(advice: Text, actions: Mapping[str, Action], source: str) -> str:
+    """Return the button for advice from the action `source`, or "". A later command depends on the first."""
+    for _, button in advice.suggestions():
+        return button if button and _is_command(button, actions) else ""
+    return "" if source in BUILT_IN_ACTIONS else extract_command(advice, actions)
+
+
+def keep_buttons(report: Report, is_wanted: Callable[[str], bool]) -> Report:
+    """Remove the other buttons. The advice around them stays."""
+    findings = []
+    for finding in report.findings:
+        is_unwanted = bool(finding.command) and not is_wanted(finding.command)
+        findings.append(replace(finding, command="") if is_unwanted else finding)
+    buttons = tuple(button for button in report.buttons if not _changes_guest(button) or is_wanted(button.line))
+    return replace(
+        report, findings=tuple(findings), commands=tuple(filter(is_wanted, report.commands)), buttons=buttons
+    )
+
+
+def _changes_guest(button: NavButton) -> bool:
+    """Tell the buttons in a guest's details, which are suggestions too, from those for paging."""
+    return button.line.startswith("guest ")
+
+
+def _with_cluster(button: NavButton, cluster: ClusterName | None) -> NavButton:
+    if cluster and _changes_guest(button) and "--cluster" not in button.line.split():
+        return replace(button, line=f"{button.line} --cluster {cluster}")
+    return button
+
+
+def _with_log_buttons(report: Report, *, reads_prose: bool) -> Report:
+    """Offer `logs` for shell advice. If a finding already has a button, this one goes to the end of the report."""
+    findings = []
+    advised = []
+    for finding in report.findings:
+        line = logs_for_finding(finding, reads_prose=reads_prose)
+        advised.append(line)
+        findings.append(replace(finding, command=finding.command or line))
+    advised += [logs_for_advice(step, reads_prose=reads_prose) for step in report.next]
+    has_button = {"", *report.commands, *(finding.command for finding in findings)}
+    further = [line for line in dict.fromkeys(advised) if line not in has_button]
+    return replace(report, findings=tuple(findings), commands=(*report.commands, *further[:_FURTHER_LOGS_MAX]))
+
+
+def _is_line_enabled(
+    line: str, actions: Mapping[str, Action], rules: Sequence[Rule], cluster: ClusterName | None
+) -> bool:
+    is_opt_in = line.partition(" ")[0] in OPT_IN_ACTIONS or "--fence" in line.split() or line.startswith("tasks log ")
+    if not is_opt_in or not _is_command(line, actions):
+        return True
+    command = parse(line, actions)
+    return all(is_enabled(action, risk_of(command), cluster, rules) for action in governing_actions(command))
+
+
+def carry_reason_and_ticket(report: Report, action: str, reason: str, ticket: str) -> Report:
+    """Add a request's reason and ticket to the buttons that continue its job, such as the next node's update."""
+    given = (("--ticket", ticket), ("--reason", reason))
+    options = "".join(f" {name}={shlex.quote(value)}" for name, value in given if value)
+    related = _PATCHING if action in _PATCHING else {action}
+
+    def carried(line: str) -> str:
+        name, subcommand, *_ = [*line.split(), "", ""]
+        risk = RISKS.get((name, subcommand), RISKS.get((name, name), Risk.READ))
+        fits = len(line + options) <= _CARRIED_MAX
+        return line + options if name in related and risk is not Risk.READ and fits else line
+
+    findings = tuple(replace(finding, command=carried(finding.command)) for finding in report.findings)
+    return replace(report, findings=findings, commands=tuple(map(carried, report.commands)))
+
+
+def _with_suggestion(finding: Finding, actions: Mapping[str, Action], source: str) -> Finding:
+    if finding.command or finding.fix is None or finding.code == CAN_ACCEPT.code:  # an override has to be typed
+        return finding
+    return replace(finding, command=button_of(finding.fix, actions, source))
+
+
+def extract_command(fix: Text, actions: Mapping[str, Action]) -> str:
+    """Return the first command in the text, without /pve-cluster; empty if there is none or it is incomplete.
+
+    This is only for texts without a `Suggestion`: stored ones, and those of other people's actions.
+    A command in backticks has a condition that the user must check first, so it gets no button.
+    """
+    mention = _COMMAND.search(fix.render("en"))
+    if mention is None or mention["backtick"]:
+        return ""
+    return _longest_command(mention["line"].split(), actions)
+
+
+def _longest_command(tokens: list[str], actions: Mapping[str, Action]) -> str:
+    """Return the longest prefix that is a command, ignoring any prose or full stop after it."""
+    for count in range(len(tokens), 0, -1):
+        line = " ".join(tokens[:count]).rstrip(".")
+        if _is_command(line, actions):
+            return "" if _is_incomplete(tokens[:count], tokens[count:], actions) else line
+    return ""
+
+
+def _is_incomplete(tokens: list[str], after: list[str], actions: Mapping[str, Action]) -> bool:
+    """Return whether the following tokens belong to the command and need the user to complete them."""
+    if not after or tokens[-1].endswith("."):
+        return False
+    subcommands = (
+        {subcommand.name.split()[0] for subcommand in actions[tokens[0]].subcommands} if len(tokens) == 1 else set()
+    )
+    return after[0].rstrip(".") in subcommands or _PLACEHOLDER.search(after[0]) is not None
+
+
+def _is_command(line: str, actions: Mapping[str, Action]) -> bool:
+    if _PLACEHOLDER.search(line):
+        return False
+    try:
+        return parse(line, actions).action.name == line.split(maxsplit=1)[0]
+    except UserError:
+        return False

@@ -1,0 +1,1 @@
+"""From the typed line to an action, a subcommand and its arguments."""

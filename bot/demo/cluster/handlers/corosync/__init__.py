@@ -1,0 +1,1 @@
+"""Simulate corosync, its links and the QDevice."""

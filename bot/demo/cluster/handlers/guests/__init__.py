@@ -1,0 +1,1 @@
+"""Simulate the commands that read and change guests."""

@@ -1,0 +1,1 @@
+"""Simulate creating a cluster, and adding and removing nodes."""

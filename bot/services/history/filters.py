@@ -1,0 +1,186 @@
+"""Turn the arguments of `history` into a query, with the filter rules of `audit`."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, replace
+from difflib import get_close_matches
+from functools import cached_property
+from itertools import pairwise
+
+from bot.approvals.request import State
+from bot.commands.syntax.audit_filters import ROLE_FILTERS
+from bot.core.i18n import Text, UserError
+from bot.core.names import truncate
+from bot.core.times.grammar import calendar_names
+from bot.core.times.parsing import calendar_words, fold
+from bot.ledger.history import BREAK_GLASS, CHANGE, INCIDENT, INCIDENT_OUTCOMES, RUN, HistoryQuery
+from bot.ledger.query import AuditQuery, LedgerReader
+from bot.services.audit.args import Filter, ListArgs
+from bot.services.audit.filters import (
+    OUTCOMES,
+    WHAT,
+    Caller,
+    FilterValues,
+    require_once,
+    resolve_filters,
+    resolve_person,
+)
+from bot.services.audit.service import format_command
+from bot.services.history.action import NAME, SearchArgs, Selector
+from bot.services.history.words import sort_words
+
+_KINDS = {
+    **dict.fromkeys(("change", "changement", "request"), CHANGE),
+    **dict.fromkeys(("breakglass", "break-glass"), BREAK_GLASS),
+    "incident": INCIDENT,
+    "run": RUN,
+}
+_MAX_TRAILING_WORDS = 6
+_OUTCOMES = (*(state.value for state in State if state is not State.REFUSED), *INCIDENT_OUTCOMES)
+_SAME_OUTCOME = {"good": State.SUCCEEDED.value, "done": State.SUCCEEDED.value, "unknown": State.INDETERMINATE.value}
+
+
+@dataclass(frozen=True)
+class HistorySearch:
+    """A query, and its arguments with absolute times.
+
+    Attributes:
+        bare_node: A word that was taken for a node's name.
+        is_unknown_node: Whether the query's node is not configured. A removed node still has a history.
+        near: The name or time that is closest to an unknown node.
+    """
+
+    query: HistoryQuery
+    arguments: str
+    bare_node: str = ""
+    is_unknown_node: bool = False
+    near: str = ""
+
+    @property
+    def line(self) -> str:
+        return f"{NAME}{self.arguments}"
+
+
+def resolve_search(
+    args: SearchArgs,
+    cluster: str | None,
+    caller: Caller,
+    values: FilterValues,
+    records: LedgerReader,
+    *,
+    nodes: Collection[str] | None = None,
+) -> HistorySearch:
+    """Build the search, given the configured `nodes`. Raise `UserError` for unknown or contradictory values."""
+    known = _HistoryValues(values, records, {*(nodes or ()), *_nodes_named_like_months(args, caller, records)})
+    try:
+        search = _resolve(args.filters, cluster, caller, known, mine=args.mine)
+    except UserError:
+        for words in _shorter_values(args.filters):
+            with suppress(UserError):
+                search = _resolve(words, cluster, caller, known, mine=args.mine)
+                break
+        else:
+            raise
+    node = search.query.audit.node.lower()
+    if not node or nodes is None or node in {name.lower() for name in nodes}:
+        return search
+    # The nodes are not listed by cluster, so a reader from whom one is hidden gets no names.
+    names = [] if caller.reach.but else [*sorted(nodes), *sorted(values.clusters())]
+    near = get_close_matches(node, [*names, *(calendar_words() if search.bare_node else ())], n=1, cutoff=0.7)
+    return replace(search, is_unknown_node=True, near="".join(near))
+
+
+def _nodes_named_like_months(args: SearchArgs, caller: Caller, records: LedgerReader) -> Iterator[str]:
+    """Yield names such as mars if they have changes: a removed node is not configured, but has a history."""
+    for previous, word in pairwise(("", *args.filters)):
+        follows_day = previous[:1].isdecimal()
+        if word.isalpha() and not follows_day and word.lower() in calendar_names("months"):
+            changes = records.history(HistoryQuery(AuditQuery(node=word, reach=caller.reach), CHANGE), limit=1)
+            if changes.rows:
+                yield word
+
+
+def _shorter_values(words: Sequence[Selector]) -> Iterator[tuple[Selector, ...]]:
+    """Yield the other readings: a value extends to the next filter, so `what:reboot pve02 7d` arrives as one."""
+    for at, word in enumerate(words):
+        parts = [] if word.startswith("text:") else word.split()
+        for end in range(len(parts) - 1, 0, -1)[:_MAX_TRAILING_WORDS]:
+            with suppress(UserError):
+                yield (*words[:at], *map(Selector, (" ".join(parts[:end]), *parts[end:])), *words[at + 1 :])
+
+
+def _resolve(
+    words: Sequence[Selector], cluster: str | None, caller: Caller, values: _HistoryValues, *, mine: bool
+) -> HistorySearch:
+    plain = [word for word in words if not word.is_filter]
+    bare = sort_words(plain, {*values.nodes, *values.clusters()} if plain else (), caller.calendar)
+    guests, names = bare.guests, bare.names
+    if len(guests) > 1 or len(names) > 1:
+        raise UserError(ONE_SUBJECT)
+    filters = [*bare.period, *(Filter(word) for word in words if word.is_filter)]
+    is_cluster = bool(names) and names[0] in values.clusters()
+    filters = [*(Filter(f"{'cluster' if is_cluster else 'node'}:{name}") for name in names), *filters]
+    require_once(filters)
+    given = {filter_.name: filter_.value for filter_ in filters}
+    what = _what(given["what"], caller, values) if "what" in given else ""
+    shared = tuple(_with_state(filter_) for filter_ in filters if filter_.name not in {"what", *ROLE_FILTERS})
+    audit = resolve_filters(ListArgs(shared, mine=mine), cluster, caller, values)
+    requesters = resolve_person("requester", given.get("requester"), caller, values)
+    approvers = resolve_person("approver", given.get("approver"), caller, values)
+    query = HistoryQuery(audit, what, "".join(guests), requesters=requesters, approvers=approvers)
+    named = None if "cluster" in given else cluster
+    arguments = format_command(ListArgs(tuple(filters), mine=mine), named, audit, " ".join(["", *guests]))
+    return HistorySearch(query, arguments, "" if is_cluster else "".join(names))
+
+
+def _what(word: str, caller: Caller, values: FilterValues) -> str:
+    name, actions = WHAT.get(fold(word), fold(word)), set(values.actions()) - {"requests", "guests"}  # reads
+    for candidate in (name, name.removesuffix("s")):
+        if candidate in _KINDS:
+            return _KINDS[candidate]
+        if candidate in actions:
+            return candidate
+    resolve_filters(ListArgs((Filter(f"what:{word}"),)), None, caller, values)  # raises with the closest name
+    raise UserError(EVENTS_ONLY.format(word=truncate(word)))
+
+
+def _with_state(filter_: Filter) -> Filter:
+    same = (
+        _SAME_OUTCOME.get(OUTCOMES.get(fold(filter_.value), fold(filter_.value))) if filter_.name == "outcome" else None
+    )
+    return Filter(f"outcome:{same}") if same else filter_
+
+
+@dataclass(frozen=True)
+class _HistoryValues:
+    audit: FilterValues
+    records: LedgerReader
+    nodes: Collection[str]
+
+    def people(self) -> Mapping[str, frozenset[str]]:
+        return self._people
+
+    @cached_property
+    def _people(self) -> Mapping[str, frozenset[str]]:
+        """Read the people once, however many filters name one. Names are compared without case and accents."""
+        accounts = {fold(name): known for name, known in self.audit.people().items()}
+        for participant in self.records.participants():
+            name = fold(participant.name)
+            accounts.setdefault(fold(participant.account), frozenset({participant.account}))
+            accounts[name] = accounts.get(name, frozenset()) | {participant.account}
+        return accounts
+
+    def actions(self) -> Collection[str]:
+        return self.audit.actions()
+
+    def clusters(self) -> Collection[str]:
+        return self.audit.clusters()
+
+    def outcomes(self) -> Collection[str]:
+        return _OUTCOMES
+
+
+ONE_SUBJECT = Text("Name at most one node and one VMID. Filters have the form who:alice or since:yesterday.")
+EVENTS_ONLY = Text("“{word}” selects events, not changes. Run: {suggestion}").suggest("audit what:{word}")

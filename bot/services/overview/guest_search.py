@@ -1,0 +1,86 @@
+"""Find guests by a part of their name or VMID, in the lists that the bot has stored."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping
+from heapq import nsmallest
+from typing import NamedTuple
+
+from bot.cluster.pve.guests.selector import GuestSelector
+from bot.core.guest_label import given_name, guest_label
+from bot.core.i18n import Text, UserError, verbatim
+from bot.core.names import ClusterName
+from bot.services.overview.state import GuestMatch
+
+_DECORATION = re.compile(r"^(?:vm|ct)[: ]+(?=\d)|·")  # as the bot itself writes a guest
+
+
+class _Hit(NamedTuple):
+    """The fields are in the order of the ranking."""
+
+    distance: int
+    is_elsewhere: bool
+    lowercase_name: str
+    cluster: ClusterName
+    vmid: int
+    name: str
+
+
+def search_guests(
+    lists: Mapping[ClusterName, str], query: str, here: ClusterName | None, limit: int
+) -> list[GuestMatch]:
+    """Rank exact matches first, then prefixes, then the rest. Each further word must match too, or name the cluster.
+
+    Args:
+        lists: A line of "VMID NAME" per guest, by cluster.
+        query: What the user has typed. An empty one matches every guest.
+        here: The cluster whose guests win a tie.
+        limit: The number of matches to return.
+    """
+    words = _DECORATION.sub(" ", query.lower()).split()
+    hits = (hit for cluster, lines in lists.items() for hit in _search(cluster, lines, words, here))
+    matches = {}
+    for hit in nsmallest(limit, hits):
+        is_id_shared = f"\n{lists[hit.cluster]}".count(f"\n{hit.vmid} ") > 1  # on standalone hosts
+        needs_name = is_id_shared and _is_selector(given_name(hit.vmid, hit.name))
+        line = f"guests {hit.name if needs_name else hit.vmid} --cluster {hit.cluster}"
+        matches[line] = GuestMatch(verbatim(guest_label(hit.vmid, hit.name)), hit.cluster, line)
+    return [*matches.values()]
+
+
+def _search(cluster: ClusterName, lines: str, words: list[str], here: ClusterName | None) -> Iterator[_Hit]:
+    # A single word is about the guest, or "prod" would bury `prod-db` among all guests of pve-prod.
+    wanted = [word for word in words if len(words) == 1 or word not in cluster.lower()] or words
+    first = wanted[0] if wanted else ""
+    for line in lines.splitlines():
+        lowercase = line.lower()
+        if first not in lowercase or not all(word in lowercase for word in wanted[1:]):
+            continue
+        vmid, _, name = line.partition(" ")
+        yield _Hit(_distance(first, vmid, name.lower()), cluster != here, name.lower(), cluster, int(vmid), name)
+
+
+def _distance(word: str, vmid: str, name: str) -> int:
+    if word and word in {vmid, name}:
+        return 0
+    return 1 if vmid.startswith(word) or name.startswith(word) else 2
+
+
+def _is_selector(word: str) -> bool:
+    try:
+        GuestSelector(word)
+    except UserError:
+        return False
+    return True
+
+
+def offer_lookup(cluster: ClusterName, query: str) -> GuestMatch:
+    """Offer to ask a cluster whose list is missing or outdated."""
+    if _is_selector(query):
+        return GuestMatch(_LOOK_UP.format(word=query), cluster, f"guests {query} --cluster {cluster}")
+    return GuestMatch(_LIST, cluster, f"guests --cluster {cluster}")
+
+
+_LOOK_UP = Text("Ask the cluster for “{word}”")
+_LIST = Text("Ask the cluster for its guests")
