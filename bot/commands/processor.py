@@ -84,6 +84,7 @@ from bot.core.enrollment import enroll_new_host, for_cluster
 from bot.core.i18n import Text, UserError, join_texts
 from bot.core.identity import MembershipStatus, User
 from bot.core.introspect import field_types
+from bot.core.legacy.plans import actions_for_line
 from bot.core.menus import Menu, MenuSpec
 from bot.core.names import ClusterName, NodeName
 from bot.core.plan import Host, Plan
@@ -734,12 +735,7 @@ class CommandProcessor:
         return max(change.settle_s, change.bmc_settle_s if has_bmcs else 0)
 
     def _parse(self, approved: Plan) -> Command:
-        if (approved.action, approved.verb) == ("power", "on"):
-            # Up to 0.5.0, `power NODE` meant `on`, so a stored line may lack that word.
-            power = self.actions["power"]
-            only_on = tuple(subcommand for subcommand in power.subcommands if subcommand.name == "on")
-            return parser.parse(approved.line, {"power": replace(power, subcommands=only_on)})
-        return parser.parse(approved.line, self.actions)
+        return parser.parse(approved.line, actions_for_line(approved, self.actions))
 
     def _parse_if_valid(self, approved: Plan) -> Command | None:
         """Parse the plan's command line; return None if the command or cluster no longer exists."""

@@ -1,0 +1,21 @@
+"""The plans of earlier releases. A stored plan is hashed, so these functions interpret it and never rewrite it."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import replace
+
+from bot.core.action import Action
+from bot.core.plan import Plan
+
+
+def actions_for_line(plan: Plan, actions: Mapping[str, Action]) -> Mapping[str, Action]:
+    """Return the actions under which the plan's command line means what it did when it was typed.
+
+    Up to 0.5.0, `power NODE` meant `power on NODE`. It now asks for the state.
+    """
+    if (plan.action, plan.verb) != ("power", "on"):
+        return actions
+    power = actions["power"]
+    only_on = tuple(subcommand for subcommand in power.subcommands if subcommand.name == "on")
+    return {"power": replace(power, subcommands=only_on)}
