@@ -14,6 +14,7 @@ from bot.core.i18n import Text, UserError
 from bot.core.menus import MenuSpec
 from bot.core.names import NodeName, truncate
 from bot.core.redact import redact
+from bot.core.traits import Trait
 
 A = TypeVar("A")
 F = TypeVar("F")
@@ -515,6 +516,9 @@ class Subcommand(Generic[A, F]):
             it. It has the same name, so the same policy applies.
         whole_cluster: The form that `--all` selects, if that is no rollout. It has the same name too.
         menu: What its form offers for one argument, once the guest is known.
+        form_title: The title of its form in Slack, of at most 24 characters. By default, that is the command.
+        examples: Its command lines for `help`, without /pve-cluster.
+        traits: What shared code has to know about it, besides its action's traits.
     """
 
     name: str
@@ -530,6 +534,9 @@ class Subcommand(Generic[A, F]):
     rollout: Subcommand[Any, Any] | None = None
     whole_cluster: Subcommand[Any, Any] | None = None
     menu: MenuSpec | None = None
+    form_title: Text | None = None
+    examples: tuple[str, ...] = ()
+    traits: Trait = Trait.NONE
 
     @property
     def forms(self) -> tuple[Subcommand[Any, Any], ...]:
@@ -546,9 +553,10 @@ class Action:
     Attributes:
         subcommands: The subcommands. The first is the default.
         help: The text for `help NAME`: the purpose, the underlying commands and any caveats.
-        examples: The command lines that `help NAME` starts with, without /pve-cluster.
+        examples: The command lines that `help NAME` starts with, without /pve-cluster. Its subcommands' follow.
         keywords: Words or expressions, in any language, that lead a phrase to this action.
         group: The section of `help` that lists it. By default, that is "Other actions".
+        traits: The traits that all its subcommands have.
     """
 
     name: str
@@ -558,6 +566,7 @@ class Action:
     examples: tuple[str, ...] = ()
     keywords: tuple[str, ...] = ()
     group: Literal["health", "guests", "maintenance", "membership"] | None = None
+    traits: Trait = Trait.NONE
 
 
 @dataclass(frozen=True)
