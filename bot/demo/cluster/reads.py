@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from hashlib import sha256
 from importlib import import_module
-from pkgutil import iter_modules
+from pkgutil import walk_packages
 
 from bot.cluster.certs.facts import Certificates
 from bot.cluster.ha.shutdown import DATACENTER_CFG
@@ -61,7 +61,7 @@ _FIRST = (
     run_record.HANDLER,
     reboot.HANDLER,
 )
-MODULES = tuple(import_module(f"{handlers.__name__}.{each.name}") for each in iter_modules(handlers.__path__))
+MODULES = tuple(import_module(each.name) for each in walk_packages(handlers.__path__, f"{handlers.__name__}."))
 HANDLERS: tuple[ReadHandler, ...] = (
     *_FIRST,
     *(each.HANDLER for each in MODULES if hasattr(each, "HANDLER") and each.HANDLER not in _FIRST),
