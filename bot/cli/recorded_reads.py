@@ -12,10 +12,11 @@ from bot.actions.logs.journal import Journal, drop_note_lines
 from bot.cli import config_filters as config
 from bot.cli.config_filters import Filter, Hide, Keys, after, document, each_line, files, sections, setting, whole
 from bot.cluster.host import boot_state, identity
+from bot.cluster.parsing.masks import BACKUP_KEYS, STORAGE_KEYS
 from bot.cluster.pve import key_lists
 from bot.cluster.pve.tasks.history import TaskLogs
 from bot.cluster.pve.vzdump_jobs import CRON_FILE, JOBS_FILE
-from bot.commands.reads.reader_masks import BACKUP_KEYS, STORAGE_KEYS, declared_masks
+from bot.core.masks import declared_masks
 
 
 def _unchanged(text: str, _hide: Hide) -> str:

@@ -49,11 +49,25 @@ _SUSPECT_WORDS = "|".join(
 _SUSPECT_BYTES = rf'"MESSAGE" ?: ?\[(?=[\d, ]*\b(?:{_SUSPECT_WORDS})\b)\K[\d, ]+'
 
 NO_SECRETS = Masks()
-"""For state: numbers, names and paths, without comments, command lines or messages of other programs."""
+"""For numbers, names, paths and public keys, without comments, command lines or messages of other programs.
+
+Configuration qualifies if the command selects only keys that hold no secret, or if every user of the node can read it.
+"""
 LOG_TEXT = Masks(free_text=(".+",))
 """For plain lines of a log, and error messages."""
 JOURNAL_JSON = Masks(hidden=(_SUSPECT_BYTES,), free_text=(rf'"MESSAGE" ?: ?"\K{JSON_STRING}',))
 """For `journalctl --output=json --output-fields=MESSAGE`."""
+UNDECLARED = Masks(
+    hidden=(rf'(?i)"[\w-]*(?:password|passphrase|secret|token|api[_-]?key)" ?: ?"\K{JSON_STRING}',),
+    free_text=(rf'"\K{JSON_STRING}(?=")', r'^(?![ \t]*(?:\[*[{"])).+'),
+)
+"""For the facts of other people's actions, which must keep working: log text, masked so that JSON stays valid."""
+
+
+def declared_masks(fact: type) -> Masks | None:
+    """Return None if the fact declares nothing. Masks are not inherited, because a subclass may run another command."""
+    masks = vars(fact).get("MASKS")
+    return masks if isinstance(masks, Masks) else None
 
 
 def _substitute(pattern: str, replace: Callable[[str], str], output: str) -> str:

@@ -17,8 +17,8 @@ from bot.cluster.pve.guests.needs import GuestConfigs
 from bot.cluster.pve.migration import MoveConditions
 from bot.commands.reads.allowed_reads import list_allowed_reads
 from bot.commands.reads.node_reads import list_node_reads
-from bot.commands.reads.reader_masks import declared_masks
 from bot.core.action import CommandResult
+from bot.core.masks import declared_masks
 from bot.demo.cluster.simulated import SimulatedCluster, pve_new
 from bot.demo.cluster.workloads import sample_cluster
 from tests.real_pve.evidence import EVIDENCE, all_facts

@@ -11,6 +11,7 @@ from bot.cluster.operations.guests.steps import TOOLS
 from bot.cluster.pve.guests.config import NODES_DIR
 from bot.cluster.pve.guests.index import GuestEntry
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 RUNNING, STOPPED = "running", "stopped"
 
@@ -34,6 +35,7 @@ class GuestState:
     COMMAND: ClassVar[tuple[str, ...]] = ("sh", "-c", scripts.STATE, scripts.STATE_NAME)
     REPLACEMENT_COMMAND: ClassVar[tuple[str, ...]] = ("sh", "-c", scripts.QUICK_STATE, scripts.STATE_NAME)
     EARLIER_REPLACEMENTS: ClassVar = (("sh", "-c", scripts.QUICK_STATE_0_9, scripts.STATE_NAME),)
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     status: str
     pid: int = 0
@@ -67,6 +69,7 @@ class GuestProcess:
 
     COMMAND: ClassVar[tuple[str, ...]] = ("sh", "-c", scripts.PROCESS, scripts.PROCESS_NAME)
     REPLACEMENT_COMMAND: ClassVar[tuple[str, ...]] = ("sh", "-c", scripts.PROCESS_OR_SCOPE, scripts.PROCESS_NAME)
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     is_running: bool
 
@@ -85,6 +88,7 @@ class GuestProcess:
 class GuestBackupTasks:
     """The running backup tasks that may cover a guest."""
 
+    MASKS: ClassVar[Masks] = NO_SECRETS
     upids: tuple[str, ...] = ()
 
     @staticmethod

@@ -11,6 +11,7 @@ from bot.cluster.pve.guests.config import NODES_DIR
 from bot.cluster.pve.guests.needs import is_excluded_from_backups, require_grep_output
 from bot.cluster.pve.vzdump_jobs import CRON_FILE, JOBS_FILE, USERS_FILE
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 _FILE = rf"{NODES_DIR}/[^/]+/(?:qemu-server|lxc)/(\d{{1,9}})\.conf"
 _PATTERN = r"^(\[|meta:|mp[0-9]+:|(ide|sata|scsi|virtio)[0-9]+:.*backup=)"
@@ -29,6 +30,7 @@ class BackupOptions:
 
     ARGV: ClassVar[tuple[str, ...]] = ("grep", "-rE", "--include=*.conf", _PATTERN, NODES_DIR)
     MAX_BYTES: ClassVar[int] = 16 << 20
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     excluded_disks: Mapping[int, tuple[str, ...]] = field(default_factory=dict)
     created_s: Mapping[int, int] = field(default_factory=dict)
@@ -63,6 +65,7 @@ class ChangeTimes:
         *("-maxdepth", "3", "-type", "f", "-printf", "%T@ ", "-print"),  # sudoers cannot match "\n"
     )
     MAX_BYTES: ClassVar[int] = 8 << 20
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     guests_s: Mapping[int, int] = field(default_factory=dict)
     files_s: Mapping[str, int] = field(default_factory=dict)

@@ -10,6 +10,7 @@ from typing import ClassVar, Self
 from bot.core.action import CommandResult, ParseError
 from bot.core.failure_cause import find_cause
 from bot.core.i18n import Text, verbatim
+from bot.core.masks import NO_SECRETS, Masks
 from bot.core.names import NodeName
 from bot.core.script_files import load_script
 from bot.core.units import SECOND_US
@@ -53,6 +54,7 @@ class BackupListings:
     REPLACEMENT_COMMAND: ClassVar[tuple[str, ...]] = (*_PERL, _REDUCE_WITH_PROTECTED, str(LIMIT_S))
     TIMEOUT_S: ClassVar[int] = LIMIT_S + 20
     MAX_BYTES: ClassVar[int] = 8 << 20
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     by_storage: Mapping[str, Listing | Text] = field(default_factory=dict)
 

@@ -14,6 +14,7 @@ from bot.cluster.backups.facts import FIELD, INACTIVE, NOT_LISTED, BackupFacts, 
 from bot.cluster.backups.guest_files import ChangeTimes
 from bot.cluster.backups.latest import UNLISTED, LatestBackup, latest_backup, latest_backup_on
 from bot.cluster.backups.listing import Listing
+from bot.cluster.parsing.masks import TASK_LIST
 from bot.cluster.parsing.results import select_nodes
 from bot.cluster.pve.guests.index import GuestEntry
 from bot.cluster.pve.storage.storages import Storage
@@ -23,6 +24,7 @@ from bot.cluster.task_failures.backup_attempts import Attempt
 from bot.cluster.task_failures.tasks import FailureFacts, FailuresInPeriod, TaskFailure
 from bot.core.action import NOT_QUERIED, FollowupReads, PerNode, followups_in
 from bot.core.i18n import Text
+from bot.core.masks import Masks
 from bot.core.names import NodeName
 
 DAY_S = 86_400
@@ -53,6 +55,7 @@ class BackupTasks(TaskHistory):
     """Only a node's backup tasks, which are few enough to read in every poll."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("grep", "-ah", f"^UPID:.*:{BACKUP}:", *TaskHistory.ARGV[3:])
+    MASKS: ClassVar[Masks] = TASK_LIST
 
 
 @dataclass(frozen=True)

@@ -8,8 +8,10 @@ from dataclasses import dataclass, field
 from hashlib import sha256
 from typing import ClassVar, Self
 
+from bot.cluster.parsing.masks import COMMENT_LINE, values_except
 from bot.cluster.parsing.property_string import parse_properties
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 _ACME_DIR = "/etc/pve/priv/acme"
 _PLUGINS_NAME = "plugins.cfg"
@@ -33,6 +35,7 @@ class AcmeAccounts:
     """The cluster's ACME account names, sorted. The files hold private keys, so they are only listed."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("find", _ACME_DIR, "-mindepth", "1", "-maxdepth", "1", "-type", "f")
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     names: tuple[str, ...]
 
@@ -60,6 +63,7 @@ class AcmePlugins:
 
     # Omit the `data` lines, which hold provider tokens. Matching the indent spares a plugin named "data".
     ARGV: ClassVar[tuple[str, ...]] = ("grep", "-v", "-E", "^[[:space:]]+data[[:space:]]", _PLUGINS_PATH)
+    MASKS: ClassVar[Masks] = Masks(hidden=(COMMENT_LINE, values_except("api")))
 
     api_of: Mapping[str, str]
 
@@ -94,6 +98,7 @@ class NodeAcme:
     """
 
     ARGV: ClassVar[tuple[str, ...]] = ("cat", CONFIG)
+    MASKS: ClassVar[Masks] = Masks(hidden=(COMMENT_LINE, r"^(?!acme(?:domain\d+)?:)[\w-]+:[ \t]*+\K.+"))
 
     account: str
     plugin_of: Mapping[str, str]

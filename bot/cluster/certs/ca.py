@@ -8,6 +8,7 @@ from hashlib import sha256
 from typing import ClassVar, Self
 
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 CERTIFICATE = "/etc/pve/pve-root-ca.pem"
 KEY = "/etc/pve/priv/pve-root-ca.key"
@@ -27,6 +28,7 @@ class AuthorityFiles:
     """
 
     ARGV: ClassVar[tuple[str, ...]] = ("ls", "-d", *FILES)
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     files: tuple[str, ...]
 
@@ -52,6 +54,7 @@ class AuthorityDigest:
     """
 
     ARGV: ClassVar[tuple[str, ...]] = ("sha256sum", CERTIFICATE)
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     sha256: str
 

@@ -15,6 +15,7 @@ from cryptography.x509.oid import NameOID
 
 from bot.cluster.parsing.perl_read import perl_read
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 from bot.core.names import NodeName
 from bot.core.script_files import load_script
 
@@ -75,6 +76,7 @@ class Certificates:
     # Unlike cat, `head -v` labels each file, so a missing one does not affect the others.
     ARGV: ClassVar[tuple[str, ...]] = ("head", "-v", "-c", "65536", *_FILES)
     REPLACEMENT_ARGV: ClassVar[tuple[str, ...]] = _PERL
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     by_file: dict[str, Certificate]
     asked_at_us: int
@@ -223,6 +225,7 @@ class CertificateTexts:
 
     ARGV: ClassVar[tuple[str, ...]] = Certificates.ARGV
     REPLACEMENT_ARGV: ClassVar[tuple[str, ...]] = _PERL
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     by_file: Mapping[str, str]
 
@@ -238,6 +241,7 @@ class CertificateTexts:
 class PeerCertificate:
     """The fingerprint of another member's pveproxy certificate in the shared /etc/pve; "" if absent."""
 
+    MASKS: ClassVar[Masks] = NO_SECRETS
     fingerprint: str
 
     @staticmethod
@@ -259,6 +263,7 @@ class ServedCertificate:
         why: The error in that case.
     """
 
+    MASKS: ClassVar[Masks] = NO_SECRETS
     fingerprint: str
     why: str = ""
 

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from typing import ClassVar, Self
 
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 STAGING_PATH = "/etc/pve/corosync.conf.new"
 LOCK = "/etc/pve/priv/lock/file-corosync_conf"
@@ -38,6 +39,7 @@ class ConfChange:
         f"-{HELD_MIN}",
         ")",
     )
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     prepared: bool
     locked: bool

@@ -10,9 +10,11 @@ from typing import ClassVar, Self
 from bot.cluster.conf.diff import changed_keys
 from bot.cluster.conf.model import CorosyncConf, digest
 from bot.cluster.conf.parser import ConfSyntaxError, parse
+from bot.cluster.parsing.masks import COROSYNC_CONF
 from bot.cluster.parsing.results import absent_hosts
 from bot.core.action import CommandResult, Finding, ParseError, PerNode, Severity, Subject
 from bot.core.i18n import Text, verbatim
+from bot.core.masks import Masks
 from bot.core.names import NodeName
 
 
@@ -34,6 +36,7 @@ class SharedConf(_ConfFile):
     """The copy in /etc/pve. `text` is None if the node is standalone or pmxcfs is not running."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("cat", "/etc/pve/corosync.conf")
+    MASKS: ClassVar[Masks] = COROSYNC_CONF
 
 
 @dataclass(frozen=True)
@@ -41,6 +44,7 @@ class LocalConf(_ConfFile):
     """The copy that corosync reads. `text` is None if it does not exist."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("cat", "/etc/corosync/corosync.conf")
+    MASKS: ClassVar[Masks] = COROSYNC_CONF
 
 
 @dataclass(frozen=True)

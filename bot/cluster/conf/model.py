@@ -11,8 +11,10 @@ from ipaddress import ip_address
 from typing import ClassVar, Self
 
 from bot.cluster.conf.parser import Section, parse
+from bot.cluster.parsing.masks import COROSYNC_CONF
 from bot.core.action import CommandResult, ParseError, PerNode
 from bot.core.i18n import UserError
+from bot.core.masks import Masks
 from bot.core.names import NodeName
 
 _RING = re.compile(r"ring(\d{1,9})_addr")
@@ -62,6 +64,7 @@ class CorosyncConf:
     """
 
     ARGV: ClassVar[tuple[str, ...]] = ("cat", "/etc/pve/corosync.conf")
+    MASKS: ClassVar[Masks] = COROSYNC_CONF
 
     root: Section
     name: str

@@ -7,7 +7,9 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
+from bot.cluster.parsing.masks import CMAP_KEYS
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import Masks
 
 _PAIR = re.compile(r"^(\S+) \((\w+)\) = ?(.*)$")
 _NOT_RUNNING = "Failed to initialize the cmap API"
@@ -20,6 +22,7 @@ class RunningConfig:
     """The effective totem values, including defaults and the coefficient; None if corosync is not running."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("corosync-cmapctl", "runtime.config")
+    MASKS: ClassVar[Masks] = CMAP_KEYS
 
     totem: Mapping[str, int | str] | None
 
@@ -39,6 +42,7 @@ class LoadedTotem:
     """
 
     ARGV: ClassVar[tuple[str, ...]] = ("corosync-cmapctl", "totem")
+    MASKS: ClassVar[Masks] = CMAP_KEYS
 
     version: int | None
     settings: Mapping[str, str] = field(default_factory=dict)

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from typing import ClassVar, Self
 
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 _ERROR = re.compile(r"\[MAIN *\] (?:parse error in config: )?(.+)|^parser error: \S+?:(\d+: .+)", re.MULTILINE)
 _SUCCESS_MESSAGE, _REJECTION_CODES = (
@@ -41,6 +42,7 @@ class Candidate:
     """The result of testing a proposed file. `why` is corosync's error, or "" if it accepts the file."""
 
     WITHOUT_ROOT: ClassVar[tuple[str, ...]] = ("sh", "-c", _SCRIPT_WITHOUT_ROOT, "candidate")
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     why: str = ""
 
@@ -63,3 +65,4 @@ class ConfTest(Candidate):
     """The result of testing the node's current file. `corosync -t` accepts many files that fail at run time."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("corosync", "-t")
+    MASKS: ClassVar[Masks] = NO_SECRETS

@@ -11,6 +11,7 @@ from typing import ClassVar, Self
 from bot.cluster.corosync.log_routine import LINK_EVENT, RELOAD_REFUSED, RELOADED, last_start, routine_lines
 from bot.cluster.parsing.journal import LogLine, parse_journal
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import JOURNAL_JSON, Masks
 
 _BOUND = re.compile(r"Configured link number (\d): local addr: (\S+),")
 _LINES = 1000
@@ -44,6 +45,7 @@ class CorosyncLog:
         "--output-fields=MESSAGE",
         f"--lines={_LINES}",
     )
+    MASKS: ClassVar[Masks] = JOURNAL_JSON
 
     lines: tuple[LogLine, ...]
     asked_at_us: int = 0

@@ -11,6 +11,7 @@ from bot.cluster.corosync.log_messages import KnownMessage, define_message
 from bot.cluster.parsing.journal import LogLine, lines_after
 from bot.core.action import Severity
 from bot.core.i18n import Text
+from bot.core.masks import JOURNAL_JSON, Masks
 from bot.core.units import SECOND_US
 
 FRESH_S, RECONNECT_S = 3600, 30
@@ -51,6 +52,7 @@ class PmxcfsLog(CorosyncLog):
         "--output-fields=MESSAGE",
         "--lines=100",
     )
+    MASKS: ClassVar[Masks] = JOURNAL_JSON
 
     @property
     def started_us(self) -> int:

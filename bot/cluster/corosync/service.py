@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from typing import ClassVar, Self
 
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 _VERSION = re.compile(
     r"^Version: ((?:\d{1,4}:)?(\d{1,6})\.(\d{1,6})\.(\d{1,6})(?:-pve(\d{1,6}))?[\w.:~+-]*)$", re.MULTILINE
@@ -26,6 +27,7 @@ class CorosyncPackage:
     """
 
     ARGV: ClassVar = ("dpkg-query", "--status", "corosync")
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     version: str
     numbers: tuple[int, int, int, int]
@@ -61,6 +63,7 @@ class CorosyncUnit:
     """
 
     ARGV: ClassVar = ("systemctl", "show", f"--property={','.join(_KEYS)}", "corosync")
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     load: str
     active: str

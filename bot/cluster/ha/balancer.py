@@ -8,12 +8,14 @@ from typing import ClassVar, Self
 from bot.cluster.parsing.property_string import parse_boolean, parse_properties
 from bot.cluster.pve.guests.needs import require_grep_output
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 
 @dataclass(frozen=True)
 class LoadBalancer:
     # Only this key: the file may hold a proxy password.
     ARGV: ClassVar[tuple[str, ...]] = ("grep", "^crs:", "/etc/pve/datacenter.cfg")
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     is_on: bool = False
     moves_on_start: bool = field(default=False, compare=False)

@@ -14,6 +14,7 @@ from bot.cluster.host.services import CRM, Daemons
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import CommandResult, Finding, ParseError, PerNode, Severity, Subject
 from bot.core.i18n import Text
+from bot.core.masks import NO_SECRETS, Masks
 from bot.core.names import truncate
 
 
@@ -23,6 +24,7 @@ class CrmCommands:
 
     ARGV: ClassVar[tuple[str, ...]] = ("cat", "/etc/pve/ha/crm_commands")
     CLUSTER_WIDE: ClassVar[bool] = True
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     pending: tuple[str, ...] = ()
 

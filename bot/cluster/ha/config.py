@@ -10,6 +10,7 @@ from itertools import pairwise
 from typing import ClassVar, Self
 from urllib.parse import unquote
 
+from bot.cluster.parsing.masks import CONFIG_NOTES
 from bot.cluster.parsing.section_config import (
     MAX_FILE_BYTES,
     ConfigSection,
@@ -19,6 +20,7 @@ from bot.cluster.parsing.section_config import (
     split_head_output,
 )
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import Masks
 from bot.core.names import NodeName
 
 IGNORED = "ignored"
@@ -57,6 +59,7 @@ class HaResources:
 
     ARGV: ClassVar[tuple[str, ...]] = ("cat", "/etc/pve/ha/resources.cfg")
     CLUSTER_WIDE: ClassVar[bool] = True
+    MASKS: ClassVar[Masks] = CONFIG_NOTES
 
     by_sid: Mapping[str, HaResource] = field(default_factory=dict)
 
@@ -133,6 +136,7 @@ class HaRules:
     # Unlike cat, `head -v` labels each file.
     ARGV: ClassVar[tuple[str, ...]] = ("head", "-v", "-c", str(MAX_FILE_BYTES), *_PATHS)
     CLUSTER_WIDE: ClassVar[bool] = True
+    MASKS: ClassVar[Masks] = CONFIG_NOTES
 
     rules: tuple[HaRule, ...] = ()
     affinities: tuple[Affinity, ...] = ()

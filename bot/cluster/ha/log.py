@@ -11,6 +11,7 @@ from bot.cluster.ha.status import MAINTENANCE
 from bot.cluster.parsing.journal import LogLine, parse_journal
 from bot.cluster.parsing.section_config import parse_node_name
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import JOURNAL_JSON, Masks
 from bot.core.names import NodeName
 
 _STATE_CHANGE = re.compile(r"node '([^']+)': state changed from '([^']+)' => '([^']+)'")
@@ -42,6 +43,7 @@ class HaLog:
         "--output-fields=MESSAGE",
         "--lines=200",
     )
+    MASKS: ClassVar[Masks] = JOURNAL_JSON
 
     turns: tuple[NodeStateChange, ...]
 
@@ -81,6 +83,7 @@ class FenceLog:
         "--output=json",
         "--output-fields=MESSAGE",
     )
+    MASKS: ClassVar[Masks] = JOURNAL_JSON
 
     fences: tuple[tuple[int, NodeName], ...] = ()
     recoveries: tuple[Recovery, ...] = ()

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from typing import ClassVar, Self
 
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 _VERSION = re.compile(r"^Version: ((?:\d{1,4}:)?(\d{1,6})\.(\d{1,6})\.(\d{1,6})[\w.:~+-]*)$", re.MULTILINE)
 _ABSENT = "is not installed"
@@ -20,6 +21,7 @@ class HaPackage:
     """The pve-ha-manager package. `version` is "" if it is not installed."""
 
     ARGV: ClassVar = ("dpkg-query", "--status", "pve-ha-manager")
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     version: str
     numbers: tuple[int, int, int] = (0, 0, 0)

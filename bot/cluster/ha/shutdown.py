@@ -29,6 +29,7 @@ from bot.cluster.pve.guests.config import NODES_DIR
 from bot.cluster.pve.guests.needs import require_grep_output
 from bot.core.action import CommandResult, Finding, ParseError, PerNode, blocker
 from bot.core.i18n import Text
+from bot.core.masks import NO_SECRETS, Masks
 from bot.core.names import NodeName, truncate
 from bot.core.preconditions import precondition
 from bot.core.script_files import load_script
@@ -46,6 +47,7 @@ _QUORUM_SCRIPT = "/run/pve-cluster-bot/keep-quorum.sh"
 class ShutdownPolicy:
     # Only this key: the file may hold a proxy password.
     ARGV: ClassVar[tuple[str, ...]] = ("grep", "^[[:space:]]*ha:", DATACENTER_CFG)
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     name: str = _DEFAULT
 

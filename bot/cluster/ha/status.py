@@ -12,6 +12,7 @@ from bot.cluster.host.clock import Clock
 from bot.cluster.parsing.json_output import read_json
 from bot.cluster.pve.guests.config import NODES_DIR
 from bot.core.action import CommandResult, ParseError, PerNode
+from bot.core.masks import NO_SECRETS, Masks
 
 MAINTENANCE = "maintenance"
 LRM_FILE = "lrm_status"
@@ -51,6 +52,7 @@ class Lrms:
 
     ARGV: ClassVar[tuple[str, ...]] = ("grep", "-r", f"--include={LRM_FILE}", ".", NODES_DIR)
     CLUSTER_WIDE: ClassVar[bool] = True
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     by_node: Mapping[str, Lrm] = field(default_factory=dict)
     asked_at_s: int = 0
@@ -142,6 +144,7 @@ class Ha:
     CLUSTER_WIDE: ClassVar[bool] = True
     WATCHDOG_S: ClassVar = _WATCHDOG_S
     AT_REST: ClassVar = _AT_REST
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     services: Mapping[str, tuple[str, str]] = field(default_factory=dict)
     nodes: Mapping[str, str] = field(default_factory=dict)

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from typing import ClassVar, Self
 
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 
 @dataclass(frozen=True)
@@ -16,6 +17,7 @@ class DpkgStatus:
         *("grep", "-r", "-l", "-E", "^Status: .*(reinstreq|half-|unpacked|triggers-)"),
         *("/var/lib/dpkg/status", "/var/lib/dpkg/updates"),
     )
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     is_settled: bool = True
 

@@ -10,6 +10,7 @@ from bot.cluster.host.ssh_keys import HostKeys, parse_key
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import CommandResult, Finding, ParseError, PerNode, Severity, Subject
 from bot.core.i18n import Text
+from bot.core.masks import NO_SECRETS, Masks
 
 
 @dataclass(frozen=True)
@@ -17,6 +18,7 @@ class PinnedHostKeys:
     """If this file exists, members trust no other key for the node (pve-cluster 9.1.6, src/PVE/SSHInfo.pm)."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("cat", "/etc/pve/local/ssh_known_hosts")
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     blobs: frozenset[str] = frozenset()
     exists: bool = True

@@ -5,9 +5,10 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass
 from enum import StrEnum
-from typing import Self
+from typing import ClassVar, Self
 
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 LOCK_S = 60
 # Never remove or upgrade packages, never prompt, and keep locally modified configuration files.
@@ -54,6 +55,7 @@ class AptTrial:
         said: The error message for `obstacle`.
     """
 
+    MASKS: ClassVar[Masks] = NO_SECRETS
     fresh: tuple[str, ...] = ()
     renewed: tuple[str, ...] = ()
     removed: tuple[str, ...] = ()

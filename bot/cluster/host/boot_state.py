@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from typing import ClassVar, Self
 
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 BOOT_ID, UPTIME = "/proc/sys/kernel/random/boot_id", "/proc/uptime"
 SCHEDULED_SHUTDOWN = "/run/systemd/shutdown/scheduled"  # written by systemd-logind for `shutdown +N`
@@ -25,6 +26,7 @@ class BootState:
     """The boot ID and pending changes. `is_rebooting` covers only reboots that the bot armed."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("head", "-v", "-c", "40", *_FILES)
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     boot_id: str
     is_rebooting: bool = False

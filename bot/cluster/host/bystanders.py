@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import re
 from dataclasses import dataclass
-from typing import Self
+from typing import ClassVar, Self
 
 from bot.cluster.host.services import RESTARTABLE
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 # The first directory exists with cgroup v1, which Proxmox VE 8 still allows.
 # Unlike a command line, a name can be read from a process that hangs on a file system.
@@ -32,6 +33,7 @@ class Bystander:
 class Bystanders:
     """The processes that have detached from the daemon or serve a FUSE mount. Its workers and helpers are not listed."""
 
+    MASKS: ClassVar[Masks] = NO_SECRETS
     processes: tuple[Bystander, ...] = ()
 
     @staticmethod

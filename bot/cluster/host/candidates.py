@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from typing import ClassVar, Self
 
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 # The second field of each paragraph. Its label is translated.
 _CANDIDATE = re.compile(r"^(\S+):\n  .+\n  [^:\n]+: +(\S+)$", re.MULTILINE)
@@ -18,6 +19,7 @@ class Candidates:
     """Each package's candidate, by the node's current package lists. It is "(none)" if there is none."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("apt-cache", "policy", "corosync", "pve-ha-manager")
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     by_package: Mapping[str, str]
 

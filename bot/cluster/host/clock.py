@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 _NOW = re.compile(r"(\d{1,12})\.(\d{9})\s*")
 
@@ -16,6 +17,7 @@ class Clock:
     """The node's clock minus the bot's, accurate to `error_us` (half the round-trip time). `at_us` is its reading."""
 
     ARGV: ClassVar = ("date", "+%s.%N")
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     offset_us: int
     error_us: int

@@ -10,6 +10,7 @@ from typing import ClassVar, Self
 
 from bot.cluster.host.services import CRM, PMXCFS, PVESTATD, WATCHDOG_MUX, RestartableDaemons
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 RRDCACHED = "rrdcached"
 QDEVICE = "corosync-qdevice"
@@ -53,6 +54,7 @@ class ClusterUnits(RestartableDaemons):
         *(f"{unit}.service" for unit in (*STARTABLE, GUESTS)),
     )
     REPLACEMENT_ARGV: ClassVar[tuple[str, ...]] = (*ARGV[:2], f"{ARGV[2]},SubState", *ARGV[3:])
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
@@ -84,6 +86,7 @@ class StrayFiles:
         "grep -q ' /etc/pve ' /proc/mounts || ls -Aq /etc/pve",
         "stray-files",
     )
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     names: tuple[str, ...] = ()
 

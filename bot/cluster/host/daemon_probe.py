@@ -9,6 +9,7 @@ from typing import ClassVar, Self
 
 from bot.cluster.parsing.perl_read import perl_read
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 from bot.core.script_files import load_script
 
 PORTS = {"pvedaemon": 85, "pveproxy": 8006, "spiceproxy": 3128}
@@ -65,6 +66,7 @@ class DaemonProbe:
 
     ARGV: ClassVar[tuple[str, ...]] = ("bash", "-c", _SCRIPT, "daemon-probe", _REQUEST)
     REPLACEMENT_ARGV: ClassVar[tuple[str, ...]] = _PERL
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     by_name: Mapping[str, DaemonProcess] = field(default_factory=dict)
 

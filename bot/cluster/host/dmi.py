@@ -7,6 +7,7 @@ from typing import ClassVar, Self
 
 from bot.core.action import CommandResult, ParseError
 from bot.core.hardware_id import HardwareId
+from bot.core.masks import NO_SECRETS, Masks
 
 # Only root may read these files. A machine without SMBIOS has neither.
 _SCRIPT = """for name in uuid serial; do
@@ -22,6 +23,7 @@ class Dmi:
     """The UUID and serial number in the machine's SMBIOS tables."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("sh", "-c", _SCRIPT, "hardware-identity")
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     id: HardwareId
 

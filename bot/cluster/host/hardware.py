@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from typing import ClassVar, Self
 
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 
 @dataclass(frozen=True)
@@ -13,6 +14,7 @@ class Processor:
     """The first processor in /proc/cpuinfo. `generation` is its family and model number."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("grep", "-m", "5", "-E", "^(vendor_id|cpu family|model|flags)", "/proc/cpuinfo")
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     vendor: str = ""
     name: str = ""
@@ -41,6 +43,7 @@ class Interfaces:
     """The names of all network interfaces, which include Linux bridges, OVS bridges and applied SDN VNets."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("ls", "/sys/class/net")
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     names: frozenset[str] = frozenset()
 

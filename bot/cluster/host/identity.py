@@ -7,7 +7,9 @@ from dataclasses import dataclass
 from typing import ClassVar, Self
 
 from bot.cluster.conf.model import CorosyncConf
+from bot.cluster.parsing.masks import COROSYNC_CONF
 from bot.core.action import CommandResult, Json, ParseError
+from bot.core.masks import Masks
 
 CONF = "/etc/corosync/corosync.conf"
 _HOST = "/proc/sys/kernel/hostname"
@@ -21,6 +23,7 @@ class Identity:
 
     # Unlike cat, `head -v` labels each file.
     ARGV: ClassVar[tuple[str, ...]] = ("head", "-v", "-c", str(_LIMIT), _HOST, CONF)
+    MASKS: ClassVar[Masks] = COROSYNC_CONF
 
     host: str
     conf: CorosyncConf | None = None

@@ -7,6 +7,7 @@ from typing import ClassVar, Self
 
 from bot.cluster.host.identity import CONF
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 KEY = "/etc/corosync/authkey"
 SHARED_CONF = "/etc/pve/corosync.conf"
@@ -18,6 +19,7 @@ class Leftovers:
     """The paths in `FILES` that exist."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("ls", "-d", *FILES)
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     files: tuple[str, ...]
 

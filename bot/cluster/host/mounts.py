@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from typing import ClassVar, Self
 
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 # Network and cluster file systems, those of Proxmox VE's own storage plugins first (pvesm(1)).
 SHARED = (
@@ -40,6 +41,7 @@ class Mounts:
     """The output of findmnt. Special characters in paths remain escaped."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("findmnt", "--raw", "--noheadings", "--output", "FSTYPE,TARGET")
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     mounts: tuple[Mount, ...]
 

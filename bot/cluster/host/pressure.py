@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 RESOURCES = ("cpu", "memory", "io")
 _PERCENT = r"(\d{1,3}\.\d\d)"
@@ -61,6 +62,7 @@ class Pressure:
         *(f"/proc/pressure/{resource}" for resource in RESOURCES),
         *("/proc/meminfo", "/proc/spl/kstat/zfs/arcstats"),
     )
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     stalls: Mapping[str, Stall]
     memory: int
@@ -94,6 +96,7 @@ class GuestIo:
     """
 
     ARGV: ClassVar[tuple[str, ...]] = ("sh", "-c", _SAMPLE_IO, "guest-io")
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     by_guest: Mapping[int, int] = field(default_factory=dict)
 

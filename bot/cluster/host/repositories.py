@@ -13,8 +13,10 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import ClassVar, Self
 
+from bot.cluster.parsing.masks import TASK_STATUS
 from bot.cluster.parsing.sections import build_read, match_line, split_sections
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 from bot.core.names import truncate
 from bot.core.redact import redact, redact_log
 
@@ -82,6 +84,7 @@ class Repositories:
         failure=f"grep -s ^E: {REFRESH_FAILED}",
         task="grep -ahs :aptupdate: /var/log/pve/tasks/index.1 /var/log/pve/tasks/index | tail -n 1",
     )
+    MASKS: ClassVar[Masks] = Masks(free_text=(rf"{TASK_STATUS}|^[EW]: \K.+",))
 
     now_s: int
     codename: str
@@ -185,6 +188,7 @@ class SourceOrigins:
         *("apt-get", "indextargets", "--format", "$(SITE)|$(RELEASE)|$(ORIGIN)|$(CODENAME)"),
         "Created-By: Packages",
     )
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     by_label: Mapping[str, tuple[str, str]] = field(default_factory=dict)
 
@@ -220,6 +224,7 @@ class Subscription:
         status="if test -e /etc/subscription; then pvesh get /nodes/localhost/subscription --output-format json "
         "| grep -oE '.status.: ?.[A-Za-z]+.' || exit; fi",
     )
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     status: str
 

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 _ROW = re.compile(r" (-?\d{1,18}) +(\d{1,3})% +/$", re.MULTILINE)
 _SIZES = re.compile(r" (\d{1,18}) +(\d{1,18}) +-?\d+ +\d+% +/$", re.MULTILINE)
@@ -29,6 +30,7 @@ class RootDisk:
     """The POSIX output of df(1), in blocks of 1 KiB, as recorded on Proxmox VE 9.2."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("df", "-P", "/")
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     available_kib: int
     used_percent: int
@@ -60,6 +62,7 @@ class RootInodes:
 
     ARGV: ClassVar[tuple[str, ...]] = ("df", "--output=itotal,iavail", "/")
     REPLACEMENT_ARGV: ClassVar[tuple[str, ...]] = ("sh", "-c", _INODES_AND_MODE, "root-inodes")
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     total: int
     available: int

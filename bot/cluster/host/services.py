@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from typing import ClassVar, Self
 
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 COROSYNC, PMXCFS = "corosync", "pve-cluster"
 CRM, WATCHDOG_MUX = "pve-ha-crm", "watchdog-mux"
@@ -64,6 +65,7 @@ class Services:
         f"{COROSYNC}{_SUFFIX}",
         f"{PMXCFS}{_SUFFIX}",
     )
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     by_name: Mapping[str, Service]
 
@@ -88,6 +90,7 @@ class Daemons:
         f"--property={','.join(_KEYS)},Job",
         *(f"{unit}{_SUFFIX}" for unit in DAEMONS),
     )
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     by_name: Mapping[str, Service]
 
@@ -119,6 +122,7 @@ class DisabledUnits:
         "--property=Id,UnitFileState",
         *(f"{unit}{_SUFFIX}" for unit in (COROSYNC, PMXCFS, *DAEMONS)),
     )
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     names: frozenset[str] = frozenset()
 
@@ -142,6 +146,7 @@ class RestartableDaemons:
         f"--property={','.join(_KEYS)},Job,UnitFileState",
         *(f"{unit}{_SUFFIX}" for unit in RESTARTABLE),
     )
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     by_name: Mapping[str, Service]
     disabled: frozenset[str] = frozenset()

@@ -8,6 +8,7 @@ from shlex import join
 from typing import ClassVar, Self
 
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 LIST_JOBS = ("systemctl", "list-jobs", "--no-legend", "--full")
 WATCHDOG_MARKER = "/run/watchdog-mux.active"  # exists while it has a client (pve-ha-manager 5.2.0, watchdog-mux.c)
@@ -20,6 +21,7 @@ class ShutdownJobs:
     """`running` has the jobs that the others wait for, such as `pve-ha-lrm.service stop`."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("sh", "-c", _SCRIPT, "shutdown-jobs")
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     is_stopping: bool = False
     running: tuple[str, ...] = ()

@@ -7,6 +7,7 @@ from ipaddress import ip_address
 from typing import ClassVar, Self
 
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 # sudo removes SSH_CONNECTION, but the processes of the login above it still have it.
 _SCRIPT = r"""pid=$$
@@ -22,6 +23,7 @@ class SshClient:
     """`address` is "" for loopback, and if the variable `is_unset`, as under sudo. `SshLogin` then finds it."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("printenv", "SSH_CONNECTION")
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     address: str = ""
     is_unset: bool = field(default=False, compare=False)
@@ -42,3 +44,4 @@ class SshLogin(SshClient):
     """The same address, from the nearest ancestor process that has the variable."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("sh", "-c", _SCRIPT, "ssh-login")
+    MASKS: ClassVar[Masks] = NO_SECRETS

@@ -6,7 +6,9 @@ import re
 from dataclasses import dataclass
 from typing import ClassVar, Self
 
+from bot.cluster.parsing.masks import KEY_OPTIONS
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 AUTHORIZED_KEYS = "/root/.ssh/authorized_keys"
 _MAX_LINE_LENGTH = 40_000
@@ -44,6 +46,7 @@ class LoginKeys:
     """
 
     ARGV: ClassVar[tuple[str, ...]] = ("cat", AUTHORIZED_KEYS)
+    MASKS: ClassVar[Masks] = KEY_OPTIONS
 
     keys: tuple[LoginKey, ...] = ()
     has_bot: bool = False
@@ -97,6 +100,7 @@ class HostKeys:
 
     # Unlike cat, `head -v` labels each file, so a missing one does not affect the others.
     ARGV: ClassVar[tuple[str, ...]] = ("head", "-v", "-c", "16384", *HOST_KEY_FILES)
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     keys: tuple[LoginKey, ...]
 
@@ -164,6 +168,7 @@ class OwnKey:
     """
 
     ARGV: ClassVar[tuple[str, ...]] = ("cat", ROOT_PUBLIC_KEY)
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     key: LoginKey | None
 

@@ -6,9 +6,10 @@ import re
 from collections.abc import Mapping
 from dataclasses import dataclass
 from enum import StrEnum
-from typing import Self
+from typing import ClassVar, Self
 
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import LOG_TEXT, Masks
 
 # The probe must not record host keys. It uses only the key that pvecm passes to `ssh-copy-id -i`.
 LOGIN = (
@@ -65,6 +66,7 @@ class LoginAttempt:
 class SshTrust:
     """The login attempts by target address."""
 
+    MASKS: ClassVar[Masks] = LOG_TEXT
     tried: Mapping[str, LoginAttempt]
 
     @staticmethod

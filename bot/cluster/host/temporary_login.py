@@ -8,11 +8,13 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import dataclass
-from typing import Self
+from typing import ClassVar, Self
 
 from bot.cluster.host.shell_retry import RETRY_FOR
 from bot.cluster.host.ssh_keys import AUTHORIZED_KEYS, LoginKey, parse_key
+from bot.cluster.parsing.masks import KEY_OPTIONS
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import Masks
 
 VALID_HOURS = 1
 
@@ -62,6 +64,7 @@ class BriefLogins:
     Only lines with the bot's comment are read, so the other keys of an external host stay private.
     """
 
+    MASKS: ClassVar[Masks] = KEY_OPTIONS
     comments: frozenset[str] = frozenset()
 
     @staticmethod

@@ -8,6 +8,7 @@ from functools import cached_property
 from typing import ClassVar, Self
 
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 _INSTALLED = re.compile(r"^Status: \S+ ok installed$", re.MULTILINE)
 _PACKAGE = re.compile(r"^Version: ([0-9][\w.:~+-]{0,99})$", re.MULTILINE)
@@ -34,6 +35,7 @@ class PveVersion:
     """The version of the package pve-manager, which is the one that `pveversion` prints."""
 
     ARGV: ClassVar = ("dpkg-query", "--status", "pve-manager")
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     version: str
 
@@ -60,6 +62,7 @@ class PveVersion:
 @dataclass(frozen=True)
 class CorosyncVersion:
     ARGV: ClassVar = ("corosync", "-v")
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     version: str
 
@@ -73,6 +76,7 @@ class Booted:
     """The running kernel and the uptime."""
 
     ARGV: ClassVar = ("cat", "/proc/uptime", "/proc/sys/kernel/osrelease")
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     uptime_s: int
     kernel: str

@@ -15,6 +15,7 @@ from typing import ClassVar, Self
 
 from bot.cluster.parsing.json_output import read_json
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 from bot.core.script_files import load_script
 from bot.core.step_ticket import NODE_STATE_DIR
 
@@ -113,6 +114,7 @@ class LinkRecord:
     """
 
     ARGV: ClassVar[tuple[str, ...]] = ("cat", RECORD)
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     link: int | None = None
     ring: str = ""
@@ -159,6 +161,7 @@ class NftTables:
     """A node's nftables tables with their family, such as `inet filter`; None if nft is not installed."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("nft", "-j", "list", "tables")
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     names: tuple[str, ...] | None
 
@@ -184,6 +187,7 @@ class RevertTimer:
     """When the timer that ends a test fires, in Unix microseconds by the node's clock; None if not armed."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("systemctl", "list-timers", "--output=json", f"{UNIT}.timer")
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     at_us: int | None
 

@@ -16,6 +16,7 @@ from bot.cluster.host.network.addresses import Addresses, is_on_link
 from bot.cluster.links.failover_log import mark_link_tests
 from bot.cluster.pve.members import Members
 from bot.core.action import NOT_QUERIED, CommandResult, ParseError, PerNode, Subject
+from bot.core.masks import NO_SECRETS, Masks
 from bot.core.names import NodeName
 
 _KEYS = "connected|enabled|latency_ave|latency_max|latency_samples|mtu|down_count|tx_total_errors"
@@ -54,6 +55,7 @@ class LinkStats:
 
     ARGV: ClassVar[tuple[str, ...]] = ("corosync-cmapctl", "-m", "stats", "stats.knet")
     BRIEF_ARGV: ClassVar[tuple[str, ...]] = ("sh", "-c", _BRIEF, "link-stats")  # about a fifth of the output
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     links: Mapping[tuple[int, int], LinkStat] | None
 

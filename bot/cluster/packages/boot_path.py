@@ -9,6 +9,7 @@ from typing import ClassVar, Self
 
 from bot.cluster.parsing.sections import build_read, split_sections
 from bot.core.action import CommandResult
+from bot.core.masks import NO_SECRETS, Masks
 
 DKMS_TREE, GRUB_CFG, ESP_LIST = "/var/lib/dkms", "/boot/grub/grub.cfg", "/etc/kernel/proxmox-boot-uuids"
 # A module is installed for a kernel if the link MODULE/kernel-RELEASE-ARCH resolves (dkms 3.0.10,
@@ -66,6 +67,7 @@ class BootPath:
         devices=_presence(f"{_debconf_value('install_devices')} | tr -d ,"),
         empty=_debconf_value("install_devices_empty"),
     )
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     modules: tuple[DkmsModule, ...] = ()
     headers: frozenset[str] = frozenset()

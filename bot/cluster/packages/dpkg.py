@@ -13,6 +13,7 @@ from bot.cluster.packages.transaction import PackageChange
 from bot.cluster.parsing.sections import build_read, match_line, split_sections
 from bot.core.action import CommandResult, Finding, PerNode, blocker
 from bot.core.i18n import Text
+from bot.core.masks import NO_SECRETS, Masks
 from bot.core.names import NodeName, abbreviate
 from bot.core.preconditions import precondition
 
@@ -48,6 +49,7 @@ class DpkgState:
         running="for pid in $(pgrep '^(dpkg|apt|unattended)'); do readlink /proc/$pid/fd/*; done | grep /dpkg/lock",
         configs="find /etc -path /etc/pve -prune -o -name '*.dpkg-dist' -print",
     )
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     installed: frozenset[tuple[str, str]] = frozenset()
     unfinished: tuple[PackageChange, ...] = ()

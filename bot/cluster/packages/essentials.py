@@ -9,6 +9,7 @@ from typing import ClassVar, Self
 
 from bot.core.action import CommandResult, Finding, ParseError, Severity, Subject
 from bot.core.i18n import Text
+from bot.core.masks import NO_SECRETS, Masks
 from bot.core.names import NodeName
 
 _META, _MANAGER = "proxmox-ve", "pve-manager"
@@ -25,6 +26,7 @@ class EssentialPackages:
         *("dpkg-query", "--show", r"--showformat=${Package} ${Status}\n"),
         *(_META, _MANAGER, *_DEPENDENCIES),
     )
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     states: Mapping[str, str] = field(default_factory=dict)
 

@@ -8,8 +8,10 @@ from dataclasses import dataclass, replace
 from typing import ClassVar, Self
 
 from bot.cluster.packages.transaction import PackageChange
+from bot.cluster.parsing.masks import COMMENT
 from bot.cluster.parsing.sections import build_read, match_line, split_sections
 from bot.core.action import CommandResult
+from bot.core.masks import Masks
 
 _RELEASE = re.compile(r"\d[\w.+~-]{0,63}", re.ASCII)  # uname(2) has 64 characters for it
 # Backups and signatures are not kernels.
@@ -37,6 +39,7 @@ class Kernels:
         grub="grep -hs ^GRUB_DEFAULT= /etc/default/grub /etc/default/grub.d/*.cfg",
         flag="ls /run/reboot-required 2>/dev/null",
     )
+    MASKS: ClassVar[Masks] = Masks(hidden=(COMMENT,))
 
     running: str
     installed: frozenset[str] = frozenset()

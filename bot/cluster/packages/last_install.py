@@ -10,6 +10,7 @@ from typing import ClassVar, Self
 from bot.cluster.host.repositories import first_error
 from bot.cluster.parsing.sections import build_read, split_sections
 from bot.core.action import CommandResult
+from bot.core.masks import LOG_TEXT, Masks
 
 INSTALL_LOG = "/var/lib/apt/pve-cluster-bot.log"
 """The error output of the bot's latest installation or repair."""
@@ -63,6 +64,7 @@ class LastInstall:
         configs="find /etc -path /etc/pve -prune -o -name '*.ucf-dist' -print",
         marker=f"ls {REBOOT_MARKER} 2>/dev/null",
     )
+    MASKS: ClassVar[Masks] = LOG_TEXT
 
     error: str = ""
     cause: Cause = Cause.OTHER

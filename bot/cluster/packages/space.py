@@ -9,6 +9,7 @@ from typing import ClassVar, Self
 
 from bot.cluster.parsing.sections import build_read, split_sections
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 _ROW = re.compile(r"^ *(-?\d{1,18})M +(/\S*) +(/.*)$", re.MULTILINE)
 _SIZE = r"(\d{1,9}(?:\.\d{1,3})?) ([kMGT]?)B"
@@ -25,6 +26,7 @@ class PackageSpace:
         *("df", "-BM", "--output=avail,file,target"),
         *("/", "/var/cache/apt", "/boot", "/boot/efi"),
     )
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     system_mib: dict[str, int]
     boot_mib: dict[str, int]
@@ -47,6 +49,7 @@ class UpgradeSize:
         "upgrade-size",
         sizes="apt-get -q -y --print-uris dist-upgrade | grep -E '^([0-9]+ upgraded,|Need to get|After this)' || exit",
     )
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     download_mib: int = 0
     added_mib: int = 0

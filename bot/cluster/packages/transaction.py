@@ -13,6 +13,7 @@ from typing import ClassVar, Self
 from bot.cluster.host.repositories import first_error
 from bot.cluster.parsing.sections import match_line
 from bot.core.action import CommandResult, Json, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 APT_ERROR = 100
 APPROVED_KEY = "packages"
@@ -60,6 +61,7 @@ class PendingUpgrade:
     """The transaction of a full upgrade. `error` is set if apt cannot compute one."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("apt-get", "-q", "-s", "dist-upgrade")
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     changes: tuple[PackageChange, ...] = ()
     kept_back: tuple[str, ...] = ()
@@ -94,6 +96,7 @@ class PinnedUpgrade:
 
     # The options of the install step that affect the result. With -y, apt refuses held packages and downgrades.
     PREFIX: ClassVar[tuple[str, ...]] = ("apt-get", "-q", "-y", "-s", "--no-install-recommends", "install")
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     upgrade: PendingUpgrade
 
@@ -111,3 +114,4 @@ class PendingRepair(PendingUpgrade):
     """The transaction that an interrupted installation needs to satisfy its dependencies."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("apt-get", "-q", "-s", "--fix-broken", "--no-install-recommends", "install")
+    MASKS: ClassVar[Masks] = NO_SECRETS

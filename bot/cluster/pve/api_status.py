@@ -7,6 +7,7 @@ from typing import Any, ClassVar, Self
 
 from bot.cluster.parsing.json_output import read_json
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 
 @dataclass(frozen=True)
@@ -14,6 +15,7 @@ class ApiStatus:
     """The quorum state and online nodes that one host reports. `quorate` is None on a standalone host."""
 
     PATH: ClassVar[str] = "/cluster/status"
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     quorate: bool | None
     online: frozenset[str] = frozenset()

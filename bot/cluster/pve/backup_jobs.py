@@ -6,8 +6,10 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
+from bot.cluster.parsing.masks import BACKUP_KEYS, COMMENT_LINE, values_except
 from bot.cluster.parsing.section_config import parse_config_output
 from bot.core.action import CommandResult
+from bot.core.masks import Masks
 
 
 @dataclass(frozen=True)
@@ -15,6 +17,7 @@ class BackupJobConfig:
     """The node that each backup job is restricted to, by job ID; "" for a job that runs on all nodes."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("cat", "/etc/pve/jobs.cfg")
+    MASKS: ClassVar[Masks] = Masks(hidden=(COMMENT_LINE, values_except(BACKUP_KEYS)))
 
     nodes: Mapping[str, str] = field(default_factory=dict)
 

@@ -8,6 +8,7 @@ from typing import Any, ClassVar, Self
 
 from bot.cluster.parsing.json_output import read_json
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 KINDS = ("mon", "mgr", "mds", "osd")
 _REQUIRED = ("mon", "osd")
@@ -22,6 +23,7 @@ class Ceph:
     """Daemon names such as `osd.3` or `mon.pve01` by node; empty if Ceph is not set up."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("ceph", "--connect-timeout", "5", "node", "ls", "--format", "json")
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     by_node: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
 
@@ -62,3 +64,5 @@ def _by_node(document: Any) -> dict[str, tuple[str, ...]]:
 @dataclass(frozen=True)
 class OsdHosts(Ceph):
     """The same read under its own name, because another check requests `Ceph` for other reasons."""
+
+    MASKS: ClassVar[Masks] = NO_SECRETS

@@ -9,6 +9,7 @@ from typing import ClassVar, Self
 from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.cluster.pve.usage import parse_node_times
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 _HA_FILES = ("manager_status", "resources.cfg", "rules.cfg", "groups.cfg", "crm_commands")
 FILES = (*(f"/etc/pve/ha/{name}" for name in _HA_FILES), "/etc/pve/storage.cfg", "/etc/pve/replication.cfg")
@@ -29,6 +30,7 @@ class ConfigDigest:
     """
 
     ARGV: ClassVar[tuple[str, ...]] = ("sh", "-c", _SCRIPT, "config-digest")
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     sha256: tuple[str, ...]
     metrics: NodeMetrics = field(compare=False)

@@ -9,8 +9,10 @@ from typing import ClassVar, Self
 
 from bot.cluster.conf.model import is_ip
 from bot.cluster.host.ssh_keys import parse_key
+from bot.cluster.parsing.masks import KEY_OPTIONS
 from bot.cluster.parsing.section_config import MAX_FILE_BYTES, split_head_output
 from bot.core.action import CommandResult
+from bot.core.masks import Masks
 
 LOGINS, HOSTS = "/etc/pve/priv/authorized_keys", "/etc/pve/priv/known_hosts"
 _BLANKS = re.compile(r"[ \t]+")
@@ -23,6 +25,7 @@ class KeyLists:
 
     # Unlike cat, `head -v` labels each file.
     ARGV: ClassVar[tuple[str, ...]] = ("head", "-v", "-c", str(MAX_FILE_BYTES), LOGINS, HOSTS)
+    MASKS: ClassVar[Masks] = KEY_OPTIONS
 
     logins: tuple[str, ...] = ()
     hosts: tuple[str, ...] = ()

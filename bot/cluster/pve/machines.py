@@ -11,6 +11,7 @@ from typing import ClassVar, NamedTuple, Self
 from bot.cluster.pve.guests.config import NODES_DIR
 from bot.cluster.pve.guests.needs import require_grep_output
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 Version = tuple[int, ...]
 
@@ -57,6 +58,7 @@ class QemuPackages:
     """The upstream version of pve-qemu-kvm, and the version of qemu-server or () if it is unknown."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("dpkg-query", "--show", "pve-qemu-kvm", "qemu-server")
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     qemu: Version
     server: Version = ()
@@ -102,6 +104,7 @@ class MachinePins:
         *("grep", "-rE", "--include=*.conf", r"^(\[|machine:|runningmachine:|ostype: *w)", NODES_DIR),
     )
     MAX_BYTES: ClassVar[int] = 8 << 20
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     by_id: Mapping[int, Machine] = field(default_factory=dict)
     windows: frozenset[int] = frozenset()
@@ -136,6 +139,7 @@ class RunningMachines:
     """
 
     ARGV: ClassVar[tuple[str, ...]] = ("timeout", "-k", "1", "5", "sh", "-c", _SCRIPT, "running-machines")
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     by_id: Mapping[int, Machine] = field(default_factory=dict)
     revisions: Mapping[int, int] = field(default_factory=dict)

@@ -7,8 +7,10 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
+from bot.cluster.parsing.masks import CONFIG_NOTES
 from bot.cluster.parsing.section_config import MAX_FILE_BYTES, split_head_output
 from bot.core.action import CommandResult
+from bot.core.masks import Masks
 
 _PATHS = {type_: f"/etc/pve/mapping/{type_}.cfg" for type_ in ("pci", "usb", "directory")}
 # A section's header is only its name (pve-guest-common, Mapping/PCI.pm: parse_section_header).
@@ -22,6 +24,7 @@ class Mappings:
     """The mappings by type and name. `live` are those that can migrate with a running VM."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("head", "-v", "-c", str(MAX_FILE_BYTES), *_PATHS.values())
+    MASKS: ClassVar[Masks] = CONFIG_NOTES
 
     nodes: Mapping[tuple[str, str], frozenset[str]] = field(default_factory=dict)
     live: frozenset[tuple[str, str]] = frozenset()

@@ -10,6 +10,7 @@ from bot.cluster.conf.model import is_ip
 from bot.cluster.parsing.json_output import read_json
 from bot.core.action import CommandResult, ParseError
 from bot.core.i18n import UserError
+from bot.core.masks import NO_SECRETS, Masks
 from bot.core.names import NodeName
 
 # No pmxcfs: the mount point is empty, or the mount outlived the process.
@@ -36,6 +37,7 @@ class Members:
     """
 
     ARGV: ClassVar = ("cat", "/etc/pve/.members")
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     mounted: bool
     me: str = ""

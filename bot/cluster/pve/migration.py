@@ -6,13 +6,14 @@ import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import pairwise
-from typing import Any, Protocol, Self
+from typing import Any, ClassVar, Protocol, Self
 
 from bot.cluster.parsing.json_output import read_json
 from bot.cluster.pve.guests.needs import Disk, GuestConfigs, parse_needs
 from bot.cluster.pve.resources import LXC, QEMU, Resources
 from bot.core.action import READ_TIMEOUT_S, CommandResult, ParseError, PerNode, RemoteCommand
 from bot.core.i18n import Text, UserError
+from bot.core.masks import Masks
 from bot.core.names import NodeName
 from bot.core.redact import redact_log
 from bot.core.script_files import load_script
@@ -120,6 +121,7 @@ class _HasResources(Protocol):
 
 @dataclass(frozen=True)
 class MoveConditions:
+    MASKS: ClassVar[Masks] = Masks(free_text=(r"^\+(?!\{)\K.+",))
     by_id: Mapping[int, GuestConditions] = field(default_factory=dict)
 
     @staticmethod

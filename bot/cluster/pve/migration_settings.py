@@ -5,11 +5,13 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field
-from typing import Self
+from typing import ClassVar, Self
 
 from bot.cluster.parsing.json_output import read_json
+from bot.cluster.parsing.masks import JSON_ERRORS
 from bot.cluster.pve.storage.storages import migration_limit
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import Masks
 from bot.core.names import NodeName
 
 NAME = "migration-settings"
@@ -38,6 +40,7 @@ class MigrationSettings:
         synced: Each guest and target with a completed replication; None if unknown.
     """
 
+    MASKS: ClassVar[Masks] = JSON_ERRORS
     bwlimit: int = 0
     speeds: Mapping[int, int] = field(default_factory=dict)
     unused: Mapping[int, tuple[str, ...]] = field(default_factory=dict)

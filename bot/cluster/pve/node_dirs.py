@@ -9,6 +9,7 @@ from typing import ClassVar, Self
 
 from bot.cluster.pve.guests.config import NODES_DIR
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 _KNOWN_HOSTS = "/etc/pve/local/ssh_known_hosts"
 _TIME = re.compile(r"(\d{1,12})\.(\d{6})\d{3}\n")
@@ -22,6 +23,7 @@ class NodeFiles:
     """
 
     ARGV: ClassVar[tuple[str, ...]] = ("stat", "-c", "%.9Y", _KNOWN_HOSTS)
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     written_us: int | None
 
@@ -40,6 +42,7 @@ class NodeFolders:
     """The entries of each node's directory. Removing a node leaves its directory behind."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("find", NODES_DIR, "-mindepth", "1", "-maxdepth", "2")
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     by_node: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
 

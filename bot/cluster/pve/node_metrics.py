@@ -9,6 +9,7 @@ from typing import ClassVar, Self
 
 from bot.cluster.pve.usage import FILES, STALE_S, ClusterUsage, parse_node_times
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 from bot.core.units import SECOND_US
 
 
@@ -18,6 +19,7 @@ class NodeMetrics:
 
     ARGV: ClassVar[tuple[str, ...]] = ClusterUsage.ARGV
     CLUSTER_WIDE: ClassVar[bool] = True
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     updated_s: Mapping[str, int]
     asked_at_us: int = 0
@@ -55,3 +57,4 @@ class FullMetrics(NodeMetrics):
 
     MAX_BYTES: ClassVar[int] = 16 << 20
     ARGV: ClassVar[tuple[str, ...]] = ("head", "-v", "-c", str(MAX_BYTES), *FILES)
+    MASKS: ClassVar[Masks] = NO_SECRETS

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from typing import ClassVar, Self
 
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 DIRECTORY = "/var/backups/pmxcfs"
 FILES_ONLY, DATABASE_ONLY = ".files-only", ".database-only"
@@ -38,6 +39,7 @@ class PmxcfsArchives:
 
     # A slash ends each entry: no name contains one, and sudo does not match the backslash of a newline escape.
     ARGV: ClassVar[tuple[str, ...]] = ("find", DIRECTORY, "-maxdepth", "1", "-type", "f", "-printf", "%s %f/")
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     archives: tuple[Archive, ...] = ()
 

@@ -10,6 +10,7 @@ from typing import ClassVar, Self
 from bot.cluster.parsing.journal import LogLine, parse_journal
 from bot.cluster.parsing.perl_read import perl_read
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import JOURNAL_JSON, NO_SECRETS, Masks
 from bot.core.script_files import load_script
 
 _KSTAT = "/proc/spl/kstat/zfs"
@@ -48,6 +49,7 @@ class ZfsPools:
     """
 
     ARGV: ClassVar[tuple[str, ...]] = ("grep", "-r", "--include=state", ".", _KSTAT)
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     states: Mapping[str, str] = field(default_factory=dict)
 
@@ -70,6 +72,7 @@ class ZfsErrors:
 
     ARGV: ClassVar[tuple[str, ...]] = ("sh", "-c", _ZPOOL_SCRIPT, "zpool-status")
     REPLACEMENT_ARGV: ClassVar[tuple[str, ...]] = _ZPOOL_PERL
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     pools: tuple[str, ...] = ()
     is_hung: bool = False
@@ -121,6 +124,7 @@ class ThinPools:
         *("timeout", "-k", "1", "2", "lvs", "--noheadings", "--separator", ":", "--select", "segtype=thin-pool"),
         *("--options", "vg_name,lv_name,lv_attr,data_percent,metadata_percent"),
     )
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     by_name: Mapping[str, ThinPool] = field(default_factory=dict)
 
@@ -154,6 +158,7 @@ class StorageLog:
         *("journalctl", "--identifier=pvestatd", "--since=-5min", "--no-pager", "--quiet"),
         *("--output=json", "--output-fields=MESSAGE"),
     )
+    MASKS: ClassVar[Masks] = JOURNAL_JSON
 
     lines: tuple[LogLine, ...] = ()
 

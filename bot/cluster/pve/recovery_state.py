@@ -9,10 +9,11 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field
-from typing import Self
+from typing import ClassVar, Self
 
 from bot.cluster.pve.guests.config import NODES_DIR
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 NAME = "recovery-state"
 SCRIPT = f"""set -eu
@@ -47,6 +48,7 @@ class StartNote:
 class RecoveryState:
     """By VMID. `digests` covers the node's guests and those with a note. Any member can read it."""
 
+    MASKS: ClassVar[Masks] = NO_SECRETS
     digests: Mapping[int, str] = field(default_factory=dict)
     notes: Mapping[int, StartNote] = field(default_factory=dict)
 

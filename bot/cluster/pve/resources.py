@@ -12,6 +12,7 @@ from bot.cluster.parsing.perl_read import perl_read
 from bot.cluster.pve.guests.processes import GuestProcesses
 from bot.core.action import CommandResult, ParseError, PerNode
 from bot.core.i18n import UserError
+from bot.core.masks import NO_SECRETS, Masks
 from bot.core.names import NodeName
 from bot.core.script_files import load_script
 
@@ -79,6 +80,7 @@ class Resources:
     REPLACEMENT_ARGV: ClassVar[tuple[str, ...]] = _FROM_FILES
     EARLIER_REPLACEMENTS: ClassVar[tuple[tuple[str, ...], ...]] = (_FROM_FILES_0_9,)
     MAX_BYTES: ClassVar[int] = 8 << 20
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     guests: Mapping[int, Resource] = field(default_factory=dict)
     nodes: Mapping[NodeName, Capacity] = field(default_factory=dict)

@@ -15,6 +15,7 @@ from bot.cluster.parsing.json_output import read_json
 from bot.cluster.pve.guests.config import NODES_DIR
 from bot.core.action import CommandResult, Finding, ParseError, PerNode, Severity
 from bot.core.i18n import Text, UserError
+from bot.core.masks import NO_SECRETS, Masks
 from bot.core.names import NodeName
 
 FILE_NAME = "pve-cluster-bot.json"
@@ -93,6 +94,7 @@ class RunRecords:
     """The records of all nodes. Any member can read them, also while their node is down."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("grep", "-r", "--include", FILE_NAME, ".", NODES_DIR)
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     by_node: Mapping[str, RunRecord] = field(default_factory=dict)
 

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from typing import ClassVar, Self
 
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 FILE = "/etc/pve/priv/tfa.cfg"
 _ROOT = "root@pam"
@@ -19,6 +20,7 @@ class Tfa:
 
     # Count on the node, because the file holds secrets. -w excludes user names that merely end in root@pam.
     ARGV: ClassVar[tuple[str, ...]] = ("grep", "-c", "-w", "-F", _ROOT, FILE)
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     root: bool
 

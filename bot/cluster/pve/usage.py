@@ -14,6 +14,7 @@ from typing import ClassVar, Self
 from bot.cluster.parsing.json_output import read_json
 from bot.cluster.parsing.section_config import MAX_FILE_BYTES, split_head_output
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 # QEMU's run states in which a VM is stopped by a fault (qapi/run-state.json). pvestatd publishes the QMP status.
 FAILED_STATES = frozenset({"io-error", "internal-error", "guest-panicked", "watchdog"})
@@ -92,6 +93,7 @@ class ClusterUsage:
 
     # Unlike cat, `head -v` labels each file.
     ARGV: ClassVar[tuple[str, ...]] = ("head", "-v", "-c", str(MAX_FILE_BYTES), *FILES)
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     updated_s: Mapping[str, int] = field(default_factory=dict)
     guests: Mapping[int, GuestStatus] = field(default_factory=dict)

@@ -9,15 +9,19 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import ClassVar, Self
 
+from bot.cluster.parsing.masks import BACKUP_KEYS, VZDUMP_NOTES, values_except
 from bot.cluster.parsing.section_config import MAX_FILE_BYTES, ConfigSection, parse_sections, split_head_output
 from bot.cluster.pve import vzdump_cron
 from bot.cluster.pve.guests.needs import require_grep_output
 from bot.cluster.pve.schedule import max_interval_s
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import Masks
 from bot.core.units import SECOND_US
 
 JOBS_FILE, CRON_FILE, USERS_FILE = "/etc/pve/jobs.cfg", "/etc/pve/vzdump.cron", "/etc/pve/user.cfg"
 EXCLUDE_PATH = "exclude-path"
+_CRON_HEADER = r"^==> /etc/pve/vzdump\.cron <==\n"
+_OTHER_COMMAND = r"(?!.*vzdump|#)(?:@\w+|\S+(?:[ \t]+\S+){4})[ \t]+\S+[ \t]++#?+"
 
 
 @dataclass(frozen=True)
@@ -74,6 +78,16 @@ class VzdumpJobs:
     """All backup jobs, including disabled ones."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("head", "-v", "-c", str(MAX_FILE_BYTES), JOBS_FILE, CRON_FILE)
+    # Only Perl has (*SKIP), so recordings use a filter of their own.
+    MASKS: ClassVar[Masks] = Masks(
+        hidden=(
+            r"^(?!.*vzdump)[ \t]*#\K.+",
+            rf"{_CRON_HEADER}[\s\S]*(*SKIP)(*FAIL)|{values_except(BACKUP_KEYS)}",
+            rf"\A[\s\S]*?(?:{_CRON_HEADER}|\z)(*SKIP)(*FAIL)|^[ \t]*(?:\w+[ \t]*=|{_OTHER_COMMAND})\K.+",
+            VZDUMP_NOTES,
+        ),
+        free_text=(rf"{_CRON_HEADER}\K[\s\S]+",),
+    )
 
     jobs: tuple[VzdumpJob, ...] = ()
     asked_at_s: int = 0
@@ -166,6 +180,7 @@ class PoolMembers:
     """The pool of each guest that has one. A job for a pool does not include the pools nested in it."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("grep", "^pool:", USERS_FILE)
+    MASKS: ClassVar[Masks] = Masks(hidden=(r"^pool:[^:\n]*:\K[^:\n]+",))
 
     by_id: Mapping[int, str] = field(default_factory=dict)
 

@@ -9,6 +9,7 @@ from typing import ClassVar, Self
 
 from bot.cluster.pve.guests.config import NODES_DIR
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 _LINE = re.compile(rf"{NODES_DIR}/([^/]+)/config:wakeonlan:(.*)")
 _MAC = re.compile(r"(?:[0-9A-Fa-f]{2}:){5}[0-9A-Fa-f]{2}")
@@ -19,6 +20,7 @@ class WakeOnLan:
     """The MAC address of each node that has one configured."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("grep", "-r", "--include", "config", "^wakeonlan:", NODES_DIR)
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     macs: Mapping[str, str]
 

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from typing import ClassVar, Self
 
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 _PROBE_DIR = "/etc/pve/nodes"
 _ABSENT = ("No such file or directory", "Transport endpoint is not connected")
@@ -17,6 +18,7 @@ class Writable:
 
     # Without quorum pmxcfs clears the write bits (cfs-plug-memdb.c), which an access test as root would miss.
     ARGV: ClassVar[tuple[str, ...]] = ("find", _PROBE_DIR, "-maxdepth", "0", "-perm", "-u=w", "-writable")
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     writable: bool
 

@@ -13,6 +13,7 @@ from ipaddress import ip_address
 from typing import ClassVar, Self
 
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import Masks
 
 PATH = "/etc/pve/ceph.conf"
 _COMMENT = re.compile(r"(?<!\\)[#;].*")
@@ -20,6 +21,7 @@ _SECTION = re.compile(r"\[([^\]]+)\]")
 _ADDRESS = r"(?:(?:v[12]|any):)?(?:\[[\w:.%]+\](?::\d+)?|[\w.:-]+)(?:/\d+)?"
 _ENTRY = re.compile(rf"{_ADDRESS}|\[{_ADDRESS}(?:, *{_ADDRESS})*\]", re.ASCII)
 _BRACKETED_OR_WORD = re.compile(r"(?:\[(?:[^\[\]]|\[[^\]]*\])*\]|[^\s,;])+")
+_UNUSED_OPTION = r"^(?![ \t]*(?:fsid|host|mon[ _]+addr|mon[ _]+host|public[ _]+addr)[ \t]*=)[^=\n#;]*=[ \t]*+"
 
 
 @dataclass(frozen=True)
@@ -47,6 +49,8 @@ class CephConf:
     """The sections of the file, and its SHA-256. Both are empty if it does not exist."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("cat", PATH)
+    # Only Perl has \G, so recordings use a filter of their own.
+    MASKS: ClassVar[Masks] = Masks(hidden=(r"[#;]\K.+", rf"(?:{_UNUSED_OPTION}|\G(?!\A)\\\n)\K.+?(?=\\?$)"))
 
     sections: tuple[Section, ...] = ()
     digest: str = ""

@@ -9,6 +9,7 @@ from typing import Any, ClassVar, Self
 from bot.cluster.parsing.json_output import read_json
 from bot.cluster.pveceph.maps import CEPH_CLIENT, require_success
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 
 @dataclass(frozen=True)
@@ -33,6 +34,7 @@ class CephCrushMap:
     """The buckets, including those per device class such as `pve01~ssd`, and the rules, by ID."""
 
     ARGV: ClassVar[tuple[str, ...]] = (*CEPH_CLIENT, "osd", "crush", "dump", "--format", "json")
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     buckets: Mapping[int, Bucket] = field(default_factory=dict)
     rules: Mapping[int, CrushRule] = field(default_factory=dict)

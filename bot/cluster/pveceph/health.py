@@ -8,11 +8,13 @@ from dataclasses import dataclass, field, replace
 from typing import Any, ClassVar, Self
 
 from bot.cluster.parsing.json_output import read_json
+from bot.cluster.parsing.masks import CEPH_MESSAGES
 from bot.cluster.pve.ceph import CONF_ERROR
 from bot.cluster.pveceph.harm import harm_rank
 from bot.cluster.pveceph.health_detail import RETRY_S, CephHealthDetail
 from bot.core.action import CommandResult, Finding, Json, ParseError, PerNode, Severity, Subject
 from bot.core.i18n import Text, join_texts, verbatim
+from bot.core.masks import Masks
 from bot.core.names import abbreviate
 from bot.core.redact import redact_log
 from bot.core.units import SECOND_US
@@ -111,6 +113,7 @@ class CephStatus:
     """
 
     ARGV: ClassVar[tuple[str, ...]] = ("sh", "-c", _SCRIPT, "ceph-status")
+    MASKS: ClassVar[Masks] = CEPH_MESSAGES
 
     is_set_up: bool = False
     health: str = ""

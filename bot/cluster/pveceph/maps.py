@@ -9,9 +9,11 @@ from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
 from bot.cluster.parsing.json_output import read_json
+from bot.cluster.parsing.masks import CEPH_MESSAGES
 from bot.cluster.pveceph.conf import hosts_of
 from bot.cluster.pveceph.health import CephStatus
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 # The client waits for minutes without monitor quorum, and indefinitely for a manager.
 CEPH_CLIENT = ("timeout", "-k", "1", "5", "ceph")
@@ -52,6 +54,7 @@ class CephOsdMap:
     """The pools by ID, the OSDs by ID, and those that are up or out."""
 
     ARGV: ClassVar[tuple[str, ...]] = (*CEPH_CLIENT, "osd", "dump")
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     pools: Mapping[int, CephPool] = field(default_factory=dict)
     up: frozenset[int] = frozenset()
@@ -98,6 +101,7 @@ class CephPlacementGroups:
 
     ARGV: ClassVar[tuple[str, ...]] = (*CEPH_CLIENT, "pg", "dump", "pgs_brief", "--format", "json")
     MAX_BYTES: ClassVar[int] = 16 << 20
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     acting: Mapping[int, frozenset[frozenset[int]]] = field(default_factory=dict)
     states: Mapping[int, Mapping[str, int]] = field(default_factory=dict)
@@ -128,6 +132,7 @@ class CephMonMap:
     """The cluster's ID, the IP addresses of each monitor, and the monitors in quorum."""
 
     ARGV: ClassVar[tuple[str, ...]] = (*CEPH_CLIENT, "mon", "dump", "--format", "json")
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     fsid: str = ""
     addresses: Mapping[str, frozenset[str]] = field(default_factory=dict)
@@ -153,6 +158,7 @@ class CephMdsMap:
     """The metadata servers. One that fails stays in the map, as `laggy`, until a standby takes its place."""
 
     ARGV: ClassVar[tuple[str, ...]] = (*CEPH_CLIENT, "fs", "dump", "--format", "json")
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     responsive: frozenset[str] = frozenset()
     laggy: frozenset[str] = frozenset()
@@ -175,6 +181,7 @@ class CephQuorum:
     """The names of the monitors in quorum; empty if Ceph is not set up or did not respond."""
 
     ARGV: ClassVar[tuple[str, ...]] = CephStatus.ARGV
+    MASKS: ClassVar[Masks] = CEPH_MESSAGES
 
     names: frozenset[str] = frozenset()
 

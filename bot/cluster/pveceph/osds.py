@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 _OSD = re.compile(r"^(osd\.\d+) +(up|down) +(in|out) ", re.MULTILINE)
 _EPOCHS = re.compile(r"^(osd\.\d+) .* up_from (\d+) .* down_at (\d+) ", re.MULTILINE)
@@ -22,6 +23,7 @@ class OsdStates:
     """
 
     ARGV: ClassVar[tuple[str, ...]] = ("ceph", "osd", "dump")
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     by_name: Mapping[str, str] = field(default_factory=dict)
     last_changed: frozenset[str] = field(default=frozenset(), compare=False)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 from functools import cached_property
-from typing import Self
+from typing import ClassVar, Self
 
 from bot.cluster.conf.model import is_ip
 from bot.cluster.pve.ceph import Ceph
@@ -13,6 +13,7 @@ from bot.cluster.pveceph.conf import CephConf, Section, hosts_of, split_addresse
 from bot.cluster.pveceph.crush import CephCrushMap
 from bot.cluster.pveceph.maps import CephMdsMap, CephMonMap, CephOsd, CephOsdMap, require_success
 from bot.core.action import CommandResult
+from bot.core.masks import NO_SECRETS, Masks
 from bot.core.names import NodeName
 
 _KINDS = ("mon", "mgr", "mds", "osd")
@@ -27,6 +28,7 @@ printf '%s\n' "$keys" | sed -nE '/^(mgr|mds)\./p'
 class CephDaemonKeys:
     """The managers and metadata servers that have a key, such as `mgr.pve01`."""
 
+    MASKS: ClassVar[Masks] = NO_SECRETS
     names: frozenset[str] = frozenset()
 
     @staticmethod

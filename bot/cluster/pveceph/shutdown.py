@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable
 from dataclasses import dataclass, field
-from typing import Self
+from typing import ClassVar, Self
 
 from bot.cluster.pveceph import scripts
 from bot.cluster.pveceph.down_daemons import DownDaemons
@@ -22,6 +22,7 @@ from bot.core.action import (
     blocker,
 )
 from bot.core.i18n import Text
+from bot.core.masks import NO_SECRETS, Masks
 from bot.core.names import NodeName, truncate
 
 _MAX_DETAIL_CHARS = 300
@@ -47,6 +48,7 @@ class CephNode:
         excused: The failing health checks that offline nodes explain.
     """
 
+    MASKS: ClassVar[Masks] = NO_SECRETS
     daemons: tuple[str, ...] = ()
     flagged: tuple[int, ...] = ()
     obstacles: tuple[tuple[str, str], ...] = ()

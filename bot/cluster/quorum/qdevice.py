@@ -9,7 +9,7 @@ from typing import ClassVar, Self
 from bot.cluster.parsing.journal import parse_journal
 from bot.core.action import CommandResult, ParseError, PerNode
 from bot.core.i18n import Text
-from bot.core.masks import NO_SECRETS, Masks
+from bot.core.masks import JOURNAL_JSON, NO_SECRETS, Masks
 from bot.core.names import NodeName
 
 _NOT_RUNNING = "Can't connect to QDevice socket"
@@ -36,6 +36,7 @@ class QdeviceDaemon:
     """
 
     ARGV: ClassVar = ("corosync-qdevice-tool", "-s")
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     running: bool
     installed: bool = True
@@ -96,6 +97,7 @@ class QdeviceLog:
         "--output-fields=MESSAGE",
         "--lines=20",
     )
+    MASKS: ClassVar[Masks] = JOURNAL_JSON
 
     dropped: str = ""
 
@@ -144,6 +146,7 @@ class QdeviceStore:
     """The files of `pvecm qdevice setup` that exist. Without a configured device, they indicate an aborted setup."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("ls", "-d", *SETUP_PATHS)
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     paths: tuple[str, ...] = ()
 

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import re
 from dataclasses import dataclass
-from typing import Self
+from typing import ClassVar, Self
 
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 STORE = "/etc/corosync/qnetd/nssdb"
 LIST = ("corosync-qnetd-tool", "-l")
@@ -20,6 +21,7 @@ _NOT_INSTALLED = 127
 class Qnetd:
     """The daemon's state and the clusters with a connected node. `running` is also False if it is not installed."""
 
+    MASKS: ClassVar[Masks] = NO_SECRETS
     running: bool
     installed: bool = True
     clusters: tuple[str, ...] = ()
@@ -46,6 +48,7 @@ class Qnetd:
 class QnetdCertificates:
     """The clusters that were ever set up with this qnetd, connected or not."""
 
+    MASKS: ClassVar[Masks] = NO_SECRETS
     clusters: tuple[str, ...] = ()
 
     @staticmethod

@@ -8,6 +8,7 @@ from functools import cached_property
 from typing import ClassVar, Self
 
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 _FIELD = re.compile(r"([A-Z][A-Za-z ]*?):\s+(.*?)\s*")
 _MEMBER = re.compile(r"\s*0x([0-9a-f]{8})\s+(\d{1,9})\s+(?:(N?A,N?V,N?MW|NR)\s+)?(\S+)(\s\(local\))?(?:\s.*)?")
@@ -67,6 +68,7 @@ class Quorum:
     """One node's quorum status. `view` is None if corosync is not running."""
 
     ARGV: ClassVar = ("corosync-quorumtool", "-siH")
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     view: QuorumView | None
 

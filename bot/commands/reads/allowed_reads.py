@@ -52,9 +52,8 @@ from bot.cluster.quorum.qnetd import Qnetd, QnetdCertificates
 from bot.cluster.task_records.evidence import BackupStops, TaskMarkers, TaskUnits
 from bot.commands.reads.node_reads import list_node_reads
 from bot.commands.reads.read_names import read_name
-from bot.commands.reads.reader_masks import UNDECLARED, declared_masks
 from bot.core.action import Action
-from bot.core.masks import Masks
+from bot.core.masks import UNDECLARED, Masks, declared_masks
 from bot.core.names import NodeName
 
 # The patterns mean the same in Python and Perl. No part can begin with a hyphen or a dot, or hold a space, and only a dataset has slashes.

@@ -13,11 +13,10 @@ from bot.cli.recorded_reads import FILTERS, reduce_output
 from bot.cli.recording import _redact_output
 from bot.cluster.parsing.journal import parse_journal
 from bot.commands.reads.allowed_reads import AllowedRead, list_allowed_reads
-from bot.commands.reads.reader_masks import _MASKS, declared_masks
 from bot.connectors.ssh.reader import Reader
 from bot.core.action import CommandResult
 from bot.core.failure_cause import shorten
-from bot.core.masks import NO_SECRETS, Masks
+from bot.core.masks import NO_SECRETS, Masks, declared_masks
 from bot.core.redact import redact_log
 from bot.demo.cluster.simulated import SimulatedCluster, pve_new
 from bot.demo.cluster.workloads import sample_cluster
@@ -86,8 +85,11 @@ def through_reader(folder, name, text, script='cat "$0"'):
     return (result.stdout + result.stderr).decode()
 
 
-def test_table_lists_only_facts_without_masks_of_their_own():
-    assert _MASKS.keys() <= {name for name, fact in all_facts().items() if "MASKS" not in vars(fact)}
+@pytest.mark.parametrize("bases", [(), (FACTS["Quorum"],)], ids=["namesake", "subclass"])
+def test_fact_does_not_get_the_masks_of_another(tmp_path, monkeypatch, bases):
+    monkeypatch.setitem(FACTS, "Quorum", type("Quorum", bases, {}))
+    assert through_reader(tmp_path, "Quorum", "password=hunter2\n") == "password=***\n"
+    assert recorded("Quorum", "password=hunter2\n") == "hidden1\n"
 
 
 @pytest.mark.parametrize("name", OUTPUTS)

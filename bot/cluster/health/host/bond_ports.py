@@ -10,10 +10,12 @@ from typing import ClassVar, Self
 from bot.cluster.health.declaration import InRollout, declare_per_node
 from bot.cluster.health.facts import Facts, failed_pairs, link_interfaces
 from bot.cluster.health.node_health import STARTUP_S
+from bot.cluster.parsing.masks import COMMENT
 from bot.cluster.parsing.perl_read import perl_read
 from bot.cluster.parsing.sections import build_read, match_line, split_sections
 from bot.core.action import CommandResult, Finding, Severity
 from bot.core.i18n import Text, join_texts
+from bot.core.masks import Masks
 from bot.core.names import NodeName
 from bot.core.script_files import load_script
 
@@ -77,6 +79,7 @@ class BondPorts:
         '&& echo "$name $state $flags"; done | sort -u',
     )
     REPLACEMENT_ARGV: ClassVar[tuple[str, ...]] = _PERL
+    MASKS: ClassVar[Masks] = Masks(hidden=(COMMENT,))
 
     bonds: Mapping[str, _Bond] = field(default_factory=dict)
     links: Mapping[str, str] = field(default_factory=dict)

@@ -17,6 +17,7 @@ from bot.cluster.host.logs.kernel_log import scsi_disk_name
 from bot.cluster.parsing.sections import build_read, match_line, split_sections
 from bot.core.action import CommandResult, Finding, ParseError, Severity
 from bot.core.i18n import Text, join_texts
+from bot.core.masks import NO_SECRETS, Masks
 from bot.core.names import NodeName, abbreviate
 
 _STATUS = re.compile(r"(.+): \d+ \d+ multipath (.*)")
@@ -47,6 +48,7 @@ class MultipathMaps:
         wwids="for file in $(grep -ls ^mpath- /sys/block/dm-*/dm/uuid); do "
         'read -r uuid <$file && read -r name <${file%uuid}name && echo "$uuid $name"; done',
     )
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     maps: tuple[_Map, ...] = ()
 

@@ -11,6 +11,7 @@ from bot.cluster.health.facts import Facts
 from bot.cluster.health.node_health import STARTUP_S
 from bot.core.action import CommandResult, Finding, ParseError, Severity
 from bot.core.i18n import Text
+from bot.core.masks import NO_SECRETS, Masks
 from bot.core.names import NodeName
 from bot.core.units import SECOND_US
 
@@ -26,6 +27,7 @@ class TimeSync:
     """The state of chronyd. timedatectl would cover other services too, but starts a unit and logs that each time."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("chronyc", "-n", "-c", "tracking")
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     is_installed: bool = True
     is_running: bool = True

@@ -5,10 +5,11 @@ from __future__ import annotations
 import re
 from collections import Counter
 from dataclasses import dataclass, field
-from typing import Self
+from typing import ClassVar, Self
 
 from bot.cluster.parsing.journal import LogLine, lines_after, parse_journal
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import JOURNAL_JSON, Masks
 from bot.core.units import SECOND_US
 
 _START = re.compile(r"^Starting |^Started watchdog-mux|^Started Proxmox VE watchdog")
@@ -27,6 +28,7 @@ _RECENT_US = 60 * SECOND_US
 class DaemonLog:
     """`error` is the last error that the daemon itself logged in its last run, or "". `lines` are of that run."""
 
+    MASKS: ClassVar[Masks] = JOURNAL_JSON
     error: str = ""
     lines: tuple[LogLine, ...] = field(default=(), compare=False)
     asked_at_us: int = field(default=0, compare=False)

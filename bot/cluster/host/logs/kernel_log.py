@@ -15,6 +15,7 @@ from bot.cluster.host.mdstat import parse_host_arrays
 from bot.cluster.parsing.journal import LogLine
 from bot.core.action import CommandResult, ParseError
 from bot.core.i18n import Text
+from bot.core.masks import LOG_TEXT, Masks
 from bot.core.times.parsing import format_timestamp
 from bot.core.units import SECOND_US
 
@@ -131,6 +132,7 @@ class KernelLog:
     ARGV: ClassVar[tuple[str, ...]] = ("sh", "-c", scripts.RELEASED_SCRIPT, "kernel-log")
     REPLACEMENT_ARGV: ClassVar[tuple[str, ...]] = scripts.PERL_READ
     EARLIER_REPLACEMENTS: ClassVar[tuple[tuple[str, ...], ...]] = (scripts.PERL_READ_0_6,)
+    MASKS: ClassVar[Masks] = LOG_TEXT
 
     hardware_faults: tuple[HardwareFault, ...] = ()
     oom_kills: tuple[OomKill, ...] = ()

@@ -10,6 +10,7 @@ from typing import ClassVar, Self
 from bot.cluster.parsing.journal import LogLine
 from bot.cluster.parsing.perl_read import perl_read
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import LOG_TEXT, Masks
 from bot.core.script_files import load_script
 from bot.core.step_ticket import unit_name
 from bot.core.units import MINUTE_US, SECOND_US
@@ -128,6 +129,7 @@ class PreviousBoot:
 
     ARGV: ClassVar[tuple[str, ...]] = ("sh", "-c", _SCRIPT, "previous-boot")
     REPLACEMENT_ARGV: ClassVar[tuple[str, ...]] = _PERL
+    MASKS: ClassVar[Masks] = LOG_TEXT
 
     uptime_s: int
     booted_us: int

@@ -10,6 +10,7 @@ from typing import Any, ClassVar, Self
 
 from bot.cluster.parsing.json_output import read_json
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 Network = IPv4Network | IPv6Network
 
@@ -44,6 +45,7 @@ class Addresses:
     """All interfaces of a node, including loopback."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("ip", "-j", "addr")
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     interfaces: tuple[Interface, ...]
 

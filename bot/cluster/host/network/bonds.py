@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
-from typing import Self
+from typing import ClassVar, Self
 
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 _FOLDER, _FILE = "/sys/class/net/", "/bonding/mode"
 _RATE_FILE = "/bonding/lacp_rate"
@@ -17,6 +18,7 @@ _ABSENT = "No such file or directory"
 class Bonds:
     """The mode of each bond, such as `active-backup` or `802.3ad`. Other interfaces are omitted."""
 
+    MASKS: ClassVar[Masks] = NO_SECRETS
     modes: Mapping[str, str] = field(default_factory=dict)
 
     @staticmethod
@@ -32,6 +34,7 @@ class Bonds:
 class LacpRates:
     """The LACP rate of 802.3ad bonds, `slow` or `fast`, by interface."""
 
+    MASKS: ClassVar[Masks] = NO_SECRETS
     rates: Mapping[str, str] = field(default_factory=dict)
 
     @staticmethod

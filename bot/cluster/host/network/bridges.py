@@ -10,6 +10,7 @@ from operator import or_
 from typing import ClassVar, Self
 
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 _LAST_VLAN = 4094
 # Guests' own ports are left out: they have the guest's VLANs whether or not an uplink does.
@@ -60,6 +61,7 @@ class Bridges:
     """
 
     ARGV: ClassVar[tuple[str, ...]] = ("timeout", "-k", "1", "5", "sh", "-c", _SCRIPT, "bridge-vlans")
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     by_name: Mapping[str, Bridge] = field(default_factory=dict)
     vlan_ports: Mapping[str, tuple[str, int]] = field(default_factory=dict)

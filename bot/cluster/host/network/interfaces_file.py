@@ -6,7 +6,9 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import ClassVar, Self
 
+from bot.cluster.parsing.masks import COMMENT
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import Masks
 
 _PORT_KEYS = frozenset({"bridge-ports", "bond-slaves", "slaves"})
 
@@ -16,6 +18,9 @@ class ConfiguredPorts:
     """Port names by Linux bridge or bond. Files that `source` includes are not read."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("cat", "/etc/network/interfaces")
+    MASKS: ClassVar[Masks] = Masks(
+        hidden=(COMMENT, r"^[ \t]*+(?!(?:iface|bridge[-_]ports|(?:bond[-_])?slaves)\s|#)\K.+")
+    )
 
     by_interface: Mapping[str, tuple[str, ...]]
 

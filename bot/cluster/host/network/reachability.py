@@ -7,10 +7,11 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from enum import StrEnum
 from statistics import median
-from typing import Self
+from typing import ClassVar, Self
 
 from bot.cluster.conf.model import is_ip
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 PING_COUNT = 3
 CONNECT_S = 3
@@ -80,6 +81,7 @@ class Paths:
         nameless: The host names that did not resolve, and so were not probed.
     """
 
+    MASKS: ClassVar[Masks] = NO_SECRETS
     echoes: Mapping[Ping, PingResult] = field(default_factory=dict)
     ports: Mapping[Port, PortState] = field(default_factory=dict)
     nameless: frozenset[str] = frozenset()

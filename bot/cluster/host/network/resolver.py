@@ -9,6 +9,7 @@ from typing import ClassVar, Self
 
 from bot.core.action import CommandResult, ParseError
 from bot.core.i18n import Text
+from bot.core.masks import NO_SECRETS, Masks
 
 NAME_UNKNOWN = Text("{node} cannot resolve its hostname", code="join.hostname-unresolved")
 NAME_LOOPBACK = Text(
@@ -23,6 +24,7 @@ NAME_NOT_LOCAL = Text(
 class KnownNames:
     """Addresses by lowercase host name, both full and short. Unresolved names are omitted."""
 
+    MASKS: ClassVar[Masks] = NO_SECRETS
     by_name: Mapping[str, tuple[str, ...]]
 
     @staticmethod
@@ -59,6 +61,7 @@ class OwnName:
     """The addresses of the node's own host name in resolver order; empty if it does not resolve."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("hostname", "-i")
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     addresses: tuple[str, ...]
 

@@ -9,6 +9,7 @@ from typing import ClassVar, Self
 
 from bot.cluster.conf.model import is_ip
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 _LINE = re.compile(r"\s*\S+\s+\d+\s+\d+\s+\[?([^\s%\]]*)\]?(?:%[^\s:]+)?\]?:(\d{1,5}|\*)\s+\S+.*")
 
@@ -18,6 +19,7 @@ class UdpSockets:
     """The normalized address and port of each socket that is bound to both (ss(8))."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("ss", "-Huan")
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     local: frozenset[tuple[str, int]]
 

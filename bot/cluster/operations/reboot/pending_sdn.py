@@ -8,9 +8,11 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import ClassVar, Self
 
+from bot.cluster.parsing.masks import COMMENT_LINE
 from bot.cluster.parsing.section_config import MAX_FILE_BYTES, split_head_output
 from bot.core.action import CommandResult, Finding, ParseError, PerNode, Severity
 from bot.core.i18n import Text
+from bot.core.masks import JSON_STRING, Masks
 from bot.core.names import NodeName, abbreviate
 
 # The applied state is JSON, with the sections of each file under KIND.ids (pve-network 1.3.0, compile_running_cfg).
@@ -22,6 +24,7 @@ _WORD = re.compile(r"[A-Za-z0-9.:/=_-]+")
 _IMPLIED = {"type", "id", "digest"}
 
 _Section = dict[str, set[str]]
+_SECRET_KEY = r"[\w-]*(?:key|pass|psk|secret|token)[\w-]*"  # noqa: S105
 
 
 @dataclass(frozen=True)
@@ -29,6 +32,9 @@ class PendingSdn:
     """The new, changed and deleted objects, such as "vnets/vnet1"."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("head", "-v", "-c", str(MAX_FILE_BYTES), *_PATHS)
+    MASKS: ClassVar[Masks] = Masks(
+        hidden=(COMMENT_LINE, rf"^[ \t]+{_SECRET_KEY}[ \t]+\K.+", rf'"{_SECRET_KEY}" ?: ?"\K{JSON_STRING}')
+    )
 
     changed: tuple[str, ...] = ()
 

@@ -12,6 +12,7 @@ from bot.cluster.pve.guests import needs as guest_needs
 from bot.cluster.pve.guests.needs import HARDWARE_KEYS, GuestNeeds, parse_needs
 from bot.cluster.pve.resources import LXC, QEMU
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 NODES_DIR = guest_needs.NODES_DIR
 _FILE = re.compile(rf"{NODES_DIR}/([^/]+)/(qemu-server|lxc)/(\d{{1,9}})\.conf")
@@ -44,6 +45,7 @@ class LocalGuests:
     """
 
     ARGV: ClassVar[tuple[str, ...]] = ("find", NODES_DIR, "-mindepth", "3", "-maxdepth", "3", "-name", "*.conf")
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     mounted: bool
     by_node: Mapping[str, tuple[int, ...]] = field(default_factory=dict)
@@ -89,6 +91,7 @@ class GuestFile:
 
     COMMAND: ClassVar[tuple[str, ...]] = ("sh", "-c", SCRIPT, "guest-file")
     REPLACEMENT_COMMAND: ClassVar[tuple[str, ...]] = ("sh", "-c", _FULL_SCRIPT, "guest-file")
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     exists: bool = False
     storages: tuple[str, ...] = ()

@@ -13,6 +13,7 @@ from typing import ClassVar, Self
 from bot.cluster.parsing.section_config import split_head_output
 from bot.cluster.pve.usage import FILES, ClusterUsage, GuestStatus, parse_guests
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 
 @dataclass(frozen=True)
@@ -31,6 +32,7 @@ class Guests:
 
     ARGV: ClassVar[tuple[str, ...]] = ClusterUsage.ARGV
     CLUSTER_WIDE: ClassVar[bool] = True
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     by_node: Mapping[str, GuestCount]
 

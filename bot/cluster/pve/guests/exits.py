@@ -13,11 +13,13 @@ from dataclasses import dataclass, field, replace
 from typing import ClassVar, Self
 
 from bot.cluster.parsing.journal import LogLine
+from bot.cluster.parsing.masks import TASK_STATUS
 from bot.cluster.parsing.perl_read import perl_read
 from bot.cluster.pve.tasks.excuses import Excuse, find_excuse, had_nothing_to_do
 from bot.cluster.pve.tasks.history import DIRECTORY, ROOT, TaskEntry, TaskHistory
 from bot.core.action import CommandResult, ParseError
 from bot.core.i18n import Text
+from bot.core.masks import Masks
 from bot.core.script_files import load_script
 from bot.core.units import SECOND_US
 
@@ -118,6 +120,7 @@ class GuestExits:
     ARGV: ClassVar[tuple[str, ...]] = ("sh", "-c", _SCRIPT, "guest-exits")
     REPLACEMENT_ARGV: ClassVar[tuple[str, ...]] = _PERL_WITH_IDLE
     EARLIER_REPLACEMENTS: ClassVar = (_PERL,)
+    MASKS: ClassVar[Masks] = Masks(free_text=(rf"{TASK_STATUS}|^(?:crash|unit) \K.+",))
 
     failed_starts: Mapping[int, TaskEntry] = field(default_factory=dict)
     crashes: Mapping[int, LogLine] = field(default_factory=dict)

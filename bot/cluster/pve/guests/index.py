@@ -10,6 +10,7 @@ from typing import ClassVar, Self
 from bot.cluster.pve.guests.config import NODES_DIR
 from bot.cluster.pve.guests.needs import require_grep_output
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import Masks
 
 # Nothing else: a guest's file may hold passwords. `ostype` and `smbios1` reveal guests without any of the other keys.
 _PATTERN = r"^(\[|(name|hostname|tags|lock|template|onboot|memory|ostype|smbios1):)"
@@ -37,6 +38,8 @@ class GuestIndex:
 
     ARGV: ClassVar[tuple[str, ...]] = ("grep", "-rE", "--include=*.conf", _PATTERN, NODES_DIR)
     MAX_BYTES: ClassVar[int] = 16 << 20
+    # smbios1 can hold a cloud-init seed URL, in base64.
+    MASKS: ClassVar[Masks] = Masks(hidden=(r"\.conf:smbios1:[ \t]*+\K.+",))
 
     by_id: Mapping[int, GuestEntry] = field(default_factory=dict)
 

@@ -13,6 +13,7 @@ from bot.cluster.parsing.property_string import parse_boolean, parse_properties
 from bot.cluster.pve.resources import LXC, QEMU
 from bot.core.action import CommandResult, ParseError
 from bot.core.lazy import LazyValues
+from bot.core.masks import NO_SECRETS, Masks
 from bot.core.names import NodeName
 
 NODES_DIR = "/etc/pve/nodes"
@@ -162,6 +163,7 @@ class GuestConfigs:
     """The needs of the guests of some nodes. Any member can read them, also for a node that is dead."""
 
     MAX_BYTES: ClassVar[int] = 8 << 20
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     by_id: Mapping[int, GuestNeeds] = field(default_factory=dict)
 

@@ -9,6 +9,7 @@ from typing import ClassVar, Self
 
 from bot.cluster.pve.guests.config import NODES_DIR
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 _LINE = re.compile(r"/(?:qemu-server|lxc)/(\d{1,9})\.conf:(\[|onboot|template|startup)(?::\s*(\S*))?")
 _STARTUP_PART = re.compile(r"(?:(order|up|down)=)?(\d{1,9})")
@@ -20,6 +21,7 @@ class OnBoot:
     """The VMIDs with `onboot` set, except templates. The option has no effect on guests that HA manages."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("grep", "-rE", "--include=*.conf", r"^(\[|onboot:|template:)", NODES_DIR)
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     ids: frozenset[int] = frozenset()
 
@@ -48,6 +50,7 @@ class Startup:
     """The `startup` option of each guest that has one."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("grep", "-rE", "--include=*.conf", r"^(\[|startup:)", NODES_DIR)
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     by_id: Mapping[int, StartupOption] = field(default_factory=dict)
 

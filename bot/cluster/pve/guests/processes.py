@@ -9,6 +9,7 @@ from typing import ClassVar, Self
 
 from bot.cluster.parsing.perl_read import perl_read
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 # These are Proxmox VE's own tests (qemu-server 9.2.6, Helpers.pm, vm_running_locally; pve-container, LXC.pm,
 # list_active_containers). A PID file outlives a killed VM, so the process must name that file.
@@ -60,6 +61,7 @@ class GuestProcesses:
     ARGV: ClassVar[tuple[str, ...]] = ("sh", "-c", _SCRIPT, "guest-processes")
     REPLACEMENT_ARGV: ClassVar[tuple[str, ...]] = _PERL
     EARLIER_REPLACEMENTS: ClassVar = (perl_read("guest-processes", _BY_PID_FILE),)
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     kinds: Mapping[int, str] = field(default_factory=dict)
     incoming: frozenset[int] = frozenset()

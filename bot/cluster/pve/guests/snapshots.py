@@ -14,7 +14,7 @@ from bot.cluster.pve.guests.needs import Disk, parse_needs, require_grep_output
 from bot.cluster.pve.resources import LXC, QEMU
 from bot.core.action import CommandResult, ParseError
 from bot.core.i18n import Text, UserError
-from bot.core.masks import Masks
+from bot.core.masks import NO_SECRETS, Masks
 from bot.core.names import truncate
 from bot.core.redact import redact_log
 from bot.core.script_files import load_script
@@ -37,6 +37,7 @@ class UnfinishedSnapshots:
 
     ARGV: ClassVar[tuple[str, ...]] = ("grep", "-rE", "--include=*.conf", r"^(\[|snapstate:)", NODES_DIR)
     MAX_BYTES: ClassVar[int] = 16 << 20
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     by_id: Mapping[int, str] = field(default_factory=dict)
 

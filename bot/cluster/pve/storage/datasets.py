@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 _SCRIPT = "command -v zfs >/dev/null || exit 0; exec timeout -k 1 10 zfs list -Hp -o name,written"
 _LINE = re.compile(r"([^\t]+)\t(\d{1,20})")
@@ -19,6 +20,7 @@ class ZfsDatasets:
 
     ARGV: ClassVar[tuple[str, ...]] = ("sh", "-c", _SCRIPT, "zfs-datasets")
     MAX_BYTES: ClassVar[int] = 8 << 20
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     written: Mapping[str, int] = field(default_factory=dict)
 

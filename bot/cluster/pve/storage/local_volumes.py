@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 # Prints "ID KIND PLACE" for each enabled, unshared storage of a built-in type. `local` exists even if the file omits it
 # (pve-storage 9.1.7, Plugin.pm: parse_config, get_subdir).
@@ -44,6 +45,7 @@ class LocalVolumes:
 
     ARGV: ClassVar[tuple[str, ...]] = ("sh", "-c", _SCRIPT, "local-volumes")
     MAX_BYTES: ClassVar[int] = 8 << 20
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     by_storage: Mapping[str, Mapping[str, int]] = field(default_factory=dict)
 

@@ -17,6 +17,7 @@ from bot.cluster.pve.storage.replication import Replication
 from bot.cluster.pve.storage.storages import Storages
 from bot.core.action import NOT_QUERIED, CommandResult, ParseError, PerNode
 from bot.core.i18n import Text
+from bot.core.masks import NO_SECRETS, Masks
 from bot.core.names import NodeName
 
 NOT_LISTED = Text("the replicas on {node} were not listed")
@@ -63,6 +64,7 @@ class ReplicaSnapshots:
 
     ARGV: ClassVar[tuple[str, ...]] = ("sh", "-c", _SCRIPT, "replica-snapshots")
     MAX_BYTES: ClassVar[int] = 8 << 20
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     by_dataset: Mapping[str, Collection[ReplicaSnapshot]] = field(default_factory=dict)
     receiving: frozenset[str] = frozenset()

@@ -8,10 +8,12 @@ from dataclasses import dataclass, field, replace
 from typing import ClassVar, Self
 
 from bot.cluster.parsing.json_output import read_json
+from bot.cluster.parsing.masks import CONFIG_NOTES, JSON_ERRORS
 from bot.cluster.parsing.section_config import ConfigSection, parse_config_output, parse_node_name
 from bot.cluster.pve.schedule import max_interval_s
 from bot.core.action import CommandResult, ParseError
 from bot.core.i18n import Text, UserError
+from bot.core.masks import Masks
 from bot.core.names import NodeName, truncate
 from bot.core.redact import redact_log
 
@@ -80,6 +82,7 @@ def format_job_ids(jobs: Iterable[ReplicationJob]) -> str:
 class Replication:
     ARGV: ClassVar[tuple[str, ...]] = ("cat", "/etc/pve/replication.cfg")
     CLUSTER_WIDE: ClassVar[bool] = True
+    MASKS: ClassVar[Masks] = CONFIG_NOTES
 
     jobs: tuple[ReplicationJob, ...] = ()
 
@@ -131,6 +134,7 @@ class ReplicationStates:
     """The jobs that one node runs, by guest and target (pve-guest-common 6.0.2, ReplicationState.pm)."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("cat", "/var/lib/pve-manager/pve-replication-state.json")
+    MASKS: ClassVar[Masks] = JSON_ERRORS
 
     by_job: Mapping[tuple[int, str], JobState] = field(default_factory=dict)
     asked_at_us: int = 0

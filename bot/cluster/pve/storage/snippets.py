@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from typing import ClassVar, Self
 
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 # Prints "ID DIRECTORY" for each unshared directory storage with snippets, and for `local`, which exists even if the file
 # omits it (pve-storage 9.1.7, Plugin.pm: parse_config, get_subdir). A start does not check a storage's content types.
@@ -30,6 +31,7 @@ class Snippets:
     """`volumes` holds volume IDs such as `local:snippets/user.yaml`."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("timeout", "-k", "1", "5", "sh", "-c", _SCRIPT, "snippets")
+    MASKS: ClassVar[Masks] = NO_SECRETS
 
     volumes: frozenset[str] = frozenset()
 

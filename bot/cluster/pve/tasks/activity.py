@@ -7,9 +7,11 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import ClassVar, Self
 
+from bot.cluster.parsing.masks import TASK_LIST, VZDUMP_NOTES
 from bot.cluster.pve.guests.needs import require_grep_output
 from bot.cluster.pve.tasks.history import DIRECTORY, TaskEntry, TaskHistory
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import NO_SECRETS, Masks
 
 _LOG = rf"{DIRECTORY}/[0-9A-Fa-f]/(UPID:(?:[^:\s]*:){{7}})"
 _TIME = re.compile(rf"(\d{{1,12}}) {_LOG}")
@@ -24,12 +26,14 @@ class RecentTasks(TaskHistory):
         *("grep", "-ahE", "^UPID:[^ ]*( [01]( |$)|migrate:[^ ]* [0-9A-F]{8} [^OW])"),
         *TaskHistory.ARGV[3:],
     )
+    MASKS: ClassVar[Masks] = TASK_LIST
 
 
 @dataclass(frozen=True)
 class TaskLogTimes:
     """When some tasks last wrote to their logs, by UPID and the node's clock."""
 
+    MASKS: ClassVar[Masks] = NO_SECRETS
     written_s: Mapping[str, int] = field(default_factory=dict)
 
     @staticmethod
@@ -55,6 +59,7 @@ class RunningBackup:
 class RunningBackups:
     """Some running backup tasks, by UPID."""
 
+    MASKS: ClassVar[Masks] = Masks(hidden=(VZDUMP_NOTES,), free_text=(r"^[^:\n]*(?::[^:\n]*){7}:[:-]\K.+",))
     by_upid: Mapping[str, RunningBackup] = field(default_factory=dict)
 
     @staticmethod

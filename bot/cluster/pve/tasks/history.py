@@ -11,6 +11,7 @@ from dataclasses import dataclass, field, replace
 from itertools import takewhile
 from typing import ClassVar, Self
 
+from bot.cluster.parsing.masks import TASK_LIST
 from bot.cluster.parsing.perl_read import perl_read
 from bot.cluster.pve.guests.needs import require_grep_output
 from bot.core.action import CommandResult, ParseError
@@ -107,6 +108,7 @@ class TaskHistory:
         *("grep", "-ah", "^UPID:"),
         *(f"{DIRECTORY}/{name}" for name in ("active", "index.1", "index")),
     )
+    MASKS: ClassVar[Masks] = TASK_LIST
 
     tasks: tuple[TaskEntry, ...] = ()
     is_rotated: bool = False

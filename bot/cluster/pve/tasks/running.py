@@ -7,7 +7,9 @@ from dataclasses import dataclass, field, replace
 from typing import Any, ClassVar, Self
 
 from bot.cluster.parsing.json_output import read_json
+from bot.cluster.parsing.masks import JSON_ERRORS
 from bot.core.action import CommandResult, ParseError
+from bot.core.masks import JSON_STRING, Masks
 
 # Worker names in pve-manager 9.2.11, qemu-server 9.2.6 and pve-container.
 TRANSFER_TYPES = (
@@ -41,6 +43,7 @@ class Tasks:
     """
 
     ARGV: ClassVar[tuple[str, ...]] = ("pvesh", "get", "/cluster/tasks", "--output-format", "json")
+    MASKS: ClassVar[Masks] = JSON_ERRORS
 
     running: tuple[Task, ...] = ()
     replaced_s: Mapping[int, int] = field(default_factory=dict, compare=False)
@@ -81,6 +84,7 @@ class BackupJobs:
     """The enabled jobs with a next run. The API computes none for jobs in the legacy vzdump.cron."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("pvesh", "get", "/cluster/backup", "--output-format", "json")
+    MASKS: ClassVar[Masks] = Masks(hidden=(rf'"(?!(?:id|next-run|enabled|schedule)")[\w-]+" ?: ?"\K{JSON_STRING}',))
 
     jobs: tuple[BackupJob, ...] = ()
 
