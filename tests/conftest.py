@@ -163,7 +163,7 @@ def _recorded_reads() -> None:
 def _reader_has_every_read(_recorded_reads: None) -> Iterator[None]:
     reader_coverage.MISSING.clear()
     yield
-    assert not reader_coverage.MISSING, f"add these to bot/commands/reads/allowed_reads.py: {reader_coverage.MISSING}"
+    assert not reader_coverage.MISSING, f"add these to their facts' ALLOWED_COMMANDS: {reader_coverage.MISSING}"
 
 
 @pytest.fixture(scope="session")

@@ -68,6 +68,12 @@ class CommandResult:
     took_us: int = 0
     key: str = ""
 
+    def complete_stdout(self) -> str:
+        """Return the output. Raise `ParseError` if the command failed or its output was cut."""
+        if self.exit != 0 or self.truncated:
+            raise ParseError(f"exit {self.exit}: {(self.stderr or self.stdout).strip()[:200]!r}")
+        return self.stdout
+
 
 @dataclass(frozen=True)
 class RemoteCommand:

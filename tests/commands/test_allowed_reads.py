@@ -3,6 +3,8 @@
 tests/support/reader_coverage.py checks the arguments of the follow-up reads in all other tests.
 """
 
+from dataclasses import make_dataclass, replace
+from itertools import permutations
 from pathlib import Path
 from typing import get_args
 
@@ -15,8 +17,10 @@ from bot.commands.reads.allowed_reads import list_allowed_reads
 from bot.commands.reads.gather import FactCollector, declared_fields
 from bot.connectors.ssh import messages
 from bot.connectors.ssh.login import Login
-from bot.core.action import Severity
+from bot.connectors.ssh.reader import Reader
+from bot.core.action import NOT_QUERIED, PerNode, Severity
 from bot.core.bmc import BmcState
+from bot.core.command_patterns import NUMBER, CommandPattern
 from bot.demo.cluster.simulated import SimulatedCluster, pve_prod
 from bot.services.monitoring import snapshot
 from tests.field.states import healthy
@@ -50,6 +54,32 @@ def test_every_follow_up_fact_has_a_read():
     facts = {get_args(kind)[0] for form in forms for _, kind, is_followup in declared_fields(form.facts) if is_followup}
     variable = {fact for fact in facts if not hasattr(fact, "ARGV") and not hasattr(fact, "PATH")}
     assert variable - {read.fact for read in list_allowed_reads(ACTIONS)} == {BmcState}  # not read on a node
+
+
+class Outlet:
+    ALLOWED_COMMANDS = (CommandPattern(("upsc",), once=(NUMBER,)),)
+
+
+class OtherOutlet(Outlet):
+    pass
+
+
+@pytest.mark.parametrize(("fact", "is_allowed"), [(Outlet, True), (OtherOutlet, False)])
+def test_reader_runs_only_the_commands_that_a_fact_itself_declares(fact, is_allowed):
+    facts = make_dataclass("Facts", [("outlets", PerNode[fact], NOT_QUERIED)])
+    subcommand = replace(ACTIONS["status"].subcommands[0], facts=facts)
+    reader = Reader(list_allowed_reads({"ups": replace(ACTIONS["status"], subcommands=(subcommand,))}))
+    assert (reader.command(("upsc", "1"), 20) is not None) is is_allowed
+    assert reader.command(("upsc", "--help"), 20) is None
+
+
+def test_no_command_belongs_to_two_facts():
+    """Otherwise the order of the actions would decide whose masks apply."""
+    for first, second in permutations(list_allowed_reads(ACTIONS), 2):
+        if first.fact is not second.fact:
+            assert not first.matches(second.command), (first.fact, second.fact)
+            if first.command == second.command:
+                assert (first.once, first.repeated) != (second.once, second.repeated), (first.fact, second.fact)
 
 
 @pytest.mark.parametrize("line", ["backups", "impact pve02", "evacuate pve03 --dry-run", "reboot --all --dry-run"])

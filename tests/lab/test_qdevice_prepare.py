@@ -9,8 +9,8 @@ from pathlib import Path
 
 import pytest
 
-from bot.actions.qdevice import prepare
 from bot.approvals.request import State
+from bot.cluster.host.temporary_login import QDEVICE_TAG
 from bot.config.loader import load
 from bot.core.action import Severity
 from tests.lab import matrix, packages, prepare_cases, qdevice, qdevice_cases
@@ -95,8 +95,8 @@ def test_prepare_adds_prerequisites_and_revokes_login(lab: Lab, bot: ChangeDrive
         assert report.level is Severity.GOOD, (report, describe_run(ended))
         lab.wait_for(NODE, OTHER, command=qdevice.READY)
         assert report.findings == (), "the login is gone, so nothing is said of it"
-        assert prepare.TAG not in run(lab, QNETD, f"cat {LOGINS}")
-        assert prepare.TAG not in run(lab, NODE, f"cat {KNOWN}")
+        assert QDEVICE_TAG not in run(lab, QNETD, f"cat {LOGINS}")
+        assert QDEVICE_TAG not in run(lab, NODE, f"cat {KNOWN}")
         assert_state(bot.change(REMOVE), State.SUCCEEDED)
 
 
@@ -133,15 +133,15 @@ def test_failed_prepare_step_reports_leftovers_and_can_be_resumed(
         ended, report = matrix.assert_step_fails(lab, bot, PREPARE, case[0], FAILURES_PREPARE[case])
         assert report.level is not Severity.GOOD, describe_run(ended)
         if case[0] == 6:
-            run(lab, QNETD, f"sed -i '/{prepare.TAG}/d' {LOGINS}")  # as the report says; else it goes with the next
+            run(lab, QNETD, f"sed -i '/{QDEVICE_TAG}/d' {LOGINS}")  # as the report says; else it goes with the next
         if case[1] == "the package's own script":
             run(lab, OTHER, "dpkg --configure -a")
         if report.data["state"] != "nothing changed":
             assert_state(bot.change(REMOVE), State.SUCCEEDED)
         assert_state(bot.change(PREPARE), State.SUCCEEDED)
         assert bot.reports[-1].level is Severity.GOOD, bot.reports[-1]
-        assert prepare.TAG not in run(lab, QNETD, f"cat {LOGINS}")
-        assert prepare.TAG not in run(lab, NODE, f"cat {KNOWN}")
+        assert QDEVICE_TAG not in run(lab, QNETD, f"cat {LOGINS}")
+        assert QDEVICE_TAG not in run(lab, NODE, f"cat {KNOWN}")
         assert_state(bot.change(REMOVE), State.SUCCEEDED)
 
 

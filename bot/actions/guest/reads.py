@@ -11,6 +11,7 @@ from bot.cluster.operations.guests.steps import TOOLS
 from bot.cluster.pve.guests.config import NODES_DIR
 from bot.cluster.pve.guests.index import GuestEntry
 from bot.core.action import CommandResult, ParseError
+from bot.core.command_patterns import GUEST_CONFIG, NUMBER, CommandPattern
 from bot.core.masks import NO_SECRETS, Masks
 
 RUNNING, STOPPED = "running", "stopped"
@@ -36,6 +37,7 @@ class GuestState:
     REPLACEMENT_COMMAND: ClassVar[tuple[str, ...]] = ("sh", "-c", scripts.QUICK_STATE, scripts.STATE_NAME)
     EARLIER_REPLACEMENTS: ClassVar = (("sh", "-c", scripts.QUICK_STATE_0_9, scripts.STATE_NAME),)
     MASKS: ClassVar[Masks] = NO_SECRETS
+    ALLOWED_COMMANDS: ClassVar = (CommandPattern(COMMAND, once=("qm|pct", NUMBER, GUEST_CONFIG)),)
 
     status: str
     pid: int = 0
@@ -70,6 +72,7 @@ class GuestProcess:
     COMMAND: ClassVar[tuple[str, ...]] = ("sh", "-c", scripts.PROCESS, scripts.PROCESS_NAME)
     REPLACEMENT_COMMAND: ClassVar[tuple[str, ...]] = ("sh", "-c", scripts.PROCESS_OR_SCOPE, scripts.PROCESS_NAME)
     MASKS: ClassVar[Masks] = NO_SECRETS
+    ALLOWED_COMMANDS: ClassVar = (CommandPattern(COMMAND, once=(NUMBER,)),)
 
     is_running: bool
 
@@ -88,12 +91,14 @@ class GuestProcess:
 class GuestBackupTasks:
     """The running backup tasks that may cover a guest."""
 
+    COMMAND: ClassVar = ("sh", "-c", scripts.BACKUPS, scripts.BACKUPS_NAME)
     MASKS: ClassVar[Masks] = NO_SECRETS
+    ALLOWED_COMMANDS: ClassVar = (CommandPattern(COMMAND, once=(NUMBER,)),)
     upids: tuple[str, ...] = ()
 
     @staticmethod
     def argv(vmid: int) -> tuple[str, ...]:
-        return ("sh", "-c", scripts.BACKUPS, scripts.BACKUPS_NAME, str(vmid))
+        return (*GuestBackupTasks.COMMAND, str(vmid))
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:

@@ -13,6 +13,7 @@ from bot.cluster.host.logs.journal_entries import ENTRY_FUNCTIONS, SETTINGS
 from bot.cluster.host.unit_kinds import LOG_UNIT_PATTERN
 from bot.cluster.parsing.perl_read import perl_read
 from bot.core.action import CommandResult, ParseError
+from bot.core.command_patterns import CommandPattern
 from bot.core.masks import Masks
 from bot.core.redact import redact_log
 from bot.core.script_files import load_script
@@ -70,6 +71,7 @@ class Journal:
     ARGUMENTS: ClassVar = (f"all|kernel|{LOG_UNIT_PATTERN}", "any|previous", "[0-9]{1,19}", "[0-9]{1,16}", "[0-9]{1,4}")
     MASKS: ClassVar[Masks] = Masks(free_text=(r"^\d+ \d+ \S+ \S+ >\K.+",))
     MAX_BYTES: ClassVar[int] = 4 << 20
+    ALLOWED_COMMANDS: ClassVar = (CommandPattern(COMMAND, once=ARGUMENTS),)
 
     entries: tuple[tuple[int, Message], ...] = ()
     unread_us: int | None = None

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from bot.actions.qdevice.facts import Facts, QdeviceState, RemoveArgs, SetupArgs
-from bot.actions.qdevice.prepare import QNETD_PACKAGE, key_comment, required_packages
-from bot.cluster.host.apt import INSTALL, AptTrial
+from bot.actions.qdevice.prepare import key_comment, required_packages
+from bot.cluster.host.apt import INSTALL, QNETD_PACKAGE, AptTrial
 from bot.cluster.host.network.addresses import Addresses
 from bot.cluster.host.network.reachability import Paths, Port
 from bot.cluster.host.ssh_keys import HostKeys

@@ -14,9 +14,9 @@ from bot.actions.qdevice.facts import QdeviceState, SetupArgs
 from bot.actions.qdevice.qnetd_host import explain_apt_failure
 from bot.cluster.changes import guards
 from bot.cluster.host import apt, temporary_login
-from bot.cluster.host.apt import AptObstacle, AptTrial
+from bot.cluster.host.apt import QDEVICE_PACKAGE, QNETD_PACKAGE, AptObstacle, AptTrial
 from bot.cluster.host.ssh_keys import LoginKey, add_known_hosts_argv, remove_known_hosts_argv
-from bot.cluster.host.temporary_login import VALID_HOURS
+from bot.cluster.host.temporary_login import QDEVICE_TAG, VALID_HOURS
 from bot.cluster.operations.join.messages import MAKE_HOST_KEYS
 from bot.cluster.operations.join.state import routable_addresses
 from bot.core.action import Finding, Json, Severity, Step, blocker
@@ -24,8 +24,6 @@ from bot.core.i18n import Text
 from bot.core.names import NodeName
 
 INSTALL_TIMEOUT_S, STEP_TIMEOUT_S = 600, 60
-NODE_PACKAGE, QNETD_PACKAGE = "corosync-qdevice", "corosync-qnetd"
-TAG = "pve-cluster-bot qdevice"
 _AUTHORIZED_KEYS = "/root/.ssh/authorized_keys"
 _KNOWN_HOSTS = "/root/.ssh/known_hosts"
 
@@ -69,7 +67,7 @@ def revocation_steps(standing: QdeviceState, address: str) -> tuple[Step, ...]:
 
 def required_packages(state: QdeviceState) -> dict[NodeName, str]:
     """Map each node, and the qnetd host if configured, to the package that it needs."""
-    packages = dict.fromkeys(state.nodes, NODE_PACKAGE)
+    packages = dict.fromkeys(state.nodes, QDEVICE_PACKAGE)
     if state.qnetd_host is not None:
         packages[state.qnetd_host] = QNETD_PACKAGE
     return packages
@@ -80,7 +78,7 @@ def missing_packages(standing: QdeviceState) -> Iterator[tuple[NodeName, str]]:
     daemons, qnetd = standing.facts.daemon.by_node, standing.facts.qnetd.by_node
     for node in standing.nodes:
         if node in daemons and not daemons[node].installed:
-            yield node, NODE_PACKAGE
+            yield node, QDEVICE_PACKAGE
     if standing.qnetd_host is not None and standing.qnetd_host in qnetd and not qnetd[standing.qnetd_host].installed:
         yield standing.qnetd_host, QNETD_PACKAGE
 
@@ -122,11 +120,11 @@ def preconditions(standing: QdeviceState, address: str) -> dict[str, Json]:
 
 def key_comment(node: NodeName) -> str:
     """Return the comment that marks temporary keys. It always has several words."""
-    return f"{TAG} {node}"
+    return f"{QDEVICE_TAG} {node}"
 
 
 def _install_step(host: NodeName, package: str, address: str) -> Step:
-    same = guards.require_hostname(host) if package == NODE_PACKAGE else qnetd_host.address_guard(address)
+    same = guards.require_hostname(host) if package == QDEVICE_PACKAGE else qnetd_host.address_guard(address)
     lines = same, qnetd_host.no_upgrade_guard((*apt.INSTALL, package))
     title = INSTALL.format(package=package, host=host)
     return Step(host, title, apt.install_argv(package), guards.build_guard(*lines), INSTALL_TIMEOUT_S)

@@ -12,7 +12,14 @@ from bot.cluster.pveceph.conf import CephConf
 from bot.cluster.pveceph.copies import count_copies, estimate_copies
 from bot.cluster.pveceph.crush import CephCrushMap
 from bot.cluster.pveceph.health import CephStatus
-from bot.cluster.pveceph.maps import CEPH_CLIENT, CephMdsMap, CephMonMap, CephOsdMap, CephPlacementGroups
+from bot.cluster.pveceph.maps import (
+    CEPH_CLIENT,
+    CephMdsMap,
+    CephMonMap,
+    CephOsdMap,
+    CephPlacementGroups,
+    with_longer_limit,
+)
 from bot.cluster.pveceph.remains import CephDaemonKeys, CephRemains
 from bot.cluster.pveceph.scripts import UNSAFE_PG_STATES
 from bot.core.action import FollowupReads, followups_in
@@ -20,8 +27,6 @@ from bot.core.i18n import Text
 from bot.core.names import NodeName
 
 COPIES_KEY = "ceph_copies"
-# The usual reads give up after two or five seconds. A node that has just taken over guests can need longer.
-PATIENT_CLIENT = ("timeout", "-k", "1", "15", "ceph")
 
 
 @dataclass(frozen=True)
@@ -135,7 +140,7 @@ def followup_facts(args: Args, removal: Removal) -> FollowupReads:
         "mds": CephMdsMap.ARGV,
         **({"groups": CephPlacementGroups.ARGV} if args.ceph and ceph.has_manager else {}),
     }
-    reads = {name: (*PATIENT_CLIENT, *argv[len(CEPH_CLIENT) :]) for name, argv in queries.items()}
+    reads = {name: with_longer_limit(argv) for name, argv in queries.items()}
     reads |= {"conf": CephConf.ARGV, "daemon_keys": CephDaemonKeys.argv()}
     return followups_in("ceph_maps", {name: {ceph.executor: argv} for name, argv in reads.items()})
 

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
 from bot.core.action import CommandResult, ParseError
+from bot.core.command_patterns import NODE_NAME, STORAGE_ID, CommandPattern
 from bot.core.failure_cause import find_cause
 from bot.core.i18n import Text, verbatim
 from bot.core.masks import NO_SECRETS, Masks
@@ -55,6 +56,7 @@ class BackupListings:
     TIMEOUT_S: ClassVar[int] = LIMIT_S + 20
     MAX_BYTES: ClassVar[int] = 8 << 20
     MASKS: ClassVar[Masks] = NO_SECRETS
+    ALLOWED_COMMANDS: ClassVar = (CommandPattern(COMMAND, once=(NODE_NAME, STORAGE_ID)),)
 
     by_storage: Mapping[str, Listing | Text] = field(default_factory=dict)
 

@@ -15,6 +15,7 @@ from cryptography.x509.oid import NameOID
 
 from bot.cluster.parsing.perl_read import perl_read
 from bot.core.action import CommandResult, ParseError
+from bot.core.command_patterns import ANY_TEXT, NODE_FOLDER, CommandPattern
 from bot.core.masks import NO_SECRETS, Masks
 from bot.core.names import NodeName
 from bot.core.script_files import load_script
@@ -241,12 +242,16 @@ class CertificateTexts:
 class PeerCertificate:
     """The fingerprint of another member's pveproxy certificate in the shared /etc/pve; "" if absent."""
 
+    COMMAND: ClassVar = ("head", "-v", "-c", "65536")
     MASKS: ClassVar[Masks] = NO_SECRETS
+    ALLOWED_COMMANDS: ClassVar = (
+        CommandPattern(COMMAND, once=(rf"{NODE_FOLDER}/pve-ssl\.pem", rf"{NODE_FOLDER}/pveproxy-ssl\.pem")),
+    )
     fingerprint: str
 
     @staticmethod
     def argv(node: NodeName) -> tuple[str, ...]:
-        return ("head", "-v", "-c", "65536", *(f"/etc/pve/nodes/{node}/{file}" for file in (NODE, CUSTOM)))
+        return (*PeerCertificate.COMMAND, *(f"/etc/pve/nodes/{node}/{file}" for file in (NODE, CUSTOM)))
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
@@ -263,14 +268,16 @@ class ServedCertificate:
         why: The error in that case.
     """
 
+    COMMAND: ClassVar = ("timeout", str(CONNECT_TIMEOUT_S), "openssl", "s_client", "-connect")
     MASKS: ClassVar[Masks] = NO_SECRETS
+    ALLOWED_COMMANDS: ClassVar = (CommandPattern(COMMAND, once=(ANY_TEXT,), without_root=COMMAND),)
     fingerprint: str
     why: str = ""
 
     @staticmethod
     def argv(address: str) -> tuple[str, ...]:
         at = f"[{address}]:{PORT}" if ":" in address else f"{address}:{PORT}"
-        return ("timeout", str(CONNECT_TIMEOUT_S), "openssl", "s_client", "-connect", at)
+        return (*ServedCertificate.COMMAND, at)
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:

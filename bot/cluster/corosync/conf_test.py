@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from typing import ClassVar, Self
 
 from bot.core.action import CommandResult, ParseError
+from bot.core.command_patterns import ANY_TEXT, CommandPattern
 from bot.core.masks import NO_SECRETS, Masks
 
 _ERROR = re.compile(r"\[MAIN *\] (?:parse error in config: )?(.+)|^parser error: \S+?:(\d+: .+)", re.MULTILINE)
@@ -41,14 +42,16 @@ exit "$code"
 class Candidate:
     """The result of testing a proposed file. `why` is corosync's error, or "" if it accepts the file."""
 
+    COMMAND: ClassVar = ("sh", "-c", _SCRIPT, "candidate")
     WITHOUT_ROOT: ClassVar[tuple[str, ...]] = ("sh", "-c", _SCRIPT_WITHOUT_ROOT, "candidate")
     MASKS: ClassVar[Masks] = NO_SECRETS
+    ALLOWED_COMMANDS: ClassVar = (CommandPattern(COMMAND, once=(ANY_TEXT,), without_root=WITHOUT_ROOT),)
 
     why: str = ""
 
     @classmethod
     def argv(cls, text: str) -> tuple[str, ...]:
-        return ("sh", "-c", _SCRIPT, "candidate", text)
+        return (*cls.COMMAND, text)
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:

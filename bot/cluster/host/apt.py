@@ -8,9 +8,12 @@ from enum import StrEnum
 from typing import ClassVar, Self
 
 from bot.core.action import CommandResult, ParseError
+from bot.core.command_patterns import CommandPattern
 from bot.core.masks import NO_SECRETS, Masks
 
 LOCK_S = 60
+QDEVICE_PACKAGE = "corosync-qdevice"
+QNETD_PACKAGE = "corosync-qnetd"
 # Never remove or upgrade packages, never prompt, and keep locally modified configuration files.
 INSTALL = ("--no-remove", "--no-upgrade", "--no-install-recommends", "install")
 _RUN = (
@@ -55,7 +58,13 @@ class AptTrial:
         said: The error message for `obstacle`.
     """
 
+    COMMAND: ClassVar = ("sh", "-c", _SCRIPT, NAME)
     MASKS: ClassVar[Masks] = NO_SECRETS
+    ALLOWED_COMMANDS: ClassVar = (
+        CommandPattern((*COMMAND, "remove", QNETD_PACKAGE)),
+        CommandPattern((*COMMAND, *INSTALL, QDEVICE_PACKAGE)),
+        CommandPattern((*COMMAND, *INSTALL, QNETD_PACKAGE)),
+    )
     fresh: tuple[str, ...] = ()
     renewed: tuple[str, ...] = ()
     removed: tuple[str, ...] = ()
@@ -64,7 +73,7 @@ class AptTrial:
 
     @staticmethod
     def argv(*words: str) -> tuple[str, ...]:
-        return ("sh", "-c", _SCRIPT, NAME, *words)
+        return (*AptTrial.COMMAND, *words)
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:

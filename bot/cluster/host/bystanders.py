@@ -6,8 +6,10 @@ import re
 from dataclasses import dataclass
 from typing import ClassVar, Self
 
+from bot.cluster.host.cluster_units import STARTABLE
 from bot.cluster.host.services import RESTARTABLE
 from bot.core.action import CommandResult, ParseError
+from bot.core.command_patterns import CommandPattern
 from bot.core.masks import NO_SECRETS, Masks
 
 # The first directory exists with cgroup v1, which Proxmox VE 8 still allows.
@@ -33,12 +35,14 @@ class Bystander:
 class Bystanders:
     """The processes that have detached from the daemon or serve a FUSE mount. Its workers and helpers are not listed."""
 
+    COMMAND: ClassVar = ("sh", "-c", _SCRIPT, "unit-processes")
     MASKS: ClassVar[Masks] = NO_SECRETS
+    ALLOWED_COMMANDS: ClassVar = (CommandPattern(COMMAND, once=("|".join(STARTABLE),)),)
     processes: tuple[Bystander, ...] = ()
 
     @staticmethod
     def argv(unit: str) -> tuple[str, ...]:
-        return ("sh", "-c", _SCRIPT, "unit-processes", unit)
+        return (*Bystanders.COMMAND, unit)
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:

@@ -9,6 +9,7 @@ from enum import StrEnum
 from typing import ClassVar, Self
 
 from bot.core.action import CommandResult, ParseError
+from bot.core.command_patterns import HOST, NODE_NAME, CommandPattern
 from bot.core.masks import LOG_TEXT, Masks
 
 # The probe must not record host keys. It uses only the key that pvecm passes to `ssh-copy-id -i`.
@@ -66,13 +67,16 @@ class LoginAttempt:
 class SshTrust:
     """The login attempts by target address."""
 
+    COMMAND: ClassVar = ("bash", "-c", SCRIPT, "trust")
     MASKS: ClassVar[Masks] = LOG_TEXT
+    # Root's key runs only `true`, and only on a host whose key root already trusts.
+    ALLOWED_COMMANDS: ClassVar = (CommandPattern(COMMAND), CommandPattern(COMMAND, repeated=(HOST, f"-|{NODE_NAME}")))
     tried: Mapping[str, LoginAttempt]
 
     @staticmethod
     def argv(names: Mapping[str, str]) -> tuple[str, ...]:
         """Build the probe. `names` maps each address to its node name, or to "" for an external host."""
-        return ("bash", "-c", SCRIPT, "trust", *(word for at, name in names.items() for word in (at, name or "-")))
+        return (*SshTrust.COMMAND, *(word for at, name in names.items() for word in (at, name or "-")))
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:

@@ -6,6 +6,7 @@ Temporary entries use a comment of several words, so that they never displace a 
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import ClassVar, Self
@@ -14,9 +15,12 @@ from bot.cluster.host.shell_retry import RETRY_FOR
 from bot.cluster.host.ssh_keys import AUTHORIZED_KEYS, LoginKey, parse_key
 from bot.cluster.parsing.masks import KEY_OPTIONS
 from bot.core.action import CommandResult, ParseError
+from bot.core.command_patterns import NODE_NAME, CommandPattern
 from bot.core.masks import Masks
 
 VALID_HOURS = 1
+QDEVICE_TAG = "pve-cluster-bot qdevice"
+"""Starts the comment of a node's entry on the QDevice host. The node's name follows."""
 
 # $1: allowed source addresses; $2: the key; $3: the comment.
 # `sync` keeps a power cut after the rename from leaving an empty file, which would lock everyone out. sshd and date
@@ -64,12 +68,16 @@ class BriefLogins:
     Only lines with the bot's comment are read, so the other keys of an external host stay private.
     """
 
+    COMMAND: ClassVar = ("grep", "-F", "-e")
     MASKS: ClassVar[Masks] = KEY_OPTIONS
+    ALLOWED_COMMANDS: ClassVar = (
+        CommandPattern(COMMAND, once=(f"{QDEVICE_TAG} {NODE_NAME}", re.escape(AUTHORIZED_KEYS))),
+    )
     comments: frozenset[str] = frozenset()
 
     @staticmethod
     def argv(comment: str) -> tuple[str, ...]:
-        return ("grep", "-F", "-e", comment, AUTHORIZED_KEYS)
+        return (*BriefLogins.COMMAND, comment, AUTHORIZED_KEYS)
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:

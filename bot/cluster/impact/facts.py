@@ -33,8 +33,7 @@ from bot.cluster.pve.tasks.running import Tasks
 from bot.cluster.pveceph.crush import CephCrushMap
 from bot.cluster.pveceph.followups import retry_query
 from bot.cluster.pveceph.health import CephStatus
-from bot.cluster.pveceph.health_detail import PATIENT
-from bot.cluster.pveceph.maps import CEPH_CLIENT, CephOsdMap, CephPlacementGroups, CephQuorum
+from bot.cluster.pveceph.maps import CephOsdMap, CephPlacementGroups, CephQuorum, with_longer_limit
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import NOT_QUERIED, FactGroup, FollowupReads, PerNode
 from bot.core.bmc import BmcState
@@ -207,7 +206,7 @@ def retry_ceph(facts: ImpactFacts) -> FollowupReads:
     # Whether a manager can list the placement groups is not known yet.
     maps = {"ceph_osds": CephOsdMap.ARGV, "ceph_groups": CephPlacementGroups.ARGV, "ceph_crush": CephCrushMap.ARGV}
     for name, argv in maps.items():
-        reads[name] = dict.fromkeys(retry, (*PATIENT, "ceph", *argv[len(CEPH_CLIENT) :]))
+        reads[name] = dict.fromkeys(retry, with_longer_limit(argv))
     return reads
 
 

@@ -12,6 +12,7 @@ from bot.cluster.parsing.json_output import read_json
 from bot.cluster.pve.guests.needs import Disk, GuestConfigs, parse_needs
 from bot.cluster.pve.resources import LXC, QEMU, Resources
 from bot.core.action import READ_TIMEOUT_S, CommandResult, ParseError, PerNode, RemoteCommand
+from bot.core.command_patterns import NODE_NAME, NUMBER, CommandPattern
 from bot.core.i18n import Text, UserError
 from bot.core.masks import Masks
 from bot.core.names import NodeName
@@ -122,6 +123,12 @@ class _HasResources(Protocol):
 @dataclass(frozen=True)
 class MoveConditions:
     MASKS: ClassVar[Masks] = Masks(free_text=(r"^\+(?!\{)\K.+",))
+    ALLOWED_COMMANDS: ClassVar = (
+        CommandPattern(("sh", "-c", SCRIPT, "move-conditions"), once=(NODE_NAME,)),
+        CommandPattern(("sh", "-c", QUICK_SCRIPT, "move-conditions"), once=(NODE_NAME,)),
+        CommandPattern(("sh", "-c", RANGE_SCRIPT, "move-conditions"), once=(NODE_NAME, NUMBER, NUMBER)),
+        CommandPattern(("sh", "-c", SHARED_SCRIPT, "move-conditions"), once=(NODE_NAME,)),
+    )
     by_id: Mapping[int, GuestConditions] = field(default_factory=dict)
 
     @staticmethod

@@ -11,6 +11,7 @@ from bot.cluster.parsing.json_output import read_json
 from bot.cluster.parsing.masks import JSON_ERRORS
 from bot.cluster.pve.storage.storages import migration_limit
 from bot.core.action import CommandResult, ParseError
+from bot.core.command_patterns import NODE_NAME, CommandPattern
 from bot.core.masks import Masks
 from bot.core.names import NodeName
 
@@ -40,7 +41,9 @@ class MigrationSettings:
         synced: Each guest and target with a completed replication; None if unknown.
     """
 
+    COMMAND: ClassVar = ("sh", "-c", SCRIPT, NAME)
     MASKS: ClassVar[Masks] = JSON_ERRORS
+    ALLOWED_COMMANDS: ClassVar = (CommandPattern(COMMAND, once=(NODE_NAME,)),)
     bwlimit: int = 0
     speeds: Mapping[int, int] = field(default_factory=dict)
     unused: Mapping[int, tuple[str, ...]] = field(default_factory=dict)
@@ -49,7 +52,7 @@ class MigrationSettings:
     @staticmethod
     def argv(node: NodeName) -> tuple[str, ...]:
         """Run this on `node` itself: the replication state is a local file."""
-        return ("sh", "-c", SCRIPT, NAME, node)
+        return (*MigrationSettings.COMMAND, node)
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:

@@ -13,6 +13,7 @@ from typing import ClassVar, Self
 
 from bot.cluster.pve.guests.config import NODES_DIR
 from bot.core.action import CommandResult, ParseError
+from bot.core.command_patterns import NODE_NAME, CommandPattern
 from bot.core.masks import NO_SECRETS, Masks
 
 NAME = "recovery-state"
@@ -48,13 +49,15 @@ class StartNote:
 class RecoveryState:
     """By VMID. `digests` covers the node's guests and those with a note. Any member can read it."""
 
+    COMMAND: ClassVar = ("sh", "-c", SCRIPT, NAME)
     MASKS: ClassVar[Masks] = NO_SECRETS
+    ALLOWED_COMMANDS: ClassVar = (CommandPattern(COMMAND, once=(NODE_NAME,)),)
     digests: Mapping[int, str] = field(default_factory=dict)
     notes: Mapping[int, StartNote] = field(default_factory=dict)
 
     @staticmethod
     def argv(node: str) -> tuple[str, ...]:
-        return ("sh", "-c", SCRIPT, NAME, node)
+        return (*RecoveryState.COMMAND, node)
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:

@@ -14,6 +14,7 @@ from typing import ClassVar, Literal, Self
 
 from bot.cluster.parsing.perl_read import perl_read
 from bot.core.action import CommandResult, ParseError
+from bot.core.command_patterns import NODE_NAME, CommandPattern
 from bot.core.masks import NO_SECRETS, Masks
 from bot.core.script_files import load_script
 
@@ -56,6 +57,7 @@ class RrdHistory:
     COMMAND: ClassVar[tuple[str, ...]] = _COMMAND
     REPLACEMENT_COMMAND: ClassVar[tuple[str, ...]] = _WITH_PEAKS
     MASKS: ClassVar[Masks] = NO_SECRETS
+    ALLOWED_COMMANDS: ClassVar = (CommandPattern(COMMAND, once=("vm|node", NODE_NAME)),)
 
     by_name: Mapping[str, Series] = field(default_factory=dict)
     peaks: Mapping[str, Series] = field(default_factory=dict, kw_only=True)

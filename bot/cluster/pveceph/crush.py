@@ -7,8 +7,9 @@ from dataclasses import dataclass, field
 from typing import Any, ClassVar, Self
 
 from bot.cluster.parsing.json_output import read_json
-from bot.cluster.pveceph.maps import CEPH_CLIENT, require_success
+from bot.cluster.pveceph.maps import CEPH_CLIENT, require_success, with_longer_limit
 from bot.core.action import CommandResult, ParseError
+from bot.core.command_patterns import CommandPattern
 from bot.core.masks import NO_SECRETS, Masks
 
 
@@ -35,6 +36,7 @@ class CephCrushMap:
 
     ARGV: ClassVar[tuple[str, ...]] = (*CEPH_CLIENT, "osd", "crush", "dump", "--format", "json")
     MASKS: ClassVar[Masks] = NO_SECRETS
+    ALLOWED_COMMANDS: ClassVar = (CommandPattern(with_longer_limit(ARGV)),)
 
     buckets: Mapping[int, Bucket] = field(default_factory=dict)
     rules: Mapping[int, CrushRule] = field(default_factory=dict)

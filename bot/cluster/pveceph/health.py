@@ -11,8 +11,9 @@ from bot.cluster.parsing.json_output import read_json
 from bot.cluster.parsing.masks import CEPH_MESSAGES
 from bot.cluster.pve.ceph import CONF_ERROR
 from bot.cluster.pveceph.harm import harm_rank
-from bot.cluster.pveceph.health_detail import RETRY_S, CephHealthDetail
+from bot.cluster.pveceph.health_detail import PATIENT, RETRY_S, CephHealthDetail
 from bot.core.action import CommandResult, Finding, Json, ParseError, PerNode, Severity, Subject
+from bot.core.command_patterns import CommandPattern
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.masks import Masks
 from bot.core.names import abbreviate
@@ -102,6 +103,10 @@ class CephDetails:
     osd_change_age_s: int | None = None
 
 
+def _status_command(timeout_s: int) -> tuple[str, ...]:
+    return ("sh", "-c", _SCRIPT.replace(f"-k 1 {TIMEOUT_S} ", f"-k 1 {timeout_s} "), "ceph-status")
+
+
 @dataclass(frozen=True)
 class CephStatus:
     """The local Ceph cluster as one node sees it.
@@ -114,6 +119,11 @@ class CephStatus:
 
     ARGV: ClassVar[tuple[str, ...]] = ("sh", "-c", _SCRIPT, "ceph-status")
     MASKS: ClassVar[Masks] = CEPH_MESSAGES
+    # The same query with a longer time limit.
+    ALLOWED_COMMANDS: ClassVar = (
+        CommandPattern(_status_command(RETRY_S)),
+        CommandPattern((*PATIENT, "ceph", "status", "--format", "json")),
+    )
 
     is_set_up: bool = False
     health: str = ""
@@ -128,7 +138,7 @@ class CephStatus:
     @staticmethod
     def argv(timeout_s: int) -> tuple[str, ...]:
         """Return the command with another time limit, so that a slow Ceph is not mistaken for a dead one."""
-        return ("sh", "-c", _SCRIPT.replace(f"-k 1 {TIMEOUT_S} ", f"-k 1 {timeout_s} "), "ceph-status")
+        return _status_command(timeout_s)
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:

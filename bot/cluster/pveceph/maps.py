@@ -12,7 +12,9 @@ from bot.cluster.parsing.json_output import read_json
 from bot.cluster.parsing.masks import CEPH_MESSAGES
 from bot.cluster.pveceph.conf import hosts_of
 from bot.cluster.pveceph.health import CephStatus
+from bot.cluster.pveceph.health_detail import PATIENT
 from bot.core.action import CommandResult, ParseError
+from bot.core.command_patterns import CommandPattern
 from bot.core.masks import NO_SECRETS, Masks
 
 # The client waits for minutes without monitor quorum, and indefinitely for a manager.
@@ -22,6 +24,11 @@ _POOL = re.compile(
     re.MULTILINE,
 )
 _OSD = re.compile(r"^osd\.(\d{1,10}) +(up|down) +(in|out) (.*)", re.MULTILINE)
+
+
+def with_longer_limit(query: tuple[str, ...]) -> tuple[str, ...]:
+    """Return a query of `CEPH_CLIENT` for a slow Ceph, such as on a node that has just taken over guests."""
+    return (*PATIENT, "ceph", *query[len(CEPH_CLIENT) :])
 
 
 @dataclass(frozen=True)
@@ -55,6 +62,7 @@ class CephOsdMap:
 
     ARGV: ClassVar[tuple[str, ...]] = (*CEPH_CLIENT, "osd", "dump")
     MASKS: ClassVar[Masks] = NO_SECRETS
+    ALLOWED_COMMANDS: ClassVar = (CommandPattern(with_longer_limit(ARGV)),)
 
     pools: Mapping[int, CephPool] = field(default_factory=dict)
     up: frozenset[int] = frozenset()
@@ -102,6 +110,7 @@ class CephPlacementGroups:
     ARGV: ClassVar[tuple[str, ...]] = (*CEPH_CLIENT, "pg", "dump", "pgs_brief", "--format", "json")
     MAX_BYTES: ClassVar[int] = 16 << 20
     MASKS: ClassVar[Masks] = NO_SECRETS
+    ALLOWED_COMMANDS: ClassVar = (CommandPattern(with_longer_limit(ARGV)),)
 
     acting: Mapping[int, frozenset[frozenset[int]]] = field(default_factory=dict)
     states: Mapping[int, Mapping[str, int]] = field(default_factory=dict)
@@ -133,6 +142,7 @@ class CephMonMap:
 
     ARGV: ClassVar[tuple[str, ...]] = (*CEPH_CLIENT, "mon", "dump", "--format", "json")
     MASKS: ClassVar[Masks] = NO_SECRETS
+    ALLOWED_COMMANDS: ClassVar = (CommandPattern(with_longer_limit(ARGV)),)
 
     fsid: str = ""
     addresses: Mapping[str, frozenset[str]] = field(default_factory=dict)
@@ -159,6 +169,7 @@ class CephMdsMap:
 
     ARGV: ClassVar[tuple[str, ...]] = (*CEPH_CLIENT, "fs", "dump", "--format", "json")
     MASKS: ClassVar[Masks] = NO_SECRETS
+    ALLOWED_COMMANDS: ClassVar = (CommandPattern(with_longer_limit(ARGV)),)
 
     responsive: frozenset[str] = frozenset()
     laggy: frozenset[str] = frozenset()

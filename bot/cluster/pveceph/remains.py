@@ -13,6 +13,7 @@ from bot.cluster.pveceph.conf import CephConf, Section, hosts_of, split_addresse
 from bot.cluster.pveceph.crush import CephCrushMap
 from bot.cluster.pveceph.maps import CephMdsMap, CephMonMap, CephOsd, CephOsdMap, require_success
 from bot.core.action import CommandResult
+from bot.core.command_patterns import CommandPattern
 from bot.core.masks import NO_SECRETS, Masks
 from bot.core.names import NodeName
 
@@ -28,12 +29,14 @@ printf '%s\n' "$keys" | sed -nE '/^(mgr|mds)\./p'
 class CephDaemonKeys:
     """The managers and metadata servers that have a key, such as `mgr.pve01`."""
 
+    COMMAND: ClassVar = ("sh", "-c", _LIST_KEYS, "ceph-keys")
     MASKS: ClassVar[Masks] = NO_SECRETS
+    ALLOWED_COMMANDS: ClassVar = (CommandPattern(COMMAND),)
     names: frozenset[str] = frozenset()
 
     @staticmethod
     def argv() -> tuple[str, ...]:
-        return ("sh", "-c", _LIST_KEYS, "ceph-keys")
+        return CephDaemonKeys.COMMAND
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:

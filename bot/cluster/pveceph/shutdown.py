@@ -21,6 +21,7 @@ from bot.core.action import (
     Severity,
     blocker,
 )
+from bot.core.command_patterns import NODE_NAME, CommandPattern
 from bot.core.i18n import Text
 from bot.core.masks import NO_SECRETS, Masks
 from bot.core.names import NodeName, truncate
@@ -48,7 +49,9 @@ class CephNode:
         excused: The failing health checks that offline nodes explain.
     """
 
+    COMMAND: ClassVar = ("sh", "-c", scripts.INSPECT, "ceph-node")
     MASKS: ClassVar[Masks] = NO_SECRETS
+    ALLOWED_COMMANDS: ClassVar = (CommandPattern(COMMAND, repeated=(NODE_NAME,)),)
     daemons: tuple[str, ...] = ()
     flagged: tuple[int, ...] = ()
     obstacles: tuple[tuple[str, str], ...] = ()
@@ -58,7 +61,7 @@ class CephNode:
 
     @staticmethod
     def argv(node: NodeName, offline: tuple[NodeName, ...] = ()) -> tuple[str, ...]:
-        return ("sh", "-c", scripts.INSPECT, "ceph-node", node, *offline)
+        return (*CephNode.COMMAND, node, *offline)
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from typing import ClassVar, Self
 
 from bot.core.action import CommandResult, ParseError
+from bot.core.command_patterns import CommandPattern
 from bot.core.masks import NO_SECRETS, Masks
 
 STORE = "/etc/corosync/qnetd/nssdb"
@@ -22,6 +23,7 @@ class Qnetd:
     """The daemon's state and the clusters with a connected node. `running` is also False if it is not installed."""
 
     MASKS: ClassVar[Masks] = NO_SECRETS
+    ALLOWED_COMMANDS: ClassVar = (CommandPattern(LIST),)
     running: bool
     installed: bool = True
     clusters: tuple[str, ...] = ()
@@ -48,12 +50,14 @@ class Qnetd:
 class QnetdCertificates:
     """The clusters that were ever set up with this qnetd, connected or not."""
 
+    COMMAND: ClassVar = ("find", STORE, "-maxdepth", "1", "-name", "cluster-*.crt")
     MASKS: ClassVar[Masks] = NO_SECRETS
+    ALLOWED_COMMANDS: ClassVar = (CommandPattern(COMMAND),)
     clusters: tuple[str, ...] = ()
 
     @staticmethod
     def argv() -> tuple[str, ...]:
-        return ("find", STORE, "-maxdepth", "1", "-name", "cluster-*.crt")
+        return QnetdCertificates.COMMAND
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:

@@ -13,6 +13,7 @@ from bot.cluster.parsing.json_output import read_json
 from bot.cluster.pve.guests.needs import require_grep_output
 from bot.cluster.pve.tasks.history import DIRECTORY, ROOT, TaskEntry
 from bot.core.action import CommandResult, ParseError
+from bot.core.command_patterns import TASK_LOG, CommandPattern
 from bot.core.masks import NO_SECRETS, Masks
 
 SCOPE_PREFIX = "run-pve-cluster-bot-"  # `logs` knows transient scopes by "run-"
@@ -26,22 +27,29 @@ _STOPPING = "stopping virtual guest"
 _RUNS_AGAIN = "(?:guest is online|resuming VM) again"
 _ZONE_STEP_S = 900  # every time zone's offset is a multiple of this
 _LOG = rf"{DIRECTORY}/[0-9A-Fa-f]/(UPID:\S+):"
+_BACKUP_LINES = "|".join((_BACKUP_GUEST, f"{_BACKUP_TIME}[0-9: -]{{19}}$", f"{_STOPPING}$", _RUNS_AGAIN))
 
 
 @dataclass(frozen=True)
 class TaskUnits:
     """The systemd unit that started each of root's tasks, by UPID. journald takes it from the sender's cgroup."""
 
+    COMMAND: ClassVar = (
+        "journalctl",
+        "--no-pager",
+        "--quiet",
+        "--output=json",
+        "--output-fields=MESSAGE,_SYSTEMD_UNIT",
+    )
     MASKS: ClassVar[Masks] = NO_SECRETS
-    ARGUMENT: ClassVar[str] = rf"MESSAGE={_STARTING}UPID:[^/\s\0]+"
+    ALLOWED_COMMANDS: ClassVar = (CommandPattern(COMMAND, repeated=(rf"MESSAGE={_STARTING}UPID:[^/\s\0]+",)),)
 
     by_upid: Mapping[str, str] = field(default_factory=dict)
 
     @staticmethod
     def argv(tasks: Iterable[TaskEntry]) -> tuple[str, ...]:
         """Return the command for at least one task. Unlike --grep, whole messages are looked up in an index."""
-        options = ("--no-pager", "--quiet", "--output=json", "--output-fields=MESSAGE,_SYSTEMD_UNIT")
-        return ("journalctl", *options, *(f"MESSAGE={_STARTING}{task.upid}" for task in tasks))
+        return (*TaskUnits.COMMAND, *(f"MESSAGE={_STARTING}{task.upid}" for task in tasks))
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
@@ -61,14 +69,16 @@ class TaskUnits:
 class TaskMarkers:
     """The UPIDs of the tasks whose logs say that HA started them, or that they receive a live migration."""
 
+    COMMAND: ClassVar = ("grep", "-aHE", "-om1", f"^({_BY_HA}|{_INCOMING})")
     MASKS: ClassVar[Masks] = NO_SECRETS
+    ALLOWED_COMMANDS: ClassVar = (CommandPattern(COMMAND, repeated=(TASK_LOG,)),)
 
     by_ha: frozenset[str] = frozenset()
     incoming: frozenset[str] = frozenset()
 
     @staticmethod
     def argv(tasks: Iterable[TaskEntry]) -> tuple[str, ...]:
-        return ("grep", "-aHE", "-om1", f"^({_BY_HA}|{_INCOMING})", *(task.log_path for task in tasks))
+        return (*TaskMarkers.COMMAND, *(task.log_path for task in tasks))
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
@@ -93,15 +103,16 @@ class BackupStop:
 class BackupStops:
     """The lines of some backup tasks that tell which guests they stopped and when, by UPID."""
 
+    COMMAND: ClassVar = ("grep", "-aHE", "-o", f"^INFO: ({_BACKUP_LINES.replace('(?:', '(')})")
     MAX_BYTES: ClassVar[int] = 32 << 20
     MASKS: ClassVar[Masks] = NO_SECRETS
+    ALLOWED_COMMANDS: ClassVar = (CommandPattern(COMMAND, repeated=(TASK_LOG,)),)
 
     by_upid: Mapping[str, list[str]] = field(default_factory=dict)
 
     @staticmethod
     def argv(tasks: Iterable[TaskEntry]) -> tuple[str, ...]:
-        forms = "|".join((_BACKUP_GUEST, f"{_BACKUP_TIME}[0-9: -]{{19}}$", f"{_STOPPING}$", _RUNS_AGAIN))
-        return ("grep", "-aHE", "-o", f"^INFO: ({forms.replace('(?:', '(')})", *(task.log_path for task in tasks))
+        return (*BackupStops.COMMAND, *(task.log_path for task in tasks))
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:

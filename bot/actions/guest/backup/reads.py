@@ -11,6 +11,7 @@ from bot.actions.guest.backup import scripts
 from bot.cluster.pve.guests.index import GuestEntry
 from bot.cluster.pve.guests.needs import require_grep_output
 from bot.core.action import CommandResult, ParseError
+from bot.core.command_patterns import NODE_NAME, NUMBER, STORAGE_ID, CommandPattern
 from bot.core.failure_cause import find_cause
 from bot.core.masks import NO_SECRETS, Masks
 
@@ -61,6 +62,7 @@ class GuestArchives:
 
     COMMAND: ClassVar[tuple[str, ...]] = ("sh", "-c", 'exec perl -e "$@"', scripts.ARCHIVES_NAME, scripts.ARCHIVES)
     MASKS: ClassVar[Masks] = NO_SECRETS
+    ALLOWED_COMMANDS: ClassVar = (CommandPattern(COMMAND, once=(NODE_NAME, STORAGE_ID), repeated=(NUMBER,)),)
 
     by_guest: Mapping[tuple[int, str], list[BackupArchive]]
 

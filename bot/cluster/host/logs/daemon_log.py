@@ -7,8 +7,11 @@ from collections import Counter
 from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
+from bot.cluster.host.cluster_units import STARTABLE
+from bot.cluster.host.services import DAEMONS, RESTARTABLE
 from bot.cluster.parsing.journal import LogLine, lines_after, parse_journal
 from bot.core.action import CommandResult, ParseError
+from bot.core.command_patterns import CommandPattern
 from bot.core.masks import JOURNAL_JSON, Masks
 from bot.core.units import SECOND_US
 
@@ -22,6 +25,12 @@ _PERL_ERROR = re.compile(r" at \S+ line \d+")
 # These concern one request or task.
 _BY_CLIENT = re.compile(r"authentication failure|problem with client|UPID:")
 _RECENT_US = 60 * SECOND_US
+_UNITS = sorted({*DAEMONS, *RESTARTABLE, *STARTABLE})
+
+
+def _journal_command(unit: str) -> tuple[str, ...]:
+    options = ("--boot", "--no-pager", "--quiet", "--output=json", "--output-fields=MESSAGE", "--lines=50")
+    return ("journalctl", f"--unit={unit}", *options)
 
 
 @dataclass(frozen=True)
@@ -29,14 +38,14 @@ class DaemonLog:
     """`error` is the last error that the daemon itself logged in its last run, or "". `lines` are of that run."""
 
     MASKS: ClassVar[Masks] = JOURNAL_JSON
+    ALLOWED_COMMANDS: ClassVar = tuple(CommandPattern(_journal_command(unit)) for unit in _UNITS)
     error: str = ""
     lines: tuple[LogLine, ...] = field(default=(), compare=False)
     asked_at_us: int = field(default=0, compare=False)
 
     @staticmethod
     def argv(unit: str) -> tuple[str, ...]:
-        options = ("--boot", "--no-pager", "--quiet", "--output=json", "--output-fields=MESSAGE", "--lines=50")
-        return ("journalctl", f"--unit={unit}", *options)
+        return _journal_command(unit)
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:

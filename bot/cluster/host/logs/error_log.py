@@ -10,6 +10,7 @@ from bot.cluster.host.logs.journal_entries import ENTRY_FUNCTIONS, printable
 from bot.cluster.host.unit_kinds import LOG_UNIT_PATTERN
 from bot.cluster.parsing.perl_read import perl_read
 from bot.core.action import CommandResult, ParseError
+from bot.core.command_patterns import CommandPattern
 from bot.core.masks import Masks
 from bot.core.redact import redact_log
 from bot.core.script_files import load_script
@@ -52,6 +53,7 @@ class ErrorLog:
 
     ARGV: ClassVar = perl_read("errors", _SCRIPT, UNITS=LOG_UNIT_PATTERN)
     MASKS: ClassVar[Masks] = Masks(free_text=(r"^\d+ \d+ \d+ \d \S+ \S+ >\K.+",))
+    ALLOWED_COMMANDS: ClassVar = (CommandPattern(ARGV),)
 
     lines: tuple[ErrorLine, ...] = ()
     unread_s: int = 0

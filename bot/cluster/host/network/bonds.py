@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
 from bot.core.action import CommandResult, ParseError
+from bot.core.command_patterns import INTERFACE_FOLDER, CommandPattern
 from bot.core.masks import NO_SECRETS, Masks
 
 _FOLDER, _FILE = "/sys/class/net/", "/bonding/mode"
@@ -18,12 +19,14 @@ _ABSENT = "No such file or directory"
 class Bonds:
     """The mode of each bond, such as `active-backup` or `802.3ad`. Other interfaces are omitted."""
 
+    COMMAND: ClassVar = ("grep", "-H", ".")
     MASKS: ClassVar[Masks] = NO_SECRETS
+    ALLOWED_COMMANDS: ClassVar = (CommandPattern(COMMAND, repeated=(INTERFACE_FOLDER + _FILE,)),)
     modes: Mapping[str, str] = field(default_factory=dict)
 
     @staticmethod
     def argv(interfaces: Iterable[str]) -> tuple[str, ...]:
-        return ("grep", "-H", ".", *(f"{_FOLDER}{name}{_FILE}" for name in interfaces))
+        return (*Bonds.COMMAND, *(f"{_FOLDER}{name}{_FILE}" for name in interfaces))
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
@@ -34,12 +37,14 @@ class Bonds:
 class LacpRates:
     """The LACP rate of 802.3ad bonds, `slow` or `fast`, by interface."""
 
+    COMMAND: ClassVar = ("grep", "-H", ".")
     MASKS: ClassVar[Masks] = NO_SECRETS
+    ALLOWED_COMMANDS: ClassVar = (CommandPattern(COMMAND, repeated=(INTERFACE_FOLDER + _RATE_FILE,)),)
     rates: Mapping[str, str] = field(default_factory=dict)
 
     @staticmethod
     def argv(interfaces: Iterable[str]) -> tuple[str, ...]:
-        return ("grep", "-H", ".", *(f"{_FOLDER}{name}{_RATE_FILE}" for name in interfaces))
+        return (*LacpRates.COMMAND, *(f"{_FOLDER}{name}{_RATE_FILE}" for name in interfaces))
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:

@@ -11,6 +11,7 @@ from typing import ClassVar, Self
 
 from bot.cluster.conf.model import is_ip
 from bot.core.action import CommandResult, ParseError
+from bot.core.command_patterns import HOST, CommandPattern
 from bot.core.masks import NO_SECRETS, Masks
 
 PING_COUNT = 3
@@ -81,7 +82,13 @@ class Paths:
         nameless: The host names that did not resolve, and so were not probed.
     """
 
+    COMMAND: ClassVar = ("bash", "-c", SCRIPT, "paths")
     MASKS: ClassVar[Masks] = NO_SECRETS
+    # It needs root: ping fails without it on a node whose net.ipv4.ping_group_range is not set.
+    ALLOWED_COMMANDS: ClassVar = (
+        CommandPattern(COMMAND),
+        CommandPattern(COMMAND, repeated=("ping|tcp", HOST, "[0-9]{1,5}")),
+    )
     echoes: Mapping[Ping, PingResult] = field(default_factory=dict)
     ports: Mapping[Port, PortState] = field(default_factory=dict)
     nameless: frozenset[str] = frozenset()
@@ -91,7 +98,7 @@ class Paths:
         """Build a command that probes each distinct target in parallel."""
         probes = [word for ping in dict.fromkeys(pings) for word in ("ping", ping.address, str(ping.payload))]
         probes += [word for port in dict.fromkeys(ports) for word in ("tcp", port.address, str(port.number))]
-        return ("bash", "-c", SCRIPT, "paths", *probes)
+        return (*Paths.COMMAND, *probes)
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:

@@ -8,6 +8,7 @@ from ipaddress import ip_address
 from typing import ClassVar, Self
 
 from bot.core.action import CommandResult, ParseError
+from bot.core.command_patterns import ANY_TEXT, CommandPattern
 from bot.core.i18n import Text
 from bot.core.masks import NO_SECRETS, Masks
 
@@ -24,12 +25,14 @@ NAME_NOT_LOCAL = Text(
 class KnownNames:
     """Addresses by lowercase host name, both full and short. Unresolved names are omitted."""
 
+    COMMAND: ClassVar = ("getent", "hosts")
     MASKS: ClassVar[Masks] = NO_SECRETS
+    ALLOWED_COMMANDS: ClassVar = (CommandPattern(COMMAND, repeated=(ANY_TEXT,), without_root=COMMAND),)
     by_name: Mapping[str, tuple[str, ...]]
 
     @staticmethod
     def argv(names: Iterable[str]) -> tuple[str, ...]:
-        return ("getent", "hosts", *names)
+        return (*KnownNames.COMMAND, *names)
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:

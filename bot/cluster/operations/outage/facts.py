@@ -19,6 +19,7 @@ from bot.cluster.pve.storage.storages import Storages
 from bot.cluster.pve.tasks.running import Tasks
 from bot.cluster.pveceph.down_daemons import DownDaemons, down_daemon_reads
 from bot.cluster.pveceph.health import CephStatus, cluster_status
+from bot.cluster.pveceph.health_detail import RETRY_S
 from bot.core.action import (
     NOT_QUERIED,
     ApprovedPreconditions,
@@ -31,8 +32,6 @@ from bot.core.action import (
 )
 from bot.core.i18n import Text
 from bot.core.names import NodeName, format_list
-
-CEPH_TIMEOUT_S = 15
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -102,7 +101,7 @@ class Facts(gates.Facts):
 def followup_facts(facts: Facts) -> FollowupReads:
     """Ask a slow Ceph again, and request what planning the power-off needs."""
     is_slow = facts.is_quorate and facts.ceph is not None and not facts.ceph.health
-    retry = {"ceph_retry": dict.fromkeys(facts.ceph_nodes[:1], CephStatus.argv(CEPH_TIMEOUT_S))} if is_slow else {}
+    retry = {"ceph_retry": dict.fromkeys(facts.ceph_nodes[:1], CephStatus.argv(RETRY_S))} if is_slow else {}
     if facts.approved or not facts.responding:
         return {**retry, **down_daemon_reads(facts.ceph_status), **stalled.followup_facts(facts.responding, facts)}
     first = facts.responding[0]

@@ -13,6 +13,7 @@ from typing import Any, ClassVar, Self
 from bot.cluster.parsing.perl_read import perl_read
 from bot.cluster.pve.guests.agent import AGENT_SCRIPT, LIMITS
 from bot.core.action import CommandResult, ParseError
+from bot.core.command_patterns import NUMBER, CommandPattern
 from bot.core.masks import Masks
 from bot.core.script_files import load_script
 
@@ -47,6 +48,7 @@ class GuestAddresses:
     COMMAND: ClassVar[tuple[str, ...]] = _COMMAND
     REPLACEMENT_COMMAND: ClassVar[tuple[str, ...]] = _WITH_FREEZE_STATUS
     MASKS: ClassVar[Masks] = Masks(hidden=(r'"ifalias" ?: ?"\K(?:[^"\\\n]|\\.)+',))
+    ALLOWED_COMMANDS: ClassVar = (CommandPattern(COMMAND, once=(NUMBER,)),)
 
     addresses: tuple[str, ...] = ()
     gap: AddressGap | None = None

@@ -12,6 +12,7 @@ from bot.cluster.pve.guests import needs as guest_needs
 from bot.cluster.pve.guests.needs import HARDWARE_KEYS, GuestNeeds, parse_needs
 from bot.cluster.pve.resources import LXC, QEMU
 from bot.core.action import CommandResult, ParseError
+from bot.core.command_patterns import NUMBER, CommandPattern
 from bot.core.masks import NO_SECRETS, Masks
 
 NODES_DIR = guest_needs.NODES_DIR
@@ -92,6 +93,7 @@ class GuestFile:
     COMMAND: ClassVar[tuple[str, ...]] = ("sh", "-c", SCRIPT, "guest-file")
     REPLACEMENT_COMMAND: ClassVar[tuple[str, ...]] = ("sh", "-c", _FULL_SCRIPT, "guest-file")
     MASKS: ClassVar[Masks] = NO_SECRETS
+    ALLOWED_COMMANDS: ClassVar = (CommandPattern(COMMAND, once=(NUMBER,)),)
 
     exists: bool = False
     storages: tuple[str, ...] = ()

@@ -15,6 +15,7 @@ from bot.cluster.parsing.perl_read import perl_read
 from bot.cluster.pve.guests.addresses import AddressGap
 from bot.cluster.pve.guests.agent import AGENT_SCRIPT
 from bot.core.action import CommandResult, ParseError
+from bot.core.command_patterns import NUMBER, CommandPattern
 from bot.core.masks import NO_SECRETS
 from bot.core.names import truncate
 
@@ -44,6 +45,7 @@ class GuestFileSystems:
 
     COMMAND: ClassVar[tuple[str, ...]] = _COMMAND
     MASKS: ClassVar = NO_SECRETS
+    ALLOWED_COMMANDS: ClassVar = (CommandPattern(COMMAND, once=(NUMBER,)),)
 
     file_systems: tuple[GuestFileSystem, ...] = ()
     gap: AddressGap | None = None

@@ -18,6 +18,7 @@ from bot.cluster.pve.guests.selector import guest_type
 from bot.cluster.pve.resources import LXC
 from bot.cluster.pve.tasks.history import BACKUP, DIRECTORY, TaskEntry
 from bot.core.action import CommandResult, Finding, ParseError, Severity, Subject
+from bot.core.command_patterns import TASK_LOG, CommandPattern
 from bot.core.failure_cause import is_labelled, message_lines, shorten, without_label
 from bot.core.guest_label import guest_label
 from bot.core.i18n import Text
@@ -101,17 +102,19 @@ class FreezeLog:
 class FreezeLogs:
     """The `FREEZE_LINES` of some tasks, by UPID."""
 
+    COMMAND: ClassVar = ("grep", "-aHE", f"{FREEZE_LINES}|^{_SAVES_RAM}")
     MAX_BYTES: ClassVar[int] = 16 << 20
     # A job's notes, or those that a hook script sets, can mention a freeze.
     MASKS: ClassVar[Masks] = Masks(
         hidden=(r"(?:starting new backup job|update VM \d+): \K.+",), free_text=(r"^[^:\n]*(?::[^:\n]*){7}::\K.+",)
     )
+    ALLOWED_COMMANDS: ClassVar = (CommandPattern(COMMAND, repeated=(TASK_LOG,)),)
 
     by_upid: Mapping[str, list[str]] = field(default_factory=dict)
 
     @staticmethod
     def argv(tasks: Iterable[TaskEntry]) -> tuple[str, ...]:
-        return ("grep", "-aHE", f"{FREEZE_LINES}|^{_SAVES_RAM}", *(task.log_path for task in tasks))
+        return (*FreezeLogs.COMMAND, *(task.log_path for task in tasks))
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:

@@ -12,6 +12,7 @@ from bot.cluster.host.network.bridges import vlan_range
 from bot.cluster.parsing.property_string import parse_boolean, parse_properties
 from bot.cluster.pve.resources import LXC, QEMU
 from bot.core.action import CommandResult, ParseError
+from bot.core.command_patterns import NODE_FOLDER, CommandPattern
 from bot.core.lazy import LazyValues
 from bot.core.masks import NO_SECRETS, Masks
 from bot.core.names import NodeName
@@ -162,14 +163,16 @@ class GuestNeeds:
 class GuestConfigs:
     """The needs of the guests of some nodes. Any member can read them, also for a node that is dead."""
 
+    COMMAND: ClassVar = ("grep", "-rE", "--include=*.conf", _PATTERN)
     MAX_BYTES: ClassVar[int] = 8 << 20
     MASKS: ClassVar[Masks] = NO_SECRETS
+    ALLOWED_COMMANDS: ClassVar = (CommandPattern(COMMAND, repeated=(NODE_FOLDER,)),)
 
     by_id: Mapping[int, GuestNeeds] = field(default_factory=dict)
 
     @staticmethod
     def argv(*nodes: NodeName) -> tuple[str, ...]:
-        return ("grep", "-rE", "--include=*.conf", _PATTERN, *(f"{NODES_DIR}/{node}" for node in nodes))
+        return (*GuestConfigs.COMMAND, *(f"{NODES_DIR}/{node}" for node in nodes))
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:

@@ -13,6 +13,7 @@ from bot.cluster.pve.guests.config import NODES_DIR
 from bot.cluster.pve.guests.needs import Disk, parse_needs, require_grep_output
 from bot.cluster.pve.resources import LXC, QEMU
 from bot.core.action import CommandResult, ParseError
+from bot.core.command_patterns import NUMBER, CommandPattern
 from bot.core.i18n import Text, UserError
 from bot.core.masks import NO_SECRETS, Masks
 from bot.core.names import truncate
@@ -105,6 +106,7 @@ class GuestSnapshots:
     COMMAND: ClassVar[tuple[str, ...]] = _READ
     REPLACEMENT_COMMAND: ClassVar[tuple[str, ...]] = _READ_WITH_START_KEYS
     MASKS: ClassVar = Masks(free_text=(r"^#\K.+",))
+    ALLOWED_COMMANDS: ClassVar = (CommandPattern(COMMAND, once=(NUMBER,)),)
 
     snapshots: tuple[Snapshot, ...] = ()
     current: _GuestSettings = field(default_factory=_GuestSettings)

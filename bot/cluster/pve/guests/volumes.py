@@ -14,6 +14,7 @@ from typing import ClassVar, Self
 
 from bot.cluster.parsing.perl_read import perl_read
 from bot.core.action import CommandResult, ParseError
+from bot.core.command_patterns import NUMBER, CommandPattern
 from bot.core.i18n import Text
 from bot.core.masks import NO_SECRETS
 from bot.core.preconditions import precondition
@@ -73,6 +74,7 @@ class GuestVolumes:
 
     COMMAND: ClassVar[tuple[str, ...]] = _READ
     MASKS: ClassVar = NO_SECRETS
+    ALLOWED_COMMANDS: ClassVar = (CommandPattern(COMMAND, once=(NUMBER, r"[A-Za-z][\w-]{1,39}")),)
 
     faults: tuple[VolumeFault, ...] = ()
     hooked: frozenset[str] = frozenset()

@@ -15,6 +15,7 @@ from bot.cluster.pve.guests.needs import Disk
 from bot.cluster.pve.guests.snapshots import GuestSnapshots, Snapshot
 from bot.cluster.pve.storage.storages import Storage, Storages
 from bot.core.action import CommandResult, ParseError
+from bot.core.command_patterns import DATASET, CommandPattern
 from bot.core.masks import NO_SECRETS
 
 REPLICATION_PREFIX = "__replicate_"
@@ -86,14 +87,16 @@ def local_dataset(disk: Disk, storages: Storages) -> str:
 class VolumeSnapshots:
     """The names of the snapshots of some ZFS datasets, oldest first. Replication and other software take some too."""
 
+    COMMAND: ClassVar = ("zfs", "list", "-H", "-t", "snapshot", "-d", "1", "-o", "name", "-s", "creation")
     MASKS: ClassVar = NO_SECRETS
     MAX_BYTES: ClassVar[int] = 8 << 20
+    ALLOWED_COMMANDS: ClassVar = (CommandPattern(COMMAND, repeated=(DATASET,)),)
 
     by_dataset: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
 
     @staticmethod
     def argv(datasets: Iterable[str]) -> tuple[str, ...]:
-        return ("zfs", "list", "-H", "-t", "snapshot", "-d", "1", "-o", "name", "-s", "creation", *datasets)
+        return (*VolumeSnapshots.COMMAND, *datasets)
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:

@@ -11,6 +11,7 @@ from bot.cluster.parsing.masks import TASK_LIST, VZDUMP_NOTES
 from bot.cluster.pve.guests.needs import require_grep_output
 from bot.cluster.pve.tasks.history import DIRECTORY, TaskEntry, TaskHistory
 from bot.core.action import CommandResult, ParseError
+from bot.core.command_patterns import TASK_LOG, CommandPattern
 from bot.core.masks import NO_SECRETS, Masks
 
 _LOG = rf"{DIRECTORY}/[0-9A-Fa-f]/(UPID:(?:[^:\s]*:){{7}})"
@@ -33,12 +34,14 @@ class RecentTasks(TaskHistory):
 class TaskLogTimes:
     """When some tasks last wrote to their logs, by UPID and the node's clock."""
 
+    COMMAND: ClassVar = ("stat", "-c", "%Y %n")
     MASKS: ClassVar[Masks] = NO_SECRETS
+    ALLOWED_COMMANDS: ClassVar = (CommandPattern(COMMAND, repeated=(TASK_LOG,)),)
     written_s: Mapping[str, int] = field(default_factory=dict)
 
     @staticmethod
     def argv(tasks: Iterable[TaskEntry]) -> tuple[str, ...]:
-        return ("stat", "-c", "%Y %n", *(task.log_path for task in tasks))
+        return (*TaskLogTimes.COMMAND, *(task.log_path for task in tasks))
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
@@ -59,13 +62,14 @@ class RunningBackup:
 class RunningBackups:
     """Some running backup tasks, by UPID."""
 
+    COMMAND: ClassVar = ("grep", "-aHE", "^INFO: (starting new backup job:|Starting Backup of VM) ")
     MASKS: ClassVar[Masks] = Masks(hidden=(VZDUMP_NOTES,), free_text=(r"^[^:\n]*(?::[^:\n]*){7}:[:-]\K.+",))
+    ALLOWED_COMMANDS: ClassVar = (CommandPattern(COMMAND, repeated=(TASK_LOG,)),)
     by_upid: Mapping[str, RunningBackup] = field(default_factory=dict)
 
     @staticmethod
     def argv(tasks: Iterable[TaskEntry]) -> tuple[str, ...]:
-        pattern = "^INFO: (starting new backup job:|Starting Backup of VM) "
-        return ("grep", "-aHE", pattern, *(task.log_path for task in tasks))
+        return (*RunningBackups.COMMAND, *(task.log_path for task in tasks))
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:

@@ -15,6 +15,7 @@ from bot.cluster.parsing.masks import TASK_LIST
 from bot.cluster.parsing.perl_read import perl_read
 from bot.cluster.pve.guests.needs import require_grep_output
 from bot.core.action import CommandResult, ParseError
+from bot.core.command_patterns import TASK_LOG, CommandPattern
 from bot.core.failure_cause import CONTEXT_LINES, find_cause, shorten
 from bot.core.hook_output import can_task_run_hooks, without_hook_output
 from bot.core.i18n import Text
@@ -183,6 +184,7 @@ class TaskLogs:
     REPLACEMENT_COMMAND: ClassVar[tuple[str, ...]] = perl_read("task-logs", _EXCERPT)
     MAX_BYTES: ClassVar[int] = 32 << 20
     MASKS: ClassVar[Masks] = Masks(hidden=_NOTE_LINES, free_text=(rf"^{_LOG_PATH}[:-]\K.+",))
+    ALLOWED_COMMANDS: ClassVar = (CommandPattern(COMMAND, repeated=(TASK_LOG,)),)
 
     by_upid: Mapping[str, TaskErrors] = field(default_factory=dict)
     with_hook_output: Mapping[str, TaskErrors] = field(default_factory=dict, kw_only=True, compare=False, repr=False)

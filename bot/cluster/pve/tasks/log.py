@@ -7,6 +7,7 @@ from typing import ClassVar, Self
 
 from bot.cluster.pve.tasks.history import TaskEntry
 from bot.core.action import CommandResult, ParseError
+from bot.core.command_patterns import TASK_LOG, CommandPattern
 from bot.core.masks import Masks
 from bot.core.redact import redact
 
@@ -29,6 +30,7 @@ class TaskLogTail:
     COMMAND: ClassVar[tuple[str, ...]] = ("tail", "-v", "-n", str(_READ_LINES))
     MAX_BYTES: ClassVar[int] = 4 << 20
     MASKS: ClassVar[Masks] = Masks(hidden=_NOTES, free_text=(r"^(?!==> /var/log/pve/tasks/).+",))
+    ALLOWED_COMMANDS: ClassVar = (CommandPattern(COMMAND, once=(TASK_LOG,)),)
 
     lines: tuple[str, ...] = ()
     is_complete: bool = True
