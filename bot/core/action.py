@@ -71,7 +71,7 @@ class CommandResult:
     def complete_stdout(self) -> str:
         """Return the output. Raise `ParseError` if the command failed or its output was cut."""
         if self.exit != 0 or self.truncated:
-            raise ParseError(f"exit {self.exit}: {(self.stderr or self.stdout).strip()[:200]!r}")
+            raise ParseError(f"exit {self.exit}: {self.stderr.strip()[:200]!r}")
         return self.stdout
 
 
