@@ -10,7 +10,7 @@ from paramiko import Channel
 from benchmarks.cluster import LARGEST, Cluster, simulated
 from benchmarks.figure import Figure
 from benchmarks.timing import measure
-from bot.commands.reads.gather import OutputDigest
+from bot.commands.reads.read_log import OutputDigest
 from bot.services.monitoring import snapshot
 
 ROUND_TRIP_S = 0.03

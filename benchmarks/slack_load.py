@@ -19,7 +19,7 @@ import structlog
 
 from benchmarks.figure import Figure
 from bot.app import server
-from bot.app.factories import base
+from bot.app.factories import database
 from bot.config.loader import Config, parse
 from bot.demo.cluster.model.state import ClusterState, Layout
 from bot.demo.cluster.simulated import SimulatedCluster
@@ -45,7 +45,7 @@ def run() -> list[Figure]:
     ):
         _populate(slack)
         config = _config(slack, nodes, Path(folder))
-        base.upgrade(config)
+        database.upgrade(config)
         return asyncio.run(_serve_and_measure(config, slack))
 
 

@@ -16,7 +16,7 @@ from statistics import median
 from benchmarks.cluster import Cluster, simulated
 from benchmarks.figure import Figure
 from benchmarks.release import LIMIT_RATIO, RELEASE, exported
-from bot.cli.do import shell_account
+from bot.app.factories.people import shell_account
 from bot.demo.cluster.model.state import ClusterState, Layout
 from bot.demo.sshd import LOOPBACK
 

@@ -14,7 +14,7 @@ from sqlalchemy import Engine
 from bot import store
 from bot.app import heap
 from bot.app.container import SharedResources
-from bot.app.factories import base
+from bot.app.factories import base, database
 from bot.app.factories.base import Connect
 from bot.app.instance import Instance
 from bot.app.schema_watch import build_stopped_app, watch_schema
@@ -238,7 +238,7 @@ def _open_database(config: Config, current: Callable[[], Config] | None = None) 
             yield engine
             if not detect_schema_change(engine):  # another version's audit log may have other rules
                 ledger.record(Event(EventType.BOT_STOPPED, "bot"))
-                base.anchor_new_events(current() if current else config, engine)
+                database.anchor_new_events(current() if current else config, engine)
     finally:
         engine.dispose()
 

@@ -19,12 +19,6 @@ def require_pending_capacity(waiting: Sequence[Request]) -> None:
         raise UserError(TOO_MANY.format(number=len(waiting)))
 
 
-def require_no_rollout(active: Sequence[Request]) -> None:
-    """Raise `UserError` if the cluster has an approved rollout, since only one may be open."""
-    if active:
-        raise UserError(ROLLOUT_OPEN.format(cluster=active[0].cluster, id=active[0].id))
-
-
 def require_approvable_in_time(request: Request) -> None:
     """Raise `UserError` if the time windows leave no chance to approve and run the request before it expires."""
     hours, moments = request.requirements.hours, range(request.created_us, request.approve_by_us, MINUTE_US)
@@ -41,6 +35,3 @@ OUTSIDE_WINDOW = Text(
 TOO_MANY = Text(
     "You already have {number} pending requests. Cancel one or wait for a decision ({suggestion})."
 ).suggest("requests mine")
-ROLLOUT_OPEN = Text(
-    "Rollout {id} is already scheduled or running on {cluster}. Wait for it to end, or stop it: {suggestion}"
-).suggest("requests {id}")

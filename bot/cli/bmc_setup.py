@@ -11,7 +11,7 @@ from dataclasses import replace
 from itertools import count
 from pathlib import Path
 
-from bot.app.factories import base
+from bot.app.factories import base, configuration, database
 from bot.cli.init import config_file, files
 from bot.cli.init.audit_trail import record_setup_change
 from bot.cli.init.command import ENDPOINT
@@ -33,7 +33,7 @@ _VARIABLE = "BMC_PASSWORD"
 class BmcSetup:
     def __init__(self, path: Path, node: str, cluster: str | None, *, is_unattended: bool) -> None:
         require_library()
-        self._path, self._config, self._prompts = path, base.load_config(path), Prompts(is_unattended)
+        self._path, self._config, self._prompts = path, configuration.load_config(path), Prompts(is_unattended)
         self._node, self._cluster = NodeName(node), _find_cluster(self._config, node, cluster)
         self._table = self._config.clusters[self._cluster]
         self._others = {
@@ -45,7 +45,7 @@ class BmcSetup:
         self._ids: Mapping[str, HardwareId | Text] = {}
 
     def run(self, address: str | None, user: str | None, fingerprint: str | None) -> None:
-        with base.LedgerSession.open(self._config):  # a change that cannot be recorded must not be made
+        with database.LedgerSession.open(self._config):  # a change that cannot be recorded must not be made
             self._ids = base.read_hardware_ids(self._config, self._table, (node.name for node in self._table.nodes))
         own_id, old = self._own_id(), self._old
         address = address or self._ask(_ADDRESS, "--address", old.endpoint.address if old else "")

@@ -11,14 +11,13 @@ from typing import Annotated
 import typer
 
 from bot.actions.run import check_commands
-from bot.app.factories import base
+from bot.app.factories import base, configuration, database
 from bot.app.factories.paced_reads import is_timeout
 from bot.approvals.repository import CorruptRequestError
 from bot.approvals.request import OPEN, State
 from bot.cli import next_steps
 from bot.cli.check_bmcs import check_bmcs
 from bot.cli.check_key_copy import check_key_copy, report_unlisted_files
-from bot.cli.check_privileges import NO_CHANGES as NO_CHANGES  # noqa: PLC0414 - a released name
 from bot.cli.check_privileges import check_privileges
 from bot.cli.check_readers import check_readers
 from bot.cli.check_settings import check_audit_file, check_watches
@@ -106,7 +105,7 @@ def _has_passed(lines: list[Section]) -> bool:
 def _collect(config: Path, *, slack: bool, ssh: bool) -> list[Section]:
     lines: list[Section] = []
     try:
-        read = base.load_config(config)
+        read = configuration.load_config(config)
         lines += [("config", Finding(Severity.GOOD, READ.format(path=config)))]
         lines += [("config", finding) for finding in (*read.warnings, *check_watches(read, config))]
         commands = [table.declare(name) for name, table in read.commands.items()]
@@ -175,7 +174,7 @@ def _check_secrets(config: Config) -> Iterator[Section]:
 
 def _check_database(config: Config, path: Path) -> Iterator[Section]:
     try:
-        with base.LedgerSession.open(config) as session:
+        with database.LedgerSession.open(config) as session:
             yield "database", Finding(Severity.GOOD, DATABASE)
             yield "ledger", _check_ledger(session.ledger.verify())
             yield from (("database", finding) for finding in check_other_logs(config, path, session.ledger))
@@ -212,7 +211,7 @@ def _check_clock(behind_us: int) -> Iterator[Finding]:
     from bot.app.health import CLOCK_BEHIND, MAX_CLOCK_LAG_US  # deferred for faster startup
 
     if behind_us >= MAX_CLOCK_LAG_US:
-        yield Finding(Severity.WARNING, CLOCK_BEHIND.format(seconds=behind_us // SECOND_US), CLOCK_FIX)
+        yield Finding(Severity.WARNING, CLOCK_BEHIND.format(seconds=behind_us // SECOND_US), LEAD_FIX)
 
 
 def _check_slack(config: Config) -> Iterator[Section]:
@@ -390,7 +389,6 @@ CORRUPT_REQUEST_FIX = Text(
     "Run the bot version that created the request. If the bot did not create it, find out who has write "
     "access to the database."
 )
-CLOCK_FIX = LEAD_FIX
 NOT_REACHED = Text("{node}: {why}", code="check.node-unreachable")
 REACHED = Text(
     "{node}: logged in, host key {fingerprint} verified, {count} read commands tested", code="check.node-ready"

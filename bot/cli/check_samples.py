@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
 
-from bot.app.factories import base
+from bot.app.factories import base, configuration
 from bot.cli import next_steps
 from bot.cli.init.prompts import Prompts, tell
 from bot.core.action import Finding, Severity
@@ -25,7 +25,7 @@ def check_samples(path: Path, earlier: Sequence[Finding], *, consent: bool | Non
     level = Severity.BAD if consent else Severity.NOTE
     if not earlier or any(finding.level is Severity.BAD for finding in earlier):
         return [Finding(level, _NOT_TESTED, _FIX_FIRST)]
-    config = base.load_config(path)
+    config = configuration.load_config(path)
     settings = base.slack_settings(config)
     if not settings.channels:
         return [Finding(level, _NOT_TESTED, _NO_CHANNEL)]

@@ -16,8 +16,8 @@ import typer
 from typer.core import TyperCommand
 
 from bot import store
-from bot.app.factories import base
-from bot.app.factories.people import shell_account as shell_account  # noqa: PLC0414 - its public name
+from bot.app.factories import base, configuration, database
+from bot.app.factories.people import shell_account
 from bot.app.loading import loading_code
 from bot.approvals.messages import InboundCommand
 from bot.approvals.outcomes import describe_outcome, with_result
@@ -107,7 +107,7 @@ def do(
     )
     if record:
         _run_recorded(config, asked, record, as_json=as_json)
-    with base.LedgerSession.open(base.load_config(config)) as session:
+    with database.LedgerSession.open(configuration.load_config(config)) as session:
         store.require_not_moved(session.ledger.engine)
         with notice_if_slow(), progress.reporting_to(_print_progress):
             done = approvals.run_shell_command(session.config, session.ledger.engine, asked, language())
@@ -129,7 +129,7 @@ def _run_recorded(config: Path, command: InboundCommand, path: Path, *, as_json:
     from bot.app.factories import approvals  # deferred for faster startup
     from bot.cli.recording import open_recording
 
-    with base.LedgerSession.open(base.load_config(config)) as session, open_recording(path) as recording:
+    with database.LedgerSession.open(configuration.load_config(config)) as session, open_recording(path) as recording:
         engine = session.ledger.engine
         store.require_not_moved(engine)
         with notice_if_slow(), progress.reporting_to(_print_progress):

@@ -10,9 +10,9 @@ from typing import Annotated
 import typer
 
 from bot import store
-from bot.app.factories import base
+from bot.app.factories import base, configuration, database, people
+from bot.app.factories.people import shell_account
 from bot.cli.audit_list import history_search
-from bot.cli.do import shell_account
 from bot.cli.options import AsJson, ConfigFile
 from bot.cli.output import language, print_json, print_report, print_stderr
 from bot.config.loader import Config
@@ -80,7 +80,7 @@ def history(
     """List who changed what, with incidents, newest first."""
     if tasks and to:
         raise typer.BadParameter(_TASKS_ALONE.render(language()))
-    with base.LedgerSession.open(base.load_config(config)) as session:
+    with database.LedgerSession.open(configuration.load_config(config)) as session:
         records = store.SqlRecords(session.ledger.engine)
         search = history_search(session, records, SearchArgs(tuple(filters or ()), mine=mine))
         most = limit or (sys.maxsize if to else DEFAULT_LIMIT)
@@ -126,7 +126,7 @@ def _task_report(config: Config, search: HistorySearch, limit: int) -> Report:
     """Read the task lists under the policy for `tasks`. Raise `UserError` if there are none to read."""
     if reason := why_no_tasks(search.query):
         raise UserError(reason)
-    who = base.ShellDirectory(config).who(shell_account())
+    who = people.ShellDirectory(config).who(shell_account())
     with base.open_clusters(config) as known:
         clusters = task_clusters(base.build_processor(config, known), search.query, who)
         if not clusters:

@@ -181,11 +181,6 @@ def _escape_braces(words: str) -> str:
     return words.replace("{", "{{").replace("}", "}}")
 
 
-def pluralize(n: int, *, en: tuple[str, str], fr: tuple[str, str]) -> Text:
-    """Return a count with its singular or plural noun: `1 vote`, `2 votes`."""
-    return Text(f"{{n}} {{n:{'|'.join(en)}}}", f"{{n}} {{n:{'|'.join(fr)}}}", {"n": n})
-
-
 def format_number(value: float, language: str) -> str:
     """Format with at most one decimal: `5`, `5.2`, `5,2`."""
     from babel.numbers import format_decimal

@@ -16,7 +16,7 @@ from importlib.util import find_spec
 from pathlib import Path
 from threading import Event
 
-from bot.app.factories import base
+from bot.app.factories import database
 from bot.config.loader import load
 from bot.core.i18n import Language, Text
 from bot.demo.bmcs import SimulatedBmcs
@@ -150,7 +150,7 @@ def demo(wanted: DemoOptions, say: Callable[[str], None]) -> None:
         )
         environment = DemoEnvironment(wanted, folder, slack, nodes, bmcs)
         environment.write()
-        base.upgrade(load(folder / "config.toml"))
+        database.upgrade(load(folder / "config.toml"))
         slack.faults.on_switch.append(lambda name, _on: bot.kill() if name == "bot_killed" else None)
         bot.run(folder / "config.toml", on_ready)
         (folder / "demo.json").unlink(missing_ok=True)

@@ -3,7 +3,7 @@
 import os
 import sys
 
-from bot.cli.do import shell_account
+from bot.app.factories.people import shell_account
 
 if __name__ == "__main__":
     os.setresuid(*[int(sys.argv[1])] * 3)

@@ -6,7 +6,7 @@ from contextlib import ExitStack
 
 import pytest
 
-from bot.app.factories import base
+from bot.app.factories import base, database
 from bot.cli.check_bmcs import check_bmcs
 from bot.cli.config_filters import numbered_placeholders
 from bot.cli.init import config_file, files
@@ -90,7 +90,7 @@ def test_interactive_setup_and_a_new_certificate_while_the_node_is_down(shell, b
     reference = dict(secret_references(config))["clusters.prod.bmc.pve01.password"]
     assert resolve_secret(reference, shell.folder) == PASSWORD
     assert (shell.folder / reference.removeprefix("file:")).stat().st_mode & 0o077 == 0
-    with base.LedgerSession.open(config) as session:
+    with database.LedgerSession.open(config) as session:
         assert len(session.ledger.page(kind=EventType.CONFIG_EDITED, limit=9)) == 1
     assert PASSWORD.encode() not in result.stderr.encode() + (shell.folder / "pve-cluster-bot.db").read_bytes()
     assert checked(shell) == [("good", "check.bmc-ready")]

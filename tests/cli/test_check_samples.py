@@ -10,7 +10,7 @@ from dataclasses import replace
 
 import pytest
 
-from bot.app.factories import base
+from bot.app.factories import configuration, database
 from bot.demo.slack.methods.call import MethodError
 from bot.demo.slack.methods.registry import METHODS
 from bot.slack.outbound.samples import build_samples
@@ -35,7 +35,7 @@ def shell(tmp_path, slack, monkeypatch):
     monkeypatch.setattr("bot.slack.outbound.workspace_check._PAUSE_S", 0)
     tables = (SLACK, f'base_url = "{slack.url}/api/"', "[http]\nport = 0", NODES, 'channels = ["C0OPS", "C0SECRET"]')
     shell = Shell(tmp_path).configure(*tables)
-    base.upgrade(base.load_config(shell.config))
+    database.upgrade(configuration.load_config(shell.config))
     return shell
 
 

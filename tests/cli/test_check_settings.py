@@ -5,7 +5,7 @@ import shlex
 
 import pytest
 
-from bot.app.factories import base
+from bot.app.factories import configuration
 from bot.cli.check_settings import check_audit_file, check_watches
 from bot.cli.init import template
 from tests.cli.shell import Shell
@@ -27,7 +27,7 @@ def old(path, finish):
 
 
 def fixes(path):
-    config = base.load_config(path)
+    config = configuration.load_config(path)
     return [one.fix.render("en") for one in (*check_audit_file(config, path), *check_watches(config, path))]
 
 
@@ -39,7 +39,7 @@ def test_suggested_commands_settle_every_finding(old, capsys, monkeypatch, optio
     monkeypatch.setattr("sys.stdin", io.StringIO())
     for fix in fixes(old):
         shell.here(capsys, *shlex.split(fix.partition("pve-cluster-bot ")[2].replace("--watch", option)))
-    config = base.load_config(old)
+    config = configuration.load_config(old)
     assert (fixes(old), bool(config.audit.file)) == ([], True)
     assert bool(config.clusters["lab"].watch) == (option == "--watch")
 

@@ -14,7 +14,8 @@ import pytest
 from sqlalchemy import true
 
 from bot import store
-from bot.app.factories import base
+from bot.app.factories import configuration
+from bot.app.factories.database import LedgerSession
 from bot.core.events import Event, EventType
 from bot.ledger.query import ReadAccess
 from bot.store.ledger.export import write_plain
@@ -34,7 +35,7 @@ def shell(tmp_path: Path) -> Shell:
 
 @pytest.fixture
 def ledger(shell: Shell) -> Iterator[store.SqlLedger]:
-    with base.LedgerSession.open(base.load_config(shell.config)) as session:
+    with LedgerSession.open(configuration.load_config(shell.config)) as session:
         yield session.ledger
 
 

@@ -6,8 +6,8 @@ from tempfile import TemporaryDirectory
 
 import pytest
 
-from bot.app.factories.base import ShellDirectory, audit_settings, build_processor
-from bot.cli.do import shell_account
+from bot.app.factories.base import audit_settings, build_processor
+from bot.app.factories.people import ShellDirectory, shell_account
 from bot.config.loader import load
 from bot.config.logins import login_of
 from bot.core.identity import Account, MembershipStatus

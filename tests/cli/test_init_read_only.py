@@ -5,7 +5,7 @@ from contextlib import nullcontext
 
 import pytest
 
-from bot.app.factories import base
+from bot.app.factories import base, database
 from bot.cli.init import files, template
 from bot.cli.init.reader_access import require_no_root_hop
 from bot.config.loader import load
@@ -29,7 +29,7 @@ def shell(tmp_path, monkeypatch):
     monkeypatch.setattr("sys.stdin", io.StringIO())
     shell = Shell(tmp_path).configure(FROM_INIT)
     files.ensure_audit_key(tmp_path / "audit.key")
-    base.upgrade(load(shell.config))
+    database.upgrade(load(shell.config))
     return shell
 
 
@@ -48,7 +48,7 @@ def test_the_mode_is_enforced_reported_and_audited(shell, capsys, text):
     enabled = shell.here(capsys, "init", "--no-read-only")
     assert ("init --secure" in enabled.stderr) == (text != FROM_INIT)
     assert base.config_snapshot(load(shell.config)) == before
-    with base.LedgerSession.open(load(shell.config)) as session:
+    with database.LedgerSession.open(load(shell.config)) as session:
         edits = session.ledger.page(kind=EventType.CONFIG_EDITED)
     assert [event.detail["settings"] for event in edits] == [["read_only"]] * 2
 

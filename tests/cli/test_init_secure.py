@@ -6,7 +6,7 @@ import shlex
 
 import pytest
 
-from bot.app.factories import base
+from bot.app.factories import database
 from bot.approvals.labels import STATE_LABELS
 from bot.approvals.request import State
 from bot.commands.policy import OPT_IN_ACTIONS, RISKS
@@ -34,7 +34,7 @@ def configure(tmp_path, monkeypatch):
 
     def configure(*tables):
         shell = Shell(tmp_path).configure(*tables)
-        base.upgrade(load(shell.config))
+        database.upgrade(load(shell.config))
         return shell
 
     return configure

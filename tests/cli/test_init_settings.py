@@ -6,8 +6,8 @@ import tomllib
 
 import pytest
 
-from bot.app.factories import base
-from bot.cli.do import shell_account
+from bot.app.factories import configuration, database
+from bot.app.factories.people import shell_account
 from bot.cli.init import files, template
 from bot.cli.init.prompts import Prompts
 from bot.cli.init.settings_options import SettingsOptions
@@ -43,7 +43,7 @@ def path(tmp_path, slack, monkeypatch):
     path = tmp_path / "config.toml"
     path.write_text(template.render("pve-prod", NODE).replace(template.SLACK_URL, f"{slack.url}/api/"))
     files.ensure_audit_key(tmp_path / "audit.key")
-    base.upgrade(base.load_config(path))
+    database.upgrade(configuration.load_config(path))
     return path
 
 
@@ -56,13 +56,13 @@ def finish(path, monkeypatch):
         prompts = Prompts(is_unattended=answers is None)
         is_connected = SlackStage(path, prompts, cluster, channel, ["alice", "bob"] if channel else []).run()
         SettingsStage(path, prompts, cluster, options or SettingsOptions(), may_ask=is_connected).run()
-        return base.load_config(path)
+        return configuration.load_config(path)
 
     return run
 
 
 def recorded(path):
-    with base.LedgerSession.open(base.load_config(path)) as session:
+    with database.LedgerSession.open(configuration.load_config(path)) as session:
         return session.ledger.page(kind=EventType.CONFIG_EDITED)
 
 
@@ -141,7 +141,7 @@ def test_checkpoints_go_beside_the_database(finish, path, tmp_path):
     as_earlier_release(path)
     (state := tmp_path / "state").mkdir()
     path.write_text(path.read_text().replace("///pve-cluster-bot.db", f"///{state}/bot.db"))
-    base.upgrade(base.load_config(path))
+    database.upgrade(configuration.load_config(path))
     assert finish().audit.file == state / "checkpoints.jsonl"
     assert (state / "checkpoints.jsonl").exists()
 
@@ -271,7 +271,7 @@ def test_an_existing_config_is_offered_routine_changes_once(finish, path, monkey
     monkeypatch.setattr("sys.stdin", terminal)
     for _ in range(2):
         SettingsStage(path, Prompts(is_unattended=False), "pve-prod", SettingsOptions()).run()
-    assert base.load_config(path).policy[0].self_confirm_routine is is_on
+    assert configuration.load_config(path).policy[0].self_confirm_routine is is_on
 
 
 def test_the_routine_option_changes_only_the_rule_from_init(finish, path):
@@ -300,7 +300,7 @@ def test_daily_overview_option_adds_but_never_replaces(finish, path, capsys):
     shell = Shell(path.parent)
     for time, is_invalid in (("25:00", True), ("08:00 Mars/Base", True), ("08:00 UTC", False), ("09:00 UTC", False)):
         assert (shell.here(capsys, "init", "--yes", "--daily-overview", time).code == 2) is is_invalid
-    assert base.load_config(path).clusters["pve-prod"].watch.daily_overview == "08:00 UTC"
+    assert configuration.load_config(path).clusters["pve-prod"].watch.daily_overview == "08:00 UTC"
 
 
 def test_daily_overview_needs_the_watch(finish):

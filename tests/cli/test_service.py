@@ -14,7 +14,7 @@ import pytest
 from alembic import command
 
 from bot import store
-from bot.app.factories import base
+from bot.app.factories.database import require_head, upgrade
 from bot.cli.options import CONFIG_VARIABLE, locate_config
 from bot.cli.service import installer, layout, move, unit
 from bot.cli.service.system import System
@@ -90,7 +90,7 @@ def template(tmp_path_factory):
     folder = tmp_path_factory.mktemp("setup")
     for name, text in {**FILES, "config.toml": CONFIG}.items():
         (folder / name).write_text(text)
-    base.upgrade(load(folder / "config.toml"))
+    upgrade(load(folder / "config.toml"))
     return folder
 
 
@@ -231,7 +231,7 @@ def test_a_new_database_in_the_old_place_does_not_replace_the_moved_one(home, sy
         patched.setattr(move, "tell", Mock(side_effect=Killed))  # just after the original is deleted
         with pytest.raises(Killed):
             installer.install(None, system)
-    base.upgrade(old)
+    upgrade(old)
     with pytest.raises(UserError, match="another audit log"):
         installer.install(None, system)
     (home / "pve-cluster-bot.db").rename(home / "aside")
@@ -353,7 +353,7 @@ def test_an_older_database_is_backed_up_and_migrated(home, system):
     (backup,) = (layout.state_dir() / "backups").iterdir()
     assert hashes(live_database())[:-1] == hashes(backup)
     assert store.inspect_schema(f"sqlite:///{backup}") == store.OutdatedSchema("0010")
-    base.require_head(load(layout.config_file()))
+    require_head(load(layout.config_file()))
 
 
 @pytest.mark.postgres
@@ -366,7 +366,7 @@ def test_postgresql_is_migrated_only_with_no_backup(home, system, empty_url):  #
         installer.install(None, system)
     assert not layout.is_in_use()
     installer.install(None, system, backup=False)
-    base.require_head(load(layout.config_file()))
+    require_head(load(layout.config_file()))
     installer.install(None, system)
 
 

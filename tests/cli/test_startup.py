@@ -10,10 +10,10 @@ from importlib import import_module
 import pytest
 
 from bot import actions
-from bot.app.factories import base
+from bot.app.factories import base, configuration, database
 from bot.app.factories.configuration import list_action_names
+from bot.app.factories.people import shell_account
 from bot.app.loading import import_without, loading_code
-from bot.cli.do import shell_account
 from bot.cli.init.template import render
 from bot.commands.replies.help import with_help
 from tests.cli.shell import NODES, SLACK, Shell
@@ -50,7 +50,7 @@ def test_do_skips_the_libraries_that_the_server_loads_at_start(tmp_path):
     audit = '[audit]\nkey = "env:AUDIT_KEY"\nfile = "checkpoints.jsonl"\nsign_promptly = true'
     people = f'[people.alice]\nlogins = ["{shell_account().user}"]'
     shell = Shell(tmp_path, {"AUDIT_KEY": b64encode(bytes(range(32))).decode()}).configure(SLACK, NODES, audit, people)
-    base.upgrade(base.load_config(shell.config))
+    database.upgrade(configuration.load_config(shell.config))
     argv = [sys.executable, "-c", SCRIPT, "do", "--config", shell.config, "nodes"]
     result = subprocess.run(argv, env=shell.env, capture_output=True, text=True, check=False)
     assert result.returncode == 3, result.stderr  # the node is unreachable
@@ -89,9 +89,9 @@ def initialized(tmp_path):
     shell = Shell(tmp_path).configure(render("pve-prod", '{ name = "pve01", host = "127.0.0.1", port = 9 }'), people)
     (tmp_path / "audit.key").touch(0o600)
     (tmp_path / "audit.key").write_bytes(b64encode(bytes(range(32))))
-    config = base.load_config(shell.config)
-    base.upgrade(config)
-    with base.LedgerSession.open(config) as session:
+    config = configuration.load_config(shell.config)
+    database.upgrade(config)
+    with database.LedgerSession.open(config) as session:
         session.record_read(shell_account(), "list")
     return shell
 

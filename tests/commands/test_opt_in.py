@@ -5,7 +5,7 @@ from dataclasses import replace
 
 import pytest
 
-from bot.app.factories.base import load_config
+from bot.app.factories.configuration import load_config
 from bot.approvals.requirements import ApproverQuota
 from bot.commands.policy import OPT_IN_ACTIONS, RISKS, Rule, authorize, is_authorized, requirements_for
 from bot.commands.replies.suggestions import add_suggestions

@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 from pydantic import BaseModel
 
 from bot.actions import load_actions
-from bot.app.factories import base
+from bot.app.factories import base, configuration
 from bot.commands.replies.help import with_help
 from bot.config.loader import Config, ConfigError, database_url, load, parse
 
@@ -299,7 +299,7 @@ def rule_for(folder: Path, action: str) -> list[str]:
     text = EXAMPLE.read_text(encoding="utf-8").replace("actions = []", f'actions = ["{action}"]')
     (folder / "config.toml").write_text(text, encoding="utf-8")
     try:
-        base.load_config(folder / "config.toml")
+        configuration.load_config(folder / "config.toml")
     except ConfigError as bad:
         return [one.render("en") for one in bad.mistakes]
     return []

@@ -2,7 +2,7 @@
 
 import pytest
 
-from bot.app.factories.base import load_config
+from bot.app.factories.configuration import load_config
 from bot.commands.policy import RISKS
 from bot.config.open_changes import check_open_changes
 from tests.cli.shell import NODES, SLACK, Shell

@@ -4,7 +4,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from bot.core.i18n import Text, UserError, join_texts, literal, pluralize, verbatim
+from bot.core.i18n import Text, UserError, join_texts, literal, verbatim
 from bot.core.names import ClusterName, NodeName, Secret, Topic, truncate
 
 
@@ -22,7 +22,7 @@ def test_a_text_within_a_text_is_in_the_same_language() -> None:
     ("n", "en", "fr"), [(0, "0 errors", "0 erreur"), (1, "1 error", "1 erreur"), (2, "2 errors", "2 erreurs")]
 )
 def test_each_language_has_its_own_plural(n: int, en: str, fr: str) -> None:
-    text = pluralize(n, en=("error", "errors"), fr=("erreur", "erreurs"))
+    text = Text(en="{n} {n:error|errors}", fr="{n} {n:erreur|erreurs}").format(n=n)
     assert (text.render("en"), text.render("fr")) == (en, fr)
 
 

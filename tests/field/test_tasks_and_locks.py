@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from bot.cluster.pve.guests.config import NODES_DIR
+from bot.cluster.pve.guests.needs import NODES_DIR
 from bot.cluster.pve.tasks.activity import RecentTasks
 from bot.cluster.pve.tasks.history import DIRECTORY
 from bot.commands.reads.gather import FactCollector

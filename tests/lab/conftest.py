@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from bot.app.factories import base
+from bot.app.factories import base, database
 from bot.commands.policy import OPT_IN_ACTIONS
 from bot.commands.result import Response
 from bot.config.loader import Config, load
@@ -89,7 +89,7 @@ def config_file(lab: Lab, folder: Path) -> Path:
         f'[clusters.lab]\nchannels = ["C0OPS"]\nroot_password = "file:root_password"\nnodes = [{listed}]\n'
         "protected_guests = [900]\n"
     )
-    base.upgrade(load(path))
+    database.upgrade(load(path))
     return path
 
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from bot.app.factories import base
+from bot.app.factories import base, database
 from bot.config.loader import load
 from bot.connectors.ssh.reader import READER_PATH, sudoers_rule
 from bot.core.events import EventType
@@ -60,7 +60,7 @@ class Setup:
         return login.user, bool(login.reader), config.read_only
 
     def changes(self, node):
-        with base.LedgerSession.open(load(self.config)) as session:
+        with database.LedgerSession.open(load(self.config)) as session:
             events = sorted(session.ledger.page(kind=EventType.CONFIG_EDITED), key=lambda event: event.seq)
         return ", ".join(event.detail["hosts"][node]["change"] for event in events if node in event.detail["hosts"])
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
-from bot.app.factories import base
+from bot.app.factories import base, configuration
 from bot.core.events import EventType, canonical
 from bot.ledger.config_events import change_events, flatten, reassigned_clusters
 
@@ -64,8 +64,8 @@ def test_database_location_is_not_recorded() -> None:
 
 def test_full_config_is_recorded_without_secrets() -> None:
     example = Path(__file__).parents[2] / "config.example.toml"
-    found = base.config_snapshot(base.load_config(example))
-    assert found == base.config_snapshot(base.load_config(example))
+    found = base.config_snapshot(configuration.load_config(example))
+    assert found == base.config_snapshot(configuration.load_config(example))
     assert found["slack.bot_token"].startswith(("env:", "file:", "credential:"))
     assert "pve01" in found["clusters.pve-prod.nodes"]
     assert found["people.alice.logins"] == "[alice]"

@@ -12,12 +12,13 @@ from pkgutil import walk_packages
 import bot
 from bot.actions.daemon import start_step
 from bot.actions.guest.reads import GuestProcess
-from bot.actions.recover import scripts as recover_scripts
 from bot.actions.remove import scripts as remove_scripts
 from bot.cli.init import copy_first
 from bot.cli.init.bot_key import SURVEY
 from bot.cli.init.node_login import _REPLACE_LINES, NodeLogin
+from bot.cluster.changes import absence
 from bot.cluster.changes.guards import build_guard
+from bot.cluster.ha import live_status
 from bot.cluster.ha.shutdown import _NO_WATCHDOG, require_policy
 from bot.cluster.host.apt import AptTrial
 from bot.cluster.host.bystanders import Bystanders
@@ -166,11 +167,11 @@ def rare_scripts():
     yield Script(build_guard(require_policy(NODE), outage_scripts.NO_SHUTDOWN), origin="shutdown policy")
     yield Script(build_guard(_NO_WATCHDOG), origin="released watchdog")
     yield Script(build_guard(start_step._NO_WATCHDOG), origin="restart of pve-cluster")
-    yield Script(recover_scripts.CONNECT, "bash", "recover, connection probe")
+    yield Script(absence.CONNECT, "bash", "recover, connection probe")
     values = "kernel=6.17.4-1-pve running=6.17.2-1-pve planned=zfs"
     yield Script(build_guard(values, next_boot._REQUIRE_MODULES, next_boot._REQUIRE_MENU_ENTRY), origin="next boot")
     lrm_runs = boot._LRM_RUNS.replace("@NODE@", NODE).replace("@RECENT@", shlex.join(boot.recent_lrm_status(NODE)))
-    yield Script(build_guard(gates.READ_HA, gates.MASTER_ACTIVE, lrm_runs), origin="reboot with HA")
+    yield Script(build_guard(live_status.READ_HA, gates.MASTER_ACTIVE, lrm_runs), origin="reboot with HA")
     yield Script(build_guard(require_guests(NODE, (100, 101))), origin="first change of a rollout's node")
 
 
@@ -194,7 +195,8 @@ def enrollment_scripts():
     ssh, key = _RecordingAdmin(), HostKey("ssh-ed25519", "AAAA")
     enrollment.discover(ssh, key)
     enrollment.discover_external(ssh, key)
-    enrollment.authorize(ssh, "ssh-ed25519 AAAA", 'from="10.0.0.1" ssh-ed25519 AAAA')
+    enrollment.authorized_lines(ssh, "ssh-ed25519 AAAA", enrollment.AUTHORIZED_KEYS)
+    enrollment.append_line(ssh, 'from="10.0.0.1" ssh-ed25519 AAAA', enrollment.AUTHORIZED_KEYS, "root")
     enrollment.append_line(ssh, "ssh-ed25519 AAAA", enrollment.key_files(ssh, "bot", is_node=True), "bot")
     login = NodeLogin(ssh, "bot", "ssh-ed25519 AAAA")
     state = login.inspect()

@@ -6,7 +6,7 @@ from contextlib import closing
 
 import pytest
 
-from bot.cli.do import shell_account
+from bot.app.factories.people import shell_account
 from bot.cli.recording import _redact_output, open_recording
 from bot.cluster.certs.facts import ServedCertificate
 from bot.cluster.pve.pools import StorageLog

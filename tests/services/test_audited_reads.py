@@ -16,7 +16,7 @@ from bot.approvals.messages import InboundCommand
 from bot.cli.init import template
 from bot.commands.policy import OPT_IN_ACTIONS, Rule
 from bot.commands.processor import Cluster, CommandProcessor
-from bot.commands.reads.gather import OutputDigest
+from bot.commands.reads.read_log import OutputDigest
 from bot.commands.replies.examples import examples_of
 from bot.config.schema import AuditTable
 from bot.services.audited_reads import list_each_read, list_node_digests, merge_reads

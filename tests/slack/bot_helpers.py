@@ -17,7 +17,7 @@ from sqlalchemy import Engine
 
 from bot.actions import load_actions
 from bot.app import server
-from bot.app.factories import base
+from bot.app.factories import database
 from bot.app.web.app import SlackEndpoint, build_server, build_web_app
 from bot.app.web.health import Health
 from bot.app.web.metrics import Metrics
@@ -209,7 +209,7 @@ async def running_bot(
 ) -> AsyncIterator[None]:
     """Run `serve` in this process. `again` loads the configuration on SIGHUP."""
     config = load(config_file(folder, slack, transport))
-    base.upgrade(config)
+    database.upgrade(config)
     port: asyncio.Future[int] = asyncio.get_running_loop().create_future()
     bot = asyncio.create_task(server.serve(config, port.set_result, again=again))
     try:

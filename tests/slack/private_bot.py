@@ -14,7 +14,7 @@ from slack_bolt.request.async_request import AsyncBoltRequest
 
 from bot import store
 from bot.app import container
-from bot.app.factories import base
+from bot.app.factories import base, configuration, database
 from bot.app.web.reloadable import ReloadableApp
 from bot.approvals.repository import RequestUpdate
 from bot.approvals.request import State, Transition
@@ -129,8 +129,8 @@ async def open_bot(slack, folder, text):
     for name, content in files.items():
         (folder / name).write_text(content)
     (folder / "checkpoints.jsonl").touch()
-    config = base.load_config(folder / "config.toml")
-    base.upgrade(config)
+    config = configuration.load_config(folder / "config.toml")
+    database.upgrade(config)
     bot = PrivateBot(slack)
     real_clusters, real_app = base.open_clusters, container.new_app
 

@@ -14,12 +14,6 @@ from bot.core.action import Finding, PerNode, blocker
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
-CA_BROKEN, CA_ENDING, CA_EXPIRED = (
-    ca_checks.CA_BROKEN,
-    ca_checks.CA_EXPIRING,
-    ca_checks.CA_EXPIRED,
-)
-
 
 def check_nodes(nodes: Sequence[NodeName], facts: Facts, reach: Text = messages.FIX_CONNECTION) -> Iterator[Finding]:
     """Check that `pvecm updatecerts` can run on each node."""

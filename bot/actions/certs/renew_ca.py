@@ -23,7 +23,6 @@ SETTLE_S = 30
 ARCHIVE_S = 60
 
 _RETRY = suggest("certs renew-ca")
-RETRY = _RETRY.render("en")
 
 
 def check(_args: NoArgs, facts: Facts) -> list[Finding]:

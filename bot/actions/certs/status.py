@@ -51,7 +51,7 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
     findings = (
         *_check_certificates(facts),
         *(
-            Finding(Severity.WARNING, NOT_MOUNTED.format(node=node), CHECK_PMXCFS.format(node=node))
+            Finding(Severity.WARNING, NOT_MOUNTED.format(node=node), FIND_PMXCFS_REPAIR.format(node=node))
             for node in unmounted
         ),
         *(no_answer_finding(node, reason) for node, reason in unread.items() if node not in absent),
@@ -147,7 +147,6 @@ _KEYS_NOT_CHECKED = Text("Private keys not checked")
 NOT_MOUNTED = Text(
     "/etc/pve is not mounted on {node}, so its certificates cannot be read", code="cert.pmxcfs-not-mounted"
 )
-CHECK_PMXCFS = FIND_PMXCFS_REPAIR
 NO_NODE_ANSWERED = Text("Cannot read the certificates: no node responded")
 NODE = Text("Node")
 FILE = Text("File")

@@ -25,8 +25,10 @@ def report(args: Args, _before: Facts, after: Facts) -> Report:
     if service is None:
         level, headline, steps = Severity.UNKNOWN, UNVERIFIED, (CHECK_STATUS,)
     elif not service.is_running:
-        level, headline, steps = Severity.BAD, DOWN, (READ_JOURNAL,)
-        findings += (Finding(Severity.BAD, ERROR.format(**values, line=log.error)),) if log and log.error else ()
+        level, headline, steps = Severity.BAD, DOWN, (start_report.READ_JOURNAL,)
+        findings += (
+            (Finding(Severity.BAD, start_report.ERROR.format(**values, line=log.error)),) if log and log.error else ()
+        )
     elif args.unit == PVESTATD:
         level, headline, steps = _judge_status(args, after)
     else:
@@ -43,9 +45,9 @@ def report(args: Args, _before: Facts, after: Facts) -> Report:
 def _judge_answer(args: Args, facts: Facts) -> tuple[Severity, Text, tuple[Text, ...]]:
     process, served = facts.process(args), facts.served.by_node.get(args.node)
     if process and process.is_hung:
-        return Severity.BAD, _HUNG, (READ_JOURNAL, CHECK_STORAGE, _TRY_AGAIN)
+        return Severity.BAD, _HUNG, (start_report.READ_JOURNAL, CHECK_STORAGE, _TRY_AGAIN)
     if served and not served.fingerprint:
-        return Severity.BAD, NOT_SERVING, (READ_JOURNAL, FULL_RESTART)
+        return Severity.BAD, NOT_SERVING, (start_report.READ_JOURNAL, FULL_RESTART)
     if process is None or (args.unit in PORTS and not process.answers):
         return Severity.UNKNOWN, _ANSWER_UNVERIFIED, (CHECK_STATUS,)
     return Severity.GOOD, _ANSWERS if process.answers else RUNNING, ()
@@ -64,7 +66,7 @@ def failure_report(args: Args, before: Facts, now: Facts, _step: int) -> Report:
     outcome, values = report(args, before, now), {"node": args.node, "unit": args.unit}
     if outcome.level is not Severity.GOOD:
         return outcome
-    steps = (READ_JOURNAL, CHECK_STORAGE) if args.unit == PVESTATD else (READ_JOURNAL,)
+    steps = (start_report.READ_JOURNAL, CHECK_STORAGE) if args.unit == PVESTATD else (start_report.READ_JOURNAL,)
     return replace(
         outcome,
         level=Severity.WARNING,
@@ -90,10 +92,8 @@ _TRY_AGAIN = Text("To restart it as a hung daemon: {suggestion}").suggest("daemo
 UNSTABLE = Text("{unit} is running on {node}, but its restart did not pass the check")
 DOWN = Text("{unit} is not running on {node}")
 UNVERIFIED = Text("Cannot check whether {unit} is running on {node}")
-ERROR = start_report.ERROR
 DISABLED = Text("{unit} is disabled on {node}, so it does not start at boot", code="daemon.disabled")
 ENABLE = Text("On {node}: systemctl enable {unit}")
 CHECK_STATUS = Text("On {node}: {log_command}").suggest_log("systemctl status {unit}")
-READ_JOURNAL = start_report.READ_JOURNAL
 CHECK_STORAGE = Text("On {node}, look for a storage that hangs: pvesm status")
 FULL_RESTART = Text("If it hangs, on {node}: systemctl restart {unit}. This closes open consoles")

@@ -43,14 +43,14 @@ def _check_cluster_service(args: Args, facts: Facts) -> list[Finding]:
     if service is None:
         return [blocker(NOT_INSTALLED.format(**values))]
     if service.load == "masked":
-        return [blocker(MASKED.format(**values), selection.UNMASK.format(**values))]
+        return [blocker(selection.MASKED.format(**values), selection.UNMASK.format(**values))]
     is_stuck = args.unit == RRDCACHED and facts.is_rrdcached_stuck(args.node)
     if service.is_changing and not is_stuck:
-        return [blocker(CHANGING.format(**values))]
+        return [blocker(selection.CHANGING.format(**values))]
     if not service.is_running:
         return [blocker(_NOT_RUNNING.format(**values), _START.format(**values))]
     if args.unit != PMXCFS:
-        return [blocker((IS_HA if args.unit in HA_UNITS else _ONLY_STARTED).format(**values), FIND_CAUSE)]
+        return [blocker((IS_HA if args.unit in HA_UNITS else _ONLY_STARTED).format(**values), rejoin.DIAGNOSE)]
     findings = [*pmxcfs.check_restart(args.node, facts), *sparing.check(args, facts)]
     return overrides.with_offer(findings, "daemon restart", args)
 
@@ -61,12 +61,12 @@ def _check_unit(args: Args, facts: Facts) -> list[Finding]:
     if service is None:
         return [blocker(NOT_INSTALLED.format(**values))]
     if service.load == "masked":
-        return [blocker(MASKED.format(**values), UNMASK.format(**values))]
+        return [blocker(selection.MASKED.format(**values), UNMASK.format(**values))]
     if service.is_changing:
-        return [blocker(CHANGING.format(**values))]
+        return [blocker(selection.CHANGING.format(**values))]
     if members is None or not members.mounted:
         states = facts.units.by_node.get(args.node)
-        fix = start_report.START_ALL.format(node=args.node) if states and states.is_down(PMXCFS) else FIND_CAUSE
+        fix = start_report.START_ALL.format(node=args.node) if states and states.is_down(PMXCFS) else rejoin.DIAGNOSE
         return [blocker(NO_PMXCFS.format(**values), fix)]
     if args.unit == "pvescheduler" and not service.is_running and _sends_to_newer_disks(args.node, facts):
         return [blocker(_MAY_OVERWRITE.format(**values), _START.format(**values))]
@@ -122,11 +122,8 @@ OTHER_HOST = Text(
     "The host at the address of {node} is named {host}. Check the nodes in config.toml", code="daemon.other-host"
 )
 NOT_INSTALLED = Text("{unit} is not installed on {node}", code="daemon.not-installed")
-MASKED = selection.MASKED
 UNMASK = Text("On {node}: systemctl unmask {unit}; systemctl enable --now {unit}")
-CHANGING = selection.CHANGING
 NO_PMXCFS = Text("/etc/pve is not available on {node}, and {unit} cannot work without it", code="daemon.no-pmxcfs")
-FIND_CAUSE = rejoin.DIAGNOSE
 _NO_SUCH_NODE = Text("This cluster has no node “{node}”. Nodes: {known}", code="daemon.no-such-node")
 _SHUTS_DOWN = Text("{node} is shutting down", code="daemon.node-shuts-down")
 _NOT_RUNNING = Text("{unit} is not running on {node}", code="daemon.not-running")

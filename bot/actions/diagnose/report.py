@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
 from bot.cluster.health import registry
@@ -27,8 +27,6 @@ from bot.core.action import NOT_QUERIED, Finding, Json, NoArgs, PerNode, Report,
 from bot.core.enrollment import enroll_new_host
 from bot.core.i18n import Text, suggest
 
-Diagnostic = Callable[[Facts], Iterable[Finding]]
-ALL_CHECKS: tuple[Diagnostic, ...] = tuple(check.run for check in registry.DIAGNOSE)
 _SCOPES = {
     "all": registry.DIAGNOSE,
     "quorum": registry.select("corosync", "links", "quorum", "guest-copies", "corosync-log"),
@@ -195,7 +193,6 @@ def _data(finding: Finding) -> Json:
     }
 
 
-SCOPE = {chapter: registry.topics_of(checks) for chapter, checks in _SCOPES.items()}
 NEXT = {
     "all": ("status", "links status"),
     "quorum": ("status", "expected"),

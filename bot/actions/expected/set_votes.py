@@ -93,7 +93,7 @@ def _check_membership_known(facts: Facts) -> list[Finding]:
     """Refuse if the bot cannot tell reliably which nodes are missing."""
     file, own_conf = facts.views.file, facts.survivor_conf
     if file is None or own_conf is None:
-        return [blocker(CONF_UNREADABLE.format(node=facts.survivor), START_PMXCFS.format(node=facts.survivor))]
+        return [blocker(CONF_UNREADABLE.format(node=facts.survivor), START_PMXCFS_FIRST.format(node=facts.survivor))]
     blockers = [
         blocker(NOT_CONFIGURED.format(node=node), facts.views.enrollment_fix(node))
         for node in facts.absent
@@ -450,7 +450,6 @@ LOWERS = Text(
 CONF_UNREADABLE = Text(
     "Cannot read /etc/pve/corosync.conf on {node}, so the missing nodes are unknown", code="expected.conf-unreadable"
 )
-START_PMXCFS = START_PMXCFS_FIRST
 NOT_CONFIGURED = Text(
     "{node} is not in config.toml, so the bot cannot check that it is powered off", code="expected.node-not-configured"
 )

@@ -58,7 +58,6 @@ def guard(guest: Selected, *lines: str) -> str:
     )
 
 
-SAME_GUEST = guest_guards.SAME_GUEST
 SAME_LOCK = Text("its lock is {value}")
 UNLOCKED = Text("it is not locked")
 SAME_HA = Text("it has not joined or left HA")

@@ -19,6 +19,7 @@ from bot.cluster.operations.evacuate.obstacles import affinity_group, would_fail
 from bot.cluster.operations.evacuate.placement import Placement, place_guests
 from bot.cluster.operations.evacuate.plan import RUN, migration_steps
 from bot.cluster.placement.guest import is_seen_running
+from bot.cluster.placement.refusals import CDROM_IN_SNAPSHOT, DEVICES, TOO_LITTLE_MEMORY
 from bot.cluster.placement.transfer import copied_disks
 from bot.cluster.pve.args import NodeNames
 from bot.cluster.pve.guests.index import GuestEntry
@@ -224,10 +225,10 @@ CHANGE_RULE = Text("Change the HA rule or group in Datacenter > HA first")
 # These replace the fixes that name options of `evacuate`.
 _FIXES = {
     refusals.HA_PINNED.code: CHANGE_RULE,
-    refusals.CDROM_IN_SNAPSHOT.code: Text("Delete the snapshot in Proxmox VE").with_web_link(),
-    refusals.DEVICES.code: Text("Remove the devices, or use resource mappings"),
+    CDROM_IN_SNAPSHOT.code: Text("Delete the snapshot in Proxmox VE").with_web_link(),
+    DEVICES.code: Text("Remove the devices, or use resource mappings"),
     refusals.NO_ELIGIBLE_TARGET.code: Text("Fix this on the target, or choose another node"),
-    refusals.TOO_LITTLE_MEMORY.code: Text("Free memory on the target, or choose another node"),
+    TOO_LITTLE_MEMORY.code: Text("Free memory on the target, or choose another node"),
 }
 
 SUBCOMMAND = Subcommand(

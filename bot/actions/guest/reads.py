@@ -8,8 +8,8 @@ from typing import ClassVar, Self
 from bot.actions.guest import scripts
 from bot.cluster.operations.evacuate.plan import CONFIG_DIRS
 from bot.cluster.operations.guests.steps import TOOLS
-from bot.cluster.pve.guests.config import NODES_DIR
 from bot.cluster.pve.guests.index import GuestEntry
+from bot.cluster.pve.guests.needs import NODES_DIR
 from bot.core.action import CommandResult, ParseError
 from bot.core.command_patterns import GUEST_CONFIG, NUMBER, CommandPattern
 from bot.core.masks import NO_SECRETS, Masks

@@ -105,7 +105,7 @@ def summarize(args: ShutdownArgs, facts: Facts) -> Text:
 def report(args: ShutdownArgs, _before: Facts, after: Facts) -> Report:
     guest = select(args, after)
     if guest.status == STOPPED and after.approved_guest.is_ha and guest.ha_state != "stopped":
-        return outcome.conclude(guest, DONE, is_done=False, failure=HA_DISAGREES)
+        return outcome.conclude(guest, DONE, is_done=False, failure=outcome.HA_DISAGREES)
     return force.offer_force(outcome.conclude(guest, DONE, is_done=guest.status == STOPPED), guest, "shutdown")
 
 
@@ -115,7 +115,6 @@ def _failure_report(args: ShutdownArgs, before: Facts, after: Facts, number: int
 
 SUMMARY = Text("Shut down {guest} on {node}")
 DONE = Text("{guest} is stopped on {node}")
-HA_DISAGREES = outcome.HA_DISAGREES
 ALREADY_STOPPED = Text("{guest} is already stopped", code="guest.already-stopped")
 KEEP_STOPPED = Text("HA is about to start it. To prevent that: {suggestion}").suggest("ha set {sid} --state stopped")
 DOWNTIME = Text(

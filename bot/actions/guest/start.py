@@ -216,8 +216,6 @@ RUNS_ELSEWHERE = Text(
 STOP_COPY = Text(
     "Unless it is migrating, shut that copy down from inside the guest first. If a failed migration left it, see {suggestion}"
 ).suggest("diagnose")
-NOT_CHECKED = copies.NOT_CHECKED
-CONFIRM_OFF = copies.CONFIRM_OFF
 BY_HA = Text("HA starts {guest} and keeps it running: its requested state becomes started", code="guest.ha-start")
 ARMS_WATCHDOG = Text(
     "With an active HA resource, {node} resets {seconds} s after losing quorum", code="guest.arms-watchdog"

@@ -9,7 +9,7 @@ from bot.actions.ha.facts import Facts, ResourceArgs
 from bot.cluster.changes import guards
 from bot.cluster.ha.checks import HA_NOT_DISARMED, MASTER_CURRENT
 from bot.cluster.ha.config import HaResources
-from bot.cluster.pve.guests.config import NODES_DIR
+from bot.cluster.pve.guests.needs import NODES_DIR
 from bot.cluster.pve.resources import QEMU
 from bot.cluster.quorum.votes import as_votes
 from bot.core.action import Json, Step, Votes

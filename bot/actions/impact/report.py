@@ -7,6 +7,7 @@ from dataclasses import replace
 
 from bot.cluster.backups.facts import BackupFacts
 from bot.cluster.backups.latest import listing_age_note
+from bot.cluster.changes.boot_harm import warn_of_reversal
 from bot.cluster.changes.return_offers import offer_return
 from bot.cluster.ha.checks import advise_config_move
 from bot.cluster.ha.recovery import expects_master
@@ -15,7 +16,6 @@ from bot.cluster.health.long_absence import advise_removal
 from bot.cluster.impact.absent_nodes import AbsentNodeFacts
 from bot.cluster.impact.old_volumes import report_old_volumes, warn_of_old_volumes
 from bot.cluster.impact.outage import Outage, RecoveredGuest
-from bot.cluster.impact.reversal import warn_of_reversal
 from bot.cluster.impact.storage import check_manager
 from bot.cluster.impact.summary import severity, summarize
 from bot.cluster.impact.verdicts import GuestImpact, Verdict

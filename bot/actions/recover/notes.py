@@ -19,7 +19,7 @@ from bot.cluster.placement.checks import note_unread_hardware, note_unread_optio
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.messages import DETAIL, format_guests
 from bot.cluster.pve.args import GuestIds
-from bot.cluster.pve.guests.config import NODES_DIR
+from bot.cluster.pve.guests.needs import NODES_DIR
 from bot.cluster.pve.storage.replication import ReplicationJob
 from bot.core.action import Finding, Severity
 from bot.core.i18n import Text, join_texts, suggest

@@ -15,12 +15,13 @@ from bot.actions.recover.args import Args
 from bot.actions.recover.facts import DETACHED, TARGETS, TO_ABANDON, TO_START, TO_STOP, UNEVEN, WAS_RUNNING, Facts
 from bot.actions.recover.recovery import Move, Recovery
 from bot.cluster.changes import guards
+from bot.cluster.changes.absence import require_same_ring, require_silence
 from bot.cluster.changes.guest_runs import with_unfinished_steps
 from bot.cluster.changes.off_proof import ask_about_accepted
 from bot.cluster.changes.power import confirm_off_step
 from bot.cluster.operations.fencing import ATTEST_NOT_WORKING, fence_step
 from bot.cluster.operations.guests.scripts import RUNNING, RUNNING_NAME
-from bot.cluster.operations.replication_jobs import DISABLE_JOB, stop_job_step
+from bot.cluster.operations.replication_jobs import stop_job_step
 from bot.cluster.placement.guest import Guest
 from bot.cluster.pve.recovery_state import note_path
 from bot.cluster.pve.storage.replication import ReplicationJob
@@ -142,8 +143,8 @@ def _node_guards(recovery: Recovery, on: NodeName) -> tuple[str, ...]:
     return (
         guards.require_hostname(on),
         guards.require_cluster_name(absence.views.name),
-        scripts.require_silence(recovery.node, absence.views.ids.get(recovery.node), absence.addresses),
-        *scripts.require_same_ring(absence.ring[on]),
+        require_silence(recovery.node, absence.views.ids.get(recovery.node), absence.addresses),
+        *require_same_ring(absence.ring[on]),
     )
 
 
@@ -232,7 +233,6 @@ RECOVER = Text("Recover {n} {n:guest|guests} from {node}")
 RECOVER_AND_ABANDON = Text("Recover {n} {n:guest|guests} from {node}, and abandon {abandoned}")
 ABANDON_ONLY = Text("Abandon {abandoned} {abandoned:guest|guests} of {node}")
 RECOVERING, ABANDONING, VERIFYING = Text("Recover the guests"), Text("Abandon guests"), Text("Check the result")
-DISABLE = DISABLE_JOB
 MOVE = Text("Move the config of {guest} to {target}")
 START = Text("Start {guest}")
 ABANDON = Text("Set the config of {guest} aside")

@@ -10,9 +10,9 @@ from bot.actions.recover.args import Args
 from bot.actions.recover.facts import DETACHED, TARGETS, TO_ABANDON, TO_START, TO_STOP, UNEVEN, Facts
 from bot.actions.recover.locks import advise_on_lock
 from bot.actions.recover.recovery import Recovery
+from bot.cluster.changes.boot_harm import warn_of_reversal
 from bot.cluster.changes.return_offers import leads_to_return, offer_return
 from bot.cluster.ha.recovery import HaOutcome
-from bot.cluster.impact.reversal import warn_of_reversal
 from bot.cluster.operations.replication_jobs import CHECK_BOOT
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.messages import format_guests

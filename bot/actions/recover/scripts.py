@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from bot.cluster.changes import absence, guards
+from bot.cluster.changes import guards
 from bot.cluster.ha.config import HaResources
 from bot.cluster.ha.status import Ha
 from bot.cluster.operations.guests.scripts import OWN_SCOPE
 from bot.cluster.placement.guest import Guest
-from bot.cluster.pve.guests.config import NODES_DIR
+from bot.cluster.pve.guests.needs import NODES_DIR
 from bot.cluster.pve.resources import QEMU
 from bot.core.i18n import Text
 from bot.core.preconditions import precondition
@@ -47,9 +47,6 @@ UNLOCK_COMMAND, START_COMMAND = '"$tool" unlock "$id"', '"$tool" start "$id"'
 START = load_script(
     __name__, "start.sh", UNLOCK=UNLOCK_COMMAND, START=START_COMMAND, TIMEOUT_S=START_TIMEOUT_S, OWN_SCOPE=OWN_SCOPE
 )
-
-CONNECT, SILENT = absence.CONNECT, absence.SILENT
-require_silence, require_same_ring = absence.require_silence, absence.require_same_ring
 
 
 def tool(guest: Guest) -> str:

@@ -11,7 +11,7 @@ from bot.actions.remove.facts import Args, Removal
 from bot.cluster.changes import guards
 from bot.cluster.fitness import Part
 from bot.cluster.ha.config import HaRule
-from bot.cluster.pve.guests.config import NODES_DIR
+from bot.cluster.pve.guests.needs import NODES_DIR
 from bot.cluster.pve.storage.replication import ReplicationJob
 from bot.cluster.quorum.views import format_by_value
 from bot.core.action import Finding, Json, Severity, Step, blocker

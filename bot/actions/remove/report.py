@@ -9,7 +9,7 @@ from bot.actions.remove import ceph_checks, cleanup, offline, quorum, resources
 from bot.actions.remove.ceph import CephRemoval
 from bot.actions.remove.facts import Args, Facts, Removal
 from bot.cluster.changes.conf_lock import HELD_S
-from bot.cluster.pve.guests.config import NODES_DIR
+from bot.cluster.pve.guests.needs import NODES_DIR
 from bot.cluster.pve.key_lists import HOSTS, LOGINS
 from bot.cluster.pveceph.health import check_monitor_count
 from bot.core.action import CodeBlock, Finding, Json, Report, Severity, Table
@@ -20,8 +20,6 @@ RELOAD = "corosync-cfgtool -R"
 SETTLE_S = 20  # membership settles only after the token and consensus timeouts
 _REPAIRS = frozenset({"reset", "join"})
 WATCH_S = 30 * 24 * 3600  # a retired host may be powered on much later
-
-STATUS = "/pve-cluster status"
 
 
 def leftover_findings(removal: Removal) -> tuple[Finding, ...]:

@@ -9,7 +9,8 @@ from bot.actions.remove.facts import Removal
 from bot.cluster.changes import guards
 from bot.cluster.changes.absence import PING
 from bot.cluster.conf.model import CorosyncConf
-from bot.cluster.pve.guests.config import NODES_DIR, LocalGuests
+from bot.cluster.pve.guests.config import LocalGuests
+from bot.cluster.pve.guests.needs import NODES_DIR
 from bot.cluster.pve.key_lists import HOSTS, LOGINS
 from bot.core.action import NOT_YET
 from bot.core.i18n import Text

@@ -83,7 +83,7 @@ def _check_guests(node: NodeName, facts: Facts) -> list[Finding]:
     if moved:
         findings.append(_moved_guests(node, facts, moved))
     if guests is not None and not guests.mounted and not facts.is_empty(node):
-        findings.append(blocker(NO_PMXCFS.format(node=node), START_PMXCFS.format(node=node)))
+        findings.append(blocker(NO_PMXCFS.format(node=node), START_PMXCFS_FIRST.format(node=node)))
     return findings + _require_fact(node, facts.guests, FACT_GUESTS)
 
 
@@ -278,7 +278,6 @@ AWAIT_RECOVERY = Text("Wait until the quorate cluster has recovered them on anot
     "ha status"
 )
 NO_PMXCFS = Text("/etc/pve is not mounted on {node}, so its guests cannot be listed", code="reset.pmxcfs-not-mounted")
-START_PMXCFS = START_PMXCFS_FIRST
 SHARED = Text("{node} has shared storage mounted: {mounts}", code="reset.shared-storage-mounted")
 DETACH = Text(
     "Two clusters sharing a storage can destroy each other's disks. Remove {node} from the storage's node "

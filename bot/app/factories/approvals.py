@@ -15,7 +15,8 @@ from sqlalchemy import Engine
 from bot import store
 from bot.app.factories import attachments, base, signing
 from bot.app.factories.attachments import AttachmentBuilder
-from bot.app.factories.base import SHELL_TEAM, Connect, ShellDirectory
+from bot.app.factories.base import Connect
+from bot.app.factories.people import SHELL_TEAM, ShellDirectory
 from bot.app.factories.safety import SafetyFactory
 from bot.app.factories.snoozes import build_snooze_handler
 from bot.app.verify_ledger import HOW_TO_PROVE, NO_CHECKPOINTS, Verifier

@@ -13,15 +13,8 @@ from functools import cache, partial
 from pathlib import Path
 
 from bot.actions import load_actions, run
-from bot.app.factories.configuration import load_config as load_config  # noqa: PLC0414 - its public name
-from bot.app.factories.database import LedgerSession as LedgerSession  # noqa: PLC0414 - its public name
-from bot.app.factories.database import anchor_new_events as anchor_new_events  # noqa: PLC0414 - its public name
-from bot.app.factories.database import require_head as require_head  # noqa: PLC0414 - its public name
-from bot.app.factories.database import upgrade as upgrade  # noqa: PLC0414 - its public name
 from bot.app.factories.paced_reads import ask_paced
-from bot.app.factories.people import SHELL_TEAM as SHELL_TEAM  # noqa: PLC0414 - its public name
-from bot.app.factories.people import ShellDirectory as ShellDirectory  # noqa: PLC0414 - its public name
-from bot.app.factories.people import actors_by_person, short_account
+from bot.app.factories.people import SHELL_TEAM, actors_by_person, short_account
 from bot.approvals.requirements import ANYONE, ApproverQuota
 from bot.cluster.host.dmi import Dmi
 from bot.cluster.pve.combined_reads import ask_combined

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 
-from bot.app.factories import base
-from bot.cli.do import shell_account
+from bot.app.factories import configuration, database
+from bot.app.factories.people import shell_account
 from bot.core.action import Json
 from bot.core.events import Event, EventType
 
@@ -34,5 +34,5 @@ def record_setup_change(
     detail: dict[str, Json] = {"hosts": {name: {**host} for name, host in (hosts or {}).items()}}
     detail["settings"] = [*settings]
     event = Event(EventType.CONFIG_EDITED, str(shell_account()), cluster, command, outcome="changed", detail=detail)
-    with base.LedgerSession.open(base.load_config(path)) as session:
+    with database.LedgerSession.open(configuration.load_config(path)) as session:
         session.ledger.record(event)

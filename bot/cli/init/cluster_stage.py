@@ -7,7 +7,7 @@ from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
-from bot.app.factories import base, signing
+from bot.app.factories import base, configuration, signing
 from bot.cli.db import upgrade_and_report
 from bot.cli.init import bot_key, config_file, files, inventory, known_hosts
 from bot.cli.init.audit_trail import record_setup_change
@@ -78,7 +78,7 @@ class ClusterStage:
 
     def configured_cluster(self) -> str:
         """Return the cluster that a run without hosts applies to: the named one, else the default or first."""
-        clusters = base.load_config(self.path).clusters
+        clusters = configuration.load_config(self.path).clusters
         if self.name and self.name not in clusters:
             raise UserError(UNKNOWN_CLUSTER.format(name=self.name, clusters=", ".join(clusters)))
         return self.name or max(clusters, key=lambda name: clusters[name].default)
@@ -250,7 +250,7 @@ class _Enrollment:
         self.clusters.setdefault(changes.cluster, set()).update(sources if visit.found.is_node else ())
         (saved,) = (
             host
-            for host in inventory.configured_hosts(base.load_config(path))
+            for host in inventory.configured_hosts(configuration.load_config(path))
             if (host.cluster, host.name) == (cluster, changes.entry)
         )
         if problem := bot_key.login_problem(changes.entry, saved.login):
@@ -315,7 +315,7 @@ class _Enrollment:
 
     def _extend_access(self, cluster: str) -> None:
         """Authorize the key for the new hosts' routes on the other hosts too. A join would lock the bot out."""
-        config, sources, done = base.load_config(self.stage.path), self.clusters[cluster], {""}
+        config, sources, done = configuration.load_config(self.stage.path), self.clusters[cluster], {""}
         logins = base.node_logins(config, config.clusters[cluster])
         if (len(sources) < 2 and not self.stage.sources) or not sources:
             return

@@ -13,7 +13,7 @@ from typing import Annotated
 
 import typer
 
-from bot.app.factories import base
+from bot.app.factories import configuration
 from bot.cli.check import run_checks
 from bot.cli.do import do
 from bot.cli.init.daily_option import DailyOverviewOption
@@ -224,7 +224,7 @@ def init(
         mode.finish(command, may_ask=may_ask, grant_root=None if hosts else stage.grant_root)
         with_copies = trials - copies.trial_clusters()  # they have just received a root key
         if key_copy is not None or (hosts and not qdevice) or (may_ask and is_connected and copies.can_ask):
-            with_copies.update(clusters if hosts or name else base.load_config(path).clusters)
+            with_copies.update(clusters if hosts or name else configuration.load_config(path).clusters)
         copies.run(sorted(with_copies))
         _conclude(path, option, is_connected=is_connected)
 
@@ -269,7 +269,7 @@ def _print_status(path: Path, cluster: str) -> None:
 def _set_slack_url(path: Path, url: str | None) -> None:
     from bot.cli.init import audit_trail, config_file  # deferred for faster startup
 
-    if url and url != base.load_config(path).slack.base_url:
+    if url and url != configuration.load_config(path).slack.base_url:
         config_file.fill_slack_url(path, url)
         audit_trail.record_setup_change(path, settings=["slack.base_url"])
 
@@ -296,13 +296,13 @@ def _conclude(path: Path, option: str, *, is_connected: bool) -> None:
     command = _program(path)
     if is_connected:
         has_passed = run_checks(path)
-        for line in single_operator.describe_single_operator(base.load_config(path), path):
+        for line in single_operator.describe_single_operator(configuration.load_config(path), path):
             tell(line)
         if not has_passed:
             raise UserError(CHECK_FAILED.format(command=command, option=option))
         tell(SAVED if is_installed else DONE.format(sudo=layout.sudo_command(), option=option))
     elif config_file.is_hand_written(path) or any(
-        cluster.channels for cluster in base.load_config(path).clusters.values()
+        cluster.channels for cluster in configuration.load_config(path).clusters.values()
     ):
         tell(SAVED)
     else:

@@ -15,7 +15,7 @@ from typing import Any
 import tomlkit
 from tomlkit.items import AoT, Array, InlineTable
 
-from bot.app.factories import base
+from bot.app.factories import configuration
 from bot.cli.init import files, template
 from bot.cli.init.prompts import tell
 from bot.config.loader import Config, parse
@@ -30,7 +30,7 @@ _LOGIN_KEYS = ("user", "sudo", "reader")
 
 def load_existing(path: Path) -> Config | None:
     """Load the config, or return None if there is none yet."""
-    return base.load_config(path) if os.path.lexists(path) else None
+    return configuration.load_config(path) if os.path.lexists(path) else None
 
 
 def is_hand_written(path: Path) -> bool:
@@ -58,7 +58,7 @@ def edit(path: Path) -> Iterator[tomlkit.TOMLDocument]:
     Raises:
         ConfigError: The file is invalid before or after the change. It is left as it was.
     """
-    base.load_config(path)
+    configuration.load_config(path)
     content, before = path.read_bytes(), read_text(path)
     if not before.endswith("\n"):  # tomlkit would append a table to the last line
         before += "\n"

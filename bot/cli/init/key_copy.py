@@ -8,7 +8,7 @@ from contextlib import closing, suppress
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
-from bot.app.factories import base
+from bot.app.factories import configuration, database
 from bot.cli.check_key_copy import check_key_copy
 from bot.cli.init import config_file
 from bot.cli.init.copy_first import CopyFirstOffer
@@ -80,7 +80,7 @@ class KeyCopyStage:
 
     def run(self, clusters: Iterable[str]) -> None:
         """Raise `UserError` if an explicit option could not be applied everywhere. A mere offer only warns."""
-        config = base.load_config(self.path)
+        config = configuration.load_config(self.path)
         if config.read_only and self.is_wanted:
             raise UserError(_READ_ONLY)
         if config.read_only and self.is_wanted is None:
@@ -93,7 +93,7 @@ class KeyCopyStage:
                 if login.user == "root" and not login.reader
             }
             if logins:
-                base.require_head(config)  # a change that cannot be recorded is not made
+                database.require_head(config)  # a change that cannot be recorded is not made
                 self._update(group, logins, copy_first)
             elif self.is_wanted is not None:
                 tell(_NOT_ROOT.format(cluster=group.cluster))

@@ -8,7 +8,7 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from bot.app.factories import base
+from bot.app.factories import configuration, database
 from bot.cli.init import config_file
 from bot.cli.init.audit_trail import record_setup_change
 from bot.cli.init.prompts import Prompts, tell, warn
@@ -55,7 +55,7 @@ class ReadOnlyStage:
             may_ask: Whether to offer enabling changes.
             grant_root: Replaces the read-only login with root's. None if the run had hosts, and has done so.
         """
-        config = base.load_config(self.path)
+        config = configuration.load_config(self.path)
         if self.is_wanted and self._before and not self._is_recorded:
             self._record()
         # A run that set something else up had another purpose.
@@ -72,14 +72,14 @@ class ReadOnlyStage:
         return self.prompts.confirm(_ENABLE.format(clusters=", ".join(config.clusters)), "--no-read-only")
 
     def _enable(self, config: Config, command: str, grant_root: Callable[[], None] | None) -> None:
-        base.require_head(config)  # a change that cannot be recorded is not made
+        database.require_head(config)  # a change that cannot be recorded is not made
         if grant_root:
             grant_root()
         if config.read_only:
             self._write(is_read_only=False)
         self._record()
         tell(_ENABLED.format(clusters=", ".join(config.clusters)))
-        config = base.load_config(self.path)
+        config = configuration.load_config(self.path)
         for finding in check_open_changes(config, RISKS, OPT_IN_ACTIONS):
             warn(finding.text)
             if finding.fix:

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from bot import store
-from bot.app.factories import base
+from bot.app.factories import base, configuration, database
 from bot.approvals.repository import RequestRepository
 from bot.approvals.request import BUSY
 from bot.cli.init import bot_key, config_file, inventory, known_hosts
@@ -84,7 +84,7 @@ class ReaderAccess:
 
     def set_up(self, group: HostGroup) -> list[str]:
         """Set up the group's hosts, and return those that failed. An offline host is only reported."""
-        logins = group.logins(base.load_config(self.path))
+        logins = group.logins(configuration.load_config(self.path))
         if all(map(_is_reader, logins.values())):  # the other hosts do not depend on this run
             logins = {name: login for name, login in logins.items() if name in self.shells.members(group)}
         return _Setup(self, group, self._wanted[group], logins).run()
@@ -301,7 +301,7 @@ def merge_sources(known: Sequence[str], detected: Sequence[str]) -> list[str]:
 
 
 def _require_idle(path: Path, cluster: str, command: str) -> None:
-    with base.LedgerSession.open(base.load_config(path)) as session:
+    with database.LedgerSession.open(configuration.load_config(path)) as session:
         if reason := find_open_change(store.SqlRequestRepository(session.ledger.engine, now_us), cluster, command):
             raise UserError(reason)
 

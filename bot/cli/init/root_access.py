@@ -9,7 +9,7 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from shlex import join
 
-from bot.app.factories import base
+from bot.app.factories import configuration
 from bot.cli.init import bot_key
 from bot.cli.init.login_refusal import explain_refusal
 from bot.cli.init.node_login import USER, NodeLogin, reader_user, sources_of
@@ -66,7 +66,7 @@ class RootAccess:
         Raises:
             UserError: Root's login does not work everywhere. The hosts and the config are as before.
         """
-        config = base.load_config(self.path)
+        config = configuration.load_config(self.path)
         groups = HostGroup.all_in(config) if config.read_only or not self.shells.entries else [*self.shells.entries]
         by_group = {group: group.logins(config) for group in groups}
         readers = {

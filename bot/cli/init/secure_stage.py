@@ -9,7 +9,7 @@ from typing import Any
 import tomlkit
 from tomlkit.items import AoT
 
-from bot.app.factories import base
+from bot.app.factories import base, configuration
 from bot.cli.init import config_file, files
 from bot.cli.init.audit_trail import record_setup_change
 from bot.cli.init.prompts import Prompts, tell
@@ -30,7 +30,7 @@ _KEY_FILE = "audit.key"
 
 def secure_config(path: Path, prompts: Prompts, operators: Sequence[str]) -> None:
     """Add what is missing in one edit, and replace nothing. It contacts no node, and Slack only to look up a name."""
-    config = base.load_config(path)
+    config = configuration.load_config(path)
     needs_operators = inspect_setup(config, RISKS, OPT_IN_ACTIONS).needs_operators
     if needs_operators and not operators:
         operators = prompts.ask(_WHO, "--operator").split(",")

@@ -11,8 +11,8 @@ from typing import Any, TypeVar
 
 import tomlkit
 
-from bot.app.factories import base
-from bot.cli.do import shell_account
+from bot.app.factories import base, configuration, people
+from bot.app.factories.people import shell_account
 from bot.cli.init import config_file, files, routine_rule
 from bot.cli.init.audit_trail import record_setup_change
 from bot.cli.init.daily_option import parse_daily_time
@@ -74,7 +74,7 @@ class SettingsStage:
 
     @property
     def _config(self) -> Config:
-        return base.load_config(self.path)
+        return configuration.load_config(self.path)
 
     def _is_open(self, topic: str) -> bool:
         text = read_text(self.path)
@@ -152,7 +152,7 @@ class SettingsStage:
         config = self._config
         if not config.people[name].accounts:
             warn(NO_ACCOUNT.format(name=name))
-        elif OPERATORS in base.ShellDirectory(config).who(Account(base.SHELL_TEAM, login)).groups:
+        elif OPERATORS in people.ShellDirectory(config).who(Account(people.SHELL_TEAM, login)).groups:
             if is_first and config.audit.owners is None:  # by default every login is an owner
                 self._save("shell-users", {("audit", "owners"): OPERATORS})
         elif OPERATORS in config.groups:

@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import TypeVar
 
-from bot.app.factories import base
+from bot.app.factories import base, configuration
 from bot.cli.init import config_file, files
 from bot.cli.init.audit_trail import record_setup_change
 from bot.cli.init.prompts import Prompts, tell, warn
@@ -44,7 +44,7 @@ class SlackStage:
     def run(self) -> bool:
         """Connect the bot to Slack. Return False if the tokens are not available."""
         try:
-            return self._connect(base.load_config(self.path))
+            return self._connect(configuration.load_config(self.path))
         finally:
             if self._changed:
                 record_setup_change(self.path, settings=self._changed)

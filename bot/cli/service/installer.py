@@ -13,7 +13,7 @@ from importlib.metadata import distribution
 from pathlib import Path
 
 from bot import store
-from bot.app.factories import base, signing
+from bot.app.factories import configuration, signing
 from bot.cli import db
 from bot.cli.init.config_file import FILLED
 from bot.cli.init.prompts import tell, warn
@@ -48,7 +48,7 @@ def install(named: Path | None, system: System, *, backup: bool = True) -> None:
         move.resume(system)
         source, environment = _find_source(named), system.environment()
         with _with_variables(environment):
-            config = base.load_config(source)
+            config = configuration.load_config(source)
             plan = make_plan(source, config, system, environment)
             url = database_url(config)  # a systemd credential is only readable while the service runs
             if not sqlite_path(url):
@@ -57,7 +57,7 @@ def install(named: Path | None, system: System, *, backup: bool = True) -> None:
                 unit.require_free_port(config.http)
                 if not plan.is_empty:
                     move.move(plan, system)
-                    config = base.load_config(layout.config_file())
+                    config = configuration.load_config(layout.config_file())
                     if proxy := plan.settings.get(("slack", "proxy")):
                         tell(FILLED.format(key="slack.proxy", path=layout.config_file(), value=proxy))
                     url = database_url(config) if plan.database else url
@@ -104,7 +104,7 @@ def _find_source(named: Path | None) -> Path:
         if not installed.exists():
             raise UserError(NO_CONFIG)
         return installed
-    base.load_config(path)
+    configuration.load_config(path)
     if installed.exists():
         folders = {"config": layout.config_dir(), "state": layout.state_dir()}
         raise UserError(TWO_CONFIGS.format(own=path, installed=installed, command=layout.sudo_command(), **folders))

@@ -7,8 +7,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
-from bot.cluster.pve.guests.config import NODES_DIR
-from bot.cluster.pve.guests.needs import is_excluded_from_backups, require_grep_output
+from bot.cluster.pve.guests.needs import NODES_DIR, is_excluded_from_backups, require_grep_output
 from bot.cluster.pve.vzdump_jobs import CRON_FILE, JOBS_FILE, USERS_FILE
 from bot.core.action import CommandResult, ParseError
 from bot.core.masks import NO_SECRETS, Masks

@@ -8,7 +8,6 @@ from dataclasses import dataclass
 from bot.core.action import Step
 from bot.core.step_ticket import BACKGROUND_WAIT_NAME
 
-FOLLOW_NAME = BACKGROUND_WAIT_NAME
 """The name of a wait that runs in the background. Its probe also gets the UPID and, after a Stop, the word `STOP`."""
 STOP = "stop"
 # The runner adds these to the preconditions for the final report, which reads them through `ApprovedGuests`.
@@ -56,7 +55,7 @@ class BackupTask:
 
 
 def follows_task(step: Step) -> bool:
-    return step.wait and step.argv[3:4] == (FOLLOW_NAME,)
+    return step.wait and step.argv[3:4] == (BACKGROUND_WAIT_NAME,)
 
 
 def find_upid(output: str) -> str:

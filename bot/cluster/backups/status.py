@@ -170,11 +170,6 @@ class BackupStatusFacts(BackupFacts):
         }
 
     @cached_property
-    def attempts_by_guest(self) -> dict[int, list[Attempt]]:
-        """The tasks on any node that are known to concern each guest, newest first."""
-        return self._history.backups_by_guest
-
-    @cached_property
     def _history(self) -> FailureFacts:
         tasks: PerNode[TaskHistory] = PerNode({**select_nodes(self.tasks, self.readers).by_node}, {})
         files = self.from_member(self.job_files)

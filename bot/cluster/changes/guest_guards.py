@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from bot.cluster.changes.guards import require_output
-from bot.cluster.pve.guests.config import NODES_DIR
 from bot.cluster.pve.guests.index import GuestEntry
+from bot.cluster.pve.guests.needs import NODES_DIR
 from bot.cluster.pve.resources import LXC
 from bot.core.i18n import Text
 from bot.core.preconditions import precondition

@@ -153,17 +153,6 @@ class HaRules:
         named = [rule.name for rule in self.rules if sid in rule.resources]
         return (*named, *(rule.name for rule in self.affinities if sid in rule.resources))
 
-    def for_service(self, sid: str, group: str = "") -> tuple[HaRule, ...]:
-        """Return the enabled node rules of a service. `group`: its HA group, on Proxmox VE 8."""
-        enabled = (rule for rule in self.rules if rule.is_on)
-        return tuple(rule for rule in enabled if (rule.name == group if rule.kind == GROUP else sid in rule.resources))
-
-    def excluding(self, sid: str, node: str, places: Mapping[str, str], group: str = "") -> tuple[str, ...]:
-        """Name the configured rules that forbid `node`. `HaScheduler` tells where HA really puts a service."""
-        rules = (rule for item in self.colocated(sid) for rule in self.for_service(item, group))
-        taken = (name for item, name in self.separated(sid).items() if places.get(item) == node)
-        return tuple(sorted({*taken, *(rule.name for rule in rules if not rule.allows(node))}))
-
     def separated(self, sid: str) -> dict[str, str]:
         """Return the services that must run apart from `sid`, each with the rule.
 

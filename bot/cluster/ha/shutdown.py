@@ -25,8 +25,7 @@ from typing import ClassVar, Self
 from bot.cluster.ha.status import INACTIVE_STATES, LRM_FILE, Ha
 from bot.cluster.host.shutdown_jobs import LIST_JOBS, WATCHDOG_MARKER
 from bot.cluster.parsing.property_string import parse_properties
-from bot.cluster.pve.guests.config import NODES_DIR
-from bot.cluster.pve.guests.needs import require_grep_output
+from bot.cluster.pve.guests.needs import NODES_DIR, require_grep_output
 from bot.core.action import CommandResult, Finding, ParseError, PerNode, blocker
 from bot.core.i18n import Text
 from bot.core.masks import NO_SECRETS, Masks

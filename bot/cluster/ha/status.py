@@ -10,7 +10,7 @@ from typing import Any, ClassVar, Self
 from bot.cluster.ha.clock import NO_CLOCKS, offset_s
 from bot.cluster.host.clock import Clock
 from bot.cluster.parsing.json_output import read_json
-from bot.cluster.pve.guests.config import NODES_DIR
+from bot.cluster.pve.guests.needs import NODES_DIR
 from bot.core.action import CommandResult, ParseError, PerNode
 from bot.core.masks import NO_SECRETS, Masks
 

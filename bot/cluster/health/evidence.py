@@ -174,11 +174,6 @@ def symptom_codes(finding: Finding) -> tuple[str, ...]:
     return codes if isinstance(codes, tuple) else ()
 
 
-def is_about(finding: Finding, node: NodeName) -> bool:
-    """Return whether `node` is among the subject's nodes."""
-    return node in finding.subject.nodes
-
-
 WITH_EVIDENCE = Text("{what}\nSeen: {seen}")
 WITH_EVIDENCE_LIST = Text("{what}\nSeen:\n• {seen}")
 BY_SYSTEMD = Text("{node}: {unit} is {load}, {active} (result {result}, last exit {status})")

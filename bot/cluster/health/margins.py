@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from bot.cluster.health.facts import Facts
-from bot.cluster.health.node_health import FULL_INODES, FULL_KIB, LOW_KIB, LOW_PERCENT
+from bot.cluster.health.node_health import LOW_KIB, LOW_PERCENT
+from bot.cluster.host.root_disk import FULL_INODES, FULL_KIB
 
 _MARGIN_PERCENT = 3
 _MARGIN_KIB = 2 * 1024**2

@@ -25,7 +25,6 @@ T = TypeVar("T")
 STALE_S = 60  # pvestatd publishes every 10 s
 STARTUP_S = 120
 LOW_PERCENT, LOW_KIB = 90, 10 * 1024**2
-FULL_KIB, FULL_INODES = root_disk.FULL_KIB, root_disk.FULL_INODES
 
 
 @dataclass(frozen=True)
@@ -78,7 +77,7 @@ class NodeHealth:
         disk, log = self.disks.by_node.get(node), self.logs.by_node.get(node)
         failure = log.write_failure if log and node not in self.unavailable else None
         usage = {"node": node, "percent": disk.used_percent, "mib": disk.available_kib // 1024} if disk else {}
-        if disk and disk.available_kib < FULL_KIB:
+        if disk and disk.available_kib < root_disk.FULL_KIB:
             text = DISK_FULL.format(**usage)
             if failure:
                 text = WITH_LOG.format(node=node, finding=text, line=failure.text[:200]).with_code(text.code)
@@ -100,7 +99,7 @@ class NodeHealth:
         if inodes is None or not inodes.total:
             return
         usage, fix = {"node": node, "free": inodes.available, "total": inodes.total}, FREE_INODES.format(node=node)
-        if inodes.available < FULL_INODES:
+        if inodes.available < root_disk.FULL_INODES:
             yield Finding(Severity.BAD, INODES_FULL.format(**usage), fix, subject=Subject((node,)))
         elif 100 * (inodes.total - inodes.available) >= LOW_PERCENT * inodes.total:
             yield Finding(Severity.WARNING, INODES_LOW.format(**usage), fix, subject=Subject((node,)))

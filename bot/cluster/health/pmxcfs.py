@@ -8,7 +8,6 @@ from bot.cluster.corosync import pmxcfs_log
 from bot.cluster.health.evidence import log_evidence, unit_evidence, with_evidence
 from bot.cluster.health.facts import Facts
 from bot.cluster.host.network.name_repair import fix_hosts
-from bot.cluster.host.repair_advice import THEN_START_UNITS
 from bot.cluster.host.services import PMXCFS
 from bot.cluster.quorum.views import NO_PMXCFS, START_PMXCFS
 from bot.core.action import Finding, Severity, Subject
@@ -41,4 +40,3 @@ def hosts_fix(facts: Facts, node: NodeName) -> Text:
 
 
 ALSO_ENABLE = Text("{unit} is also disabled, so it does not start at boot. On {node}: systemctl enable {unit}")
-THEN_START = THEN_START_UNITS.format(units=PMXCFS, target="NODE")

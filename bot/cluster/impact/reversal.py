@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bot.cluster.changes.boot_harm import warn_of_reversal as warn_of_reversal  # noqa: PLC0414
 from bot.cluster.ha.recovery import expects_master, forecast_recovery
 from bot.cluster.impact.facts import ImpactFacts
 from bot.cluster.pve.storage.replication import ReplicationJob

@@ -66,10 +66,6 @@ class PlacementFacts(FactGroup):
     def failed_targets(self) -> FailedTargets:
         return find_failed_targets(self.failures)
 
-    def avoids(self, vmid: int, node: NodeName) -> bool:
-        """Return whether the guest has just failed there. A plan keeps its targets if the failure has lapsed since."""
-        return node in self.avoided_targets(vmid)
-
     def avoided_targets(self, vmid: int) -> set[str]:
         """Return the nodes that the guest `avoids`."""
         nodes: set[str] = {node for failed, node in self.failed_targets if failed == vmid}

@@ -8,8 +8,7 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import ClassVar, NamedTuple, Self
 
-from bot.cluster.pve.guests.config import NODES_DIR
-from bot.cluster.pve.guests.needs import require_grep_output
+from bot.cluster.pve.guests.needs import NODES_DIR, require_grep_output
 from bot.core.action import CommandResult, ParseError
 from bot.core.masks import NO_SECRETS, Masks
 

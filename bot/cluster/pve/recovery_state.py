@@ -11,7 +11,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
-from bot.cluster.pve.guests.config import NODES_DIR
+from bot.cluster.pve.guests.needs import NODES_DIR
 from bot.core.action import CommandResult, ParseError
 from bot.core.command_patterns import NODE_NAME, CommandPattern
 from bot.core.masks import NO_SECRETS, Masks

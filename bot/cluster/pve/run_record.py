@@ -12,7 +12,7 @@ from dataclasses import asdict, dataclass, field
 from typing import Any, ClassVar, Self
 
 from bot.cluster.parsing.json_output import read_json
-from bot.cluster.pve.guests.config import NODES_DIR
+from bot.cluster.pve.guests.needs import NODES_DIR
 from bot.core.action import CommandResult, Finding, ParseError, PerNode, Severity
 from bot.core.i18n import Text, UserError
 from bot.core.masks import NO_SECRETS, Masks

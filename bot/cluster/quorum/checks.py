@@ -6,7 +6,7 @@ from bot.cluster.quorum import qdevice_votes
 from bot.cluster.quorum.forced import admits_minority, configured_votes, holds_majority
 from bot.cluster.quorum.quorumtool import QuorumView
 from bot.cluster.quorum.views import ClusterViews
-from bot.cluster.quorum.votes import failure_tolerance, min_expected_votes, suggest_expected, votes_needed
+from bot.cluster.quorum.votes import failure_tolerance
 from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text
 from bot.core.names import NodeName
@@ -110,17 +110,6 @@ def check_qdevice_after_boot(views: ClusterViews) -> list[Finding]:
         return []
     missing = check_qdevice_vote(views, best)
     return [*missing, *check_margin(views, best)] if missing else []
-
-
-def check_qdevice_blocking(view: QuorumView) -> list[Finding]:
-    """Report that no expected-votes value restores quorum.
-
-    `view` must come from `ClusterViews.with_configured_qdevice`.
-    """
-    if view.quorate or not view.total or suggest_expected(view):
-        return []
-    text = qdevice_votes.BLOCKS_QUORUM.format(needed=votes_needed(min_expected_votes(view)), votes=view.total)
-    return [Finding(Severity.BAD, text, qdevice_votes.FORCE_QUORUM.format(n=view.total))]
 
 
 def describe_sides(views: ClusterViews) -> dict[str, str]:

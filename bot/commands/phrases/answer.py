@@ -16,7 +16,7 @@ from bot.commands.phrases.other_clusters import Locator
 from bot.commands.phrases.reading import GuestNames
 from bot.commands.plans.planner import DryRunReport
 from bot.commands.processor import WHICH_CLUSTER, CollectorHook, CommandProcessor
-from bot.commands.reads.gather import OutputDigest
+from bot.commands.reads.read_log import OutputDigest
 from bot.commands.replies.suggestions import button_of, keep_buttons
 from bot.commands.result import Response, describe_unused
 from bot.commands.syntax import parser

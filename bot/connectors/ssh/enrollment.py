@@ -137,18 +137,6 @@ def authorized_lines(ssh: RootShell, public_key: str, paths: Sequence[str]) -> l
     return [ssh.run(_find_key(public_key, quote(path))).stdout.splitlines() for path in paths]
 
 
-def authorized_line(ssh: AdminSsh, public_key: str) -> str | None:
-    """Return the key's line, or None unless both the cluster and this node authorize it."""
-    listed = authorized_lines(ssh, public_key, AUTHORIZED_KEYS)
-    return listed[0][0] if all(listed) else None
-
-
-def authorize(ssh: AdminSsh, public_key: str, line: str) -> None:
-    """Append `line` to those of root's files that lack the key."""
-    listed = authorized_lines(ssh, public_key, AUTHORIZED_KEYS)
-    append_line(ssh, line, [path for path, lines in zip(AUTHORIZED_KEYS, listed, strict=True) if not lines], "root")
-
-
 def append_line(ssh: RootShell, line: str, paths: Sequence[str], user: str) -> None:
     """Append `line` as `user` to the files that lack it. Appending keeps the symlink and all other keys."""
     become = () if user == "root" else ("runuser", "-u", user, "--")

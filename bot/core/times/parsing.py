@@ -199,17 +199,6 @@ def mentions_time(word: str) -> bool:
     return is_unit or is_time_word(folded) or parse_amounts(folded) is not None or ("-" in folded and is_schedule(word))
 
 
-def parse_future_time(words: str, now_us: int, zone: tzinfo, after_us: int | None = None) -> int:
-    """Parse an instant such as `02:00`, `tonight 2am`, `samedi à 22h`, `in 2h` or `2026-11-25T02:00+01:00`.
-
-    A time of day or a weekday means its first occurrence after `after_us`, by default now. Other forms may be past.
-
-    Raises:
-        UserError: The text is no instant, or could be several.
-    """
-    return future_time(parse_moment(fold(words)), words, now_us, zone, after_us)
-
-
 def future_time(moment: Moment | None, typed: str, now_us: int, zone: tzinfo, after_us: int | None = None) -> int:
     """Like `parse_future_time`, for the parts of a time. Errors quote `typed`."""
     typed, after_us = truncate(typed), after_us or now_us

@@ -5,11 +5,11 @@ from __future__ import annotations
 import shlex
 from collections.abc import Callable, Mapping
 
-from bot.cluster.backups.running import FOLLOW_NAME
 from bot.cluster.operations.evacuate.scripts import REPLICATION_NAME
 from bot.cluster.operations.guests import force
 from bot.cluster.operations.guests.scripts import RUNNING_NAME
 from bot.cluster.operations.outage.scripts import SHUTDOWN_DONE_NAME
+from bot.core.step_ticket import BACKGROUND_WAIT_NAME
 from bot.demo.cluster.handlers.guests import backup as guest_backup
 from bot.demo.cluster.handlers.guests.power import check_running, shutdown_result
 from bot.demo.cluster.handlers.guests.shutdown_tasks import answer_handover
@@ -19,7 +19,7 @@ from bot.demo.cluster.program import ProcessOutput
 Probe = Callable[[HostContext, tuple[str, ...]], ProcessOutput]
 PROBES: Mapping[str, Probe] = {
     REPLICATION_NAME: lambda _host, _words: ProcessOutput(),  # replication takes no time
-    FOLLOW_NAME: guest_backup.follow,
+    BACKGROUND_WAIT_NAME: guest_backup.follow,
     force.STOP_NAME: answer_handover,
     force.RESET_NAME: answer_handover,
     RUNNING_NAME: check_running,

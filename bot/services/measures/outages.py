@@ -3,14 +3,11 @@
 from __future__ import annotations
 
 from bot.approvals.repository import RequestRepository
-from bot.approvals.request import Request, State
+from bot.approvals.request import Request
 from bot.cluster.operations.outage.record import RECOVERED_KEY
 from bot.core.action import Json
 from bot.core.events import EventType
 from bot.services.measures.record import get_readable, load_record
-
-_STARTED = (State.RUNNING, State.INDETERMINATE, State.SUCCEEDED, State.FAILED, State.ABORTED, State.RECONCILED)
-_MAX_REQUESTS = 200
 
 
 def find_outage(requests: RequestRepository, cluster: str) -> Request | None:
@@ -22,11 +19,6 @@ def find_outage(requests: RequestRepository, cluster: str) -> Request | None:
     if not request_id or any(event.kind == EventType.RUN_OVER for event in requests.events(request_id)):
         return None
     return get_readable(requests, request_id)
-
-
-def find_started(requests: RequestRepository, cluster: str, *actions: str) -> list[Request]:
-    """Return the cluster's recent requests for `actions` that were claimed, newest first."""
-    return requests.find_recent(_STARTED, cluster, actions, _MAX_REQUESTS)
 
 
 def find_power_offs(requests: RequestRepository, cluster: str) -> dict[str, Json]:

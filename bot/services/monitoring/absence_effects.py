@@ -7,6 +7,9 @@ from collections.abc import Set as AbstractSet
 from dataclasses import replace
 
 from bot.cluster.ha.checks import MASTER_OFFLINE
+from bot.cluster.health.ceph.status import CEPH
+from bot.cluster.health.corosync.membership import MARGIN
+from bot.cluster.health.declaration import OFF
 from bot.cluster.health.host.previous_boot import UNCLEAN_RESTART
 from bot.cluster.health.node_health import PMXCFS_ERROR
 from bot.cluster.health.nodes.shutdown import SHUTDOWN
@@ -15,7 +18,7 @@ from bot.core.action import Severity
 from bot.core.units import MINUTE_US, SECOND_US
 from bot.services.monitoring.incidents import IncidentEntry, MonitorState
 from bot.services.monitoring.run_effects import MEMBERSHIP_KINDS, RESTART_KINDS
-from bot.services.monitoring.snapshot import CEPH, MARGIN, OFF, SILENT_KINDS, HealthIssue, HealthSnapshot
+from bot.services.monitoring.snapshot import SILENT_KINDS, HealthIssue, HealthSnapshot
 
 SETTLE_US = 10 * MINUTE_US  # a node that is back explains new issues for this long
 _OF_THE_NODE = frozenset(

@@ -7,11 +7,13 @@ from dataclasses import dataclass, field, replace
 from enum import Enum, auto
 
 from bot.cluster.conf.model import DEFAULT_COEFFICIENT_MS, DEFAULT_TOKEN_MS, Timeouts
+from bot.cluster.health.corosync.membership import MARGIN, QUORUM
+from bot.cluster.health.declaration import OFF
 from bot.core.backoff import backoff_s
 from bot.core.names import NodeName
 from bot.core.units import MINUTE_US, SECOND_US
 from bot.services.monitoring.incidents import MonitorState
-from bot.services.monitoring.snapshot import MARGIN, OFF, QUORUM, SILENT_KINDS, HealthIssue, HealthSnapshot
+from bot.services.monitoring.snapshot import SILENT_KINDS, HealthIssue, HealthSnapshot
 from bot.services.monitoring.witnesses import GRACE_US
 
 _SILENCE_US = 20 * SECOND_US  # at the default settings, a node that is lost has been silent for this long

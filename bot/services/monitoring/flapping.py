@@ -8,6 +8,9 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 
+from bot.cluster.health.ceph.status import CEPH
+from bot.cluster.health.corosync.membership import MARGIN, QUORUM
+from bot.cluster.health.declaration import OFF
 from bot.cluster.health.host.previous_boot import UNCLEAN_RESTART
 from bot.cluster.health.open_measures import RECOVERY
 from bot.core.i18n import Text, join_texts
@@ -16,17 +19,7 @@ from bot.core.units import MINUTE_US
 from bot.services.monitoring.absence_effects import SETTLE_US, follows_from_absence, open_entries
 from bot.services.monitoring.incidents import FailureSeries, Incident, IncidentEntry, MonitorState
 from bot.services.monitoring.outage_alert import follow_outage, merge_incidents
-from bot.services.monitoring.snapshot import (
-    CEPH,
-    MARGIN,
-    OFF,
-    QUORUM,
-    SILENT_KINDS,
-    STATUS,
-    HealthIssue,
-    HealthSnapshot,
-    freeze_text,
-)
+from bot.services.monitoring.snapshot import SILENT_KINDS, STATUS, HealthIssue, HealthSnapshot, freeze_text
 
 _HOUR_US = 60 * MINUTE_US
 _POSTS_PER_HOUR = 3

@@ -8,7 +8,8 @@ from dataclasses import asdict, dataclass, field, replace
 from typing import Any
 
 from bot.approvals.repository import BOT
-from bot.cluster.health.declaration import Resolution
+from bot.cluster.health.corosync.membership import MARGIN
+from bot.cluster.health.declaration import OFF, Resolution
 from bot.cluster.health.open_measures import RECOVERY
 from bot.core.action import Json, Severity
 from bot.core.events import Event, EventType
@@ -19,7 +20,7 @@ from bot.services.monitoring.contact import Contact, decode_contact
 from bot.services.monitoring.guest_faults import Fault, Faults
 from bot.services.monitoring.resolution import cleared_guests, describe_resolution
 from bot.services.monitoring.run_effects import predicts_no_margin
-from bot.services.monitoring.snapshot import MARGIN, OFF, STATUS, WORSE, HealthIssue, HealthSnapshot, decode_issue
+from bot.services.monitoring.snapshot import STATUS, WORSE, HealthIssue, HealthSnapshot, decode_issue
 
 _RANK = (Severity.BAD, Severity.WARNING)
 _NIGHT_US = 12 * 60 * MINUTE_US

@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 
 import structlog
 
-from bot.cluster.health.declaration import Resolution
+from bot.cluster.health.declaration import OFF, Resolution
 from bot.cluster.health.open_measures import RECOVERY
 from bot.cluster.impact.facts import ImpactFacts, followup_facts
 from bot.cluster.impact.outage import Outage, assess_outages
@@ -21,7 +21,7 @@ from bot.core.i18n import Text
 from bot.core.names import ClusterName, NodeName, abbreviate
 from bot.core.units import SECOND_US
 from bot.services.monitoring.incidents import Incident, IncidentEntry, MonitorState, NodeImpact
-from bot.services.monitoring.snapshot import OFF, HealthSnapshot, freeze_text
+from bot.services.monitoring.snapshot import HealthSnapshot, freeze_text
 
 log = structlog.get_logger()
 # The impact is read with each poll while a failure is new, and rarely for a node that stays off.

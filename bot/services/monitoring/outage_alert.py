@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
+from bot.cluster.health.corosync.membership import MARGIN, QUORUM
 from bot.cluster.health.ha.unrestored import NOT_RESTORED
 from bot.cluster.health.host.previous_boot import UNCLEAN_RESTART
 from bot.cluster.health.nodes.shutdown import SHUTDOWN
@@ -13,8 +14,6 @@ from bot.core.units import MINUTE_US
 from bot.services.monitoring.incidents import Incident, IncidentEntry, MonitorState
 from bot.services.monitoring.resolution import describe_resolution
 from bot.services.monitoring.snapshot import (
-    MARGIN,
-    QUORUM,
     SILENT_KINDS,
     STATUS,
     WORSE,

@@ -10,7 +10,9 @@ from itertools import zip_longest
 from bot.actions import links
 from bot.approvals.request import NEVER_RAN, Request
 from bot.cluster.ha import checks as ha_checks
-from bot.cluster.health.corosync.membership import WAITING_GUESTS
+from bot.cluster.health.ceph.status import CEPH
+from bot.cluster.health.corosync.membership import MARGIN, QUORUM, WAITING_GUESTS
+from bot.cluster.health.declaration import OFF
 from bot.cluster.health.node_health import PMXCFS_ERROR
 from bot.cluster.operations.reboot import phases
 from bot.commands.syntax.parser import parse
@@ -19,7 +21,7 @@ from bot.core.bmc import powered_on
 from bot.core.plan import Plan
 from bot.core.stored_sentences import REBOOT_PHASE, RECOVERY_PHASE
 from bot.core.units import SECOND_US
-from bot.services.monitoring.snapshot import CEPH, MARGIN, OFF, QUORUM, HealthIssue, HealthSnapshot
+from bot.services.monitoring.snapshot import HealthIssue, HealthSnapshot
 
 SETTLE_S = 60  # pmxcfs, pvestatd and HA catch up after the step that disturbed them
 MEMBERSHIP_KINDS = frozenset({OFF, "files", "metrics", "ha-lrm", "link", "cut", WAITING_GUESTS})

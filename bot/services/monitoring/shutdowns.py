@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
+from bot.cluster.health.corosync.membership import QUORUM
 from bot.cluster.health.nodes.shutdown import SHUTDOWN, SHUTTING_DOWN
 from bot.core.action import Severity, Subject
 from bot.core.i18n import Text
@@ -12,7 +13,7 @@ from bot.core.names import NodeName
 from bot.core.units import MINUTE_US, SECOND_US
 from bot.services.monitoring.absence_effects import follows_from_absence
 from bot.services.monitoring.incidents import IncidentEntry, Shutdown
-from bot.services.monitoring.snapshot import QUORUM, SILENT_KINDS, HealthIssue, HealthSnapshot, freeze_text
+from bot.services.monitoring.snapshot import SILENT_KINDS, HealthIssue, HealthSnapshot, freeze_text
 
 _MAX_ABSENCE_MIN = 10  # a server's firmware can take most of that
 _MAX_STOPPING_MIN = 20

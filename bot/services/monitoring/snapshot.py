@@ -25,7 +25,6 @@ from bot.cluster.health.facts import quick_followups
 from bot.cluster.health.guests import backups
 from bot.cluster.health.guests.stopped import sight_guests
 from bot.cluster.health.nodes import absence, shutdown
-from bot.cluster.health.nodes import certs as certs_check
 from bot.cluster.health.nodes.power import (
     PowerReading,
     can_power_on_all,
@@ -151,7 +150,7 @@ class HealthIssue:
     @property
     def impact(self) -> tuple[int, int, int]:
         """A sort key that puts the worst first, as in `diagnose` and `status`."""
-        ceph_check = "".join(self.subjects) if self.kind in {CEPH, "ceph-error"} else ""
+        ceph_check = "".join(self.subjects) if self.kind in {ceph.CEPH, "ceph-error"} else ""
         return impact_rank(self.level, self.code, ceph_check=ceph_check)
 
     @property
@@ -246,7 +245,7 @@ class HealthSnapshot:
     def has_not_checked(self, about: str) -> bool:
         """Return whether this poll says nothing about an issue. What a node showed as it went down is void."""
         kind, names = _split(about)
-        leaving = {OFF, shutdown.SHUTDOWN}
+        leaving = {declaration.OFF, shutdown.SHUTDOWN}
         away = {issue.subjects[0] for issue in (*self.troubles, *self.planned) if issue.kind in leaving}
         if kind in SILENT_KINDS | leaving or (_is_outage_kind(kind) and not away.isdisjoint(names)):
             return False
@@ -360,7 +359,7 @@ def build_snapshot(facts: Facts, at_us: int, runs: Sequence[Request] = ()) -> He
         findings[STATUS] += tuple(absence.expected_effects(facts, symptoms, absence.absent_nodes(facts)))
         nodes = [finding.subject.nodes[0] for finding in absences]  # without those that `runs` show to have failed
         planned = {key for finding in absence.expected_effects(facts, symptoms, nodes) for key in issue_keys(finding)}
-        planned |= {f"{OFF} {node}" for node in nodes}
+        planned |= {f"{declaration.OFF} {node}" for node in nodes}
         problems = [finding for finding in findings[LINKS] if finding.level is Severity.BAD]
         if absences and problems and all(planned.intersection(issue_keys(finding)) for finding in problems):
             verdicts[LINKS] = Verdict(Severity.WARNING, freeze_text(without_evidence(absences[0].text)))
@@ -635,8 +634,7 @@ def _worse(kind: str, names: list[str]) -> str:
     return " ".join([WORSE.get(kind, ""), *names])
 
 
-OFF, MARGIN, QUORUM, ENDS, CEPH = declaration.OFF, membership.MARGIN, membership.QUORUM, certs_check.ENDS, ceph.CEPH
-SILENT_KINDS = frozenset({OFF, "unheard"})
+SILENT_KINDS = frozenset({declaration.OFF, "unheard"})
 _ALERTS = {kind: alert for kind, (_, alert) in registry.ALERTS.items()}
 _UNDECLARED = Alert("", {})  # a kind that only another release knows
 # The names in `HealthSnapshot.unchecked` that keep each kind open.
@@ -646,14 +644,13 @@ _TOPICS_OF = {
 }
 _OUTAGE_KINDS = frozenset(
     {
-        *(OFF, "unheard", shutdown.SHUTDOWN, "files", "pmxcfs", "daemons", "hung", "metrics", "time-sync"),
-        *(QUORUM, MARGIN, "qdevice", "link", "parted", "cut", "mtu", membership.WAITING_GUESTS),
-        *(CEPH, "ceph-error", "ceph-unresponsive", "storage", "replication"),
+        *(declaration.OFF, "unheard", shutdown.SHUTDOWN, "files", "pmxcfs", "daemons", "hung", "metrics", "time-sync"),
+        *(membership.QUORUM, membership.MARGIN, "qdevice", "link", "parted", "cut", "mtu", membership.WAITING_GUESTS),
+        *(ceph.CEPH, "ceph-error", "ceph-unresponsive", "storage", "replication"),
     }
 )
 _NODE_PARTS = frozenset({"node", "nodes", "a", "b", "source", "target"})
 WORSE = {kind: alert.worse for kind, alert in _ALERTS.items() if alert.worse}
-CHECK_OF = {kind: topics[0] for kind, topics in _TOPICS_OF.items() if topics[0] != kind}
 # The monitored findings by code, each with its issue kind and the parts of its subject or text that identify it.
 WATCHED = {
     text.code: (kind, names)

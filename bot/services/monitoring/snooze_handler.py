@@ -8,6 +8,7 @@ from dataclasses import dataclass, replace
 from typing import TypeVar
 
 from bot.approvals.messages import OutboundMessage
+from bot.cluster.health.declaration import OFF
 from bot.cluster.health.evidence import symptom_codes
 from bot.commands import policy
 from bot.commands.processor import Cluster, CommandProcessor
@@ -21,7 +22,7 @@ from bot.core.names import ClusterName, abbreviate, truncate
 from bot.core.units import SECOND_US
 from bot.services.monitoring import snapshot
 from bot.services.monitoring.repository import SnapshotRepository
-from bot.services.monitoring.snapshot import OFF, SILENT_KINDS, STATUS, WATCHED, HealthIssue
+from bot.services.monitoring.snapshot import SILENT_KINDS, STATUS, WATCHED, HealthIssue
 from bot.services.monitoring.snooze_actions import Duration
 from bot.services.monitoring.snoozes import (
     ACK,

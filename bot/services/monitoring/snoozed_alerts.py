@@ -7,6 +7,9 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 
 from bot.cluster.health.brief import is_data_risk
+from bot.cluster.health.ceph.status import CEPH
+from bot.cluster.health.corosync.membership import QUORUM
+from bot.cluster.health.declaration import OFF
 from bot.core.action import Finding, Severity
 from bot.core.units import SECOND_US
 from bot.services.monitoring.absence_effects import (
@@ -18,16 +21,7 @@ from bot.services.monitoring.absence_effects import (
 )
 from bot.services.monitoring.flapping import forget_failures, is_occurrence
 from bot.services.monitoring.incidents import FailureSeries, IncidentEntry, MonitorState
-from bot.services.monitoring.snapshot import (
-    CEPH,
-    OFF,
-    QUORUM,
-    SILENT_KINDS,
-    STATUS,
-    HealthIssue,
-    HealthSnapshot,
-    freeze_text,
-)
+from bot.services.monitoring.snapshot import SILENT_KINDS, STATUS, HealthIssue, HealthSnapshot, freeze_text
 from bot.services.monitoring.snoozes import Snooze, is_snoozed, note_for
 
 

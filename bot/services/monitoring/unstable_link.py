@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
-from bot.cluster.health.declaration import Resolution
+from bot.cluster.health.declaration import OFF, Resolution
 from bot.core.action import Severity
 from bot.core.i18n import Text
 from bot.core.units import MINUTE_US
 from bot.services.monitoring.absence_effects import open_entries
 from bot.services.monitoring.contact import Contact, Drops
 from bot.services.monitoring.incidents import Incident, IncidentEntry, MonitorState
-from bot.services.monitoring.snapshot import OFF, SILENT_KINDS, HealthIssue, HealthSnapshot, freeze_text
+from bot.services.monitoring.snapshot import SILENT_KINDS, HealthIssue, HealthSnapshot, freeze_text
 from bot.services.monitoring.snoozes import Snooze
 
 UNSTABLE = "cluster-unstable"

@@ -6,11 +6,12 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass, replace
 from functools import cached_property
 
+from bot.cluster.health.declaration import OFF
 from bot.core.bmc import Power
 from bot.core.units import MINUTE_US, SECOND_US
 from bot.services.monitoring.contact import Silence
 from bot.services.monitoring.incidents import MonitorState
-from bot.services.monitoring.snapshot import OFF, SILENT_KINDS, HealthIssue, HealthSnapshot
+from bot.services.monitoring.snapshot import SILENT_KINDS, HealthIssue, HealthSnapshot
 
 GRACE_US = MINUTE_US  # an interruption of 45 s, and the time to log in again
 OVERDUE_US = 3 * SECOND_US  # a ping that is younger may just be on its way

@@ -11,6 +11,7 @@ from bot.actions.status import STANDALONE
 from bot.actions.updates.status import SOME_PENDING, SOME_REBOOTS, SOME_UNKNOWN
 from bot.approvals.request import State
 from bot.cluster.backups.status import BackupState
+from bot.cluster.health.declaration import OFF
 from bot.cluster.health.evidence import ORDER
 from bot.cluster.health.guests import backups
 from bot.cluster.health.headlines import states
@@ -22,7 +23,7 @@ from bot.core.action import Finding, Severity
 from bot.core.i18n import Text, join_texts, literal, per_language
 from bot.core.names import truncate
 from bot.core.times.parsing import TIMESTAMP_PATTERN, format_timestamp
-from bot.services.monitoring.snapshot import CERTS, LINKS, OFF, SILENT_KINDS, STATUS, HealthIssue, HealthSnapshot
+from bot.services.monitoring.snapshot import CERTS, LINKS, SILENT_KINDS, STATUS, HealthIssue, HealthSnapshot
 from bot.services.monitoring.snoozes import note_for
 from bot.services.overview.down_guests import list_stranded
 from bot.services.overview.faults import Fault, link_faults

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING
 import structlog
 
 from bot.approvals.request import OPEN, State
+from bot.cluster.health.declaration import OFF
 from bot.commands import policy
 from bot.commands.processor import CommandProcessor
 from bot.commands.reads.read_log import LoggedRead, collecting_reads, log_read
@@ -21,7 +22,7 @@ from bot.core.identity import User
 from bot.core.names import ClusterName
 from bot.core.units import MINUTE_US
 from bot.services.monitoring.figures import Figures
-from bot.services.monitoring.snapshot import OFF, HealthSnapshot
+from bot.services.monitoring.snapshot import HealthSnapshot
 from bot.services.overview.action import NAME
 from bot.services.overview.guest_search import offer_lookup, search_guests
 from bot.services.overview.hourly_facts import (

@@ -29,13 +29,6 @@ def not_posted(
     return OutboundMessage("ephemeral", f"{request.channel}/{user}", {"text": text}, at_us)
 
 
-def not_attached(request_id: str, place: str, why: str, language: Language, at_us: int) -> OutboundMessage:
-    """Build the notice that replaces the plan file in the card's thread."""
-    return OutboundMessage(
-        "message", f"{place}#{request_id}", {"text": NOT_ATTACHED.format(why=why).render(language)}, at_us
-    )
-
-
 NOT_POSTED = Text("The card of request {id} could not be sent to {place} ({why}). {fix}")
 IS_SHARED = Text("shared with another organisation")
 RETRYING = Text("The bot retries until Slack accepts it")
@@ -44,4 +37,3 @@ INVITE = Text("Add the bot to that channel with /invite, and the card will follo
 UNARCHIVE = Text("Unarchive the channel, and the card will follow")
 ALLOW_POSTS = Text("Ask a Slack admin to let the bot post there, and the card will follow")
 FIXES = {"not_in_channel": INVITE, "channel_not_found": INVITE, "is_archived": UNARCHIVE}
-NOT_ATTACHED = Text("The plan could not be attached as a file ({why}). Press “Full plan” on the card to read it.")

@@ -13,6 +13,9 @@ from bot.cluster.changes.recorded_harm import MAX_JOBS
 from bot.cluster.changes.return_offers import overwrite_command
 from bot.cluster.ha.checks import AWAIT_FENCING
 from bot.cluster.health.brief import is_data_risk
+from bot.cluster.health.ceph.status import CEPH
+from bot.cluster.health.corosync.membership import MARGIN, QUORUM
+from bot.cluster.health.declaration import OFF
 from bot.cluster.health.guests import stopped
 from bot.cluster.health.host.previous_boot import UNCLEAN_RESTART
 from bot.cluster.health.nodes.power import START_NODE
@@ -30,7 +33,7 @@ from bot.services.monitoring.health_monitor import MessageNotEditableError
 from bot.services.monitoring.incidents import Incident, IncidentEntry, NodeImpact
 from bot.services.monitoring.network_alert import is_network_alert
 from bot.services.monitoring.outage_alert import OUTAGE_KINDS, is_outage, topic_of
-from bot.services.monitoring.snapshot import CEPH, MARGIN, OFF, QUORUM, HealthIssue, is_standalone_verdict
+from bot.services.monitoring.snapshot import HealthIssue, is_standalone_verdict
 from bot.services.monitoring.snoozes import ACK, SNOOZE, command_for
 from bot.slack.api.errors import BAD_BLOCKS, PermanentError, classify_error, parse_failure
 from bot.slack.outbound.delivery import with_link

@@ -15,7 +15,6 @@ from bot.slack.views import block_kit
 from bot.slack.views.block_kit import Block
 from bot.slack.views.request_summary import format_batch, length
 
-COMMAND_MAX = 70  # unused: commands are never cut
 NOT_STARTED = "▫️"
 
 

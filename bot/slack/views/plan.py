@@ -35,17 +35,6 @@ def render_plan(plan: Plan, language: Language) -> list[Block]:
     return block_kit.merge_rich_text([*blocks, *packages])
 
 
-def render_outline(plan: Plan, language: Language) -> list[Block]:
-    """Render the plan with step titles and hosts, but without commands and guards."""
-    lines = "\n".join(_step_title(plan, number, step).render(language) for number, step in enumerate(plan.steps, 1))
-    return block_kit.merge_rich_text([*_overview(plan, language), *block_kit.preformatted(block_kit.clean(lines))])
-
-
-def render_overview(plan: Plan, language: Language) -> list[Block]:
-    """Render the plan without its steps."""
-    return block_kit.merge_rich_text(_overview(plan, language))
-
-
 def render_preconditions(plan: Plan, language: Language) -> list[Block]:
     """Render the conditions of all guards in words."""
     conditions = describe_preconditions(plan.steps)

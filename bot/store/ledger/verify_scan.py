@@ -67,10 +67,6 @@ class VerificationError(BotError):
     """The first inconsistency found in the ledger."""
 
 
-def expected_roots(checkpoints: Iterable[SignedCheckpoint], anchors: Iterable[SignedCheckpoint]) -> list[ExpectedRoot]:
-    return list(stream_expected_roots(sorted(checkpoints, key=lambda signed: signed.checkpoint.size), anchors))
-
-
 def stream_expected_roots(
     checkpoints: Iterable[SignedCheckpoint], anchors: Iterable[SignedCheckpoint]
 ) -> Iterator[ExpectedRoot]:

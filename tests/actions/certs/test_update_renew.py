@@ -8,8 +8,9 @@ from typing import Any
 import pytest
 
 from bot.actions import load_actions
-from bot.actions.certs import checks, messages, renew, renew_ca, update
+from bot.actions.certs import messages, renew, renew_ca, update
 from bot.actions.certs.facts import Facts
+from bot.cluster.certs import ca_checks
 from bot.cluster.certs.ca import CERTIFICATE, AuthorityDigest, AuthorityFiles
 from bot.cluster.certs.facts import CA, CUSTOM, NODE, Certificates, ServedCertificate
 from bot.cluster.pve.node_dirs import NodeFiles
@@ -134,7 +135,7 @@ def test_every_refusal_has_a_test_case() -> None:
 
 def test_expiring_ca_blocks_update_only_if_it_must_sign() -> None:
     assert refused(ALL, facts(certificates=certificates(ca=13))) == []
-    assert refused(ALL, facts(certificates=certificates(ca=13, own=0))) == [checks.CA_ENDING.code]
+    assert refused(ALL, facts(certificates=certificates(ca=13, own=0))) == [ca_checks.CA_EXPIRING.code]
 
 
 def test_update_goes_to_every_node_and_reloads_pveproxy_only_where_a_certificate_is_made() -> None:

@@ -8,6 +8,16 @@ from hypothesis import settings
 
 from bot.cluster.operations.evacuate import checks, refusals, scripts
 from bot.cluster.operations.evacuate.checks import OTHERS_CAN_MOVE
+from bot.cluster.placement.refusals import (
+    CLONES,
+    DEVICES,
+    LOCAL_CDROM,
+    LOCKED,
+    MOUNTS,
+    PRECONDITIONS_UNKNOWN,
+    SNAPSHOTS,
+    STATE_UNKNOWN,
+)
 from bot.core.action import Severity
 from bot.core.i18n import Text
 from bot.demo.cluster.model.state import ClusterState, Power
@@ -94,40 +104,40 @@ def test_unknown_names_are_reported_with_cluster_blockers() -> None:
 
 LOCAL = {"volid": "local-lvm:vm-100-disk-0", "size": 10 * GIB}
 HINDERED = [
-    (refusals.LOCKED, FakeGuest(100, file="lock: backup\n[before]\nlock: other"), "100 g100 (backup)"),
-    (refusals.PRECONDITIONS_UNKNOWN, FakeGuest(100, refuses="VM is locked"), "100 g100 (VM is locked)"),
-    (refusals.STATE_UNKNOWN, FakeGuest(100, status="unknown"), "100 g100"),
-    (refusals.DEVICES, FakeGuest(100, answer={"local_resources": ["hostpci0"]}), "100 g100 (hostpci0)"),
+    (LOCKED, FakeGuest(100, file="lock: backup\n[before]\nlock: other"), "100 g100 (backup)"),
+    (PRECONDITIONS_UNKNOWN, FakeGuest(100, refuses="VM is locked"), "100 g100 (VM is locked)"),
+    (STATE_UNKNOWN, FakeGuest(100, status="unknown"), "100 g100"),
+    (DEVICES, FakeGuest(100, answer={"local_resources": ["hostpci0"]}), "100 g100 (hostpci0)"),
     (
-        refusals.DEVICES,
+        DEVICES,
         FakeGuest(100, answer={"local_resources": ["usb1"], "mapped-resource-info": {"usb1": {"name": "key"}}}),
         "100 g100 (usb1)",
     ),
     (
-        refusals.DEVICES,
+        DEVICES,
         FakeGuest(100, answer={"local_resources": ["usb1"], "mapped-resources": ["usb1"]}),
         "100 g100 (usb1)",
     ),
     (
-        refusals.LOCAL_CDROM,
+        LOCAL_CDROM,
         FakeGuest(100, answer={"local_disks": [{"volid": "local:iso/debian.iso", "cdrom": 1}]}),
         "100 g100 (local:iso/debian.iso)",
     ),
     (
-        refusals.SNAPSHOTS,
+        SNAPSHOTS,
         FakeGuest(100, answer={"local_disks": [{**LOCAL, "referenced_in_snapshot": {"before": 1}}]}),
         "100 g100 (local-lvm:vm-100-disk-0)",
     ),
     (
-        refusals.CLONES,
+        CLONES,
         FakeGuest(
             100, answer={"local_disks": [{**LOCAL, "volid": "local:9/base-9-disk-0.qcow2/100/vm-100-disk-0.qcow2"}]}
         ),
         "100 g100 (local:9/base-9-disk-0.qcow2/100/vm-100-disk-0.qcow2)",
     ),
-    (refusals.MOUNTS, FakeGuest(100, "lxc", file="mp0: /srv/data,mp=/data"), "100 g100 (mp0 (/srv/data))"),
+    (MOUNTS, FakeGuest(100, "lxc", file="mp0: /srv/data,mp=/data"), "100 g100 (mp0 (/srv/data))"),
     (
-        refusals.SNAPSHOTS,
+        SNAPSHOTS,
         FakeGuest(
             100, "lxc", file="rootfs: local-lvm:vm-100-disk-0,size=8G\n[s]\nrootfs: local-lvm:vm-100-disk-0,size=8G"
         ),
@@ -156,7 +166,7 @@ def test_keeping_blocked_guest_lets_others_migrate(text: Text, guest: FakeGuest,
 
 def test_all_migration_blockers_of_a_guest_are_reported() -> None:
     facts = gather_facts(FakeGuest(100, file="lock: backup", answer={"local_resources": ["hostpci0"]}))
-    assert [found.code for found in check(facts) if found.blocks] == [refusals.LOCKED.code, refusals.DEVICES.code]
+    assert [found.code for found in check(facts) if found.blocks] == [LOCKED.code, DEVICES.code]
 
 
 @pytest.mark.parametrize(
@@ -226,7 +236,7 @@ def test_snapshots_that_are_replicated_go_along_while_the_guest_runs() -> None:
     jobs = {"jobs": "local: 100-0\n\ttarget pve02\n"}
     assert guest_targets(on_zfs, files=jobs) == {100: "pve02"}
     for facts in (gather_facts(on_zfs), gather_facts(on_lvm, files=jobs)):
-        assert finding(facts, refusals.SNAPSHOTS).blocks
+        assert finding(facts, SNAPSHOTS).blocks
 
 
 # What approvers are told

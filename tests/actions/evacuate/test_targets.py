@@ -7,6 +7,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from bot.cluster.operations.evacuate import checks
+from bot.cluster.placement import risks
 from bot.core.action import Severity
 from bot.demo.cluster.model.defects import Defects
 from bot.demo.cluster.model.state import ClusterState
@@ -122,9 +123,9 @@ def test_older_target_is_avoided_only_for_live_migration() -> None:
 
 def test_live_migration_to_older_proxmox_is_named() -> None:
     facts = gather_facts(FakeGuest(100), FakeGuest(101, runs=False), FakeGuest(102, "lxc"), cluster=upgraded("pve01"))
-    assert finding(facts, checks.OLDER_TARGET).text.values["guests"].render("en") == "100 g100 (pve02)"
+    assert finding(facts, risks.OLDER_TARGET).text.values["guests"].render("en") == "100 g100 (pve02)"
     same_ = gather_facts(FakeGuest(100), cluster=upgraded("pve01", "pve02", "pve03"))
-    assert checks.OLDER_TARGET.code not in [found.code for found in check(same_)]
+    assert risks.OLDER_TARGET.code not in [found.code for found in check(same_)]
 
 
 # Memory

@@ -4,8 +4,8 @@ import json
 import re
 from dataclasses import replace
 
-from bot.cluster.pve.guests.config import NODES_DIR, GuestFile
-from bot.cluster.pve.guests.needs import GuestConfigs
+from bot.cluster.pve.guests.config import GuestFile
+from bot.cluster.pve.guests.needs import NODES_DIR, GuestConfigs
 from bot.cluster.pve.resources import Resources
 from bot.cluster.pve.storage.storages import Storages
 from bot.demo.cluster.model.defects import NONE

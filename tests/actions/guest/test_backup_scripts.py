@@ -12,9 +12,10 @@ import pytest
 from bot.actions.guest.backup import scripts
 from bot.actions.guest.backup.reads import BackupArchive, GuestArchives
 from bot.cluster.backups.listing import MARKER
-from bot.cluster.backups.running import FOLLOW_NAME, STOP, find_upid
+from bot.cluster.backups.running import STOP, find_upid
 from bot.cluster.pve.guests.freeze import FreezeLog
 from bot.core.action import NOT_YET, ParseError
+from bot.core.step_ticket import BACKGROUND_WAIT_NAME
 from tests.support.script_sandbox import Sandbox
 
 RECORDED = json.loads((Path(__file__).parents[2] / "data/real-pve-9.2/excerpts/vzdump.json").read_text())
@@ -76,7 +77,7 @@ def add_task(tmp_path, log, *, pid=5300, started=None):
     if started:
         files[f"/proc/{pid}/stat"] = f"{pid} (task UPID:pve03) S {'0 ' * 18}{started} 0\n"
     sandbox = build_sandbox(tmp_path, files, sleep=":", pvesh=":", seq="echo 1 2")
-    return sandbox, ("sh", "-c", scripts.FOLLOW, FOLLOW_NAME, upid)
+    return sandbox, ("sh", "-c", scripts.FOLLOW, BACKGROUND_WAIT_NAME, upid)
 
 
 @pytest.mark.parametrize(

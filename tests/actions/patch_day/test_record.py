@@ -6,7 +6,7 @@ from dataclasses import replace
 import pytest
 
 from bot.cluster.operations.reboot.record import remove_step, with_write, write_step
-from bot.cluster.pve.guests.config import NODES_DIR
+from bot.cluster.pve.guests.needs import NODES_DIR
 from bot.cluster.pve.run_record import RunRecord, RunRecords
 from bot.core.action import CommandResult, ParseError, Step
 from bot.core.i18n import verbatim

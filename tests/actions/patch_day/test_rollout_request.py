@@ -5,7 +5,6 @@ from types import SimpleNamespace
 
 import pytest
 
-from bot.approvals.limits import require_no_rollout
 from bot.cluster.operations.reboot import phases
 from bot.cluster.operations.rollout import survey
 from bot.cluster.pve.guests.processes import GuestProcesses
@@ -13,7 +12,6 @@ from bot.cluster.pve.resources import Resources
 from bot.cluster.pveceph.shutdown import CephNode
 from bot.commands.plans.submission import build_request
 from bot.core.action import PerNode
-from bot.core.i18n import UserError
 from bot.core.plan import parse_plan
 from bot.demo.cluster.model.defects import DEMO
 from bot.demo.cluster.model.packages import OLD_KERNEL
@@ -54,9 +52,6 @@ def test_approval_ends_with_the_window():
     request = build_request(proposal, SimpleNamespace(account=ALICE.account), ALICE, "r1", "C0OPS", now_us())
     assert request.approve_by_us == proposal.plan.scope.until_us
     assert not proposal.plan.scope.scheduled
-    require_no_rollout([])
-    with pytest.raises(UserError, match="requests r1"):
-        require_no_rollout([request])
 
 
 def test_all_begins_with_the_node_that_has_the_fewest_running_guests_but_some():

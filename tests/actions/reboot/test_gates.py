@@ -211,7 +211,7 @@ def test_the_wait_against_recorded_and_broken_answers():
 
 
 def test_recorded_tasks_and_backup_jobs():
-    assert [Tasks.parse(output).transfers for output in recorded(Tasks)] == [(Task("pve01", "qmigrate", "101"),), ()]
+    assert [Tasks.parse(output).running for output in recorded(Tasks)] == [(Task("pve01", "qmigrate", "101"),), ()]
     [output] = recorded(BackupJobs)
     assert BackupJobs.parse(output).jobs == (BackupJob("backup-daily", "21:00", 69461),)
     disabled = json.dumps([job | {"enabled": 0} for job in json.loads(output.stdout)])

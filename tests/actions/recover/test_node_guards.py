@@ -15,6 +15,7 @@ from unittest.mock import patch
 import pytest
 
 from bot.actions.recover import scripts
+from bot.cluster.changes import absence
 from bot.core.action import CommandResult, NodeUnreachableError, Step
 from bot.core.i18n import verbatim
 from bot.demo.cluster import guard
@@ -119,7 +120,7 @@ def test_the_real_port_probe_prints_what_the_stubs_replay(listens, ending):
         server.bind(("127.0.0.1", 0))
         if listens:
             server.listen()
-        argv = ["bash", "-c", scripts.CONNECT, *map(str, server.getsockname())]
+        argv = ["bash", "-c", absence.CONNECT, *map(str, server.getsockname())]
         env = {"PATH": guard.TEXT_TOOLS, "LC_ALL": "C"}
         result = subprocess.run(argv, env=env, capture_output=True, text=True, check=False)
     assert result.stdout.rstrip().endswith(ending)

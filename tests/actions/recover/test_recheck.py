@@ -10,7 +10,7 @@ import time
 import pytest
 
 from bot.cluster.backups import listing
-from bot.cluster.pve.guests.config import NODES_DIR
+from bot.cluster.pve.guests.needs import NODES_DIR
 from bot.cluster.pve.recovery_state import RecoveryState
 from bot.commands.plans.planner import stale_reason
 from bot.commands.processor import Cluster, CommandProcessor

@@ -10,7 +10,7 @@ from dataclasses import replace
 import pytest
 
 from bot.cluster.pve import recovery_state
-from bot.cluster.pve.guests.config import NODES_DIR
+from bot.cluster.pve.guests.needs import NODES_DIR
 from bot.cluster.pve.recovery_state import RecoveryState, StartNote
 from bot.commands.plans.planner import stale_reason
 from bot.core.action import CommandResult, NodeUnreachableError, Severity

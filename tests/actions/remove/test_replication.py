@@ -8,7 +8,7 @@ from bot.actions.remove import plan
 from bot.actions.remove.checks import check
 from bot.actions.remove.facts import Args, Facts
 from bot.actions.remove.report import failure_report
-from bot.cluster.pve.guests.config import NODES_DIR
+from bot.cluster.pve.guests.needs import NODES_DIR
 from bot.core.action import NOT_YET
 from bot.demo.cluster.guard import run_guard
 from bot.demo.cluster.program import ProcessOutput

@@ -7,7 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from bot.cluster.pve.guests.config import NODES_DIR, SCRIPT, GuestFile
+from bot.cluster.pve.guests.config import SCRIPT, GuestFile
+from bot.cluster.pve.guests.needs import NODES_DIR
 from bot.core.action import CommandResult, ParseError
 from bot.core.names import NodeName
 

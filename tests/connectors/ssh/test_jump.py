@@ -7,7 +7,7 @@ from dataclasses import replace
 
 import pytest
 
-from bot.app.factories import base
+from bot.app.factories import base, configuration
 from bot.config.loader import ConfigError
 from bot.demo.cluster.simulated import SimulatedCluster
 from bot.demo.nodes import KEY, SimulatedNodes
@@ -38,7 +38,7 @@ def bastion(tmp_path_factory):
 
 def load(folder, text):
     (folder / "config.toml").write_text(f'[slack]\nbot_token = "env:TOKEN"\napp_token = "env:TOKEN"\n{text}')
-    return base.load_config(folder / "config.toml")
+    return configuration.load_config(folder / "config.toml")
 
 
 def test_reads_and_probes_share_one_connection_that_closes_cleanly(sshd, bastion):

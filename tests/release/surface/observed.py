@@ -21,11 +21,11 @@ from slack_bolt.async_app import AsyncApp
 
 from bot import store
 from bot.app.container import SharedResources, build_container
-from bot.app.factories import base
+from bot.app.factories import configuration
+from bot.app.factories.people import shell_account
 from bot.app.web.reloadable import ReloadableApp
 from bot.approvals.messages import InteractionType
 from bot.cli import main
-from bot.cli.do import shell_account
 from bot.config.loader import database_url
 from bot.demo.slack.server import LocalSlack
 from bot.services.clock import now_us
@@ -225,7 +225,7 @@ def _run_recovery(cli: Cli) -> None:
 
 async def _inspect_application(config_file: Path) -> dict[str, list[str]]:
     """Build the application as `serve` does, without starting it."""
-    config = base.load_config(config_file)
+    config = configuration.load_config(config_file)
     with ExitStack() as stack:
         engine = store.open_checked_engine(database_url(config))
         stack.callback(engine.dispose)

@@ -16,7 +16,7 @@ from typing import Any
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
-from bot.cli.do import shell_account
+from bot.app.factories.people import shell_account
 from bot.demo.bmcs import SimulatedBmcs
 from bot.demo.cluster.simulated import SimulatedCluster, pve_new
 from bot.demo.cluster.workloads import sample_cluster

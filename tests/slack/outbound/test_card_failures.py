@@ -7,7 +7,7 @@ import aiohttp
 import pytest
 
 from bot.app import server
-from bot.app.factories import base
+from bot.app.factories import database
 from bot.approvals.repository import RequestUpdate
 from bot.approvals.request import Trigger
 from bot.config.loader import load
@@ -156,7 +156,7 @@ async def test_token_probe_follows_slack_and_ignores_outages(slack):
 
 async def test_revoked_token_makes_the_bot_not_ready(tmp_path, local_slack):
     config = load(config_file(tmp_path, local_slack, "http"))
-    base.upgrade(config)
+    database.upgrade(config)
     port = asyncio.get_running_loop().create_future()
     bot = asyncio.create_task(server.serve(config, port.set_result))
     try:

@@ -13,7 +13,7 @@ import pytest
 from sqlalchemy import Engine
 
 from bot import store
-from bot.app.factories import base, signing
+from bot.app.factories import configuration, signing
 from bot.approvals.request import State
 from bot.cli import main
 from bot.core.events import EventType
@@ -75,7 +75,7 @@ def test_documented_restore_ends_a_stopped_rollout(
     if not has_checkpoints:
         Path("config.toml").write_text(re.sub(r"(?m)^(audit|people).*", "", CONFIG))
         restore = re.sub(r".*audit recover.*", "", restore)
-    mac = signing.build_row_mac(base.load_config(Path("config.toml")))
+    mac = signing.build_row_mac(configuration.load_config(Path("config.toml")))
     requests = store.SqlRequestRepository(engine, now_us, stamp=mac)
     store_rollout(requests)
     add_child(requests)

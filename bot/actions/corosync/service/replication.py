@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
+from bot.cluster.changes.boot_harm import warn_of_reversal
 from bot.cluster.changes.ha_overwrites import check_failback
 from bot.cluster.changes.recorded_harm import check_newer_disks, refuse_loss
-from bot.cluster.impact.reversal import warn_of_reversal
 from bot.cluster.operations.corosync_service.facts import Args, Facts
 from bot.cluster.pve.storage.replication import Replication, ReplicationJob
 from bot.cluster.pve.usage import ClusterUsage

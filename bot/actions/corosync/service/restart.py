@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from bot.actions.corosync.service import scripts, start
 from bot.actions.corosync.service.table import node_table, report_data
 from bot.cluster.ha.watchdog import check_left_disarmed
+from bot.cluster.host import repair_advice
 from bot.cluster.operations.corosync_service import checks, messages
 from bot.cluster.operations.corosync_service.facts import Facts, RestartArgs
 from bot.cluster.operations.corosync_service.guards import before_restart
@@ -129,7 +130,7 @@ def _check_node(node: NodeName, best: QuorumView, facts: Facts) -> Iterator[Find
         yield blocker(LOSES_QUORUM.format(node=node, left=left, needed=best.needed), fix)
     view = facts.view(node)
     if view is not None and view.quorate and node in facts.writable.by_node and not facts.is_writable(node):
-        yield blocker(messages.PMXCFS_READ_ONLY.format(node=node), messages.RESTART_PMXCFS.format(node=node))
+        yield blocker(messages.PMXCFS_READ_ONLY.format(node=node), repair_advice.RESTART_IF_READ_ONLY.format(node=node))
 
 
 def _notes(nodes: tuple[NodeName, ...], best: QuorumView, facts: Facts) -> Iterator[Finding]:

@@ -10,12 +10,12 @@ from bot.actions.guest.backup.protection import is_protected
 from bot.actions.guest.backup.room import guarded_writes, with_claimed_space
 from bot.actions.guest.lists.parts import split
 from bot.cluster.backups.listing import MARKER
-from bot.cluster.backups.running import FOLLOW_NAME
 from bot.cluster.changes.approved_guests import BACKUP_WRITES_KEY, LIST_KEY
 from bot.cluster.pve.vzdump_jobs import EXCLUDE_PATH
 from bot.core.action import Change, Json, Step, Subcommand, Votes
 from bot.core.claims import Claims
 from bot.core.i18n import Text, join_texts
+from bot.core.step_ticket import BACKGROUND_WAIT_NAME
 
 _FOLLOW_S = 7 * 86_400
 # These override vzdump.conf and the storage (pve-manager 9.2.11, VZDump.pm). With `--remove 0` alone, vzdump fails
@@ -53,7 +53,7 @@ def _start_step(backup: NodeBackup) -> Step:
 
 def _plan(args: Args, facts: Facts) -> tuple[Step, ...]:
     backups = plan_backups(args, facts)
-    follow = ("sh", "-c", scripts.FOLLOW, FOLLOW_NAME)
+    follow = ("sh", "-c", scripts.FOLLOW, BACKGROUND_WAIT_NAME)
     waits = (
         Step(backup.node, _FOLLOW.format(node=backup.node), follow, timeout_s=_FOLLOW_S, wait=True)
         for backup in backups

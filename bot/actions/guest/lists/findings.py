@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Hashable, Iterable, Sequence
 from dataclasses import replace
 
-from bot.actions.guest import checks, reboot, shutdown, start
+from bot.actions.guest import checks, copies, reboot, shutdown
 from bot.actions.guest.lists.parts import GuestPart, format_labels
 from bot.core.action import Finding
 from bot.core.i18n import Text, join_texts, verbatim
@@ -19,7 +19,7 @@ _WITHOUT_NAME = frozenset(
         reboot.HA_RELEASES,
         shutdown.BY_HA,
         shutdown.STARTS_AT_BOOT,
-        start.NOT_CHECKED,
+        copies.NOT_CHECKED,
     )
 )
 _DOWNTIME = frozenset(text.code for text in (shutdown.DOWNTIME, reboot.DOWNTIME))

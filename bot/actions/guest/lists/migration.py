@@ -10,12 +10,13 @@ from bot.actions.guest import migrate
 from bot.actions.guest.facts import Selected
 from bot.actions.guest.lists.parts import GuestPart, as_argument, format_labels
 from bot.actions.guest.lists.request import ListRequest
-from bot.cluster.operations.evacuate import checks, refusals
+from bot.cluster.operations.evacuate import checks
 from bot.cluster.operations.evacuate.facts import Guest
 from bot.cluster.operations.evacuate.placement import Placement
 from bot.cluster.operations.evacuate.plan import RUN
 from bot.cluster.placement import space
 from bot.cluster.placement.checks import MEMORY_LIMITS
+from bot.cluster.placement.refusals import TOO_LITTLE_MEMORY
 from bot.core.action import Finding, Json, Step
 from bot.core.claims import Claims
 from bot.core.i18n import Text, join_texts, suggest
@@ -26,7 +27,7 @@ _CAPACITY_CODES = frozenset(
     for text in (
         checks.HEADROOM,
         checks.OVERCOMMITTED,
-        refusals.TOO_LITTLE_MEMORY,
+        TOO_LITTLE_MEMORY,
         MEMORY_LIMITS,
         space.MAY_FILL,
         space.TIGHT,

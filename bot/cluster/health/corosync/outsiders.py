@@ -77,4 +77,3 @@ _RECOVER_GUESTS = Text(
     "cluster still has their configs, then recover them: {suggestion}. Otherwise save their data before you "
     "reinstall {node}"
 ).suggest("recover {node}", has_button=False)
-RUNS_TWICE, STOP_COPIES = guest_copies.RUNS_TWICE, guest_copies.STOP_COPIES

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from bot.cluster.ha import checks
 from bot.cluster.ha.status import ERROR, FENCE, RECOVERY, Ha
 from bot.cluster.health.facts import Facts
-from bot.cluster.pve.guests.config import NODES_DIR
+from bot.cluster.pve.guests.needs import NODES_DIR
 from bot.core.action import Finding, Severity
 from bot.core.i18n import Text, join_texts
 

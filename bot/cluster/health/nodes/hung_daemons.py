@@ -16,10 +16,6 @@ from bot.core.units import SECOND_US
 _STARTUP_S = 60
 
 
-def check(facts: Facts) -> Iterator[Finding]:
-    yield from CHECK.run(facts)
-
-
 def _check(facts: Facts, node: NodeName, probe: DaemonProbe) -> Iterator[Finding]:
     for unit, process in sorted(probe.by_name.items()):
         # Without /etc/pve the daemons wait for pmxcfs, and restarting them does not help.

@@ -12,11 +12,12 @@ from bot.cluster.ha.status import Ha
 from bot.cluster.ha.watchdog import armed_nodes
 from bot.cluster.health.evidence import with_sentence
 from bot.cluster.health.facts import Facts
-from bot.cluster.health.node_health import FREE, FULL_INODES, FULL_KIB
+from bot.cluster.health.node_health import FREE
 from bot.cluster.health.pmxcfs import ALSO_ENABLE, hosts_fix
 from bot.cluster.host.cluster_units import FIREWALL, LRM, QDEVICE, RRDCACHED, SCHEDULER, STARTABLE
 from bot.cluster.host.file_systems import CHECK_DISK, FREE_SPACE, FileSystem, FileSystems, Need
 from bot.cluster.host.repair_advice import THEN_RESTART_PMXCFS, THEN_START_UNITS, advise_start, start_command
+from bot.cluster.host.root_disk import FULL_INODES, FULL_KIB
 from bot.cluster.host.services import CRM, HA_UNITS, PMXCFS, RESTARTABLE, WATCHDOG_MUX, Service
 from bot.cluster.host.unit_faults import UnitFaults
 from bot.cluster.quorum import qdevice_votes

@@ -123,10 +123,6 @@ def _is_ha_resource(facts: Facts, vmid: int) -> bool:
     return ha is not None and (f"vm:{vmid}" in ha.services or f"ct:{vmid}" in ha.services)
 
 
-def may_overwrite(facts: Facts, node: NodeName) -> bool:
-    return any(find_overwriting_jobs(facts, node))
-
-
 def find_overwriting_jobs(facts: Facts, node: NodeName) -> Iterator[ReplicationJob]:
     """Yield the jobs that may overwrite newer disks on the offline node, now or once HA has recovered their guests."""
     config = facts.from_member(facts.replication)

@@ -29,7 +29,7 @@ from bot.cluster.pve.writable import Writable
 from bot.cluster.quorum.fingerprints import Fingerprints
 from bot.cluster.quorum.quorumtool import Quorum, QuorumView
 from bot.cluster.quorum.views import ClusterViews
-from bot.cluster.quorum.votes import votes_left, weakest_peer_view
+from bot.cluster.quorum.votes import votes_left
 from bot.core.action import NOT_QUERIED, Json, PerNode
 from bot.core.bmc import BmcState
 from bot.core.names import NodeName
@@ -113,10 +113,6 @@ class Facts:
         """Return whether the main partition lists the node as a member."""
         best = self.views.best
         return best is not None and self.ids.get(node) in best.member_ids
-
-    def view_without(self, node: NodeName) -> QuorumView | None:
-        """Return the quorum view that the other nodes would have without this one."""
-        return weakest_peer_view(self.views, node)
 
     def remaining_votes(self, node: NodeName) -> int:
         """Return the votes that the other nodes keep without this one."""

@@ -10,7 +10,7 @@ from bot.cluster.corosync.conf_test import ConfTest
 from bot.cluster.ha.status import LRM_FILE, WATCHDOG_STATES, Ha
 from bot.cluster.host.identity import CONF
 from bot.cluster.operations.corosync_service.facts import Facts
-from bot.cluster.pve.guests.config import NODES_DIR
+from bot.cluster.pve.guests.needs import NODES_DIR
 from bot.cluster.pve.writable import Writable
 from bot.cluster.quorum.quorumtool import QuorumView
 from bot.core.i18n import Text

@@ -1,6 +1,5 @@
 """Messages shared by `corosync start`, `stop` and `restart`: fixes, fact names and column titles."""
 
-from bot.cluster.host.repair_advice import RESTART_IF_READ_ONLY
 from bot.core.i18n import Text, suggest
 from bot.core.names import NodeName
 
@@ -58,4 +57,3 @@ NO_QUORUM = Text(
 PMXCFS_READ_ONLY = Text(
     "/etc/pve is read-only on {node}, although corosync is quorate", code="corosync.restart-pmxcfs-read-only"
 )
-RESTART_PMXCFS = RESTART_IF_READ_ONLY

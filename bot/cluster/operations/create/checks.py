@@ -68,7 +68,7 @@ def _check_standalone(node: NodeName, facts: Facts) -> Iterator[Finding]:
     if facts.view(node):
         yield blocker(RUNNING.format(node=node), STOP_COROSYNC.format(node=node))
     if members is not None and not members.mounted:
-        yield blocker(NOT_MOUNTED.format(node=node), START_PMXCFS.format(node=node))
+        yield blocker(NOT_MOUNTED.format(node=node), START_PMXCFS_FIRST.format(node=node))
     elif node in facts.writable.by_node and not facts.writable.by_node[node].writable:
         yield blocker(READ_ONLY.format(node=node), SEE_PMXCFS.format(node=node))
     yield from _require_fact(node, facts.members, FACT_MEMBERSHIP)
@@ -194,7 +194,6 @@ HOSTNAME_NOT_LOCAL = Text(
 NO_LINK0 = Text(
     "Link 0 is missing (given: {links}): corosync identifies a node by that address", code="create.link0-missing"
 )
-LOOPBACK, NOT_LOCAL, TWICE = preflight.LOOPBACK, preflight.NOT_LOCAL, preflight.DUPLICATE_ADDRESS
 CLOCK = Text("The clock on {node} differs from the bot's by {seconds} s", code="create.clock-skew")
 PEER_IN_CLUSTER = Text(
     "{other}, configured alongside {node}, is already in cluster {cluster}", code="create.peer-in-cluster"
@@ -215,7 +214,6 @@ JOIN_OR_RESET = (
 RESET_FIRST = Text("To back up and delete them: {suggestion}").suggest("reset {node}")
 MOVE_KEY = Text("On {node}, if no cluster needs it any more: mv {key} {key}.old")
 STOP_COROSYNC = Text("On {node}: systemctl stop corosync")
-START_PMXCFS = START_PMXCFS_FIRST
 SEE_PMXCFS = Text("Check on {node}: {log_command}; df /var/lib/pve-cluster").suggest_log("journalctl -u pve-cluster")
 BEGIN_WITH_0 = Text("Use --link0 for the first link")
 SET_CLOCK = Text(

@@ -14,8 +14,21 @@ from bot.cluster.operations.evacuate.messages import format_guests, guest_count
 from bot.cluster.operations.evacuate.obstacles import affinity_group, guest_obstacles, would_fail_back
 from bot.cluster.operations.evacuate.placement import MAX_GUESTS, Placement, place_guests
 from bot.cluster.placement import checks as fit
-from bot.cluster.placement import risks, space, volumes
-from bot.cluster.placement.messages import DETAIL as DETAIL  # noqa: PLC0414
+from bot.cluster.placement import space, volumes
+from bot.cluster.placement.messages import DETAIL
+from bot.cluster.placement.refusals import (
+    CDROM_IN_SNAPSHOT,
+    CLONES,
+    DEVICES,
+    FAILED,
+    HIBERNATED,
+    LOCAL_CDROM,
+    LOCKED,
+    MOUNTS,
+    PRECONDITIONS_UNKNOWN,
+    SNAPSHOTS,
+    STATE_UNKNOWN,
+)
 from bot.cluster.placement.transfer import UNKNOWN_SIZE_H, copied_disks, has_replica, inflates, unsized_disks
 from bot.cluster.pve.args import GuestIds
 from bot.cluster.pve.guests import protected
@@ -375,7 +388,6 @@ SETTINGS_UNREAD = Text(
     "Not checked: bandwidth limits, replication state and containers' unused volumes. {why}",
     code="evacuate.settings-not-checked",
 )
-OLDER_TARGET, UPGRADE = risks.OLDER_TARGET, risks.FIXES[risks.OLDER_TARGET.code]
 REPLICATION_REVERSES = Text(
     "These guests migrate to their replication target, then replicate back to {node}: {guests}",
     code="evacuate.replication-reversed",
@@ -405,32 +417,30 @@ WHICH_JOBS = Text("the replication jobs")
 FIXES = {
     **volumes.FIXES,
     protected.RESTART.code: protected.UNPROTECT,
-    refusals.HIBERNATED.code: Text("Resume the VM with qm start {id}, or leave it on {node} with --keep"),
-    refusals.CDROM_IN_SNAPSHOT.code: Text(
+    HIBERNATED.code: Text("Resume the VM with qm start {id}, or leave it on {node} with --keep"),
+    CDROM_IN_SNAPSHOT.code: Text(
         "Delete the snapshot with qm delsnapshot {id} NAME, or leave the VM on {node} with --keep"
     ),
     refusals.HA_PINNED.code: Text("Change the rule to allow another node, or leave the guest on {node} with --keep"),
-    refusals.LOCKED.code: Text(
+    LOCKED.code: Text(
         "Wait for the task to finish: {suggestion}. `guest unlock {id}` clears a stale backup lock. For another lock, "
         "only if no task is running on any node, on {node}: qm unlock {id} (containers: pct unlock {id})"
     ).suggest("tasks"),
-    refusals.PRECONDITIONS_UNKNOWN.code: Text("On {node}: pvesh get /nodes/{node}/{kind}/{id}/migrate"),
-    refusals.FAILED.code: Text("Fix the cause first, which for io-error is often a full storage: {suggestion}").suggest(
+    PRECONDITIONS_UNKNOWN.code: Text("On {node}: pvesh get /nodes/{node}/{kind}/{id}/migrate"),
+    FAILED.code: Text("Fix the cause first, which for io-error is often a full storage: {suggestion}").suggest(
         "diagnose"
     ),
-    refusals.STATE_UNKNOWN.code: Text(
+    STATE_UNKNOWN.code: Text(
         "A new guest has no status for about 10 seconds. If the status stays unknown, on the node: {log_command}"
     ).suggest_log("systemctl status pvestatd"),
-    refusals.DEVICES.code: Text(
-        "Remove the devices, use resource mappings, or stop the guest and exclude it with --keep"
-    ),
-    refusals.MOUNTS.code: Text("Remove the mount points, or mark them shared=1 if every node has them"),
-    refusals.LOCAL_CDROM.code: Text("Eject the image in the VM's Hardware panel"),
-    refusals.SNAPSHOTS.code: Text(
+    DEVICES.code: Text("Remove the devices, use resource mappings, or stop the guest and exclude it with --keep"),
+    MOUNTS.code: Text("Remove the mount points, or mark them shared=1 if every node has them"),
+    LOCAL_CDROM.code: Text("Eject the image in the VM's Hardware panel"),
+    SNAPSHOTS.code: Text(
         "Stop the guest if its storage migrates snapshots offline (ZFS, Btrfs, qcow2 without volume chains), move "
         "the disks to shared storage, or delete the snapshots"
     ),
-    refusals.CLONES.code: Text("Make a full clone, or move the disks to shared storage"),
+    CLONES.code: Text("Make a full clone, or move the disks to shared storage"),
     refusals.HA_DISARMED.code: Text("Rearm HA: {suggestion}").suggest("ha arm"),
     refusals.HA_ERROR.code: Text("Check {suggestion}").suggest("ha status"),
     refusals.HA_MOVES.code: Text("Try again when the migration has finished"),

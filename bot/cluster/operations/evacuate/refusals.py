@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from bot.cluster.placement import refusals as shared
 from bot.core.i18n import Text
 
 NO_SUCH_NODE = Text("Cluster {cluster} has no node “{node}”. Nodes: {known}", code="evacuate.unknown-node")
@@ -35,16 +34,3 @@ KEPT_TOGETHER = Text(
 )
 HA_FAILS_BACK = Text("HA rules prefer {node}, so these guests would fail back: {guests}", code="evacuate.ha-failback")
 NO_ELIGIBLE_TARGET = Text("No eligible target for {guests}", code="evacuate.no-eligible-target")
-
-CDROM_IN_SNAPSHOT = shared.CDROM_IN_SNAPSHOT
-CLONES = shared.CLONES
-DEVICES = shared.DEVICES
-FAILED = shared.FAILED
-HIBERNATED = shared.HIBERNATED
-LOCAL_CDROM = shared.LOCAL_CDROM
-LOCKED = shared.LOCKED
-MOUNTS = shared.MOUNTS
-PRECONDITIONS_UNKNOWN = shared.PRECONDITIONS_UNKNOWN
-SNAPSHOTS = shared.SNAPSHOTS
-STATE_UNKNOWN = shared.STATE_UNKNOWN
-TOO_LITTLE_MEMORY = shared.TOO_LITTLE_MEMORY

@@ -8,6 +8,7 @@ from ipaddress import ip_address
 from bot.cluster.certs import ca_checks
 from bot.cluster.certs.checks import NONE_SERVED_FIX
 from bot.cluster.certs.facts import PeerCertificate, ServedCertificate
+from bot.cluster.host import repair_advice
 from bot.cluster.host.leftovers import KEY
 from bot.cluster.host.network import name_repair
 from bot.cluster.host.network.reachability import PortState
@@ -226,7 +227,7 @@ def _check_guests(joining: JoinState) -> Iterator[Finding]:
     members = joining.facts.members.by_node.get(node)
     is_half_joined = members is not None and bool(members.cluster)  # mounted but empty; refused for its leftovers
     if here is not None and not here.mounted and not is_half_joined:
-        yield blocker(messages.NO_PMXCFS.format(node=node), messages.START_PMXCFS.format(node=node))
+        yield blocker(messages.NO_PMXCFS.format(node=node), repair_advice.START_PMXCFS_FIRST.format(node=node))
     ids = sorted({id_ for each in here.by_node.values() for id_ in each}) if here else []
     if ids:
         yield blocker(messages.HAS_GUESTS.format(node=node, ids=", ".join(map(str, ids))), messages.MOVE_GUESTS)

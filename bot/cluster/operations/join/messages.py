@@ -4,9 +4,6 @@ from __future__ import annotations
 
 from typing import Any
 
-from bot.cluster.certs import ca_checks
-from bot.cluster.host.repair_advice import START_PMXCFS_FIRST
-from bot.cluster.links import preflight
 from bot.core.action import Finding, PerNode, blocker
 from bot.core.i18n import Text
 from bot.core.names import NodeName
@@ -61,7 +58,6 @@ LINK_AMBIGUOUS = Text(
 )
 NETWORK_UNKNOWN = Text("Cannot determine the network of link {link} on {member}", code="join.link-network-unknown")
 LINK_UNKNOWN = Text("The cluster has no link {link}. Links: {links}", code="join.unknown-link")
-LOOPBACK, NOT_LOCAL, TWICE = preflight.LOOPBACK, preflight.NOT_LOCAL, preflight.DUPLICATE_ADDRESS
 ADDRESS_TAKEN = Text("{address} is already used by {other}", code="join.address-taken")
 QDEVICE = Text(
     "The cluster has a QDevice (on {host}), which must be removed before adding a node", code="join.qdevice-configured"
@@ -80,11 +76,6 @@ SAME_KEY = Text(
 )
 SECOND_FACTOR = Text(
     "root@pam uses two-factor authentication, which prevents an unattended join over the API", code="join.tfa-enabled"
-)
-CA_BROKEN, CA_ENDING, CA_EXPIRED = (
-    ca_checks.CA_BROKEN,
-    ca_checks.CA_EXPIRING,
-    ca_checks.CA_EXPIRED,
 )
 NO_CERTIFICATE = Text(
     "{member} has no certificate in /etc/pve, so its fingerprint is unknown", code="join.member-certificate-missing"
@@ -138,7 +129,6 @@ OTHER_NAME = Text(
 MOVE_GUESTS = Text(
     "A node must be empty to join: back up the guests elsewhere, remove them, and restore them afterwards"
 )
-START_PMXCFS = START_PMXCFS_FIRST
 RESET = Text("If it is stuck in a cluster, or was removed from one: {suggestion}", code="join.reset-node").suggest(
     "reset {node}"
 )

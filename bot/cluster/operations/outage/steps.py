@@ -8,6 +8,7 @@ from itertools import groupby
 from math import ceil
 
 from bot.cluster.changes import guards
+from bot.cluster.ha import live_status
 from bot.cluster.ha.shutdown import ShutdownPolicy, require_idle_lrm, require_policy
 from bot.cluster.ha.status import Ha
 from bot.cluster.operations.guests import scripts as guest_scripts
@@ -26,7 +27,7 @@ from bot.core.preconditions import precondition
 
 _SHUTDOWN_MINUTES, _BOOT_MINUTES = 5, 30
 _HA_S, _MARGIN_S = 300, 120
-_HAS_MASTER = precondition(gates.HA_READY, gates.READ_HA, gates.MASTER_ACTIVE)
+_HAS_MASTER = precondition(gates.HA_READY, live_status.READ_HA, gates.MASTER_ACTIVE)
 
 
 def is_hyperconverged(storage: Storage) -> bool:
@@ -150,7 +151,7 @@ def _await_cluster(outage: Outage, nodes: Sequence[NodeName], minutes: int) -> I
             yield Step(node, _UNSET_NOOUT, ("ceph", "osd", "unset", "noout"), _host_guard(node))
     yield from (boot.storage_step(node, ids, minutes) for node in nodes if (ids := outage.storages.get(node)))
     if outage.disarmed:
-        yield _wait(nodes[0], _WAIT_MASTER, "wait-master", minutes * 60, gates.READ_HA, gates.MASTER_ACTIVE)
+        yield _wait(nodes[0], _WAIT_MASTER, "wait-master", minutes * 60, live_status.READ_HA, gates.MASTER_ACTIVE)
 
 
 def ceph_active_step(node: NodeName, minutes: int) -> Step:

@@ -12,13 +12,14 @@ from dataclasses import replace
 from shlex import join, split
 
 from bot.cluster.changes import guards
+from bot.cluster.ha import live_status
 from bot.cluster.ha.shutdown import DONE_IF_KEEPING_QUORUM, keep_quorum, require_released
 from bot.cluster.ha.status import LRM_FILE
 from bot.cluster.host.boot_state import BOOT_ID, NEW_INTERFACES, REBOOT_STATUS, UPTIME
 from bot.cluster.host.shutdown_jobs import LIST_JOBS, WATCHDOG_MARKER
 from bot.cluster.operations.reboot import gates
 from bot.cluster.operations.reboot.gates import Facts
-from bot.cluster.pve.guests.config import NODES_DIR
+from bot.cluster.pve.guests.needs import NODES_DIR
 from bot.cluster.pve.writable import Writable
 from bot.core.action import NOT_YET, Step
 from bot.core.i18n import Text
@@ -213,7 +214,7 @@ def _recovery_lines(node: NodeName, facts: Facts, *, resumed: bool) -> Iterator[
     if resumed:
         yield _GUESTS_STARTED
     if node in facts.ids and facts.uses_ha:
-        yield from (gates.READ_HA, gates.MASTER_ACTIVE)
+        yield from (live_status.READ_HA, gates.MASTER_ACTIVE)
         yield _LRM_RUNS.replace("@NODE@", node).replace("@RECENT@", join(recent_lrm_status(node)))
 
 

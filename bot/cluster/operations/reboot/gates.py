@@ -14,6 +14,7 @@ from bot.cluster.ha import live_status
 from bot.cluster.ha.checks import master_problem
 from bot.cluster.ha.config import HaResources
 from bot.cluster.ha.status import ERROR, FENCE, RECOVERY, Ha
+from bot.cluster.host import repair_advice
 from bot.cluster.host.boot_state import BOOT_ID, NEW_INTERFACES, SCHEDULED_SHUTDOWN, BootState
 from bot.cluster.host.network.addresses import Addresses
 from bot.cluster.host.services import Daemons
@@ -246,7 +247,7 @@ def _check_quorum(node: NodeName, facts: Facts, *, goes_down: bool) -> Iterator[
     elif not best.quorate:
         yield blocker(messages.NO_QUORUM.format(present=best.total, needed=best.needed), messages.STATUS)
     elif node in facts.writable.by_node and not facts.is_writable(node):
-        yield blocker(messages.PMXCFS_READ_ONLY.format(node=node), messages.RESTART_PMXCFS.format(node=node))
+        yield blocker(messages.PMXCFS_READ_ONLY.format(node=node), repair_advice.RESTART_IF_READ_ONLY.format(node=node))
     elif goes_down:
         yield from _check_margin(node, best, facts)
 
@@ -393,7 +394,7 @@ def _transient_lines(node: NodeName, facts: Facts, *before_votes: str) -> Iterat
     if facts.views.is_unjoined(node):
         return
     peers_in_service = _PEERS_IN_SERVICE.replace("@PEERS@", "|".join(peers))
-    yield precondition(HA_READY, READ_HA, *([MASTER_ACTIVE] if facts.uses_ha else ()), peers_in_service)
+    yield precondition(HA_READY, live_status.READ_HA, *([MASTER_ACTIVE] if facts.uses_ha else ()), peers_in_service)
     links = (_require_link(link, len(peers), may_grow=bool(offline)) for link in facts.working_links(node))
     ring = before_restart(node, facts, facts.views.by_node[node], may_rejoin=offline)
     yield precondition(COROSYNC_UNCHANGED, ring, *links)
@@ -419,7 +420,6 @@ tasks=$(printf '%s\n' "$tasks" | sed 's/}}, *{{"/\n"/g' | grep -v '"endtime":' |
   sed -nE 's/.*"UPID:([^:]*)(:[^:]*){{3}}:([^:]*):([^:]*):.*/\3 \4 (\1)/p' |
   sed -nE '/^({"|".join(HARMLESS_TYPES)}) | \((@OFFLINE@)\)$/d; /^({"|".join(TRANSFER_TYPES)}) | \(@NODE@\)$/p')
 [ -z "$tasks" ] || {{ echo "tasks are running:" $tasks >&2; exit 1; }}"""
-READ_HA = live_status.READ_HA
 MASTER_ACTIVE = (
     r"""printf '%s\n' "$ha" | grep -q '^master [^ ]* (active' || { echo "HA has no active master" >&2; exit 1; }"""
 )

@@ -8,14 +8,12 @@ from dataclasses import dataclass, field
 from itertools import takewhile
 from typing import ClassVar, Self
 
-from bot.cluster.pve.guests import needs as guest_needs
-from bot.cluster.pve.guests.needs import HARDWARE_KEYS, GuestNeeds, parse_needs
+from bot.cluster.pve.guests.needs import HARDWARE_KEYS, NODES_DIR, GuestNeeds, parse_needs
 from bot.cluster.pve.resources import LXC, QEMU
 from bot.core.action import CommandResult, ParseError
 from bot.core.command_patterns import NUMBER, CommandPattern
 from bot.core.masks import NO_SECRETS, Masks
 
-NODES_DIR = guest_needs.NODES_DIR
 _FILE = re.compile(rf"{NODES_DIR}/([^/]+)/(qemu-server|lxc)/(\d{{1,9}})\.conf")
 _ABSENT = ("No such file or directory", "Transport endpoint is not connected")
 

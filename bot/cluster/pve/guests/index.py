@@ -7,8 +7,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
-from bot.cluster.pve.guests.config import NODES_DIR
-from bot.cluster.pve.guests.needs import require_grep_output
+from bot.cluster.pve.guests.needs import NODES_DIR, require_grep_output
 from bot.core.action import CommandResult, ParseError
 from bot.core.masks import Masks
 

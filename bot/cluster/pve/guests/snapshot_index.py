@@ -7,9 +7,8 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
-from bot.cluster.pve.guests.config import NODES_DIR
 from bot.cluster.pve.guests.index import GuestEntry, GuestIndex
-from bot.cluster.pve.guests.needs import Disk, parse_needs
+from bot.cluster.pve.guests.needs import NODES_DIR, Disk, parse_needs
 from bot.core.action import CommandResult, ParseError
 from bot.core.masks import NO_SECRETS
 

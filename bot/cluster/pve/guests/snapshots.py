@@ -9,8 +9,7 @@ from typing import ClassVar, Self
 from urllib.parse import unquote
 
 from bot.cluster.parsing.perl_read import perl_read
-from bot.cluster.pve.guests.config import NODES_DIR
-from bot.cluster.pve.guests.needs import Disk, parse_needs, require_grep_output
+from bot.cluster.pve.guests.needs import NODES_DIR, Disk, parse_needs, require_grep_output
 from bot.cluster.pve.resources import LXC, QEMU
 from bot.core.action import CommandResult, ParseError
 from bot.core.command_patterns import NUMBER, CommandPattern

@@ -58,10 +58,6 @@ class Tasks:
         except KeyError as error:
             raise ParseError(f"line 1: a task has no {error}") from error
 
-    @property
-    def transfers(self) -> tuple[Task, ...]:
-        return tuple(task for task in self.running if task.type in TRANSFER_TYPES)
-
     def holding_up(self, node: str, offline: Collection[str] = ()) -> tuple[Task, ...]:
         """Return the tasks to wait for before `node` stops. Those of an offline node stay listed, but never end."""
         return tuple(

@@ -7,7 +7,7 @@ from dataclasses import replace
 from functools import partial
 
 from bot.cluster.parsing.section_config import parse_sections
-from bot.cluster.pve.guests.config import NODES_DIR
+from bot.cluster.pve.guests.needs import NODES_DIR
 from bot.demo.cluster.handlers import ha
 from bot.demo.cluster.handlers.disk import FOLDERS
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler

@@ -9,6 +9,7 @@ from hashlib import sha256
 from pathlib import PurePosixPath
 
 from bot.actions.recover import scripts
+from bot.cluster.changes import absence
 from bot.cluster.changes.absence import PORTS
 from bot.cluster.pve import recovery_state
 from bot.demo.cluster.handlers.disk import FOLDERS
@@ -22,7 +23,7 @@ from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.output.files import guest_config, guests
 from bot.demo.cluster.program import Invocation, ProcessOutput, Program, Scripts, single_stage
 
-_CONNECT = ("bash", "-c", scripts.CONNECT)
+_CONNECT = ("bash", "-c", absence.CONNECT)
 
 
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:

@@ -24,6 +24,15 @@ from bot.cluster.operations.start_check import check_restarts
 from bot.cluster.placement import space, volumes
 from bot.cluster.placement.checks import UNCHECKED_CODES, check_return
 from bot.cluster.placement.obstacles import migration_obstacle
+from bot.cluster.placement.refusals import (
+    CLONES,
+    FAILED,
+    LOCAL_CDROM,
+    LOCKED,
+    MOUNTS,
+    PRECONDITIONS_UNKNOWN,
+    STATE_UNKNOWN,
+)
 from bot.cluster.placement.risks import find_outage_overrides
 from bot.cluster.placement.start_needs import arrival_obstacle
 from bot.cluster.placement.transfer import copied_disks
@@ -42,9 +51,9 @@ _CHECK_S = 120
 _PREVENT_SHUTDOWN = frozenset(
     text.code
     for text in (
-        refusals.LOCKED,
-        refusals.FAILED,
-        refusals.STATE_UNKNOWN,
+        LOCKED,
+        FAILED,
+        STATE_UNKNOWN,
         refusals.HA_DISARMED,
         refusals.HA_ERROR,
         refusals.HA_MOVES,
@@ -54,10 +63,10 @@ _PREVENT_SHUTDOWN = frozenset(
 _SHARED_FIXES = _PREVENT_SHUTDOWN.union(volumes.FIXES) | {
     text.code
     for text in (
-        refusals.PRECONDITIONS_UNKNOWN,
-        refusals.MOUNTS,
-        refusals.LOCAL_CDROM,
-        refusals.CLONES,
+        PRECONDITIONS_UNKNOWN,
+        MOUNTS,
+        LOCAL_CDROM,
+        CLONES,
         protected.RESTART,
     )
 }

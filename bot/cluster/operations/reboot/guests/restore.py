@@ -28,6 +28,7 @@ from bot.cluster.operations.reboot.guests.drain import Drain
 from bot.cluster.placement.checks import check_return
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.ha_moves import check_arrivals
+from bot.cluster.placement.messages import DETAIL
 from bot.cluster.placement.risks import OLDER_TARGET
 from bot.cluster.placement.transfer import returning_disks
 from bot.cluster.pve.guests import protected
@@ -266,7 +267,7 @@ class Restore:
         guests = self._find(set(self.stranded).difference(without))
         if not guests:
             return
-        details = [checks.DETAIL.format(guest=steps.label(guest), why=self._stranded[guest.id]) for guest in guests]
+        details = [DETAIL.format(guest=steps.label(guest), why=self._stranded[guest.id]) for guest in guests]
         away = [guest.id for guest in guests if guest.id in self.away]
         fix = LATER.format(line=plan.return_command(self.node, away)) if away else SEE_HA
         yield Finding(Severity.WARNING, STRANDED.format(guests=join_texts(details, ", ")), fix)

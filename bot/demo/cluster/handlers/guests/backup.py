@@ -6,9 +6,10 @@ from dataclasses import replace
 
 from bot.actions.guest.backup import scripts
 from bot.actions.guest.backup.reads import VzdumpDefaults
-from bot.cluster.backups.running import FOLLOW_NAME, STOP
+from bot.cluster.backups.running import STOP
 from bot.cluster.pve.vzdump_jobs import parse_arguments
 from bot.core.action import NOT_YET
+from bot.core.step_ticket import BACKGROUND_WAIT_NAME
 from bot.demo.cluster.backup_log import ARCHIVE_GIB, GUEST_S, INTERRUPTED, POWER_LOST, log_lines
 from bot.demo.cluster.handlers.guests import backup_lists as backups
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
@@ -73,7 +74,7 @@ def advance(state: ClusterState, clock: float, pace: float) -> ClusterState:
 
 def stop_if_asked(state: ClusterState, probe: Argv) -> ClusterState:
     for task in state.backup_tasks:
-        if task.is_running and probe[3:] == (FOLLOW_NAME, task.upid, STOP):
+        if task.is_running and probe[3:] == (BACKGROUND_WAIT_NAME, task.upid, STOP):
             return _update(state, task, replace(task, error=INTERRUPTED))
     return state
 

@@ -8,7 +8,7 @@ from functools import partial
 
 from bot.actions.guest.snapshots import create, delete
 from bot.cluster.operations.rollback import ROLLBACK_NAME
-from bot.cluster.pve.guests.config import NODES_DIR
+from bot.cluster.pve.guests.needs import NODES_DIR
 from bot.cluster.pve.guests.snapshot_index import ZfsSnapshots
 from bot.cluster.pve.guests.snapshots import GuestSnapshots
 from bot.cluster.pve.guests.volumes import CURRENT, GuestVolumes

@@ -8,7 +8,7 @@ from datetime import UTC, datetime
 
 from bot.actions.remove.scripts import ARCHIVES
 from bot.cluster.changes.conf_lock import LOCK, STAGING_PATH, ConfChange
-from bot.cluster.pve.guests.config import NODES_DIR
+from bot.cluster.pve.guests.needs import NODES_DIR
 from bot.cluster.pve.key_lists import HOSTS, LOGINS
 from bot.cluster.pve.node_dirs import NodeFolders
 from bot.demo.cluster.handlers.membership import keys
