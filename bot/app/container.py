@@ -1,28 +1,26 @@
-"""Assemble all components for one configuration, without starting them."""
+"""Assemble all components for one configuration, without starting them.
+
+`build_container` shows how they are connected. `factories` builds the single parts, and `instance` runs them.
+"""
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from concurrent.futures import Executor, ThreadPoolExecutor
 from contextlib import ExitStack, suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
 
-from slack_bolt.async_app import AsyncApp
-from slack_sdk.web.async_client import AsyncWebClient
 from sqlalchemy import Engine
 from starlette.applications import Starlette
 
 from bot import store
 from bot.app import health as app_health
-from bot.app.factories import base, checkpoints, clock, feeds, monitoring, signing
+from bot.app.factories import base, checkpoints, feeds, monitoring, signing, slack_parts
 from bot.app.factories.approvals import ApprovalServices, Dependencies, Dispatcher, build_approval_services
 from bot.app.factories.base import Connect
-from bot.app.factories.checkpoint_thread import build_checkpoint_thread
-from bot.app.factories.overview import build_refresh_task
-from bot.app.factories.overview_posts import build_daily_posts
-from bot.app.factories.snoozes import build_snooze_handler
+from bot.app.factories.periodic_tasks import NamedTask, list_periodic_tasks
 from bot.app.health import BackgroundServices, WorkerCheck
 from bot.app.web.app import SlackEndpoint, build_web_app
 from bot.app.web.metrics import Metrics
@@ -30,43 +28,25 @@ from bot.app.web.reloadable import ReloadableApp
 from bot.app.web.signature import SignatureGuard
 from bot.approvals.messages import OutboundMessage
 from bot.approvals.request import Request
-from bot.commands import policy
 from bot.config.loader import Config
-from bot.connectors.charts.renderer import ChartRenderer
 from bot.core.events import Event
-from bot.core.i18n import Language
-from bot.core.names import ClusterName
-from bot.core.units import MINUTE_US
-from bot.services.approval_service import CurrentPolicyView
 from bot.services.clock import now_us, system_time_us
 from bot.services.inbox_worker import InboxWorker
-from bot.services.periodic import PeriodicTask
 from bot.slack.api.client import async_client, new_app, sync_client
 from bot.slack.api.directory import SlackDirectory
 from bot.slack.api.socket_mode import SocketConnection
 from bot.slack.api.token_probe import TokenProbe
-from bot.slack.handlers.app_home import HomePublisher, register_home_handler
-from bot.slack.handlers.buttons import ButtonHandler, register_button_handlers
-from bot.slack.handlers.command_form import CommandFormHandler, register_form_handlers
-from bot.slack.handlers.commands import CommandReceiver, register_command_handlers
-from bot.slack.handlers.conf_editor import ConfEditor, register_editor_handlers
-from bot.slack.handlers.dry_run import DryRunDetails, register_dry_run_handler
-from bot.slack.handlers.guest_search import register_search_handler
+from bot.slack.handlers.app_home import HomePublisher
+from bot.slack.handlers.commands import CommandReceiver
 from bot.slack.handlers.recorder import InboxRecorder
-from bot.slack.handlers.wizard.controller import Wizard
-from bot.slack.handlers.wizard.listeners import register_wizard_handlers
 from bot.slack.outbound.card_sync import CardSync
-from bot.slack.outbound.deferred_reports import fill_deferred
 from bot.slack.outbound.delivery import OutboxSender
 from bot.slack.outbound.replies import build_replies
-from bot.slack.views.home_data import HomeLoader
 
 WORKERS = 16
 MAX_CLAIMED = 2 * WORKERS  # so that a worker that is done finds the next command at once
 RECORDERS = 8
 REFRESH_WORKERS = 4  # concurrent cluster refreshes for App Home
-_ALERT_UPKEEP_S = 15
-_DAILY_POST_CHECK_S = 10
 
 
 @dataclass(frozen=True)
@@ -80,17 +60,14 @@ class SharedResources:
 
 
 @dataclass(frozen=True)
-class ThreadPools:
-    """Pools for commands (`workers`), inbox writes (`recorders`) and App Home refreshes (`looks`)."""
-
-    workers: ThreadPoolExecutor
-    recorders: ThreadPoolExecutor
-    looks: Executor
-
-
-@dataclass(frozen=True)
 class Container:
-    """The components of one configuration. `rounds` are the background threads."""
+    """The components of one configuration.
+
+    Attributes:
+        slack: The connection in Socket Mode. Without it, Slack calls `web`.
+        workers: The threads that run commands.
+        rounds: The background threads. The dispatcher is the first, and the checkpointer the last.
+    """
 
     services: ApprovalServices
     inbox_worker: InboxWorker
@@ -104,27 +81,22 @@ class Container:
     rounds: tuple[Dispatcher, ...]
 
 
-def build_container(config: Config, resources: SharedResources, last: ExitStack) -> Container:
-    """Build the components and register their cleanup on `last`. Raise `UserError` if a resource is missing."""
-    engine, metrics = resources.engine, Metrics()
-    resources = replace(resources, inbox=replace(resources.inbox, stamp=signing.build_row_mac(config)))
-    clusters = last.enter_context(base.open_clusters(config, resources.connect))
-    threads = _thread_pools(last)
-    settings = base.slack_settings(config)
-    directory = SlackDirectory(sync_client(settings), settings, now_us)
-    transitions = _Transitions(metrics)
-    dependencies = Dependencies(requests=partial(store.SqlRequestRepository, moved=transitions.record))
-    services = build_approval_services(
-        config, engine, clusters, base.build_processor(config, clusters), directory, dependencies
-    )
-    checkpointer = checkpoints.build_checkpointer(config, engine, services.requests, services.gate.is_open)
-    monitor = monitoring.build_health_monitor(config, engine, clusters, services.requests, directory)
-    background = BackgroundServices(
-        feeds.build_forwarders(config, engine), monitor, checkpointer, base.oversight_channels(config)
-    )
-    container = _assemble(config, resources, services, threads, background, metrics)
-    transitions.senders += (container.delivery.news, container.card_sync.news)
-    return container
+@dataclass(frozen=True)
+class _ThreadPools:
+    """Separate pools, so that slow commands delay neither the acknowledgement of new ones nor App Home."""
+
+    workers: ThreadPoolExecutor
+    recorders: ThreadPoolExecutor
+    home_refreshes: ThreadPoolExecutor
+
+
+@dataclass(frozen=True)
+class _Senders:
+    """What writes to Slack. Each polls the database, and does so at once when its `news` is set."""
+
+    delivery: OutboxSender
+    card_sync: CardSync
+    homes: HomePublisher
 
 
 @dataclass
@@ -142,57 +114,104 @@ class _Transitions:
                 self.loop.call_soon_threadsafe(news.set)
 
 
-def _thread_pools(stack: ExitStack) -> ThreadPools:
-    recorders = stack.enter_context(ThreadPoolExecutor(RECORDERS, "recorder"))
-    workers = stack.enter_context(ThreadPoolExecutor(WORKERS, "worker"))
-    refresh_pool = ThreadPoolExecutor(REFRESH_WORKERS, "looks")
-    stack.callback(refresh_pool.shutdown, cancel_futures=True)
-    return ThreadPools(workers, recorders, refresh_pool)
+def build_container(config: Config, resources: SharedResources, cleanup: ExitStack) -> Container:
+    """Build the components, and register on `cleanup` what must be closed.
 
+    Raises:
+        UserError: A resource is missing.
+    """
+    engine = resources.engine
+    metrics = Metrics()
+    inbox = replace(resources.inbox, stamp=signing.build_row_mac(config))
+    clusters = cleanup.enter_context(base.open_clusters(config, resources.connect))
+    threads = _open_thread_pools(cleanup)
+    settings = base.slack_settings(config)
 
-def _background_tasks(
-    config: Config, services: ApprovalServices, background: BackgroundServices
-) -> Iterator[tuple[str, str, PeriodicTask]]:
-    """Yield each task with its /readyz component and its name. The dispatcher and the rollouts have checks of their own."""
-    yield "dispatcher", "Drift checks and reminders", services.watch
-    yield "dispatcher", "Unknown outcomes", services.lost_steps
-    yield "clock", "Clock check", clock.build_task(config, services.requests)
-    yield from (("feeds", "Forwarding", task) for task in feeds.build_tasks(background.forwarders))
-    yield from (("watch", "Polling", task) for task in monitoring.build_tasks(background.health_monitor))
-    yield from (("watch", "Heartbeat", task) for task in monitoring.build_heartbeat_tasks(background.health_monitor))
-    yield "watch", "Alert upkeep", PeriodicTask((background.health_monitor.tend_alerts,), _ALERT_UPKEEP_S)
-    if services.overview and services.overview.watched:
-        yield "watch", "Updates and failed tasks", build_refresh_task(services.overview)
-        if posts := build_daily_posts(config, services.requests.engine, services.overview, now_us):
-            jobs = tuple(post.queue_if_due for post in posts)
-            yield "watch", "Daily overview", PeriodicTask(jobs, _DAILY_POST_CHECK_S)
-    if thread := build_checkpoint_thread(config, services.requests.engine, services.gate.is_open):
-        # The delay lets the checkpointer sign first.
-        every_s = checkpoints.INTERVAL_S
-        yield "anchors", "Daily checkpoint", PeriodicTask((thread.post_if_due,), every_s, start_delay_s=every_s)
-    yield "anchors", "Checkpoints", checkpoints.build_task(background.checkpointer)
+    # The services that answer commands, and that decide and run requests.
+    directory = SlackDirectory(sync_client(settings), settings, now_us)
+    transitions = _Transitions(metrics)
+    dependencies = Dependencies(requests=partial(store.SqlRequestRepository, moved=transitions.record))
+    processor = base.build_processor(config, clusters)
+    services = build_approval_services(config, engine, clusters, processor, directory, dependencies)
 
+    # The services that work without a command.
+    checkpointer = checkpoints.build_checkpointer(config, engine, services.requests, services.gate.is_open)
+    monitor = monitoring.build_health_monitor(config, engine, clusters, services.requests, directory)
+    forwarders = feeds.build_forwarders(config, engine)
+    background = BackgroundServices(forwarders, monitor, checkpointer, base.oversight_channels(config))
 
-def _assemble(
-    config: Config,
-    shared: SharedResources,
-    services: ApprovalServices,
-    threads: ThreadPools,
-    background: BackgroundServices,
-    metrics: Metrics,
-) -> Container:
-    loop, settings, inbox = asyncio.get_running_loop(), base.slack_settings(config), shared.inbox
+    # From the database to Slack.
     client = async_client(settings)
-    outbox = store.SqlOutbox(shared.engine)
-    fill = partial(fill_deferred, read=services.read_deferred) if services.read_deferred else None
-    delivery = OutboxSender(outbox, client, now_us, services.cards.hung, services.make, fill_deferred=fill)
-    card_sync = _build_card_sync(config, services, client, settings.language)
-    homes = _build_app_home(shared.engine, services, background, client, threads.looks)
-    background.health_monitor.seen = partial(loop.call_soon_threadsafe, homes.news.set)
+    outbox = store.SqlOutbox(engine)
+    senders = _Senders(
+        delivery=slack_parts.build_delivery(outbox, services, client),
+        card_sync=slack_parts.build_card_sync(config, services, client, settings.language),
+        homes=slack_parts.build_app_home(engine, services, background, client, threads.home_refreshes),
+    )
+    # The senders need the services, so these can only now be told whom to wake.
+    transitions.senders = [senders.delivery.news, senders.card_sync.news]
+    monitor.seen = partial(asyncio.get_running_loop().call_soon_threadsafe, senders.homes.news.set)
 
-    def answered(event: Event) -> None:
+    # From Slack to the inbox, and from there to the services.
+    worker = _build_inbox_worker(inbox, outbox, services, senders, threads, metrics)
+    recorder = InboxRecorder(inbox, worker.wake, threads.recorders)
+    receiver = CommandReceiver(
+        recorder, now_us, settings.language, language_of=services.language_of, told=metrics.record_ack
+    )
+    app = new_app(settings, client)
+    slack_parts.register_handlers(app, services, senders.homes, receiver)
+    socket = None
+    if settings.app_token:
+        socket = SocketConnection(app, settings.app_token)
+    endpoint = None
+    if settings.signing_secret:
+        endpoint = SlackEndpoint(app, SignatureGuard(settings.signing_secret, system_time_us))
+
+    # /readyz and /metrics report on all of the above.
+    periodic_tasks = list(list_periodic_tasks(config, services, background))
+    worker_checks = _list_worker_checks(periodic_tasks, services, senders)
+    token_probe = TokenProbe(sync_client(settings), now_us)
+    health = app_health.build_readiness(inbox, socket, services, background, token_probe.problem, worker_checks)
+    app_health.register_gauges(metrics, engine, health, background)
+
+    return Container(
+        services=services,
+        inbox_worker=worker,
+        delivery=senders.delivery,
+        card_sync=senders.card_sync,
+        homes=senders.homes,
+        slack=socket,
+        web=build_web_app(metrics, health, endpoint),
+        metrics=metrics,
+        workers=threads.workers,
+        rounds=_list_background_threads(services, periodic_tasks),
+    )
+
+
+def _open_thread_pools(cleanup: ExitStack) -> _ThreadPools:
+    # They close in reverse order. A command that ends still hands a call to the recorders, so those close last.
+    recorders = cleanup.enter_context(ThreadPoolExecutor(RECORDERS, "recorder"))
+    workers = cleanup.enter_context(ThreadPoolExecutor(WORKERS, "worker"))
+    home_refreshes = ThreadPoolExecutor(REFRESH_WORKERS, "looks")
+    cleanup.callback(home_refreshes.shutdown, cancel_futures=True)
+    return _ThreadPools(workers, recorders, home_refreshes)
+
+
+def _build_inbox_worker(
+    inbox: store.SqlInbox,
+    outbox: store.SqlOutbox,
+    services: ApprovalServices,
+    senders: _Senders,
+    threads: _ThreadPools,
+    metrics: Metrics,
+) -> InboxWorker:
+    """Build the worker. Its callbacks run in its threads, so they reach the senders through the event loop."""
+    loop = asyncio.get_running_loop()
+
+    def on_answered(event: Event) -> None:
+        """Wake everything for which the command may have left work."""
         metrics.record_command(event)
-        for sender in (delivery, card_sync, homes):
+        for sender in (senders.delivery, senders.card_sync, senders.homes):
             loop.call_soon_threadsafe(sender.news.set)
         services.dispatcher.wake()
         services.lost_steps.wake()
@@ -202,113 +221,28 @@ def _assemble(
 
     def send_progress(interim: Sequence[OutboundMessage]) -> None:
         outbox.put(interim)
-        loop.call_soon_threadsafe(delivery.news.set)
+        loop.call_soon_threadsafe(senders.delivery.news.set)
 
     worker = InboxWorker(
-        services.handler, inbox, build_replies, answered, threads.workers, MAX_CLAIMED, send_progress=send_progress
+        services.handler, inbox, build_replies, on_answered, threads.workers, MAX_CLAIMED, send_progress=send_progress
     )
-    app = new_app(settings, client)
-    register_home_handler(app, homes)
-    recorder = InboxRecorder(inbox, worker.wake, threads.recorders)
-    _register_handlers(
-        app,
-        services,
-        homes,
-        CommandReceiver(recorder, now_us, settings.language, language_of=services.language_of, told=metrics.record_ack),
-    )
-    slack = SocketConnection(app, settings.app_token) if settings.app_token else None
-    endpoint = (
-        SlackEndpoint(app, SignatureGuard(settings.signing_secret, system_time_us)) if settings.signing_secret else None
-    )
-    periodic = [*_background_tasks(config, services, background)]
-    workers = [
-        *(WorkerCheck(component, name, task.last_error) for component, name, task in periodic),
-        WorkerCheck("dispatcher", "Request timers", services.sweep.failures.health_error),
-        WorkerCheck("channels", "Request cards", card_sync.failures.health_error),
-        WorkerCheck("channels", "Messages", delivery.failures.health_error),
-        WorkerCheck("channels", "App Home", homes.failures.health_error),
-    ]
-    health = app_health.build_readiness(
-        shared.inbox, slack, services, background, TokenProbe(sync_client(settings), now_us).problem, workers
-    )
-    app_health.register_gauges(metrics, shared.engine, health, background)
-    web = build_web_app(metrics, health, endpoint)
-    tasks = (services.dispatcher, *filter(None, [services.rollouts]), *(task for _, _, task in periodic))
-    return Container(services, worker, delivery, card_sync, homes, slack, web, metrics, threads.workers, tasks)
+    return worker
 
 
-def _build_card_sync(
-    config: Config, services: ApprovalServices, client: AsyncWebClient, language: Language
-) -> CardSync:
-    has_glass, today = (
-        config.break_glass is not None,
-        CurrentPolicyView(services.users.who, services.handler.workflow).of,
-    )
-    return CardSync(
-        services.cards,
-        services.requests,
-        client,
-        now_us,
-        language,
-        has_glass,
-        services.language_of,
-        today=today,
-        name_approvers=services.name_approvers,
-        are_logs_open=partial(policy.are_logs_open, rules=services.handler.workflow.rules),
-    )
+def _list_worker_checks(
+    periodic_tasks: Sequence[NamedTask], services: ApprovalServices, senders: _Senders
+) -> list[WorkerCheck]:
+    checks = [WorkerCheck(periodic.component, periodic.name, periodic.task.last_error) for periodic in periodic_tasks]
+    checks.append(WorkerCheck("dispatcher", "Request timers", services.sweep.failures.health_error))
+    checks.append(WorkerCheck("channels", "Request cards", senders.card_sync.failures.health_error))
+    checks.append(WorkerCheck("channels", "Messages", senders.delivery.failures.health_error))
+    checks.append(WorkerCheck("channels", "App Home", senders.homes.failures.health_error))
+    return checks
 
 
-def _build_app_home(
-    engine: Engine,
-    services: ApprovalServices,
-    background: BackgroundServices,
-    client: AsyncWebClient,
-    refresh_pool: Executor,
-) -> HomePublisher:
-    repository, handler = services.requests, services.handler
-    glass = services.approvals.load_break_glass_policy
-    snapshots = store.SqlSnapshotRepository(engine, now_us)
-    overview = services.overview
-    loader = HomeLoader(
-        handler.workflow, repository, snapshots, services.audit, services.users.who, glass, overview=overview
-    )
-
-    def changed() -> object:
-        return snapshots.changed(), now_us() // MINUTE_US  # an observation also becomes stale without any event
-
-    def refresh(name: ClusterName) -> None:
-        background.health_monitor.refresh(name)
-        if overview and name not in overview.watched:
-            overview.refresh_hourly_facts(name)
-
-    return HomePublisher(client, loader, changed, refresh, refresh_pool, now_us, handler.language)
-
-
-def _register_handlers(
-    app: AsyncApp, services: ApprovalServices, homes: HomePublisher, receiver: CommandReceiver
-) -> None:
-    """Register the Slack handlers for commands, buttons and forms."""
-    flow, who = services.handler.workflow, services.users.who
-    wizard = Wizard(app, receiver, services.ask, services.drafts, flow, who)
-    editor = ConfEditor(app, receiver, flow, who)
-    filler = CommandFormHandler(app, receiver, flow, who, build_snooze_handler(flow, services.requests.engine, now_us))
-    register_button_handlers(
-        ButtonHandler(
-            app,
-            receiver,
-            services.requests,
-            who,
-            services.approvals,
-            (wizard.open, editor.open, filler.open),
-            ChartRenderer().png,
-            has_form=lambda line: any(form.has_form(line, "") for form in (wizard, editor, filler)),
-            reset_home=homes.reset,
-        )
-    )
-    register_dry_run_handler(app, receiver, DryRunDetails(flow, who, store.SqlOutbox(services.requests.engine).dry_run))
-    if services.overview:
-        register_search_handler(app, services.overview, who)
-    register_editor_handlers(editor)
-    register_form_handlers(filler)
-    register_wizard_handlers(wizard)
-    register_command_handlers(app, receiver, editor.on_command, filler.on_command, wizard.on_command)
+def _list_background_threads(services: ApprovalServices, periodic_tasks: Sequence[NamedTask]) -> tuple[Dispatcher, ...]:
+    threads: list[Dispatcher] = [services.dispatcher]
+    if services.rollouts:
+        threads.append(services.rollouts)
+    threads.extend(periodic.task for periodic in periodic_tasks)
+    return tuple(threads)

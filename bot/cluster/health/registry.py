@@ -6,12 +6,13 @@ from collections.abc import Iterable
 from importlib import import_module
 from pkgutil import iter_modules
 
-from bot.cluster.health import declaration, failed_tasks, host, migration_leftovers, open_measures
+from bot.cluster.health import failed_tasks, host, migration_leftovers, open_measures
 from bot.cluster.health.ceph import osds
 from bot.cluster.health.ceph import status as ceph
 from bot.cluster.health.ceph.causes import explain_down_daemons
 from bot.cluster.health.corosync import membership, network, quorum
 from bot.cluster.health.corosync import service as corosync
+from bot.cluster.health.declaration import Alert, Check, InRollout, Topic
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.guests import backups, copies, down, interrupted, locks, needs, paused, stuck_tasks
 from bot.cluster.health.ha import fencing
@@ -34,9 +35,18 @@ from bot.cluster.health.storage import container_disks, replication
 from bot.cluster.health.storage import status as storage
 from bot.core.action import Finding
 
-Check = declaration.Check
-_HOST_MODULES = [import_module(module.name) for module in iter_modules(host.__path__, f"{host.__name__}.")]
-HOST_CHECKS: tuple[Check, ...] = tuple(module.CHECK for module in _HOST_MODULES if hasattr(module, "CHECK"))
+
+def _find_host_checks() -> tuple[Check, ...]:
+    """Import the modules in `host/`, so that a check there needs no entry in `CHECKS`."""
+    checks = []
+    for entry in iter_modules(host.__path__):
+        module = import_module(f"{host.__name__}.{entry.name}")
+        if hasattr(module, "CHECK"):  # the others are helpers
+            checks.append(module.CHECK)
+    return tuple(checks)
+
+
+HOST_CHECKS = _find_host_checks()
 # Causes come before symptoms, because findings of equal severity keep this order.
 CHECKS = (
     membership.CHECK,
@@ -79,13 +89,35 @@ CHECKS = (
     general.LEFTOVERS_CHECK,
     corosync.LOG_CHECK,
 )
-TOPICS = {topic.key: topic for check in CHECKS for topic in check.covers}
-ALERTS = {alert.kind: (check, alert) for check in CHECKS for alert in check.alerts}
+
+
+def _index_topics() -> dict[str, Topic]:
+    topics = {}
+    for check in CHECKS:
+        for topic in check.covers:
+            topics[topic.key] = topic
+    return topics
+
+
+def _index_alerts() -> dict[str, tuple[Check, Alert]]:
+    alerts = {}
+    for check in CHECKS:
+        for alert in check.alerts:
+            alerts[alert.kind] = (check, alert)
+    return alerts
+
+
+TOPICS = _index_topics()
+"""What a report can list as checked or not checked, by key."""
+ALERTS = _index_alerts()
+"""Each kind of alert, with the check that raises it."""
 
 
 def select(*names: str) -> tuple[Check, ...]:
+    """Return the named checks in the order of `CHECKS`. Raise `KeyError` for an unknown name."""
     by_name = {check.name: check for check in CHECKS}
-    return tuple(sorted((by_name[name] for name in names), key=CHECKS.index))
+    selected = [by_name[name] for name in names]
+    return tuple(sorted(selected, key=CHECKS.index))
 
 
 def all_except(*names: str) -> tuple[Check, ...]:
@@ -94,22 +126,40 @@ def all_except(*names: str) -> tuple[Check, ...]:
 
 
 def run(checks: Iterable[Check], facts: Facts) -> list[Finding]:
-    findings = failed_tasks.without_restated([finding for check in checks for finding in check.run(facts)])
-    findings = shutdown.without_symptoms(shutdown.find_stopping(facts), findings)
-    return units.merge_unit_faults(facts, offer_repairs(facts, explain_down_daemons(facts, findings)))
+    """Run the checks, and combine their findings so that each fault is reported once, with its cause and repair."""
+    findings: list[Finding] = []
+    for check in checks:
+        findings.extend(check.run(facts))
+
+    # The checks do not know of each other, so one may report what another explains better.
+    findings = failed_tasks.without_restated(findings)
+    stopping_nodes = shutdown.find_stopping(facts)
+    findings = shutdown.without_symptoms(stopping_nodes, findings)
+
+    findings = explain_down_daemons(facts, findings)
+    findings = offer_repairs(facts, findings)
+    return units.merge_unit_faults(facts, findings)
 
 
 def topics_of(checks: Iterable[Check]) -> tuple[str, ...]:
-    return tuple(dict.fromkeys(topic for check in checks for topic in check.topics))
+    """Return the keys of the checks' topics, each once."""
+    keys: list[str] = []
+    for check in checks:
+        keys.extend(check.topics)
+    return tuple(dict.fromkeys(keys))
 
 
 def reads_of(checks: Iterable[Check], facts: Facts) -> Reads:
+    """Return the reads on which each of the checks' topics rests."""
     return {key: TOPICS[key].reads(facts) for key in topics_of(checks)}
 
 
-def codes_with(behaviour: declaration.InRollout) -> frozenset[str]:
+def codes_with(behaviour: InRollout) -> frozenset[str]:
     """Return the finding codes for which a rollout behaves that way."""
-    return frozenset(code for check in CHECKS for code in check.codes_with(behaviour))
+    codes: set[str] = set()
+    for check in CHECKS:
+        codes.update(check.codes_with(behaviour))
+    return frozenset(codes)
 
 
 DIAGNOSE = all_except("membership")
