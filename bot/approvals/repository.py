@@ -366,6 +366,9 @@ class RequestRepository(Protocol):
     def ran_since(self, cluster: str, since_us: int) -> list[Request]:
         """Return the cluster's requests outside rollouts that were claimed and have ended since a time."""
 
+    def ended_since(self, cluster: str, since_us: int) -> list[Request]:
+        """Return the cluster's requests outside rollouts that have ended since a time, even without running."""
+
     def events(self, id_: str) -> list[RequestEvent]:
         """Return the request's ledger events, oldest first."""
 

@@ -78,6 +78,7 @@ class Run:
         started_us: When its first step began, or 0.
         is_unknown: Whether it waits for people to confirm its outcome. Its step may still be running.
         nodes: The nodes on which a step has begun, or which one has taken away.
+        serviced_nodes: The nodes that it takes out of service or returns to it, whatever step it has reached.
         claims: Its claims, with the steps that are running or may yet run.
         step: The step that may be running.
     """
@@ -92,6 +93,7 @@ class Run:
     has_ended: bool = False
     guests: tuple[GuestWork, ...] = ()
     nodes: frozenset[str] = frozenset()
+    serviced_nodes: frozenset[str] = frozenset()
     claims: Claims | None = None
     step: Step | None = None
 
@@ -121,6 +123,13 @@ class Work:
     def runs_on(self, node: str) -> list[Run]:
         """Return the unfinished runs that have begun on the node."""
         return [run for run in self.runs if not run.has_ended and node in run.nodes]
+
+    def find_servicing_run(self, node: str) -> Run | None:
+        """Return the unfinished run that drains or returns the node. Any other may only have a step there."""
+        for run in self.runs:
+            if not run.has_ended and node in run.serviced_nodes:
+                return run
+        return None
 
     def find_run(self, node: str, vmid: int) -> Run | None:
         """Return the run that is working on the guest now. A backup works on all the guests that its task lists."""

@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from pathlib import PurePosixPath
 
 from bot.approvals.repository import QueueEntry, RequestRepository
 from bot.approvals.request import BUSY, NEVER_RAN, Progress, Request, State, StepRun
 from bot.cluster.changes.approved_guests import ApprovedGuest, ApprovedGuests
 from bot.cluster.operations.moved_guests import find_moved_guests
 from bot.cluster.pve.resources import LXC
+from bot.cluster.pve.run_record import record_path
 from bot.cluster.work import LAG_S, GuestWork, Operation, Run, Work
+from bot.core.plan import Plan
 from bot.core.units import SECOND_US
 from bot.services.execution.background import find_tasks
 
@@ -54,9 +57,19 @@ def describe_run(request: Request) -> Run:
         has_ended=request.state not in BUSY,
         guests=tuple(guests),
         nodes=frozenset(nodes),
+        serviced_nodes=find_serviced_nodes(plan),
         claims=entry.claims,
         step=plan.steps[min(entry.started_steps)] if entry.started_steps else None,
     )
+
+
+def find_serviced_nodes(plan: Plan) -> frozenset[str]:
+    """Return the nodes whose run record the plan writes or clears. After a recovery, `return` has none to clear."""
+    files = (PurePosixPath(file) for step in plan.steps for file in step.key_files)
+    nodes = {file.parent.name for file in files if str(file) == record_path(file.parent.name)}
+    if plan.action == "return" and "node" in plan.preconditions:
+        nodes.add(str(plan.preconditions["node"]))
+    return frozenset(nodes)
 
 
 def _describe_drain(request: Request) -> Iterator[GuestWork]:
@@ -74,7 +87,7 @@ def _describe_drain(request: Request) -> Iterator[GuestWork]:
 
 
 def _describe_guests(request: Request) -> Iterator[GuestWork]:
-    for guest, steps in _steps_by_guest(request):
+    for guest, steps in steps_by_guest(request):
         begun = [run for run in steps if run.progress not in NEVER_RAN]
         if not begun:
             continue
@@ -88,7 +101,7 @@ def _describe_guests(request: Request) -> Iterator[GuestWork]:
             yield GuestWork(vmid, operation, nodes, "running" if runs else "stopped", ended_us, has_failed)
 
 
-def _steps_by_guest(request: Request) -> Iterator[tuple[ApprovedGuest, Sequence[StepRun]]]:
+def steps_by_guest(request: Request) -> Iterator[tuple[ApprovedGuest, Sequence[StepRun]]]:
     """Yield each guest with its steps. The guests of a list take turns, but those of a backup share their node's."""
     plan = request.plan
     first = 0

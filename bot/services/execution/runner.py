@@ -43,6 +43,7 @@ from bot.services.execution.authorization import approval_error
 from bot.services.execution.background import find_tasks, with_task_results
 from bot.services.execution.bmc_steps import BmcStep
 from bot.services.execution.children import OUTDATED_CODE, RETRY_US, ChildCheck, FreshPlans, scope_error
+from bot.services.execution.failed_saves import find_failed_save
 from bot.services.execution.handover import Handover
 from bot.services.execution.later_emergencies import with_later_emergencies
 from bot.services.execution.memory_wait import require_memory
@@ -235,6 +236,8 @@ class Runner:
                 if request.state is State.APPROVED:  # a claimed child holds the cluster, so it does not rest
                     self._resting_us[request.id] = check.now_us + RETRY_US
                 raise
+        if failed_save := find_failed_save(self.requests, request):
+            return failed_save, None
         with progress.reporting_to(progress.throttled(partial(self._notify, request), self.step_monitor.now_us)):
             replanned = self.workflow.replan(request.plan, request.requirements)
         stale = stale_reason(request.plan, replanned.plan)
@@ -697,8 +700,9 @@ def _try_recheck(
 def _recheck(repository: RequestRepository, processor: CommandProcessor, request: Request) -> Request | None:
     if is_behind_run(repository, request):
         return None
-    replanned = processor.replan(request.plan, request.requirements)
-    stale = stale_reason(request.plan, replanned.plan)
+    stale = find_failed_save(repository, request)
+    if stale is None:
+        stale = stale_reason(request.plan, processor.replan(request.plan, request.requirements).plan)
     if stale is None or is_behind_run(repository, request):
         return None
     why = with_disk_warning(stale, repository, request)

@@ -16,8 +16,8 @@ from bot.cluster.health.nodes.drained import DRAINED
 from bot.cluster.health.nodes.past_outages import WAS_OFF, with_power_offs
 from bot.cluster.health.nodes.power import can_power_on_all, reading_of, with_power
 from bot.cluster.parsing.results import worst_severity
-from bot.cluster.pve.run_record import record_path
 from bot.cluster.quorum.checks import OFFLINE, POWER
+from bot.cluster.work import Run, Work
 from bot.commands.syntax.parser import Command
 from bot.core.action import Finding, Report, Severity, Step
 from bot.core.bmc import powered_on, was_not_needed
@@ -28,6 +28,7 @@ from bot.services.measures.from_runs import is_power_cut
 from bot.services.measures.outages import find_outage
 from bot.services.measures.record import find_power_requests, load_record
 from bot.services.monitoring.planned_outage import PlannedOutage
+from bot.services.own_work import describe_run, find_serviced_nodes
 
 _SHUTDOWN_S = 180  # the LRM may outlive sshd, whose silence ends the run
 
@@ -156,26 +157,33 @@ def _with_run(finding: Finding, runs: Sequence[Request]) -> Finding:
     return _with_drain(finding, runs)
 
 
+def _find_servicing_run(runs: Sequence[Request], node: str) -> Run | None:
+    return Work(tuple(map(describe_run, runs))).find_servicing_run(node)
+
+
 def _with_drain(finding: Finding, runs: Sequence[Request]) -> Finding:
     node = finding.subject.nodes[0]
-    run = next((run for run in runs if node in _brought_up(run) or _has_record(run, node)), None)
     if finding.code == POWERED_OFF.code:
-        return _with_power_off(finding, run) if run else finding
-    if run is None or run.state not in BUSY:
+        for request in runs:
+            if node in _brought_up(request) | find_serviced_nodes(request.plan):
+                return _with_power_off(finding, request)
         return finding
-    if run.state is State.INDETERMINATE:  # `return` would wait in the queue
-        return replace(finding, fix=_RESOLVE_FIRST.format(id=run.id), command="")
-    return Finding(Severity.NOTE, IN_PROGRESS.format(node=node, id=run.id), subject=finding.subject)
+    run = _find_servicing_run(runs, node)
+    if run is None:
+        return finding
+    if run.is_unknown:  # `return` would wait in the queue
+        return replace(finding, fix=_RESOLVE_FIRST.format(id=run.request), command="")
+    return Finding(Severity.NOTE, IN_PROGRESS.format(node=node, id=run.request), subject=finding.subject)
 
 
 def _with_open_return(finding: Finding, runs: Sequence[Request]) -> Finding:
     """Point to a `return` that has begun, instead of offering a second one."""
     node = finding.command.split()[1]
-    for run in runs:
-        if run.state in BUSY and run.plan.action == "return" and run.plan.preconditions.get("node") == node:
-            advice = _RESOLVE_FIRST if run.state is State.INDETERMINATE else _RETURNING
-            return replace(finding, fix=advice.format(node=node, id=run.id), command=f"requests {run.id}")
-    return finding
+    run = _find_servicing_run(runs, node)
+    if run is None or run.action != "return":
+        return finding
+    advice = _RESOLVE_FIRST if run.is_unknown else _RETURNING
+    return replace(finding, fix=advice.format(node=node, id=run.request), command=f"requests {run.request}")
 
 
 def _explain_restart(finding: Finding, runs: Sequence[Request]) -> Finding:
@@ -192,10 +200,6 @@ def _explain_restart(finding: Finding, runs: Sequence[Request]) -> Finding:
             if has_switched and (explained := with_power_on(finding, run.id, record.started_us or 0)):
                 return explained
     return finding
-
-
-def _has_record(run: Request, node: NodeName) -> bool:
-    return any(record_path(node) in step.key_files for step in run.plan.steps)
 
 
 def _without_record(finding: Finding, runs: Sequence[Request]) -> Finding:

@@ -286,16 +286,12 @@ class SqlRequestRepository:
 
     def ran_since(self, cluster: str, since_us: int) -> list[Request]:
         """Return the cluster's requests outside rollouts that were claimed and have ended since a time."""
-        ran = ~IS_CHILD, table.c.fence > 0, table.c.ended_us >= since_us
-        # No index of requests has the cluster or the end, but that of events does.
-        event = audit_event.c
-        # What ran before a reset of the clock may bear a later time. No rollout that has begun outlives a reset.
-        recent = select(event.request_id).where(
-            event.cluster == cluster, event.at_us >= since_us, event.seq > LAST_RESET_SEQ
-        )
-        query = select(table.c.id).where(table.c.id.in_(recent), *ran).order_by(table.c.ended_us, table.c.id)
         with read_tx(self.engine) as connection:
-            return self._load_all(connection, query)
+            return self._load_all(connection, _select_ended(cluster, since_us).where(table.c.fence > 0))
+
+    def ended_since(self, cluster: str, since_us: int) -> list[Request]:
+        with read_tx(self.engine) as connection:
+            return self._load_all(connection, _select_ended(cluster, since_us))
 
     def file(self, filing: Submission, event: Event) -> None:
         """Store a new request together with the event of the command that created it."""
@@ -532,6 +528,17 @@ def _read_request(connection: Connection, id_: str, *, locked: bool) -> Request 
     if row is None:
         return None
     return decode_request(row, connection.execute(_VOTES, key).all(), connection.execute(_STEPS, key).all())
+
+
+def _select_ended(cluster: str, since_us: int) -> Select[Any]:
+    # No index of requests has the cluster or the end, but that of events does.
+    event = audit_event.c
+    # What ran before a reset of the clock may bear a later time. No rollout that has begun outlives a reset.
+    recent = select(event.request_id).where(
+        event.cluster == cluster, event.at_us >= since_us, event.seq > LAST_RESET_SEQ
+    )
+    has_ended = ~IS_CHILD, table.c.ended_us >= since_us
+    return select(table.c.id).where(table.c.id.in_(recent), *has_ended).order_by(table.c.ended_us, table.c.id)
 
 
 def _select_newest(groups: Sequence[Sequence[State]], condition: ColumnElement[bool], most: int) -> Select[Any]:
