@@ -892,7 +892,7 @@ WHICH_CLUSTER = Text("Which cluster? Add --cluster with one of: {known}")
 NO_CHANNEL = Text("Cluster {cluster} has no channel for approvals. Add one to its `channels` in the config.")
 NO_SECRET = Text("This command needs {name} in [clusters.{cluster}]. Add it to the config.")
 READ_ONLY_CLUSTER = Text("Cluster {cluster} is read-only")
-_BEHIND_OWN_WORK = Text("Waiting for an earlier request to release its guests")
+_BEHIND_OWN_WORK = Text("Waiting for an earlier request to release its guests", code="request.behind-own-work")
 _NO_REQUESTERS = Text(
     "“{action}” is refused until a policy names who may request it. Reads and --dry-run still work. {fix}",
     code="policy.no-requesters",

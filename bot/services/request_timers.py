@@ -24,6 +24,7 @@ from bot.core.units import MINUTE_US
 from bot.services.clock_lead import MAX_LEAD_US, describe_lead
 from bot.services.periodic import ItemFailures
 from bot.services.waits.expiry import build_extension, explain_missed_start
+from bot.services.waits.failed_attempts import find_last_failure, find_runs_in_way
 
 log = structlog.get_logger()
 WAITING = (State.PENDING, State.APPROVED)
@@ -126,11 +127,15 @@ class RequestTimers:
         turns = None
         for request in sorted(extendable, key=_urgent_then_oldest):
             turns = turns or Turns(self.requests.line(), at_us)
-            if ahead := turns.find(QueueEntry.of(request)).ahead:
+            if ahead := self._find_ahead(turns, request):
                 self._safely(partial(self._extend, ahead[0]), request)
             elif timers.due_timer(request, at_us):  # at once, so that the next request is not extended on its account
                 self._safely(partial(self._on_time, at_us), request)
                 turns = None
+
+    def _find_ahead(self, turns: Turns, request: Request) -> tuple[QueueEntry, ...]:
+        entry = QueueEntry.of(request)
+        return turns.find(entry).ahead or find_runs_in_way(turns.line, entry, find_last_failure(self.requests, request))
 
     def _extend(self, ahead: QueueEntry, request: Request) -> None:
         self.requests.change(request.id, partial(build_extension, ahead))

@@ -98,3 +98,16 @@ def test_start_waits_if_its_node_has_filled_up_since_the_plan(monkeypatch, free_
     assert ("The free memory of pve03" in card(drill)) == waits
     go_on(drill, "release; wait 60; run")
     assert drill.request.state is State.SUCCEEDED
+
+
+def test_deadline_is_extended_while_the_recheck_waits_for_memory(monkeypatch):
+    drill, id_ = hold("3 stopped", "guest migrate 200 pve03")
+    drill.play("type guest start 300")
+    monkeypatch.setattr(guests, "NODE_MEMORY", guests.USED + (5 << 30))
+    go_on(drill, "wait 10; approve; run")
+    for _ in range(4):
+        go_on(drill, "wait 240; run")
+    assert drill.request.state is State.APPROVED
+    assert id_ in card(drill)
+    go_on(drill, "release; wait 60; run")
+    assert drill.request.state is State.SUCCEEDED

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from bot.core.i18n import Text, UserError
 from bot.core.plan import Plan
+from bot.services.waits.failed_attempts import MEMORY_CODE
 
 
 def require_memory(fresh: Plan) -> None:
@@ -15,5 +16,5 @@ def require_memory(fresh: Plan) -> None:
 
 _MEMORY_TAKEN = Text(
     "The free memory of {nodes} may not suffice while other guests are starting or migrating there",
-    code="request.memory-taken",
+    code=MEMORY_CODE,
 )

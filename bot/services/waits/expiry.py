@@ -31,7 +31,7 @@ def explain_missed_start(requests: RequestRepository, request: Request) -> Text 
         return None
     missed = timers.describe_missed_start(request)
     status = load_status(requests, request)
-    if status.last_failure:
+    if status.last_failure and not status.ahead:
         return _FAILED.format(missed=missed, error=status.last_failure)
     if status.is_at_limit:
         return _AT_LIMIT.format(missed=missed, n=MAX_ORDINARY_RUNS)

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
 
-from bot.approvals.repository import BOT, ClusterBusyError, RequestRepository, RequestUpdate, request_event
-from bot.approvals.request import Request, State
+from bot.approvals.repository import BOT, ClusterBusyError, QueueEntry, RequestRepository, RequestUpdate, request_event
+from bot.approvals.request import BUSY, Request, State
 from bot.approvals.timers import first_start_us
 from bot.core.events import EventType
 from bot.core.i18n import Text, UserError, literal
@@ -14,6 +14,9 @@ from bot.core.redact import redact
 from bot.services.periodic import ShutdownRequestedError
 
 _OUTCOME = "retrying"
+# Only the recheck can see these waits for another run, because the queue reads no node.
+MEMORY_CODE = "request.memory-taken"
+_LOCK_CODE = "request.behind-own-work"
 
 
 @contextmanager
@@ -33,10 +36,36 @@ def recording_failure(requests: RequestRepository, request: Request) -> Iterator
 
 def find_last_failure(requests: RequestRepository, request: Request) -> Text | None:
     """Return the error of the last attempt, unless the request has waited behind another change since."""
-    waits = [event for event in requests.events(request.id) if event.kind == EventType.REQUEST_WAITING]
-    if not waits or waits[-1].outcome != _OUTCOME:
-        return None
-    return literal(waits[-1].detail["error"], waits[-1].detail["error_fr"])
+    was_extended = False
+    for event in reversed(requests.events(request.id)):
+        if event.kind != EventType.REQUEST_WAITING:
+            continue
+        if event.outcome != _OUTCOME:
+            was_extended = True
+            continue
+        failure = literal(event.detail["error"], event.detail["error_fr"]).with_code(event.detail.get("code", ""))
+        return failure if is_wait(failure) or not was_extended else None
+    return None
+
+
+def is_wait(failure: Text) -> bool:
+    """Return whether the attempt has failed only because another run has to end first."""
+    return failure.code in {MEMORY_CODE, _LOCK_CODE}
+
+
+def find_runs_in_way(line: Sequence[QueueEntry], target: QueueEntry, failure: Text | None) -> tuple[QueueEntry, ...]:
+    """Return the runs that hold back a request at its recheck, although the queue would let it start."""
+    if failure is None or target.claims is None:
+        return ()
+    runs = []
+    for run in line:
+        if run.cluster != target.cluster or run.state not in BUSY or run.claims is None:
+            continue
+        takes_memory = bool(run.claims.memory_nodes & target.claims.memory_nodes)
+        works_on_guest = any(step.guest in target.guests for step in run.claims.steps)
+        if (failure.code == MEMORY_CODE and takes_memory) or (failure.code == _LOCK_CODE and works_on_guest):
+            runs.append(run)
+    return tuple(runs)
 
 
 def _record(requests: RequestRepository, request: Request, error: Text) -> None:
@@ -49,6 +78,8 @@ def _record(requests: RequestRepository, request: Request, error: Text) -> None:
         if current.state is not State.APPROVED or at_us < first_start_us(current):
             return None
         detail = {"error": english, "error_fr": redact(error.render("fr"))}
+        if error.code:
+            detail["code"] = error.code
         return RequestUpdate(events=(request_event(current, EventType.REQUEST_WAITING, BOT, _OUTCOME, **detail),))
 
     requests.change(request.id, edit)

@@ -12,7 +12,7 @@ from bot.approvals.requirements import can_view
 from bot.core.events import EventType
 from bot.core.i18n import Text, UserError
 from bot.core.identity import User
-from bot.services.waits.failed_attempts import find_last_failure
+from bot.services.waits.failed_attempts import find_last_failure, find_runs_in_way
 
 MAX_NAMED = 2  # of the requests ahead, and of those passed
 
@@ -37,7 +37,7 @@ class QueueStatus:
     """A request's `Turn` at the time `at_us`, as one reader may see it.
 
     Attributes:
-        last_failure: Why the bot could not start an approved request that has nothing ahead.
+        last_failure: Why the bot could not start an approved request that has nothing ahead in the queue.
         suspension: Why the bot starts no change at all.
     """
 
@@ -79,6 +79,10 @@ def describe_turn(
     turns, target = read_turns(), QueueEntry.of(request)
     at_us = turns.at_us
     turn = turns.find(target, request.requirements.cooldown_s)
+    last_failure = None
+    if request.state is State.APPROVED and not turn.ahead:
+        last_failure = find_last_failure(requests, request)
+        turn = replace(turn, ahead=find_runs_in_way(turns.line, target, last_failure))
     # An urgent request's way out may name any run. Otherwise, the rest of a long queue is only counted.
     named = (*turn.ahead, *turn.overruled, *turn.passed[:MAX_NAMED]) if target.is_urgent else turn.ahead[:MAX_NAMED]
     others = {entry.id: OtherChange(entry) for entry in (*turn.ahead, *turn.passed)}
@@ -89,7 +93,6 @@ def describe_turn(
     status = QueueStatus(at_us, ahead, overruled, turn.is_at_limit, passed)
     if request.state is not State.APPROVED:
         return status
-    last_failure = None if ahead else find_last_failure(requests, request)
     return replace(status, last_failure=last_failure, suspension=_find_suspension(requests))
 
 

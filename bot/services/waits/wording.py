@@ -15,6 +15,7 @@ from bot.core.i18n import Text, join_texts
 from bot.core.times.parsing import format_timestamp
 from bot.core.times.windows import next_closing_us, windows_open_at
 from bot.core.units import MINUTE_US, SECOND_US
+from bot.services.waits.failed_attempts import is_wait
 from bot.services.waits.passing import passed_rows
 from bot.services.waits.status import MAX_NAMED, OtherChange, QueueStatus
 from bot.services.waits.way_out import describe_way_out
@@ -50,6 +51,8 @@ def _describe_delay(request: Request, status: QueueStatus) -> Text | None:
     start_us = first_start_us(request)
     if start_us > max(status.at_us, request.not_before_us or 0):
         return _HOURS_BEGIN.format(moment=format_timestamp(start_us))
+    if status.last_failure and is_wait(status.last_failure):
+        return status.last_failure
     if status.last_failure:
         return _RETRYING.format(error=status.last_failure)
     is_overdue = status.at_us >= start_us + MINUTE_US

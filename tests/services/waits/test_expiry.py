@@ -108,3 +108,18 @@ def test_extension_needs_an_authentic_event(site):
     )
     unbounded = replace(events[-1], detail={"set": {"execute_by_us": 1 << 60}})
     assert integrity_error(replace(request, execute_by_us=1 << 60), [*events, unbounded])
+
+
+def test_forced_stop_waits_visibly_for_a_backup_that_has_locked_its_guest_since(site, monkeypatch):
+    force = site.submit("guest shutdown 200 --force")
+    monkeypatch.setattr(site.cluster, "_pace", 100)
+    backup = site.start("guest backup 200")
+    site.approve(force)
+    for _ in range(4):
+        site.tick(5 * MINUTE_S)
+        assert site.get(force).state is State.APPROVED
+        card = site.text(force)
+        assert "Queued behind" in card
+        assert backup in card
+        assert "failed" not in card
+    assert site.run_to_end(force, 5 * MINUTE_S).state is State.SUCCEEDED
