@@ -53,6 +53,14 @@ def test_forced_stop(site, show):
     show(force, "unknown", "Cannot tell if")
 
 
+def test_emergency_that_passes_earlier_changes(site, show):
+    site.move(site.hold("guest snapshot 300"), Trigger.LOSE)
+    for line in ("guest backup 200,300", "guest reboot 200", "guest snapshot 200"):
+        site.clock.advance(1)
+        site.approved(line)
+    show(site.submit("guest shutdown 200 --force"), "passes", "Will go ahead of")
+
+
 def test_recover(site, show):
     show(site.recover_behind_migration(), "recover", "Recover the other guests")
 

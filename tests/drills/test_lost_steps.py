@@ -13,7 +13,7 @@ from bot.core.events import EventType
 from bot.core.i18n import UserError
 from bot.services.execution.resumption import LostStepWatch
 from bot.slack.views.cannot_tell import render_form
-from bot.store import verify_database
+from bot.store import SqlCheckpoints, verify_database
 from bot.store.admin.erase import erase_output
 from bot.store.db import tables
 from tests.drills.drill import play
@@ -23,6 +23,7 @@ from tests.drills.test_doubt import in_effect, lose
 from tests.drills.test_open_measures import RUN, execute, go_on, record
 from tests.drills.test_overlaps import hold
 from tests.support.builders import ALICE, BOB, CAROL
+from tests.support.ledger_export import KEY, SIGNER, ExportFixture
 
 RUNNING = "request.step-running"
 HANGS = "its console hangs"
@@ -100,6 +101,17 @@ def test_followed_step_ends_with_its_real_result(restart):
     kinds = [event.kind for event in drill.deployment.bot.requests.events(id_)]
     assert kinds.count(EventType.RUN_STARTED) == len(request.steps)
     assert_log_verifies(drill)
+
+
+def test_standalone_verifier_accepts_a_resumed_run(tmp_path):
+    drill, id_ = lose_held("3", "guest migrate 200 pve01")
+    assert state_of(go_on(drill, "reconnect; follow; release"), id_) is State.SUCCEEDED
+    engine = drill.deployment.engine
+    export = ExportFixture(engine, tmp_path, (SqlCheckpoints(engine, drill.site.clock).sign(SIGNER),))
+    for only in (None, id_):
+        export.write(only)
+        exit_code, output = export.verify("--pubkey", KEY)
+        assert (exit_code, output.split(":")[0]) == (0, "intact")
 
 
 def test_step_can_be_lost_and_followed_twice():

@@ -7,11 +7,17 @@ import pytest
 
 from bot.approvals.request import State
 from bot.commands.plans.planner import stale_reason
+from bot.commands.syntax.parser import parse
+from bot.core.action import Severity
 from bot.core.i18n import UserError
 from bot.demo.cluster.model import pmxcfs
+from bot.services.overview.action import ACTION as OVERVIEW
+from bot.services.overview.service import OverviewService
+from bot.store.repositories.hourly_facts import SqlHourlyFacts
 from tests.drills.drill import play
 from tests.drills.test_doubt import lose
 from tests.drills.test_overlaps import DELETION, SNAPSHOTS, go_on, hold, locks
+from tests.support.builders import ALICE
 
 SNAPSHOT, ROLLBACK, MIGRATION = "guest snapshot 200 new", "guest rollback 200 before", "guest migrate 200 pve01"
 WARNING = "this plan no longer fits"
@@ -112,6 +118,71 @@ def test_own_lock_is_not_reported_as_stale(ahead, title):
     assert "guest.in-request" in codes(drill, f"guest unlock {vmid}")
     drill.play("watch")
     assert "unlock" not in drill.shown
+
+
+def list_warnings(drill, vmid):
+    """Return what the reports warn of, and what the watch has alerted on."""
+    warnings = set()
+    for line in (f"guests {vmid}", "guests", "tasks", "diagnose", "status"):
+        drill.play(f"type {line}")
+        warnings |= {(line, finding.code) for finding in drill.answer.report.findings if is_warning(finding)}
+    drill.play("watch")
+    deployment = drill.deployment
+    hourly_facts = SqlHourlyFacts(deployment.engine, drill.site.clock)
+    processor = deployment.bot.runner.workflow
+    processor = replace(processor, actions={**processor.actions, "overview": OVERVIEW})
+    overview = OverviewService(processor, deployment._monitor, hourly_facts, {})
+    report = overview.answer(parse("overview", processor.actions), ALICE, None)
+    warnings |= {("overview", finding.code) for finding in report.findings if is_warning(finding)}
+    return warnings | list_alerts(drill)
+
+
+def list_alerts(drill):
+    return {("alert", line.trouble.about) for incident in drill.deployment.open_incidents for line in incident.lines}
+
+
+def is_warning(finding):
+    return finding.level not in {Severity.GOOD, Severity.NOTE}
+
+
+@pytest.mark.parametrize(
+    ("ahead", "title", "qemu_state"),
+    [
+        (SNAPSHOT, "", "running"),
+        (f"{SNAPSHOT} --ram", "", "save-vm"),
+        (ROLLBACK, "Roll", "prelaunch"),
+        (MIGRATION, "", "running"),
+        (MIGRATION, "", "finish-migrate"),
+        (MIGRATION, "", "postmigrate"),
+    ],
+)
+def test_own_work_adds_no_warning(ahead, title, qemu_state):
+    usual = list_warnings(play(f"{SNAPSHOTS}; wait 900"), 200)
+    drill, _ = hold(SNAPSHOTS, ahead, title)
+    if qemu_state != "running":
+        drill.site.cluster.change(lambda state: replace(state, paused_guests=((200, qemu_state),)))
+    assert list_warnings(drill, 200) == usual
+    drill.play("type guest shutdown 200")
+    assert drill.answer.proposal, drill.answer.report
+
+
+def test_passing_state_without_a_run_refuses_a_change():
+    drill = play(f"{SNAPSHOTS}; wait 900")
+    drill.site.cluster.change(lambda state: replace(state, paused_guests=((200, "save-vm"),)))
+    assert "guest.paused" in codes(drill, "guest shutdown 200")
+
+
+@pytest.mark.parametrize("line", ["update --all", "reboot pve02", "evacuate pve02"])
+def test_locks_of_has_migrations_during_a_drain_raise_no_alert(line):
+    usual = list_alerts(play("3 ha; wait 900; watch"))
+    drill, _ = hold("3 ha", line, "Live-migrate")
+    set_locks(drill, {201: "migrate", 202: "migrate"})
+    hide_tasks(drill)
+    assert "guest.left-locked" not in codes(drill, "diagnose")
+    drill.play("watch")
+    assert list_alerts(drill) == usual
+    set_locks(drill, {100: "migrate"})  # which no drain has moved yet
+    assert "guest.left-locked" in codes(drill, "diagnose")
 
 
 @pytest.mark.parametrize(("vmid", "lock"), [(100, "snapshot"), (200, "migrate")])

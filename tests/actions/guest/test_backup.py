@@ -156,6 +156,8 @@ def test_backup_releases_the_cluster_locks_its_guests_and_survives_a_restart(sit
         "ha add 103",
         "evacuate pve02",
         "reboot pve03",
+        "maintenance enter pve01",
+        "poweroff pve03",
     ],
 )
 def test_request_waits_out_a_backup(site, line, is_earlier):
@@ -163,7 +165,9 @@ def test_request_waits_out_a_backup(site, line, is_earlier):
     backup = site.start("guest backup web,db,old,mail")
     site.tick(GUEST_S / 4)
     waiting = waiting or site.submit(line)
-    site.act(InteractionType.APPROVE, waiting, *([ALICE] if is_routine(site.get(waiting).plan) else []))
+    site.act(
+        InteractionType.APPROVE, waiting, *([ALICE] if site.get(waiting).requirements.needs_only_requester else [])
+    )
     site.tick()
     assert site.get(waiting).state is State.APPROVED
     assert [other.entry.id for other in load_status(site.bot.requests, site.get(waiting)).ahead] == [backup]

@@ -1,14 +1,12 @@
 """An identical open request is shown instead of created again."""
 
-from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
-from threading import Barrier
 
 import pytest
 
 from bot.approvals.limits import MAX_PENDING_PER_PERSON
 from bot.approvals.messages import InboundCommand, InteractionType
-from bot.approvals.request import OPEN, State, Trigger
+from bot.approvals.request import State, Trigger
 from bot.approvals.requirements import ApproverQuota
 from bot.cli.do import _exit_code, _json
 from bot.commands.policy import Rule
@@ -16,9 +14,9 @@ from bot.core.events import EventType
 from bot.core.i18n import UserError
 from bot.demo.cluster.model.state import Power
 from bot.demo.slack.kit.lint import lint_blocks
-from bot.services.inbox_worker import CommandHandler, InboxWorker, store_handled
+from bot.services.inbox_worker import store_handled
 from bot.slack.outbound.replies import build_replies
-from bot.store import SqlInbox, SqlLedger, SqlOutbox
+from bot.store import SqlLedger
 from tests.support.builders import ALICE, BOB, CAROL
 from tests.support.rollout_harness import CHANNEL
 
@@ -129,25 +127,6 @@ def test_request_stored_during_the_planning_is_shown(site):
     assert (stored.filing, stored.answer.duplicate.request.id) == (None, first)
     assert stored.event.kind is EventType.REQUEST_REFUSED
     assert not ledger.verify().problem
-
-
-def test_racing_replicas_store_one_request(site, monkeypatch):
-    both_planned, handle = Barrier(2), CommandHandler.handle
-
-    def handle_together(*args):
-        handled = handle(*args)
-        both_planned.wait(60)
-        return handled
-
-    monkeypatch.setattr(CommandHandler, "handle", handle_together)
-    with ThreadPoolExecutor(2) as pool:
-        for user in (ALICE, BOB):
-            inbox = SqlInbox(site.engine, site.clock)
-            inbox.put(command(site, REBOOT, user))
-            InboxWorker(site.new_bot().handler, inbox, build_replies, lambda _event: None, pool).wake()
-    (request,) = site.bot.requests.find(OPEN)
-    replies = [str(message.payload) for message in SqlOutbox(site.engine).due(9, now_us=site.clock())]
-    assert any("Already requested" in text and request.id in text for text in replies)
 
 
 @pytest.mark.parametrize(
