@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from pathlib import PurePosixPath
 
 from bot.approvals.repository import QueueEntry, RequestRepository
 from bot.approvals.request import BUSY, NEVER_RAN, Progress, Request, State, StepRun
 from bot.cluster.changes.approved_guests import ApprovedGuest, ApprovedGuests
 from bot.cluster.operations.moved_guests import find_moved_guests
+from bot.cluster.pve.guests.config import NODES_DIR
 from bot.cluster.pve.resources import LXC
 from bot.cluster.pve.run_record import record_path
 from bot.cluster.work import LAG_S, GuestWork, Operation, Run, Work
@@ -65,8 +65,12 @@ def describe_run(request: Request) -> Run:
 
 def find_serviced_nodes(plan: Plan) -> frozenset[str]:
     """Return the nodes whose run record the plan writes or clears. After a recovery, `return` has none to clear."""
-    files = (PurePosixPath(file) for step in plan.steps for file in step.key_files)
-    nodes = {file.parent.name for file in files if str(file) == record_path(file.parent.name)}
+    nodes = set()
+    for step in plan.steps:
+        for file in step.key_files:
+            node = file.removeprefix(f"{NODES_DIR}/").partition("/")[0]
+            if file == record_path(node):
+                nodes.add(node)
     if plan.action == "return" and "node" in plan.preconditions:
         nodes.add(str(plan.preconditions["node"]))
     return frozenset(nodes)
