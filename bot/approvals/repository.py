@@ -290,11 +290,6 @@ class RequestRepository(Protocol):
         A claim whose event has been pruned counts as event 1.
         """
 
-    def find_recent(
-        self, states: Collection[State], cluster: str, actions: Collection[str], among: int
-    ) -> list[Request]:
-        """Return the requests for `actions` that are `among` the cluster's newest, newest first."""
-
     def find_ended(self, states: Collection[State], after_seq: int, limit: int) -> EndedRequests:
         """Return the requests that reached one of these final states after an audit event.
 
@@ -335,11 +330,6 @@ class RequestRepository(Protocol):
 
     def children(self, parent_id: str) -> list[Request]:
         """Return a rollout's children by position. Raise `CorruptRequestError` if one cannot be decoded."""
-
-    def change_rollout(
-        self, id_: str, edit: Callable[[Request, Sequence[Request], int], RequestUpdate | None]
-    ) -> Request:
-        """Update a rollout as `change` does. `edit` also receives the children, which cannot change meanwhile."""
 
     def add_child(
         self, parent_id: str, build: Callable[[Request, Sequence[Request], int], NewChild | None]

@@ -35,7 +35,7 @@ from tests.model.stepping import IDLE, SteppedWorker
 
 TICK_US = 50 * SECOND_US
 MAX_ROUNDS = 200
-WRITES = frozenset({"change", "change_rollout", "add_child"})
+WRITES = frozenset({"change", "add_child"})
 # Every write, the commands sent to nodes, and the reads on which a later write rests.
 PAUSES = WRITES | {"start", "children", "events", "ran_since", "plan_child", "check_soak"}
 

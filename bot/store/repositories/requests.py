@@ -18,7 +18,6 @@ from sqlalchemy import (
     Select,
     bindparam,
     insert,
-    or_,
     select,
     true,
     union_all,
@@ -175,16 +174,6 @@ class SqlRequestRepository:
         with read_tx(self.engine) as connection:
             return self._load_readable(connection, lambda most: _select_newest(groups, condition, most), limit)
 
-    def find_recent(
-        self, states: Collection[State], cluster: str, actions: Collection[str], among: int
-    ) -> list[Request]:
-        """Return the requests for `actions` that are `among` the cluster's newest. No other plan is decoded."""
-        newest = _select_newest([[state] for state in sorted(states)], (table.c.cluster == cluster) & ~IS_CHILD, among)
-        starts = (table.c.plan_text.startswith(f'{{"action":"{action}",') for action in actions)  # canonical JSON
-        query = select(table.c.id).where(table.c.id.in_(newest.limit(among)), or_(*starts))
-        with read_tx(self.engine) as connection:
-            return self._load_readable(connection, lambda _most: query.order_by(table.c.created_us.desc()), among)
-
     def find_ended(self, states: Collection[State], after_seq: int, limit: int) -> EndedRequests:
         newest = _select_newest([[state] for state in sorted(states)], true(), limit).limit(limit)
         with read_tx(self.engine) as connection:
@@ -234,14 +223,6 @@ class SqlRequestRepository:
         with read_tx(self.engine) as connection:
             parent = self._load(connection, parent_id)
             return _load_children(connection, parent) if parent else []
-
-    def change_rollout(
-        self, id_: str, edit: Callable[[Request, Sequence[Request], int], RequestUpdate | None]
-    ) -> Request:
-        """Apply `edit` atomically to a rollout, given its children."""
-        return self._change(
-            id_, lambda connection, parent, at_us: edit(parent, _load_children(connection, parent), at_us)
-        )
 
     def add_child(
         self, parent_id: str, build: Callable[[Request, Sequence[Request], int], NewChild | None]
