@@ -300,6 +300,7 @@ ACTION = Action(
         Subcommand(
             name="backups",
             summary=SUMMARY,
+            examples=("backups", "backups 101", "backups --node pve02"),
             args=BackupsArgs,
             facts=Facts,
             followup_reads=lambda _args, facts: {
@@ -315,5 +316,4 @@ ACTION = Action(
         "is good if it is complete and has not failed verification. It is overdue 6 hours after the longest gap in "
         "its job's schedule. Listings are kept for 5 minutes; a storage that cannot be listed means unknown."
     ),
-    examples=("backups", "backups 101", "backups --node pve02"),
 )

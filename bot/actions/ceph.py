@@ -274,10 +274,15 @@ ACTION = Action(
     group="guests",
     summary=SUMMARY,
     help=HELP,
-    examples=("ceph",),
     subcommands=(
         Subcommand(
-            name="ceph", summary=SUMMARY, args=CephArgs, facts=Facts, followup_reads=followup_reads, report=report
+            name="ceph",
+            summary=SUMMARY,
+            examples=("ceph",),
+            args=CephArgs,
+            facts=Facts,
+            followup_reads=followup_reads,
+            report=report,
         ),
     ),
 )

@@ -61,6 +61,7 @@ from bot.core.bmc import Bmcs, BmcState
 from bot.core.i18n import Text, UserError, suggest
 from bot.core.names import NodeName
 from bot.core.sizes import format_bytes
+from bot.core.traits import Trait
 
 CLOCK_LIMIT_US = 1_000_000  # certificates, HA and Ceph need less than 1 s of skew between nodes
 RECENT_S = 600
@@ -496,10 +497,12 @@ ACTION = Action(
     name="nodes",
     group="health",
     summary=Text("CPU, memory, guests and uptime of each node"),
+    traits=Trait.EXPLAINS_REINSTALLED_NODES | Trait.BUTTONS_NAME_CLUSTER,
     subcommands=(
         Subcommand(
             name="nodes",
             summary=Text("Show all nodes side by side, or one of them"),
+            examples=("nodes", "nodes pve01"),
             args=Args,
             facts=Facts,
             report=report,

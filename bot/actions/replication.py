@@ -229,11 +229,11 @@ ACTION = Action(
     group="guests",
     summary=SUMMARY,
     help=HELP,
-    examples=("replication", "replication 101", "replication --node pve02", "replication disable 101-0"),
     subcommands=(
         Subcommand(
             name="replication",
             summary=SUMMARY,
+            examples=("replication", "replication 101", "replication --node pve02"),
             args=ReplicationArgs,
             facts=Facts,
             followup_reads=followup_reads,

@@ -383,10 +383,15 @@ ACTION = Action(
     group="guests",
     summary=SUMMARY,
     help=HELP,
-    examples=("storage", "storage local-lvm", "storage --node pve02"),
     subcommands=(
         Subcommand(
-            name="storage", summary=SUMMARY, args=StorageArgs, facts=Facts, followup_reads=followup_reads, report=report
+            name="storage",
+            summary=SUMMARY,
+            examples=("storage", "storage local-lvm", "storage --node pve02"),
+            args=StorageArgs,
+            facts=Facts,
+            followup_reads=followup_reads,
+            report=report,
         ),
     ),
 )

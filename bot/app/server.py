@@ -22,7 +22,7 @@ from bot.app.setup_changes import last_setup_change, watch_setup_changes
 from bot.app.signals import ProcessSignals, wait_for_any
 from bot.app.web.app import build_server
 from bot.app.web.reloadable import ReloadableApp
-from bot.commands.policy import OPT_IN_ACTIONS, RISKS
+from bot.commands.policy import OPT_INS, RISKS
 from bot.config.loader import Config, ConfigError, database_url
 from bot.config.open_changes import check_open_changes
 from bot.core.action import Finding
@@ -100,7 +100,7 @@ async def serve(
 
 
 def _warn_about_open_changes(config: Config) -> None:
-    _log_warnings(check_open_changes(config, RISKS, OPT_IN_ACTIONS))
+    _log_warnings(check_open_changes(config, RISKS, OPT_INS))
 
 
 def _log_warnings(findings: Iterable[Finding]) -> None:

@@ -27,7 +27,7 @@ from bot.cli.options import AsJson, ConfigFile
 from bot.cli.output import format_finding, language, print_json, print_line
 from bot.cli.progress import notice_if_slow
 from bot.cli.slack_setup import find_token_mistake, unsaved_proxy
-from bot.commands.policy import OPT_IN_ACTIONS, RISKS
+from bot.commands.policy import OPT_INS, RISKS
 from bot.commands.reads.node_reads import NodeRead
 from bot.commands.replies.approval_summary import check_routine
 from bot.config.loader import Config, ConfigError, resolve_secret, secret_references
@@ -110,9 +110,9 @@ def _collect(config: Path, *, slack: bool, ssh: bool) -> list[Section]:
         lines += [("config", finding) for finding in (*read.warnings, *check_watches(read, config))]
         commands = [table.declare(name) for name, table in read.commands.items()]
         lines += [("config", finding) for finding in check_commands(commands)]
-        lines += [("policy", finding) for finding in check_open_changes(read, RISKS, OPT_IN_ACTIONS)]
+        lines += [("policy", finding) for finding in check_open_changes(read, RISKS, OPT_INS)]
         lines += _check_empty_groups(read)
-        lines += [("policy", finding) for finding in check_disabled_changes(read, RISKS, OPT_IN_ACTIONS)]
+        lines += [("policy", finding) for finding in check_disabled_changes(read, RISKS, OPT_INS)]
         rules = base.build_rules(read)
         lines += [("policy", finding) for finding in check_readers(read, rules)]
         lines += [("policy", finding) for finding in check_open_snoozes(read, rules)]

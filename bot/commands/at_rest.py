@@ -20,15 +20,14 @@ from bot.cluster.pve.tasks.activity import RecentTasks
 from bot.cluster.pve.tasks.running import Tasks
 from bot.cluster.work import Work
 from bot.commands.reads.gather import declared_fields, with_field
+from bot.commands.syntax.parser import Command
 from bot.core.action import PerNode
-
-# An emergency does not wait, so it has to see the locks of the steps that it passes.
-_WAITING_ACTIONS = frozenset({"guest", "ha", "evacuate", "maintenance", "reboot", "update", "poweroff"})
+from bot.core.traits import Trait
 
 
-def at_rest(action: str, facts: Any, work: Work) -> Any:
+def at_rest(command: Command, facts: Any, work: Work) -> Any:
     """Return the facts without the locks and tasks of the bot's runs, or the same object if they show none."""
-    if action not in _WAITING_ACTIONS or not work.runs:
+    if not command.has(Trait.WAITS_FOR_GUESTS) or not work.runs:
         return facts
     for path, kind, _ in declared_fields(type(facts)):
         settle = _SETTLERS.get(get_args(kind)[0]) if get_origin(kind) is PerNode else None

@@ -2,142 +2,203 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import cast
 
 from bot.approvals.requirements import ANYONE, NO_ACCESS, REQUESTER, ApprovalRequirements, ApproverQuota, is_reader
 from bot.cluster.host.services import PMXCFS
-from bot.commands.plans import routine_commands
 from bot.commands.syntax.parser import Command
 from bot.core.action import Finding, Risk, Severity
 from bot.core.declared_command import RUN_ACTION, policy_name
 from bot.core.i18n import Text, UserError, join_texts
 from bot.core.identity import MembershipStatus, User, channel_group, check_membership, permanent_group_error
 from bot.core.names import ClusterName
-from bot.core.opt_in import enables, is_enabled_by_groups, names_action, needs_enabling
+from bot.core.opt_in import OptIn, enables, is_enabled_by_groups, names_action, needs_enabling
 from bot.core.overrides import may_lose_data
 
-# The risk of each (action, subcommand). Anything not listed is treated as destructive.
-RISKS: Mapping[tuple[str, str], Risk] = {
-    ("status", "status"): Risk.READ,
-    ("overview", "overview"): Risk.READ,
-    ("nodes", "nodes"): Risk.READ,
-    ("expected", "expected"): Risk.READ,
-    ("expected", "set"): Risk.DESTRUCTIVE,
-    ("reset", "reset"): Risk.DESTRUCTIVE,
-    ("build", "build"): Risk.DESTRUCTIVE,
-    ("create", "create"): Risk.DESTRUCTIVE,
-    ("join", "join"): Risk.DESTRUCTIVE,
-    ("remove", "remove"): Risk.DESTRUCTIVE,
-    ("evacuate", "evacuate"): Risk.DESTRUCTIVE,
-    ("updates", "updates"): Risk.READ,
-    ("updates", "refresh"): Risk.CHANGE,
-    ("updates", "repair"): Risk.DESTRUCTIVE,
-    ("update", "update"): Risk.DESTRUCTIVE,
-    ("reboot", "reboot"): Risk.DESTRUCTIVE,
-    ("poweroff", "poweroff"): Risk.DESTRUCTIVE,
-    ("power", "status"): Risk.READ,
-    ("power", "on"): Risk.CHANGE,  # but see `risk_of`
-    ("power", "off"): Risk.DESTRUCTIVE,
-    ("power", "cycle"): Risk.DESTRUCTIVE,
-    ("return", "return"): Risk.DESTRUCTIVE,  # like evacuate, it restarts containers
-    ("requests", "list"): Risk.READ,
+
+@dataclass(frozen=True)
+class ActionPolicy:
+    """What holds for an action before any rule of the config applies.
+
+    Attributes:
+        risks: The risk of each subcommand. One that is not listed is destructive.
+        opt_in: What is off until a rule enables it, so that an upgrade opens nothing new to the workspace.
+        routine: The subcommands that can be routine. `bot.commands.plans.routine` decides for each plan.
+        raised_by_accept: The subcommands that `--accept` can make destructive. See `risk_of`.
+        private: The reads that cannot be shared: they concern keys or accounts, may hold secrets, or only open a form.
+    """
+
+    risks: Mapping[str, Risk]
+    opt_in: OptIn | None = None
+    routine: tuple[str, ...] = ()
+    raised_by_accept: tuple[str, ...] = ()
+    private: tuple[str, ...] = ()
+
+
+# An action never declares any of this itself, so that a reviewer has one table to read.
+ACTION_POLICIES: Mapping[str, ActionPolicy] = {
+    "status": ActionPolicy({"status": Risk.READ}),
+    "overview": ActionPolicy({"overview": Risk.READ}),
+    "nodes": ActionPolicy({"nodes": Risk.READ}),
+    "expected": ActionPolicy({"expected": Risk.READ, "set": Risk.DESTRUCTIVE}),
+    "reset": ActionPolicy({"reset": Risk.DESTRUCTIVE}),
+    "build": ActionPolicy({"build": Risk.DESTRUCTIVE}),
+    "create": ActionPolicy({"create": Risk.DESTRUCTIVE}),
+    "join": ActionPolicy({"join": Risk.DESTRUCTIVE}),
+    "remove": ActionPolicy({"remove": Risk.DESTRUCTIVE}),
+    "evacuate": ActionPolicy({"evacuate": Risk.DESTRUCTIVE}),
+    "updates": ActionPolicy(
+        {"updates": Risk.READ, "refresh": Risk.CHANGE, "repair": Risk.DESTRUCTIVE}, routine=("refresh",)
+    ),
+    "update": ActionPolicy({"update": Risk.DESTRUCTIVE}),
+    "reboot": ActionPolicy({"reboot": Risk.DESTRUCTIVE}),
+    "poweroff": ActionPolicy({"poweroff": Risk.DESTRUCTIVE}, opt_in=OptIn(by_name_only=True)),
+    "power": ActionPolicy(
+        {"status": Risk.READ, "on": Risk.CHANGE, "off": Risk.DESTRUCTIVE, "cycle": Risk.DESTRUCTIVE},
+        opt_in=OptIn(risks=(Risk.DESTRUCTIVE,), by_name_only=True),
+        raised_by_accept=("on",),
+    ),
+    "return": ActionPolicy({"return": Risk.DESTRUCTIVE}),  # like evacuate, it restarts containers
     # These change a request, never a cluster, and `decide` authorizes them.
-    ("requests", "cancel"): Risk.READ,
-    ("requests", "deny"): Risk.READ,
-    ("requests", "stop"): Risk.READ,
+    "requests": ActionPolicy({"list": Risk.READ, "cancel": Risk.READ, "deny": Risk.READ, "stop": Risk.READ}),
     # These change what the bot says, never a cluster, so they take effect without a request.
-    **{(action, verb): Risk.CHANGE for action in ("ack", "snooze") for verb in ("set", "end")},
-    ("ack", "list"): Risk.READ,
-    ("snooze", "list"): Risk.READ,
-    ("audit", "list"): Risk.READ,
-    ("audit", "show"): Risk.READ,
-    ("audit", "request"): Risk.READ,
-    ("audit", "verify"): Risk.READ,
-    ("audit", "chart"): Risk.READ,
-    ("audit", "export"): Risk.CHANGE,
-    ("history", "list"): Risk.READ,
-    ("history", "export"): Risk.CHANGE,
-    ("qdevice", "status"): Risk.READ,
-    ("qdevice", "setup"): Risk.DESTRUCTIVE,
-    ("qdevice", "restore"): Risk.DESTRUCTIVE,
-    ("qdevice", "remove"): Risk.DESTRUCTIVE,
-    ("links", "status"): Risk.READ,
-    ("links", "add"): Risk.DESTRUCTIVE,
-    ("links", "remove"): Risk.DESTRUCTIVE,
-    ("links", "priority"): Risk.CHANGE,
-    ("wizard", "wizard"): Risk.READ,  # opens a form that submits `build`
-    ("diagnose", "diagnose"): Risk.READ,
-    ("diagnose", "join"): Risk.READ,
-    ("diagnose", "quorum"): Risk.READ,
-    ("diagnose", "corosync"): Risk.READ,
-    ("diagnose", "certs"): Risk.READ,
-    ("links", "test"): Risk.DESTRUCTIVE,
-    ("certs", "status"): Risk.READ,
-    ("certs", "update"): Risk.CHANGE,
-    ("certs", "renew"): Risk.CHANGE,
-    ("certs", "backup"): Risk.READ,
-    ("certs", "renew-ca"): Risk.DESTRUCTIVE,
-    ("certs", "acme list"): Risk.READ,
-    ("certs", "acme account register"): Risk.CHANGE,
-    ("certs", "acme plugin add"): Risk.CHANGE,
-    ("certs", "acme domain"): Risk.CHANGE,
-    ("certs", "acme order"): Risk.CHANGE,
-    ("pmxcfs", "list"): Risk.READ,
-    ("pmxcfs", "backup"): Risk.CHANGE,
-    ("corosync", "show"): Risk.READ,
-    ("corosync", "lint"): Risk.READ,
-    ("corosync", "log"): Risk.READ,
-    ("corosync", "edit"): Risk.READ,  # opens an editor that submits `replace`
-    ("corosync", "set"): Risk.DESTRUCTIVE,
-    ("corosync", "replace"): Risk.DESTRUCTIVE,
-    ("corosync", "reload"): Risk.DESTRUCTIVE,
-    ("corosync", "restart"): Risk.DESTRUCTIVE,
-    ("corosync", "restore"): Risk.DESTRUCTIVE,
-    ("corosync", "start"): Risk.DESTRUCTIVE,
-    ("corosync", "stop"): Risk.DESTRUCTIVE,
-    ("maintenance", "status"): Risk.READ,
-    ("maintenance", "enter"): Risk.CHANGE,
-    ("maintenance", "leave"): Risk.CHANGE,
-    ("ha", "status"): Risk.READ,
-    ("ha", "add"): Risk.DESTRUCTIVE,
-    ("ha", "remove"): Risk.DESTRUCTIVE,
-    ("ha", "set"): Risk.DESTRUCTIVE,
-    ("ha", "disarm"): Risk.DESTRUCTIVE,
-    ("ha", "arm"): Risk.DESTRUCTIVE,
-    ("guests", "guests"): Risk.READ,
-    ("guests", "dismiss"): Risk.CHANGE,  # as `tasks dismiss`
-    ("storage", "storage"): Risk.READ,
-    ("backups", "backups"): Risk.READ,
-    ("replication", "replication"): Risk.READ,
-    ("replication", "disable"): Risk.DESTRUCTIVE,
-    ("replication", "enable"): Risk.DESTRUCTIVE,
-    ("tasks", "tasks"): Risk.READ,
-    ("tasks", "log"): Risk.READ,
-    ("tasks", "dismiss"): Risk.CHANGE,  # like a snooze, it takes effect without a request
-    ("logs", "logs"): Risk.READ,
-    ("ceph", "ceph"): Risk.READ,
-    ("impact", "impact"): Risk.READ,
-    ("recover", "recover"): Risk.DESTRUCTIVE,
-    ("guest", "start"): Risk.CHANGE,
-    ("guest", "shutdown"): Risk.DESTRUCTIVE,
-    ("guest", "reboot"): Risk.DESTRUCTIVE,
-    ("guest", "migrate"): Risk.DESTRUCTIVE,
-    ("guest", "resume"): Risk.CHANGE,
-    ("guest", "unlock"): Risk.CHANGE,
-    ("guest", "snapshot"): Risk.CHANGE,
-    ("guest", "rollback"): Risk.DESTRUCTIVE,
-    ("guest", "delsnapshot"): Risk.DESTRUCTIVE,
-    ("guest", "backup"): Risk.CHANGE,
-    ("daemon", "restart"): Risk.CHANGE,
-    ("daemon", "start"): Risk.DESTRUCTIVE,
-    ("run", "list"): Risk.READ,  # the declared commands are not listed, and so are destructive
-    ("help", "help"): Risk.READ,
+    "ack": ActionPolicy({"list": Risk.READ, "set": Risk.CHANGE, "end": Risk.CHANGE}),
+    "snooze": ActionPolicy({"list": Risk.READ, "set": Risk.CHANGE, "end": Risk.CHANGE}),
+    "audit": ActionPolicy(
+        {
+            "list": Risk.READ,
+            "show": Risk.READ,
+            "request": Risk.READ,
+            "verify": Risk.READ,
+            "chart": Risk.READ,
+            "export": Risk.CHANGE,
+        },
+        routine=("export",),
+    ),
+    "history": ActionPolicy({"list": Risk.READ, "export": Risk.CHANGE}, routine=("export",)),
+    "qdevice": ActionPolicy(
+        {"status": Risk.READ, "setup": Risk.DESTRUCTIVE, "restore": Risk.DESTRUCTIVE, "remove": Risk.DESTRUCTIVE}
+    ),
+    "links": ActionPolicy(
+        {
+            "status": Risk.READ,
+            "add": Risk.DESTRUCTIVE,
+            "remove": Risk.DESTRUCTIVE,
+            "priority": Risk.CHANGE,
+            "test": Risk.DESTRUCTIVE,
+        }
+    ),
+    "wizard": ActionPolicy({"wizard": Risk.READ}, private=("wizard",)),  # opens a form that submits `build`
+    "diagnose": ActionPolicy(
+        {"diagnose": Risk.READ, "join": Risk.READ, "quorum": Risk.READ, "corosync": Risk.READ, "certs": Risk.READ}
+    ),
+    "certs": ActionPolicy(
+        {
+            "status": Risk.READ,
+            "update": Risk.CHANGE,
+            "renew": Risk.CHANGE,
+            "backup": Risk.READ,
+            "renew-ca": Risk.DESTRUCTIVE,
+            "acme list": Risk.READ,
+            "acme account register": Risk.CHANGE,
+            "acme plugin add": Risk.CHANGE,
+            "acme domain": Risk.CHANGE,
+            "acme order": Risk.CHANGE,
+        },
+        private=("backup", "acme list"),
+    ),
+    "pmxcfs": ActionPolicy({"list": Risk.READ, "backup": Risk.CHANGE}, routine=("backup",)),
+    "corosync": ActionPolicy(
+        {
+            "show": Risk.READ,
+            "lint": Risk.READ,
+            "log": Risk.READ,
+            "edit": Risk.READ,  # opens an editor that submits `replace`
+            "set": Risk.DESTRUCTIVE,
+            "replace": Risk.DESTRUCTIVE,
+            "reload": Risk.DESTRUCTIVE,
+            "restart": Risk.DESTRUCTIVE,
+            "restore": Risk.DESTRUCTIVE,
+            "start": Risk.DESTRUCTIVE,
+            "stop": Risk.DESTRUCTIVE,
+        },
+        private=("edit",),
+    ),
+    "maintenance": ActionPolicy(
+        {"status": Risk.READ, "enter": Risk.CHANGE, "leave": Risk.CHANGE}, raised_by_accept=("enter", "leave")
+    ),
+    "ha": ActionPolicy(
+        {
+            "status": Risk.READ,
+            "add": Risk.DESTRUCTIVE,
+            "remove": Risk.DESTRUCTIVE,
+            "set": Risk.DESTRUCTIVE,
+            "disarm": Risk.DESTRUCTIVE,
+            "arm": Risk.DESTRUCTIVE,
+        }
+    ),
+    "storage": ActionPolicy({"storage": Risk.READ}),
+    "backups": ActionPolicy({"backups": Risk.READ}),
+    "replication": ActionPolicy(
+        {"replication": Risk.READ, "disable": Risk.DESTRUCTIVE, "enable": Risk.DESTRUCTIVE}, routine=("disable",)
+    ),
+    # Like a snooze, a dismissal takes effect without a request.
+    "guests": ActionPolicy({"guests": Risk.READ, "dismiss": Risk.CHANGE}),
+    "tasks": ActionPolicy({"tasks": Risk.READ, "log": Risk.READ, "dismiss": Risk.CHANGE}, private=("log",)),
+    "logs": ActionPolicy({"logs": Risk.READ}, opt_in=OptIn(risks=tuple(Risk), by_name_only=True), private=("logs",)),
+    "ceph": ActionPolicy({"ceph": Risk.READ}),
+    "impact": ActionPolicy({"impact": Risk.READ}),
+    "recover": ActionPolicy({"recover": Risk.DESTRUCTIVE}, opt_in=OptIn()),
+    "guest": ActionPolicy(
+        {
+            "start": Risk.CHANGE,
+            "shutdown": Risk.DESTRUCTIVE,
+            "reboot": Risk.DESTRUCTIVE,
+            "migrate": Risk.DESTRUCTIVE,
+            "resume": Risk.CHANGE,
+            "unlock": Risk.CHANGE,
+            "snapshot": Risk.CHANGE,
+            "rollback": Risk.DESTRUCTIVE,
+            "delsnapshot": Risk.DESTRUCTIVE,
+            "backup": Risk.CHANGE,
+        },
+        opt_in=OptIn(),
+        routine=("start", "migrate", "resume", "unlock", "snapshot", "backup"),
+        raised_by_accept=("start", "resume", "snapshot", "backup"),
+    ),
+    "daemon": ActionPolicy({"restart": Risk.CHANGE, "start": Risk.DESTRUCTIVE}, opt_in=OptIn()),
+    # The declared commands are not listed, and so are destructive.
+    "run": ActionPolicy({"list": Risk.READ}, opt_in=OptIn(by_name_only=True)),
+    "help": ActionPolicy({"help": Risk.READ}),
 }
-BUILT_IN_ACTIONS = frozenset(action for action, _ in RISKS)  # before an installed action adds its risks
-OPT_IN_ACTIONS = frozenset({"daemon", "guest", "logs", "power", "poweroff", "recover", "run"})
-"""`logs` and the others' changes are off until a rule enables them, so that an upgrade opens none to the workspace."""
+
+
+def _list_risks() -> dict[tuple[str, str], Risk]:
+    risks = {}
+    for action, entry in ACTION_POLICIES.items():
+        for subcommand, risk in entry.risks.items():
+            risks[action, subcommand] = risk
+    return risks
+
+
+def _collect(column: Callable[[ActionPolicy], Iterable[str]]) -> frozenset[tuple[str, str]]:
+    """Return the (action, subcommand) pairs that one column of the table lists."""
+    names = set()
+    for action, entry in ACTION_POLICIES.items():
+        for subcommand in column(entry):
+            names.add((action, subcommand))
+    return frozenset(names)
+
+
+RISKS = _list_risks()
+"""The risk of each (action, subcommand). An installed action adds its own."""
+BUILT_IN_ACTIONS = frozenset(ACTION_POLICIES)
+OPT_INS: Mapping[str, OptIn] = {action: entry.opt_in for action, entry in ACTION_POLICIES.items() if entry.opt_in}
+ROUTINE_COMMANDS = _collect(lambda entry: entry.routine)
+PRIVATE_READS = _collect(lambda entry: entry.private)
+_RAISED_BY_ACCEPT = _collect(lambda entry: entry.raised_by_accept)
 
 _DISMISSALS = frozenset({("tasks", "dismiss"), ("guests", "dismiss")})
 _TASK_LOG = ("tasks", "log")
@@ -145,17 +206,6 @@ _WITHOUT_CLUSTER = frozenset({("help", "help"), ("requests", "cancel")})  # they
 _EXPORTING = frozenset({"audit", "history"})  # their only changes are exports
 _POWER_ON = ("power", "on")
 _DAEMON_RESTART = ("daemon", "restart")  # destructive for pve-cluster
-_RAISED_BY_ACCEPT = frozenset(
-    {
-        _POWER_ON,
-        ("guest", "backup"),
-        ("guest", "resume"),
-        ("guest", "snapshot"),
-        ("guest", "start"),
-        ("maintenance", "enter"),
-        ("maintenance", "leave"),
-    }
-)
 _ALSO_GOVERNED_BY = {"history": "audit", "overview": "status"}  # they show the same data
 VISIBILITY_ACTION = "requests"  # seeing a cluster's requests takes permission to list them
 
@@ -288,7 +338,7 @@ def approver_quotas(
     default = DEFAULTS[risk or RISKS.get((action, subcommand), Risk.DESTRUCTIVE)]
     approving = [rule for rule in matching if f"{action} {subcommand}" not in rule.approvals_except]
     waiving = [rule for rule in matching if rule.self_confirm_routine and rule.groups]
-    if waiving and is_routine and (action, subcommand) in routine_commands.COMMANDS:
+    if waiving and is_routine and (action, subcommand) in ROUTINE_COMMANDS:
         default = DEFAULTS[Risk.CHANGE]
         approving = [rule for rule in approving if rule not in waiving]
     return _merge_quotas(default, approving)
@@ -321,7 +371,7 @@ def _with_default(default: int, values: Iterable[int | None]) -> list[int]:
 def authorize(who: User, command: Command, cluster: ClusterName | None, rules: Sequence[Rule]) -> None:
     """Raise `UserError` unless the user may issue the command. `cluster` is None if not yet resolved.
 
-    The user needs access to the cluster, and must satisfy every matching rule. One of `OPT_IN_ACTIONS` also needs a
+    The user needs access to the cluster, and must satisfy every matching rule. One of `OPT_INS` also needs a
     rule that enables it.
     """
     require_access(who, command, cluster, rules)
@@ -419,7 +469,7 @@ def lacks_requesters(command: Command, cluster: ClusterName | None, rules: Seque
     action = policy_name(command.action.name, command.verb.name)
     risks = (_listed_risk(command), risk_of(command))
     if not is_enabled(action, _listed_risk(command), cluster, rules):  # a first rule for operators may enable it too
-        return not naming and is_enabled_by_groups(action)
+        return not naming and is_enabled_by_groups(action, OPT_INS)
     applicable = naming if cluster else map(_for_all_clusters, naming)
     return not any(_matches_any(rule, [action], risks, cluster) for rule in applicable)
 
@@ -465,14 +515,15 @@ def _require_groups(who: User, action: str, risk: Risk, cluster: ClusterName | N
 def is_enabled(action: str, risk: Risk, cluster: ClusterName | None, rules: Sequence[Rule]) -> bool:
     """Return whether the config allows the action at all. Without a cluster, whether it does on any.
 
-    One of `OPT_IN_ACTIONS` needs a matching rule that names it, or that restricts who may request it. See
-    `enables` for the exception.
+    One of `OPT_INS` needs a matching rule that names it, or that restricts who may request it. See
+    `OptIn` for the exception.
     """
-    if not needs_enabling(action, risk, OPT_IN_ACTIONS):
+    if not needs_enabling(action, risk, OPT_INS):
         return True
     applicable = rules if cluster else map(_for_all_clusters, rules)
     return any(
-        enables(action, rule.actions, rule.groups) and _matches(rule, action, risk, cluster) for rule in applicable
+        enables(action, rule.actions, rule.groups, OPT_INS) and _matches(rule, action, risk, cluster)
+        for rule in applicable
     )
 
 

@@ -90,10 +90,10 @@ from bot.core.names import ClusterName, NodeName
 from bot.core.plan import Host, Plan
 from bot.core.secure_setup import SecureSetup
 from bot.core.step_ticket import START_WITHIN_S
+from bot.core.traits import Trait
 from bot.core.units import SECOND_US
 
 TRANSIT_MARGIN_S = 10  # a ticket must still be valid after this long in transit
-_TAKE_NEW_HOSTS = frozenset({"build", "create", "join"})
 
 
 @dataclass(frozen=True)
@@ -322,7 +322,7 @@ class CommandProcessor:
         except UserError as refused:
             return refused.text
         text = NODE_CANDIDATES.format(problem=error.text, cluster=cluster.name, known=", ".join(cluster.nodes.names))
-        if error.command.action.name not in _TAKE_NEW_HOSTS:
+        if not error.command.has(Trait.TAKES_NEW_HOSTS):
             return text
         return join_texts((text, self._name_cluster(enroll_new_host(error.word), cluster.name)), ". ")
 
@@ -343,7 +343,7 @@ class CommandProcessor:
         if is_rollout(command):
             command = self._pin_window(command, cluster, user)
             base = replace(base, line=pinned_line(command), is_resolved=False)
-        if command.action.name == "logs" and not command.args.zone:
+        if command.has(Trait.USES_READER_ZONE) and not command.args.zone:
             command = replace(command, args=replace(command.args, zone=self.zone_of(user)))
         collector = self._collector(cluster, command)
         if command.verb.change:
@@ -380,7 +380,7 @@ class CommandProcessor:
             return response
         report = self._with_buttons(report, command, cluster.name)
         if cluster.bmcs is None:
-            is_needless = command.action.name in {"impact", "recover", *_TAKE_NEW_HOSTS}
+            is_needless = command.has(Trait.HANDLES_SILENT_NODE) or command.has(Trait.TAKES_NEW_HOSTS)
             return response if is_needless else replace(response, report=point_to_impact(report, node))
         collector = replace(
             collector, nodes=cluster.nodes, api=cluster.api, cache=cluster.cache, cache_policy=BACKGROUND
@@ -462,7 +462,7 @@ class CommandProcessor:
 
     def _respond(self, base: Response, command: Command, observation: _Observation) -> Response:
         if command.verb.change is not None:
-            facts = at_rest(command.action.name, observation.facts, observation.look.work)
+            facts = at_rest(command, observation.facts, observation.look.work)
             observation = replace(observation, facts=facts)
         if isinstance(command.verb.change, RolloutChange):
             observation = replace(observation, facts=command.verb.change.prepare(command.args, observation.facts))
@@ -470,7 +470,7 @@ class CommandProcessor:
             make_plan = partial(self._build_plan, command, observation, base.line)
             return self._propose(base, command, observation.facts, make_plan, observation)
         report = command.verb.report(command.args, observation.facts, observation.facts)
-        if command.action.name in {"guests", "logs", "nodes"}:
+        if command.has(Trait.BUTTONS_NAME_CLUSTER):
             report = _name_cluster_in_buttons(report, observation.cluster.name)
         return replace(base, report=self.mark(command, observation.cluster.name, report))
 
@@ -524,7 +524,7 @@ class CommandProcessor:
 
     def _local_cluster(self, command: Command, channel: str | None) -> ClusterName | None:
         """Return the cluster of a command that is answered from the bot's own data, unless it concerns all."""
-        if command.cluster is None and command.action.name in {"ack", "snooze"}:
+        if command.cluster is None and command.has(Trait.CONCERNS_ONE_CLUSTER):
             return self.default_cluster(channel)
         return command.cluster if command.cluster in self.clusters else None
 
@@ -571,7 +571,7 @@ class CommandProcessor:
         collector = replace(self._collector(cluster, command), rechecked=approved.preconditions)
         facts = _gather(collector, command)
         result = self._plan_again(approved, requirements, command, _Observation(cluster, collector, facts))
-        later_facts = at_rest(command.action.name, facts, collector.work)
+        later_facts = at_rest(command, facts, collector.work)
         if later_facts is facts or planner.stale_reason(approved, result.plan) is None:
             return result
         later = self._plan_again(approved, requirements, command, _Observation(cluster, collector, later_facts))

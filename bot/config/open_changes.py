@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 
 from bot.config.cross_checks import ANYONE
 from bot.config.loader import Config
@@ -11,7 +11,7 @@ from bot.core.action import Finding, Risk, Severity
 from bot.core.declared_command import RUN_ACTION, policy_name
 from bot.core.i18n import Text
 from bot.core.names import abbreviate
-from bot.core.opt_in import enables, names_action, needs_enabling
+from bot.core.opt_in import OptIn, enables, names_action, needs_enabling
 from bot.core.secure_setup import OPERATORS, SecureSetup
 
 MAX_LISTED = 4
@@ -20,21 +20,21 @@ _EXPORTING = frozenset({"audit", "history"})  # exports need confirmation but ch
 
 
 def check_open_changes(
-    config: Config, risks: Mapping[tuple[str, str], Risk], opt_in: Collection[str] = ()
+    config: Config, risks: Mapping[tuple[str, str], Risk], opt_ins: Mapping[str, OptIn]
 ) -> Iterator[Finding]:
     """Warn where changes are refused for lack of a key or of requesters, or no group limits who approves them.
 
-    `risks` is keyed by (action, subcommand). The actions in `opt_in` count only if a rule enables them.
+    `risks` is keyed by (action, subcommand). The actions in `opt_ins` count only if a rule enables them.
     """
     if config.read_only:
         return
-    fix = inspect_setup(config, risks, opt_in).fix
+    fix = inspect_setup(config, risks, opt_ins).fix
     if not config.audit.key:
         yield Finding(Severity.WARNING, _NO_KEY, fix)
     for cluster in config.clusters:
         open_requests: set[str] = set()
         open_approvals: set[str] = set()
-        for (action, risk), rules in match_changes(config, cluster, risks, opt_in).items():
+        for (action, risk), rules in match_changes(config, cluster, risks, opt_ins).items():
             approvers = {approval.group for rule in rules for approval in rule.approvals}
             if not any(rule.groups for rule in rules):
                 open_requests.add(action)
@@ -49,23 +49,23 @@ def check_open_changes(
                 yield Finding(Severity.WARNING, text.format(cluster=cluster, actions=listed), advice)
 
 
-def inspect_setup(config: Config, risks: Mapping[tuple[str, str], Risk], opt_in: Collection[str]) -> SecureSetup:
+def inspect_setup(config: Config, risks: Mapping[tuple[str, str], Risk], opt_ins: Mapping[str, OptIn]) -> SecureSetup:
     operators = config.groups.get(OPERATORS)
     has_operators = operators is not None and bool(operators.people or operators.usergroups)
-    lacks_rule = any(find_unassigned_changes(config, cluster, risks, opt_in) for cluster in config.clusters)
+    lacks_rule = any(find_unassigned_changes(config, cluster, risks, opt_ins) for cluster in config.clusters)
     return SecureSetup(has_audit_key=bool(config.audit.key), needs_operators=lacks_rule and not has_operators)
 
 
 def find_unassigned_changes(
-    config: Config, cluster: str, risks: Mapping[tuple[str, str], Risk], opt_in: Collection[str]
+    config: Config, cluster: str, risks: Mapping[tuple[str, str], Risk], opt_ins: Mapping[str, OptIn]
 ) -> list[tuple[str, Risk]]:
     """Return the actions and risks of the enabled changes for which no rule names who may request them."""
-    changes = match_changes(config, cluster, risks, opt_in)
+    changes = match_changes(config, cluster, risks, opt_ins)
     return [change for change, rules in changes.items() if not any(rule.groups for rule in rules)]
 
 
 def match_changes(
-    config: Config, cluster: str, risks: Mapping[tuple[str, str], Risk], opt_in: Collection[str]
+    config: Config, cluster: str, risks: Mapping[tuple[str, str], Risk], opt_ins: Mapping[str, OptIn]
 ) -> dict[tuple[str, Risk], list[PolicyTable]]:
     """Return the matching rules of each enabled change to the cluster, by action and risk."""
     changes: dict[tuple[str, Risk], list[PolicyTable]] = {}
@@ -73,15 +73,15 @@ def match_changes(
         if risk is Risk.READ or action in _WITHOUT_REQUEST | _EXPORTING:
             continue
         rules = [rule for rule in config.policy if _applies(rule, action, risk, cluster)]
-        if not needs_enabling(action, risk, opt_in) or _is_enabled(action, rules):
+        if not needs_enabling(action, risk, opt_ins) or _is_enabled(action, rules, opt_ins):
             changes[action, risk] = rules
     return changes
 
 
 def check_disabled_changes(
-    config: Config, risks: Mapping[tuple[str, str], Risk], opt_in: Collection[str]
+    config: Config, risks: Mapping[tuple[str, str], Risk], opt_ins: Mapping[str, OptIn]
 ) -> Iterator[Finding]:
-    """Name the commands of the actions in `opt_in` that no rule enables, or state that all changes are off."""
+    """Name the commands of the actions in `opt_ins` that no rule enables, or state that all changes are off."""
     if config.read_only:
         yield Finding(Severity.NOTE, _READ_ONLY, _READ_ONLY_FIX)
         return
@@ -90,8 +90,10 @@ def check_disabled_changes(
         off = [
             (action, subcommand)
             for (action, subcommand), risk in sorted(risks.items())
-            if needs_enabling(action, risk, opt_in)
-            and not _is_enabled(action, (rule for rule in config.policy if _applies(rule, action, risk, cluster)))
+            if needs_enabling(action, risk, opt_ins)
+            and not _is_enabled(
+                action, (rule for rule in config.policy if _applies(rule, action, risk, cluster)), opt_ins
+            )
         ]
         if off:
             commands = ", ".join(" ".join(dict.fromkeys(words)) for words in off)
@@ -110,8 +112,8 @@ def _with_declared_commands(risks: Mapping[tuple[str, str], Risk], config: Confi
     return all_risks
 
 
-def _is_enabled(action: str, matching: Iterable[PolicyTable]) -> bool:
-    return any(enables(action, rule.actions, rule.groups) for rule in matching)
+def _is_enabled(action: str, matching: Iterable[PolicyTable], opt_ins: Mapping[str, OptIn]) -> bool:
+    return any(enables(action, rule.actions, rule.groups, opt_ins) for rule in matching)
 
 
 def _applies(rule: PolicyTable, action: str, risk: Risk, cluster: str) -> bool:

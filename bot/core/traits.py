@@ -24,6 +24,7 @@ class Trait(Flag):
         BUTTONS_NAME_CLUSTER: The buttons of its report get `--cluster`.
         CONCERNS_ONE_CLUSTER: It is answered from the bot's own data, but without `--cluster` it concerns only the
             channel's cluster.
+        SUBMITS_WITH_TITLE: The button that submits its form repeats the form's title.
     """
 
     NONE = 0
@@ -37,3 +38,4 @@ class Trait(Flag):
     USES_READER_ZONE = auto()
     BUTTONS_NAME_CLUSTER = auto()
     CONCERNS_ONE_CLUSTER = auto()
+    SUBMITS_WITH_TITLE = auto()

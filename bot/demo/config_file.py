@@ -10,7 +10,7 @@ from typing import Any
 import tomlkit
 from pydantic import TypeAdapter, ValidationError
 
-from bot.commands.policy import OPT_IN_ACTIONS
+from bot.commands.policy import OPT_INS
 from bot.config.schema import PolicyTable
 from bot.core.action import Risk
 from bot.demo.bmcs import SimulatedBmcs
@@ -49,7 +49,7 @@ def render_config(
     if login and "people" not in settings:
         config["people"] = {"alice": {"accounts": [_ALICE], "logins": [login]}}
     # A rule needs a requirement. This one is the default, so the rule only enables the actions.
-    rules: list[dict[str, object]] = [{"actions": sorted(OPT_IN_ACTIONS), "approve_within_min": 240}]
+    rules: list[dict[str, object]] = [{"actions": sorted(OPT_INS), "approve_within_min": 240}]
     if not _names_requesters(settings):
         config["groups"] = {_STAFF_GROUP: {"people": [*_STAFF]}}
         rules.append({"risks": ["change", "destructive"], "groups": [_STAFF_GROUP]})

@@ -19,25 +19,13 @@ from bot.core.names import ClusterName
 from bot.core.times.parsing import format_timestamp
 from bot.services.overview.action import NAME as OVERVIEW
 
-# Reads that concern keys or accounts, that may hold secrets, or that only open a form.
-_PRIVATE = frozenset(
-    {
-        ("certs", "backup"),
-        ("certs", "acme list"),
-        ("corosync", "edit"),
-        ("logs", "logs"),
-        ("tasks", "log"),
-        ("wizard", "wizard"),
-    }
-)
-
 
 def is_shareable(answer: Response) -> bool:
     """Return whether the response is a private report read from a cluster. The bot's own records have no cluster."""
     if answer.is_private or answer.may_quote_hooks or points_elsewhere(answer) or "logs" in answer.includes:
         return False
     key = (answer.action or "", answer.verb or "")
-    is_read = policy.RISKS.get(key) is Risk.READ and key not in _PRIVATE
+    is_read = policy.RISKS.get(key) is Risk.READ and key not in policy.PRIVATE_READS
     is_of_clusters = bool(answer.cluster) or answer.action == OVERVIEW
     return is_read and is_of_clusters and answer.report is not None and not answer.report.is_public
 

@@ -18,7 +18,7 @@ from bot.approvals.requirements import REQUESTER
 from bot.cluster.backups.running import follows_task
 from bot.cluster.quorum.quorumtool import Quorum
 from bot.commands.plans.planner import build_plan
-from bot.commands.policy import DEFAULTS, RISKS, requirements_for, risk_of
+from bot.commands.policy import ACTION_POLICIES, DEFAULTS, RISKS, requirements_for, risk_of
 from bot.commands.reads.gather import declared_fields
 from bot.commands.replies.help import marked_summary, with_help
 from bot.commands.syntax.parser import Command, parse
@@ -204,6 +204,14 @@ def test_every_subcommand_is_in_the_table_of_risks(action: Action, subcommand: A
 
 def test_the_table_of_risks_names_nothing_that_is_not_there() -> None:
     assert RISKS.keys() == {(action.name, subcommand.name) for action, subcommand in SUBCOMMANDS}
+
+
+@pytest.mark.parametrize("action", ACTION_POLICIES)
+def test_policy_columns_name_only_fitting_subcommands(action: str) -> None:
+    entry = ACTION_POLICIES[action]
+    reads = {name for name, risk in entry.risks.items() if risk is Risk.READ}
+    assert {*entry.routine, *entry.raised_by_accept} <= entry.risks.keys() - reads
+    assert set(entry.private) <= reads
 
 
 def test_a_subcommand_that_is_not_in_the_table_counts_as_destructive() -> None:

@@ -12,7 +12,7 @@ import pytest
 from bot.app.factories.base import all_actions
 from bot.cli.init.template import HEADER
 from bot.cli.options import CONFIG_VARIABLE
-from bot.commands.policy import RISKS
+from bot.commands.policy import OPT_INS, RISKS
 from bot.config.loader import load
 from bot.config.open_changes import check_open_changes
 from bot.demo.slack.people import TEAM
@@ -122,7 +122,7 @@ def test_reruns_finish_the_setup_and_replace_nothing(init, cluster, slack, shell
         assert init().code == 130
     config, installed = load(shell.config), cluster.authorized_keys.read_text()
     assert not config.groups["operators"].people
-    assert not list(check_open_changes(config, RISKS))
+    assert not list(check_open_changes(config, RISKS, OPT_INS))
     shell.configure(shell.config.read_text(), "[http]\nport = 9000  # edited\n")
     monkeypatch.setenv("SLACK_BOT_TOKEN", slack.bot_token)
     monkeypatch.setenv("SLACK_APP_TOKEN", "xapp-wrong")

@@ -9,7 +9,7 @@ import pytest
 from bot.app.factories import database
 from bot.approvals.labels import STATE_LABELS
 from bot.approvals.request import State
-from bot.commands.policy import OPT_IN_ACTIONS, RISKS
+from bot.commands.policy import OPT_INS, RISKS
 from bot.config.loader import load
 from bot.config.open_changes import check_open_changes
 from bot.demo.slack.server import LocalSlack
@@ -41,7 +41,7 @@ def configure(tmp_path, monkeypatch):
 
 
 def list_warnings(shell):
-    return [finding.code for finding in check_open_changes(load(shell.config), RISKS, OPT_IN_ACTIONS)]
+    return [finding.code for finding in check_open_changes(load(shell.config), RISKS, OPT_INS)]
 
 
 @pytest.mark.parametrize(

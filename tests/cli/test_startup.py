@@ -109,7 +109,7 @@ def initialized(tmp_path):
 def test_audit_and_db_import_neither_actions_nor_ssh(lines, initialized):
     for line in lines:
         modules = load_modules(initialized, *line.split(), "--config", str(initialized.config))
-        # A new built-in action belongs in the list of bot/app/factories/configuration.py.
+        # A new built-in action belongs in the table of bot/commands/policy.py.
         assert matching(modules, r"bot\.actions\.") == [], line
         assert matching(modules, r"paramiko$|slack_sdk$|bot\.(commands\.processor|services\.monitoring)$") == [], line
         assert len(matching(modules, r"bot\.cluster\.")) <= 20, line  # for the layout of reports and notices

@@ -16,7 +16,7 @@ from bot.cluster.pve.guests.selector import GuestList, GuestSelector
 from bot.cluster.pve.storage.replication import JobIds
 from bot.commands.policy import Rule
 from bot.commands.processor import Cluster, CommandProcessor
-from bot.commands.replies.examples import EXAMPLES
+from bot.commands.replies.examples import declared_examples
 from bot.commands.replies.help import with_help
 from bot.commands.result import Response
 from bot.commands.syntax.parser import parse
@@ -219,7 +219,7 @@ SAMPLES = {
 
 def valid_line(action: Action, subcommand: AnySubcommand) -> str:
     """Return the subcommand's first example, or else its shortest form with sample arguments."""
-    for example in (*action.examples, *EXAMPLES.get(action.name, ())):
+    for example in declared_examples(action):
         if action.name != "run" and parse(example, ACTIONS).verb is subcommand:  # `run` has examples from a config
             return example
     line = action.name if subcommand.name == action.name else f"{action.name} {subcommand.name}"

@@ -7,7 +7,7 @@ import pytest
 
 from bot.app.factories.configuration import load_config
 from bot.approvals.requirements import ApproverQuota
-from bot.commands.policy import OPT_IN_ACTIONS, RISKS, Rule, authorize, is_authorized, requirements_for
+from bot.commands.policy import OPT_INS, RISKS, Rule, authorize, is_authorized, requirements_for
 from bot.commands.replies.suggestions import add_suggestions
 from bot.commands.syntax.parser import parse
 from bot.config.open_changes import check_disabled_changes, check_open_changes
@@ -61,7 +61,7 @@ def test_only_its_name_enables_poweroff(rule, is_allowed):
 
 
 def test_released_actions_stay_off_by_default():
-    assert RELEASED_OPT_IN <= OPT_IN_ACTIONS
+    assert OPT_INS.keys() >= RELEASED_OPT_IN
 
 
 def test_reads_and_released_changes_need_no_rule():
@@ -74,7 +74,7 @@ def test_refusal_gives_a_rule_that_works(tmp_path):
     rule = str(refused.value).partition("\n")[2]
     assert tomllib.loads(rule)["policy"][0]["actions"] == ["daemon"]
     config = load_config(Shell(tmp_path).configure(SLACK, NODES, GROUP, rule).config)
-    (note,) = check_disabled_changes(config, RISKS, RELEASED_OPT_IN)
+    (note,) = check_disabled_changes(config, RISKS, {action: OPT_INS[action] for action in RELEASED_OPT_IN})
     assert note.text.values["commands"].startswith("guest backup, guest delsnapshot, guest migrate")
 
 
@@ -98,8 +98,8 @@ def test_refusal_gives_a_rule_that_works(tmp_path):
 def test_check_tells_off_from_open(tmp_path, policy, is_off, is_open):
     config = load_config(Shell(tmp_path).configure(SLACK, NODES, GROUP, policy).config)
     risks = {key: risk for key, risk in RISKS.items() if key[0] in RELEASED_OPT_IN and key != ("power", "on")}
-    assert bool(list(check_disabled_changes(config, risks, OPT_IN_ACTIONS))) is is_off
-    assert ("check.changes-open" in [f.code for f in check_open_changes(config, risks, OPT_IN_ACTIONS)]) is is_open
+    assert bool(list(check_disabled_changes(config, risks, OPT_INS))) is is_off
+    assert ("check.changes-open" in [f.code for f in check_open_changes(config, risks, OPT_INS)]) is is_open
 
 
 @pytest.mark.parametrize("line", ["power off pve02", "power cycle pve02", "recover pve02 --fence"])

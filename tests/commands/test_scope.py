@@ -6,6 +6,7 @@ import pytest
 
 from bot.app.factories.base import all_actions
 from bot.commands.phrases import rules
+from bot.commands.replies.examples import declared_examples
 from bot.commands.syntax import spelling
 from bot.commands.syntax.parser import parse
 from bot.commands.syntax.usage import options
@@ -74,7 +75,7 @@ def test_no_phrase_denies_a_guest_subcommand(processor, name, form):
     assert not re.search("does not|Proxmox VE", outcome(form.format(name), processor))
 
 
-@pytest.mark.parametrize("example", ACTIONS["guest"].examples)
+@pytest.mark.parametrize("example", declared_examples(ACTIONS["guest"]))
 def test_qm_reaches_every_guest_subcommand(example):
     assert parse(example.replace("guest", "qm", 1), ACTIONS) == parse(example, ACTIONS)
 

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from bot.app.factories.base import all_actions, build_processor, config_snapshot
-from bot.commands.policy import OPT_IN_ACTIONS, RISKS
+from bot.commands.policy import OPT_INS, RISKS
 from bot.config.loader import ConfigError, parse
 from bot.config.open_changes import check_disabled_changes, check_open_changes
 from bot.ledger.config_events import change_events
@@ -112,7 +112,7 @@ def test_no_command_exists_by_default():
 
 
 def test_check_and_list_name_a_command_that_is_off():
-    (finding,) = check_disabled_changes(load(), RISKS, OPT_IN_ACTIONS)
+    (finding,) = check_disabled_changes(load(), RISKS, OPT_INS)
     assert '"run fix"' in finding.fix.render("en")
     (entry,) = build_processor(load(), {}).process("run", ALICE).report.data["commands"]
     assert (entry["usage"], entry["enabled"]) == ("run fix NODE chrony", False)
@@ -120,7 +120,7 @@ def test_check_and_list_name_a_command_that_is_off():
 
 def test_check_warns_of_a_command_without_requesters():
     others = {"actions": sorted(all_actions().keys() - {"run"}), "groups": ["operators"]}
-    findings = check_open_changes(load(policy=[others, {"actions": ["run"], "reason": True}]), RISKS, OPT_IN_ACTIONS)
+    findings = check_open_changes(load(policy=[others, {"actions": ["run"], "reason": True}]), RISKS, OPT_INS)
     assert next(findings).text.values["actions"] == "run fix"
 
 

@@ -3,7 +3,7 @@
 import pytest
 
 from bot.app.factories.configuration import load_config
-from bot.commands.policy import RISKS
+from bot.commands.policy import OPT_INS, RISKS
 from bot.config.open_changes import check_open_changes
 from tests.cli.shell import NODES, SLACK, Shell
 
@@ -25,4 +25,4 @@ BOTH = REQUESTERS + 'approvals = [{ group = "ops" }]\n'
 )
 def test_warns_unless_every_change_is_restricted(tmp_path, policy, codes):
     config = load_config(Shell(tmp_path).configure(SLACK, NODES, KEY, GROUP, policy).config)
-    assert [finding.code for finding in check_open_changes(config, RISKS)] == codes
+    assert [finding.code for finding in check_open_changes(config, RISKS, OPT_INS)] == codes

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 import pytest
 
 from bot.cli.init import template
-from bot.commands.policy import OPT_IN_ACTIONS
+from bot.commands.policy import OPT_INS
 from bot.config.loader import load
 from tests.demo.demo_process import Demo, running_demo
 from tests.demo.request_cards import submit_request, until
@@ -51,7 +51,7 @@ def test_config_matches_init_output(demo: Demo) -> None:
     assert config["audit"] == {key: written["audit"][key] for key in ("key", "digest_reads")}
     assert "ssh" not in config  # policy.toml may define it
     assert config["policy"] == [
-        {"actions": sorted(OPT_IN_ACTIONS), "approve_within_min": 240},  # enables them, and restricts nothing
+        {"actions": sorted(OPT_INS), "approve_within_min": 240},  # enables them, and restricts nothing
         {"risks": ["change", "destructive"], "groups": ["demo-staff"]},
     ]
     assert "root_password" not in text

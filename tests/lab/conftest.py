@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from bot.app.factories import base, database
-from bot.commands.policy import OPT_IN_ACTIONS
+from bot.commands.policy import OPT_INS
 from bot.commands.result import Response
 from bot.config.loader import Config, load
 from bot.core.identity import Account, MembershipStatus, User
@@ -84,7 +84,7 @@ def config_file(lab: Lab, folder: Path) -> Path:
         '[slack]\nbot_token = "file:bot_token"\napp_token = "file:app_token"\nsigning_secret = "file:signing_secret"\n'
         f"[ssh]\nkey = {json.dumps(str(lab.key))}\nknown_hosts = {json.dumps(str(lab.known_hosts_file()))}\n"
         "connect_timeout_s = 2\nlogin_timeout_s = 2\n"
-        f"[[policy]]\nactions = {json.dumps(sorted(OPT_IN_ACTIONS))}\nexecute_within_min = 15\n"
+        f"[[policy]]\nactions = {json.dumps(sorted(OPT_INS))}\nexecute_within_min = 15\n"
         f"{secure(folder)}"
         f'[clusters.lab]\nchannels = ["C0OPS"]\nroot_password = "file:root_password"\nnodes = [{listed}]\n'
         "protected_guests = [900]\n"

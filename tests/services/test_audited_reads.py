@@ -14,7 +14,7 @@ from bot.app.factories.base import all_actions
 from bot.app.factories.overview import build_overview
 from bot.approvals.messages import InboundCommand
 from bot.cli.init import template
-from bot.commands.policy import OPT_IN_ACTIONS, Rule
+from bot.commands.policy import OPT_INS, Rule
 from bot.commands.processor import Cluster, CommandProcessor
 from bot.commands.reads.read_log import OutputDigest
 from bot.commands.replies.examples import examples_of
@@ -62,7 +62,9 @@ def test_reads_stay_within_the_limit_with_long_names(engine, count, off, limit):
 
 
 def test_every_example_and_long_refusal_stays_within_the_limit(engine):
-    site = RolloutHarness(engine, three_nodes(nodes=("pve01", "pve02", "pve03", "pve04")), [Rule(OPT_IN_ACTIONS)])
+    site = RolloutHarness(
+        engine, three_nodes(nodes=("pve01", "pve02", "pve03", "pve04")), [Rule(actions=frozenset(OPT_INS))]
+    )
     lines = [line for action in site.actions.values() for line in examples_of(action)]
     lines += [start.ljust(2000, "x") for start in ("", "nodes ", "status --", "guests ", "reboot pve01 --at ")]
     lines += ["is the cluster ok " + "lorem ipsum " * 160, "status " + "a " * 990]

@@ -9,6 +9,7 @@ import pytest
 
 from bot.approvals.request import Progress, State, StepRun, Trigger
 from bot.cluster.pve.tasks.history import TaskLogs
+from bot.commands.replies.examples import declared_examples
 from bot.core.action import CommandResult
 from bot.core.events import Event, EventType
 from bot.demo.cluster.model.guest_starts import start_guest
@@ -58,7 +59,7 @@ def list_lines(bot):
     lines = []
     for name, action in bot.parts.services.handler.workflow.actions.items():
         lines += [name if name == verb.name else f"{name} {verb.name}" for verb in action.subcommands]
-        lines += action.examples
+        lines += declared_examples(action)
     return [line for line in dict.fromkeys(lines) if not line.startswith("help")]
 
 

@@ -1,5 +1,6 @@
 """The examples in an action's help, which the sweeps use for a subcommand that they do not list."""
 
+from bot.commands.replies.examples import declared_examples
 from bot.commands.syntax.parser import parse
 from tests.support.in_process import ACTIONS
 
@@ -14,7 +15,7 @@ def unlisted_examples(listed_lines):
     for action in ACTIONS.values():
         if action.name == "run":  # its subcommands come from a config
             continue
-        for example in action.examples:
+        for example in declared_examples(action):
             line = example.replace(" --dry-run", "")
             command = parse(line, ACTIONS)
             if (command.action.name, command.verb.name) not in listed:

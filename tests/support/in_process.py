@@ -8,7 +8,7 @@ from pathlib import Path
 from bot.actions import load_actions
 from bot.actions.run import build_action
 from bot.cli.output import print_report
-from bot.commands.policy import OPT_IN_ACTIONS, Rule
+from bot.commands.policy import OPT_INS, Rule
 from bot.commands.processor import Cluster, CommandProcessor
 from bot.commands.result import Response
 from bot.config.declared_commands import CommandTable
@@ -22,7 +22,7 @@ from bot.services.clock import now_us
 from tests.support.builders import ALICE
 
 ACTIONS = load_actions() | {"run": build_action([CommandTable(**RESTART_UNIT).declare("restart-unit")])}
-OPT_IN_RULES = (Rule(actions=OPT_IN_ACTIONS),)
+OPT_IN_RULES = (Rule(actions=frozenset(OPT_INS)),)
 
 
 @dataclass(frozen=True)

@@ -12,16 +12,20 @@ from bot.actions.build.report import failure_report, report
 from bot.actions.build.state import followup_facts
 from bot.core.action import Action, Subcommand, change_from_module
 from bot.core.i18n import Text
+from bot.core.traits import Trait
 
 SUMMARY = Text("Build a cluster from empty hosts")
 ACTION = Action(
     name="build",
     group="membership",
     summary=SUMMARY,
+    traits=Trait.TAKES_NEW_HOSTS,
     subcommands=(
         Subcommand(
             name="build",
             summary=SUMMARY,
+            form_title=Text("Build a cluster"),
+            examples=("build pve-new new01=10.20.1.11 new02=10.20.1.12 new03=10.20.1.13 --cluster pve-new",),
             args=Args,
             facts=Facts,
             followup_reads=followup_facts,

@@ -14,6 +14,7 @@ from bot.core.i18n import Text
 STATUS = Subcommand(
     name="status",
     summary=Text("Show each node's certificates and expiry dates"),
+    examples=("certs",),
     args=NoArgs,
     facts=status.Facts,
     followup_reads=status.followup_facts,
@@ -32,6 +33,8 @@ UPDATE = Subcommand(
 RENEW = Subcommand(
     name="renew",
     summary=Text("Renew a node's certificate and reload pveproxy"),
+    form_title=Text("Renew a certificate"),
+    examples=("certs renew --node pve03",),
     args=renew.Args,
     facts=Facts,
     on=renew.nodes_to_query,

@@ -16,6 +16,7 @@ from bot.cluster.health.corosync import log_report as corosync_log
 from bot.cluster.health.headlines import lead_with_cause
 from bot.core.action import Action, Change, NoArgs, Report, Subcommand
 from bot.core.i18n import Text
+from bot.core.traits import Trait
 
 
 def _show(args: NoArgs, facts: show.Facts, after: show.Facts) -> Report:
@@ -38,6 +39,7 @@ SHOW = Subcommand(
 LINT = Subcommand(
     name="lint",
     summary=Text("Check corosync.conf for mistakes"),
+    examples=("corosync lint",),
     args=NoArgs,
     facts=report.LintFacts,
     report=_lint,
@@ -45,6 +47,7 @@ LINT = Subcommand(
 LOG = Subcommand(
     name="log",
     summary=Text("Show and explain the recent corosync log"),
+    examples=("corosync log pve01",),
     args=corosync_log.Args,
     facts=corosync_log.Facts,
     report=corosync_log.report,
@@ -64,6 +67,9 @@ CHANGE = Change(
 SET = Subcommand(
     name="set",
     summary=Text("Change settings on all nodes, with automatic rollback"),
+    form_title=Text("Change corosync settings"),
+    examples=("corosync set totem.token=5000 --dry-run",),
+    traits=Trait.WRITES_ON_EVERY_MEMBER,
     args=conf_change.SetArgs,
     facts=ConfUpdateFacts,
     followup_reads=conf_change.followup_facts,
@@ -80,6 +86,8 @@ EDIT = Subcommand(
 REPLACE = Subcommand(
     name="replace",
     summary=Text("Replace corosync.conf (submitted by `edit`)"),
+    form_title=Text("Replace corosync.conf"),
+    traits=Trait.WRITES_ON_EVERY_MEMBER,
     args=conf_change.ReplaceArgs,
     facts=ConfUpdateFacts,
     followup_reads=conf_change.followup_facts,
@@ -123,6 +131,7 @@ ACTION = Action(
     name="corosync",
     group="membership",
     summary=Text("corosync config, log and service"),
+    traits=Trait.EXPLAINS_REINSTALLED_NODES,
     subcommands=(SHOW, LINT, LOG, SET, EDIT, REPLACE, RELOAD, *service.SUBCOMMANDS, restore.RESTORE),
     help=HELP,
 )

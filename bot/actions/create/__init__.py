@@ -11,16 +11,20 @@ from bot.cluster.operations.create.facts import Args, Facts, followup_facts
 from bot.cluster.operations.create.report import failure_report
 from bot.core.action import Action, Subcommand, change_from_module
 from bot.core.i18n import Text
+from bot.core.traits import Trait
 
 SUMMARY = Text("Create a cluster on its first node")
 ACTION = Action(
     name="create",
     group="membership",
     summary=SUMMARY,
+    traits=Trait.TAKES_NEW_HOSTS,
     subcommands=(
         Subcommand(
             name="create",
             summary=SUMMARY,
+            form_title=Text("Create a cluster"),
+            examples=("create pve-new --node new01 --link0 10.20.1.11 --cluster pve-new",),
             args=Args,
             facts=Facts,
             followup_reads=followup_facts,

@@ -6,15 +6,19 @@ from bot.actions.daemon import facts, report, restart, start
 from bot.cluster.host.services import PMXCFS
 from bot.core.action import Action, Subcommand
 from bot.core.i18n import Text
+from bot.core.traits import Trait
 
 ACTION = Action(
     name="daemon",
     group="maintenance",
     summary=Text("Start or restart Proxmox VE services"),
+    traits=Trait.WORKS_WITHOUT_PMXCFS,
     subcommands=(
         Subcommand(
             name="restart",
             summary=Text("Restart a daemon on one node and check that it works"),
+            form_title=Text("Restart a daemon"),
+            examples=("daemon restart pvestatd --node pve02", "daemon restart pveproxy --node pve01"),
             args=facts.Args,
             facts=facts.Facts,
             report=report.report,
@@ -30,10 +34,5 @@ ACTION = Action(
         "`restart` keeps guests running. It restarts pvestatd and reloads the other daemons, which spares their tasks and "
         "consoles. A hung daemon that this does not cure is fully restarted, which ends them. A hung pve-cluster is "
         "restarted only with a second person, and where no watchdog can expire."
-    ),
-    examples=(
-        "daemon restart pvestatd --node pve02",
-        "daemon restart pveproxy --node pve01",
-        "daemon start --node pve02",
     ),
 )

@@ -20,6 +20,7 @@ from bot.cluster.operations.join.facts import Facts as JoinFacts
 from bot.cluster.pve.config_digest import ConfigDigest
 from bot.core.action import NOT_QUERIED, Action, Brief, NoArgs, PerNode, Report, Subcommand
 from bot.core.i18n import Text
+from bot.core.traits import Trait
 
 
 @dataclass(frozen=True)
@@ -59,6 +60,7 @@ SUMMARY = Text("Find problems, with evidence and fixes")
 DIAGNOSE = Subcommand(
     name="diagnose",
     summary=SUMMARY,
+    examples=("diagnose",),
     args=_Args,
     facts=_AllFacts,
     followup_reads=lambda args, facts: {
@@ -72,6 +74,7 @@ DIAGNOSE = Subcommand(
 JOIN = Subcommand(
     name="join",
     summary=Text("Why a node cannot join"),
+    form_title=Text("Diagnose a join"),
     args=NodeArgs,
     facts=JoinFacts,
     followup_reads=join.followup_facts,
@@ -80,6 +83,7 @@ JOIN = Subcommand(
 QUORUM = Subcommand(
     name="quorum",
     summary=Text("Why votes are missing and how to restore them"),
+    examples=("diagnose quorum",),
     args=NoArgs,
     facts=_PartFacts,
     followup_reads=lambda args, facts: {**followup_facts(args, facts), **power_followups(facts)},
@@ -88,6 +92,8 @@ QUORUM = Subcommand(
 COROSYNC = Subcommand(
     name="corosync",
     summary=Text("Why corosync is down or unreachable on a node"),
+    form_title=Text("Diagnose corosync"),
+    examples=("diagnose corosync pve02",),
     args=NodeArgs,
     facts=_PartFacts,
     followup_reads=lambda args, facts: {**followup_facts(args, facts), **power_followups(facts, args.node)},
@@ -105,6 +111,7 @@ ACTION = Action(
     name="diagnose",
     group="health",
     summary=SUMMARY,
+    traits=Trait.EXPLAINS_REINSTALLED_NODES | Trait.SHOWS_SNOOZES,
     subcommands=(DIAGNOSE, JOIN, QUORUM, COROSYNC, CERTS),
     help=Text(
         "Read-only. Lists findings by severity, with evidence and either a button that requests the fix or a "

@@ -14,6 +14,7 @@ from bot.cluster.operations.ha_effects import with_ha_effects
 from bot.core.action import Action, Subcommand, change_from_module
 from bot.core.i18n import Text
 from bot.core.names import NodeName
+from bot.core.traits import Trait
 
 
 def _find_receivers(args: Args, facts: Facts) -> set[NodeName]:
@@ -30,6 +31,8 @@ SUMMARY = Text("Migrate all guests off a node")
 _EVACUATE = Subcommand(
     name="evacuate",
     summary=SUMMARY,
+    form_title=Text("Evacuate a node"),
+    examples=("evacuate pve03 --dry-run", "evacuate pve03 --to pve01,pve02 --keep 105"),
     args=Args,
     facts=Facts,
     followup_reads=all_followup_facts,
@@ -40,6 +43,7 @@ ACTION = Action(
     name="evacuate",
     group="maintenance",
     summary=SUMMARY,
+    traits=Trait.WAITS_FOR_GUESTS,
     subcommands=(with_ha_effects(_EVACUATE, "evacuate", lambda args, facts: facts.of(args)),),
     help=Text(
         "Guests migrate one at a time: running VMs live (`qm migrate --online`), running containers with downtime "

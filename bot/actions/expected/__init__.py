@@ -9,15 +9,18 @@ from bot.actions.expected.set_votes import check
 from bot.core.action import Action, Change, NoArgs, ReminderSpec, Subcommand
 from bot.core.claims import Claims, ClaimType
 from bot.core.i18n import Text
+from bot.core.traits import Trait
 
 ACTION = Action(
     name="expected",
     group="membership",
     summary=Text("Show or lower the expected votes"),
+    traits=Trait.WORKS_WITHOUT_PMXCFS,
     subcommands=(
         Subcommand(
             name="expected",
             summary=Text("Show the votes and the effect of each value"),
+            examples=("expected",),
             args=NoArgs,
             facts=show.Facts,
             followup_reads=lambda _args, facts: {"bmc": facts.views.bmc_reads(), **return_check_reads(facts.views)},
@@ -26,6 +29,8 @@ ACTION = Action(
         Subcommand(
             name="set",
             summary=Text("Restore quorum when the missing nodes are powered off"),
+            form_title=Text("Set expected votes"),
+            examples=('expected 2 --reason "rack B lost power"',),
             is_bare=True,
             args=Args,
             facts=Facts,

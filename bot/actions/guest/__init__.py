@@ -15,6 +15,7 @@ from bot.actions.guest.snapshots.create import SnapshotList
 from bot.cluster.operations.ha_effects import with_ha_effects
 from bot.core.action import Action
 from bot.core.i18n import Text
+from bot.core.traits import Trait
 
 _MIGRATE = with_ha_effects(with_lists(MigrationList), "guest migrate", lambda _args, facts: facts.ha_facts)
 _ROLLBACK = with_ha_effects(
@@ -25,6 +26,7 @@ ACTION = Action(
     name="guest",
     group="guests",
     summary=Text("Start, stop, migrate, snapshot or back up a guest"),
+    traits=Trait.WAITS_FOR_GUESTS,
     subcommands=(
         with_ha_effects(with_lists(StartList), "guest start", lambda _args, facts: facts.ha_facts),
         with_ha_effects(with_lists(ShutdownList), "guest shutdown", lambda _args, facts: facts.ha_facts),
@@ -45,16 +47,5 @@ ACTION = Action(
         "`rollback` discards everything since the snapshot, and never deletes a newer snapshot.\n"
         "`backup` uses the storage of the guest's job, prunes nothing, and lets other changes run meanwhile.\n"
         "Creating, editing, cloning, deleting and restoring guests are left to Proxmox VE."
-    ),
-    examples=(
-        "guest start 101",
-        "guest reboot web01",
-        "guest migrate 101,web01 pve02",
-        "guest resume 101",
-        "guest unlock 101",
-        "guest snapshot web01 before-upgrade",
-        "guest rollback web01 before-upgrade",
-        "guest delsnapshot web01 before-upgrade",
-        "guest backup web01",
     ),
 )

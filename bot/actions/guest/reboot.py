@@ -147,6 +147,8 @@ BY_HA = Text("HA starts the VM again, which takes a little longer", code="guest.
 SUBCOMMAND = Subcommand(
     name="reboot",
     summary=Text("Reboot a guest"),
+    form_title=Text("Reboot a guest"),
+    examples=("guest reboot web01",),
     args=force.ForceArgs,
     facts=PowerFacts,
     followup_reads=force.unless_forced(_followup_reads, force.reset_reads),

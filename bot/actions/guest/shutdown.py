@@ -133,6 +133,7 @@ STARTS_AT_BOOT = Text("The guest starts again when {node} boots (onboot)", code=
 SUBCOMMAND = Subcommand(
     name="shutdown",
     summary=Text("Shut a guest down"),
+    form_title=Text("Shut down a guest"),
     args=force.ForceArgs,
     facts=PowerFacts,
     followup_reads=_followup_reads,

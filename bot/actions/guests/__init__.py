@@ -8,6 +8,7 @@ from bot.actions.guests.facts import Facts, GuestsArgs
 from bot.actions.guests.report import report
 from bot.core.action import Action, Subcommand
 from bot.core.i18n import Text
+from bot.core.traits import Trait
 
 SUMMARY = Text("List VMs and containers, or show one by VMID or name")
 HELP = Text(
@@ -19,18 +20,24 @@ ACTION = Action(
     name="guests",
     group="guests",
     summary=SUMMARY,
+    traits=Trait.BUTTONS_NAME_CLUSTER,
     help=HELP,
-    examples=(
-        "guests",
-        "guests 101",
-        "guests --tag prod",
-        "guests --node pve02",
-        "guests --sort cpu",
-        "guests --snapshots",
-    ),
     subcommands=(
         Subcommand(
-            name="guests", summary=SUMMARY, args=GuestsArgs, facts=Facts, followup_reads=followup_reads, report=report
+            name="guests",
+            summary=SUMMARY,
+            examples=(
+                "guests",
+                "guests 101",
+                "guests --tag prod",
+                "guests --node pve02",
+                "guests --sort cpu",
+                "guests --snapshots",
+            ),
+            args=GuestsArgs,
+            facts=Facts,
+            followup_reads=followup_reads,
+            report=report,
         ),
         dismiss.SUBCOMMAND,
     ),

@@ -87,6 +87,7 @@ _NO_DATABASE = Text("A dismissal needs the bot's database")
 SUBCOMMAND = Subcommand(
     name="dismiss",
     summary=Text("Say that a stopped guest is meant to be off"),
+    form_title=Text("Dismiss a stopped guest"),
     args=_Args,
     facts=listing.Facts,
     followup_reads=followup_reads,

@@ -37,6 +37,7 @@ from bot.actions.ha.facts import (
 from bot.cluster.operations.ha_effects import with_ha_effects
 from bot.core.action import Action, Change, NoArgs, Report, Subcommand
 from bot.core.i18n import Text
+from bot.core.traits import Trait
 
 A = TypeVar("A")
 R = TypeVar("R", AddArgs, SetArgs)
@@ -57,6 +58,7 @@ def _resource_failure_report(report: Reporter[R]) -> Callable[[R, Facts, Facts, 
 STATUS = Subcommand(
     name="status",
     summary=Text("Show HA resources, watchdogs and problems"),
+    examples=("ha",),
     args=NoArgs,
     facts=StatusFacts,
     followup_reads=followup_status,
@@ -65,6 +67,8 @@ STATUS = Subcommand(
 ADD = Subcommand(
     name="add",
     summary=Text("Add a guest to HA"),
+    form_title=Text("Add to HA"),
+    examples=("ha add vm:100",),
     args=AddArgs,
     facts=ArmFacts,
     followup_reads=takeover.followup_reads,
@@ -85,6 +89,7 @@ ADD = Subcommand(
 REMOVE = Subcommand(
     name="remove",
     summary=Text("Remove a guest from HA without stopping it"),
+    form_title=Text("Remove from HA"),
     args=RemoveArgs,
     facts=MoveFacts,
     followup_reads=remove.followup_reads,
@@ -104,6 +109,8 @@ REMOVE = Subcommand(
 SET = Subcommand(
     name="set",
     summary=Text("Set the requested state of an HA resource"),
+    form_title=Text("Set an HA state"),
+    examples=("ha set vm:100 --state stopped",),
     args=SetArgs,
     facts=ArmFacts,
     followup_reads=set_state.followup_reads,
@@ -175,6 +182,7 @@ ACTION = Action(
     name="ha",
     group="guests",
     summary=Text("Manage high availability"),
+    traits=Trait.WAITS_FOR_GUESTS,
     subcommands=(
         STATUS,
         with_ha_effects(ADD, "ha add", lambda _args, facts: facts),

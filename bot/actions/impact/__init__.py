@@ -20,6 +20,7 @@ from bot.core.action import NOT_QUERIED, Action, FollowupReads, Json, PerNode, R
 from bot.core.bmc import BmcState
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName
+from bot.core.traits import Trait
 
 _MAX_CAUSES = 3
 
@@ -93,9 +94,16 @@ ACTION = Action(
     name="impact",
     group="health",
     summary=SUMMARY,
+    traits=Trait.HANDLES_SILENT_NODE | Trait.EXPLAINS_REINSTALLED_NODES,
     subcommands=(
         Subcommand(
-            name="impact", summary=SUMMARY, args=Args, facts=Facts, followup_reads=followup_reads, report=build_report
+            name="impact",
+            summary=SUMMARY,
+            examples=("impact", "impact pve02"),
+            args=Args,
+            facts=Facts,
+            followup_reads=followup_reads,
+            report=build_report,
         ),
     ),
     help=Text(
@@ -105,5 +113,4 @@ ACTION = Action(
         "HA checks neither storage, devices nor memory before it chooses a node, so a guest counts as restarting "
         "only if every node that HA may choose can start it. --all lists every guest."
     ),
-    examples=("impact", "impact pve02"),
 )

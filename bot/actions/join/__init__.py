@@ -11,16 +11,20 @@ from bot.cluster.operations.join.facts import Args, Facts
 from bot.cluster.operations.join.report import failure_report, report
 from bot.core.action import Action, Subcommand, change_from_module
 from bot.core.i18n import Text
+from bot.core.traits import Trait
 
 SUMMARY = Text("Join an empty node to the cluster")
 ACTION = Action(
     name="join",
     group="membership",
     summary=SUMMARY,
+    traits=Trait.WRITES_ON_EVERY_MEMBER | Trait.TAKES_NEW_HOSTS,
     subcommands=(
         Subcommand(
             name="join",
             summary=SUMMARY,
+            form_title=Text("Join a node"),
+            examples=("join new01 --node new02 --link0 10.20.1.12 --cluster pve-new",),
             args=Args,
             facts=Facts,
             report=report,

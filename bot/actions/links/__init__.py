@@ -10,6 +10,7 @@ from bot.actions.links.facts import AddFacts, Facts
 from bot.cluster.links import state
 from bot.core.action import Action, NoArgs, Subcommand, change_from_module
 from bot.core.i18n import Text
+from bot.core.traits import Trait
 
 STATUS = Subcommand(
     name="status",
@@ -22,6 +23,8 @@ STATUS = Subcommand(
 ADD = Subcommand(
     name="add",
     summary=Text("Add a link, with rollback if it does not connect"),
+    form_title=Text("Add a link"),
+    traits=Trait.WRITES_ON_EVERY_MEMBER,
     args=add.Args,
     facts=AddFacts,
     followup_reads=add.followup_facts,
@@ -31,6 +34,8 @@ ADD = Subcommand(
 REMOVE = Subcommand(
     name="remove",
     summary=Text("Remove a redundant link"),
+    form_title=Text("Remove a link"),
+    traits=Trait.WRITES_ON_EVERY_MEMBER,
     args=remove.Args,
     facts=Facts,
     followup_reads=common.followup_facts,
@@ -40,6 +45,8 @@ REMOVE = Subcommand(
 PRIORITY = Subcommand(
     name="priority",
     summary=Text("Set link priorities; the highest carries the traffic"),
+    form_title=Text("Set link priorities"),
+    traits=Trait.WRITES_ON_EVERY_MEMBER,
     args=priority.Args,
     facts=Facts,
     followup_reads=common.followup_facts,
@@ -49,6 +56,7 @@ PRIORITY = Subcommand(
 TEST = Subcommand(
     name="test",
     summary=Text("Test failover by briefly blocking a link on one node"),
+    form_title=Text("Test a link"),
     args=failover.Args,
     facts=failover.Facts,
     report=failover.report,
@@ -74,6 +82,7 @@ ACTION = Action(
     name="links",
     group="membership",
     summary=Text("corosync links between the nodes"),
+    examples=("links", "links priority 1=10", "links add 1 pve01=10.0.2.11 pve02=10.0.2.12 pve03=10.0.2.13"),
     subcommands=(STATUS, ADD, REMOVE, PRIORITY, TEST),
     help=HELP,
 )

@@ -6,16 +6,23 @@ from bot.actions.logs import facts
 from bot.actions.logs.report import build_report
 from bot.core.action import Action, Subcommand
 from bot.core.i18n import Text
+from bot.core.traits import Trait
 
 _SUMMARY = Text("Show the journal of one node or all nodes")
 ACTION = Action(
     name="logs",
     group="health",
     summary=_SUMMARY,
+    traits=Trait.USES_READER_ZONE | Trait.BUTTONS_NAME_CLUSTER,
     subcommands=(
         Subcommand(
             name="logs",
             summary=_SUMMARY,
+            examples=(
+                "logs pve02 --unit pvestatd",
+                "logs --unit corosync --since 1h",
+                "logs pve02 --kernel --previous-boot",
+            ),
             args=facts.Args,
             facts=facts.Facts,
             report=build_report,
@@ -28,5 +35,4 @@ ACTION = Action(
         "tools, with repeats folded. Without a node, it merges all nodes by time. `--grep` takes literal text. Secrets "
         "are masked, and only you see the reply. It works without quorum, and is off in Slack until a policy names it."
     ),
-    examples=("logs pve02 --unit pvestatd", "logs --unit corosync --since 1h", "logs pve02 --kernel --previous-boot"),
 )

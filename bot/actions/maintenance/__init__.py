@@ -12,10 +12,12 @@ from bot.cluster.operations.maintenance import steps as ha_steps
 from bot.cluster.operations.maintenance.facts import Args, Facts, followup_return
 from bot.core.action import Action, Change, NoArgs, Subcommand
 from bot.core.i18n import Text
+from bot.core.traits import Trait
 
 STATUS = Subcommand(
     name="status",
     summary=Text("Show nodes in maintenance and their HA resources"),
+    examples=("maintenance",),
     args=NoArgs,
     facts=status.Facts,
     followup_reads=followup_guests,
@@ -24,6 +26,8 @@ STATUS = Subcommand(
 ENTER = Subcommand(
     name="enter",
     summary=Text("Start maintenance and migrate HA resources away"),
+    form_title=Text("Start maintenance"),
+    examples=("maintenance enter pve03",),
     args=Args,
     facts=enter.EnterFacts,
     followup_reads=enter.followup_with_health,
@@ -45,6 +49,8 @@ ENTER = Subcommand(
 LEAVE = Subcommand(
     name="leave",
     summary=Text("End maintenance and migrate HA resources back"),
+    form_title=Text("End maintenance"),
+    examples=("maintenance leave pve03",),
     args=Args,
     facts=Facts,
     followup_reads=followup_return,
@@ -77,6 +83,7 @@ ACTION = Action(
     name="maintenance",
     group="maintenance",
     summary=Text("Manage a node's HA maintenance mode"),
+    traits=Trait.WAITS_FOR_GUESTS,
     subcommands=(
         STATUS,
         with_ha_effects(ENTER, "maintenance enter", lambda _args, facts: facts),

@@ -5,15 +5,18 @@ from __future__ import annotations
 from bot.actions.pmxcfs import backup, listing
 from bot.core.action import Action, Subcommand
 from bot.core.i18n import Text
+from bot.core.traits import Trait
 
 ACTION = Action(
     name="pmxcfs",
     group="maintenance",
     summary=Text("Back up /etc/pve"),
+    traits=Trait.WORKS_WITHOUT_PMXCFS,
     subcommands=(
         Subcommand(
             name="list",
             summary=Text("List the backups of /etc/pve on each node"),
+            examples=("pmxcfs",),
             args=listing.Args,
             facts=listing.Facts,
             report=listing.report,
@@ -22,6 +25,7 @@ ACTION = Action(
         Subcommand(
             name="backup",
             summary=Text("Archive /etc/pve and its database on each node"),
+            examples=("pmxcfs backup", "pmxcfs backup --node pve01"),
             args=listing.Args,
             facts=backup.Facts,
             report=backup.report,
@@ -35,5 +39,4 @@ ACTION = Action(
         "In a cluster, restore single files: the other nodes would overwrite an older config.db. Restore config.db "
         "only on a host that replaces a standalone one, or when no node is left."
     ),
-    examples=("pmxcfs", "pmxcfs backup", "pmxcfs backup --node pve01"),
 )

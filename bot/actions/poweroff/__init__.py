@@ -8,11 +8,13 @@ from bot.actions.poweroff.cluster import WHOLE_CLUSTER
 from bot.actions.poweroff.node import ONE_NODE
 from bot.core.action import Action
 from bot.core.i18n import Text
+from bot.core.traits import Trait
 
 ACTION = Action(
     name="poweroff",
     group="maintenance",
     summary=Text("Power off a node or the whole cluster"),
+    traits=Trait.WAITS_FOR_GUESTS,
     subcommands=(replace(ONE_NODE, whole_cluster=WHOLE_CLUSTER),),
     help=Text(
         "Runs the checks and the drain of `reboot`, sets noout on the node's OSDs and powers the node off. "

@@ -267,6 +267,7 @@ def _remind(_args: _Args, facts: _Facts) -> Report | None:
 WHOLE_CLUSTER = Subcommand(
     name="poweroff",
     summary=Text("Shut down all guests and power off all nodes"),
+    form_title=Text("Power off a node"),
     args=_Args,
     facts=_Facts,
     followup_reads=_followup_reads,

@@ -107,6 +107,8 @@ def _failure(args: Args, _before: Facts, after: Facts, _step: int) -> Report:
 ONE_NODE: Subcommand[Args, Any] = Subcommand(
     name="poweroff",
     summary=Text("Drain and power off a node"),
+    form_title=Text("Power off a node"),
+    examples=("poweroff pve02 --dry-run", "poweroff pve02 --shutdown 201", "poweroff --all --dry-run"),
     args=Args,
     facts=_Facts,
     followup_reads=_followup_reads,

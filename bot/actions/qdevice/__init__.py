@@ -9,6 +9,7 @@ from bot.actions.qdevice import followup, remove, restore, setup, status
 from bot.actions.qdevice.facts import Facts, RemoveArgs, SetupArgs
 from bot.core.action import Action, NoArgs, Subcommand, change_from_module
 from bot.core.i18n import Text
+from bot.core.traits import Trait
 
 ACTION = Action(
     name="qdevice",
@@ -18,6 +19,7 @@ ACTION = Action(
         Subcommand(
             name="status",
             summary=Text("Show the QDevice status on each node"),
+            examples=("qdevice",),
             args=NoArgs,
             facts=status.Facts,
             report=status.report,
@@ -26,6 +28,9 @@ ACTION = Action(
         Subcommand(
             name="setup",
             summary=Text("Set up a QDevice on a host outside the cluster"),
+            form_title=Text("Set up a QDevice"),
+            examples=("qdevice setup 10.0.1.100 --prepare",),
+            traits=Trait.WRITES_ON_EVERY_MEMBER,
             args=SetupArgs,
             facts=Facts,
             report=setup.report,

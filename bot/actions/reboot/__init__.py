@@ -16,6 +16,7 @@ from bot.cluster.packages.next_boot import NextBoot
 from bot.core.action import Action, Report, Subcommand
 from bot.core.i18n import Text
 from bot.core.introspect import format_command
+from bot.core.traits import Trait
 
 
 def _result(args: Args, before: Facts, after: Facts) -> Report:
@@ -35,6 +36,8 @@ SUMMARY = Text("Drain and reboot a node")
 _ONE_NODE = Subcommand(
     name="reboot",
     summary=SUMMARY,
+    form_title=Text("Reboot a node"),
+    examples=("reboot pve02", "reboot pve02 --to pve01 --shutdown 201 --minutes 40"),
     args=Args,
     facts=FactsWithoutUpdates,
     followup_reads=run_reads,
@@ -50,6 +53,7 @@ ACTION = Action(
     name="reboot",
     group="maintenance",
     summary=SUMMARY,
+    traits=Trait.WAITS_FOR_GUESTS,
     subcommands=(with_rollout(_ONE_NODE, RolloutArgs, Text("Reboot several nodes in turn, now or later")),),
     help=Text(
         "Checks quorum, HA, Ceph and running tasks, migrates the guests away, checks again, sets noout on the "

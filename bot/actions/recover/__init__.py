@@ -8,16 +8,25 @@ from bot.actions.recover.facts import Facts, followup_facts
 from bot.actions.recover.recovery import Recovery
 from bot.core.action import Action, Change, Subcommand
 from bot.core.i18n import Text
+from bot.core.traits import Trait
 
 SUMMARY = Text("Start a dead node's guests on other nodes")
 ACTION = Action(
     name="recover",
     group="guests",
     summary=SUMMARY,
+    traits=Trait.HANDLES_SILENT_NODE,
     subcommands=(
         Subcommand(
             name="recover",
             summary=SUMMARY,
+            form_title=Text("Recover a node's guests"),
+            examples=(
+                "recover pve03 --dry-run",
+                "recover pve03 --fence",
+                "recover pve03 --start all",
+                "recover pve03 --guests 300,302 --to pve01",
+            ),
             args=Args,
             facts=Facts,
             followup_reads=followup_facts,
@@ -51,11 +60,5 @@ ACTION = Action(
         "--accept replication leaves it enabled. "
         "--detach-missing recovers guests without the disks that have no replica. --abandon sets aside the configs of "
         "guests that cannot be recovered, so that you can restore them from a backup and remove the node."
-    ),
-    examples=(
-        "recover pve03 --dry-run",
-        "recover pve03 --fence",
-        "recover pve03 --start all",
-        "recover pve03 --guests 300,302 --to pve01",
     ),
 )

@@ -22,6 +22,8 @@ ACTION = Action(
         Subcommand(
             name="remove",
             summary=SUMMARY,
+            form_title=Text("Remove a node"),
+            examples=("remove pve04 --dry-run", 'remove pve04 --reason "mainboard dead"', "remove pve04 --cleanup"),
             args=Args,
             facts=Facts,
             followup_reads=plan.followup_facts,

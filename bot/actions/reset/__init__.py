@@ -7,16 +7,20 @@ from bot.actions.reset.checks import check
 from bot.actions.reset.facts import Args, Facts
 from bot.core.action import Action, Change, Subcommand
 from bot.core.i18n import Text
+from bot.core.traits import Trait
 
 SUMMARY = Text("Make a stuck or removed node standalone again")
 ACTION = Action(
     name="reset",
     group="membership",
     summary=SUMMARY,
+    traits=Trait.WORKS_WITHOUT_PMXCFS,
     subcommands=(
         Subcommand(
             name="reset",
             summary=SUMMARY,
+            form_title=Text("Make a node standalone"),
+            examples=("reset pve04 --dry-run", 'reset pve04 --reason "join failed"'),
             args=Args,
             facts=Facts,
             report=plan.report,

@@ -249,6 +249,7 @@ def _storages_to_skip(step: Step, outage: Outage, facts: Facts) -> list[str]:
 WHOLE_CLUSTER = Subcommand(
     name="return",
     summary=Text("Put the cluster back in service after `poweroff --all`"),
+    form_title=Text("Return a node to service"),
     args=_Args,
     facts=_Facts,
     followup_reads=_followups,

@@ -334,6 +334,8 @@ def _lacks_storage(left: Leftovers) -> bool:
 RETURN = Subcommand(
     name="return",
     summary=Text("Put a node back in service"),
+    form_title=Text("Return a node to service"),
+    examples=("return pve02", "return pve02 --guests 200,201"),
     args=Args,
     facts=ReturnFacts,
     followup_reads=_followups,

@@ -10,6 +10,7 @@ from bot.actions.run.declaration import check_declaration
 from bot.core.action import Action, Finding, Json, NoArgs, NoFacts, Report, Severity, Subcommand
 from bot.core.declared_command import LIST_SUBCOMMAND, RUN_ACTION, DeclaredCommand
 from bot.core.i18n import Text, join_texts, verbatim
+from bot.core.traits import Trait
 
 __all__ = ["ACTION", "build_action", "check_commands", "report_result"]
 
@@ -27,6 +28,7 @@ def build_action(commands: Sequence[DeclaredCommand], disabled: Collection[str] 
         name=RUN_ACTION,
         group="maintenance",
         summary=_SUMMARY,
+        traits=Trait.WORKS_WITHOUT_PMXCFS,
         subcommands=(listing, *map(build_subcommand, commands)),
         help=_HELP,
         examples=(RUN_ACTION, *map(_example, commands[:1])),

@@ -15,6 +15,7 @@ ACTION = Action(
         Subcommand(
             name="tasks",
             summary=SUMMARY,
+            examples=("tasks", "tasks 101", "tasks --node pve02 --days 30 --all"),
             args=facts.Args,
             facts=facts.Facts,
             report=report.report,
@@ -25,6 +26,8 @@ ACTION = Action(
         Subcommand(
             name="dismiss",
             summary=Text("Dismiss the warning about a failed task"),
+            form_title=Text("Dismiss a failed task"),
+            examples=('tasks dismiss qmclone 101 --reason "not needed"',),
             args=dismiss.Args,
             facts=facts.Facts,
             report=dismiss.report,
@@ -35,12 +38,5 @@ ACTION = Action(
         "Reads each node's task index and the logs of failed tasks, for the last 7 days unless you give `--days`. "
         "Repeated failures are shown once, and a failure is resolved once the same task succeeds. A task that ends "
         "with warnings has not failed. `--all` also lists resolved failures and consoles."
-    ),
-    examples=(
-        "tasks",
-        "tasks 101",
-        "tasks --node pve02 --days 30 --all",
-        "tasks log pve01-3fa9c2d1",
-        'tasks dismiss qmclone 101 --reason "not needed"',
     ),
 )

@@ -5,11 +5,13 @@ from __future__ import annotations
 from bot.actions.update.plan import UPDATE
 from bot.core.action import Action
 from bot.core.i18n import Text
+from bot.core.traits import Trait
 
 ACTION = Action(
     name="update",
     group="maintenance",
     summary=UPDATE.summary,
+    traits=Trait.WAITS_FOR_GUESTS,
     subcommands=(UPDATE,),
     help=Text(
         "Works like `reboot` and takes the same options. It installs exactly the "

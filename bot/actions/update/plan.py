@@ -100,6 +100,8 @@ def _failure(args: Args, _before: Facts, after: Facts, _step: int) -> Report:
 _ONE_NODE = Subcommand(
     name="update",
     summary=Text("Update a node, draining it if needed"),
+    form_title=Text("Update a node"),
+    examples=("update pve02 --dry-run", "update pve02", "update --all --at 02:00"),
     args=Args,
     facts=Facts,
     followup_reads=lambda args, facts: run_reads(args, facts, drains=_run(args, facts).drains),

@@ -5,15 +5,18 @@ from __future__ import annotations
 from bot.actions.updates import refresh, repair, status
 from bot.core.action import Action, Subcommand
 from bot.core.i18n import Text
+from bot.core.traits import Trait
 
 ACTION = Action(
     name="updates",
     group="maintenance",
     summary=Text("Pending updates and reboots"),
+    traits=Trait.WORKS_WITHOUT_PMXCFS,
     subcommands=(
         Subcommand(
             name="updates",
             summary=Text("Show what each node needs"),
+            examples=("updates",),
             args=status.Args,
             facts=status.Facts,
             report=status.report,
@@ -23,6 +26,7 @@ ACTION = Action(
         Subcommand(
             name="refresh",
             summary=refresh.REFRESH,
+            examples=("updates refresh",),
             args=status.Args,
             facts=refresh.Facts,
             report=refresh.report,
@@ -32,6 +36,7 @@ ACTION = Action(
         Subcommand(
             name="repair",
             summary=Text("Finish an interrupted installation"),
+            form_title=Text("Repair an update"),
             args=repair.Args,
             facts=repair.Facts,
             report=repair.report,

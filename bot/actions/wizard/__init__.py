@@ -105,7 +105,16 @@ ACTION = Action(
     name="wizard",
     group="membership",
     summary=SUMMARY,
-    subcommands=(Subcommand(name="wizard", summary=SUMMARY, args=NoArgs, facts=Facts, report=report),),
+    subcommands=(
+        Subcommand(
+            name="wizard",
+            summary=SUMMARY,
+            examples=("wizard", "wizard --cluster pve-new"),
+            args=NoArgs,
+            facts=Facts,
+            report=report,
+        ),
+    ),
     help=Text(
         "Opens a form to choose hosts and networks, review the checks and submit a `build` request.\n"
         "\n"

@@ -18,7 +18,7 @@ from bot.app.factories.people import SHELL_TEAM, actors_by_person, short_account
 from bot.approvals.requirements import ANYONE, ApproverQuota
 from bot.cluster.host.dmi import Dmi
 from bot.cluster.pve.combined_reads import ask_combined
-from bot.commands.policy import DENY_BY_DEFAULT, OPT_IN_ACTIONS, RISKS, Rule, find_operators, is_enabled
+from bot.commands.policy import DENY_BY_DEFAULT, OPT_INS, RISKS, Rule, find_operators, is_enabled
 from bot.commands.processor import Cluster, CommandProcessor
 from bot.commands.reads.gather import ApiReader
 from bot.commands.reads.node_reads import NodeRead, list_node_reads
@@ -287,7 +287,7 @@ def build_processor(config: Config, known: Mapping[ClusterName, Cluster]) -> Com
         zone_of=zone_of,
         is_read_only=config.read_only,
         shell_only=frozenset(name for name, person in config.people.items() if not person.accounts),
-        setup=inspect_setup(config, RISKS, OPT_IN_ACTIONS),
+        setup=inspect_setup(config, RISKS, OPT_INS),
     )
 
 

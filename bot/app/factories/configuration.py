@@ -7,48 +7,10 @@ from pathlib import Path
 from pkgutil import iter_modules
 
 from bot import actions
+from bot.commands.policy import BUILT_IN_ACTIONS
 from bot.config.loader import Config, load
 
-# Modules of `bot.actions` that are named after their action. Any other module is imported to learn its action's name.
-_ACTION_MODULES = (
-    "backups",
-    "build",
-    "ceph",
-    "certs",
-    "corosync",
-    "create",
-    "daemon",
-    "diagnose",
-    "evacuate",
-    "expected",
-    "guest",
-    "guests",
-    "ha",
-    "impact",
-    "join",
-    "links",
-    "logs",
-    "maintenance",
-    "nodes",
-    "pmxcfs",
-    "power",
-    "poweroff",
-    "qdevice",
-    "reboot",
-    "recover",
-    "remove",
-    "replication",
-    "reset",
-    "run",
-    "status",
-    "storage",
-    "tasks",
-    "update",
-    "updates",
-    "wizard",
-)
-_ACTION_BY_MODULE = {**{name: name for name in _ACTION_MODULES}, "return_node": "return"}
-_OTHER_ACTIONS = ("ack", "audit", "help", "history", "overview", "requests", "snooze")  # defined outside `bot.actions`
+_RETURN_MODULE = "return_node"  # `return` is a keyword
 
 
 def load_config(path: Path) -> Config:
@@ -58,7 +20,9 @@ def load_config(path: Path) -> Config:
 
 def list_action_names() -> frozenset[str]:
     """Return the name of every action, including `help` and a team's own."""
-    names = set(_OTHER_ACTIONS)
+    names = set(BUILT_IN_ACTIONS)
     for module in iter_modules(actions.__path__):
-        names.add(_ACTION_BY_MODULE.get(module.name) or import_module(f"bot.actions.{module.name}").ACTION.name)
+        is_built_in = module.name in BUILT_IN_ACTIONS or module.name == _RETURN_MODULE
+        if not is_built_in:
+            names.add(import_module(f"bot.actions.{module.name}").ACTION.name)
     return frozenset(names)

@@ -18,7 +18,7 @@ from bot.cli.init.reader_access import ReaderAccess
 from bot.cli.init.root_access import RootAccess
 from bot.cli.init.shells import Entry, HostGroup, RootShells
 from bot.cli.output import print_stderr
-from bot.commands.policy import OPT_IN_ACTIONS, RISKS
+from bot.commands.policy import OPT_INS, RISKS
 from bot.config.loader import Config, database_url
 from bot.config.open_changes import check_open_changes
 from bot.connectors.ssh import enrollment, key_restrictions
@@ -364,7 +364,7 @@ def _announce_cluster(changes: HostChanges) -> None:
     """Warn before the key is installed if the existing policies do not cover a new cluster."""
     tell(NEW_CLUSTER.format(cluster=changes.cluster))
     alone = changes.after.model_copy(update={"clusters": {changes.cluster: changes.after.clusters[changes.cluster]}})
-    for finding in check_open_changes(alone, RISKS, OPT_IN_ACTIONS):
+    for finding in check_open_changes(alone, RISKS, OPT_INS):
         warn(finding.text)
         if finding.fix:
             tell(finding.fix)

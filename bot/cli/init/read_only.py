@@ -13,7 +13,7 @@ from bot.cli.init import config_file
 from bot.cli.init.audit_trail import record_setup_change
 from bot.cli.init.prompts import Prompts, tell, warn
 from bot.cli.init.shells import HostGroup, command_for
-from bot.commands.policy import OPT_IN_ACTIONS, RISKS
+from bot.commands.policy import OPT_INS, RISKS
 from bot.config.loader import Config
 from bot.config.open_changes import check_open_changes
 from bot.connectors.ssh.login import Login
@@ -80,7 +80,7 @@ class ReadOnlyStage:
         self._record()
         tell(_ENABLED.format(clusters=", ".join(config.clusters)))
         config = configuration.load_config(self.path)
-        for finding in check_open_changes(config, RISKS, OPT_IN_ACTIONS):
+        for finding in check_open_changes(config, RISKS, OPT_INS):
             warn(finding.text)
             if finding.fix:
                 tell(finding.fix)

@@ -14,7 +14,7 @@ from bot.cli.init import config_file, files
 from bot.cli.init.audit_trail import record_setup_change
 from bot.cli.init.prompts import Prompts, tell
 from bot.cli.init.settings_toml import set_value
-from bot.commands.policy import OPT_IN_ACTIONS, RISKS
+from bot.commands.policy import OPT_INS, RISKS
 from bot.config.cross_checks import ACCOUNT
 from bot.config.loader import Config, ConfigError, resolve_token
 from bot.config.open_changes import find_unassigned_changes, inspect_setup, match_changes
@@ -31,7 +31,7 @@ _KEY_FILE = "audit.key"
 def secure_config(path: Path, prompts: Prompts, operators: Sequence[str]) -> None:
     """Add what is missing in one edit, and replace nothing. It contacts no node, and Slack only to look up a name."""
     config = configuration.load_config(path)
-    needs_operators = inspect_setup(config, RISKS, OPT_IN_ACTIONS).needs_operators
+    needs_operators = inspect_setup(config, RISKS, OPT_INS).needs_operators
     if needs_operators and not operators:
         operators = prompts.ask(_WHO, "--operator").split(",")
     people = _find_accounts(config, [name.strip() for name in operators if name.strip()])
@@ -78,13 +78,13 @@ def _find_accounts(config: Config, names: Sequence[str]) -> list[str]:
 
 def _plan_rules(config: Config) -> list[dict[str, list[Any]]]:
     """Give the operators only the changes that have no requesters, because a user must satisfy every matching rule."""
-    gaps = {name: find_unassigned_changes(config, name, RISKS, OPT_IN_ACTIONS) for name in config.clusters}
+    gaps = {name: find_unassigned_changes(config, name, RISKS, OPT_INS) for name in config.clusters}
     if not any(gaps.values()):
         return []
     demands: dict[str, list[Any]] = {"groups": [OPERATORS]}
     if not any(rule.approvals for rule in config.policy):
         demands |= {"approvals": [{"group": OPERATORS}], "approvals_except": ["updates refresh"]}
-    if all(len(gap) == len(match_changes(config, name, RISKS, OPT_IN_ACTIONS)) for name, gap in gaps.items()):
+    if all(len(gap) == len(match_changes(config, name, RISKS, OPT_INS)) for name, gap in gaps.items()):
         return [{"risks": [Risk.CHANGE.value, Risk.DESTRUCTIVE.value], **demands}]
     rules = []
     for name, gap in gaps.items():

@@ -215,6 +215,8 @@ def _advise_resuming(jobs: list[ReplicationJob], facts: _Facts) -> Iterator[Text
 DISABLE = Subcommand(
     name="disable",
     summary=Text("Disable replication jobs, to keep the disks on their targets"),
+    form_title=Text("Disable replication"),
+    examples=("replication disable 101-0",),
     args=_Args,
     facts=_Facts,
     followup_reads=_disable_reads,
@@ -232,6 +234,7 @@ DISABLE = Subcommand(
 ENABLE = Subcommand(
     name="enable",
     summary=Text("Resume disabled replication jobs"),
+    form_title=Text("Enable replication"),
     args=_EnableArgs,
     facts=_Facts,
     followup_reads=followup_guests,

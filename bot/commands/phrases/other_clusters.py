@@ -20,13 +20,12 @@ from bot.commands.syntax.resolver import UNRESOLVED_NODE, KnownNames, resolve
 from bot.core.action import Finding, Severity
 from bot.core.i18n import Text, UserError, join_texts
 from bot.core.names import ClusterName, NodeName
+from bot.core.traits import Trait
 
 _NO_NODE_CODES = ("unknown-node", "no-such-node", "unknown-target", "impact.not-a-member")
 _NO_GUEST_CODES = frozenset(
     {"guest.unknown-id", "guest.unknown-name", "guest.similar-names", "ha.unknown-guest", "tasks.no-such-guest"}
 )
-# These bring a host into the cluster in which they were typed, so they would mean something else in its own.
-_TAKE_NEW_HOSTS = frozenset({"build", "create", "join"})
 
 
 @dataclass(frozen=True)
@@ -68,7 +67,8 @@ class Locator:
         locations = self._locate(foreign_nodes, foreign_guests, response.cluster)
         # VMIDs and node names repeat. With a name from this cluster, the same line would hit its namesake.
         is_all_in_one = len({place.cluster for place in locations}) == 1 and len(locations) >= len(nodes) + len(guests)
-        if is_all_in_one and command.action.name not in _TAKE_NEW_HOSTS:
+        # A command that brings a host into this cluster would mean something else in the host's own.
+        if is_all_in_one and not command.has(Trait.TAKES_NEW_HOSTS):
             line = shlex.join([*parser.split_line(resolved)[0], "--cluster", locations[0].cluster])
             if self._is_same_command(line, command) and self.may_run(line):
                 return _with_locations(response, locations, line)

@@ -15,18 +15,7 @@ from bot.core.bmc import powered_on
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.overrides import BROKEN_NODE
-
-# Repairs, emergency commands and a team's own commands. Each checks /etc/pve itself, as far as it needs it.
-_WITHOUT_PMXCFS = frozenset(
-    {
-        *("daemon", "expected", "pmxcfs", "reset", "run", "updates"),
-        *("corosync restore", "corosync start", "corosync stop"),
-    }
-)
-# Each member's pmxcfs copies a new corosync.conf to its root disk. One that misses it cannot rejoin after a restart.
-_ON_EVERY_MEMBER = frozenset(
-    {"corosync replace", "corosync set", "join", "links add", "links priority", "links remove", "qdevice setup"}
-)
+from bot.core.traits import Trait
 
 
 def check_steps(
@@ -38,7 +27,7 @@ def check_steps(
         return
     lasting = fitness.without(Part.SYNC)  # `return` and `build` wait for a node that has just started
     writing = {step.on for step in steps if not (step.wait or step.on_bmc)}
-    if _is_among(command, _ON_EVERY_MEMBER):
+    if command.has(Trait.WRITES_ON_EVERY_MEMBER):
         writing.update(fitness.members)
     for node in sorted(writing):
         if fault := lasting.step_fault(node, needs_pmxcfs=_needs_pmxcfs(command)):
@@ -92,11 +81,7 @@ def with_causes(command: Command, findings: Sequence[Finding], fitness: Fitness)
 
 
 def _needs_pmxcfs(command: Command) -> bool:
-    return not _is_among(command, _WITHOUT_PMXCFS)
-
-
-def _is_among(command: Command, names: frozenset[str]) -> bool:
-    return not names.isdisjoint({command.action.name, f"{command.action.name} {command.verb.name}"})
+    return not command.has(Trait.WORKS_WITHOUT_PMXCFS)
 
 
 def _reports(finding: Finding, fault: NodeFault) -> bool:

@@ -10,12 +10,13 @@ from typing import Any
 
 from bot.cluster.operations.evacuate import checks, scripts
 from bot.cluster.operations.replication_jobs import keeps_newer_disks
-from bot.commands.plans.routine_commands import DISABLE_JOB, MIGRATE
 from bot.commands.syntax.parser import Command
 from bot.core.action import Finding, Severity, Step
 from bot.core.i18n import Text
 from bot.core.plan import Plan
 
+_MIGRATE = ("guest", "migrate")
+_DISABLE_JOB = ("replication", "disable")
 # A warning on these topics needs a second person unless it is listed below, and so does one that is added later.
 _GUEST_TOPICS = ("guest.", "placement.", "evacuate.")
 _HARMLESS_WARNINGS = frozenset(
@@ -87,9 +88,9 @@ def describe_lapse(approved: Plan, now: Plan) -> Text | None:
 
 def _find_objection(plan: Plan, command: Command, facts: Any) -> Text | None:
     name = (plan.action, plan.verb)
-    if name == MIGRATE and not _migrates_live(plan):
+    if name == _MIGRATE and not _migrates_live(plan):
         return _NOT_LIVE
-    if name == DISABLE_JOB:
+    if name == _DISABLE_JOB:
         if any(step.argv[:2] != ("pvesr", "disable") for step in plan.steps):
             return _DELETES_JOB
         if not keeps_newer_disks(command.args, facts):

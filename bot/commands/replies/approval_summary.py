@@ -7,7 +7,6 @@ from dataclasses import dataclass, replace
 
 from bot.approvals.requirements import REQUESTER, ApproverQuota
 from bot.commands import policy
-from bot.commands.plans import routine_commands
 from bot.core.action import Finding, Severity
 from bot.core.i18n import Text
 from bot.core.names import ClusterName
@@ -47,7 +46,7 @@ def check_routine(rules: Sequence[policy.Rule], clusters: Iterable[str]) -> Iter
         applied = ClusterPolicy(rules, ClusterName(cluster))
         alone = []
         overridden = []
-        for name in sorted(routine_commands.COMMANDS):
+        for name in sorted(policy.ROUTINE_COMMANDS):
             if not any(rule.self_confirm_routine for rule in applied._matching(*name)):
                 continue
             if applied.confirms_alone(*name, is_routine=True):

@@ -32,7 +32,11 @@ def help_action(actions: Mapping[str, Action]) -> Action:
 
     subcommand = Subcommand(name="help", summary=HELP_SUMMARY, args=Args, facts=NoFacts, report=report)
     itself = Action(
-        name="help", summary=HELP_SUMMARY, subcommands=(subcommand,), help=HELP_HELP.format(topics=", ".join(TOPICS))
+        name="help",
+        summary=HELP_SUMMARY,
+        examples=("help", "help all", "help remove", "help quorum"),
+        subcommands=(subcommand,),
+        help=HELP_HELP.format(topics=", ".join(TOPICS)),
     )
     return itself
 

@@ -16,9 +16,9 @@ from bot.commands.replies.refusal_causes import NODE_ABSENT
 from bot.commands.syntax.parser import Command
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, PerNode, Report, Severity
 from bot.core.names import NodeName
+from bot.core.traits import Trait
 
 # The reads that would otherwise call such a node healthy, or send the user in search of a cause.
-_MEMBERSHIP_READS = frozenset({"corosync", "diagnose", "impact", "nodes"})
 # Their advice assumes that the node can rejoin or migrate its guests, or it names one step out of order.
 _WRONG_ADVICE = NODE_ABSENT | {
     "corosync.restore-standalone",
@@ -59,7 +59,7 @@ class _Facts:
 def find_suspects(command: Command, report: Report, collector: FactCollector) -> list[NodeName]:
     """Return the nodes that the reply is about and that may have been reinstalled, without a further read."""
     named = getattr(command.args, "node", None)
-    if command.verb.change is None and command.action.name not in _MEMBERSHIP_READS:
+    if command.verb.change is None and not command.has(Trait.EXPLAINS_REINSTALLED_NODES):
         return []
     if command.action.name == "diagnose" and not named:  # it runs the health check itself
         return []

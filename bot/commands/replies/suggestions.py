@@ -7,7 +7,7 @@ import shlex
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 
-from bot.commands.policy import BUILT_IN_ACTIONS, OPT_IN_ACTIONS, RISKS, Rule, governing_actions, is_enabled, risk_of
+from bot.commands.policy import BUILT_IN_ACTIONS, OPT_INS, RISKS, Rule, governing_actions, is_enabled, risk_of
 from bot.commands.replies.log_advice import logs_for_advice, logs_for_finding
 from bot.commands.syntax.parser import SLASH, parse
 from bot.core.action import Action, Finding, Report, Risk
@@ -96,7 +96,7 @@ def _with_log_buttons(report: Report, *, reads_prose: bool) -> Report:
 def _is_line_enabled(
     line: str, actions: Mapping[str, Action], rules: Sequence[Rule], cluster: ClusterName | None
 ) -> bool:
-    is_opt_in = line.partition(" ")[0] in OPT_IN_ACTIONS or "--fence" in line.split() or line.startswith("tasks log ")
+    is_opt_in = line.partition(" ")[0] in OPT_INS or "--fence" in line.split() or line.startswith("tasks log ")
     if not is_opt_in or not _is_command(line, actions):
         return True
     command = parse(line, actions)

@@ -14,6 +14,7 @@ from bot.core.action import ROLLOUT_OPTIONS, Action, AnySubcommand
 from bot.core.declared_command import RUN_ACTION
 from bot.core.i18n import Text, UserError, join_texts
 from bot.core.names import ClusterName, truncate
+from bot.core.traits import Trait
 
 SLASH = "/pve-cluster"
 _HELP_FLAGS = frozenset({"--help", "-h", "-help", "-?"})
@@ -38,6 +39,10 @@ class Command:
     ticket: str = ""
     dry_run: bool = False
     taken_as: tuple[tuple[str, str], ...] = ()
+
+    def has(self, trait: Trait) -> bool:
+        """Return whether the subcommand or its action declares the trait."""
+        return trait in self.action.traits | self.verb.traits
 
 
 class IncompleteCommandError(UserError):

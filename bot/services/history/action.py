@@ -121,17 +121,17 @@ ACTION = Action(
     group="health",
     summary=Text("Show who changed what, with incidents"),
     help=HELP,
-    examples=(
-        "history",
-        "history pve02 7d",
-        "history approver:me today",
-        "history what:reboot since:last month",
-        "history export since:30d",
-    ),
     subcommands=(
         Subcommand(
             name="list",
             summary=Text("List changes and incidents, newest first"),
+            form_title=Text("Filter the history"),
+            examples=(
+                "history",
+                "history pve02 7d",
+                "history approver:me today",
+                "history what:reboot since:last month",
+            ),
             args=PageArgs,
             facts=NoFacts,
             report=_handled_by_service,
@@ -139,6 +139,7 @@ ACTION = Action(
         Subcommand(
             name="export",
             summary=Text("Export the history as CSV"),
+            examples=("history export since:30d",),
             args=SearchArgs,
             facts=ExportFacts,
             report=_handled_by_service,

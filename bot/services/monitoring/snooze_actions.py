@@ -10,6 +10,7 @@ from bot.core.i18n import Text, UserError
 from bot.core.names import truncate
 from bot.core.redact import redact
 from bot.core.times.parsing import parse_duration_s
+from bot.core.traits import Trait
 from bot.core.units import SECOND_US
 from bot.services.monitoring.snoozes import ACK, DEFAULT_DURATIONS, SNOOZE
 
@@ -73,15 +74,36 @@ def _handled_by_service(_args: object, _facts: NoFacts, _after: NoFacts) -> Repo
     raise TypeError("snooze commands do not run on nodes")
 
 
-def _action(name: str, summary: Text, help_: Text, args: type[ProblemArgs], set_: Text, end: Text) -> Action:
+def _action(
+    name: str,
+    summary: Text,
+    help_: Text,
+    args: type[ProblemArgs],
+    set_: Text,
+    end: Text,
+    *,
+    form_title: Text,
+    examples: tuple[str, ...],
+) -> Action:
     return Action(
         name=name,
         group="health",
         summary=summary,
+        traits=Trait.CONCERNS_ONE_CLUSTER,
         help=help_.format(default=DEFAULT_DURATIONS[name], days=MAX_DAYS),
+        examples=examples,
         subcommands=(
             Subcommand(name="list", summary=LIST, args=_ListArgs, facts=NoFacts, report=_handled_by_service),
-            Subcommand(name="set", summary=set_, args=args, facts=NoFacts, report=_handled_by_service, is_bare=True),
+            Subcommand(
+                name="set",
+                summary=set_,
+                form_title=form_title,
+                traits=Trait.SUBMITS_WITH_TITLE,
+                args=args,
+                facts=NoFacts,
+                report=_handled_by_service,
+                is_bare=True,
+            ),
             Subcommand(name="end", summary=end, args=ProblemArgs, facts=NoFacts, report=_handled_by_service),
         ),
     )
@@ -102,6 +124,13 @@ ACTIONS = (
         SnoozeArgs,
         Text("Silence the alerts for a problem, for nodes or for the whole cluster"),
         Text("End a snooze early"),
+        form_title=Text("Snooze"),
+        examples=(
+            "snooze",
+            'snooze cert.expiring pve02 --duration 7d --reason "ordered"',
+            'snooze pve03 --duration 2h --reason "BIOS update"',
+            "snooze end pve02",
+        ),
     ),
     _action(
         ACK,
@@ -115,5 +144,7 @@ ACTIONS = (
         AckArgs,
         Text("Acknowledge a problem, so that its alert shows that you are on it"),
         Text("Withdraw an acknowledgement"),
+        form_title=Text("Acknowledge"),
+        examples=("ack", "ack pve04", 'ack node.offline pve04 --reason "on my way"'),
     ),
 )

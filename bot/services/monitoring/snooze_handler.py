@@ -19,6 +19,7 @@ from bot.core.events import Event, EventType
 from bot.core.i18n import Text, UserError, join_texts, verbatim
 from bot.core.identity import User
 from bot.core.names import ClusterName, abbreviate, truncate
+from bot.core.traits import Trait
 from bot.core.units import SECOND_US
 from bot.services.monitoring import snapshot
 from bot.services.monitoring.repository import SnapshotRepository
@@ -43,7 +44,6 @@ MAX_BUTTONS = 5
 FRESH_US = 120 * SECOND_US
 _REPEAT_US = 120 * SECOND_US  # covers a double submission, and a command that another replica takes over
 _FORM_AGE_US = 3600 * SECOND_US  # the watch's longest interval
-_MARKED_ACTIONS = frozenset({"status", "diagnose"})
 _Problem = TypeVar("_Problem", bound=HealthIssue | Snooze)
 
 
@@ -91,7 +91,7 @@ class SnoozeHandler:
 
     def mark(self, command: Command, cluster: ClusterName, report: Report) -> Report:
         """Add who, why and until when to a health report. Its findings and severities stay."""
-        if command.action.name not in _MARKED_ACTIONS:
+        if not command.has(Trait.SHOWS_SNOOZES):
             return report
         try:
             active = self.snoozes.active(cluster)

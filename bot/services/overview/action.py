@@ -17,11 +17,19 @@ ACTION = Action(
     name=NAME,
     group="health",
     summary=_SUMMARY,
-    subcommands=(Subcommand(name=NAME, summary=_SUMMARY, args=NoArgs, facts=NoFacts, report=_handled_by_service),),
+    subcommands=(
+        Subcommand(
+            name=NAME,
+            summary=_SUMMARY,
+            examples=("overview", "overview --cluster pve-prod"),
+            args=NoArgs,
+            facts=NoFacts,
+            report=_handled_by_service,
+        ),
+    ),
     help=Text(
         "Shows health, usage, backups, failed tasks, updates and open requests. `--cluster` adds a row per node. "
         "Watched clusters come from their last poll, and the others are read now. Updates and failed tasks are "
         "read hourly."
     ),
-    examples=("overview", "overview --cluster pve-prod"),
 )

@@ -18,15 +18,15 @@ from bot.commands.syntax.link_owner import takes_node_from_links
 from bot.commands.syntax.parser import Command
 from bot.commands.syntax.usage import Parameter, common_options, field_label, options, positionals
 from bot.core.action import Json
-from bot.core.i18n import Language, Text, UserError
+from bot.core.i18n import Language, Text, UserError, verbatim
 from bot.core.menus import Menu
 from bot.core.names import NodeName, truncate
 from bot.core.overrides import AcceptedRisks
 from bot.core.times.parsing import Calendar, local_time, parse_time_range
+from bot.core.traits import Trait
 from bot.services.audit.args import Filter
 from bot.services.history.action import Selector
 from bot.slack.views.block_kit import CHECKBOXES_MAX, HEADER_MAX, Object, clean, plain
-from bot.slack.views.form_titles import FORM_TITLES
 from bot.slack.views.modals import ModalMetadata
 from bot.slack.views.refusal_forms import render_risk_checkboxes
 
@@ -317,7 +317,7 @@ def render_command_form(begun: Command, where: FormChoices, channel: str, langua
     sent: Object = {
         "callback_id": GUEST_CALLBACK_ID if is_first_page else CALLBACK_ID,
         "private_metadata": CommandMetadata(words, cluster, channel).text,
-        "submit": plain(_SUBMIT_LABELS.get(command_name(begun), SEND).render(language)),
+        "submit": plain(_submit_label(begun).render(language)),
     }
     return _modal(begun, blocks, language) | sent
 
@@ -338,13 +338,20 @@ def render_loading(begun: Command, language: Language, activity: Text | None = N
 
 
 def _modal(command: Command, blocks: Sequence[Object], language: Language) -> Object:
-    name = command_name(command)
     return {
         "type": "modal",
-        "title": plain((FORM_TITLES[name].render(language) if name in FORM_TITLES else name)[:24]),
+        "title": plain(_title(command).render(language)[:24]),
         "close": plain(CLOSE.render(language)),
         "blocks": [*blocks],
     }
+
+
+def _title(command: Command) -> Text:
+    return command.verb.form_title or verbatim(command_name(command))
+
+
+def _submit_label(command: Command) -> Text:
+    return _title(command) if command.has(Trait.SUBMITS_WITH_TITLE) else SEND
 
 
 def command_name(begun: Command) -> str:
@@ -431,7 +438,6 @@ def _value(state: Mapping[str, Any], *, separator: str) -> str:
 NODE_HINT = Text("Leave empty to use the node that has the link addresses")
 LOADING = Text("Reading the nodes' addresses…")
 # The forms that take effect at once, so that "Continue" would mislead.
-_SUBMIT_LABELS = {name: FORM_TITLES[name] for name in ("snooze set", "ack set")}
 SEND = Text("Continue")
 CLOSE = Text("Close")
 NOT_VALID = Text("This is not a valid {name}")

@@ -25,7 +25,6 @@ from bot.slack.views.command_form import (
     render_command_form,
     validate_inputs,
 )
-from bot.slack.views.form_titles import FORM_TITLES
 from tests.demo.slack.helpers import sim, until
 from tests.slack.harness import JsonObject, SlackHarness
 from tests.support.simulated_nodes import SimulatedNodes
@@ -68,10 +67,11 @@ def test_every_command_with_arguments_has_a_form_field_for_each(typed: str, lang
     assert [*dict.fromkeys(name.partition("/")[0] for name in elements(view))] == [
         word.name for word in form_arguments(wanted)
     ]
-    assert view["title"]["text"] == FORM_TITLES[typed].render(language)
+    assert view["title"]["text"] == wanted.verb.form_title.render(language)
     assert "accept" not in elements(view)
     assert CommandMetadata.read(str(view["private_metadata"])).words == typed
-    assert all(field_label(word.name).render(language) for word in form_arguments(wanted))
+    for word in form_arguments(wanted):
+        assert (getattr(word.kind, "LABEL", None) or field_label(word.name)).render(language)
 
 
 def test_some_commands_have_forms() -> None:
@@ -80,7 +80,10 @@ def test_some_commands_have_forms() -> None:
 
 @pytest.mark.parametrize("language", ["en", "fr"])
 def test_titles_fit_a_modal(language):
-    assert [title.render(language) for title in FORM_TITLES.values() if len(title.render(language)) > 24] == []
+    subcommands = [subcommand for action in ACTIONS.values() for subcommand in action.subcommands]
+    titles = [subcommand.form_title.render(language) for subcommand in subcommands if subcommand.form_title]
+    assert titles
+    assert [title for title in titles if len(title) > 24] == []
 
 
 def test_typed_arguments_prefill_form() -> None:

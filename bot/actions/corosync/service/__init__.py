@@ -8,6 +8,7 @@ from bot.cluster.operations.corosync_service.facts import Args, Facts, RestartAr
 from bot.cluster.quorum.qnetd_choice import rival_power_reads
 from bot.core.action import Change, Subcommand, change_from_module
 from bot.core.i18n import Text
+from bot.core.traits import Trait
 
 RESTART = Subcommand(
     name="restart",
@@ -31,6 +32,8 @@ RESTART = Subcommand(
 START = Subcommand(
     name="start",
     summary=Text("Start corosync on a node"),
+    form_title=Text("Start corosync"),
+    traits=Trait.WORKS_WITHOUT_PMXCFS,
     args=StartArgs,
     facts=Facts,
     followup_reads=start.followup_reads,
@@ -40,6 +43,8 @@ START = Subcommand(
 STOP = Subcommand(
     name="stop",
     summary=Text("Stop corosync on a node if the others keep quorum"),
+    form_title=Text("Stop corosync"),
+    traits=Trait.WORKS_WITHOUT_PMXCFS,
     args=Args,
     facts=Facts,
     followup_reads=lambda _args, facts: rival_power_reads(facts.views),

@@ -230,6 +230,8 @@ _NO_RAM = Text("{guest} is stopped, so the snapshot has no RAM", code="guest.no-
 _SUBCOMMAND = Subcommand(
     name="snapshot",
     summary=Text("Take a snapshot of a guest"),
+    form_title=Text("Take a snapshot"),
+    examples=("guest snapshot web01 before-upgrade",),
     args=_Args,
     facts=SnapshotFacts,
     followup_reads=_reads,

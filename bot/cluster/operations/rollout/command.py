@@ -43,6 +43,8 @@ def with_rollout(
     rollout: Subcommand[Args, Any] = Subcommand(
         name=single.name,
         summary=summary,
+        form_title=single.form_title,
+        traits=single.traits,
         args=args,
         facts=Facts,
         followup_reads=lambda given, facts: {
