@@ -24,7 +24,6 @@ from bot.cluster.pve.tasks.history import TaskHistory, TaskLogs
 from bot.cluster.pve.vzdump_jobs import VzdumpJob
 from bot.cluster.task_failures.findings import describe_failures, select_persistent
 from bot.cluster.task_failures.tasks import FailureFacts
-from bot.cluster.work import NO_WORK, Work
 from bot.core.action import (
     NOT_QUERIED,
     Action,
@@ -56,7 +55,6 @@ class Facts:
     backups: BackupStatusFacts
     failure_logs: PerNode[TaskLogs] = field(default=NOT_QUERIED, kw_only=True)
     upgrades: PerNode[UpgradeLog] = field(default=NOT_QUERIED, kw_only=True)
-    work: Work = field(default=NO_WORK, kw_only=True)
 
     @property
     def _failures(self) -> FailureFacts:
@@ -74,7 +72,7 @@ def report(args: BackupsArgs, gathered: Facts, _after: Facts) -> Report:
     failed = (*findings.check_backups(facts, statuses), *_failed_runs(gathered, statuses))
     problems = [
         *with_task_context(failed, gathered._failures),
-        *_stale_locks(facts, gathered.work, statuses),
+        *_stale_locks(facts, statuses),
         *findings.check_unknown(statuses, facts),
     ]
     protected = _select_protected(args, facts, statuses)
@@ -132,9 +130,9 @@ def _failed_runs(facts: Facts, statuses: Sequence[GuestBackups]) -> Iterator[Fin
     )
 
 
-def _stale_locks(facts: BackupStatusFacts, work: Work, statuses: Sequence[GuestBackups]) -> Iterator[Finding]:
+def _stale_locks(facts: BackupStatusFacts, statuses: Sequence[GuestBackups]) -> Iterator[Finding]:
     selected = GuestIndex({status.guest.id: status.guest for status in statuses})
-    locks = check_backup_locks(selected, work, select_nodes(facts.tasks, facts.readers).by_node)
+    locks = check_backup_locks(selected, facts.work, select_nodes(facts.tasks, facts.readers).by_node)
     return without_refused_changes(locks, facts.members)
 
 

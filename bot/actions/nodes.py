@@ -6,6 +6,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 
+from bot.cluster.conf.model import CorosyncConf
 from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
 from bot.cluster.health import failed_tasks, registry
 from bot.cluster.health.coverage import not_checked
@@ -35,6 +36,7 @@ from bot.cluster.pve.node_usage import NodeUsage, parse_node_usage
 from bot.cluster.pve.published_load import published_load
 from bot.cluster.pve.rrd_history import RrdHistory
 from bot.cluster.pve.tasks.history import TaskHistory
+from bot.cluster.quorum.membership import Membership
 from bot.cluster.quorum.quorumtool import Quorum
 from bot.cluster.quorum.views import ClusterViews, errors_by_node, format_by_value, pmxcfs_outages
 from bot.cluster.recent_evidence.subjects import NodeEvidence
@@ -43,6 +45,7 @@ from bot.cluster.task_failures.tasks import FailureFacts
 from bot.cluster.usage_graph import graph_button, report_graph
 from bot.core.action import (
     NOT_QUERIED,
+    UNUSED,
     Action,
     Cell,
     Finding,
@@ -87,21 +90,20 @@ class _HealthFacts(OverviewFacts):
 
 
 @dataclass(frozen=True)
-class Facts:
-    members: PerNode[Members]
+class Facts(Membership):
+    conf: PerNode[CorosyncConf] = field(metadata=UNUSED, kw_only=True)
     pve: PerNode[PveVersion]
     corosync: PerNode[CorosyncVersion]
     booted: PerNode[Booted]
     guests: PerNode[Guests]
     clock: PerNode[Clock]
-    quorum: PerNode[Quorum] = NO_ANSWERS
     daemons: PerNode[Daemons] = NO_ANSWERS
     metrics: PerNode[NodeMetrics] = NO_ANSWERS
     disks: PerNode[RootDisk] = NO_ANSWERS
     inodes: PerNode[RootInodes] = NO_ANSWERS
     pmxcfs: PerNode[PmxcfsLog] = NO_ANSWERS
     peer_versions: PerNode[PveVersion] = NOT_QUERIED
-    health: _HealthFacts = field(default_factory=_HealthFacts, kw_only=True)
+    health: _HealthFacts = field(kw_only=True)
     pressure: PerNode[Pressure] = field(default=NO_ANSWERS, kw_only=True)
     guest_io: PerNode[GuestIo] = field(default=NOT_QUERIED, kw_only=True)
     bmcs: Bmcs = field(default_factory=Bmcs, kw_only=True)
@@ -117,7 +119,7 @@ class Facts:
         """The peers' views are included, to tell whether a named node that is silent is still a member."""
         quorum = PerNode({**self.quorum.by_node, **self.peer_quorum.by_node}, self.quorum.errors)
         members = PerNode({**self.members.by_node, **self.peer_members.by_node}, self.members.errors)
-        return ClusterViews(quorum, members, NOT_QUERIED, self.bmc, other_reads=(self.booted,))
+        return replace(self.build_views(bmc=self.bmc, other_reads=(self.booted,)), quorum=quorum, members=members)
 
 
 def nodes_to_query(args: Args) -> tuple[NodeName, ...] | None:
@@ -168,7 +170,7 @@ def report(args: Args, facts: Facts, _after: Facts) -> Report:
     health = NodeHealth(
         facts.members, facts.daemons, facts.metrics, facts.disks, facts.pmxcfs, facts.clock, facts.inodes
     )
-    outages = pmxcfs_outages(ClusterViews(facts.quorum, facts.members, NOT_QUERIED))
+    outages = pmxcfs_outages(facts.build_views())
     explained = {*outages, *absent}
     silent = [finding for finding in _failed_read_findings(facts) if finding.text.values["node"] not in explained]
     findings: tuple[Finding, ...] = (

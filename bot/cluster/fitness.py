@@ -1,6 +1,7 @@
 """Whether a running node can run a step, give up a guest or receive one, decided here for every change.
 
-`bot.cluster.node_faults` finds the faults, and every `ClusterViews` has them. A read that failed is no fault.
+`bot.cluster.node_faults` finds the faults, and every `Membership` has them, as has a facts field of the type `Fitness`.
+A read that failed is no fault.
 """
 
 from __future__ import annotations

@@ -22,6 +22,7 @@ from bot.cluster.host.root_disk import RootDisk, RootInodes
 from bot.cluster.host.services import PMXCFS, WATCHDOG_MUX, Daemons
 from bot.cluster.host.shutdown_jobs import ShutdownJobs
 from bot.cluster.pve.members import Members
+from bot.cluster.quorum.membership import membership_without_record
 from bot.cluster.quorum.quorumtool import Quorum
 from bot.cluster.quorum.views import READ_ONLY, WAIT_FOR_PMXCFS, ClusterViews, pmxcfs_outages
 from bot.core.action import NOT_QUERIED, FollowupReads, PerNode
@@ -139,7 +140,7 @@ class FaultEvidence:
 
     @cached_property
     def _views(self) -> ClusterViews:
-        return ClusterViews(self.quorum, self.members, self.conf)
+        return membership_without_record(self.quorum, self.members, self.conf).build_views()
 
     def _disk_faults(self) -> Iterator[NodeFault]:
         for node, inodes in self.inodes.by_node.items():

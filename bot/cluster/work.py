@@ -1,7 +1,7 @@
 """Who is working on a guest or a node: one of the bot's runs, a task in Proxmox VE, or nobody.
 
 `bot.services.own_work` describes the runs. The collector loads them after its reads, so that they include the owner of
-every lock that it has seen. Each `ClusterViews` has them as `work`, and so has a facts field of the type `Work`.
+every lock that it has seen. Each `Membership` has them as `work`, and so has a facts field of the type `Work`.
 
 A run owns only the locks and tasks that its operation causes. Any other is somebody else's, even on the same guest.
 """

@@ -11,15 +11,12 @@ from bot.approvals.repository import RequestRepository
 from bot.approvals.request import Request, State, StepRun
 from bot.approvals.requirements import ApproverQuota
 from bot.cluster.changes.absence import Absence, address_probes
-from bot.cluster.conf.model import CorosyncConf
 from bot.cluster.host.network.reachability import Paths
 from bot.cluster.links.state import LinkStats
 from bot.cluster.node_verdict import NodeVerdict
 from bot.cluster.pve.api_status import ApiStatus
 from bot.cluster.pve.key_lists import KeyLists
-from bot.cluster.pve.members import Members
-from bot.cluster.quorum.quorumtool import Quorum
-from bot.cluster.quorum.views import ClusterViews
+from bot.cluster.quorum.membership import Membership
 from bot.commands import policy
 from bot.commands.processor import Cluster, CommandProcessor
 from bot.commands.reads.gather import FactCollector
@@ -37,10 +34,7 @@ _LATEST_START_US = 2 * START_WITHIN_S * SECOND_US  # the node's clock decides, a
 
 
 @dataclass(frozen=True)
-class _Facts:
-    quorum: PerNode[Quorum]
-    members: PerNode[Members]
-    conf: PerNode[CorosyncConf]
+class _Facts(Membership):
     keys: PerNode[KeyLists]
     api: PerNode[ApiStatus]
     link_stats: PerNode[LinkStats]
@@ -130,7 +124,7 @@ def _strictest(checks: list[StepCheck]) -> StepCheck:
 def _read_verdict(cluster: Cluster, node: NodeName) -> NodeVerdict:
     collector = FactCollector(cluster.nodes, cluster.api, bmcs=cluster.bmcs, is_for_change=True)
     facts = collector.gather(_Facts, partial(_followup_reads, node))
-    views = ClusterViews(facts.quorum, facts.members, facts.conf, facts.power, facts.api, (facts.keys,))
+    views = facts.build_views(bmc=facts.power, api=facts.api, other_reads=(facts.keys,))
     return Absence(node, facts).verdict(views, facts.link_stats)
 
 

@@ -22,7 +22,6 @@ from bot.cluster.operations.join import checks as join_checks
 from bot.cluster.operations.join import facts as join_facts
 from bot.cluster.operations.join.facts import Peer
 from bot.cluster.operations.join.state import JoinState
-from bot.cluster.parsing.results import select_nodes
 from bot.cluster.pve.members import MemberEntry, Members
 from bot.cluster.quorum.quorumtool import Member, Quorum, QuorumView
 from bot.cluster.quorum.views import ClusterViews
@@ -60,9 +59,7 @@ def with_member(facts: Facts, name: ClusterName, new: NodeLinks) -> Facts:
 def cluster_views(facts: Facts, name: ClusterName) -> ClusterViews:
     """Return the views of this cluster's members only; other hosts may belong to other clusters."""
     inside = {node for node, entry in facts.members.by_node.items() if entry.cluster == name}
-    return ClusterViews(
-        select_nodes(facts.quorum, inside), select_nodes(facts.members, inside), select_nodes(facts.conf, inside)
-    )
+    return facts.views_of(inside)
 
 
 def _empty_conf(name: ClusterName) -> CorosyncConf:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import ClassVar, Self
 
@@ -23,12 +23,11 @@ from bot.cluster.host.identity import Identity
 from bot.cluster.host.logs.daemon_log import DaemonLog
 from bot.cluster.host.services import COROSYNC, PMXCFS, RESTARTABLE, RestartableDaemons, Service
 from bot.cluster.host.shutdown_jobs import ShutdownJobs
-from bot.cluster.pve.members import Members
 from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.cluster.pve.storage.replication import Replication
 from bot.cluster.pve.usage import ClusterUsage
 from bot.cluster.quorum.fingerprints import Fingerprints
-from bot.cluster.quorum.quorumtool import Quorum
+from bot.cluster.quorum.membership import Membership
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import NOT_QUERIED, ApprovedPreconditions, FollowupReads, PerNode
 from bot.core.bmc import BmcState
@@ -63,13 +62,11 @@ class Args:
 
 
 @dataclass(frozen=True)
-class Facts:
+class Facts(Membership):
     identity: PerNode[Identity]
     daemons: PerNode[RestartableDaemons]
-    members: PerNode[Members]
     metrics: PerNode[NodeMetrics]
     clocks: PerNode[Clock]
-    quorum: PerNode[Quorum]
     log: PerNode[DaemonLog] = NOT_QUERIED
     served: PerNode[ServedCertificate] = NOT_QUERIED
     probes: PerNode[DaemonProbe] = NOT_QUERIED
@@ -77,7 +74,7 @@ class Facts:
     approved: ApprovedPreconditions = field(default_factory=ApprovedPreconditions)
     bystanders: PerNode[Bystanders] = NOT_QUERIED
     # The follow-ups for cluster services.
-    conf: PerNode[CorosyncConf] = NOT_QUERIED
+    conf: PerNode[CorosyncConf] = field(default=NOT_QUERIED, kw_only=True)
     power: PerNode[BmcState] = NOT_QUERIED
     jobs: PerNode[ShutdownJobs] = NOT_QUERIED
     ha: PerNode[Ha] = NOT_QUERIED
@@ -93,10 +90,11 @@ class Facts:
     @cached_property
     def views(self) -> ClusterViews:
         """If no /etc/pve can be read, the nodes' local copies of corosync.conf stand in."""
+        views = self.build_views(bmc=self.power)
+        if self.conf.by_node:
+            return views
         local = {node: identity.conf for node, identity in self.identity.by_node.items() if identity.conf}
-        return ClusterViews(
-            self.quorum, self.members, self.conf if self.conf.by_node else PerNode(local, {}), self.power
-        )
+        return replace(views, conf=PerNode(local, {}))
 
     @property
     def started_units(self) -> tuple[str, ...]:

@@ -16,11 +16,11 @@ from bot.cluster.operations.fencing import PowerFacts
 from bot.cluster.pve.api_status import ApiStatus
 from bot.cluster.pve.guests.counts import Guests
 from bot.cluster.pve.guests.processes import GuestProcesses
-from bot.cluster.pve.members import Members
 from bot.cluster.pve.usage import ClusterUsage
 from bot.cluster.quorum import qdevice_votes
+from bot.cluster.quorum.membership import Membership
 from bot.cluster.quorum.qdevice import QdeviceDaemon
-from bot.cluster.quorum.quorumtool import Quorum, QuorumView
+from bot.cluster.quorum.quorumtool import QuorumView
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import (
     NOT_QUERIED,
@@ -45,12 +45,9 @@ class Args:
 
 
 @dataclass(frozen=True)
-class Facts(ReturnCheckFacts):
+class Facts(ReturnCheckFacts, Membership):
     """The state of the surviving partition and of the nodes missing from it."""
 
-    quorum: PerNode[Quorum]
-    members: PerNode[Members]
-    conf: PerNode[CorosyncConf]
     guests: PerNode[Guests]
     ha: PerNode[Ha]
     lrm: PerNode[Lrms]
@@ -67,7 +64,7 @@ class Facts(ReturnCheckFacts):
 
     @cached_property
     def views(self) -> ClusterViews:
-        return ClusterViews(self.quorum, self.members, self.conf, self.power.states, self.api, (self.guests, self.ha))
+        return self.build_views(bmc=self.power.states, api=self.api, other_reads=(self.guests, self.ha))
 
     @property
     def partition(self) -> dict[NodeName, QuorumView]:

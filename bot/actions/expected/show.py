@@ -7,15 +7,14 @@ from functools import cached_property
 
 from bot.actions.expected.return_check import ReturnCheckFacts
 from bot.cluster.changes.way_back import describe_forced_quorum
-from bot.cluster.conf.model import CorosyncConf
 from bot.cluster.health.headlines import lead_with_cause
-from bot.cluster.pve.members import Members
 from bot.cluster.quorum import qdevice_votes
 from bot.cluster.quorum.checks import check_forced_quorum
 from bot.cluster.quorum.forced import configured_votes
 from bot.cluster.quorum.forcing import advise_from_power
+from bot.cluster.quorum.membership import Membership
 from bot.cluster.quorum.qdevice import QdeviceDaemon
-from bot.cluster.quorum.quorumtool import Quorum, QuorumView
+from bot.cluster.quorum.quorumtool import QuorumView
 from bot.cluster.quorum.views import ClusterViews, check_views
 from bot.cluster.quorum.views_json import votes_to_json
 from bot.cluster.quorum.votes import ExpectedOutcome, failure_tolerance, predict_expected_range, suggest_expected
@@ -27,16 +26,13 @@ _MAX_ROWS = 12
 
 
 @dataclass(frozen=True)
-class Facts(ReturnCheckFacts):
-    quorum: PerNode[Quorum]
-    members: PerNode[Members]
-    conf: PerNode[CorosyncConf]
+class Facts(ReturnCheckFacts, Membership):
     daemon: PerNode[QdeviceDaemon] = field(default_factory=lambda: PerNode({}, {}))
     bmc: PerNode[BmcState] = NOT_QUERIED
 
     @cached_property
     def views(self) -> ClusterViews:
-        return ClusterViews(self.quorum, self.members, self.conf, self.bmc)
+        return self.build_views(bmc=self.bmc)
 
 
 def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:

@@ -208,12 +208,15 @@ class Facts(ListingFacts):
         standalone = set(self.base.standalone_hosts)
         nodes = {source} if source in standalone else {*self.members.by_node, *self.members.errors} - standalone
         return BackupFacts(
-            select_nodes(self.quorum, nodes),
-            select_nodes(self.members, nodes),
-            select_nodes(self.conf, nodes),
-            select_nodes(self.base.metrics, [source]),
-            select_nodes(self.storages, nodes),
-            select_nodes(self.job_files, [source]),
+            quorum=select_nodes(self.quorum, nodes),
+            members=select_nodes(self.members, nodes),
+            conf=select_nodes(self.conf, nodes),
+            measures=self.measures,
+            fitness=self.fitness,
+            work=self.work,
+            metrics=select_nodes(self.base.metrics, [source]),
+            storages=select_nodes(self.storages, nodes),
+            job_files=select_nodes(self.job_files, [source]),
             index=select_nodes(self.index, [source]),
             options=select_nodes(self.backup_options, [source]),
             listings=self.listings,

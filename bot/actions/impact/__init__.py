@@ -35,7 +35,7 @@ class Args:
 
 @dataclass(frozen=True)
 class Facts(AbsentNodeFacts):
-    backups: BackupFacts = field(default_factory=BackupFacts)
+    backups: BackupFacts = field(kw_only=True)
     history: PerNode[TaskHistory] = field(default=NO_ANSWERS, kw_only=True)
     task_logs: PerNode[TaskLogs] = field(default=NOT_QUERIED, kw_only=True)
     bmc: PerNode[BmcState] = field(default=NOT_QUERIED, kw_only=True)

@@ -33,8 +33,8 @@ from bot.cluster.links.failover_test import (
     RevertTimer,
 )
 from bot.cluster.links.state import LinkStats
-from bot.cluster.pve.members import Members
-from bot.cluster.quorum.quorumtool import Quorum, QuorumView
+from bot.cluster.quorum.membership import Membership
+from bot.cluster.quorum.quorumtool import QuorumView
 from bot.cluster.quorum.views import ClusterViews, errors_by_node
 from bot.cluster.quorum.votes import as_votes
 from bot.core.action import Cell, CodeBlock, Finding, Json, PerNode, Report, Severity, Step, Table, Votes, blocker
@@ -77,10 +77,7 @@ class Args:
 
 
 @dataclass(frozen=True)
-class Facts:
-    quorum: PerNode[Quorum]
-    members: PerNode[Members]
-    conf: PerNode[CorosyncConf]
+class Facts(Membership):
     stats: PerNode[LinkStats]
     running: PerNode[RunningConfig]
     log: PerNode[CorosyncLog]
@@ -93,7 +90,7 @@ class Facts:
 
     @property
     def views(self) -> ClusterViews:
-        return ClusterViews(self.quorum, self.members, self.conf)
+        return self.build_views()
 
 
 @dataclass(frozen=True)

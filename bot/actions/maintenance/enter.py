@@ -66,7 +66,7 @@ def check(args: Args, facts: Facts) -> list[Finding]:
 
 @dataclass(frozen=True)
 class EnterFacts(Facts):
-    dependencies: CardFacts = field(default_factory=CardFacts)
+    dependencies: CardFacts = field(kw_only=True)
     rival_power: PerNode[BmcState] = field(default=NOT_QUERIED, kw_only=True)
 
     @cached_property

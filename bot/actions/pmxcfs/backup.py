@@ -8,15 +8,14 @@ from dataclasses import dataclass
 from bot.actions.pmxcfs import listing, script
 from bot.actions.pmxcfs.listing import Args
 from bot.cluster.changes.guards import build_guard, require_hostname
+from bot.cluster.fitness import Fitness
 from bot.cluster.host.identity import Identity
 from bot.cluster.host.root_disk import RootDisk
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.pmxcfs_archives import DIRECTORY, Archive
 from bot.cluster.quorum.quorumtool import Quorum
-from bot.cluster.quorum.views import ClusterViews
 from bot.cluster.quorum.votes import unchanged_votes
 from bot.core.action import (
-    NOT_QUERIED,
     ApprovedPreconditions,
     Change,
     Finding,
@@ -40,14 +39,16 @@ class Facts(listing.Facts):
     members: PerNode[Members]
     quorum: PerNode[Quorum]
     disk: PerNode[RootDisk]
+    fitness: Fitness
     approved: ApprovedPreconditions
 
 
 def _skipped(facts: Facts) -> dict[NodeName, Text]:
     """Return the nodes that cannot be backed up, each with the reason."""
-    fitness = ClusterViews(facts.quorum, facts.members, NOT_QUERIED).fitness
     reasons = {
-        node: fault.text for node in facts.archives.by_node if (fault := fitness.step_fault(node, needs_pmxcfs=False))
+        node: fault.text
+        for node in facts.archives.by_node
+        if (fault := facts.fitness.step_fault(node, needs_pmxcfs=False))
     }
     for node, disk in facts.disk.by_node.items():
         free_mib = disk.available_kib // 1024

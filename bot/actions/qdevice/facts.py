@@ -16,11 +16,11 @@ from bot.cluster.host.network.reachability import Paths
 from bot.cluster.host.ssh_keys import HostKeys, OwnKey
 from bot.cluster.host.ssh_trust import SshTrust
 from bot.cluster.host.temporary_login import BriefLogins
-from bot.cluster.pve.members import Members
+from bot.cluster.quorum.membership import Membership
 from bot.cluster.quorum.qdevice import QdeviceDaemon, QdeviceStore, QdeviceUnit
 from bot.cluster.quorum.qdevice_args import Cidr, DeviceAddress
 from bot.cluster.quorum.qnetd import Qnetd, QnetdCertificates
-from bot.cluster.quorum.quorumtool import Quorum, QuorumView
+from bot.cluster.quorum.quorumtool import QuorumView
 from bot.cluster.quorum.views import ClusterViews
 from bot.cluster.quorum.votes import as_votes, count_tolerated_failures, votes_needed
 from bot.core.action import NOT_QUERIED, ExternalHosts, Json, PerNode, Votes
@@ -59,7 +59,7 @@ class RemoveArgs:
 
 
 @dataclass(frozen=True)
-class Facts:
+class Facts(Membership):
     """Facts about the nodes and, if a login for it is configured, the qnetd host.
 
     Attributes:
@@ -73,9 +73,6 @@ class Facts:
         unit: Only `qdevice remove` reads it, because a failed unit does not hinder a setup.
     """
 
-    quorum: PerNode[Quorum]
-    members: PerNode[Members]
-    conf: PerNode[CorosyncConf]
     daemon: PerNode[QdeviceDaemon]
     store: PerNode[QdeviceStore]
     change: PerNode[ConfChange]
@@ -101,7 +98,7 @@ class QdeviceState:
 
     @cached_property
     def views(self) -> ClusterViews:
-        return ClusterViews(self.facts.quorum, self.facts.members, self.facts.conf)
+        return self.facts.build_views()
 
     @cached_property
     def ring(self) -> dict[NodeName, QuorumView]:

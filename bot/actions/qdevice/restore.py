@@ -31,12 +31,8 @@ class Facts(status.Facts):
     change: PerNode[ConfChange]
 
 
-def _views(facts: Facts) -> ClusterViews:
-    return ClusterViews(facts.quorum, facts.members, facts.conf)
-
-
 def check(_args: NoArgs, facts: Facts) -> list[Finding]:
-    views = _views(facts)
+    views = facts.build_views()
     if refusals := qdevice_votes.restore_refusals(views):
         return refusals
     missing_packages = [
@@ -53,12 +49,12 @@ def check(_args: NoArgs, facts: Facts) -> list[Finding]:
 
 
 def summarize(_args: NoArgs, facts: Facts) -> Text:
-    views = _views(facts)
+    views = facts.build_views()
     return SUMMARY.format(cluster=views.name, nodes=", ".join(qdevice_votes.nodes_to_restore(views)))
 
 
 def plan(_args: NoArgs, facts: Facts) -> tuple[Step, ...]:
-    views = _views(facts)
+    views = facts.build_views()
     nodes = qdevice_votes.nodes_to_restore(views)
     return tuple(_step(views, node, is_first=node == nodes[0]) for node in nodes)
 
@@ -80,7 +76,7 @@ def _step(views: ClusterViews, node: NodeName, *, is_first: bool) -> Step:
 
 
 def preconditions(_args: NoArgs, facts: Facts) -> dict[str, Json]:
-    views = _views(facts)
+    views = facts.build_views()
     view = views.ring[views.lowest_node]
     return {
         "cluster": views.name,
@@ -95,7 +91,7 @@ def preconditions(_args: NoArgs, facts: Facts) -> dict[str, Json]:
 
 def predict_votes(_args: NoArgs, facts: Facts) -> tuple[Votes, Votes]:
     """Predict the votes. If qnetd votes for one member, it will for the others once their daemons run."""
-    views = _views(facts)
+    views = facts.build_views()
     before = views.ring[qdevice_votes.nodes_to_restore(views)[0]]
     voting = next(filter(qdevice_votes.is_voting, views.ring.values()), before)
     return as_votes(before), as_votes(qdevice_votes.restored(voting, views.conf.by_node[views.lowest_node]))
@@ -105,12 +101,12 @@ def describe_undo(_args: NoArgs, _facts: Facts) -> Text:
     return UNDO
 
 
-def report(_args: NoArgs, _before: Facts, after: Facts) -> Report:
-    views, commands = _views(after), (suggest("qdevice status"),)
+def report(_args: NoArgs, before: Facts, after: Facts) -> Report:
+    views, commands = after.build_views(), (suggest("qdevice status"),)
     if views.best is None or views.file is None or qdevice_votes.unreachable_members(views):
         return Report(Severity.UNKNOWN, qdevice_votes.STATE_UNKNOWN, next=commands, data={"restored": None})
     pending = qdevice_votes.nodes_to_restore(views)
-    lost = [node for node in _views(_before).ring if node not in views.ring]
+    lost = [node for node in before.build_views().ring if node not in views.ring]
     if pending:
         level, text = Severity.BAD, INCOMPLETE
     elif not views.best.quorate:

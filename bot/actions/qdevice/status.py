@@ -4,13 +4,12 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from bot.cluster.conf.model import CorosyncConf, Device
+from bot.cluster.conf.model import Device
 from bot.cluster.health.headlines import lead_with_cause
-from bot.cluster.pve.members import Members
 from bot.cluster.quorum import qdevice_checks
+from bot.cluster.quorum.membership import Membership
 from bot.cluster.quorum.qdevice import QdeviceDaemon, QdeviceLog, describe_qdevice_flags, qdevice_log_queries
 from bot.cluster.quorum.qdevice_checks import format_device_votes
-from bot.cluster.quorum.quorumtool import Quorum
 from bot.cluster.quorum.views import ClusterViews, check_views
 from bot.core.action import NOT_QUERIED, Cell, Finding, FollowupReads, Json, NoArgs, PerNode, Report, Severity, Table
 from bot.core.i18n import Text, suggest
@@ -18,10 +17,7 @@ from bot.core.names import NodeName
 
 
 @dataclass(frozen=True)
-class Facts:
-    quorum: PerNode[Quorum]
-    members: PerNode[Members]
-    conf: PerNode[CorosyncConf]
+class Facts(Membership):
     daemon: PerNode[QdeviceDaemon]
     logs: PerNode[QdeviceLog] = field(default=NOT_QUERIED, kw_only=True)
 
@@ -31,7 +27,7 @@ def followup_facts(_args: NoArgs, facts: Facts) -> FollowupReads:
 
 
 def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
-    views = ClusterViews(facts.quorum, facts.members, facts.conf)
+    views = facts.build_views()
     if views.file is None:
         standalone = views.standalone
         headline = STANDALONE if standalone else CONF_UNREADABLE

@@ -43,7 +43,7 @@ class Facts(ImpactFacts):
     paths: PerNode[Paths] = NOT_QUERIED
     startup: PerNode[Startup] = NOT_QUERIED
     progress: PerNode[RecoveryState] = NOT_QUERIED
-    backups: BackupFacts = field(default_factory=BackupFacts)
+    backups: BackupFacts = field(kw_only=True)
     approved: ApprovedPreconditions = field(default_factory=ApprovedPreconditions)
     rechecked: RecheckedPreconditions = field(default_factory=RecheckedPreconditions)
     power: PowerFacts = field(default_factory=PowerFacts)

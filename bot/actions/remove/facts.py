@@ -19,7 +19,6 @@ from bot.cluster.pve.ceph import Ceph
 from bot.cluster.pve.guests.config import LocalGuests
 from bot.cluster.pve.guests.counts import Guests
 from bot.cluster.pve.key_lists import KeyLists
-from bot.cluster.pve.members import Members
 from bot.cluster.pve.node_dirs import NodeFolders
 from bot.cluster.pve.storage.replication import Replication
 from bot.cluster.pve.storage.storages import Storages
@@ -28,7 +27,7 @@ from bot.cluster.pveceph.crush import CephCrushMap
 from bot.cluster.pveceph.health import CephStatus
 from bot.cluster.pveceph.maps import CephMdsMap, CephMonMap, CephOsdMap, CephPlacementGroups
 from bot.cluster.pveceph.remains import CephDaemonKeys
-from bot.cluster.quorum.quorumtool import Quorum
+from bot.cluster.quorum.membership import Membership
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import NOT_QUERIED, FactGroup, PerNode, RecheckedPreconditions
 from bot.core.bmc import Bmcs, BmcState
@@ -61,10 +60,7 @@ class CephMaps(FactGroup):
 
 
 @dataclass(frozen=True)
-class Facts:
-    quorum: PerNode[Quorum]
-    members: PerNode[Members]
-    conf: PerNode[CorosyncConf]
+class Facts(Membership):
     guests: PerNode[Guests]
     files: PerNode[LocalGuests]
     ha: PerNode[Ha]
@@ -89,7 +85,7 @@ class Facts:
     @cached_property
     def views(self) -> ClusterViews:
         other_reads = (self.files, self.ha, self.storages, self.folders)
-        return ClusterViews(self.quorum, self.members, self.conf, self.bmc, self.api, other_reads)
+        return self.build_views(bmc=self.bmc, api=self.api, other_reads=other_reads)
 
     def for_node(self, node: NodeName) -> Removal:
         return Removal(node, self)

@@ -27,19 +27,19 @@ def check(args: Args, facts: Facts) -> list[Finding]:
     if facts.is_standalone(node):
         return [blocker(ALREADY_STANDALONE.format(node=node))]
     return [
-        *_check_identity(node, facts.identity_of(node), facts.other_views(node)),
+        *_check_identity(node, facts.identity_of(node), facts.views_without(node)),
         *_check_guests(node, facts),
         *_check_mounts(node, facts),
         *_check_ha_services(node, facts),
         *_check_membership(node, facts),
-        *warn_of_recorded(ClusterViews(facts.quorum, facts.members, facts.conf).measures.newer_disks, node),
+        *warn_of_recorded(facts.measures.newer_disks, node),
         *_describe_impact(node, facts),
     ]
 
 
 def _unreachable(node: NodeName, facts: Facts) -> Finding:
     why = facts.identity.errors[node]
-    may_be_locked_out = why.code == "ssh.login-refused" and not facts.other_views(node).online(node)
+    may_be_locked_out = why.code == "ssh.login-refused" and not facts.views_without(node).online(node)
     fix = lockout.restore_login(node, facts.keys) if may_be_locked_out else None
     text = UNREACHABLE.format(node=node, why=why)
     if is_silence(why):
@@ -88,7 +88,7 @@ def _check_guests(node: NodeName, facts: Facts) -> list[Finding]:
 
 
 def _is_rest_quorate(node: NodeName, facts: Facts) -> bool:
-    best = facts.other_views(node).best
+    best = facts.views_without(node).best
     return best is not None and best.quorate
 
 
@@ -99,7 +99,7 @@ def _guests_fix(node: NodeName, facts: Facts) -> Text:
         return BACK_UP_GUESTS
     if not _is_rest_quorate(node, facts):
         return KEEP_RUNNING
-    return RECOVER_GUESTS if node in facts.other_views(node).ids else RESTORE_GUESTS
+    return RECOVER_GUESTS if node in facts.views_without(node).ids else RESTORE_GUESTS
 
 
 def _moved_guests(node: NodeName, facts: Facts, moved: dict[int, str]) -> Finding:
@@ -138,9 +138,9 @@ def _check_ha_services(node: NodeName, facts: Facts) -> list[Finding]:
 
 
 def _check_membership(node: NodeName, facts: Facts) -> list[Finding]:
-    view, best = facts.view(node), facts.other_views(node).best
+    view, best = facts.view(node), facts.views_without(node).best
     # A replacement node may have been given the ID of a removed one.
-    is_reused = any(id_ == facts.node_id(node) for name, id_ in facts.other_views(node).ids.items() if name != node)
+    is_reused = any(id_ == facts.node_id(node) for name, id_ in facts.views_without(node).ids.items() if name != node)
     is_member = best is not None and facts.node_id(node) in best.member_ids and not is_reused
     if _is_only_node(node, facts):
         findings = [Finding(Severity.WARNING, LAST_NODE.format(node=node, cluster=facts.identity_of(node).cluster))]
@@ -164,7 +164,7 @@ def _member_fix(node: NodeName, facts: Facts, *, is_member: bool) -> Text:
         return USE_REMOVE
     if not _is_rest_quorate(node, facts):
         return KEEP_RUNNING
-    own, theirs = facts.identity_of(node).conf, facts.other_views(node).file
+    own, theirs = facts.identity_of(node).conf, facts.views_without(node).file
     is_offshoot = own and theirs and own.name == theirs.name and own.version <= theirs.version
     return SECOND_QUORUM if is_offshoot else COMPARE
 
@@ -172,7 +172,7 @@ def _member_fix(node: NodeName, facts: Facts, *, is_member: bool) -> Text:
 def _is_only_node(node: NodeName, facts: Facts) -> bool:
     """Return whether the cluster has no other node, in which case `reset` undoes `create`."""
     conf = facts.identity_of(node).conf
-    return conf is not None and set(conf.nodes) == {node} and not facts.other_views(node).ids
+    return conf is not None and set(conf.nodes) == {node} and not facts.views_without(node).ids
 
 
 def _require_fact(node: NodeName, queried: PerNode[Any], what: Text) -> list[Finding]:
@@ -206,7 +206,7 @@ def _describe_contents(node: NodeName, facts: Facts) -> list[Finding]:
 
 
 def _describe_impact(node: NodeName, facts: Facts) -> list[Finding]:
-    rest = facts.other_views(node)
+    rest = facts.views_without(node)
     findings = [
         Finding(Severity.NOTE, BACKUP),
         *_describe_contents(node, facts),

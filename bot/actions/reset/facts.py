@@ -5,18 +5,16 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 
 from bot.cluster.certs.facts import Certificates
-from bot.cluster.conf.model import CorosyncConf
 from bot.cluster.ha.status import Ha
 from bot.cluster.host.identity import Identity
 from bot.cluster.host.mounts import Mounts
 from bot.cluster.host.ssh_keys import LoginKeys
-from bot.cluster.parsing.results import exclude_nodes
 from bot.cluster.pve.guests.config import LocalGuests
 from bot.cluster.pve.guests.counts import Guests
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.storage.storages import Storages
+from bot.cluster.quorum.membership import Membership
 from bot.cluster.quorum.quorumtool import Quorum, QuorumView
-from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import PerNode
 from bot.core.names import NodeName
 
@@ -27,13 +25,10 @@ class Args:
 
 
 @dataclass(frozen=True)
-class Facts:
+class Facts(Membership):
     """The node's own state, and the state of the rest of its cluster."""
 
     identity: PerNode[Identity]
-    quorum: PerNode[Quorum]
-    members: PerNode[Members]
-    conf: PerNode[CorosyncConf]
     guests: PerNode[LocalGuests]
     mounts: PerNode[Mounts]
     ha: PerNode[Ha]
@@ -54,16 +49,10 @@ class Facts:
         """Return the node's own quorum view, or None if it is unknown or corosync is stopped."""
         return self.quorum.by_node[node].view if node in self.quorum.by_node else None
 
-    def other_views(self, node: NodeName) -> ClusterViews:
-        """Return the cluster as all other nodes see it."""
-        return ClusterViews(
-            exclude_nodes(self.quorum, node), exclude_nodes(self.members, node), exclude_nodes(self.conf, node)
-        )
-
     def node_id(self, node: NodeName) -> int | None:
         """Return the node's ID from its own corosync.conf, falling back to the other nodes' copy."""
         own_id = self.identity_of(node).node_id
-        return own_id if own_id is not None else self.other_views(node).ids.get(node)
+        return own_id if own_id is not None else self.views_without(node).ids.get(node)
 
     def is_empty(self, node: NodeName) -> bool:
         """Return whether the node's /etc/pve is mounted but has no node directories, as a failed join leaves it."""

@@ -107,7 +107,7 @@ def _ignore(patterns: Iterable[str]) -> tuple[str, ...]:
 
 
 def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
-    identity, view, rest = facts.identity_of(args.node), facts.view(args.node), facts.other_views(args.node)
+    identity, view, rest = facts.identity_of(args.node), facts.view(args.node), facts.views_without(args.node)
     return {
         "cluster": identity.cluster,
         "config_version": identity.conf.version if identity.conf else None,
@@ -121,7 +121,7 @@ def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
 
 def predict_votes(args: Args, facts: Facts) -> tuple[Votes | None, Votes | None]:
     """Return the other nodes' votes, which do not change: the node is already absent and stays listed."""
-    best = facts.other_views(args.node).best
+    best = facts.views_without(args.node).best
     if best is None:
         return None, None
     now = as_votes(best)
@@ -156,9 +156,9 @@ def report(args: Args, before: Facts, after: Facts) -> Report:
     mounts = after.mounts.by_node.get(node)
     if mounts and mounts.shared:
         level, text = Severity.WARNING, STILL_MOUNTED.format(mounts=", ".join(mount.target for mount in mounts.shared))
-    listed = node in after.other_views(node).ids
+    listed = node in after.views_without(node).ids
     findings = list(_removal_findings(node, after) if listed else ())
-    had_peers = bool(after.other_views(node).ids or after.identity.errors)
+    had_peers = bool(after.views_without(node).ids or after.identity.errors)
     if had_peers and (shared := stale.shared_storages(node, after)):
         level = Severity.WARNING
         kept = SHARED_KEPT.format(node=node, storages=", ".join(shared))
@@ -174,7 +174,7 @@ def report(args: Args, before: Facts, after: Facts) -> Report:
 
 def _join_command(node: NodeName, after: Facts) -> tuple[Text, ...]:
     """Offer to join the cluster again, unless it lacks quorum or has a QDevice, which blocks a join."""
-    rest = after.other_views(node)
+    rest = after.views_without(node)
     if rest.best is None or not rest.best.quorate or rest.file is None or rest.file.device:
         return ()
     return (suggest(f"join {rest.lowest_node} --node {node}"),)
@@ -185,7 +185,7 @@ def _key_count(node: NodeName, facts: Facts) -> int:
 
 
 def _removal_findings(node: NodeName, after: Facts) -> tuple[Finding, ...]:
-    best = after.other_views(node).best
+    best = after.views_without(node).best
     findings = (Finding(Severity.NOTE, LISTED.format(node=node)),)
     return findings if best and best.quorate else (*findings, Finding(Severity.WARNING, FIRST_QUORUM))
 

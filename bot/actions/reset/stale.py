@@ -11,7 +11,7 @@ _AUTOMOUNTED = frozenset({"nfs", "cifs", "cephfs", "glusterfs"})
 
 def quorate_members(node: NodeName, facts: Facts) -> tuple[NodeName, ...]:
     """Return the members whose /etc/pve overrides that of `node`: quorate without it, and fully read."""
-    rest, own_view = facts.other_views(node), facts.view(node)
+    rest, own_view = facts.views_without(node), facts.view(node)
     partitions = {frozenset(view.member_ids) for view in rest.by_node.values() if view.quorate}
     if len(partitions) != 1 or (own_view and own_view.quorate):
         return ()
@@ -54,7 +54,7 @@ def storages(node: NodeName, facts: Facts) -> dict[str, str]:
     The administrator cannot detach them: the file is read-only there, and pvestatd mounts them again.
     """
     config, mounts = facts.storages.by_node.get(node), facts.mounts.by_node.get(node)
-    if config is None or mounts is None or not quorate_members(node, facts) or node in facts.other_views(node).ids:
+    if config is None or mounts is None or not quorate_members(node, facts) or node in facts.views_without(node).ids:
         return {}
     known = {f"{MOUNT_ROOT}/{id_}": id_ for id_, storage in config.by_id.items() if storage.type in _AUTOMOUNTED}
     mounted = {mount.target for mount in mounts.shared}

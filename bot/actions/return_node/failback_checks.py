@@ -21,7 +21,7 @@ from bot.cluster.placement.arrival_notes import describe_arrivals, describe_down
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.messages import format_guests
 from bot.cluster.pve.storage.replication import ReplicationJob, format_job_ids
-from bot.cluster.quorum.views import ClusterViews, QuorumWithMeasures
+from bot.cluster.quorum.views import ClusterViews
 from bot.core import overrides
 from bot.core.action import Finding, Severity, Subject, blocker
 from bot.core.i18n import Text, join_texts
@@ -145,7 +145,7 @@ def _as_planned(failback: Failback) -> ClusterViews:
     recorded = views.measures.newer_disks
     disks = (replace(disk, jobs=(), due_jobs=()) if disk.node == failback.node else disk for disk in recorded)
     measures = replace(views.measures, newer_disks=tuple(disks))
-    return replace(views, quorum=QuorumWithMeasures(views.quorum.by_node, views.quorum.errors, measures=measures))
+    return replace(views, measures=measures)
 
 
 def _describe_disks(failback: Failback) -> Iterator[Finding]:

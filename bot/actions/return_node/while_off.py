@@ -39,7 +39,7 @@ class ReturnFacts(FactsWithoutUpdates, PowerFacts):
 
     @cached_property
     def views(self) -> ClusterViews:
-        return ClusterViews(self.quorum, self.members, self.conf, self.bmc, other_reads=(self.boots, self.identity))
+        return self.build_views(bmc=self.bmc, other_reads=(self.boots, self.identity))
 
     def lacks_output(self, node: NodeName) -> bool:
         """Return whether the node ran no read. It need not be silent: a booting node refuses the login."""

@@ -23,7 +23,7 @@ from bot.cluster.pve.tasks.history import BACKUP, CONSOLE_TYPES, TaskEntry, Task
 from bot.cluster.pve.tasks.operations import CERTIFICATE, SERVICE
 from bot.cluster.pve.vzdump_jobs import VzdumpJobs
 from bot.cluster.task_failures.tasks import FailuresInPeriod
-from bot.cluster.work import NO_WORK, Work
+from bot.cluster.work import Work
 from bot.core.action import NOT_QUERIED, FollowupReads, PerNode
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName, Number
@@ -67,7 +67,7 @@ class Facts:
     services: PerNode[Services] = field(default=NOT_QUERIED, kw_only=True)
     daemons: PerNode[Daemons] = field(default=NOT_QUERIED, kw_only=True)
     upgrades: PerNode[UpgradeLog] = field(default=NOT_QUERIED, kw_only=True)
-    work: Work = field(default=NO_WORK, kw_only=True)
+    work: Work = field(kw_only=True)
 
     @property
     def now_s(self) -> int:

@@ -5,8 +5,11 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 
 from bot.actions.tasks.facts import Args, Facts, failures_in_period, is_backup_job, recent_tasks
+from bot.cluster.fitness import Fitness
 from bot.cluster.health import facts as health
 from bot.cluster.health.failed_tasks import is_obsolete
+from bot.cluster.health.reads import NO_ANSWERS
+from bot.cluster.measures import NO_MEASURES
 from bot.cluster.pve.tasks.excuses import Excuse
 from bot.cluster.pve.tasks.history import TaskEntry, TaskErrors
 from bot.cluster.task_failures.tasks import FailureFacts, TaskFailure
@@ -89,8 +92,14 @@ def _order(failure: Failure) -> tuple[bool, bool, bool, int]:
 
 def _judge_tasks(args: Args, facts: Facts, vmid: int | None) -> dict[TaskEntry, dict[_Verdict, list[TaskFailure]]]:
     """Return each task's failures by verdict. A failed start on a migration's target has that of the migration."""
+    # `tasks` reads no quorum, so it has no record. The subjects of tasks are judged without one.
     subjects = health.Facts(
+        quorum=NO_ANSWERS,
         members=facts.members,
+        conf=NO_ANSWERS,
+        measures=NO_MEASURES,
+        fitness=Fitness(),
+        work=facts.work,
         metrics=facts.metrics,
         certificates=facts.certificates,
         services=facts.services,

@@ -8,11 +8,11 @@ from bot.actions.updates import status
 from bot.actions.updates.status import Args
 from bot.actions.updates.votes import unchanged_votes
 from bot.cluster.changes.guards import build_guard, require_hostname
+from bot.cluster.fitness import Fitness
 from bot.cluster.host.repositories import REFRESH_S
 from bot.cluster.packages import scripts
 from bot.cluster.packages.checks import without_vendors
-from bot.cluster.quorum.views import ClusterViews
-from bot.core.action import NOT_QUERIED, ApprovedPreconditions, Change, Finding, Json, Report, Severity, Step, blocker
+from bot.core.action import ApprovedPreconditions, Change, Finding, Json, Report, Severity, Step, blocker
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -20,11 +20,11 @@ from bot.core.names import NodeName
 @dataclass(frozen=True, kw_only=True)
 class Facts(status.Facts):
     approved: ApprovedPreconditions
+    fitness: Fitness
 
 
 def _broken(facts: Facts) -> dict[NodeName, Text]:
-    fitness = ClusterViews(facts.quorum, facts.members, NOT_QUERIED).fitness
-    faults = (fitness.step_fault(node, needs_pmxcfs=False) for node in facts.members.by_node)
+    faults = (facts.fitness.step_fault(node, needs_pmxcfs=False) for node in facts.members.by_node)
     return {fault.node: fault.text for fault in faults if fault}
 
 

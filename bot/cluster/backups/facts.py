@@ -9,16 +9,14 @@ from typing import Any, TypeVar
 
 from bot.cluster.backups.guest_files import BackupOptions
 from bot.cluster.backups.listing import BackupListings, Listing
-from bot.cluster.conf.model import CorosyncConf
 from bot.cluster.pve.guests.index import GuestEntry, GuestIndex
-from bot.cluster.pve.members import Members
 from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.cluster.pve.storage.storages import Storage, Storages
 from bot.cluster.pve.usage import ClusterUsage
 from bot.cluster.pve.vzdump_jobs import VzdumpJob, VzdumpJobs
-from bot.cluster.quorum.quorumtool import Quorum
+from bot.cluster.quorum.membership import Membership
 from bot.cluster.quorum.views import ClusterViews
-from bot.core.action import NOT_QUERIED, BackupExemptions, FactGroup, FollowupReads, PerNode, followups_in
+from bot.core.action import NOT_QUERIED, BackupExemptions, FollowupReads, PerNode, followups_in
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -40,12 +38,9 @@ class Location:
 
 
 @dataclass(frozen=True)
-class BackupFacts(FactGroup):
+class BackupFacts(Membership):
     """The jobs, guests and storages in one member's /etc/pve, and the listings of those storages."""
 
-    quorum: PerNode[Quorum] = _EMPTY
-    members: PerNode[Members] = _EMPTY
-    conf: PerNode[CorosyncConf] = _EMPTY
     metrics: PerNode[NodeMetrics] = _EMPTY
     storages: PerNode[Storages] = _EMPTY
     job_files: PerNode[VzdumpJobs] = _EMPTY
@@ -56,7 +51,7 @@ class BackupFacts(FactGroup):
 
     @cached_property
     def views(self) -> ClusterViews:
-        return ClusterViews(self.quorum, self.members, self.conf)
+        return self.build_views()
 
     @cached_property
     def readers(self) -> tuple[NodeName, ...]:

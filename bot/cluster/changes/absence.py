@@ -7,7 +7,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
 from shlex import join, quote
-from typing import Generic, Protocol, TypeVar
+from typing import Any, Generic, Protocol, TypeVar
 
 from bot.cluster.changes import guards
 from bot.cluster.conf.model import CorosyncConf, is_ip
@@ -53,6 +53,9 @@ class AbsenceFacts(Protocol):
     @property
     def paths(self) -> PerNode[Paths]: ...
 
+    def build_views(self, *, api: PerNode[ApiStatus], other_reads: tuple[PerNode[Any], ...]) -> ClusterViews: ...
+    def views_without(self, node: NodeName) -> ClusterViews: ...
+
 
 F_co = TypeVar("F_co", bound=AbsenceFacts, covariant=True)
 
@@ -67,12 +70,7 @@ class Absence(Generic[F_co]):
     @cached_property
     def views(self) -> ClusterViews:
         """The cluster as the other nodes see it. The node's own view may be outdated."""
-        facts = self.facts
-        return ClusterViews(
-            exclude_nodes(facts.quorum, self.node),
-            exclude_nodes(facts.members, self.node),
-            exclude_nodes(facts.conf, self.node),
-        )
+        return self.facts.views_without(self.node)
 
     @cached_property
     def ring(self) -> dict[NodeName, QuorumView]:
@@ -85,7 +83,7 @@ class Absence(Generic[F_co]):
 
         A member that gets no vote from the QDevice can lack the quorum that the others have.
         """
-        fitness = ClusterViews(self.facts.quorum, self.facts.members, self.facts.conf).fitness
+        fitness = self.views.fitness
 
         def rank(node: NodeName) -> tuple[bool, bool, int]:
             return not self.ring[node].quorate, fitness.step_fault(node) is not None, self.ring[node].node_id
@@ -185,8 +183,7 @@ class Absence(Generic[F_co]):
 
     def signs_of_life(self, api: PerNode[ApiStatus], link_stats: PerNode[LinkStats]) -> list[Text]:
         """Describe every answer that the bot or a member got from the node."""
-        facts = self.facts
-        views = ClusterViews(facts.quorum, facts.members, facts.conf, api=api, other_reads=(facts.keys,))
+        views = self.facts.build_views(api=api, other_reads=(self.facts.keys,))
         return list(self.verdict(views, link_stats).signs_of_life)
 
     @property

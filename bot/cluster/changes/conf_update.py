@@ -41,8 +41,8 @@ from bot.cluster.ha.package import HaPackage
 from bot.cluster.ha.status import Ha, Lrms
 from bot.cluster.ha.watchdog import WatchdogState
 from bot.cluster.host.clock import Clock
-from bot.cluster.pve.members import Members
-from bot.cluster.quorum.quorumtool import Quorum, QuorumView
+from bot.cluster.quorum.membership import Membership
+from bot.cluster.quorum.quorumtool import QuorumView
 from bot.cluster.quorum.views import ClusterViews, errors_by_node
 from bot.cluster.quorum.votes import as_votes
 from bot.core.action import NOT_QUERIED, Finding, Json, ParseError, PerNode, Severity, Step, Votes, blocker
@@ -51,12 +51,9 @@ from bot.core.names import NodeName
 
 
 @dataclass(frozen=True)
-class ConfUpdateFacts:
+class ConfUpdateFacts(Membership):
     """The facts that every update needs. Actions may add more in a subclass."""
 
-    quorum: PerNode[Quorum]
-    members: PerNode[Members]
-    conf: PerNode[CorosyncConf]
     shared: PerNode[SharedConf]
     local: PerNode[LocalConf]
     loaded: PerNode[LoadedTotem]
@@ -71,7 +68,7 @@ class ConfUpdateFacts:
 
     @property
     def views(self) -> ClusterViews:
-        return ClusterViews(self.quorum, self.members, self.conf)
+        return self.build_views()
 
     @property
     def copies(self) -> ConfCopies:

@@ -7,7 +7,6 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import TypeVar
 
-from bot.cluster.conf.model import CorosyncConf
 from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
 from bot.cluster.ha import checks
 from bot.cluster.ha.clock import NO_CLOCKS
@@ -17,10 +16,10 @@ from bot.cluster.ha.selection import HaScheduler
 from bot.cluster.ha.status import Ha, Lrms
 from bot.cluster.host.clock import Clock
 from bot.cluster.host.identity import Identity
-from bot.cluster.pve.members import Members
 from bot.cluster.pve.resources import QEMU, Resource, Resources
 from bot.cluster.pve.writable import Writable
-from bot.cluster.quorum.quorumtool import Quorum, QuorumView
+from bot.cluster.quorum.membership import Membership
+from bot.cluster.quorum.quorumtool import QuorumView
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, PerNode, ProtectedGuests
 from bot.core.i18n import Text
@@ -31,11 +30,8 @@ _NO_LOGS: PerNode[PmxcfsLog] = PerNode({}, {})  # unlike with `NOT_QUERIED`, eve
 
 
 @dataclass(frozen=True)
-class HaFacts:
+class HaFacts(Membership):
     identity: PerNode[Identity]
-    quorum: PerNode[Quorum]
-    members: PerNode[Members]
-    conf: PerNode[CorosyncConf]
     writable: PerNode[Writable]
     ha: PerNode[Ha]
     ha_package: PerNode[HaPackage]
@@ -49,7 +45,7 @@ class HaFacts:
 
     @cached_property
     def views(self) -> ClusterViews:
-        return ClusterViews(self.quorum, self.members, self.conf)
+        return self.build_views()
 
     @property
     def version(self) -> int:

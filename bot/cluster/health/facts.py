@@ -11,7 +11,6 @@ from bot.cluster.certs.acme import NodeAcme
 from bot.cluster.certs.checks import acme_queries
 from bot.cluster.certs.facts import Certificates, ServedCertificate
 from bot.cluster.conf.files import ConfCopies, LocalConf, SharedConf
-from bot.cluster.conf.model import CorosyncConf
 from bot.cluster.corosync.cmap import LoadedTotem
 from bot.cluster.corosync.log import CorosyncLog
 from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
@@ -46,7 +45,6 @@ from bot.cluster.packages.last_install import LastInstall
 from bot.cluster.pve.config_digest import ConfigDigest
 from bot.cluster.pve.guests.index import GuestIndex
 from bot.cluster.pve.guests.processes import GuestProcesses
-from bot.cluster.pve.members import Members
 from bot.cluster.pve.node_dirs import NodeFolders
 from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.cluster.pve.pools import StorageLog, ThinPools, ZfsPools
@@ -56,10 +54,10 @@ from bot.cluster.pve.storage.storages import Storage, Storages
 from bot.cluster.pve.usage import ClusterUsage, StorageUsage
 from bot.cluster.pveceph.followups import Queries, retry_query, with_retry
 from bot.cluster.pveceph.health import CephStatus
+from bot.cluster.quorum.membership import Membership
 from bot.cluster.quorum.qdevice import QdeviceDaemon
-from bot.cluster.quorum.quorumtool import Quorum
 from bot.cluster.quorum.views import ClusterViews
-from bot.core.action import NOT_QUERIED, FactGroup, FollowupReads, PerNode, followups_in
+from bot.core.action import NOT_QUERIED, FollowupReads, PerNode, followups_in
 from bot.core.bmc import BmcState
 from bot.core.names import NodeName
 from bot.core.units import SECOND_US
@@ -79,7 +77,7 @@ class NodeArgs:
 
 
 @dataclass(frozen=True)
-class Facts(FactGroup):
+class Facts(Membership):
     """The state of each node. A subclass skips a read by giving its field the default `NOT_QUERIED`.
 
     Attributes:
@@ -97,9 +95,6 @@ class Facts(FactGroup):
         ceph: The first, quick read. Checks use `ceph_answers`, which includes `ceph_retry`.
     """
 
-    quorum: PerNode[Quorum] = NO_ANSWERS
-    members: PerNode[Members] = NO_ANSWERS
-    conf: PerNode[CorosyncConf] = NO_ANSWERS
     shared: PerNode[SharedConf] = NO_ANSWERS
     local: PerNode[LocalConf] = NO_ANSWERS
     loaded: PerNode[LoadedTotem] = NO_ANSWERS
@@ -188,9 +183,7 @@ class Facts(FactGroup):
 
     @cached_property
     def views(self) -> ClusterViews:
-        return ClusterViews(
-            self.quorum, self.members, self.conf, self.bmc, other_reads=(self.clocks,), local=self.local
-        )
+        return self.build_views(bmc=self.bmc, other_reads=(self.clocks,), local=self.local)
 
     @property
     def copies(self) -> ConfCopies:

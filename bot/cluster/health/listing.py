@@ -7,20 +7,17 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Any
 
-from bot.cluster.conf.model import CorosyncConf
 from bot.cluster.health.coverage import not_checked
 from bot.cluster.health.evidence import ORDER, rank_findings
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.host.clock import Clock
 from bot.cluster.parsing.results import no_answer_finding
-from bot.cluster.pve.members import Members
 from bot.cluster.pve.node_metrics import FullMetrics, NodeMetrics
-from bot.cluster.quorum.quorumtool import Quorum
+from bot.cluster.quorum.membership import Membership
 from bot.core.action import (
     NOT_QUERIED,
     Cell,
-    FactGroup,
     Finding,
     FollowupReads,
     Json,
@@ -37,16 +34,13 @@ MAX_ROWS, MAX_FINDINGS = 12, 5
 
 
 @dataclass(frozen=True)
-class ListingFacts(FactGroup):
+class ListingFacts(Membership):
     """Membership from every node, then the published status from one member. Subclasses add their own reads.
 
     Attributes:
         capped_metrics: Stands in for `full_metrics` where an older sudoers list refuses that.
     """
 
-    quorum: PerNode[Quorum]
-    members: PerNode[Members]
-    conf: PerNode[CorosyncConf]
     clocks: PerNode[Clock]
     full_metrics: PerNode[FullMetrics] = NOT_QUERIED
     capped_metrics: PerNode[NodeMetrics] = NOT_QUERIED
@@ -56,7 +50,16 @@ class ListingFacts(FactGroup):
         """These facts as the health checks take them."""
         read = {**self.capped_metrics.by_node, **self.full_metrics.by_node}
         errors = {node: why for node, why in self.full_metrics.errors.items() if node not in read}
-        return Facts(self.quorum, self.members, self.conf, clocks=self.clocks, metrics=PerNode(read, errors))
+        return Facts(
+            quorum=self.quorum,
+            members=self.members,
+            conf=self.conf,
+            measures=self.measures,
+            fitness=self.fitness,
+            work=self.work,
+            clocks=self.clocks,
+            metrics=PerNode(read, errors),
+        )
 
     @cached_property
     def member(self) -> NodeName | None:

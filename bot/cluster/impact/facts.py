@@ -35,14 +35,14 @@ from bot.cluster.pveceph.followups import retry_query
 from bot.cluster.pveceph.health import CephStatus
 from bot.cluster.pveceph.maps import CephOsdMap, CephPlacementGroups, CephQuorum, with_longer_limit
 from bot.cluster.quorum.views import ClusterViews
-from bot.core.action import NOT_QUERIED, FactGroup, FollowupReads, PerNode
+from bot.core.action import NOT_QUERIED, FollowupReads, PerNode
 from bot.core.bmc import BmcState
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
 
 @dataclass(frozen=True)
-class ImpactFacts(HaFacts, FactGroup):
+class ImpactFacts(HaFacts):
     """Derive an action's facts from this class, or hold it in a field."""
 
     storages: PerNode[Storages] = NO_ANSWERS
@@ -130,7 +130,7 @@ class ImpactFacts(HaFacts, FactGroup):
     @cached_property
     def views(self) -> ClusterViews:
         other_reads = (self.identity, self.clocks)
-        return ClusterViews(self.quorum, self.members, self.conf, self.bmc_states, other_reads=other_reads)
+        return self.build_views(bmc=self.bmc_states, other_reads=other_reads)
 
     def verdict(self, node: NodeName) -> NodeVerdict:
         return self.views.verdict(node)

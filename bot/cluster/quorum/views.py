@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping
 from contextlib import suppress
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Any
 
@@ -12,15 +12,15 @@ from bot.cluster.conf.files import LocalConf
 from bot.cluster.conf.model import CorosyncConf, newest_conf
 from bot.cluster.fitness import Fitness
 from bot.cluster.host.repair_advice import FIND_PMXCFS_REPAIR, RESTART_IF_READ_ONLY
-from bot.cluster.measures import NO_MEASURES, ForcedQuorum, OpenMeasures
+from bot.cluster.measures import ForcedQuorum, OpenMeasures
 from bot.cluster.node_verdict import OVER_API, NodeVerdict
 from bot.cluster.pve.api_status import ApiStatus
 from bot.cluster.pve.members import Members
 from bot.cluster.quorum.forced import could_be_quorate, holds_majority, is_lowered
 from bot.cluster.quorum.quorumtool import QdeviceVotes, Quorum, QuorumView
 from bot.cluster.quorum.reinstalled import describe_new_host_key, describe_standalone
-from bot.cluster.work import NO_WORK, Work
-from bot.core.action import NOT_QUERIED, Finding, ParseError, PerNode, Severity, Subject
+from bot.cluster.work import Work
+from bot.core.action import Finding, ParseError, PerNode, Severity, Subject
 from bot.core.bmc import BmcState
 from bot.core.enrollment import ENROLL_MEMBER, init_command
 from bot.core.i18n import Text
@@ -28,17 +28,8 @@ from bot.core.names import NodeName
 
 
 @dataclass(frozen=True)
-class QuorumWithMeasures(PerNode[Quorum]):
-    """What the collector returns for `PerNode[Quorum]`, so that no `ClusterViews` can be built without the record."""
-
-    measures: OpenMeasures
-    fitness: Fitness = field(default=Fitness(), kw_only=True)
-    work: Work = field(default=NO_WORK, kw_only=True)
-
-
-@dataclass(frozen=True)
 class ClusterViews:
-    """Each node's quorum status, pmxcfs member list and corosync.conf.
+    """Each node's quorum status, pmxcfs member list and corosync.conf, as `Membership.build_views` combines them.
 
     Attributes:
         bmc: What the BMCs report, as far as `bmc_reads` were made.
@@ -49,25 +40,13 @@ class ClusterViews:
     quorum: PerNode[Quorum]
     members: PerNode[Members]
     conf: PerNode[CorosyncConf]
-    bmc: PerNode[BmcState] = NOT_QUERIED
-    api: PerNode[ApiStatus] = NOT_QUERIED
-    other_reads: tuple[PerNode[Any], ...] = ()
-    local: PerNode[LocalConf] = NOT_QUERIED
-
-    @property
-    def measures(self) -> OpenMeasures:
-        """The bot's record of what is still open in this cluster."""
-        return self.quorum.measures if isinstance(self.quorum, QuorumWithMeasures) else NO_MEASURES
-
-    @property
-    def fitness(self) -> Fitness:
-        """What each running node can still do."""
-        return self.quorum.fitness if isinstance(self.quorum, QuorumWithMeasures) else Fitness()
-
-    @property
-    def work(self) -> Work:
-        """What the bot's own runs are doing in this cluster."""
-        return self.quorum.work if isinstance(self.quorum, QuorumWithMeasures) else NO_WORK
+    measures: OpenMeasures
+    fitness: Fitness
+    work: Work
+    bmc: PerNode[BmcState]
+    api: PerNode[ApiStatus]
+    other_reads: tuple[PerNode[Any], ...]
+    local: PerNode[LocalConf]
 
     def verdict(self, node: NodeName) -> NodeVerdict:
         """Return the node's state, with its evidence."""

@@ -25,7 +25,7 @@ from bot.cluster.pve.guests.exits import GuestExits
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.tasks.history import TaskHistory, TaskLogs
 from bot.cluster.quorum.quorumtool import Quorum
-from bot.cluster.quorum.views import ClusterViews, QuorumWithMeasures
+from bot.cluster.quorum.views import ClusterViews
 from bot.cluster.work import NO_WORK, Work
 from bot.commands.reads.read_log import OutputDigest as OutputDigest  # noqa: PLC0414 - its public name
 from bot.commands.reads.read_log import log_read
@@ -246,14 +246,15 @@ class FactCollector:
         bmcs: The source of `BmcState`. Like slow facts, it is read afresh only if there is no `cache`.
         awaits_bmcs: Read them afresh all the same.
         read_errors: Each node's latest failed read.
-        load_measures: Loads the record of open measures, which all facts with a `PerNode[Quorum]` get and update.
+        load_measures: Loads the record of open measures, for `Membership`. Every read of the quorum updates it.
         replays_reads: Whether `nodes` repeats earlier answers, which may predate the record and so must not change it.
         is_for_change: Whether to also read what shows that a node can run a step.
-        fitness: The faults that the latest facts show. Their `ClusterViews` have them too.
+        fitness: The faults that the latest facts show.
         clocks: The clocks among the latest facts.
         load_dismissals: Loads the dismissals, which every `TaskHistory` and `GuestExits` gets.
         load_work: Loads the bot's own runs, given when the reads began if that is known.
         work: Those that go with the latest facts.
+        measures: The open measures as of the latest read of the quorum.
         shows_hook_output: Whether `TaskLogs` may quote hook scripts. Only a private reply to a reader of `logs` may.
         quoted_hooks: The UPIDs of the tasks for which that has made a difference.
     """
@@ -284,6 +285,7 @@ class FactCollector:
     load_dismissals: Callable[[], Mapping[str, Text]] = field(default=dict, kw_only=True)
     load_work: Callable[[int | None], Work] = field(default=lambda _read_us: NO_WORK, kw_only=True)
     work: Work = field(default=NO_WORK, kw_only=True)
+    measures: OpenMeasures = field(default=NO_MEASURES, init=False)
     origin: RequestOrigin = field(default_factory=RequestOrigin, kw_only=True)
     shows_hook_output: bool = field(default=False, kw_only=True)
     quoted_hooks: set[str] = field(default_factory=set, kw_only=True)
@@ -323,21 +325,23 @@ class FactCollector:
         per_node = {kind: get_args(kind)[0] for kind in initial if get_origin(kind) is PerNode}
         if per_node and self.is_for_change:
             per_node |= facts_for_change(per_node)
-        record, measures = self._load_record() if PerNode[Quorum] in per_node else (None, NO_MEASURES)
+        record = None
+        if PerNode[Quorum] in per_node:
+            record, self.measures = self._load_record()
         reads: dict[Any, Any] = self._read_per_node(per_node, getattr(facts, "_SHARED_FACTS", None))
         self._confirm_missing_ha_status(reads)
         if per_node:
             self.fitness = self._assess(FaultEvidence.from_reads(reads))
             self.clocks = reads.get(PerNode[Clock], NOT_QUERIED)
         order = self._responsive_first(reads)
-        reads |= {kind: self._read_single(kind, order) for kind in dict.fromkeys(initial) if kind not in per_node}
+        reads |= {OpenMeasures: self.measures, Fitness: self.fitness, Work: NO_WORK}  # `_with_work` loads the runs
+        reads |= {kind: self._read_single(kind, order) for kind in dict.fromkeys(initial) if kind not in reads}
         gathered = _build(facts, {kind: PerNode({}, {}) for _, kind in declared} | reads)
-        if measures != NO_MEASURES or measures.back_from_power_off or self.fitness.faults or self.fitness.hang:
-            gathered = _with_measures(gathered, measures, self.fitness)
         gathered = self.gather_followups(gathered, followup_reads)
-        observed = self._observe(record, gathered) if record else measures
-        if observed != measures or observed.last_guests:
-            gathered = _with_measures(gathered, observed, self.fitness)
+        observed = self._observe(record, gathered) if record else self.measures
+        if observed != self.measures or observed.last_guests:
+            self.measures = observed
+            gathered = _with_value(gathered, OpenMeasures, observed)
         if PerNode[Quorum] in per_node or Work in initial:
             return self._with_work(gathered, record.at_us if record else None)
         return gathered
@@ -348,17 +352,7 @@ class FactCollector:
             self.work = self.load_work(read_us)
         except UserError:  # without the database, Proxmox's tasks still explain the locks
             return facts
-        if not self.work.runs:
-            return facts
-        for path, kind, is_followup in declared_fields(type(facts)):
-            if kind is Work:
-                facts = with_field(facts, path, self.work)
-            elif kind == PerNode[Quorum] and not is_followup:
-                quorum = reduce(getattr, path.split("."), facts)
-                if not isinstance(quorum, QuorumWithMeasures):
-                    quorum = QuorumWithMeasures(quorum.by_node, quorum.errors, NO_MEASURES)
-                facts = with_field(facts, path, replace(quorum, work=self.work))
-        return facts
+        return _with_value(facts, Work, self.work) if self.work.runs else facts
 
     def gather_more(
         self,
@@ -369,9 +363,11 @@ class FactCollector:
     ) -> Any:
         """Fill in a class of `PerNode` fields from the `known` facts, and read what they lack where it `is_wanted`.
 
-        Only nodes that have already answered are asked. The record of open measures is not updated.
+        Only nodes that have already answered are asked. A `Membership` gets the collector's measures, fitness and
+        work, none of which is updated.
         """
-        wanted = [get_args(kind)[0] for _, kind, is_followup in declared_fields(facts) if not is_followup]
+        initial = [kind for _, kind, is_followup in declared_fields(facts) if not is_followup]
+        wanted = [get_args(kind)[0] for kind in initial if get_origin(kind) is PerNode]
         reads: dict[type, PerNode[Any]] = dict.fromkeys(wanted, PerNode({}, {}))
         for path, kind, _ in declared_fields(type(known)):
             if get_origin(kind) is PerNode and (fact := get_args(kind)[0]) in reads:
@@ -383,7 +379,8 @@ class FactCollector:
             missing += [(fact, node) for node in unasked if is_wanted(fact, node)]
         self._read_missing(reads, missing)
         reads_by_kind = {PerNode[fact]: read for fact, read in reads.items()}  # type: ignore[valid-type]
-        return self.gather_followups(_build(facts, reads_by_kind), followup_reads)
+        supplied = {OpenMeasures: self.measures, Fitness: self.fitness, Work: self.work}
+        return self.gather_followups(_build(facts, {**reads_by_kind, **supplied}), followup_reads)
 
     def _confirm_missing_ha_status(self, reads: dict[Any, Any]) -> None:
         """Read manager_status again if HA is in use: it is missing for a moment whenever the CRM replaces it."""
@@ -637,8 +634,6 @@ class FactCollector:
     def _read_single(self, kind: Any, order: Sequence[NodeName]) -> Any:
         if kind is BackupExemptions:
             return self.backup_exemptions
-        if kind is Work:
-            return NO_WORK  # until the reads have ended
         if kind is RequestOrigin:
             return self.origin
         if kind is OpenOutage:
@@ -713,13 +708,11 @@ def _add_read(reads: dict[type, PerNode[Any]], fact: type, read: PerNode[Any]) -
     reads[fact] = _merged([reads[fact], read]) if fact in reads else read
 
 
-def _with_measures(facts: Any, measures: OpenMeasures, fitness: Fitness) -> Any:
-    for path, kind, is_followup in declared_fields(type(facts)):
-        if kind == PerNode[Quorum] and not is_followup:
-            quorum = reduce(getattr, path.split("."), facts)
-            facts = with_field(
-                facts, path, QuorumWithMeasures(quorum.by_node, quorum.errors, measures, fitness=fitness)
-            )
+def _with_value(facts: Any, field_type: type, value: object) -> Any:
+    """Put the value into every field of that type, including those of fact groups."""
+    for path, kind, _ in declared_fields(type(facts)):
+        if kind is field_type:
+            facts = with_field(facts, path, value)
     return facts
 
 

@@ -5,11 +5,9 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 
 from bot.cluster.conf.files import LocalConf
-from bot.cluster.conf.model import CorosyncConf
 from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.pve.guests.index import GuestIndex
-from bot.cluster.pve.members import Members
-from bot.cluster.quorum.quorumtool import Quorum
+from bot.cluster.quorum.membership import Membership
 from bot.cluster.quorum.views import ClusterViews
 from bot.commands.reads.gather import FactCollector
 from bot.commands.replies.refusal_causes import NODE_ABSENT
@@ -36,16 +34,13 @@ _WRONG_ADVICE = NODE_ABSENT | {
 
 
 @dataclass(frozen=True)
-class _Facts:
-    quorum: PerNode[Quorum]
-    members: PerNode[Members]
-    conf: PerNode[CorosyncConf]
+class _Facts(Membership):
     local: PerNode[LocalConf]
     index: PerNode[GuestIndex] = NOT_QUERIED
 
     @property
     def views(self) -> ClusterViews:
-        return ClusterViews(self.quorum, self.members, self.conf, local=self.local)
+        return self.build_views(local=self.local)
 
     def followup_reads(self) -> FollowupReads:
         readers = [node for node in self.views.ring if node in self.conf.by_node]

@@ -2,26 +2,12 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
-
 from bot.approvals.request import Progress, Request, State
-from bot.cluster.conf.model import CorosyncConf
 from bot.cluster.measures import NO_MEASURES
-from bot.cluster.pve.members import Members
-from bot.cluster.quorum.quorumtool import Quorum
+from bot.cluster.quorum.membership import Membership
 from bot.commands.processor import CommandProcessor
-from bot.core.action import PerNode
 from bot.core.names import ClusterName
 from bot.services.measures.ha_states_from_runs import apply_ha_steps
-
-
-@dataclass(frozen=True)
-class _Membership:
-    """Gathering these facts updates the record of open measures."""
-
-    quorum: PerNode[Quorum]
-    members: PerNode[Members]
-    conf: PerNode[CorosyncConf]
 
 
 def observe_ha_states(processor: CommandProcessor, request: Request) -> None:
@@ -31,4 +17,4 @@ def observe_ha_states(processor: CommandProcessor, request: Request) -> None:
         return
     cluster = processor.clusters.get(ClusterName(request.cluster))
     if cluster:
-        cluster.background_collector().gather(_Membership)
+        cluster.background_collector().gather(Membership)  # this updates the record

@@ -9,8 +9,6 @@ import pytest
 from bot.actions.remove import plan, report
 from bot.actions.remove.facts import Args, Facts
 from bot.cluster.host.network.reachability import Paths, Port, PortState
-from bot.cluster.measures import NO_MEASURES
-from bot.cluster.quorum.views import QuorumWithMeasures
 from bot.cluster.work import Run, Work
 from bot.core.action import Json, PerNode, Severity
 from bot.core.i18n import UserError, verbatim
@@ -53,8 +51,7 @@ def test_its_old_addresses_are_tried_also_where_nobody_lists_them_any_more() -> 
 
 
 def with_run(facts: Facts, run: Run) -> Facts:
-    quorum = QuorumWithMeasures(facts.quorum.by_node, facts.quorum.errors, NO_MEASURES)
-    return replace(facts, quorum=replace(quorum, work=Work((run,))))
+    return replace(facts, work=Work((run,)))
 
 
 @pytest.mark.parametrize("action", ["reset", "join"])

@@ -1,10 +1,11 @@
 """`updates` with a removed node in config.toml, or with a member offline."""
 
-from dataclasses import replace
+from dataclasses import fields, replace
 
 import pytest
 
 from bot.actions.updates import refresh, status
+from bot.cluster.fitness import Fitness
 from bot.core.action import PerNode, Severity
 from bot.core.i18n import verbatim
 from tests.actions.updates.test_updates import DEMO
@@ -14,6 +15,11 @@ OFF = "pve04"
 
 def report(facts):
     return status.report(status.Args(), facts, facts)
+
+
+def check_refresh(facts):
+    reads = {each.name: getattr(facts, each.name) for each in fields(facts)}
+    return refresh.check(status.Args(), refresh.Facts(**reads, fitness=Fitness(), approved={}))
 
 
 def after_removal():
@@ -29,12 +35,12 @@ def test_a_removed_node_is_only_noted():
     assert [node["name"] for node in shown.data["nodes"]] == ["pve01", "pve02", "pve03"]
     assert [(one.level, one.code) for one in shown.findings] == [(Severity.NOTE, "updates.not-a-member")]
     assert shown.level is Severity.NOTE
-    assert refresh.check(status.Args(), after_removal()) == []
+    assert check_refresh(after_removal()) == []
 
 
 def test_an_offline_member_is_unknown():
     assert report(DEMO).level is Severity.UNKNOWN
-    assert [one.code for one in refresh.check(status.Args(), DEMO)] == ["updates.node-skipped"]
+    assert [one.code for one in check_refresh(DEMO)] == ["updates.node-skipped"]
 
 
 @pytest.mark.parametrize(("needed", "commands"), [(3, ("update pve01", "update --all")), (4, ())])

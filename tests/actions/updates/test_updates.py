@@ -6,6 +6,7 @@ import pytest
 
 from bot.actions.update.packages import NodeUpdate
 from bot.actions.updates import refresh, repair, status
+from bot.cluster.fitness import Fitness
 from bot.cluster.host.repositories import Repository
 from bot.cluster.packages.boot_path import DkmsModule
 from bot.cluster.packages.facts import subscription_reads
@@ -238,7 +239,7 @@ def test_refresh_skips_an_unreachable_node():
     ],
 )
 def test_refresh_is_judged_by_the_planned_nodes_only(edits, level):
-    facts = refresh.Facts(**vars(facts_with(**edits)), approved={"nodes": [NODE]})
+    facts = refresh.Facts(**vars(facts_with(**edits)), fitness=Fitness(), approved={"nodes": [NODE]})
     assert refresh.report(status.Args(), facts, facts).level is level
 
 

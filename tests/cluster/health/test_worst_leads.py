@@ -11,7 +11,7 @@ from bot.cluster.health.causes import RULES, group_by_cause
 from bot.cluster.health.evidence import is_not_broken_yet
 from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.pveceph.harm import DATA_AT_RISK, HOUSEKEEPING, SERVICE_AT_RISK
-from bot.cluster.quorum.views import ClusterViews
+from bot.cluster.quorum.membership import membership_without_record
 from bot.core.action import NOT_QUERIED, Brief, Finding, Report, Severity, Subject
 from bot.core.i18n import verbatim
 from bot.services.monitoring import snapshot
@@ -22,7 +22,7 @@ from bot.slack.views.brief import render_brief
 
 CODES = sorted({code for check in registry.CHECKS for code in check.codes})
 KEY_PARTS = {part for _, parts in snapshot.WATCHED.values() for part in parts}
-NO_VIEWS = ClusterViews(NOT_QUERIED, NOT_QUERIED, NOT_QUERIED)
+NO_VIEWS = membership_without_record(NOT_QUERIED, NOT_QUERIED, NOT_QUERIED).build_views()
 WORST = "the worst fact"
 
 

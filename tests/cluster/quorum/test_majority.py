@@ -4,8 +4,8 @@ import pytest
 
 from bot.cluster.conf.model import CorosyncConf
 from bot.cluster.quorum.checks import check_forced_quorum
+from bot.cluster.quorum.membership import membership_without_record
 from bot.cluster.quorum.quorumtool import Member, Quorum, QuorumView
-from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import NOT_QUERIED, PerNode
 
 FORCED = ["quorum.forced"]
@@ -25,7 +25,9 @@ def views_of(present, missing, device, cast):
     members = tuple(Member(id_, votes, f"10.0.0.{id_}") for id_, votes in enumerate(present, 1))
     total = sum(present) + cast
     view = QuorumView(True, "1.1", 1, total, total, total, total // 2 + 1, (), members)
-    return ClusterViews(PerNode({"pve01": Quorum(view)}, {}), NOT_QUERIED, PerNode({"pve01": conf}, {}))
+    return membership_without_record(
+        PerNode({"pve01": Quorum(view)}, {}), NOT_QUERIED, PerNode({"pve01": conf}, {})
+    ).build_views()
 
 
 @pytest.mark.parametrize(

@@ -7,8 +7,8 @@ import pytest
 from bot.actions.corosync.service import start
 from bot.cluster.conf.model import CorosyncConf
 from bot.cluster.operations.corosync_service.facts import Args, Facts
+from bot.cluster.quorum.membership import membership_without_record
 from bot.cluster.quorum.quorumtool import Member, QdeviceVotes, Quorum, QuorumView
-from bot.cluster.quorum.views import ClusterViews
 from bot.cluster.quorum.votes import failure_tolerance, likely_votes_with, votes_with, votes_without
 from bot.core.action import NOT_QUERIED, CommandResult, PerNode
 
@@ -33,7 +33,9 @@ def split_cluster(count, main, *others, tie_breaker="lowest", has_vote=True):
         for n in partition:
             view = QuorumView(total >= needed, "1.1", n, expected, expected, total, needed, (), members, device)
             quorum[f"pve{n}"] = Quorum(view)
-    return ClusterViews(PerNode(quorum, {}), NOT_QUERIED, PerNode(dict.fromkeys(quorum, conf), {}))
+    return membership_without_record(
+        PerNode(quorum, {}), NOT_QUERIED, PerNode(dict.fromkeys(quorum, conf), {})
+    ).build_views()
 
 
 @pytest.mark.parametrize(
@@ -78,6 +80,6 @@ def test_join_wins_nothing_from_a_qdevice_that_should_be_voting_already():
 def test_join_loses_the_vote_only_to_a_rival_that_is_seen(rivals, refusals):
     views = split_cluster(5, (3,), *rivals)
     unread = {field.name: NOT_QUERIED for field in fields(Facts)}
-    facts = Facts(**unread | {"quorum": views.quorum, "conf": views.conf})
+    facts = Facts(**unread | vars(membership_without_record(views.quorum, NOT_QUERIED, views.conf)))
     assert votes_with(views, "pve4").quorate == (not refusals)
     assert [finding.code for finding in start._notes(Args(node="pve4"), facts) if finding.blocks] == refusals

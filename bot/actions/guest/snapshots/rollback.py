@@ -51,7 +51,7 @@ _START_S = 600
 
 @dataclass(frozen=True, kw_only=True)
 class _Facts(SnapshotFacts):
-    backups: BackupFacts = field(default_factory=BackupFacts)
+    backups: BackupFacts = field(kw_only=True)
     ceph_storages: CephStorageFacts = field(default_factory=CephStorageFacts)
 
 

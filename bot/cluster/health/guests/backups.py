@@ -23,7 +23,7 @@ FOLLOW_GUESTS = frozenset({AGE, COVERAGE})
 class FactsWithBackups(Facts):
     """The health facts and those of backups. With plain `Facts`, the check finds nothing."""
 
-    backups: BackupStatusFacts = field(default_factory=BackupStatusFacts, kw_only=True)
+    backups: BackupStatusFacts = field(kw_only=True)
 
 
 def followup_facts(facts: FactsWithBackups) -> FollowupReads:

@@ -9,7 +9,6 @@ from functools import cached_property
 from bot.cluster.changes.conf_lock import ConfChange
 from bot.cluster.changes.ha_overwrites import FailbackFacts
 from bot.cluster.conf.files import ConfCopies, LocalConf, SharedConf
-from bot.cluster.conf.model import CorosyncConf
 from bot.cluster.corosync.cmap import LoadedTotem
 from bot.cluster.corosync.conf_test import ConfTest
 from bot.cluster.corosync.service import CorosyncUnit
@@ -22,12 +21,12 @@ from bot.cluster.host.identity import Identity
 from bot.cluster.host.network.reachability import Paths
 from bot.cluster.host.network.udp_sockets import UdpSockets
 from bot.cluster.pve.guests.counts import Guests
-from bot.cluster.pve.members import Members
 from bot.cluster.pve.storage.replication import Replication
 from bot.cluster.pve.usage import ClusterUsage
 from bot.cluster.pve.writable import Writable
 from bot.cluster.quorum.fingerprints import Fingerprints
-from bot.cluster.quorum.quorumtool import Quorum, QuorumView
+from bot.cluster.quorum.membership import Membership
+from bot.cluster.quorum.quorumtool import QuorumView
 from bot.cluster.quorum.views import ClusterViews
 from bot.cluster.quorum.votes import votes_left
 from bot.core.action import NOT_QUERIED, Json, PerNode
@@ -48,7 +47,7 @@ class Args:
 
 
 @dataclass(frozen=True)
-class Facts:
+class Facts(Membership):
     """The service state of each node.
 
     Attributes:
@@ -58,9 +57,6 @@ class Facts:
 
     identity: PerNode[Identity]
     unit: PerNode[CorosyncUnit]
-    quorum: PerNode[Quorum]
-    members: PerNode[Members]
-    conf: PerNode[CorosyncConf]
     shared: PerNode[SharedConf]
     local: PerNode[LocalConf]
     tried: PerNode[ConfTest]
@@ -89,7 +85,7 @@ class Facts:
 
     @cached_property
     def views(self) -> ClusterViews:
-        return ClusterViews(self.quorum, self.members, self.conf, self.rival_power, local=self.local)
+        return self.build_views(bmc=self.rival_power, local=self.local)
 
     @property
     def copies(self) -> ConfCopies:

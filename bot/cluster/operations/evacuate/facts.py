@@ -26,14 +26,14 @@ from bot.cluster.placement.model import ClusterModel
 from bot.cluster.placement.newer_disks import DiskEvidence
 from bot.cluster.pve.args import GuestIds, NodeNames
 from bot.cluster.pve.guests.needs import Disk
-from bot.cluster.pve.members import Members
 from bot.cluster.pve.migration import MoveConditions
 from bot.cluster.pve.migration_settings import MigrationSettings
 from bot.cluster.pve.resources import Resources
 from bot.cluster.pve.storage.replication import Replication
 from bot.cluster.pve.storage.storages import Storage, Storages
 from bot.cluster.pve.tasks.history import TaskHistory
-from bot.cluster.quorum.quorumtool import Quorum, QuorumView
+from bot.cluster.quorum.membership import Membership
+from bot.cluster.quorum.quorumtool import QuorumView
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import (
     NOT_QUERIED,
@@ -59,10 +59,7 @@ class Args:
 
 
 @dataclass(frozen=True)
-class Facts:
-    quorum: PerNode[Quorum]
-    members: PerNode[Members]
-    conf: PerNode[CorosyncConf]
+class Facts(Membership):
     ha: PerNode[Ha]
     services: PerNode[HaResources]
     rules: PerNode[HaRules]
@@ -77,7 +74,7 @@ class Facts:
     protected: ProtectedGuests = field(default_factory=ProtectedGuests)
     approved: ApprovedPreconditions = field(default_factory=ApprovedPreconditions)
     placement: PlacementFacts = field(default_factory=PlacementFacts)
-    health: CardFacts = field(default_factory=CardFacts)
+    health: CardFacts = field(kw_only=True)
     task_history: PerNode[TaskHistory] = field(default=NOT_QUERIED, kw_only=True)
     disk_evidence: DiskEvidence = field(default_factory=DiskEvidence, kw_only=True)
     lrm: PerNode[Lrms] = field(default=NO_ANSWERS, kw_only=True)
@@ -132,7 +129,7 @@ class Evacuation:
 
     @cached_property
     def views(self) -> ClusterViews:
-        return ClusterViews(self.facts.quorum, self.facts.members, self.facts.conf)
+        return self.facts.build_views()
 
     @property
     def view(self) -> QuorumView:

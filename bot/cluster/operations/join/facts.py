@@ -8,7 +8,6 @@ from ipaddress import ip_address
 from typing import Self
 
 from bot.cluster.certs.facts import Certificates, PeerCertificate, ServedCertificate
-from bot.cluster.conf.model import CorosyncConf
 from bot.cluster.host.clock import Clock
 from bot.cluster.host.identity import Identity
 from bot.cluster.host.leftovers import Leftovers
@@ -20,9 +19,8 @@ from bot.cluster.host.versions import CorosyncVersion, PveVersion
 from bot.cluster.links.args import NodeLinkArgs
 from bot.cluster.links.state import LinkStats
 from bot.cluster.pve.guests.config import LocalGuests
-from bot.cluster.pve.members import Members
 from bot.cluster.pve.tfa import Tfa
-from bot.cluster.quorum.quorumtool import Quorum
+from bot.cluster.quorum.membership import Membership
 from bot.core.action import NOT_QUERIED, MissingSecrets, PerNode
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName, Number, truncate
@@ -68,13 +66,10 @@ class Args(NodeLinkArgs):
 
 
 @dataclass(frozen=True)
-class Facts:
+class Facts(Membership):
     """The state of the new node, the members and the network between them."""
 
     identity: PerNode[Identity]
-    quorum: PerNode[Quorum]
-    members: PerNode[Members]
-    conf: PerNode[CorosyncConf]
     guests: PerNode[LocalGuests]
     leftovers: PerNode[Leftovers]
     addresses: PerNode[Addresses]

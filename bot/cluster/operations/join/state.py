@@ -11,7 +11,6 @@ from bot.cluster.host.network.addresses import Addresses, Network
 from bot.cluster.links.args import links_from_args
 from bot.cluster.links.planned import PlannedLinks
 from bot.cluster.operations.join.facts import Args, Facts
-from bot.cluster.parsing.results import exclude_nodes
 from bot.cluster.quorum.quorumtool import QuorumView
 from bot.cluster.quorum.views import ClusterViews
 from bot.cluster.quorum.votes import count_tolerated_failures, voters, votes_needed
@@ -60,10 +59,7 @@ class JoinState:
     @cached_property
     def views(self) -> ClusterViews:
         """The cluster as all nodes except the new one see it."""
-        quorum, members, conf = (
-            exclude_nodes(each, self.new_node) for each in (self.facts.quorum, self.facts.members, self.facts.conf)
-        )
-        return ClusterViews(quorum, members, conf)
+        return self.facts.views_without(self.new_node)
 
     @property
     def conf(self) -> CorosyncConf | None:

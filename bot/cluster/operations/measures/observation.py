@@ -16,6 +16,7 @@ from bot.cluster.pve.members import Members
 from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.cluster.pve.resources import Resources
 from bot.cluster.pve.usage import ClusterUsage
+from bot.cluster.quorum.membership import membership_without_record
 from bot.cluster.quorum.quorumtool import Quorum
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import NOT_QUERIED, Fact, PerNode
@@ -63,7 +64,8 @@ class Observation:
 
     @cached_property
     def views(self) -> ClusterViews:
-        return ClusterViews(self.read(Quorum), self.read(Members), self.read(CorosyncConf), self.read(BmcState))
+        membership = membership_without_record(self.read(Quorum), self.read(Members), self.read(CorosyncConf))
+        return membership.build_views(bmc=self.read(BmcState))
 
     @cached_property
     def readers(self) -> list[NodeName]:

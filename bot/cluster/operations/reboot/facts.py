@@ -70,7 +70,7 @@ class Facts(gates.Facts, PackageFacts):
     ceph_node: PerNode[ceph.CephNode] = NOT_QUERIED
     ceph_down: DownDaemons = field(default_factory=DownDaemons)
     sdn: PerNode[PendingSdn] = field(default_factory=lambda: PerNode({}, {}))
-    health: health_checks.CardFacts = field(default_factory=health_checks.CardFacts)
+    health: health_checks.CardFacts = field(kw_only=True)
     placement: PlacementFacts = field(default_factory=PlacementFacts)
     disk_evidence: DiskEvidence = field(default_factory=DiskEvidence)
     bmcs: Bmcs = field(default_factory=Bmcs)

@@ -40,7 +40,7 @@ class ChildFacts(Facts):
     IS_UNATTENDED: ClassVar[bool] = True
 
     pinned: PerNode[PinnedUpgrade] = NOT_QUERIED
-    health: SoakFacts = field(default_factory=SoakFacts)
+    health: SoakFacts = field(kw_only=True)
 
 
 def child_followups(remaining: Sequence[NodeScope], shutdown: Collection[int], facts: ChildFacts) -> FollowupReads:
