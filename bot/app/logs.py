@@ -18,8 +18,6 @@ from bot.core.redact import redact
 # These loggers leak request bodies and ticket URLs, or repeat every second. The bot logs its own errors.
 # Setting a level is not enough, because Bolt resets its loggers to the root level.
 MUTED_LOGGERS = ("slack_bolt", "slack_sdk", "paramiko", "aiohttp.access", "psycopg.pool")
-# JSON logs carry both keys, so that queries written for the original ones keep working.
-KEY_ALIASES = {"request": "request_id", "command": "command_id", "letter": "message_id", "why": "reason"}
 
 
 @dataclass
@@ -64,13 +62,6 @@ def log_to_stderr(*, as_json: bool = False) -> None:
         logging.lastResort.setFormatter(_EscapingFormatter())
 
 
-def _add_key_aliases(_logger: object, _method: str, event: EventDict) -> EventDict:
-    for key, alias in KEY_ALIASES.items():
-        if key in event:
-            event.setdefault(alias, event[key])
-    return event
-
-
 def _render_json(_logger: object, _method: str, event: EventDict) -> str:
     """Redact each value separately, since a pattern that matches to the end of the line would cut the JSON."""
     return json.dumps({key: value if isinstance(value, int) else redact(str(value)) for key, value in event.items()})
@@ -83,4 +74,4 @@ def _text_renderer() -> Callable[[object, str, EventDict], str]:
 
 
 _CONSOLE_RENDERER: tuple[Processor, ...] = (_text_renderer(),)
-_JSON_RENDERER: tuple[Processor, ...] = (structlog.processors.format_exc_info, _add_key_aliases, _render_json)
+_JSON_RENDERER: tuple[Processor, ...] = (structlog.processors.format_exc_info, _render_json)

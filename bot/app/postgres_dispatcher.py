@@ -114,7 +114,7 @@ class PostgresDispatcher:
             except asyncio.CancelledError:
                 log.info("worker stopped during startup")
             except Exception as error:  # noqa: BLE001 - the worker must survive any error
-                log.warning("restarting the worker", why=repr(error))
+                log.warning("restarting the worker", reason=repr(error))
                 self._restarts.record("worker", retry_s=self.again_s)
             self._ending.wait(self.again_s)
 
@@ -190,7 +190,7 @@ class PostgresDispatcher:
     async def _close(self, app: App, job: Job) -> None:
         with suppress(ConnectorException):  # another process was faster
             await app.job_manager.finish_job_by_id_async(job.id or 0, Status.FAILED, delete_job=True)
-            log.warning("a worker died", request=job.task_kwargs.get("id"))
+            log.warning("a worker died", request_id=job.task_kwargs.get("id"))
             self._task.wake()
 
 
@@ -203,7 +203,7 @@ class _JobManager(JobManager):
         except ConnectorException as error:
             if not isinstance(error.__cause__, RaiseException):  # procrastinate 3.10 raises it for a missing job
                 raise
-            log.info("another worker took over the job", request=job.task_kwargs.get("id"))
+            log.info("another worker took over the job", request_id=job.task_kwargs.get("id"))
 
 
 def _this_task() -> asyncio.Task[Any]:

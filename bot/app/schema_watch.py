@@ -30,7 +30,7 @@ async def watch_schema(engine: Engine, stop: Callable[[], None]) -> str:
         with suppress(UserError):  # a database outage; /readyz reports it
             if change := await asyncio.to_thread(detect_schema_change, engine):
                 reason = change.render("en")
-                log.error("the database schema has changed; stopping all work", why=reason)
+                log.error("the database schema has changed; stopping all work", reason=reason)
                 stop()
                 return reason
 

@@ -184,7 +184,7 @@ def _require_usable(bot: Instance, new: Config) -> None:
 
 
 def _record_refused(engine: Engine, why: list[str]) -> None:
-    log.error("config reload failed; keeping the previous config", why=why)
+    log.error("config reload failed; keeping the previous config", reason=why)
     with suppress(UserError):  # database outage; already logged
         event = Event(EventType.CONFIG_REFUSED, "bot", outcome="refused", detail={"why": [*why]})
         store.SqlLedger(engine, now_us).record(event)
@@ -219,7 +219,7 @@ async def start_when_database_ready(
             await run()
             break
         except UserError as refused:
-            log.warning("config reload is waiting for the database", why=refused.text.render("en"))
+            log.warning("config reload is waiting for the database", reason=refused.text.render("en"))
         with suppress(TimeoutError):
             await asyncio.wait_for(stop.wait(), again_s)
 

@@ -100,7 +100,7 @@ class InboundCommand:
     @property
     def names(self) -> dict[str, str]:
         """The log fields that identify this command and its request."""
-        return {"command": self.key, **({"request": self.act.request_id} if self.act else {})}
+        return {"command_id": self.key, **({"request_id": self.act.request_id} if self.act else {})}
 
 
 @dataclass(frozen=True)
@@ -128,7 +128,7 @@ class OutboundMessage:
     def names(self) -> dict[str, int | str]:
         """The log fields that identify this message and the request whose thread it goes to."""
         request = self.to.partition("#")[2].partition("/")[0] if self.way == "message" else ""
-        return {"letter": self.id, **({"request": request} if request else {})}
+        return {"message_id": self.id, **({"request_id": request} if request else {})}
 
 
 def merge_results(notices: Sequence[OutboundMessage], report: Sequence[OutboundMessage]) -> list[OutboundMessage]:

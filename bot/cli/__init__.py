@@ -67,14 +67,14 @@ def main(argv: list[str] | None = None) -> None:
 
 def _refuse(words: list[str], error: UserError) -> NoReturn:
     """Print the error and exit. With `--json`, stdout still gets exactly one object."""
-    from bot.cli.output import language, message_keys, print_json, print_stderr  # deferred for faster startup
+    from bot.cli.output import language, print_json, print_stderr  # deferred for faster startup
     from bot.config.loader import ConfigError
     from bot.core.action import NodeUnreachableError
 
     reasons = error.mistakes if isinstance(error, ConfigError) else (error.text,)
     message = [reason.render(language()) for reason in reasons]
     if asks_for_json(words):
-        print_json({"ok": False, **message_keys("\n".join(message))})
+        print_json({"ok": False, "message": "\n".join(message)})
     for line in message:
         print_stderr(line)
     sys.exit(3 if isinstance(error, NodeUnreachableError) else 1)

@@ -18,7 +18,7 @@ from bot.cli import audit_chart, audit_checkpoint, audit_export, audit_prune, au
 from bot.cli.audit_list import COLUMNS, EVENTS, SEE_SCRIPT, list_, select_events
 from bot.cli.audit_output import erase, load_outputs, print_outputs
 from bot.cli.options import AsJson, ConfigFile, EventSelector, LimitOption
-from bot.cli.output import language, message_keys, print_json, print_line, print_report, print_stderr
+from bot.cli.output import language, print_json, print_line, print_report, print_stderr
 from bot.cli.progress import notice_if_slow
 from bot.core.action import Finding, Json, Report, Severity, Table
 from bot.core.i18n import Text, UserError, replace_surrogates
@@ -105,7 +105,7 @@ def _print_event(row: LedgerRow, steps: Mapping[int, RecordedStep]) -> None:
 
 
 def _problem_keys(problems: list[str]) -> dict[str, Json]:
-    return {"message": "\n".join(problems), "said": [*problems]} if problems else {}
+    return {"message": "\n".join(problems)} if problems else {}
 
 
 def _print_events(
@@ -180,7 +180,7 @@ def _print_one(row: LedgerRow, problem: str | None, steps: Mapping[int, Recorded
     why = ALTERED.format(seq=row.seq, problem=problem) if problem else None
     if as_json:
         print_json(
-            {"ok": why is None, **(message_keys(why.render(language())) if why else {}), **_event_with_hashes(row)}
+            {"ok": why is None, **({"message": why.render(language())} if why else {}), **_event_with_hashes(row)}
         )
         return
     _print_event(row, steps)

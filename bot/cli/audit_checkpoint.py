@@ -8,7 +8,6 @@ from bot.app.factories.configuration import load_config
 from bot.app.factories.database import LedgerSession
 from bot.cli.options import AsJson, ConfigFile
 from bot.cli.output import print_json
-from bot.core.action import Json
 from bot.core.i18n import Text, UserError
 from bot.services.clock import now_us
 
@@ -28,11 +27,11 @@ def checkpoint(config: ConfigFile, *, as_json: AsJson = False) -> None:
         if signed is None:
             raise UserError(NOT_SIGNED)
         checkpointer.write_file()
-    shown: dict[str, Json] = {**signed.document, "public": checkpointer.signer.public.hex()}
+    public_key = checkpointer.signer.public.hex()
     if as_json:
-        print_json({"ok": True, **shown, "public_key": shown["public"]})
+        print_json({"ok": True, **signed.document, "public_key": public_key})
         return
-    for name, value in shown.items():
+    for name, value in {**signed.document, "public": public_key}.items():
         typer.echo(f"{name:<12} {value}")
 
 

@@ -44,7 +44,7 @@ def print_outputs(what: str, found: dict[LedgerRow, str], *, as_json: bool) -> N
     if not found:
         raise UserError(NOTHING_TO_ERASE.format(what=what))
     if as_json:
-        payload: list[Json] = [{"seq": row.seq, "output": text, "printed": text} for row, text in found.items()]
+        payload: list[Json] = [{"seq": row.seq, "output": text} for row, text in found.items()]
         print_json({"ok": True, "outputs": payload})
         return
     for row, text in found.items():

@@ -13,7 +13,7 @@ from bot.app.factories.configuration import load_config
 from bot.app.factories.people import shell_account
 from bot.cli.audit_checkpoint import NO_KEY
 from bot.cli.options import AsJson, ConfigFile
-from bot.cli.output import language, message_keys, print_json, print_line
+from bot.cli.output import language, print_json, print_line
 from bot.cli.permissions import require_owner
 from bot.config.loader import Config, database_url
 from bot.core.action import Json
@@ -36,7 +36,7 @@ def recover(config: ConfigFile, *, as_json: AsJson = False) -> None:
         else:
             message, payload = _recover(read, engine, signer, str(who))
     if as_json:
-        print_json({"ok": True, **message_keys(message), **payload})
+        print_json({"ok": True, "message": message, **payload})
     else:
         print_line(message)
 

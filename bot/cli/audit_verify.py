@@ -21,7 +21,7 @@ from bot.app.factories.people import shell_account
 from bot.app.verify_ledger import EXIT_BROKEN, EXIT_INTACT, EXIT_UNKNOWN, Verification, verify_database
 from bot.cli.database_findings import check_anchors
 from bot.cli.options import CONFIG_HELP, AsJson, default_config, locate_config
-from bot.cli.output import language, message_keys, print_json, print_stderr
+from bot.cli.output import language, print_json, print_stderr
 from bot.cli.progress import progress_bar
 from bot.config.loader import Config, database_url
 from bot.config.private_files import write_private
@@ -63,7 +63,7 @@ def verify(
             {
                 "ok": verification.code == EXIT_INTACT,
                 "code": verification.code,
-                **message_keys(message),
+                "message": message,
                 "problem": verification.problem or None,
                 **(comparison.as_json if comparison else {}),
             }

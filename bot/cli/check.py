@@ -135,12 +135,9 @@ def _show(lines: list[Section], *, as_json: bool) -> None:
         payload: list[Json] = [
             {
                 "component": part,
-                "part": part,
                 "code": f.code,
-                "level": f.level.value,
                 "severity": f.level.value,
                 "message": f.text.render(lang),
-                "text": f.text.render(lang),
                 "fix": f.fix.render(lang) if f.fix else None,
             }
             for part, f in lines

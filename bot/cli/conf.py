@@ -38,7 +38,6 @@ def lint(file: ConfFile, *, as_json: AsJson = False) -> None:
             {
                 "ok": worst_issue_severity(issues) is not Severity.BAD,
                 "findings": [issue_to_json(issue) for issue in issues],
-                "flaws": [issue_to_json(issue) for issue in issues],
             }
         )
     else:

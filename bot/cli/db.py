@@ -93,7 +93,7 @@ def copy(
             "hash": copied.hash,
             "rows": {**copied.rows},
         }
-        print_json({"ok": True, **payload, "already_copied": copied.was_there, "was_there": copied.was_there})
+        print_json({"ok": True, **payload, "already_copied": copied.was_there})
     rows = sum(copied.rows.values())
     message = (WAS_THERE if copied.was_there else COPIED).format(to=copied.to, events=copied.events, rows=rows)
     print_stderr(message.render(language()))

@@ -24,7 +24,7 @@ from bot.approvals.outcomes import describe_outcome, with_result
 from bot.approvals.repository import RequestRepository
 from bot.approvals.request import Progress, Request, State
 from bot.cli.options import AsJson, ConfigFile
-from bot.cli.output import LABEL, language, message_keys, print_json, print_line, print_report, print_stderr
+from bot.cli.output import LABEL, language, print_json, print_line, print_report, print_stderr
 from bot.cli.progress import notice_if_slow, status_line
 from bot.cluster.health.corosync.power_loss import NO_POWER
 from bot.cluster.quorum.standalone import is_cluster_only
@@ -257,12 +257,10 @@ def _json(done: HandledCommand, lang: Language = "en") -> dict[str, Json]:
         **_duplicate_json(answer),
         "action": answer.action,
         "subcommand": answer.verb,
-        "verb": answer.verb,
         "resolved_command": redact(answer.line) if answer.is_resolved else None,
         "cluster": answer.cluster,
-        "level": answer.report.level if answer.report else None,
         "severity": answer.report.level if answer.report else None,
-        **message_keys(message.render(lang) if message else None),
+        "message": message.render(lang) if message else None,
         "findings": [_finding(finding, lang) for finding in answer.report.findings] if answer.report else [],
         "data": dict(answer.report.data) if answer.report else {},
         "links": {link.kind: link.url for link in answer.links},
@@ -285,13 +283,10 @@ def _finding(finding: Finding, lang: Language) -> dict[str, Json]:
     fix = finding.fix.render(lang) if finding.fix else None
     return {
         "code": finding.code,
-        "level": finding.level,
         "severity": finding.level,
         "message": finding.text.render(lang),
-        "text": finding.text.render(lang),
         "fix": fix,
         "suggested_command": finding.command,
-        "ask": finding.command,
         "subject": finding.subject.to_json(),
     }
 

@@ -60,11 +60,6 @@ def print_json(value: Mapping[str, Json]) -> None:
     print_line(json.dumps(value, ensure_ascii=False, indent=2))
 
 
-def message_keys(message: str | None) -> dict[str, Json]:
-    """Return a message under its JSON key and under `said`, which existing scripts read."""
-    return {"message": message, "said": message}
-
-
 def print_report(report: Report, spoken: Language) -> None:
     """Print a report's sections in the same order as Slack's full report."""
     from bot.cluster.health.headlines import split_lead  # deferred for faster startup

@@ -31,7 +31,6 @@ Point = Tuple[int, int, int, int]
 Loss = Tuple[int, int, int]  # recovery event, last kept checkpoint, last lost checkpoint
 
 INTACT, BROKEN, UNKNOWN = 0, 1, 3
-OLD_VERDICTS = {"intact": "whole", "inconclusive": "cannot tell"}  # scripts written for 0.1.0 match these
 FORMAT = "pve-audit-export/1"
 FIELDS = ("deployment", "number", "size", "root", "head_hash", "at_us", "key_id")
 SALT_BYTES = 16
@@ -72,9 +71,6 @@ def main(argv: list[str] | None = None) -> int:
     parser.add_argument("--skip-rollouts", action="store_true", help="do not check that rollouts authorized their runs")
     args = parser.parse_args(argv)
     code, message = verify(args.file, args.pubkey, args.anchor, rollouts=not args.skip_rollouts)
-    verdict, _, details = message.partition(": ")
-    if verdict in OLD_VERDICTS:
-        message += f"\n{OLD_VERDICTS[verdict]}: {details}"
     # A file name may contain unprintable characters, and sys.stdout is None if it was closed.
     encoding = getattr(sys.stdout, "encoding", None) or "ascii"
     try:

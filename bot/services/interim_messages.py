@@ -74,7 +74,7 @@ class InterimMessages:
                     self._send(Response(self.command.line, said=progress.WORKING), self.command.reply_url)
                 self._closed.wait(POLL_S)
         except UserError as refused:
-            log.warning("interim message not sent", **self.command.names, why=str(refused))
+            log.warning("interim message not sent", **self.command.names, reason=str(refused))
         except Exception:
             log.exception("interim message not sent", **self.command.names)
 

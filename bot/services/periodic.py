@@ -130,7 +130,7 @@ class PeriodicTask:
                 while not self._ending.is_set() and call():
                     pass
         except UserError as refused:
-            log.warning("background task deferred to the next cycle", why=str(refused))
+            log.warning("background task deferred to the next cycle", reason=str(refused))
             return refused.text
         except Exception:
             log.exception("background task failed")

@@ -116,7 +116,7 @@ class RequestTimers:
         except UserError:
             raise
         except Exception:
-            log.exception("cannot process the request's timers", request=request.id)
+            log.exception("cannot process the request's timers", request_id=request.id)
             self.failures.record(request.id)
         else:
             self.failures.clear(request.id)

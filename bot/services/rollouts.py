@@ -155,10 +155,10 @@ class RolloutService:
                 is_resting = retry_us is not None and self.requests.clock_us() < retry_us
                 verdict = self._advance(self._activate(parent) if parent.state is State.APPROVED else parent)
             except UserError as reason:
-                log.info("rollout is waiting", request=parent.id, why=str(reason))
+                log.info("rollout is waiting", request_id=parent.id, reason=str(reason))
                 self._fail(parent, reason.text)
             except Exception:
-                log.exception("cannot advance the rollout", request=parent.id)
+                log.exception("cannot advance the rollout", request_id=parent.id)
                 self._fail(parent)
             else:
                 if verdict == Wait(INTERNAL_ERROR):
@@ -449,7 +449,7 @@ def _or_wait(parent: Request, query: Callable[[], T]) -> T | Wait:
     except UserError as reason:
         return Wait(reason.text)
     except Exception:
-        log.exception("cannot check the rollout", request=parent.id)
+        log.exception("cannot check the rollout", request_id=parent.id)
         return Wait(INTERNAL_ERROR)
 
 

@@ -112,7 +112,7 @@ def check_tasks(team: Team) -> Iterator[str]:
         yield "`diagnose` did not check the tasks"
     for finding in report["findings"]:
         if finding["code"] == "tasks.unresolved":
-            yield f"`diagnose` reports: {finding['text']}"
+            yield f"`diagnose` reports: {finding['message']}"
 
 
 def _check_audit_log(team: Team) -> Iterator[str]:

@@ -80,8 +80,8 @@ def _read_warnings(bed: Testbed) -> dict[str, str]:
     warnings = {}
     for command in _REPORTS:
         for finding in bed.team.read_report(command)["findings"]:
-            if finding["level"] in {"warning", "bad"}:
-                warnings[finding["code"]] = f"`{command}`: {finding['text']}"
+            if finding["severity"] in {"warning", "bad"}:
+                warnings[finding["code"]] = f"`{command}`: {finding['message']}"
     return warnings
 
 

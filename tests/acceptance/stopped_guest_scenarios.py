@@ -33,7 +33,7 @@ def _expect_warning(bed: Testbed, node: Node, vmid: int, *, expected: bool) -> N
     _wait_until_published(node, vmid, "stopped")
     for words in (["diagnose"], ["guests", str(vmid)]):
         findings = bed.team.read_report(*words)["findings"]
-        warnings = [finding["text"] for finding in findings if finding["code"] == _STOPPED]
+        warnings = [finding["message"] for finding in findings if finding["code"] == _STOPPED]
         assert any(str(vmid) in text for text in warnings) == expected, f"`{words[0]}` on guest {vmid}: {findings}"
 
 

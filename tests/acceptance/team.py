@@ -219,7 +219,7 @@ class Team:
     def read_errors(self, *words: str) -> list[str]:
         """Return the failed tasks and journal lines among the recent events of a guest, node or storage."""
         report = self.read_report(*words)
-        gaps = [finding["text"] for finding in report["findings"] if finding["code"].startswith("evidence.")]
+        gaps = [finding["message"] for finding in report["findings"] if finding["code"].startswith("evidence.")]
         assert not gaps, f"`{' '.join(words)}` lacks some events: {gaps}"
         errors = [event for event in report["data"]["evidence"]["events"] if event["kind"] != "operation"]
         return [f"{event['text']}: {event['error']}" if event["error"] else event["text"] for event in errors]

@@ -63,8 +63,8 @@ def test_check_says_of_each_syslog_receiver_whether_it_answers(tmp_path: Path) -
         '[clusters.p]\nnodes = [{ name = "pve01", host = "127.0.0.1", port = 9 }]',
     )
     lines = shell.run("check", "--json").json["findings"]
-    [line] = [one for one in lines if one["part"] == "feeds"]
-    assert (line["level"], "Connection refused" in line["text"]) == ("bad", True)
+    [line] = [one for one in lines if one["component"] == "feeds"]
+    assert (line["severity"], "Connection refused" in line["message"]) == ("bad", True)
 
 
 def test_pasted_whitespace_is_stripped_from_address_and_header(tmp_path: Path, engine: Engine) -> None:

@@ -28,7 +28,7 @@ def fails(words):
 try:
     fails("".join(["typed-", "by-a-", "person"]))
 except KeyError:
-    log.exception("it failed", number=7, why="--password hunter2")
+    log.exception("it failed", number=7, reason="--password hunter2")
 for name in ("slack_sdk.socket_mode.aiohttp", "slack_sdk.web.base_client", "paramiko.transport", "aiohttp.access"):
     logging.getLogger(name).error("{WORD}")
 get_bolt_logger(AsyncApp).error("{WORD}")
@@ -48,19 +48,9 @@ def test_as_json_each_line_is_one_object_without_a_secret() -> None:
     script = SCRIPT.replace("log_to_stderr()", "log_to_stderr(as_json=True)")
     ran = subprocess.run([sys.executable, "-c", script], capture_output=True, text=True, check=True)
     [line] = [json.loads(line) for line in ran.stderr.splitlines()]
-    assert (line["event"], line["level"], line["number"], line["why"]) == ("it failed", "error", 7, "--password ***")
+    assert (line["event"], line["level"], line["number"], line["reason"]) == ("it failed", "error", 7, "--password ***")
     assert "KeyError: 'missing-key'" in line["exception"]
     assert WORD not in ran.stderr
-
-
-def test_json_logs_have_conventional_keys_beside_the_original_ones() -> None:
-    script = SCRIPT.replace("log_to_stderr()", "log_to_stderr(as_json=True)")
-    script = script.replace("number=7", "request='k7m2', command='click/1', letter=5")
-    line = json.loads(subprocess.run([sys.executable, "-c", script], capture_output=True, check=True).stderr)
-    assert line["request_id"] == line["request"] == "k7m2"
-    assert line["command_id"] == line["command"] == "click/1"
-    assert line["message_id"] == line["letter"] == 5
-    assert line["reason"] == line["why"] == "--password ***"
 
 
 def test_only_warnings_are_limited_to_one_per_minute() -> None:
@@ -73,25 +63,25 @@ def test_only_warnings_are_limited_to_one_per_minute() -> None:
         except DropEvent:
             return False
 
-    assert is_said("warning", event="away", why="refused")
-    assert not is_said("warning", event="away", why="refused")
-    assert is_said("warning", event="away", why="timed out")
+    assert is_said("warning", event="away", reason="refused")
+    assert not is_said("warning", event="away", reason="refused")
+    assert is_said("warning", event="away", reason="timed out")
     assert all(is_said("error", event="away") for _ in range(2))
     now_s = 61
-    assert is_said("warning", event="away", why="refused")
+    assert is_said("warning", event="away", reason="refused")
 
 
 def test_request_logs_include_request_id() -> None:
     """Clicks and thread messages carry a request ID; a typed command has none yet."""
     asked = InboundCommand("click/1", "approve", Account("T1", "U1"), "slack", 1)
-    assert asked.names == {"command": "click/1"}
+    assert asked.names == {"command_id": "click/1"}
     assert replace(asked, act=Interaction(InteractionType.APPROVE, "k7m2", "button")).names == {
-        "command": "click/1",
-        "request": "k7m2",
+        "command_id": "click/1",
+        "request_id": "k7m2",
     }
     message = OutboundMessage("message", "C1", {}, 1, id=5)
-    assert message.names == {"letter": 5}
-    assert replace(message, to="C1#k7m2/U1").names == {"letter": 5, "request": "k7m2"}
+    assert message.names == {"message_id": 5}
+    assert replace(message, to="C1#k7m2/U1").names == {"message_id": 5, "request_id": "k7m2"}
 
 
 def test_every_command_keeps_its_log_off_stdout() -> None:

@@ -39,7 +39,7 @@ class ShellResult:
     @property
     def bad(self) -> list[dict[str, Any]]:
         """The findings of `check --json` that make it fail."""
-        return [one for one in self.json["findings"] if one["level"] == "bad"]
+        return [one for one in self.json["findings"] if one["severity"] == "bad"]
 
 
 @dataclass(frozen=True)

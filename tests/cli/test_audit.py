@@ -41,7 +41,7 @@ def test_show_flags_altered_row(audited: Shell, capsys: pytest.CaptureFixture[st
     assert ran.code == 1
     as_json = audited.here(capsys, "audit show", "--json", "3")
     assert as_json.json["ok"] is False
-    assert as_json.json["said"].startswith("Event 3 was altered: ")
+    assert as_json.json["message"].startswith("Event 3 was altered: ")
 
 
 def test_show_flags_row_after_forged_row(audited: Shell, capsys: pytest.CaptureFixture[str]) -> None:
@@ -63,15 +63,15 @@ def test_list_includes_malformed_rows(
 def test_check_detects_tampering_despite_intact_triggers(audited: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     forge(audited, "T1/U1")
     ran = audited.here(capsys, "check", "--ssh", "--json")
-    (ledger,) = [one for one in ran.bad if one["part"] == "ledger"]
-    assert ledger["text"].startswith("The audit log was modified outside the bot: broken link at 4")
+    (ledger,) = [one for one in ran.bad if one["component"] == "ledger"]
+    assert ledger["message"].startswith("The audit log was modified outside the bot: broken link at 4")
     assert ledger["fix"]
     assert ran.code == 1
 
 
 def test_check_reports_row_count_of_intact_ledger(audited: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     findings = audited.here(capsys, "check", "--ssh", "--json").json["findings"]
-    (message,) = [one["text"] for one in findings if one["part"] == "ledger"]
+    (message,) = [one["message"] for one in findings if one["component"] == "ledger"]
     assert message == "The audit log is intact (4 events)"
 
 

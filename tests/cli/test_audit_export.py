@@ -47,7 +47,7 @@ def test_export_is_verified_by_accompanying_files(shell: Shell, capsys: pytest.C
     assert (ran.code, ran.stdout) == (0, "")
     assert "python3 -I" in ran.stderr
     anchors = str(shell.folder / "checkpoints.jsonl")
-    code, output = verified(out, "--pubkey", signed.json["public"], "--anchor", anchors)
+    code, output = verified(out, "--pubkey", signed.json["public_key"], "--anchor", anchors)
     assert (code, output.startswith("intact: events 1 to 4 of the 4 in ")) == (0, True)
     assert sorted(one.name for one in out.iterdir()) == ["export.jsonl", "verify_audit.py"]
 

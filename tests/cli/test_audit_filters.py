@@ -75,7 +75,7 @@ def test_show_request_flags_altered_history(with_a_request: Shell, capsys: pytes
         raw.execute("UPDATE audit_event SET actor = 'T1/U9' WHERE kind = 'vote.recorded'")
     ran = with_a_request.here(capsys, "audit show", "--json", "abcdefgh23")
     assert (ran.code, ran.json["ok"]) == (1, False)
-    assert "was altered" in ran.json["said"][0]
+    assert "was altered" in ran.json["message"]
 
 
 def test_unknown_request_is_refused(audited: Shell, capsys: pytest.CaptureFixture[str]) -> None:

@@ -130,7 +130,7 @@ def test_unknown_signing_key_is_reported(shell: Shell, capsys: pytest.CaptureFix
 
 def test_prune_requires_signing_key(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     """Knowing the earlier public key is not enough."""
-    known = shell.here(capsys, "audit checkpoint", "--json").json["public"]
+    known = shell.here(capsys, "audit checkpoint", "--json").json["public_key"]
     shell.configure(SLACK, NODES, f'[audit]\nformer_keys = ["{known}"]\n', ME)
     ran = prune(shell, capsys)
     assert (ran.code, "set key in [audit]" in ran.stderr) == (1, True)

@@ -154,7 +154,7 @@ def test_nothing_is_signed_before_recovery(shell: Shell, capsys: pytest.CaptureF
 
 
 def test_key_rotation_requires_former_key_in_config(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
-    public = shell.here(capsys, "audit checkpoint", "--json").json["public"]
+    public = shell.here(capsys, "audit checkpoint", "--json").json["public_key"]
     (shell.folder / "audit.key").write_text("AgICAgICAgICAgICAgICAgICAgICAgICAgICAgICAgI=")
     shell.configure(SLACK, NODES, AUDIT.partition("file =")[0], PEOPLE, GROUPS)
     assert "signed by an unknown key" in shell.here(capsys, "audit checkpoint").stderr

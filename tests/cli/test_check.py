@@ -32,7 +32,7 @@ def shell(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Shell:
 
 
 def texts(ran: ShellResult, part: str) -> list[str]:
-    return [one["text"] for one in ran.bad if one["part"] == part]
+    return [one["message"] for one in ran.bad if one["component"] == part]
 
 
 @contextmanager
@@ -99,9 +99,9 @@ def test_corrupt_request_is_reported_but_not_fatal_once_ended(shell: Shell, caps
         for id_ in ("r1", "r2"):
             corrupt_request(engine, id_, demand='{"slots":[],"from_tomorrow":1}')
     ran = shell.here(capsys, "check", "--ssh", "--json")
-    matches = [one for one in json.loads(ran.stdout)["findings"] if one["part"] == "requests"]
-    assert {one["text"].split()[3]: one["level"] for one in matches} == {"r1": "bad", "r2": "warning"}
-    assert all("from_tomorrow" in one["text"] or "tickets" in one["text"] for one in matches)
+    matches = [one for one in json.loads(ran.stdout)["findings"] if one["component"] == "requests"]
+    assert {one["message"].split()[3]: one["severity"] for one in matches} == {"r1": "bad", "r2": "warning"}
+    assert all("from_tomorrow" in one["message"] or "tickets" in one["message"] for one in matches)
 
 
 def test_clock_behind_ledger_is_reported_with_offset(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
@@ -109,9 +109,9 @@ def test_clock_behind_ledger_is_reported_with_offset(shell: Shell, capsys: pytes
     with open_sqlite(shell) as engine:
         SqlLedger(engine, lambda: now_us() + 3_600_000_000).record(Event(EventType.BOT_STARTED, "bot"))
     ran = shell.here(capsys, "check", "--ssh", "--json")
-    (finding,) = (one for one in json.loads(ran.stdout)["findings"] if one["part"] == "clock")
-    assert (finding["level"], "behind the last audit event" in finding["text"]) == ("warning", True)
-    assert " 35" in finding["text"] or " 3600 s" in finding["text"]
+    (finding,) = (one for one in json.loads(ran.stdout)["findings"] if one["component"] == "clock")
+    assert (finding["severity"], "behind the last audit event" in finding["message"]) == ("warning", True)
+    assert " 35" in finding["message"] or " 3600 s" in finding["message"]
     assert "timedatectl" in finding["fix"]
 
 
@@ -191,7 +191,7 @@ def test_qdevice_host_login_is_checked_without_queries(
     ran = shell.here(capsys, "check", "--ssh", "--json")
     (unreached,) = texts(ran, "pve-prod")
     assert unreached.startswith("pve01: ")
-    messages = [one["text"] for one in json.loads(ran.stdout)["findings"] if one["text"].startswith("qnetd: ")]
+    messages = [one["message"] for one in json.loads(ran.stdout)["findings"] if one["message"].startswith("qnetd: ")]
     assert [text.rpartition(" SHA256:")[0] for text in messages] == ["qnetd: logged in, host key"]
 
 

@@ -120,7 +120,7 @@ def test_rejected_layout_is_reported_without_fallback(check, slack, before):
 
     before("chat.postMessage", reject_tables)
     (failure,) = check().bad
-    assert failure["text"].endswith("table: chat.postMessage failed: invalid_blocks; [json-pointer:/blocks/4]")
+    assert failure["message"].endswith("table: chat.postMessage failed: invalid_blocks; [json-pointer:/blocks/4]")
     assert (len(calls(slack)), leftovers(slack)) == (POSTS, [])
 
 
@@ -139,7 +139,7 @@ def test_rejected_layout_is_reported_without_fallback(check, slack, before):
 def test_failure_names_method_error_and_fix(check, slack, method, error, fix, left):
     slack.web_api.errors[method] = error
     result = check()
-    assert any(f"{method} failed: {error}" in one["text"] and fix in one["fix"] for one in result.bad)
+    assert any(f"{method} failed: {error}" in one["message"] and fix in one["fix"] for one in result.bad)
     assert (result.code, len(leftovers(slack)), codes(result).count("sample-remains")) == (1, left, left)
     assert ("samples-deleted" in result.stdout) == (not left)
 

@@ -24,5 +24,7 @@ RULE = '[[policy]]\ngroups = ["ops"]\n'
 def test_warns_unless_a_rule_restricts_snoozes(tmp_path, capsys, watch, policy, is_open):
     shell = Shell(tmp_path).configure(SLACK, NODES, watch, GROUP, policy)
     findings = shell.here(capsys, "check", "--slack", "--json").json["findings"]
-    assert [finding["level"] for finding in findings if finding["code"] == "check.snooze-open"] == ["warning"] * is_open
-    assert "check.config-invalid" not in {finding["code"] for finding in findings if "env:" not in finding["text"]}
+    assert [finding["severity"] for finding in findings if finding["code"] == "check.snooze-open"] == [
+        "warning"
+    ] * is_open
+    assert "check.config-invalid" not in {finding["code"] for finding in findings if "env:" not in finding["message"]}

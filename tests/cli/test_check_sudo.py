@@ -73,7 +73,7 @@ def test_root_passes_all_checks(node: Node, shell: Shell) -> None:
 def test_non_root_user_without_sudo_gets_both_remedies(node: Node, shell: Shell) -> None:
     ran = checked(shell, node, USER)
     (bad,) = ran.bad
-    assert bad["text"] == (
+    assert bad["message"] == (
         f"pve01: {USER} on 127.0.0.1 is not root and sudo is off: set sudo = true, or log in as root"
     )
     assert ran.code == 1
@@ -91,8 +91,8 @@ def test_denied_command_is_reported_without_advising_an_unsafe_rule(node: Node, 
     node.allow(*(line for line in LINES if line != sudoers_line(USER, MEMBERS)))
     ran = checked(shell, node, USER, sudo=True)
     (bad,) = ran.bad
-    assert bad["text"].startswith("pve01: cannot run `cat /etc/pve/.members`")
-    assert f"sudo on 127.0.0.1 refuses {USER}: " in bad["text"]
+    assert bad["message"].startswith("pve01: cannot run `cat /etc/pve/.members`")
+    assert f"sudo on 127.0.0.1 refuses {USER}: " in bad["message"]
     assert init_command(node) in bad["fix"]
     assert "NOPASSWD" not in ran.stdout
     assert ran.code == 1
@@ -103,8 +103,8 @@ def test_user_missing_from_sudoers_is_reported_once(node: Node, shell: Shell, *,
     node.allow()
     ran = checked(shell, node, USER, sudo=True, reader=reader)
     (bad,) = ran.bad
-    assert f"and {len(NEEDED) - 5} more" in bad["text"]
-    assert init_command(node, reader=reader) in bad["text"] + (bad["fix"] or "")
+    assert f"and {len(NEEDED) - 5} more" in bad["message"]
+    assert init_command(node, reader=reader) in bad["message"] + (bad["fix"] or "")
     assert "reads work" not in ran.stdout
     assert ran.code == 1
 
@@ -122,8 +122,8 @@ def test_outdated_reader_and_extra_rights_are_reported(node: Node, shell: Shell)
     node.install(Reader(read for read in list_allowed_reads(load_actions()) if read.fact is not TimeSync))
     ran = checked(shell, node, USER, reader=True)
     assert node_codes(ran)[1:] == ["check.optional-read-refused", "check.sudo-rules-unsafe", "check.sudo-rules-extra"]
-    assert init_command(node, reader=True) in finding(ran, "check.optional-read-refused")["text"]
-    assert finding(ran, "check.sudo-rules-extra")["text"].endswith(": (root) NOPASSWD: /usr/bin/apt-get")
+    assert init_command(node, reader=True) in finding(ran, "check.optional-read-refused")["message"]
+    assert finding(ran, "check.sudo-rules-extra")["message"].endswith(": (root) NOPASSWD: /usr/bin/apt-get")
 
 
 @pytest.mark.parametrize(("user", "sudo"), [("root", False), (USER, True)])
@@ -136,7 +136,7 @@ def test_missing_program_is_reported_with_its_dependents(node: Node, shell: Shel
         for one in NEEDED
         if one.argv[0] == "dpkg-query" and one.is_required
     ]
-    assert [bad["text"] for bad in ran.bad] == words
+    assert [bad["message"] for bad in ran.bad] == words
     runs = [one for one in NEEDED if one.argv[0] == "dpkg-query" and (one.is_required or not sudo)]  # under old rules
     assert node_codes(ran).count("check.program-missing") == len(runs)
     assert all("Install dpkg-query on 127.0.0.1" in bad["fix"] for bad in ran.bad)
@@ -154,5 +154,5 @@ def test_unparsable_output_is_reported_with_its_line(node: Node, shell: Shell) -
     asked = [" ".join(one.argv) for one in NEEDED if one.argv[0] == "dpkg-query" and one.is_required]
     assert len(bad) == len(asked), bad
     for one, argv in zip(bad, asked, strict=True):
-        assert f"cannot parse the output of `{argv}` (line 1: 'welcome to this machine')" in one["text"]
+        assert f"cannot parse the output of `{argv}` (line 1: 'welcome to this machine')" in one["message"]
         assert one["fix"] == "Run the command on 127.0.0.1 as root and fix any error it reports"

@@ -42,7 +42,8 @@ def test_config_comes_from_option_then_environment_then_directory(audited, monke
 def test_json_has_message_beside_said(audited, capsys, command):
     exit_code(*command.split(), "--config", str(audited.config), "--json")
     result = json.loads(capsys.readouterr().out)
-    assert result["message"] == result["said"] != ""
+    assert result["message"]
+    assert "said" not in result
 
 
 def test_do_passes_on_only_the_options_of_actions(audited, capsys):

@@ -189,7 +189,7 @@ def test_restore_notices_unsigned_events_and_its_commands_recover(saved: Bot) ->
     assert (done["dropped_events"], done["needs_recovery"]) == (1, True)
     assert read_summary(Path(done["kept"])).events == 5
     assert Path("backup.db").read_bytes() == before
-    assert saved.findings()["check.database-restored"]["level"] == "bad"
+    assert saved.findings()["check.database-restored"]["severity"] == "bad"
     *commands, start = (line.removeprefix("pve-cluster-bot ") for line in done["next_commands"])
     assert [saved(line).code for line in commands] == [0, 0]
     assert start.startswith("serve")

@@ -81,9 +81,9 @@ def test_json_is_one_object_with_the_answer(
     cluster = [] if action == "help" else ["--cluster", "pve-prod"]
     ran = shell.here(capsys, "do", "--json", *cluster, "--", *words(action, subcommand, "pve01"))
     assert ran.json["ok"] is True
-    assert (ran.json["action"], ran.json["verb"]) == (action, subcommand)
-    assert ran.json["said"]
-    is_unknown = ran.json["level"] == "unknown"
+    assert (ran.json["action"], ran.json["subcommand"]) == (action, subcommand)
+    assert ran.json["message"]
+    is_unknown = ran.json["severity"] == "unknown"
     assert (ran.code, ran.stderr) == (3 if is_unknown else 0, "")
     if action in NEED_EVERY_NODE | TOLERATE_A_NODE_OFF:
         assert is_unknown == (action in NEED_EVERY_NODE)
@@ -92,19 +92,19 @@ def test_json_is_one_object_with_the_answer(
 def test_dismissal_is_refused_if_no_task_has_failed(shell, capsys):
     ran = shell.here(capsys, "do", "--json", "--cluster", "pve-prod", "--", *words(*DISMISS, "pve01"))
     assert (ran.json["ok"], ran.code, ran.stderr) == (False, 1, "")
-    assert "No unresolved failed task matches “pve01”" in ran.json["said"]
+    assert "No unresolved failed task matches “pve01”" in ran.json["message"]
 
 
 def test_dismissal_is_refused_if_the_guest_runs(shell, capsys):
     ran = shell.here(capsys, "do", "--json", "--cluster", "pve-prod", "--", *words(*DISMISS_GUEST, "pve01"))
     assert (ran.json["ok"], ran.code, ran.stderr) == (False, 1, "")
-    assert "nothing to dismiss. State: running" in ran.json["said"]
+    assert "nothing to dismiss. State: running" in ran.json["message"]
 
 
 def test_log_is_refused_if_the_node_does_not_list_the_task(shell, capsys):
     ran = shell.here(capsys, "do", "--json", "--cluster", "pve-prod", "--", *words(*TASK_LOG, "pve01"))
     assert (ran.json["ok"], ran.code, ran.stderr) == (False, 1, "")
-    assert "pve01 does not list the task pve01-3fa9c2d1" in ran.json["said"]
+    assert "pve01 does not list the task pve01-3fa9c2d1" in ran.json["message"]
 
 
 def test_updates_exits_with_0_when_all_queried_nodes_are_known(shell, capsys):
@@ -146,7 +146,7 @@ def test_links_are_shown_as_urls(shell: Shell, capsys: pytest.CaptureFixture[str
 def test_oversized_reason_is_refused_and_not_stored(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     ran = shell.here(capsys, "do", "--json", "--", "requests", "deny", "x", "--reason", "é" * 100_000)
     assert (ran.json["ok"], ran.code) == (False, 1)
-    assert "The limit is 2000" in ran.json["said"]
+    assert "The limit is 2000" in ran.json["message"]
     kept = shell.here(capsys, "audit list", "--json", "--limit", "2").stdout
     assert "command.received" in kept
     assert len(kept) < 10_000
@@ -156,7 +156,7 @@ def test_unmapped_login_cannot_request_changes(unready: Shell, capsys: pytest.Ca
     unready.run("db upgrade")
     ran = unready.here(capsys, "do", "--json", "--", "expected", "3")
     assert (ran.json["ok"], ran.code) == (False, 1)
-    assert "is not in [people]" in ran.json["said"]
+    assert "is not in [people]" in ran.json["message"]
 
 
 @pytest.mark.parametrize(("action", "subcommand"), VERBS)
@@ -166,7 +166,7 @@ def test_json_is_one_object_with_the_refusal(
     wrong = "colour" if action == "help" else "--colour"
     ran = shell.here(capsys, "do", "--json", "--", *words(action, subcommand), wrong)
     assert ran.json["ok"] is False
-    assert f"“{wrong}”" in ran.json["said"]
+    assert f"“{wrong}”" in ran.json["message"]
     assert (ran.code, ran.stderr) == (1, "")
 
 
@@ -191,7 +191,7 @@ def test_json_is_one_object_also_when_nothing_could_be_recorded(
 ) -> None:
     ran = unready.here(capsys, command, "--json")
     assert ran.json["ok"] is False
-    assert "pve-cluster-bot db upgrade --config F" in ran.json["said"]
+    assert "pve-cluster-bot db upgrade --config F" in ran.json["message"]
     assert ran.code == 1
 
 
@@ -199,7 +199,7 @@ def test_json_is_one_object_also_when_the_configuration_is_wrong(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     ran = Shell(tmp_path).configure("[slack]").here(capsys, "do", "--json", "--", "status")
-    assert ran.json["said"].splitlines() == [
+    assert ran.json["message"].splitlines() == [
         "slack.bot_token: missing; add it",
         "clusters: missing; add it",
         "slack: transport “socket” requires app_token; add it",

@@ -65,7 +65,9 @@ def test_the_manual_setup_leads_to_the_first_command(tmp_path: Path) -> None:
         assert serve == ["pve-cluster-bot", "serve"]
         checked = shell.run("check", "--json")
         assert checked.bad == []
-        assert [one["code"] for one in checked.json["findings"] if one["part"] == "policy"] == ["check.reads-private"]
+        assert [one["code"] for one in checked.json["findings"] if one["component"] == "policy"] == [
+            "check.reads-private"
+        ]
         with serving(shell):
             assert "5 of 5 votes" in outside.send_command("status")
         ran = shell.run("do", "--", "status")

@@ -116,7 +116,7 @@ def test_report_is_posted_in_thread_and_ledger_is_intact(card: Card) -> None:
     card.becomes("done")
     card.tells("Quorum: 2")
     findings = card.demo.ask("check", "--json")["findings"]
-    assert [one["level"] for one in findings if one["part"] == "ledger"] == ["good"]
+    assert [one["severity"] for one in findings if one["component"] == "ledger"] == ["good"]
 
 
 def test_only_approvers_get_direct_messages(card: Card) -> None:

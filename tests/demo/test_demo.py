@@ -249,10 +249,10 @@ def test_single_event_is_shown_in_full(demo: Demo) -> None:
 
 def test_check_fails_only_for_offline_node(demo: Demo) -> None:
     checked = demo.shell("check", "--json")
-    bad = [one for one in json.loads(checked.stdout)["findings"] if one["level"] == "bad"]
+    bad = [one for one in json.loads(checked.stdout)["findings"] if one["severity"] == "bad"]
     assert checked.returncode == 1
     assert len(bad) == 1
-    assert "refuses connections" in bad[0]["text"]
+    assert "refuses connections" in bad[0]["message"]
     assert demo.shell("check", "--slack").returncode == 0
 
 

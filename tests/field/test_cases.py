@@ -153,12 +153,12 @@ def test_lowering_expected_votes_is_not_enough_with_a_silent_lms_device():
 
 def test_a_key_in_the_wrong_section_is_reported_with_the_right_one():
     printed = CliRunner().invoke(app, ["conf", "lint", "--json", str(DATA / "f-key-in-other-section.conf")]).stdout
-    issues = [issue for issue in json.loads(printed)["flaws"] if issue["level"] != "note"]
+    issues = [issue for issue in json.loads(printed)["findings"] if issue["severity"] != "note"]
     assert [(issue["code"], issue["line"]) for issue in issues] == [
         ("conf.misplaced-key", 34),
         ("conf.misplaced-key", 35),
     ]
-    assert all("quorum" in issue["what"] for issue in issues)
+    assert all("quorum" in issue["message"] for issue in issues)
 
 
 def test_a_configuration_with_a_byte_order_mark_is_read(tmp_path):

@@ -31,7 +31,7 @@ def test_plain_python_verifies_intact_export(export_fixture: ExportFixture) -> N
     details = f"events 1 to 11 of the 11 in checkpoint 5, signed by key {SIGNER.key_id}"
     assert export_fixture.verify("--pubkey", KEY, "--anchor", str(export_fixture.anchors)) == (
         0,
-        f"intact: {details}\nwhole: {details}",
+        f"intact: {details}",
     )
 
 

@@ -230,5 +230,5 @@ def test_invalid_anchor_is_unreadable(export_fixture: ExportFixture, name: str) 
 def test_unprintable_name_causes_no_traceback(export_fixture: ExportFixture) -> None:
     assert export_fixture.verify("--anchor", os.fsdecode(b"/none/\xff")) == (
         3,
-        "inconclusive: /none/\\udcff: No such file or directory\ncannot tell: /none/\\udcff: No such file or directory",
+        "inconclusive: /none/\\udcff: No such file or directory",
     )

@@ -72,7 +72,7 @@ def health_error(made: Checkpointer | None) -> str | None:
 
 def report_untrusted_database(config: Config, engine: Engine, reason: Text) -> None:
     """Report an untrusted database in the log, the ledger and Slack."""
-    log.error("changes are disabled; the bot is read-only", why=reason.render("en"))
+    log.error("changes are disabled; the bot is read-only", reason=reason.render("en"))
     event = Event(EventType.AUDIT_FOUND_BROKEN, "bot", outcome="doubt", detail={"problem": reason.render("en")})
     store.SqlLedger(engine, now_us).record(event, _build_notices(config).broken(READ_ONLY.format(why=reason)))
 

@@ -115,7 +115,7 @@ def _action_help(action: Action, policy: ClusterPolicy) -> Report:
         headline=ABOUT.format(action=action.name, summary=action.summary),
         pairs=tuple(pairs),
         next=(MORE,),
-        data={"action": action.name, "examples": [*examples], "subcommands": subcommands, "verbs": subcommands},
+        data={"action": action.name, "examples": [*examples], "subcommands": subcommands},
     )
 
 

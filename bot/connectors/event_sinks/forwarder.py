@@ -98,7 +98,7 @@ class EventForwarder:
 
     def _record_failure(self, why: str) -> None:
         if why != self.why:
-            log.warning("cannot forward audit events", feed=self.name, why=why)
+            log.warning("cannot forward audit events", feed=self.name, reason=why)
         self.why, self._failures = why, self._failures + 1
         self._retry_at = self.monotonic() + backoff_s(self._failures - 1, first_s=FIRST_BACKOFF_S, max_s=MAX_BACKOFF_S)
 

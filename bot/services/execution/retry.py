@@ -40,9 +40,9 @@ class RetryScheduler:
         try:
             needs_rest = self._run(id_)
         except ShutdownRequestedError:
-            log.info("detached from the run; any started step continues on its node", request=id_)
+            log.info("detached from the run; any started step continues on its node", request_id=id_)
         except Exception:
-            log.exception("unexpected error during a run", request=id_)
+            log.exception("unexpected error during a run", request_id=id_)
             self._failures[id_] = self._failures.get(id_, 0) + 1
             delay_s = backoff_s(self._failures[id_], first_s=self.rest_s, max_s=self.rest_most_s)
             self.failures.record(id_, retry_s=delay_s)

@@ -109,7 +109,7 @@ class Runner:
         try:
             return self.run_in_turn(id_)
         except ClusterBusyError as reason:
-            log.info("request is waiting", request=id_, why=str(reason))
+            log.info("request is waiting", request_id=id_, reason=str(reason))
             return False
 
     def run_in_turn(self, id_: str) -> bool:
@@ -124,7 +124,7 @@ class Runner:
             with recording_failure(self.requests, request):
                 return self._run(request)
         except UserError as reason:
-            log.info("request is waiting", request=id_, why=str(reason))
+            log.info("request is waiting", request_id=id_, reason=str(reason))
             return False
         except ClaimLostError:
             return True
@@ -692,9 +692,9 @@ def _try_recheck(
         if superseded := _recheck(repository, processor, request):
             on_stale(superseded)
     except UserError as reason:
-        log.info("cannot recheck a queued request", request=request.id, why=str(reason))
+        log.info("cannot recheck a queued request", request_id=request.id, reason=str(reason))
     except Exception:
-        log.exception("cannot recheck a queued request", request=request.id)
+        log.exception("cannot recheck a queued request", request_id=request.id)
 
 
 def _recheck(repository: RequestRepository, processor: CommandProcessor, request: Request) -> Request | None:

@@ -37,7 +37,7 @@ def refine_or_keep(refine: Callable[[], T], original: T, timeout_s: float = 15) 
     try:
         return _start(refine).result(timeout_s)
     except Exception as error:  # noqa: BLE001 - see the docstring
-        log.warning("optional check skipped", why=repr(error))
+        log.warning("optional check skipped", reason=repr(error))
         return original
 
 
@@ -53,7 +53,7 @@ def finish_or_detach(work: Callable[[], object], must_detach: Callable[[], bool]
 
 def _log_failure(result: Future[object]) -> None:
     if error := result.exception():
-        log.warning("cannot finish the follow-up of a run", why=repr(error))
+        log.warning("cannot finish the follow-up of a run", reason=repr(error))
 
 
 def _start(read: Callable[[], T]) -> Future[T]:

@@ -270,7 +270,7 @@ class HealthMonitor:
         try:
             yield
         except UserError as refused:
-            log.warning("health watch stalled", cluster=name, why=str(refused))
+            log.warning("health watch stalled", cluster=name, reason=str(refused))
             self.why[name] = refused.text
         except Exception:
             self.why[name] = JOB_FAILED
@@ -480,7 +480,7 @@ class HealthMonitor:
                 updated = self._deliver(lease.cluster, incident, watched, is_quiet=is_quiet)
                 has_delivered |= updated is not incident
             except UserError as refused:
-                log.warning("alert not delivered", cluster=lease.cluster, why=str(refused))
+                log.warning("alert not delivered", cluster=lease.cluster, reason=str(refused))
                 errors.append(refused.text)
                 updated = _as_overdue(incident)
             except Exception:
@@ -525,7 +525,7 @@ class HealthMonitor:
                 with suppress(MessageNotEditableError):
                     self.notify(watched.channel, cluster, replace(incident, ts=ts, replaced_by=incident.ts))
             except UserError as refused:
-                log.warning("replaced alert not edited", cluster=cluster, why=str(refused))
+                log.warning("replaced alert not edited", cluster=cluster, reason=str(refused))
                 break
             incident = replace(incident, retired=(*incident.retired, ts))
         return incident

@@ -52,7 +52,7 @@ class _PostRunCheck(ABC):
                 if build_update := self._inspect(request):
                     self.requests.change(request.id, partial(self._update_if_due, build_update))
             except UserError as error:
-                log.info(self._FAILURE_LOG, request=request.id, why=str(error))
+                log.info(self._FAILURE_LOG, request_id=request.id, reason=str(error))
 
     def _update_if_due(self, build_update: _UpdateBuilder, request: Request, _at_us: int) -> RequestUpdate | None:
         """Check again under the request's lock, because another replica may have reported it meanwhile."""

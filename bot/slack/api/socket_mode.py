@@ -104,7 +104,7 @@ class SocketConnection:
                 raise
             # Slack may be down in any way; the next round tries again.
             self._why = parse_failure(error).reason
-            log.warning("Slack cannot be reached", why=self._why)
+            log.warning("Slack cannot be reached", reason=self._why)
             return
         self._use(handler)
 

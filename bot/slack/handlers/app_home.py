@@ -126,7 +126,7 @@ class HomePublisher:
         try:
             now = await asyncio.to_thread(self.changed) if self._visitors else self._seen
         except UserError as error:
-            log.warning("cannot check for new events", why=str(error))
+            log.warning("cannot check for new events", reason=str(error))
             return
         if now != self._seen:
             self._seen = now
@@ -154,7 +154,7 @@ class HomePublisher:
             await self.client.views_publish(user_id=visitor.account.user, view=view)
         except CALL_ERRORS as error:
             failure = parse_failure(error)
-            log.warning("cannot publish App Home", user=str(visitor.account), why=failure.reason)
+            log.warning("cannot publish App Home", user=str(visitor.account), reason=failure.reason)
             if failure.status == TOO_MANY:
                 self._budget.pause(failure.retry_after_s or PAUSE_S)
             return False
@@ -170,7 +170,7 @@ class HomePublisher:
         try:
             self.look(cluster)
         except UserError as error:
-            log.warning("cannot poll the cluster", cluster=cluster, why=str(error))
+            log.warning("cannot poll the cluster", cluster=cluster, reason=str(error))
         except Exception:
             log.exception("unexpected error while polling the cluster", cluster=cluster)
 

@@ -131,7 +131,7 @@ class ButtonHandler:
             view = await modal.load(partial(self._build_modal, kind, value, account, channel_of(body)))
             await modal.show(with_thread(view, thread_of(body)))
         except CALL_ERRORS as error:
-            log.warning("failed to open a modal", request=value.partition(" ")[0], kind=kind, error=str(error)[:200])
+            log.warning("failed to open a modal", request_id=value.partition(" ")[0], kind=kind, error=str(error)[:200])
             raise UserError(NOT_OPENED) from None
 
     async def answer_cannot_tell(self, body: Body, action: Body) -> Text | None:

@@ -159,4 +159,4 @@ OTHER_COMMAND = Text("This bot only handles {command}")
 
 def _log_late_failure(recorded: asyncio.Future[None]) -> None:
     if not recorded.cancelled() and (error := recorded.exception()):
-        log.warning("cannot record a command", why=str(error))
+        log.warning("cannot record a command", reason=str(error))

@@ -34,6 +34,6 @@ def register_search_handler(app: AsyncApp, overview: OverviewService, who: UserL
             async with asyncio.timeout(_TIMEOUT_S):
                 options = await asyncio.to_thread(load_options, body)
         except (UserError, TimeoutError) as error:
-            _logger.warning("cannot search for guests", why=str(error) or "timeout")
+            _logger.warning("cannot search for guests", reason=str(error) or "timeout")
             options = []
         await ack(options=options)

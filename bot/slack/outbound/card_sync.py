@@ -122,7 +122,7 @@ class CardSync:
         try:
             due = await asyncio.to_thread(self._lease_due)
         except UserError as error:
-            log.warning("failed to load due cards", why=str(error))
+            log.warning("failed to load due cards", reason=str(error))
             return False
         await asyncio.gather(*(self._try_sync(card) for card in due))
         return bool(due)
@@ -144,9 +144,9 @@ class CardSync:
         try:
             await self._sync(card)
         except UserError as error:
-            log.warning("failed to record a card", request=card.request_id, why=str(error))
+            log.warning("failed to record a card", request_id=card.request_id, reason=str(error))
         except Exception as error:
-            log.exception("failed to render a card", request=card.request_id)
+            log.exception("failed to render a card", request_id=card.request_id)
             self.failures.record(card.request_id, retry_s=retry_delay_s(card.attempts))
             with suppress(UserError):
                 await self._schedule_retry(card, type(error).__name__, retry_delay_s(card.attempts))
@@ -175,7 +175,7 @@ class CardSync:
     async def _handle_failure(self, card: Card, request: Request, error: RetryableError | PermanentError) -> None:
         """Schedule the next attempt, and tell the requester about a card that could not be posted."""
         if str(error) == _DELETED and request.is_open and card.ts and not card.needs_repost:
-            log.info("reposting a deleted card", request=card.request_id, place=card.place)
+            log.info("reposting a deleted card", request_id=card.request_id, place=card.place)
             await asyncio.to_thread(self.cards.repost, card.request_id, card.place, now_us=self.now_us())
             return
         is_main, user = not _is_copy(card, request), request.requester.user
@@ -259,7 +259,7 @@ class CardSync:
         except PermanentError as error:
             if str(error) not in BAD_BLOCKS:
                 raise
-            log.warning("blocks rejected, sending a simpler card", request=request.id, why=str(error))
+            log.warning("blocks rejected, sending a simpler card", request_id=request.id, reason=str(error))
         language = await asyncio.to_thread(self._language, card.place)
         compact, text_only = fallbacks(
             request, language, has_glass=self.has_glass, can_cancel=_can_cancel(card, request)
@@ -315,7 +315,7 @@ class CardSync:
             await self.client.api_call("chat.update", json=message)
 
     async def _schedule_retry(self, card: Card, why: str, after_s: float | None) -> None:
-        log.warning("failed to post a card", request=card.request_id, place=card.place, why=why)
+        log.warning("failed to post a card", request_id=card.request_id, place=card.place, reason=why)
         due_us = None if after_s is None else self.now_us() + round(after_s * SECOND_US)
         await asyncio.to_thread(self.cards.later, card, due_us=due_us)
 

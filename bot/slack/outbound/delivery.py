@@ -156,7 +156,7 @@ class OutboxSender:
         try:
             return await asyncio.to_thread(self.outbox.due, limit, now_us=self.now_us()) if limit > 0 else []
         except UserError as error:
-            log.warning("cannot read the outbox", why=str(error))
+            log.warning("cannot read the outbox", reason=str(error))
             return []
 
     async def _deliver(self, message: OutboundMessage, web: aiohttp.ClientSession) -> None:
@@ -167,7 +167,7 @@ class OutboxSender:
             else:
                 await self._send_and_record(message, web)
         except UserError as error:
-            log.warning("cannot record the delivery result", **message.names, why=str(error))
+            log.warning("cannot record the delivery result", **message.names, reason=str(error))
 
     async def _postpone(self, message: OutboundMessage) -> None:
         """Return a message to the outbox without counting an attempt."""
@@ -203,7 +203,7 @@ class OutboxSender:
         await asyncio.to_thread(self.outbox.later, message, due_us=due_us, why=why)
 
     async def _give_up(self, message: OutboundMessage, why: str) -> None:
-        log.warning("message dropped", **message.names, why=why)
+        log.warning("message dropped", **message.names, reason=why)
         if message.way == "file":
             with suppress(RetryableError, PermanentError):
                 await self._uploader.report_failure(message, SLACK_SAYS.format(why=why))
@@ -232,7 +232,7 @@ class OutboxSender:
             await self._sharing.require_internal(str(where["channel"]))
             await self._call("chat.update", message=amended, channel=str(where["channel"]), ts=str(where["ts"]))
         except PermanentError as error:
-            log.info("cannot amend the result", **message.names, why=str(error))
+            log.info("cannot amend the result", **message.names, reason=str(error))
             return None
         return amended
 
@@ -251,7 +251,7 @@ class OutboxSender:
             await self._sharing.require_internal(str(where["channel"]))
             await self._call("chat.update", message=revised, channel=str(where["channel"]), ts=str(where["ts"]))
         except PermanentError as error:
-            log.info("cannot replace the message", **message.names, why=str(error))
+            log.info("cannot replace the message", **message.names, reason=str(error))
             return None
         return revised
 
@@ -267,7 +267,7 @@ class OutboxSender:
             with self._limits.calling("chat.getPermalink"):  # needs no scope
                 answer = await self.client.chat_getPermalink(channel=channel, message_ts=ts)
         except (PermanentError, RetryableError) as error:
-            log.info("cannot link to the card", **message.names, why=str(error))
+            log.info("cannot link to the card", **message.names, reason=str(error))
             return message
         return replace(message, payload=with_link(message.payload, answer["permalink"], label))
 
@@ -278,7 +278,7 @@ class OutboxSender:
         except PermanentError as error:
             if str(error) not in BAD_BLOCKS or not message.payload.get("blocks"):
                 raise
-            log.warning("blocks rejected, sending plain text", **message.names, why=str(error))
+            log.warning("blocks rejected, sending plain text", **message.names, reason=str(error))
             payload = {key: value for key, value in message.payload.items() if key != "blocks"}
             return await self._send(replace(message, payload={**payload, "mrkdwn": False}), web)
 
@@ -307,7 +307,7 @@ class OutboxSender:
             is_final = isinstance(error, PermanentError) or str(error) in _VIEW_ERRORS
             if not is_final and message.attempts < RESPONSE_ATTEMPTS:
                 raise
-            log.info("cannot show the reply in its modal", **message.names, why=str(error))
+            log.info("cannot show the reply in its modal", **message.names, reason=str(error))
         else:
             return
         direct = message.payload.get("direct")

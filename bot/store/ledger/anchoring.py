@@ -136,7 +136,7 @@ class SqlAnchoring:
         with write_tx(self.engine) as connection:
             connection.execute(update(audit_anchor).where(audit_anchor.c.target == target).values(number=restored))
         self.altered[target] = CURSOR_ALTERED.format(target=target, number=number, last=last)
-        log.error("checkpoint delivery cursor was altered", why=self.altered[target].render("en"))
+        log.error("checkpoint delivery cursor was altered", reason=self.altered[target].render("en"))
         return restored
 
 

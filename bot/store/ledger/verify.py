@@ -55,7 +55,7 @@ def verify_database(
         # The workers do not share this snapshot, so confirm a problem without them.
         serial = verify_in_transaction(connection, trust or TrustSources())
         if serial.is_intact:
-            log.warning("parallel verification failed; using one process", why=result.problem)
+            log.warning("parallel verification failed; using one process", reason=result.problem)
         return serial
 
 

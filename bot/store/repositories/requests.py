@@ -383,7 +383,7 @@ class SqlRequestRepository:
         except CorruptRequestError as error:
             if id_ not in self._logged_ids:
                 self._logged_ids.add(id_)
-                log.error("cannot read the request", request=id_, why=error.why)  # noqa: TRY400 - bad data, not a bug
+                log.error("cannot read the request", request_id=id_, reason=error.why)  # noqa: TRY400 - bad data, not a bug
             raise
 
     def _after_transition(

@@ -148,4 +148,4 @@ def test_check_warns_of_an_unknown_limit(tmp_path: Path, tls_files: TlsFiles) ->
         tables = [f"[syslog.{name}]\n{receiver}\n{setting}" for name, setting in settings.items()]
         findings = Shell(tmp_path).configure(SLACK, NODES, *tables).run("check", "--json").json["findings"]
     [warning] = [finding for finding in findings if finding["code"] == "check.syslog-size-unknown"]
-    assert (warning["level"], warning["text"].partition(":")[0]) == ("warning", "syslog.unset")
+    assert (warning["severity"], warning["message"].partition(":")[0]) == ("warning", "syslog.unset")

@@ -157,4 +157,4 @@ async def test_command_failing_late_recording_is_not_answered(
     engine.dispose()
     assert woken == []
     (failure,) = (entry for entry in logs if entry["event"] == "cannot record a command")
-    assert "is read-only" in failure["why"]
+    assert "is read-only" in failure["reason"]

@@ -251,7 +251,7 @@ async def test_permanent_rejection_is_dropped_and_logged(outbox_env: OutboxHarne
     with capture_logs() as logs:
         await outbox_env.delivery().send_due()
     assert (outbox_env.seen, outbox_env.left, outbox_env.why) == (["after it"], [], ["channel_not_found", None])
-    assert [(one["event"], one["why"]) for one in logs] == [("message dropped", "channel_not_found")]
+    assert [(one["event"], one["reason"]) for one in logs] == [("message dropped", "channel_not_found")]
 
 
 async def test_message_is_dropped_after_last_attempt_and_next_is_sent(outbox_env: OutboxHarness) -> None:
@@ -264,7 +264,7 @@ async def test_message_is_dropped_after_last_attempt_and_next_is_sent(outbox_env
         for _ in range(2):
             await outbox_env.delivery().send_due()
             outbox_env.passes(300)
-    assert [one["why"] for one in logs if one["event"] == "message dropped"] == ["HTTP 503"]
+    assert [one["reason"] for one in logs if one["event"] == "message dropped"] == ["HTTP 503"]
     await outbox_env.delivery().send_due()
     assert (outbox_env.seen, outbox_env.left) == (["two"], [])
 

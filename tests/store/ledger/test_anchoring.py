@@ -41,8 +41,8 @@ def test_cursor_beyond_last_checkpoint_is_logged_and_repaired(
     altered(engine, "number = 1000000000")
     with capture_logs() as logs:
         assert anchoring.cursor_if_due(target) == 1
-    assert [one["why"] for one in logs] == [anchoring.altered[target].render("en")]
-    assert "number 1000000000" in logs[0]["why"]
+    assert [one["reason"] for one in logs] == [anchoring.altered[target].render("en")]
+    assert "number 1000000000" in logs[0]["reason"]
     assert SqlAnchoring(engine, now_us).cursor_if_due(target) == 1
 
 

@@ -69,7 +69,7 @@ def test_corrupt_request_is_logged_once(request_repo: SqlRequestRepository, corr
         for _ in range(3):
             request_repo.due(1 << 60)
             request_repo.find(tuple(State))
-    named: list[Any] = [one for one in logged if one.get("request") == corrupt_id]
+    named: list[Any] = [one for one in logged if one.get("request_id") == corrupt_id]
     assert [one["log_level"] for one in named] == ["error"]
 
 

@@ -56,10 +56,8 @@ def issue_to_json(flaw: LintIssue) -> dict[str, Json]:
         "code": flaw.what.code,
         "rule": flaw.rule,
         "line": flaw.line,
-        "level": flaw.level.value,
         "severity": flaw.level.value,
         "message": flaw.what.render("en"),
-        "what": flaw.what.render("en"),
         "fix": flaw.fix.render("en"),
     }
 
