@@ -7,14 +7,31 @@ import pytest
 
 from bot import store
 from bot.cluster.pve.run_record import RunRecord
+from tests.demo.request_cards import submit_request, until
 from tests.real_pve.replay import replay_file
 from tests.release.test_upgrade import FIXTURE, server, upgraded
+from tests.release.upgrade_fixture.deployment import Deployment
 from tests.release.upgrade_fixture.generate import wait_for
-from tests.release.upgrade_fixture.generate_outage import run_request, running_guests
 
 __all__ = ["server"]
 RELEASE = FIXTURE / "22e6e395"
 SAFE_DEFAULTS = {"recover.replication-reverses": "recover.disables-replication"}  # what replaces a warning
+
+
+def run_request(site: Deployment, line: str, typed: str) -> str:
+    card = submit_request(site, line)
+    if "approve" in card.buttons:
+        card.click("U0BOB", "approve")
+    else:
+        assert card.approve("U0BOB", typed=typed)["errors"] == {}
+    ended = f"SELECT state FROM request WHERE id = '{card.request_id}' AND state IN ('succeeded', 'failed')"
+    assert until(lambda: site.query(ended) or None, lambda: card.text, 300) == [("succeeded",)], card.text
+    return card.request_id
+
+
+def running_guests(site: Deployment) -> list[int]:
+    guests = json.loads(site.cli("do", "--json", "guests"))["data"]["guests"]
+    return sorted(guest["id"] for guest in guests if guest["state"] == "running")
 
 
 @pytest.fixture(params=["sqlite", pytest.param("postgresql", marks=pytest.mark.postgres)])

@@ -1,102 +1,114 @@
-"""Write the upgrade fixture. Run this inside an export of the released commit; see README.md."""
+"""Write the newest upgrade fixture. Run this in an export of the released commit; see README.md."""
 
 from __future__ import annotations
 
+import gzip
 import json
 import re
-import shutil
 import sqlite3
 import subprocess
 import sys
-from contextlib import closing, suppress
-from pathlib import Path, PosixPath
+from collections.abc import Callable
+from contextlib import closing
+from pathlib import Path
 from tempfile import TemporaryDirectory
-from typing import Self
 
 from bot import store
-from bot.cli.audit_prune import prune
-from bot.cli.do import do
-from bot.services.clock import advance_to
-from tests.demo.request_cards import submit_request, until
-from tests.demo.test_wizard import HOSTS, NETWORKS, NEW, opened, page, sends
+from bot.app.factories.base import node_reader
+from bot.approvals.request import State
+from bot.connectors.ssh.reader import sudoers_rule
+from bot.demo.cluster import persistence
+from tests.demo.request_cards import Card, messages, submit_request, until
+from tests.drills.drill import Drill
 from tests.release.upgrade_fixture.deployment import Deployment, deploy
+from tests.release.upgrade_fixture.outage_drill import drill_on
 from tests.store.postgres import Server, running_postgres
+from tests.support.builders import NOON_US
 
 START_US = 4_102_488_000_000_000  # 2100-01-01 12:00 UTC
 OUTBOX_EMPTY = "NOT EXISTS (SELECT 1 FROM outbox WHERE done_us IS NULL)"
+POLICY = """
+[groups.operators]
+people = ["T0LOCAL/U0ALICE", "T0LOCAL/U0BOB"]
 
-
-class RelativePath(PosixPath):
-    """Keeps the archive's location relative: it is signed, so it cannot be rewritten afterwards."""
-
-    def resolve(self, *_args: object) -> Self:
-        return self
+[[policy]]
+risks = ["change", "destructive"]
+groups = ["operators"]
+approvals = [{ group = "operators" }]
+self_confirm_routine = true
+"""
 
 
 def wait_for(site: Deployment, condition: str) -> None:
     until(lambda: site.query(f"SELECT 1 WHERE {condition}") or None, lambda: condition, 30)
 
 
-def run_request(site: Deployment, line: str) -> None:
-    card = submit_request(site, line)
-    card.click("U0BOB", "approve")
-    card.becomes("done")
-    until(lambda: card.thread or None)
+def submit_routine(site: Deployment, line: str) -> Card:
+    """Return the card that alice gets in her direct messages."""
+    before = {message["ts"] for message in messages(site)}
+    reply = site.send_command(line)
+
+    def find_card() -> Card | None:
+        for row in site.query("SELECT ts, channel FROM card WHERE drawn > 0"):
+            card = Card(site, row.ts, row.channel)
+            if row.ts not in before and "approve" in card.buttons:
+                return card
+        return None
+
+    return until(find_card, lambda: reply)
 
 
-def populate(site: Deployment) -> None:
-    store.upgrade(site.url, lambda: START_US)
+def populate(site: Deployment) -> dict[str, object]:
+    with (site.folder / "config.toml").open("a") as config:
+        config.write(POLICY)
+    site.nodes.power("pve04", "on")
     with site.serving():
-        run_request(site, "ha add 100")
-        wait_for(site, "EXISTS (SELECT 1 FROM sight WHERE seen <> '')")
-    site.cli("audit", "checkpoint")
-    site.cli("do", "status")
-    site.cli("audit", "checkpoint")
-    with site.serving():
-        # Events can be archived only after their receipts have been sent.
-        wait_for(site, "(SELECT MAX(number) FROM audit_anchor) >= (SELECT MAX(size) FROM audit_checkpoint)")
-        prune(site.folder / "config.toml", RelativePath(), keep=0)
-        run_request(site, "ha remove 100")
-        assert sends(site, opened(site, HOSTS), hosts=["new02", "new03"], first="new03") == {}
-        page(site, NETWORKS)
+        snapshot = submit_routine(site, "guest snapshot 100 before")
+        snapshot.click("U0ALICE", "approve")
+        wait_for(site, "EXISTS (SELECT 1 FROM request WHERE state = 'succeeded')")
+        requests = {
+            "snapshot": snapshot.request_id,
+            "rollback": submit_request(site, "guest rollback 100 before").request_id,
+            "backup": submit_request(site, "guest backup 102 --storage local").request_id,
+            "reboot": submit_request(site, "guest reboot 200").request_id,
+        }
         wait_for(site, OUTBOX_EMPTY)
-
-
-def add_open_requests(site: Deployment) -> None:
-    with site.serving():
-        submit_request(site, "create pve-new --node new01", channel=NEW)
-        card = submit_request(site, "ha add 100")
-        card.click("U0BOB", "approve")
-        until(lambda: "Approved by" in card.text or None)
-        wait_for(site, OUTBOX_EMPTY)
-    # The bot stopped during the cooldown. Record a command after its end, so that the request is due at the next start.
-    advance_to(site.events()[-1]["at_us"] + 61_000_000)
-    with suppress(SystemExit):
-        do(site.folder / "config.toml", ["requests"])
+    return {"policy": POLICY, "requests": requests}
 
 
 def generate(url: str, target: Path) -> None:
     target.mkdir(parents=True)
-    with TemporaryDirectory() as name:
-        folder = Path(name)
-        with deploy(folder, url, cooldown=False) as site:
-            populate(site)
-        # Plan the open requests on fresh clusters, so that the fixture needs no simulator state.
-        with deploy(folder, url) as site:
-            add_open_requests(site)
-            checkpoint = json.loads(site.cli("audit", "checkpoint", "--json"))
-            site.cli("audit", "export", "--to", "export.jsonl")
-            site.cli("audit", "verify")
-            events = site.events()
-        ids = [event["request_id"] for event in events if event["kind"] == "request.created"]
-        expected = {
-            "checkpoint": checkpoint,
-            "requests": dict(zip(("succeeded", "pending", "approved"), ids, strict=True)),
-            "events": {event["event_id"]: event["kind"] for event in events},
-        }
+    with TemporaryDirectory() as name, deploy(Path(name), url, cooldown=False, updating=True, fencing=True) as site:
+        store.upgrade(url, lambda: START_US)
+        expected = populate(site)
+        expected["checkpoint"] = json.loads(site.cli("audit", "checkpoint", "--json"))
+        site.cli("audit", "verify")
+        expected["events"] = {event["event_id"]: event["kind"] for event in site.events()}
         (target / "expected.json").write_text(json.dumps(expected, indent=2) + "\n")
-        for path in folder.glob("*.jsonl"):
-            shutil.copyfile(path, target / path.name)
+        nodes = json.loads((site.folder / "nodes.json").read_text())
+        (target / "nodes.json").write_text(json.dumps(nodes | {"tickets": {}}))  # no step is running
+
+
+def run_request(drill: Drill, line: str) -> None:
+    for event in (f"type {line}", "approve", "run", "watch"):
+        drill.play(event)
+    assert not drill.answer.blocked, line
+    assert drill.request.state is State.SUCCEEDED, line
+
+
+def generate_return(url: str, target: Path) -> None:
+    """pve02 is back with newer disks, and a plain `return`, which overwrites them in this release, awaits approval."""
+    target.mkdir(parents=True)
+    with drill_on(url, NOON_US) as drill:
+        drill.play("unplug pve02")
+        run_request(drill, "recover pve02 --disable-replication")
+        for event in ("boot pve02", "wait 30", "type return pve02"):
+            drill.play(event)
+        assert not drill.answer.blocked, drill.shown
+        expected = {"at_us": drill.site.clock(), "request": drill.request.id}
+        (target / "expected.json").write_text(json.dumps(expected, indent=2) + "\n")
+        saved = persistence.SavedState(drill.site.state, drill.site.cluster._boots)
+        persistence.write(target / "nodes.json", saved)
 
 
 def dump_postgres(server: Server, url: str) -> str:
@@ -106,7 +118,8 @@ def dump_postgres(server: Server, url: str) -> str:
     return dump.strip() + "\n"
 
 
-def main(target: Path) -> None:
+def write_release(target: Path, generate: Callable[[str, Path], None]) -> None:
+    """Fill and dump a database of each kind, and save the reader."""
     assert Path(store.__file__).is_relative_to(Path.cwd()), "bot must be imported from the exported release"
     with TemporaryDirectory() as name:
         generate(f"sqlite:///{name}/bot.db", target / "sqlite")
@@ -116,7 +129,12 @@ def main(target: Path) -> None:
         url = server.new("fixture")
         generate(url, target / "postgresql")
         (target / "postgresql/dump.sql").write_text(dump_postgres(server, url))
+    installed = {"program": node_reader().program, "sudoers": sudoers_rule("pvebot")}
+    (target / "reader.json.gz").write_bytes(gzip.compress(json.dumps(installed).encode(), mtime=0))
 
 
 if __name__ == "__main__":
-    main(Path(sys.argv[1]).resolve())
+    folder = Path(sys.argv[1]).resolve()
+    write_release(folder / "return", generate_return)
+    (folder / "return/reader.json.gz").unlink()
+    write_release(folder, generate)
