@@ -8,7 +8,6 @@ from typing import Any
 
 import pytest
 
-from bot.services.history.translation import translate_stored
 from tests.release.test_upgrade import mid_update, server, site, with_rollouts  # noqa: F401 - fixtures
 from tests.release.upgrade_fixture.deployment import Deployment
 
@@ -49,7 +48,7 @@ def test_guest_has_its_recovery_incident_and_drain(with_rollouts: Deployment) ->
     found = {word: history(with_rollouts, word)["rows"] for word in ("131", "vm:130", "300", "1300")}
     actions = {word: [row["action"] for row in rows] for word, rows in found.items()}
     assert actions == {"131": ["recover"], "vm:130": ["incident"], "300": ["update"], "1300": []}
-    assert translate_stored(found["vm:130"][0]["summary"]).render("fr").count("hors ligne") == 2
+    assert "offline" in found["vm:130"][0]["summary"]
 
 
 def test_reboot_made_by_update_is_a_reboot(mid_update: Deployment) -> None:  # noqa: F811

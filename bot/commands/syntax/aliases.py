@@ -111,8 +111,6 @@ def fold(word: str) -> str:
 
 
 _GUEST_TOOLS = ("qm", "pct")
-# Released keys of `ALIASES`. A new subcommand needs none: `qm` and `pct` stand for `guest` itself.
-_RELEASED_GUEST_VERBS = ("start", "shutdown", "reboot", "migrate", "unlock")
 # Proxmox's options, with the values that ask for what the subcommand does anyway. The parser refuses all others.
 _IMPLIED_OPTIONS: Mapping[str, Mapping[str, str]] = {
     "migrate": {"online": "1", "restart": "1", "with-local-disks": "1"},
@@ -175,7 +173,6 @@ ALIASES: Mapping[tuple[str, ...], tuple[str, ...]] = {
     ("ha-manager", "config"): ("ha", "status"),
     ("ha-manager",): ("ha",),
     **{(tool,): ("guest",) for tool in _GUEST_TOOLS},
-    **{(tool, verb): ("guest", verb) for tool in _GUEST_TOOLS for verb in _RELEASED_GUEST_VERBS},
     **{(tool, verb): ("guests",) for tool in _GUEST_TOOLS for verb in ("list", "status", "listsnapshot")},
     ("guest", "list"): ("guests",),
     ("guest", "status"): ("guests",),
@@ -245,7 +242,7 @@ def _translate_guest_command(words: Sequence[str]) -> list[str]:
     if verb in {"stop", "reset"}:
         force = [] if "--force" in rest else ["--force"]
         return ["guest", "shutdown" if verb == "stop" else "reboot", *force, *rest]
-    return ["guest", "snapshot", *rest] if verb == "snapshot" else []
+    return ["guest", verb, *rest] if verb in {"snapshot", "migrate"} else []
 
 
 def _translate_options(verb: str, words: Sequence[str]) -> list[str]:

@@ -25,7 +25,6 @@ from bot.services.audit.filters import DID_YOU_MEAN
 from bot.services.audit.listing import DisplayContext, zone_name
 from bot.services.history.action import NOTHING
 from bot.services.history.filters import HistorySearch
-from bot.services.history.translation import translate_stored
 
 CSV_COLUMNS = (
     "at", "kind", "cluster", "nodes", "guests", "action", "summary", "requester", "requester_account", "approvers",
@@ -190,9 +189,7 @@ def _summary(row: HistoryRow) -> Text:
     if row.action != INCIDENT:
         return row.summary
     text = row.resolution or row.summary
-    english = text.render("en")
-    translated = translate_stored(english) if text.render("fr") == english else text
-    short = per_language(lambda language: _shorten(translated.render(language), _MAX_INCIDENT_LENGTH))
+    short = per_language(lambda language: _shorten(text.render(language), _MAX_INCIDENT_LENGTH))
     return _HAD_REPORTED.format(problem=short) if row.outcome == RESOLVED and not row.resolution else short
 
 

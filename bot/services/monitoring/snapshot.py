@@ -61,32 +61,8 @@ _BEYOND_STATUS = tuple(
 
 
 @dataclass(frozen=True)
-class _ArgumentOrder:
-    """The order of the positional arguments of `Facts`."""
-
-    quorum: Any
-    members: Any
-    conf: Any
-    stats: Any
-    certificates: Any
-    ha: Any
-    lrm: Any
-    resources: Any
-    daemons: Any
-    metrics: Any
-    disks: Any
-    inodes: Any
-    pmxcfs: Any
-    clocks: Any
-    addresses: Any
-    host_keys: Any
-    pinned_keys: Any
-    ceph: Any
-
-
-@dataclass(frozen=True)
 @with_reads(check for check in registry.CHECKS if check.alerts)
-class Facts(OverviewFacts, backups.FactsWithBackups, _ArgumentOrder):
+class Facts(OverviewFacts, backups.FactsWithBackups):
     """The facts of `status` and of the other checks that alert."""
 
     lrm: PerNode[Lrms] = NO_ANSWERS

@@ -2,6 +2,7 @@
 
 import re
 from enum import EnumType
+from itertools import product
 
 from typer.main import get_command
 
@@ -60,7 +61,8 @@ def slash_aliases() -> Entries:
     )
     yield from ((f"audit filter {Filter(f'{key}:x').name}", [key]) for key in FILTER_ALIASES)
     yield from ((f"option {new}", [old]) for old, new in OLD_OPTIONS.items())
-    yield from ((f"shell {' '.join(words)}", expand_alias(words)) for words in ALIASES)
+    guest_commands = product(("qm", "pct"), ("start", "shutdown", "reboot", "migrate", "unlock"))
+    yield from ((f"shell {' '.join(words)}", expand_alias(words)) for words in (*ALIASES, *guest_commands))
 
 
 def config_keys() -> Entries:

@@ -18,7 +18,6 @@ from bot.services.audit.listing import DisplayContext
 from bot.services.history.action import SearchArgs, Selector
 from bot.services.history.filters import HistorySearch, resolve_search
 from bot.services.history.rows import slack_report
-from bot.services.history.translation import translate_stored
 
 CALENDAR = Calendar(datetime.fromisoformat("2026-12-16 12:00"), UTC)  # a Wednesday
 ROW = HistoryRow(Position(1, "1"), "prod", INCIDENT, verbatim("One more failure would lose quorum"), RESOLVED)
@@ -121,22 +120,5 @@ def test_ended_alert_shows_its_resolution_or_quotes_the_problem() -> None:
     (old_title, old), (_, new) = report(HistoryPage(rows), search()).pairs
     assert old_title.render("en") == "⚪ Alert ended"
     assert old.render("en").startswith("It had reported: “One more failure would lose quorum”\n")
-    assert "failure" not in old.render("fr")
+    assert "One more failure would lose quorum" in old.render("fr")  # stored in English only
     assert new.render("fr").startswith("pve03 est en ligne\n")
-
-
-@pytest.mark.parametrize(
-    ("english", "kept", "translated"),
-    [
-        ("pve03 is offline: it is not in the corosync membership; One more failure would lose quorum", "pve03", "is"),
-        ("Link 1 between a and b is down; another link carries the traffic; ZFS {x} broke", "ZFS {x} broke", "link"),
-        ("pve01: pve-ssl.pem expires in 11 days", "11 jours", "expires"),
-        ("VMs 100, 101 on pve01 are paused by a disk error (io-error)", "100, 101", "paused"),
-        ("The last backup failed for 100 web. Guest 100: “not found”. Its last good backup: none", "not found", "none"),
-    ],
-)
-def test_stored_english_is_translated(english: str, kept: str, translated: str) -> None:
-    text = translate_stored(english)
-    assert text.render("en") == english
-    assert kept in text.render("fr")
-    assert translated not in text.render("fr").split()
