@@ -75,12 +75,12 @@ def execute(client: paramiko.SSHClient, line: str) -> None:
 
 def _singly(client: paramiko.SSHClient, calls: Sequence[RemoteCommand]) -> None:
     for call in calls:
-        execute(client, build_command_line(call.argv, call.timeout_s, sudo=False, reads=False))
+        execute(client, build_command_line(call.argv, call.timeout_s, sudo=False, reads=False, marked=False))
 
 
 def _batched(client: paramiko.SSHClient, calls: Sequence[RemoteCommand]) -> None:
     if calls:
-        execute(client, batch_line(calls, sudo=False))
+        execute(client, batch_line(calls, sudo=False, reader=None))
 
 
 def _rounds_of(command: Callable[[], object]) -> list[Sequence[RemoteCommand]]:

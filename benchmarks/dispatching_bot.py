@@ -135,7 +135,7 @@ def dispatching_bot(url: str = "") -> Iterator[DispatchingBot]:
         clusters = {CLUSTER: Cluster(CLUSTER, nodes, frozenset({CHANNEL}), executor=nodes)}
         processor = CommandProcessor(clusters, ACTIONS, OPT_IN_RULES, now_us=now_us)
         config = WorkerSpec(Path(folder), url, ("a",)).config
-        services = build_approval_services(config, engine, clusters, processor, OpenDirectory())
+        services = build_approval_services(config, engine, clusters, processor, OpenDirectory(), origin=None)
         with closing(services.dispatcher):
             services.dispatcher.start()
             yield DispatchingBot(services, nodes)

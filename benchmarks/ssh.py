@@ -99,7 +99,7 @@ def _bot_client(login: Login, count: int, argv: tuple[str, ...]) -> Iterator[Cal
 
 @contextmanager
 def _bare_client(login: Login, count: int, argv: tuple[str, ...]) -> Iterator[Callable[[], None]]:
-    line = build_command_line(argv, 20, sudo=False, reads=False)
+    line = build_command_line(argv, 20, sudo=False, reads=False, marked=False)
     with ExitStack() as stack, ThreadPoolExecutor(count) as threads:
         clients = [stack.enter_context(connect(login)) for _ in range(count)]
 

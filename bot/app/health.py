@@ -115,8 +115,8 @@ def build_readiness(
     slack: SocketConnection | None,
     services: ApprovalServices,
     beside: BackgroundServices,
-    token: HealthCheck = lambda: None,
-    workers: Sequence[WorkerCheck] = (),
+    token: HealthCheck,
+    workers: Sequence[WorkerCheck],
 ) -> Readiness:
     """Build the health checks. With HTTP, `slack` is None and only the bot token is checked."""
     checks: dict[str, HealthCheck] = {

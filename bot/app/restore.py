@@ -45,7 +45,7 @@ class Restored:
     kept_checkpoints: Path | None
 
 
-def restore_database(config: Config, database: Path, backup: Path, actor: str, *, other_log: bool = False) -> Restored:
+def restore_database(config: Config, database: Path, backup: Path, actor: str, *, other_log: bool) -> Restored:
     """Replace the database with a verified copy of `backup`. `other_log` accepts a backup of another log.
 
     Raises:

@@ -225,7 +225,7 @@ async def start_when_database_ready(
 
 
 @contextmanager
-def _open_database(config: Config, current: Callable[[], Config] | None = None) -> Iterator[Engine]:
+def _open_database(config: Config, current: Callable[[], Config] | None) -> Iterator[Engine]:
     """Open the database and record the bot's start and stop in the ledger. `current` follows reloads."""
     engine = store.open_checked_engine(database_url(config))
     advance_to(store.earliest_time_us(engine))

@@ -87,9 +87,9 @@ def check(
     sys.exit(0 if _has_passed([*lines, *tested]) else 1)
 
 
-def run_checks(config: Path, *, slack: bool = False, ssh: bool = False, as_json: bool = False) -> bool:
+def run_checks(config: Path, *, ssh: bool = False, as_json: bool = False) -> bool:
     """Print the findings, and return whether all checks passed. Nothing is asked or posted."""
-    lines = _collect(config, slack=slack, ssh=ssh)
+    lines = _collect(config, slack=False, ssh=ssh)
     _show(lines, as_json=as_json)
     return _has_passed(lines)
 

@@ -41,7 +41,7 @@ def upgrade(config: ConfigFile) -> None:
     upgrade_and_report(load_config(config), config)
 
 
-def upgrade_and_report(config: Config, path: Path | None = None) -> None:
+def upgrade_and_report(config: Config, path: Path | None) -> None:
     """Create or upgrade the database. Say so if that starts a new audit log, and name any other log nearby."""
     url, path = database_url(config), path or config.folder / "config.toml"
     is_new = isinstance(store.inspect_schema(url), store.EmptySchema)

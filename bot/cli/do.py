@@ -207,9 +207,7 @@ def follow_request(
             request = requests.get(request.id) or request
 
 
-def describe_stage(
-    request: Request, now_us: int, spoken: Language, children: Sequence[Request] = ()
-) -> tuple[str, str]:
+def describe_stage(request: Request, now_us: int, spoken: Language, children: Sequence[Request]) -> tuple[str, str]:
     """Return a request's current stage and live status. `children` are those of a rollout."""
     if activity := describe_activity(request, children, now_us):
         doing = BECAME.format(id=request.id, state=activity, why="")
@@ -242,13 +240,13 @@ def _exit_code(done: HandledCommand) -> int:
     return EXIT_UNKNOWN if has_no_answer or done.answer.report.level is Severity.UNKNOWN else 0
 
 
-def exit_code_of(ended: Request, children: Sequence[Request] = ()) -> int:
+def exit_code_of(ended: Request, children: Sequence[Request]) -> int:
     if any(request.state is State.INDETERMINATE for request in (ended, *children)):
         return EXIT_UNKNOWN
     return int(ended.state is not State.SUCCEEDED and not ended.did)
 
 
-def _json(done: HandledCommand, lang: Language = "en") -> dict[str, Json]:
+def _json(done: HandledCommand) -> dict[str, Json]:
     answer = done.answer
     message = answer.report.headline if answer.report else answer.refusal or answer.said
     return {
@@ -260,8 +258,8 @@ def _json(done: HandledCommand, lang: Language = "en") -> dict[str, Json]:
         "resolved_command": redact(answer.line) if answer.is_resolved else None,
         "cluster": answer.cluster,
         "severity": answer.report.level if answer.report else None,
-        "message": message.render(lang) if message else None,
-        "findings": [_finding(finding, lang) for finding in answer.report.findings] if answer.report else [],
+        "message": message.render("en") if message else None,
+        "findings": [_finding(finding) for finding in answer.report.findings] if answer.report else [],
         "data": dict(answer.report.data) if answer.report else {},
         "links": {link.kind: link.url for link in answer.links},
     }
@@ -279,12 +277,12 @@ def _outcome_json(ended: Request, children: Sequence[Request]) -> dict[str, Json
     return {"state": ended.state, **result, **rollout_data(ended, children)}
 
 
-def _finding(finding: Finding, lang: Language) -> dict[str, Json]:
-    fix = finding.fix.render(lang) if finding.fix else None
+def _finding(finding: Finding) -> dict[str, Json]:
+    fix = finding.fix.render("en") if finding.fix else None
     return {
         "code": finding.code,
         "severity": finding.level,
-        "message": finding.text.render(lang),
+        "message": finding.text.render("en"),
         "fix": fix,
         "suggested_command": finding.command,
         "subject": finding.subject.to_json(),

@@ -101,7 +101,8 @@ def test_only_required_components_affect_readiness(part: str) -> None:
 def test_stopped_rollout_thread_is_a_dispatcher_error(engine: Engine) -> None:
     dispatcher, rollouts = PeriodicTask((), 60), PeriodicTask((), 60)
     services = SimpleNamespace(gate=SimpleNamespace(reason=lambda: None), dispatcher=dispatcher, rollouts=rollouts)
-    check = build_readiness(SqlInbox(engine, now_us), None, services, None).others["dispatcher"]
+    readiness = build_readiness(SqlInbox(engine, now_us), None, services, None, token=lambda: None, workers=())
+    check = readiness.others["dispatcher"]
     with closing(dispatcher), closing(rollouts):
         dispatcher.start()
         rollouts.start()
@@ -120,7 +121,8 @@ def test_stuck_rollout_is_a_dispatcher_error(engine: Engine) -> None:
     rollouts = ParallelTask(lambda: {"prod": hang}, 60, 1, lambda: at_s[0])
     dispatcher = SimpleNamespace(health_error=lambda: None)
     services = SimpleNamespace(gate=SimpleNamespace(reason=lambda: None), dispatcher=dispatcher, rollouts=rollouts)
-    check = build_readiness(SqlInbox(engine, now_us), None, services, None).others["dispatcher"]
+    readiness = build_readiness(SqlInbox(engine, now_us), None, services, None, token=lambda: None, workers=())
+    check = readiness.others["dispatcher"]
     with closing(rollouts):
         rollouts.start()
         assert begun.wait(10)

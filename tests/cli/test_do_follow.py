@@ -43,9 +43,12 @@ def test_follow_shows_approval_steps_and_outcome(engine: Engine) -> None:
     )
     with redirect_stderr(io.StringIO()) as stderr, status_line() as tell:
         ended = follow_request(
-            requests, asked, lambda now: tell(*describe_stage(now, now_us(), "en")), lambda _s: next(meanwhile)()
+            requests,
+            asked,
+            lambda now: tell(*describe_stage(now, now_us(), "en", children=())),
+            lambda _s: next(meanwhile)(),
         )
-    assert (ended.state, exit_code_of(ended)) == (State.SUCCEEDED, 0)
+    assert (ended.state, exit_code_of(ended, children=())) == (State.SUCCEEDED, 0)
     assert [line.partition(":")[0] for line in stderr.getvalue().splitlines()] == [
         *["Request abc-1"] * 3,
         "Step 1 of 2, on pve01",
@@ -65,13 +68,13 @@ def test_follow_shows_approval_steps_and_outcome(engine: Engine) -> None:
     ],
 )
 def test_outcome_sets_exit_code(state: State, code: int, *, did: bool | None) -> None:
-    assert exit_code_of(make_request(state=state, did=did)) == code
+    assert exit_code_of(make_request(state=state, did=did), children=()) == code
 
 
 def test_step_shows_last_line_and_duration() -> None:
     run = StepRun(0, Progress.STARTED, 1, said="one\ntwo\n\n", started_us=NOON_US)
     running = make_request(state=State.RUNNING, steps=(run,))
-    assert describe_stage(running, NOON_US + 12 * SECOND_US, "fr")[1] == "12 s · two"
+    assert describe_stage(running, NOON_US + 12 * SECOND_US, "fr", children=())[1] == "12 s · two"
 
 
 def test_no_progress_bar_without_terminal() -> None:

@@ -31,7 +31,9 @@ def test_a_malformed_header_is_rejected(header):
 def test_simulated_nodes_recover_the_commands():
     commands = [("true",), ("printf", "", "2", "'\n")]
     assert (
-        parse_batch_line(batch_line([RemoteCommand(NodeName("pve01"), argv) for argv in commands], sudo=False))
+        parse_batch_line(
+            batch_line([RemoteCommand(NodeName("pve01"), argv) for argv in commands], sudo=False, reader=None)
+        )
         == commands
     )
     assert parse_batch_line("exec true") is None

@@ -23,7 +23,7 @@ from tests.support.builders import make_plan, make_request
 
 
 def arm_poweroff(cluster):
-    arm, wait = boot.poweroff_steps(NODE, cluster.run(NODE, ("cat", BOOT_ID)).stdout.strip(), "true\n")
+    arm, wait = boot.poweroff_steps(NODE, cluster.run(NODE, ("cat", BOOT_ID)).stdout.strip(), "true\n", minutes=None)
     assert arm.marker in cluster.execute(arm.argv, arm.guard).out
     return wait
 

@@ -21,4 +21,6 @@ def test_guest_behind_a_dead_lrm_comes_first(line):
 @pytest.mark.parametrize("past", ["node.unclean-restart", "ha.node-fenced", "guest.died-earlier"])
 def test_current_faults_rank_above_restarts(past):
     for current in ("ha.awaiting-start", "ha.standby-lrm-stale", "service.not-running", "ceph.warning"):
-        assert impact_rank(Severity.WARNING, current) < impact_rank(Severity.WARNING, past)
+        assert impact_rank(Severity.WARNING, current, ceph_check="") < impact_rank(
+            Severity.WARNING, past, ceph_check=""
+        )

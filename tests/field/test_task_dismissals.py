@@ -25,7 +25,7 @@ pytestmark = pytest.mark.integration
 
 
 def build(site, engine, rules=()):
-    return with_snoozes(CommandProcessor({"lab": Cluster("lab", site)}, ACTIONS, rules), engine, now_us)
+    return with_snoozes(CommandProcessor({"lab": Cluster("lab", site)}, ACTIONS, rules), engine, now_us, config=None)
 
 
 def dismiss(site, engine, words):

@@ -89,7 +89,7 @@ def separate_new_node(lab: Lab) -> None:
     lab.start(*(node for node in lab.members if not lab.is_up(node)))
     if lab.exec(NEW, "test", "-e", "/etc/corosync/corosync.conf").returncode == 0:
         lab.exec(NEW, "mkdir", "-p", "/var/lib/pve-cluster-bot", check=True)
-        lab.exec(NEW, *separation_argv(NodeName(NEW)), check=True)
+        lab.exec(NEW, *separation_argv(NodeName(NEW), guests=(), storages=()), check=True)
     listed = lab.exec("pve01", "grep", "-q", f"name: {NEW}", "/etc/pve/corosync.conf").returncode == 0
     if listed:
         lab.wait_members(2, ["pve01", "pve02"])

@@ -15,7 +15,7 @@ _OPERATOR = "os/root"
 
 
 def restore_sqlite(engine: Engine, backup: str) -> None:
-    restore.restore_database(_config(engine), Path(engine.url.database), Path(backup), _OPERATOR)
+    restore.restore_database(_config(engine), Path(engine.url.database), Path(backup), _OPERATOR, other_log=False)
 
 
 def finish_restore(engine: Engine) -> None:

@@ -122,7 +122,7 @@ def wrappers():
         line = build_command_line(read.argv, 10, sudo=sudo, reads=False, marked=True)
         yield Script(line, origin="command line")
         yield from in_command(shlex.split(line), "output marks")
-        yield Script(batch_line([read, read], sudo=sudo), origin="batch")
+        yield Script(batch_line([read, read], sudo=sudo, reader=None), origin="batch")
     yield from in_command(PROBE_PREFIX, "wait")
     yield from in_command(PREREQUISITES_COMMAND, "prerequisites")
     ticket = StepTicket("r-1", NODE, read.argv, "", 60, "SHA256:x", 1)

@@ -56,7 +56,7 @@ def test_history_shows_the_start_in_the_readers_zone(state, now_us, expected):
     search, reader = HistorySearch(HistoryQuery(AuditQuery()), ""), DisplayContext(ZoneInfo("Asia/Tokyo"), {})
     expected = expected.format(start=reader.time(START_US)[:16])
     ((_, paragraph),) = slack_report(page, search, reader, is_first=True, now_us=now_us).pairs
-    table = table_report(page, search, reader, now_us=now_us)
+    table = table_report(page, search, reader, now_us=now_us, is_first=True)
     assert paragraph.render("en").splitlines()[0] == table.tables[0].rows[0][-2].render("en") == expected
     assert table.data["rows"][0]["not_before_us"] == START_US
 

@@ -97,7 +97,7 @@ def test_success_with_a_danger_is_not_ok_anywhere(site, monkeypatch):
         assert "⚠️" in text, name
         assert f"Problem · {DANGER}" in text, name
         assert "✅" not in text, name
-    stage, _ = describe_stage(request, site.clock(), "en")
+    stage, _ = describe_stage(request, site.clock(), "en", children=())
     assert "Warning · " in stage
     assert DANGER in stage
     assert DANGER in list_report([request], "mine").findings[0].text.render("en")

@@ -65,7 +65,7 @@ def key_commands(unit: str, *, is_hung: bool) -> tuple[str, ...]:
     return (f"systemctl kill --signal=CONT {unit}", systemctl_command(unit), *full_restart)
 
 
-def restart_argv(unit: str, node: NodeName, *, is_hung: bool = False) -> tuple[str, ...]:
+def restart_argv(unit: str, node: NodeName, *, is_hung: bool) -> tuple[str, ...]:
     """Return the command for one of `RESTARTABLE`."""
     start, still_runs = _START.format(unit=unit, command=systemctl_command(unit)), _STILL_RUNS.format(unit=unit)
     if unit == PVESTATD:

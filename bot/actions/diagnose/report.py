@@ -23,7 +23,7 @@ from bot.cluster.operations.join.messages import NOT_LISTED
 from bot.cluster.parsing.results import no_answer_finding
 from bot.cluster.quorum import views
 from bot.cluster.quorum.views import pmxcfs_outages
-from bot.core.action import NOT_QUERIED, Finding, Json, NoArgs, PerNode, Report, Severity
+from bot.core.action import Finding, Json, NoArgs, PerNode, Report, Severity
 from bot.core.enrollment import enroll_new_host
 from bot.core.i18n import Text, suggest
 
@@ -38,7 +38,7 @@ _SCOPES = {
 PART_CHECKS = tuple(check for part in ("quorum", "corosync", "certs") for check in _SCOPES[part])
 
 
-def report_all(_args: NoArgs, facts: Facts, _after: Facts, *, upgrades: PerNode[UpgradeLog] = NOT_QUERIED) -> Report:
+def report_all(_args: NoArgs, facts: Facts, _after: Facts, *, upgrades: PerNode[UpgradeLog]) -> Report:
     tasks = replace(tasks_of(facts), upgrades=upgrades)
     return _report("all", facts, with_task_context(_run_checks(facts, "all"), tasks))
 

@@ -22,7 +22,7 @@ from bot.core.sizes import format_bytes
 _MAX_DISKS = 6
 
 
-def describe_guest(guest: ListedGuest, facts: Facts, *, show_all: bool = False) -> Report:
+def describe_guest(guest: ListedGuest, facts: Facts, *, show_all: bool) -> Report:
     configs, replication = facts.configs.by_node.get(guest.source), facts.replication.by_node.get(guest.source)
     needs = configs.by_id.get(guest.id, GuestNeeds()) if configs else None
     jobs = [job.as_run_from(guest.node) for job in replication.jobs if job.guest == guest.id] if replication else []

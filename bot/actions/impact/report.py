@@ -24,7 +24,7 @@ from bot.cluster.placement.checks import note_unread_hardware, note_unread_optio
 from bot.cluster.placement.guest import Guest
 from bot.cluster.quorum.checks import check_forced_quorum, check_margin
 from bot.cluster.quorum.rival_check import check_rivals
-from bot.core.action import NOT_QUERIED, Finding, Json, PerNode, Report, Severity, Subject, Table
+from bot.core.action import Finding, Json, PerNode, Report, Severity, Subject, Table
 from bot.core.bmc import BmcState
 from bot.core.i18n import Text, join_texts, suggest, verbatim
 from bot.core.names import abbreviate
@@ -39,7 +39,7 @@ def report_all(
     backups: BackupFacts,
     data: Mapping[str, Json],
     *,
-    bmc: PerNode[BmcState] = NOT_QUERIED,
+    bmc: PerNode[BmcState],
 ) -> Report:
     """Show one line per node. `outages` is ordered worst first."""
     worst, level = outages[0], severity(outages[0])
@@ -76,7 +76,7 @@ def report_node(
     data: Mapping[str, Json],
     *,
     show_all: bool,
-    bmc: PerNode[BmcState] = NOT_QUERIED,
+    bmc: PerNode[BmcState],
 ) -> Report:
     shown = outage.guests if show_all else outage.guests[:_MAX_ROWS]
     now_s = max(facts.now_s, backups.now_s)

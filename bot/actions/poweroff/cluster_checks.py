@@ -20,7 +20,7 @@ from bot.cluster.pve.guests import protected
 from bot.cluster.pve.guests.onboot import OnBoot
 from bot.cluster.pve.tasks.running import Tasks
 from bot.cluster.pveceph.health import CHECK_MONITORS, SEE_DETAIL
-from bot.core.action import NOT_QUERIED, Finding, PerNode, Severity, blocker
+from bot.core.action import Finding, PerNode, Severity, blocker
 from bot.core.bmc import BmcState
 from bot.core.i18n import Text
 from bot.core.names import format_list
@@ -85,7 +85,7 @@ def _check_reads(facts: Facts) -> Iterator[Finding]:
                 return
 
 
-def check_workloads(outage: Outage, facts: Facts, bmc: PerNode[BmcState] = NOT_QUERIED) -> Iterator[Finding]:
+def check_workloads(outage: Outage, facts: Facts, bmc: PerNode[BmcState]) -> Iterator[Finding]:
     yield from _check_ha(facts)
     yield from _check_policy(facts)
     yield from _check_guests(outage, facts)

@@ -198,7 +198,7 @@ def describe_impact(removal: Removal) -> list[Finding]:
     ]
 
 
-def lowering_argv(node: NodeName, n: int, *, suspend_qdevice: bool = False) -> tuple[str, ...]:
+def lowering_argv(node: NodeName, n: int, *, suspend_qdevice: bool) -> tuple[str, ...]:
     """Return the script that removes the node and then sets the expected votes to `n`."""
     if suspend_qdevice:
         script = _SCRIPT.replace("pvecm expected", f"{SUSPEND_LINES}pvecm expected")

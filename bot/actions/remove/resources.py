@@ -166,7 +166,7 @@ def _advise_deletion(removal: Removal, jobs: tuple[ReplicationJob, ...]) -> Text
     return DELETE_JOBS_ONLINE.format(commands="; ".join(f"pvesr delete {job.id}" for job in jobs))
 
 
-def job_deletion_argv(job: ReplicationJob, *, has_guest: bool = False) -> tuple[str, ...]:
+def job_deletion_argv(job: ReplicationJob, *, has_guest: bool) -> tuple[str, ...]:
     """Return the command that deletes a job without contacting its other node, and deletes no volume.
 
     With --keep, the guest's node deletes the job's snapshots and then the job, even a disabled one, at its next

@@ -18,9 +18,7 @@ SCRIPT = load_script(__name__, "separate.sh", BACKUPS=BACKUPS, PROVED=LOGIN_VERI
 KEY_COMMANDS = ("systemctl stop corosync", "pmxcfs -l", "rm -f /etc/pve/corosync.conf")
 
 
-def separation_argv(
-    node: NodeName, *keys: str, guests: Iterable[int] = (), storages: Iterable[str] = ()
-) -> tuple[str, ...]:
+def separation_argv(node: NodeName, *keys: str, guests: Iterable[int], storages: Iterable[str]) -> tuple[str, ...]:
     """Return the command that runs the script.
 
     Args:

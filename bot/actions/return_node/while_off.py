@@ -143,7 +143,7 @@ def check(left: Leftovers, facts: ReturnFacts) -> Iterator[Finding]:
         yield from describe_comparison(node, returning_vms(left))
 
 
-def unseen_steps(left: Leftovers, facts: ReturnFacts, minutes: int | None = None) -> tuple[Step, ...]:
+def unseen_steps(left: Leftovers, facts: ReturnFacts, minutes: int | None) -> tuple[Step, ...]:
     """Follow the stored request. A guard verifies that the node still has the record that this request wrote."""
     node, stored = left.node, facts.power_off_of(left.node)
     wait = in_phase(phases.RECOVER, *left.recovery_steps(minutes))

@@ -15,7 +15,6 @@ from sqlalchemy import Engine
 from bot import store
 from bot.app.factories import attachments, base, signing
 from bot.app.factories.attachments import AttachmentBuilder
-from bot.app.factories.base import Connect
 from bot.app.factories.people import SHELL_TEAM, ShellDirectory
 from bot.app.factories.safety import SafetyFactory
 from bot.app.factories.snoozes import build_snooze_handler
@@ -167,7 +166,7 @@ def build_approval_services(
     clusters: Mapping[ClusterName, Cluster],
     workflow: CommandProcessor,
     slack: SlackDirectory,
-    origin: Dependencies | None = None,
+    origin: Dependencies | None,
 ) -> ApprovalServices:
     """Build the services without starting them."""
     from bot.app.factories.overview import build_overview
@@ -376,7 +375,6 @@ def run_shell_command(
     engine: Engine,
     asked: InboundCommand,
     language: Language,
-    connect: Connect | None = None,
     *,
     wrap: Callable[[CommandProcessor], CommandProcessor] | None = None,
 ) -> HandledCommand:
@@ -388,7 +386,7 @@ def run_shell_command(
     ledger.record(Event(EventType.COMMAND_RECEIVED, str(asked.account), detail=_received_detail(asked)))
     operators = ShellDirectory(config, language)
     approvers = LazyApproverDirectory(config)
-    with base.open_clusters(config, connect) as known:
+    with base.open_clusters(config) as known:
         for cluster in known.values():
             if isinstance(cluster.bmcs, ClusterBmcs):
                 cluster.bmcs.await_next_read()
@@ -460,9 +458,7 @@ def with_local_handlers(workflow: CommandProcessor, requests: RequestsHandler, a
     return replace(SafetyFactory(workflow, requests.requests).build_processor(), own={**answers, **workflow.own})
 
 
-def with_snoozes(
-    workflow: CommandProcessor, engine: Engine, clock: Clock, config: Config | None = None
-) -> CommandProcessor:
+def with_snoozes(workflow: CommandProcessor, engine: Engine, clock: Clock, config: Config | None) -> CommandProcessor:
     """Add `snooze`, `ack`, the dismissals and their marks in reports. `config` has the channels for announcements."""
     handler = build_snooze_handler(workflow, engine, clock, config)
     dismissals = DismissalHandler(workflow, handler.snoozes, clock)

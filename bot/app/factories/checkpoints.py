@@ -49,7 +49,7 @@ def build_checkpointer(
     )
 
 
-def anchor_new_events(config: Config, engine: Engine, *, reads_too: bool = False) -> None:
+def anchor_new_events(config: Config, engine: Engine, *, reads_too: bool) -> None:
     """Sign the newest events and write them to `audit.file`. Raise `UserError` if that fails."""
     store.require_not_moved(engine)  # the file belongs to the copy
     if made := build_checkpointer(config, engine, store.SqlRequestRepository(engine, now_us)):

@@ -51,7 +51,7 @@ def _check_backups(facts: BackupStatusFacts, statuses: Sequence[GuestBackups]) -
         yield Finding(Severity.WARNING, text, fix, subject=_subject(uncovered))
 
 
-def check_unknown(statuses: Sequence[GuestBackups], facts: BackupStatusFacts | None = None) -> Iterator[Finding]:
+def check_unknown(statuses: Sequence[GuestBackups], facts: BackupStatusFacts | None) -> Iterator[Finding]:
     """Yield the first few reasons why a state is unknown. A restricted sudoers list is a choice, so only a note."""
     groups: dict[str, tuple[Text, list[GuestBackups]]] = {}
     for status in statuses:

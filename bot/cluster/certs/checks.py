@@ -24,7 +24,7 @@ _RENEW_CA = "certs renew-ca"
 
 
 def check_certificates(
-    by_node: Mapping[NodeName, Certificates], acme: PerNode[NodeAcme], members: PerNode[Members] = NOT_QUERIED
+    by_node: Mapping[NodeName, Certificates], acme: PerNode[NodeAcme], members: PerNode[Members]
 ) -> Iterator[Finding]:
     """Yield the certificate problems of all nodes.
 

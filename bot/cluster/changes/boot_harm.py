@@ -67,7 +67,7 @@ def check_boot(
 
 
 def may_boot_harm(
-    node: NodeName, views: ClusterViews, jobs: Sequence[ReplicationJob], scheduler: HaScheduler | None = None
+    node: NodeName, views: ClusterViews, jobs: Sequence[ReplicationJob], scheduler: HaScheduler | None
 ) -> bool:
     """Return whether advice must lead to a check instead of `power on`.
 

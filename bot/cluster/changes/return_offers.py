@@ -67,7 +67,7 @@ def find_predecessor(node: NodeName, views: ClusterViews) -> NodeName | None:
 
 
 def offer_return(
-    node: NodeName, views: ClusterViews, ha: HaScheduler | None = None, replication: Replication | None = None
+    node: NodeName, views: ClusterViews, ha: HaScheduler | None, replication: Replication | None = None
 ) -> Iterator[Finding]:
     """Yield a note with a button for each form of `return` that has something to do. The harmless one comes first."""
     if not leads_to_return(node, views):

@@ -7,7 +7,7 @@ from dataclasses import replace
 from typing import TypeVar
 
 from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
-from bot.cluster.ha.clock import NO_CLOCKS, offset_s
+from bot.cluster.ha.clock import offset_s
 from bot.cluster.ha.config import HaResources, HaRules
 from bot.cluster.ha.selection import HaScheduler
 from bot.cluster.ha.status import ERROR, FENCE, MAINTENANCE, RECOVERY, Ha, Lrms
@@ -31,11 +31,11 @@ def check_ha(
     views: ClusterViews,
     ha: PerNode[Ha],
     lrm: PerNode[Lrms],
-    clocks: PerNode[Clock] = NO_CLOCKS,
+    clocks: PerNode[Clock],
     *,
-    resources: PerNode[HaResources] = NOT_QUERIED,
-    rules: PerNode[HaRules] = NOT_QUERIED,
-    pmxcfs: PerNode[PmxcfsLog] = NOT_QUERIED,
+    resources: PerNode[HaResources],
+    rules: PerNode[HaRules],
+    pmxcfs: PerNode[PmxcfsLog],
 ) -> list[Finding]:
     """Return HA's problems, worst first. Without quorum no daemon can write, so only services in error are reported."""
     state = from_main_partition(views, ha)
@@ -62,9 +62,9 @@ def master_problem(
     views: ClusterViews,
     ha: PerNode[Ha],
     lrm: PerNode[Lrms],
-    clocks: PerNode[Clock] = NO_CLOCKS,
+    clocks: PerNode[Clock],
     *,
-    resources: PerNode[HaResources] = NOT_QUERIED,
+    resources: PerNode[HaResources],
     pmxcfs: PerNode[PmxcfsLog] = NOT_QUERIED,
 ) -> Finding | None:
     """Return a finding if a quorate cluster uses HA and no master would carry out a command."""

@@ -57,7 +57,7 @@ class WatchdogState:
             yield Finding(level, text.format(seconds=Ha.WATCHDOG_S, nodes=", ".join(self.armed)))
 
 
-def armed_nodes(ha: PerNode[Ha], lrm: PerNode[Lrms], clocks: PerNode[Clock] = NO_CLOCKS) -> frozenset[str]:
+def armed_nodes(ha: PerNode[Ha], lrm: PerNode[Lrms], clocks: PerNode[Clock]) -> frozenset[str]:
     """Return the nodes that have active services or whose LRM still holds the watchdog."""
     services = (item.armed for item in ha.by_node.values())
     holding = (

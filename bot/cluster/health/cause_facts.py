@@ -56,7 +56,7 @@ def cause_followups(
     qdevices: PerNode[QdeviceDaemon],
     packages: PerNode[CorosyncPackage],
     cut_off: Collection[NodeName],
-    probes: PerNode[DaemonProbe] = NOT_QUERIED,
+    probes: PerNode[DaemonProbe],
 ) -> FollowupReads:
     """Request the follow-ups of `CauseFacts`. `cut_off` holds the ends of failed connections."""
     units = [(node, states.by_name) for node, states in daemons.by_node.items()]

@@ -142,9 +142,7 @@ def ceph_check_of(finding: Finding) -> str:
     return str(without_evidence(finding.text).values.get("check", "")) if finding.code.startswith("ceph.") else ""
 
 
-def impact_rank(
-    level: Severity, code: str, symptoms: tuple[str, ...] = (), *, ceph_check: str = ""
-) -> tuple[int, int, int]:
+def impact_rank(level: Severity, code: str, symptoms: tuple[str, ...] = (), *, ceph_check: str) -> tuple[int, int, int]:
     """Return the sort key of reports and alerts, which puts the worst impact first."""
     if ceph_check == "OSDMAP_FLAGS" and level is Severity.BAD:  # a pause blocks every placement group
         ceph_check = "PG_AVAILABILITY"

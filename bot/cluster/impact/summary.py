@@ -111,7 +111,7 @@ def _recoveries(outage: Outage) -> Iterator[Text]:
         yield (_AFTER_QUORUM if outage.loses_quorum else _STILL_STARTING).format(n=pending)
 
 
-def summarize_failure(outage: Outage, *, offers_recover: bool, needs_fence: bool = False) -> Text:
+def summarize_failure(outage: Outage, *, offers_recover: bool) -> Text:
     """Say how many guests of a dead node are down and how they come back. It needs no backup listing."""
     down = [impact for impact in outage.guests if not impact.is_idle]
     by_ha, doubtful = outage.counts[Verdict.RESTARTS], outage.counts[Verdict.MAY_FAIL]
@@ -119,11 +119,10 @@ def summarize_failure(outage: Outage, *, offers_recover: bool, needs_fence: bool
     partial, waiting = sum(bool(impact.surviving) for impact in down), sum(impact.waits_for_quorum for impact in down)
     no_disks = sum(not impact.has_data and not impact.is_unchecked for impact in down) - partial
     stranded = [impact for impact in down if impact.offline_targets]
-    command = outage.recover_command(fence=needs_fence)
     counts = (
         (COUNTS[Verdict.RESTARTS], by_ha),
         (COUNTS[Verdict.MAY_FAIL], doubtful),
-        (_NEED_COMMAND.format(command=command) if needs_fence else NEED_RECOVER, by_command),
+        (NEED_RECOVER, by_command),
         (_AFTER_QUORUM, waiting),
         (COUNTS[Verdict.MANUAL], outage.counts[Verdict.MANUAL] - by_command - waiting),
         (_SOME_DISKS_LOST, partial),
@@ -160,7 +159,6 @@ COUNTS = {
     Verdict.RESTARTS: Text("{n} {n:restarts by itself|restart by themselves}"),
 }
 NEED_RECOVER = Text("{n} {n:needs|need} manual recovery with {suggestion}").suggest("recover")
-_NEED_COMMAND = Text("{n} {n:needs|need} manual recovery with {suggestion}").suggest("{command:words}")
 NO_DISKS = Text("{n} {n:has|have} no disks elsewhere")
 GUESTS_DOWN = Text("{node} is down with {n} {n:guest|guests}: {parts}")
 _NAMED_GUESTS_DOWN = Text("{node} is down with {n} {n:guest|guests} ({guests}): {parts}")

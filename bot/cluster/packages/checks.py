@@ -55,7 +55,7 @@ def check_packages(facts: PackageFacts, node: NodeName) -> list[Finding]:
 
 
 def check_repositories(
-    state: Repositories, subscription: Subscription | None, node: NodeName, origins: SourceOrigins | None = None
+    state: Repositories, subscription: Subscription | None, node: NodeName, origins: SourceOrigins | None
 ) -> Iterator[Finding]:
     """Report each reason not to trust the lists of Debian and Proxmox. Without `origins`, every source counts."""
     if state.error:
@@ -146,7 +146,7 @@ def check_space(facts: PackageFacts, node: NodeName) -> Iterator[Finding]:
             yield blocker(text, fix, override=SPACE) if free < needed else Finding(Severity.WARNING, text, fix)
 
 
-def check_new_configs(state: DpkgState, node: NodeName, last: LastInstall | None = None) -> Iterator[Finding]:
+def check_new_configs(state: DpkgState, node: NodeName, last: LastInstall | None) -> Iterator[Finding]:
     if files := sorted((*state.new_configs, *(last.new_configs if last else ()))):
         yield Finding(Severity.NOTE, NEW_CONFIGS.format(node=node, files=abbreviate(files, 10)), MERGE)
 

@@ -268,7 +268,7 @@ def check_return(
     vmids: Iterable[int],
     via: Mapping[int, Sequence[NodeName]] | None = None,
     *,
-    versions: bool = False,
+    versions: bool,
 ) -> list[Finding]:
     """Check that guests fit on `node`. One that is there now is taken to leave first, for the nodes in `via`.
 

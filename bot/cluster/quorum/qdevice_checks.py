@@ -14,7 +14,7 @@ from bot.core.names import NodeName
 
 
 def check_qdevice(
-    views: ClusterViews, daemons: PerNode[QdeviceDaemon], device: Device, logs: PerNode[QdeviceLog] = NOT_QUERIED
+    views: ClusterViews, daemons: PerNode[QdeviceDaemon], device: Device, logs: PerNode[QdeviceLog]
 ) -> list[Finding]:
     findings = daemon_findings(views, daemons, logs)
     known = errors_by_node(views.quorum, views.members)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Container, Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from itertools import pairwise
 from statistics import median
@@ -48,11 +48,9 @@ def unit_reads(histories: PerNode[TaskHistory]) -> dict[NodeName, tuple[str, ...
     return reads
 
 
-def find_interruptions(facts: TaskFacts, only: Container[int] | None = None) -> Iterator[Finding]:
+def find_interruptions(facts: TaskFacts) -> Iterator[Finding]:
     """Yield a finding for each such guest. `facts` needs the history, and the units of `unit_reads` or more."""
     for vmid, series in sorted(_find_series(facts.history).items()):
-        if only is not None and vmid not in only:
-            continue
         records = [
             replace(attribute_task(record.task, record.node, facts), ha_task=record.ha_task) for record in series
         ]

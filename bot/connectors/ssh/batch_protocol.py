@@ -104,7 +104,7 @@ class FrameParser:
         return Frame(index, status, started_ms, body[:stdout_bytes], body[stdout_bytes:])
 
 
-def batch_line(calls: Sequence[RemoteCommand], *, sudo: bool, reader: Reader | None = None) -> str:
+def batch_line(calls: Sequence[RemoteCommand], *, sudo: bool, reader: Reader | None) -> str:
     """Return the line for the login shell. The supervisor runs as the login user; only the reads run under sudo."""
     max_bytes = max((call.max_bytes for call in calls), default=MAX_OUTPUT_BYTES)
     return f"{_PREFIX} {max_bytes}" + "".join(_arguments(call, sudo=sudo, reader=reader) for call in calls) + NO_STDIN
@@ -123,7 +123,7 @@ def parse_batch_cap(line: str) -> int:
     return int(line.removeprefix(_PREFIX).split(maxsplit=1)[0])
 
 
-def split_batches(calls: Sequence[RemoteCommand], *, sudo: bool, reader: Reader | None = None) -> Iterator[slice]:
+def split_batches(calls: Sequence[RemoteCommand], *, sudo: bool, reader: Reader | None) -> Iterator[slice]:
     """Split `calls` into runs that fit one exec each."""
     room = MAX_LINE_BYTES - len(_PREFIX) - _CAP_CHARACTERS - len(NO_STDIN)
     start = used = 0

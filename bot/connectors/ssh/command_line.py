@@ -22,7 +22,7 @@ def output_marks(stream: str) -> tuple[bytes, bytes]:
     return f"pve-cluster-bot {stream} begins\n".encode(), f"pve-cluster-bot {stream} ends\n".encode()
 
 
-def build_command_line(argv: Sequence[str], timeout_s: int, *, sudo: bool, reads: bool, marked: bool = False) -> str:
+def build_command_line(argv: Sequence[str], timeout_s: int, *, sudo: bool, reads: bool, marked: bool) -> str:
     """Quote a command for the login shell. Its stdin is /dev/null unless `reads` is true."""
     words, marks = wrap_with_timeout(argv, timeout_s), MARK_PREFIX if marked else ()
     if sudo:

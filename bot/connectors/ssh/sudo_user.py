@@ -36,7 +36,7 @@ class SudoUser:
         return subprocess.run(["test", "-r", path], check=False, **self.process_options()).returncode == 0
 
 
-def find_sudo_user(files: Iterable[Path] = ()) -> SudoUser | None:
+def find_sudo_user(files: Iterable[Path]) -> SudoUser | None:
     """Return the user who ran sudo. None without sudo, or if only root can read one of the `files` for ssh."""
     if os.geteuid() != 0:
         return None

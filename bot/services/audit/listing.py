@@ -54,7 +54,7 @@ class DisplayContext:
 
 
 def page_report(
-    page: Page, count: int | None, again: str, reader: DisplayContext, *, runs: Sequence[Sequence[Entry]] = ()
+    page: Page, count: int | None, again: str, reader: DisplayContext, *, runs: Sequence[Sequence[Entry]]
 ) -> Report:
     """Build the report for one page.
 
@@ -82,7 +82,7 @@ def page_report(
     )
 
 
-def note_hidden_clusters(report: Report, closed: Mapping[ClusterName, Text], *, withholds: bool = False) -> Report:
+def note_hidden_clusters(report: Report, closed: Mapping[ClusterName, Text], *, withholds: bool) -> Report:
     return replace(report, findings=(*report.findings, *describe_hidden_clusters(closed, withholds=withholds)))
 
 
@@ -93,7 +93,7 @@ def describe_hidden_clusters(closed: Mapping[ClusterName, Text], *, withholds: b
 
 
 def event_report(
-    entry: Entry, problem: str | None, reader: DisplayContext, printed: str | None = "", *, is_full: bool = False
+    entry: Entry, problem: str | None, reader: DisplayContext, printed: str | None, *, is_full: bool
 ) -> Report:
     """Build the report for one event. `printed` is the output of the step that it ends.
 
@@ -144,7 +144,7 @@ def _exact_command(entry: Entry, *, is_full: bool) -> Iterable[CodeBlock]:
         yield CodeBlock(_EXACT_SCRIPT, shlex.join(map(str, argv)))
 
 
-def summarize_detail(entry: Entry, longest: int, *, plan: RecordedPlan | None = None, language: Language = "en") -> str:
+def summarize_detail(entry: Entry, longest: int, *, plan: RecordedPlan | None, language: Language) -> str:
     """Summarize an event's step, exit code and reasons in at most `longest` characters. The `plan` names the step."""
     detail = entry.detail
     if isinstance(resolution := detail.get("resolution"), dict):

@@ -26,7 +26,7 @@ def history_report(
     problems: Mapping[int, str],
     reader: DisplayContext,
     *,
-    is_cut_short: bool = False,
+    is_cut_short: bool,
 ) -> Report:
     """Build the report from a request's ordered, non-empty events. `problems` describes the altered ones."""
     trail = Trail(request, events, is_cut_short)

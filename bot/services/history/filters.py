@@ -70,7 +70,7 @@ def resolve_search(
     values: FilterValues,
     records: LedgerReader,
     *,
-    nodes: Collection[str] | None = None,
+    nodes: Collection[str] | None,
 ) -> HistorySearch:
     """Build the search, given the configured `nodes`. Raise `UserError` for unknown or contradictory values."""
     known = _HistoryValues(values, records, {*(nodes or ()), *_nodes_named_like_months(args, caller, records)})

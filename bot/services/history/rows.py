@@ -51,7 +51,7 @@ def slack_report(
     reader: DisplayContext,
     *,
     is_first: bool,
-    now_us: int | None = None,
+    now_us: int | None,
     has_buttons: bool = False,
 ) -> Report:
     """Build a page of short paragraphs, because a table of eight columns is unreadable on a phone.
@@ -83,8 +83,8 @@ def table_report(
     search: HistorySearch,
     reader: DisplayContext,
     *,
-    is_first: bool = True,
-    now_us: int | None = None,
+    is_first: bool,
+    now_us: int | None,
 ) -> Report:
     when = listing.WHEN.format(zone=zone_name(reader.zone))
     columns = (when, SUBJECT, listing.WHAT, REQUESTER, APPROVERS, REASON, TICKET, listing.OUTCOME, listing.REQUEST)

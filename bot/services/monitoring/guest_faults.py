@@ -55,7 +55,7 @@ class Faults:
         return any(other.has_failed >= fault.has_failed for other in self.like(fault))
 
 
-def faults_of(about: str, code: str, subject: Subject, task_nodes: tuple[str, ...] = ()) -> Iterator[Fault]:
+def faults_of(about: str, code: str, subject: Subject, task_nodes: tuple[str, ...]) -> Iterator[Fault]:
     """Yield one fault for each guest of a finding, or the node's if it names none."""
     for owner in subject.guests or (about,):
         yield Fault(str(owner), subject.storage, code in {FAILED.code, CORRUPT.code}, task_nodes)

@@ -53,7 +53,7 @@ def manifest(url: str | None, action_names: Iterable[str] = ()) -> dict[str, Jso
     }
 
 
-def create_app_url(action_names: Iterable[str] = ()) -> str:
+def create_app_url(action_names: Iterable[str]) -> str:
     """Return a link that creates the Socket Mode app (docs.slack.dev/app-manifests/configuring-apps-with-app-manifests)."""
     encoded = quote(json.dumps(manifest(None, action_names), separators=(",", ":")), safe="")
     return f"https://api.slack.com/apps?new_app=1&manifest_json={encoded}"

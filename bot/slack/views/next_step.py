@@ -12,7 +12,7 @@ from bot.slack.views.block_kit import COMMAND_ACTION_ID, Block
 from bot.slack.views.button_labels import label_shows
 
 
-def without_repeats(report: Report, language: Language = "en") -> Report:
+def without_repeats(report: Report, language: Language) -> Report:
     """Remove the next steps that only spell out a button, and a finding that the next one says with advice."""
     commands = (*report.commands, *(finding.command for finding in report.findings))
     on_buttons = {f"{SLASH} {command}" for command in commands if label_shows(command, language)}

@@ -77,11 +77,11 @@ def render_header(
     request: Request,
     now_us: int,
     language: Language,
-    ahead: QueueEntry | None = None,
+    ahead: QueueEntry | None,
     *,
-    children: Sequence[Request] = (),
-    rollout_ahead: Request | None = None,
-    queue: QueueStatus | None = None,
+    children: Sequence[Request],
+    rollout_ahead: Request | None,
+    queue: QueueStatus | None,
 ) -> list[Block]:
     """Render the rows above the plan. Without `queue`, the request `ahead` is named only by its ID."""
     queue = queue or QueueStatus(now_us, (OtherChange(ahead),) if ahead else ())
@@ -456,9 +456,7 @@ def _render_phased_body(request: Request, language: Language, room: int) -> list
     return [*block_kit.merge_rich_text([*risks, *notes]), *effects, *phases]
 
 
-def fallbacks(
-    request: Request, language: Language, *, has_glass: bool = False, can_cancel: bool = True
-) -> list[RenderedCard]:
+def fallbacks(request: Request, language: Language, *, has_glass: bool, can_cancel: bool) -> list[RenderedCard]:
     """Return simpler cards to try if Slack rejects the blocks. They omit the plan, so approval needs the modal."""
     text = summary(request, language)
     shown = block_kit.context(f"{unescape(text)}\n{REJECTED.render(language)}")

@@ -36,10 +36,10 @@ class VerifiedCopy:
     is_outdated: bool
 
 
-def copy_verified(source: Path, target: Path, trust: TrustSources, owner: Owner | None = None) -> VerifiedCopy:
+def copy_verified(source: Path, target: Path, trust: TrustSources) -> VerifiedCopy:
     """Copy a database to a new file with mode 0600, which appears only once it is complete and verified.
 
-    The schema is left as it is. Root gives the file to `owner`, by default the owner of its directory.
+    The schema is left as it is. Root gives the file to the owner of its directory.
 
     Raises:
         UserError: The source is missing, damaged or altered, or the target exists or cannot be written.
@@ -48,7 +48,7 @@ def copy_verified(source: Path, target: Path, trust: TrustSources, owner: Owner 
         if os.path.lexists(name):
             raise UserError(EXISTS.format(path=name))
     with staged_copy(source, target, trust) as copy:
-        seal(copy.path, owner or expected_owner(target.parent))
+        seal(copy.path, expected_owner(target.parent))
         _publish(copy.path, target)
         sync_directory(target.parent)
     return VerifiedCopy(target, copy.log, copy.is_outdated)

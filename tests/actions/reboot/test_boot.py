@@ -134,7 +134,10 @@ def test_recovery_reads_storages_without_contacting_them(healthy, tmp_path, key)
 
 def test_storages_can_be_awaited_separately(healthy):
     cluster, facts = healthy
-    inactive, storages = {boot.STORAGE_STATUS: ""}, boot.storage_step(NODE, boot.active_storages(NODE, facts))
+    inactive, storages = (
+        {boot.STORAGE_STATUS: ""},
+        boot.storage_step(NODE, boot.active_storages(NODE, facts), minutes=None),
+    )
     assert cluster.shell(boot.recovery_step(NODE, facts, storages=False).argv[2], inactive) == (0, "")
     assert cluster.shell(storages.argv[2], inactive) == (NOT_YET, "storage nfs is not active")
     assert cluster.probe(storages) == (0, "")

@@ -153,7 +153,7 @@ def test_osds_are_ordered_before_the_monitor_but_only_the_shutdown_stops_them(
     tmp_path, steps, action, guard, unit_exit
 ):
     ceph = shutdown.Facts(NOT_QUERIED, PerNode({NODE: shutdown.CephNode(("mon.pve01", "osd.0", "osd.1"))}, {}))
-    pair = steps if action == "reboot" else boot.poweroff_steps(NODE, "boot", "true\n")
+    pair = steps if action == "reboot" else boot.poweroff_steps(NODE, "boot", "true\n", minutes=None)
     host = Host(tmp_path, boot.with_preparation(*pair, stop_order(ceph)))
     host.run(host.arm.argv)
     host.write(f"{STEP}.guard", guard)

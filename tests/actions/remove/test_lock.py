@@ -25,7 +25,7 @@ write() {{ echo "  config_version: $1" >corosync.conf; touch -d @$2 corosync.con
 pvecm() {{ if [ $1 = delnode ]; then lock 1001; write 7 1001; now=1002; else {meanwhile}; fi; }}
 write 6 1
 """
-    shell, flag, script, *words = quorum.lowering_argv(PVE05, 1)
+    shell, flag, script, *words = quorum.lowering_argv(PVE05, 1, suspend_qdevice=False)
     script = script.replace("/etc/pve", str(root)).replace("corosync-quorumtool -s", "echo Quorate: No")
     return subprocess.run([shell, flag, prelude + script, *words], cwd=root, capture_output=True, text=True, check=True)
 

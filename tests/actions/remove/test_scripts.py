@@ -190,7 +190,7 @@ def test_shared_line_keeps_other_host_names(root: Path, line: str, left: str | N
 @pytest.mark.parametrize(
     "argv",
     [
-        quorum.lowering_argv(PVE05, 1),
+        quorum.lowering_argv(PVE05, 1, suspend_qdevice=False),
         scripts.archive_and_remove(PVE05),
         scripts.remove_authorized_keys(PVE05),
         scripts.remove_known_hosts(("pve05",)),

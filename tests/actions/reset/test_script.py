@@ -34,7 +34,7 @@ esac""",
     "sshd": "echo port 2222",
     **dict.fromkeys(("pvecm", "pvesm", "ssh", "umount"), ""),
 }
-RESET = separation_argv("pve01", "ssh-ed25519 BOT")
+RESET = separation_argv("pve01", "ssh-ed25519 BOT", guests=(), storages=())
 RESET_STALE = separation_argv("pve01", guests=[101], storages=["nfs"])
 RESUME_HA = "systemctl kill --signal=CONT pve-ha-lrm"
 

@@ -252,7 +252,7 @@ def test_repair_is_never_killed_and_its_versions_are_in_the_plan_and_the_audit_h
     assert "qemu-server 9.1.3 -> 9.1.3" in plan_text(plan, "en")
 
     created = Entry(1, 0, EventType.REQUEST_CREATED, "U1", "lab", "updates", "r", None, "", "", "", {"plan": plan.text})
-    history = history_report("r", [created], {}, DisplayContext(None, {}))
+    history = history_report("r", [created], {}, DisplayContext(None, {}), is_cut_short=False)
     assert [block.lines for block in history.code] == ["qemu-server 9.1.3 -> 9.1.3"]
 
 

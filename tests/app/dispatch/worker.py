@@ -76,7 +76,7 @@ def main(task: WorkerSpec, pipe: Connection) -> None:
     _log_to(task.log)
     faulthandler.register(signal.SIGUSR1)
     with ExitStack() as last:
-        engine = last.enter_context(server._open_database(task.config))
+        engine = last.enter_context(server._open_database(task.config, current=None))
         pool = last.enter_context(ThreadPoolExecutor(4, "worker"))
         services = build_services(task, engine, [last.enter_context(task.reached(name)) for name in task.clusters])
         inbox = SqlInbox(engine, now_us)
@@ -99,7 +99,7 @@ def build_services(task: WorkerSpec, engine: Engine, reached: Sequence[Cluster])
     clusters = {cluster.name: cluster for cluster in reached}
     processor = CommandProcessor(clusters, ACTIONS, task.rules)
     services = build_approval_services(
-        task.config, engine, clusters, processor, cast("SlackDirectory", OpenDirectory())
+        task.config, engine, clusters, processor, cast("SlackDirectory", OpenDirectory()), origin=None
     )
     return replace(services, dispatcher=_with_short_intervals(task, services.dispatcher))
 

@@ -184,7 +184,7 @@ def test_the_way_back_into_a_pool_of_800_gib_with_150_used(guests, found):
     elsewhere = gather_facts(*guests, line="evacuate pve02").placement.configs
     configs = replace(elsewhere, by_node={**elsewhere.by_node, **facts.placement.configs.by_node})
     model = replace(facts, placement=replace(facts.placement, configs=configs)).of(args()).model
-    findings = check_return(model, "pve01", [100, 101])
+    findings = check_return(model, "pve01", [100, 101], versions=False)
     assert alarms(findings) == found
     assert all(finding.override == "space" for finding in findings if finding.blocks)
 

@@ -65,7 +65,7 @@ CASES = {
 def test_whole_and_filtered_log_give_the_same_findings(log, codes):
     filtered = "\n".join(line for line in log.splitlines() if re.search(FREEZE_LINES, line))
     for text in (log, filtered):
-        assert [finding.code for finding in check_freeze(text, VM)] == codes
+        assert [finding.code for finding in check_freeze(text, VM, has_copy=True)] == codes
 
 
 @pytest.mark.parametrize(

@@ -44,7 +44,9 @@ def snapshot(name, at_s=OLD, job="100-0", pool="rpool/data"):
 
 
 def replicas(config, listings, kind="qemu"):
-    return find_replicas({100: parse_needs(kind, config)}, JOBS, Storages.parse(output(STORAGES)), listings)
+    return find_replicas(
+        {100: parse_needs(kind, config)}, JOBS, Storages.parse(output(STORAGES)), listings, evidence=None
+    )
 
 
 def replica(config, lines, kind="qemu"):

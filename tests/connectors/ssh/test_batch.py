@@ -176,7 +176,7 @@ def test_a_round_too_large_for_one_exec_is_split(server, count, length):
 
 def test_sshd_accepts_the_longest_line(server):
     calls = [call("printf", letter * (MAX_LINE_BYTES // 2 - 1500)) for letter in "ab"]
-    assert len(batch_line(calls, sudo=False)) > MAX_LINE_BYTES - 1000
+    assert len(batch_line(calls, sudo=False, reader=None)) > MAX_LINE_BYTES - 1000
     with server.nodes() as nodes:
         assert printed(nodes.ask(calls)) == [read.argv[1] for read in calls]
     assert server.execs == 1

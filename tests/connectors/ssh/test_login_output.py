@@ -82,7 +82,7 @@ def test_a_command_that_ignores_term_is_still_killed(sshd):
 
 
 def test_a_forced_command_with_a_list_of_exact_lines_refuses_once(sshd):
-    allowed = shlex.quote(build_command_line(("echo", "a"), 10, sudo=False, reads=False))
+    allowed = shlex.quote(build_command_line(("echo", "a"), 10, sudo=False, reads=False, marked=False))
     with log_in(sshd, f'[ "$SSH_ORIGINAL_COMMAND" = {allowed} ] || {{ echo >>~/refused; exit 1; }}; {RUN}') as nodes:
         assert [run_one(nodes, "echo", "a").stdout for _ in range(3)] == ["a\n"] * 3
     assert (sshd.folder / "refused").read_text() == "\n"

@@ -32,7 +32,7 @@ def search(*words: str, reach: ReadAccess = FULL_ACCESS) -> HistorySearch:
 
 
 def report(page: HistoryPage, found: HistorySearch) -> Report:
-    return slack_report(page, found, DisplayContext(UTC, {}), is_first=True)
+    return slack_report(page, found, DisplayContext(UTC, {}), is_first=True, now_us=None)
 
 
 def codes(answer: Report) -> list[str]:

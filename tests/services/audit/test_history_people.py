@@ -18,7 +18,7 @@ def test_name_selects_all_accounts_whatever_its_case():
     records = SimpleNamespace(participants=lambda: [Participant("T1/U1", "Alice")])
     caller = Caller(Scope.ALL, frozenset({"T1/U2"}), FULL_ACCESS, Calendar.at(1))
     args = SearchArgs((Selector("requester:alice"), Selector("approver:me")))
-    query = resolve_search(args, None, caller, values, records).query
+    query = resolve_search(args, None, caller, values, records, nodes=None).query
     assert (query.requesters, query.approvers) == (ALICE, caller.accounts)
 
 

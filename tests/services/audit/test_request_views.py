@@ -93,10 +93,10 @@ class Story:
         page = Page(tuple(self.entries))
         reports = {
             "summary": [self.summary()],
-            "timeline": [history_report(self.request.id, self.entries, {}, reader)],
-            "table": [page_report(page, 1, "audit", reader)],
+            "timeline": [history_report(self.request.id, self.entries, {}, reader, is_cut_short=False)],
+            "table": [page_report(page, 1, "audit", reader, runs=())],
             "paragraphs": [page_report(page, 1, "audit", reader, runs=[(entry,) for entry in self.entries])],
-            "events": [event_report(entry, None, reader) for entry in self.entries],
+            "events": [event_report(entry, None, reader, is_full=False, printed="") for entry in self.entries],
         }
         return {name: "\n".join(map(text_of, shown)) for name, shown in reports.items()}
 
@@ -131,10 +131,10 @@ def test_every_screen_has_the_title_the_key_command_and_the_request():
 
 def test_exact_script_is_one_button_from_its_event():
     entry = Story().run().entries[-2]
-    assert [button.line for button in event_report(entry, None, READER).buttons] == [
+    assert [button.line for button in event_report(entry, None, READER, is_full=False, printed="").buttons] == [
         f"audit show {entry.seq} --view full"
     ]
-    assert event_report(entry, None, READER, is_full=True).code[0].lines == shlex.join(STOP.argv)
+    assert event_report(entry, None, READER, is_full=True, printed="").code[0].lines == shlex.join(STOP.argv)
 
 
 def test_team_command_is_shown_whole_even_if_it_is_a_script():

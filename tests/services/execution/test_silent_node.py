@@ -24,7 +24,7 @@ pytestmark = pytest.mark.integration
 __all__ = ["runner_env"]
 LONG = replace(WORK, timeout_s=1800)
 PLAIN_WAIT = replace(WAIT, disrupts=())
-REBOOT = guarded_reboot_steps(PVE01, "boot", "true")
+REBOOT = guarded_reboot_steps(PVE01, "boot", "true", minutes=None)
 
 
 class Dying(Scenario):
@@ -151,7 +151,7 @@ def test_the_bmc_is_not_asked_about_a_node_that_responds_or_is_away_as_planned(r
     [
         ((INSTALL, *REBOOT, WAIT, WORK, WAIT), [1, 2]),
         ((WAIT, *REBOOT), [0, 1, 2]),
-        ((WORK, *poweroff_steps(PVE01, "boot", "true")), [1, 2]),
+        ((WORK, *poweroff_steps(PVE01, "boot", "true", minutes=None)), [1, 2]),
         ((replace(WORK, on="pve02", argv=("pvenode", "wakeonlan", PVE01)), PLAIN_WAIT), [1]),
     ],
 )

@@ -47,7 +47,7 @@ class Site:
 
     def run(self, line: str, who: User = ALICE) -> Response:
         processor = CommandProcessor({PROD: SimulatedNodes(self.cluster).as_cluster()}, ACTIONS, self.rules)
-        return with_snoozes(processor, self.engine, lambda: self.at_us).process(line, who)
+        return with_snoozes(processor, self.engine, lambda: self.at_us, config=None).process(line, who)
 
     def report(self, line: str) -> Report:
         response = self.run(line)

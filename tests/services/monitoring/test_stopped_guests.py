@@ -56,7 +56,7 @@ class Watch(MonitorHarness):
 
     def run(self, line, user=ALICE):
         processor = CommandProcessor({PROD: SimulatedNodes(self.cluster).as_cluster()}, ACTIONS, self.rules)
-        return with_snoozes(processor, self.engine, self.now_us).process(line, user)
+        return with_snoozes(processor, self.engine, self.now_us, config=None).process(line, user)
 
     def write(self, **fields):
         self.cluster.change(lambda state: pmxcfs.write(state, "new02", **fields))

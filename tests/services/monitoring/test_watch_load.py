@@ -44,7 +44,7 @@ def test_round_needs_few_calls_of_sudo(batches):
 def test_each_batch_fits_one_exec_of_the_root_login(batches):
     """Without the reader, the scripts themselves are on the command line."""
     for calls in batches:
-        assert len([*split_batches(calls, sudo=False)]) == 1
+        assert len([*split_batches(calls, sudo=False, reader=None)]) == 1
 
 
 def test_round_starts_few_processes_with_many_guests(batches, tmp_path):

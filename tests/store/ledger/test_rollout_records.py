@@ -221,5 +221,5 @@ def test_history_calls_a_failed_rollout_halted_as_its_card_does(engine, requests
     query, reader = HistoryQuery(AuditQuery()), DisplayContext(UTC, {})
     with read_tx(engine) as connection:
         page = search_history(connection, query, None, 10, None)
-    (table,) = table_report(page, HistorySearch(query, ""), reader).tables
+    (table,) = table_report(page, HistorySearch(query, ""), reader, is_first=True, now_us=None).tables
     assert {row[-1]: row[-2].render("en") for row in table.rows} == {"all": "halted", "all-0": "failed"}

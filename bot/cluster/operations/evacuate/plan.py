@@ -51,7 +51,7 @@ def replication_wait(on: NodeName, vmid: int, label: str, target: NodeName, wait
     return Step(on, REPLICATES.format(guest=label), argv, timeout_s=wait_s, wait=True)
 
 
-def migration_step(evac: Evacuation, group: GuestGroup, target: NodeName, guard_lines: Sequence[str] = ()) -> Step:
+def migration_step(evac: Evacuation, group: GuestGroup, target: NodeName, guard_lines: Sequence[str]) -> Step:
     """Return the step that migrates a guest, or has HA start to. HA takes the rest of the group along.
 
     `guard_lines` are added to the step's guard.

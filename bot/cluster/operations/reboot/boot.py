@@ -65,7 +65,7 @@ def reboot_steps(
 
 
 def guarded_reboot_steps(
-    node: NodeName, boot_id: str, guard: str, *, kernel: str = "", minutes: int | None = None
+    node: NodeName, boot_id: str, guard: str, *, kernel: str = "", minutes: int | None
 ) -> tuple[Step, Step]:
     """Return `reboot_steps` with `guard` as their only check."""
     minutes = minutes or DEFAULT_WAIT_MINUTES
@@ -84,7 +84,7 @@ def guarded_reboot_steps(
     return arm, Step(node, title, probe, timeout_s=minutes * 60, wait=True, disrupts=(node,))
 
 
-def poweroff_steps(node: NodeName, boot_id: str, guard: str, minutes: int | None = None) -> tuple[Step, Step]:
+def poweroff_steps(node: NodeName, boot_id: str, guard: str, minutes: int | None) -> tuple[Step, Step]:
     """Return the step that arms a power-off behind `guard`, and the wait until the node stops responding."""
     arm = Step(
         node,
@@ -133,7 +133,7 @@ def _for_poweroff(script: str) -> str:
     return script
 
 
-def departure_steps(node: NodeName, facts: Facts, minutes: int | None = None) -> Iterator[Step]:
+def departure_steps(node: NodeName, facts: Facts, minutes: int | None) -> Iterator[Step]:
     """Wait on a peer, if there is one, until the node has left the membership. sshd stops long before corosync."""
     for peer in facts.online_peers(node)[:1]:
         line = _HAS_LEFT.replace("@ID@", f"0x{facts.ids[node]:08x}").replace("@NODE@", node)
@@ -174,7 +174,7 @@ def cold_start_step(node: NodeName, minutes: int, *also: str) -> Step:
     return _wait_step(node, WAIT_SERVICES.format(node=node), "wait-ready", (*lines, *also), minutes)
 
 
-def storage_step(node: NodeName, storages: Sequence[str], minutes: int | None = None) -> Step:
+def storage_step(node: NodeName, storages: Sequence[str], minutes: int | None) -> Step:
     """Return a wait until `storages` are active on the node."""
     return _wait_step(node, WAIT_STORAGES.format(node=node), "wait-storages", _storage_lines(node, storages), minutes)
 

@@ -145,7 +145,7 @@ def _lines_about(log: str, vmid: int) -> Iterator[str]:
             yield line
 
 
-def check_freeze(log: str, guest: GuestEntry, *, has_copy: bool = True) -> list[Finding]:
+def check_freeze(log: str, guest: GuestEntry, *, has_copy: bool) -> list[Finding]:
     """Return the worst first: a Problem for a failed thaw, a warning for a failed freeze, a note for a disabled one.
 
     Without `has_copy`, the task made no snapshot or backup, so only the thaw matters.

@@ -155,7 +155,7 @@ def find_replicas(
     replication: Replication,
     storages: Storages,
     snapshots: PerNode[ReplicaSnapshots],
-    evidence: ReplicaEvidence | None = None,
+    evidence: ReplicaEvidence | None,
 ) -> dict[int, dict[NodeName, Replica]]:
     """Return the replicas by guest and target, for each of `guests` that has a job and needs a local disk.
 

@@ -87,7 +87,7 @@ def vmlist(now: ClusterState, node: str) -> str:
     return f'{{\n"version": 3,\n"ids": {{\n{rows}}}\n\n}}\n'
 
 
-def rrd(now: ClusterState, node: str, clock: float, offsets_s: Mapping[str, float] | None = None) -> str:
+def rrd(now: ClusterState, node: str, clock: float, offsets_s: Mapping[str, float] | None) -> str:
     """Render the guest lines of /etc/pve/.rrd, each stamped by its node's clock, omitting those of offline nodes."""
     ring, lines = now.last_seen(node), []
     paused = dict(now.paused_guests)
