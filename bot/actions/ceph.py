@@ -152,7 +152,7 @@ def _with_detail(args: CephArgs, finding: Finding, detail: CephHealthDetail | No
     """Show the details for which other reports refer to this one."""
     finding = replace(finding, command="")
     if finding.fix == SEE_DETAIL:
-        finding = replace(finding, fix=None if detail and detail.is_complete else _USE_SHELL)
+        finding = replace(finding, fix=None if detail and detail.by_check else _USE_SHELL)
     check = ceph_check_of(finding)
     if detail is None or (check in _NAMED_IN_TEXT and not args.all):
         return finding

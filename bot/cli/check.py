@@ -32,7 +32,7 @@ from bot.commands.reads.node_reads import NodeRead
 from bot.commands.replies.approval_summary import check_routine
 from bot.config.loader import Config, ConfigError, resolve_secret, secret_references
 from bot.config.open_changes import check_disabled_changes, check_open_changes
-from bot.connectors.ssh.messages import ADDRESS_FAILURES, SUDO_REFUSED, reader_command
+from bot.connectors.ssh.messages import ADDRESS_FAILURES, READER_OUTDATED, SUDO_REFUSED, reader_command
 from bot.connectors.ssh.nodes import Login, SshProbe
 from bot.core.action import CommandResult, Finding, Json, NodeUnreachableError, Severity
 from bot.core.command_names import name_command
@@ -298,7 +298,9 @@ def check_reads(
     timed_out = [read for read, answer in failed.items() if is_timeout(answer)]
     if len(timed_out) > 1:  # each error names its own command
         failed |= dict.fromkeys(timed_out, NodeUnreachableError(_TIMED_OUT))
-    fatal_reasons = {str(answer) for read, answer in failed.items() if read.is_required}
+    required = (answer for read, answer in failed.items() if read.is_required)
+    # An outdated reader is normal after an upgrade, whichever reads it lacks.
+    fatal_reasons = {str(answer) for answer in required if answer.text.code != READER_OUTDATED.code}
     fatal = {read: answer for read, answer in failed.items() if str(answer) in fatal_reasons}
     yield from _refused_reads(node, login, fatal)
     if optional := [read for read in failed if read not in fatal]:

@@ -30,7 +30,7 @@ def check_privileges(
         pass  # reported with those reads
     elif probe.reader_version != login.reader.version:
         why = reader_error(READER_OUTDATED, login).text
-        yield Finding(Severity.WARNING, _OUTDATED.format(node=probe.node, why=why), _LIGHTER)
+        yield Finding(Severity.WARNING, _OUTDATED.format(node=probe.node, why=why))
     elif not is_read_only:
         yield Finding(Severity.WARNING, NO_CHANGES.format(node=probe.node, why=_READ_ONLY_LOGIN), _ENABLE)
     elif not excess:
@@ -85,7 +85,6 @@ _ENABLE = Text(
 )
 _ONLY_READER = Text("{node}: sudo lets {user} run only the reader, which is up to date", code="check.reader-ready")
 _OUTDATED = Text("{node}: {why}", code="check.reader-outdated")
-_LIGHTER = Text("With an older reader, the health watch can use more CPU time and write more to the node's journal")
 _UNSAFE_RULES = Text(
     "{node}: the per-command sudo rules of {user} are unsafe: whoever has the bot's key can become root",
     code="check.sudo-rules-unsafe",

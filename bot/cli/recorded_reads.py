@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 import shlex
 
-from bot.actions.logs.journal import Journal, drop_note_lines
+from bot.actions.logs.journal import Journal
 from bot.cli import config_filters as config
 from bot.cli.config_filters import Filter, Hide, Keys, after, document, each_line, files, sections, setting, whole
 from bot.cluster.host import boot_state, identity
@@ -113,7 +113,7 @@ FILTERS: dict[str, Filter] = {
     "HaResources": sections(_HA_RESOURCE),
     "HaRules": files(dict.fromkeys(("/etc/pve/ha/rules.cfg", "/etc/pve/ha/groups.cfg"), sections(_HA_RULE))),
     "Identity": files({"/proc/sys/kernel/hostname": _unchanged, identity.CONF: config.corosync_conf}),
-    "Journal": lambda text, _hide: Journal.MASKS.apply(drop_note_lines(text)),
+    "Journal": lambda text, _hide: Journal.MASKS.apply(text),
     "Kernels": lambda text, _hide: re.sub(r"(?m)^(GRUB_DEFAULT=[^#\n]*)#.*", r"\1", text),
     "KeyLists": files(
         {key_lists.LOGINS: each_line(config.authorized_key), key_lists.HOSTS: each_line(config.known_host)}

@@ -87,15 +87,15 @@ def report_graph(subject: str, line: str, history: PerNode[RrdHistory]) -> Repor
         findings = tuple(Finding(Severity.NOTE, _NOT_READ.format(node=node, why=why)) for node, why in errors)
         headline = _NOT_CHECKED.format(subject=subject)
         return Report(Severity.UNKNOWN, headline, findings=findings, data={"graph": None}, buttons=back)
-    copies = sorted(history.by_node.values(), key=lambda copy: (not copy.by_name, copy.lacks_peaks))
+    copies = sorted(history.by_node.values(), key=lambda copy: not copy.by_name)
     panels = list(_build_panels(copies))
     if not panels:
         return Report(Severity.NOTE, _NO_DATA.format(subject=subject), data={"graph": {}}, buttons=back)
     headline = _HEADLINE.format(subject=subject)
     lines = {name: each for panel in panels for name, each in panel.lines.items()}
     leading = next(iter(lines.values()))  # the CPU, which is recorded whenever anything runs
-    findings = tuple(_describe_limits(leading, history, lacks_peaks=copies[0].lacks_peaks))
-    pairs = [pair for panel in panels for pair in _summarize(panel, lacks_peaks=copies[0].lacks_peaks)]
+    findings = tuple(_describe_limits(leading))
+    pairs = [pair for panel in panels for pair in _summarize(panel)]
     if gap_minutes := _count_gap_minutes(leading):
         pairs.append((_GAPS, _format_duration(gap_minutes)))
     figures = (_PAIR.format(name=name, value=value) for name, value in pairs)
@@ -138,24 +138,19 @@ def _count_gap_minutes(line: _Line) -> int:
     return line.averages.count(None) - sum(minutes for minutes in ends if minutes <= _MARGIN_MINUTES)
 
 
-def _describe_limits(line: _Line, history: PerNode[RrdHistory], *, lacks_peaks: bool) -> Iterator[Finding]:
-    # An older reader never has the unfinished half hour.
-    if line.minutes_behind > _MARGIN_MINUTES + (30 if lacks_peaks else 0):
+def _describe_limits(line: _Line) -> Iterator[Finding]:
+    if line.minutes_behind > _MARGIN_MINUTES:
         yield Finding(Severity.NOTE, _ENDS_EARLY.format(duration=_format_duration(line.minutes_behind)))
-    if lacks_peaks:
-        nodes = [node for node, copy in history.by_node.items() if copy.lacks_peaks]
-        yield Finding(Severity.NOTE, _ONLY_AVERAGES.format(nodes=", ".join(nodes)), _UPDATE_READER)
 
 
 def _format_duration(minutes: int) -> Text:
     return (_DURATION if minutes >= 60 else _MINUTES).format(hours=minutes // 60, minutes=minutes % 60)
 
 
-def _summarize(panel: _Panel, *, lacks_peaks: bool) -> Iterator[tuple[Text, Text]]:
+def _summarize(panel: _Panel) -> Iterator[tuple[Text, Text]]:
     for name, line in panel.lines.items():
         values = _recorded(line.averages)
-        template = _SUMMARY_OF_AVERAGES if lacks_peaks else _SUMMARY
-        summary = template.format(mean=_format(fmean(values), panel), peak=_format(line.peak, panel))
+        summary = _SUMMARY.format(mean=_format(fmean(values), panel), peak=_format(line.peak, panel))
         legend = panel.resource.lines[name]
         if legend is None and line.peak not in {min(values), line.current}:
             summary = _add_peak_time(summary, line)
@@ -237,16 +232,10 @@ _NO_DATA = Text("Proxmox VE has no statistics of {subject} for the last 24 hours
 _NOT_CHECKED = Text("The statistics of {subject} were not checked")
 _NOT_READ = Text("{node}: statistics not checked: {why}", code="graph.not-checked")
 _SUMMARY = Text("average {mean}, peak {peak}")
-_SUMMARY_OF_AVERAGES = Text("average {mean}, peak at least {peak}")
 _WITH_CURRENT = Text("now {current}, {summary}")
 _PEAK_TIME = Text("{summary} ({age})")
 _ROUGH_PEAK_TIME = Text("{summary} (about {age})")
 _ENDS_EARLY = Text("No data for the last {duration}", code="graph.ends-early")
-_ONLY_AVERAGES = Text(
-    "The outdated reader on {nodes} gives only half-hour averages, which hide short peaks and the latest minutes",
-    code="graph.only-averages",
-)
-_UPDATE_READER = Text("To update it, run on the bot's host: `sudo pve-cluster-bot init root@ADDRESS --read-only`")
 _PAIR = Text("{name}: {value}")
 _GAPS, _DURATION = Text("Without data"), Text("{hours} h {minutes} min")
 _MINUTES = Text("{minutes} min")

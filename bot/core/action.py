@@ -77,18 +77,12 @@ class CommandResult:
 
 @dataclass(frozen=True)
 class RemoteCommand:
-    """A read-only command for one node. The timeout is also enforced there. Each stream is cut at `max_bytes`.
-
-    A `replacement` runs instead of `argv`, unless the node's reader or sudo rules refuse it. The
-    `earlier_replacements` are then tried in their order.
-    """
+    """A read-only command for one node. The timeout is also enforced there. Each stream is cut at `max_bytes`."""
 
     node: NodeName
     argv: tuple[str, ...]
     timeout_s: int = READ_TIMEOUT_S
     max_bytes: int = field(default=MAX_OUTPUT_BYTES, compare=False)
-    replacement: tuple[str, ...] = field(default=(), compare=False)
-    earlier_replacements: tuple[tuple[str, ...], ...] = field(default=(), compare=False)
 
 
 class NodeUnreachableError(UserError):
@@ -105,30 +99,16 @@ class ParseError(BotError, ValueError):
 class Fact(Protocol):
     """Information read from a node: `ARGV` is the command, and `parse` reads its output or raises `ParseError`.
 
-    An optional `MAX_BYTES` raises the cap on its output. `BRIEF_ARGV` is a command that prints only the lines that
-    `parse` uses; `ARGV` is its fallback. With `CLUSTER_WIDE = True`, `status`, `diagnose` and the health watch read it
-    from one member of each partition, so `ConfigDigest` should cover its files. Plans share only `NodeMetrics`.
+    An optional `MAX_BYTES` raises the cap on its output. With `CLUSTER_WIDE = True`, `status`, `diagnose` and the
+    health watch read it from one member of each partition, so `ConfigDigest` should cover its files. Plans share only
+    `NodeMetrics`.
     In any command, equal outputs of a cluster-wide fact are parsed once, so `parse` must not depend on the node.
-
-    A released `ARGV` never changes, because installed readers know only that command. Add a `REPLACEMENT_ARGV`, which
-    runs instead wherever the node allows it. To change a released replacement, keep its command in
-    `EARLIER_REPLACEMENTS`, newest first. `parse` must accept the output of each. In a read with arguments,
-    `REPLACEMENT_COMMAND` replaces the words of its `COMMAND`.
     """
 
     ARGV: ClassVar[tuple[str, ...]]
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self: ...
-
-
-def replacement_of(fact: type, argv: tuple[str, ...]) -> tuple[str, ...]:
-    """Return the command that replaces `argv` for this fact, or else an empty tuple."""
-    command = getattr(fact, "COMMAND", ())
-    replacement = getattr(fact, "REPLACEMENT_COMMAND", ())
-    if replacement and argv[: len(command)] == command:
-        return (*replacement, *argv[len(command) :])
-    return getattr(fact, "REPLACEMENT_ARGV", ()) if argv == getattr(fact, "ARGV", None) else ()
 
 
 class ApiFact(Protocol):

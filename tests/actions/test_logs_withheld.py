@@ -1,6 +1,5 @@
 """Settings that other reads withhold do not come back through the journal or a task log."""
 
-import gzip
 import json
 from pathlib import Path
 from types import SimpleNamespace
@@ -20,7 +19,7 @@ from tests.support.journal_files import JournalNodes, entry
 
 TESTS = Path(__file__).parents[1]
 REAL = json.loads((TESTS / "data/logged-settings.json").read_text())
-LOGINS = ["root", "reader", "released reader"]
+LOGINS = ["root", "reader"]
 UPDATE = "<root@pam> update VM 100:"
 # Each message, with the text that is masked between « and ».
 MESSAGES = [
@@ -63,11 +62,7 @@ def shown(message):
 
 
 def journal_nodes(folder, login, entries):
-    program = ""
-    if login == "released reader":
-        reader = TESTS / "release/upgrade_fixture/1cdcae78/reader.json.gz"
-        program = json.loads(gzip.decompress(reader.read_bytes()))["program"]
-    return JournalNodes(folder, {"pve01": entries}, as_root=login == "root", program=program)
+    return JournalNodes(folder, {"pve01": entries}, as_root=login == "root")
 
 
 def lines_in(stdout):
@@ -97,11 +92,6 @@ def test_long_note_takes_no_line_of_another_entry(tmp_path, login):
 def test_reason_survives_a_long_qemu_command(tmp_path):
     message = f"start failed: command '/usr/bin/kvm «-id 100{' -device a' * 400}»' failed: got timeout"
     assert texts(run(journal_nodes(tmp_path, "reader", [entry(1, logged(message))]), "logs")) == [shown(message)]
-
-
-def test_unit_that_the_released_reader_lacks_names_the_update(tmp_path):
-    result = run(journal_nodes(tmp_path, "released reader", []), "logs --unit pve-dbus-vmstate")
-    assert "--read-only" in result.finding("logs.not-read").text.render("en")
 
 
 def test_journal_lines_of_findings_withhold_settings(tmp_path):

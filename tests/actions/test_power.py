@@ -127,7 +127,7 @@ def test_without_quorum_ha_is_not_promised():
 
 
 def test_hung_member_can_be_cut_and_its_vote_is_counted():
-    result = ask(OFF, Power.ON, *SILENT_MEMBER, answering("", "/cluster/resources", without_status))
+    result = ask(OFF, Power.ON, *SILENT_MEMBER, answering("", "cluster-resources", without_status))
     assert "power.hung-member" in result.alarms
     assert (result.plan.before.present, result.plan.after.present) == (3, 2)
 

@@ -11,13 +11,12 @@ from bot.app.factories.base import node_reader
 from bot.cluster.health.nodes.time_sync import TimeSync
 from bot.commands.reads.allowed_reads import list_allowed_reads
 from bot.connectors.ssh.reader import Reader, sudoers_rule
-from bot.connectors.ssh.sudoers import sudoers_line
 from tests.cli.node import NEEDED, USER, Node, running_node, skip_reason
 from tests.cli.shell import SLACK, Shell, ShellResult
-from tests.support.released_sudoers import released_sudoers
+from tests.support.unsafe_sudo import per_command_rule
 
 pytestmark = [pytest.mark.integration, pytest.mark.skipif(bool(skip_reason()), reason=str(skip_reason()))]
-LINES = tuple(line.replace("pvebot", USER, 1) for line in released_sudoers("0.4.0"))
+LINES = tuple(per_command_rule(USER, read.argv) for read in NEEDED if read.is_required)
 MEMBERS = ("cat", "/etc/pve/.members")
 
 
@@ -79,7 +78,7 @@ def test_non_root_user_without_sudo_gets_both_remedies(node: Node, shell: Shell)
     assert ran.code == 1
 
 
-def test_per_command_rules_still_work_but_are_called_unsafe(node: Node, shell: Shell) -> None:
+def test_per_command_rules_are_called_unsafe(node: Node, shell: Shell) -> None:
     node.allow(*LINES)
     ran = checked(shell, node, USER, sudo=True)
     assert ran.bad == []
@@ -88,7 +87,7 @@ def test_per_command_rules_still_work_but_are_called_unsafe(node: Node, shell: S
 
 
 def test_denied_command_is_reported_without_advising_an_unsafe_rule(node: Node, shell: Shell) -> None:
-    node.allow(*(line for line in LINES if line != sudoers_line(USER, MEMBERS)))
+    node.allow(*(line for line in LINES if line != per_command_rule(USER, MEMBERS)))
     ran = checked(shell, node, USER, sudo=True)
     (bad,) = ran.bad
     assert bad["message"].startswith("pve01: cannot run `cat /etc/pve/.members`")
@@ -137,7 +136,7 @@ def test_missing_program_is_reported_with_its_dependents(node: Node, shell: Shel
         if one.argv[0] == "dpkg-query" and one.is_required
     ]
     assert [bad["message"] for bad in ran.bad] == words
-    runs = [one for one in NEEDED if one.argv[0] == "dpkg-query" and (one.is_required or not sudo)]  # under old rules
+    runs = [one for one in NEEDED if one.argv[0] == "dpkg-query" and (one.is_required or not sudo)]
     assert node_codes(ran).count("check.program-missing") == len(runs)
     assert all("Install dpkg-query on 127.0.0.1" in bad["fix"] for bad in ran.bad)
     assert ran.code == 1

@@ -4,7 +4,6 @@ import json
 
 import pytest
 
-from bot.app.factories.base import node_reader
 from bot.cluster.pve.rrd_history import MINUTES, RrdHistory
 from bot.cluster.usage_graph import report_graph
 from bot.core.action import CommandResult, ParseError, PerNode, Severity
@@ -88,25 +87,9 @@ def test_gap_at_the_end_is_named_to_the_minute():
     assert "No data for the last 35 min" in report.attachment.alt.render("en")
 
 
-def test_older_reader_claims_no_peak():
-    older = history("pve8-busy-now-older-reader")
-    report = graph(older)
-    assert (codes(report), cpu_line(report)) == (["graph.only-averages"], "average 5%, peak at least 5%")
-    assert graph(older, history("pve8-busy-now")) == graph(history("pve8-busy-now"))
-
-
 def test_peak_that_only_the_second_copy_saw_counts():
     copies = [RrdHistory({"cpu": (0.1,) * MINUTES}, peaks={"cpu": (peak,) * MINUTES}) for peak in (0.2, 0.9)]
     assert graph(*copies).data["graph"]["cpu"]["peak"] == 90
-
-
-@pytest.mark.parametrize("command", [RrdHistory.COMMAND, RrdHistory.REPLACEMENT_COMMAND], ids=["released", "current"])
-def test_reader_has_both_reads(command):
-    assert node_reader().command((*command, "vm", "100"), 20)
-
-
-def test_released_read_keeps_its_name_in_installed_readers():
-    assert "RrdHistory.05512b7cd771" in node_reader().command(RrdHistory.argv("vm", "100"), 20)
 
 
 def test_no_statistics_give_no_picture():

@@ -47,8 +47,8 @@ def root():
         yield Path(path)
 
 
-def report_of(node, command=RrdHistory.REPLACEMENT_COMMAND):
-    return graph(RrdHistory.parse(node.read(command)))
+def report_of(node):
+    return graph(RrdHistory.parse(node.read()))
 
 
 @pytest.mark.parametrize("kind", ["vm", "node"])
@@ -131,15 +131,5 @@ def test_file_of_an_earlier_upgrade_adds_nothing(root):
     node = RrdNode(root)
     node.record(8, lambda _age: 1, oldest=4000, newest=3000)
     node.record(9, lambda _age: IDLE)
-    for command in (RrdHistory.COMMAND, RrdHistory.REPLACEMENT_COMMAND):
-        report = report_of(node, command)
-        assert (cpu_line(report), codes(report)) == ("now 5%, average 5%, peak 5%", [])
-
-
-@pytest.mark.parametrize(("layout", "notes"), [("8", ["graph.only-averages"]), ("9", [])])
-def test_older_reader_says_what_it_misses(root, layout, notes):
-    node = RrdNode(root)
-    LAYOUTS[layout](node, busy(0, 15))
-    report = report_of(node, RrdHistory.COMMAND)
-    assert codes(report) == notes
-    assert ("peak 100%" in cpu_line(report)) is (layout == "9")
+    report = report_of(node)
+    assert (cpu_line(report), codes(report)) == ("now 5%, average 5%, peak 5%", [])

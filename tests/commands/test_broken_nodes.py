@@ -199,7 +199,7 @@ def test_the_folder_of_a_renamed_member_is_no_leftover():
 def test_a_read_only_root_is_read_from_the_mount_table(options, is_read_only, tmp_path):
     mounts = tmp_path / "mounts"
     mounts.write_text(f"none /run/credentials tmpfs ro 0 0\n/dev/mapper/pve-root / ext4 {options} 0 0\n")
-    argv = [word.replace("/proc/mounts", str(mounts)) for word in RootInodes.REPLACEMENT_ARGV]
+    argv = [word.replace("/proc/mounts", str(mounts)) for word in RootInodes.ARGV]
     output = subprocess.run(argv, capture_output=True, text=True, check=True).stdout
     assert RootInodes.parse(CommandResult("pve01", 0, output)).is_read_only == is_read_only
 

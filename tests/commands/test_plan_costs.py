@@ -13,7 +13,6 @@ from bot.cluster.health.facts import field_of
 from bot.cluster.health.host.multipath import MultipathMaps
 from bot.cluster.host.clock import Clock
 from bot.cluster.host.logs.kernel_log import KernelLog
-from bot.cluster.links import state as links
 from bot.cluster.operations.evacuate import placement
 from bot.cluster.operations.guests import facts as guest_facts
 from bot.cluster.operations.reboot import gates
@@ -37,7 +36,6 @@ SIZE, GUESTS_PER_NODE = 12, 10
 LARGE = ClusterState(
     Layout(nodes=tuple(f"pve{n + 1:02d}" for n in range(SIZE)), has_qdevice=False, guests_per_node=GUESTS_PER_NODE)
 )
-BRIEF, FULL = links.LinkStats.BRIEF_ARGV, links.LinkStats.ARGV
 
 
 @cache
@@ -155,20 +153,6 @@ def test_a_reboot_is_planned_without_apt():
     assert nodes.asked(PendingUpgrade.ARGV) == []
 
 
-@pytest.mark.parametrize(
-    "edit",
-    [
-        failing(messages.SUDO_REFUSED, ["pve03"], "link-stats"),
-        rewriting(["pve03"], [BRIEF], lambda _text: "garbage\n"),
-    ],
-    ids=["refused", "unparsable"],
-)
-def test_a_plan_falls_back_to_the_full_link_statistics(edit):
-    nodes = Nodes(edit=edit)
-    assert run(nodes, "reboot pve03").codes == run(Nodes(), "reboot pve03").codes
-    assert (nodes.asked(BRIEF), nodes.asked(FULL)) == (list(NODES), ["pve03"])
-
-
 def test_a_plan_waits_only_once_for_link_statistics_that_hang():
     result = run(nodes := Nodes(edit=failing(messages.COMMAND_TIMEOUT, ["pve03"], "stats.knet")), "reboot pve03")
     assert "reboot.read-failed" in result.codes
@@ -193,7 +177,7 @@ INCOMPLETE_LISTS = {
     "no guest status": guest_list_with('"running"', '"unknown"'),
     "no node status": guest_list_with('"online"', '"unknown"'),
     "no storage status": guest_list_with('"available"', '"unknown"'),
-    "no guest list": failing(messages.COMMAND_TIMEOUT, ["pve02"], "/cluster/resources"),
+    "no guest list": failing(messages.COMMAND_TIMEOUT, ["pve02"], "cluster-resources"),
 }
 STATUS_READS = [NodeMetrics.ARGV, ConfigDigest.ARGV]
 CLUSTERS = {

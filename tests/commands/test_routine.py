@@ -196,7 +196,7 @@ def test_a_start_under_a_forced_quorum_needs_a_colleague():
 
 
 def test_a_start_whose_memory_is_not_checked_needs_a_colleague():
-    plan = ask("guest start 101", PLAIN, ("/cluster/resources", '"type"', "")).plan
+    plan = ask("guest start 101", PLAIN, ("cluster-resources", '"type"', "")).plan
     assert "guest.memory-not-checked" in {finding.code for finding in plan.findings}
     assert not is_routine(with_verdict(plan, parse(plan.line, all_actions()), None))
 

@@ -86,7 +86,6 @@ def test_a_healthy_cluster_sends_each_file_once(read):
     read(nodes := Nodes())
     for kind in (NodeMetrics, Ha, Lrms, Storages):
         assert nodes.asked(kind.ARGV) == ["pve01"]
-    assert nodes.asked(LinkStats.ARGV) == []
 
 
 def test_a_healthy_cluster_takes_one_round():
@@ -98,9 +97,8 @@ def test_a_healthy_cluster_takes_one_round():
 def test_a_plan_shares_only_the_published_status():
     run(nodes := Nodes(), "reboot pve02")
     assert nodes.asked(NodeMetrics.ARGV) == ["pve01"]
-    for argv in (Ha.ARGV, Lrms.ARGV, Storages.ARGV, LinkStats.BRIEF_ARGV):
+    for argv in (Ha.ARGV, Lrms.ARGV, Storages.ARGV, LinkStats.ARGV):
         assert set(nodes.asked(argv)) == set(NODES)
-    assert nodes.asked(LinkStats.ARGV) == []
 
 
 def test_each_partition_is_read():
@@ -178,11 +176,10 @@ def test_a_file_that_no_node_can_read_is_unchecked_everywhere():
     assert {f"metrics {node}" for node in NODES} <= set(snapshot.build_snapshot(facts, 0).unchecked)
 
 
-def test_an_older_sudoers_list_loses_no_check():
-    digest, brief = (failing(messages.SUDO_REFUSED, NODES, word) for word in ("sha256sum", "link-stats"))
-    nodes = Nodes(edit=lambda call, output: brief(call, digest(call, output)))
+def test_a_refused_digest_loses_no_check():
+    nodes = Nodes(edit=failing(messages.SUDO_REFUSED, NODES, "sha256sum"))
     assert run(nodes, "status").codes == run(Nodes(), "status").codes
-    assert nodes.asked(Ha.ARGV) == nodes.asked(LinkStats.ARGV) == list(NODES)
+    assert nodes.asked(Ha.ARGV) == list(NODES)
 
 
 @pytest.mark.parametrize("case", CASES)

@@ -81,18 +81,18 @@ REPORTED = [
 ]
 
 
-def read_logs(folder, log, command=TaskLogs.REPLACEMENT_COMMAND):
+def read_logs(folder, log):
     """Parse what the real command selects from `log`. The second log was deleted."""
     (folder / "0").mkdir(exist_ok=True)
     (folder / "0" / TASK.upid).write_text(log)
-    argv = [*command, folder / "0" / TASK.upid, folder / "deleted"]
+    argv = [*TaskLogs.COMMAND, folder / "0" / TASK.upid, folder / "deleted"]
     done = subprocess.run(argv, capture_output=True, text=True, check=False)
     output = CommandResult("pve01", done.returncode, done.stdout.replace(str(folder), DIRECTORY), done.stderr)
     return TaskLogs.parse(output)
 
 
-def read_log(folder, log, command=TaskLogs.REPLACEMENT_COMMAND):
-    return read_logs(folder, log, command).reveal_hook_output().by_upid[TASK.upid]
+def read_log(folder, log):
+    return read_logs(folder, log).reveal_hook_output().by_upid[TASK.upid]
 
 
 @pytest.mark.parametrize(
@@ -104,7 +104,6 @@ def read_log(folder, log, command=TaskLogs.REPLACEMENT_COMMAND):
 )
 def test_cause_of_a_failed_task(tmp_path, log, cause):
     assert find_cause(log) == read_log(tmp_path, log).cause == cause
-    assert read_log(tmp_path, log, TaskLogs.COMMAND) == read_log(tmp_path, log)
     assert cause in first_error(log)
     assert "…" not in first_error(log)
 

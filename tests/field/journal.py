@@ -31,10 +31,10 @@ END { if (boot && !has_boot) { print "No journal boot entry found for the specif
 """.replace("NOW", str(NOW))
 
 
-def logging(fact, root, entries=(), *, previous=(), uptime_s=900_000, compare=True):
+def logging(fact, root, entries=(), *, previous=(), uptime_s=900_000):
     """Return the changes for `play`. An entry is (age in seconds, priority, "identifier: message").
 
-    `root` stands for / where the script reads files. Turn `compare` off for what only the replacement finds.
+    `root` stands for / where the script reads files.
     """
     rows = [
         f"{boot}\t{NOW - age_s}\t{priority}\t" + line.replace(": ", "\t", 1) + "\n"
@@ -47,18 +47,23 @@ def logging(fact, root, entries=(), *, previous=(), uptime_s=900_000, compare=Tr
     for name, script in {"journalctl": _JOURNALCTL, "date": f"#!/bin/sh\necho {NOW}\n"}.items():
         (root / name).write_text(script)
         (root / name).chmod(0o755)
-    output = run_both(fact, root) if compare else _run(fact.REPLACEMENT_ARGV, root)
+    output = run_script(fact.ARGV, root)
     return {"commands": {" ".join(fact.ARGV): [output.exit, output.stdout, output.stderr]}}
 
 
-def run_both(fact, root):
-    """Return the output of the fact's replacement, which must mean the same as that of its released command."""
-    released, replacement = (_run(argv, root) for argv in (fact.ARGV, fact.REPLACEMENT_ARGV))
-    assert fact.parse(replacement) == fact.parse(released)
-    return replacement
+def write(root, files):
+    for path, text in files.items():
+        (root / path).parent.mkdir(parents=True, exist_ok=True)
+        (root / path).write_text(text)
+        (root / path).chmod(0o755)
 
 
-def _run(argv, root):
+def task(kind, vmid, age_s, status="OK"):
+    upid = f"UPID:pve01:00000001:00000002:{NOW - age_s:08X}:{kind}:{vmid}:root@pam:"
+    return f"{upid} {NOW - age_s + 1:08X} {status}\n" if status else f"{upid} 0\n"
+
+
+def run_script(argv, root):
     program, option, script, *arguments = argv
     script = re.sub(r"""(?<=[ "<=])/(?=(proc|sys|var|etc|run)\b)""", f"{root}/", script).replace("$^T", str(NOW))
     env = {"PATH": f"{root}:/usr/bin:/bin", "ROOT": str(root)}

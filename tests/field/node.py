@@ -220,12 +220,15 @@ class Node:
         probes = [args[index : index + 3] for index, arg in enumerate(args) if arg in {"ping", "tcp"}]
         return _ok("".join(f"{' '.join(probe)} {self._probe(*probe)}\n" for probe in probes))
 
-    def do_sh(self, args):
-        """No case has Ceph."""
+    def do_perl(self, args):
         if args[2:] == ["guest-processes"]:
             return _ok(self.state.get("processes", self._published_processes()))
         if args[2:] == ["zpool-status"]:
             return self.state.get("zpool", _ok(""))
+        return None
+
+    def do_sh(self, args):
+        """No case has Ceph."""
         return _ok("") if args[2:] == ["ceph-status"] else self.do_bash(args)
 
     def _published_processes(self):

@@ -10,6 +10,7 @@ from bot.core.action import CommandResult
 from bot.core.names import NodeName, truncate
 from tests.field.node import NOW, Node
 from tests.field.shortened_reads import answer_shortened
+from tests.real_pve.old_commands import current_command
 from tests.support import recorded_host
 from tests.support.declared_checks import healthy_answers
 from tests.support.in_process import run, ssh_failure
@@ -57,7 +58,7 @@ class FieldNodes:
         if state.get("etc_pve") == "hangs" and "/etc/pve" in line:
             return ssh_failure(messages.COMMAND_TIMEOUT, call.node, command=truncate(line), limit=call.timeout_s)
         node = Node(call.node, state)
-        answer = answer_shortened(node, call.argv) or node.run(call.argv)
+        answer = state["commands"].get(line) or answer_shortened(node, call.argv) or node.run(call.argv)
         if answer is None or _lacks_file(node, call.argv, answer):
             answer = _fallbacks().get(call.argv)
         if answer is None:
@@ -74,7 +75,7 @@ def _fallbacks():
     # The simulator's fingerprints would contradict the case's own files.
     paths = [path for path in recorded_host.DATA.glob("*.json") if path.stem != "Fingerprints"]
     recordings = [json.loads(path.read_text(encoding="utf-8")) for path in paths]
-    commands = tuple(tuple(recording["argv"]) for recording in recordings if recording.get("argv"))
+    commands = tuple(current_command(recording["argv"]) for recording in recordings if recording.get("argv"))
     return healthy_answers(NOW, commands)
 
 

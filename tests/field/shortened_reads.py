@@ -1,4 +1,4 @@
-"""The scripts that shorten another read, answered from the programs of a field-case node."""
+"""The scripts that stand for other programs, answered from the programs of a field-case node."""
 
 import re
 
@@ -15,4 +15,11 @@ def answer_shortened(node, argv):
             status, stdout, stderr = node.run(["corosync-cmapctl", "-m", "stats", "stats.knet"])
             wanted = re.compile(r"\b({})\b".format(script.split("'")[1]))
             return status, "".join(filter(wanted.search, stdout.splitlines(keepends=True))), stderr
+        case ("sh", "-c", _, "root-inodes"):
+            return node.run(["df", "--output=itotal,iavail", "/"])
+        case ("perl", "-le", _, "cluster-resources"):
+            return node.run(["pvesh", "get", "/cluster/resources", "--output-format", "json"])
+        case ("perl", "-le", _, "certificates"):
+            paths = ("pve-root-ca.pem", "local/pve-ssl.pem", "local/pveproxy-ssl.pem")
+            return node.run(["head", "-v", "-c", "65536", *(f"/etc/pve/{path}" for path in paths)])
     return None

@@ -2,15 +2,12 @@
 
 import pytest
 
-from bot.app.factories.base import node_reader
 from bot.cluster.host.logs.kernel_log import KernelLog
 from bot.services.monitoring.snapshot import issue_keys
 from tests.cluster.health.host.test_kernel_log import BAD, EXT4, SDA, WARNING, faults, findings, kernel, read
-from tests.field.journal import logging
+from tests.field.journal import logging, write
 from tests.field.node import NOW
 from tests.field.states import advice, finding_text, healthy
-from tests.field.test_replaced_reads import write
-from tests.support.recorded_host import answering
 
 OOPS = "Oops: Oops: 0002 [#1] PREEMPT SMP NOPTI"
 SOFT_LOCKUP = "watchdog: BUG: soft lockup - CPU#3 stuck for 26s! [kvm:4711]"
@@ -27,7 +24,7 @@ THIN_VOLUME = {"sys/block/dm-9/dm/name": "pve-vm--710--disk--0\n"}
 
 def damage(root, entries=(), files=None, **options):
     write(root, files or {})
-    return faults(read(root, entries, compare=False, **options))
+    return faults(read(root, entries, **options))
 
 
 @pytest.mark.parametrize(
@@ -87,10 +84,6 @@ def test_lost_nic_is_back_only_with_a_link_and_a_speed(tmp_path, line, device, o
     assert damage(tmp_path, kernel(line, age_s=90_000), files) == expected
 
 
-def test_reader_of_0_6_is_asked_for_its_own_script():
-    assert "KernelLog.c1b7659c9b9c" in node_reader().command(KernelLog.EARLIER_REPLACEMENTS[-1], 20)
-
-
 def test_harmless_lines_and_cured_faults_are_quiet(tmp_path):
     entries = kernel(
         "WARNING: CPU: 1 PID: 7 at net/core/dev.c:100 example+0x1/0x2",
@@ -111,7 +104,7 @@ def test_harmless_lines_and_cured_faults_are_quiet(tmp_path):
 
 def test_oops_is_reported_after_its_lines_are_gone(tmp_path):
     write(tmp_path, {"proc/sys/kernel/tainted": "4225\n"})
-    (finding,) = findings(logging(KernelLog, tmp_path, compare=False))
+    (finding,) = findings(logging(KernelLog, tmp_path))
     assert (finding.code, finding.level, issue_keys(finding)) == ("node.kernel-oops", BAD, ["kernel-fault pve01 oops"])
 
 
@@ -122,7 +115,7 @@ def test_newest_lines_of_a_flood_are_read(tmp_path):
 
 def test_known_noise_is_no_flood(tmp_path):
     noise = [(60, 4, "kernel: vmbr0: received packet on eno1 with own address as source address")] * 10_001
-    assert read(tmp_path, noise, compare=False) == KernelLog()
+    assert read(tmp_path, noise) == KernelLog()
 
 
 @pytest.mark.parametrize(
@@ -139,7 +132,7 @@ def test_known_noise_is_no_flood(tmp_path):
 )
 def test_md_arrays(tmp_path, mdstat, expected):
     write(tmp_path, {"proc/mdstat": f"Personalities : [raid1]\n{mdstat}\nunused devices: <none>\n"})
-    reported = findings(logging(KernelLog, tmp_path, compare=False))
+    reported = findings(logging(KernelLog, tmp_path))
     assert [(finding.code, finding.level) for finding in reported] == expected
 
 
@@ -156,7 +149,7 @@ def test_daily_reminder_of_ext4_is_read(tmp_path):
 
 def container_findings(root, device, files, line="status", guest=("pve01", "lxc", "running")):
     write(root, files)
-    changes = logging(KernelLog, root, kernel(EXT4.format(device), READ_ONLY.format(device)), compare=False)
+    changes = logging(KernelLog, root, kernel(EXT4.format(device), READ_ONLY.format(device)))
     state = healthy().with_guests({710: guest}).set("commands", changes["commands"], ["pve01"])
     return [finding for finding in state.run(line).findings if "file-system" in finding.code]
 
@@ -189,9 +182,3 @@ def test_damaged_volume_is_reported_for_its_container(tmp_path, line, device, fi
 )
 def test_errors_that_do_not_concern_a_container_are_quiet(tmp_path, files, node, kind):
     assert container_findings(tmp_path, "dm-9", files, guest=(node, kind, "running")) == []
-
-
-def test_older_reader_leaves_damage_not_checked():
-    (finding,) = findings(answering(KernelLog, "healthy"))
-    assert finding.code == "node.reader-outdated"
-    assert "md arrays" in finding_text(finding)

@@ -8,9 +8,9 @@ from bot.cluster.host.network.bridges import Bridges
 from bot.cluster.pve.guests.index import GuestEntry
 from bot.cluster.pve.machines import QemuPackages
 from bot.cluster.pve.tasks.history import TaskHistory
+from tests.field.journal import task
 from tests.field.planning import PlanningNodes
 from tests.field.player import load
-from tests.field.test_replaced_reads import task
 from tests.support.in_process import run
 
 BRIDGE = 'bridge vmbr0 1\nport eno1\n[{"ifname":"eno1","vlans":[{"vlan":1,"flags":["PVID","Egress Untagged"]},%s]}]\n'

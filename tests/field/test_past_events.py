@@ -8,10 +8,9 @@ from bot.core.action import Severity
 from bot.services.monitoring.snapshot import issue_keys
 from tests.cluster.health.guests.test_down import KILLED_AT, guest_codes, oom_killed, stopped
 from tests.cluster.health.host.test_previous_boot import ORDINARY, RESTART
-from tests.field.journal import logging
+from tests.field.journal import logging, task, write
 from tests.field.node import NOW
 from tests.field.states import NODES, advice, finding_text, healthy
-from tests.field.test_replaced_reads import task, write
 
 WAS_OFF = "node.was-off"
 DIED = "guest.died-earlier"
@@ -31,7 +30,7 @@ DEACTIVATED = "systemd[1]: pve-container@102.service: Deactivated successfully."
 
 
 def booted(root, previous, entries=(), *, uptime_s=1500, nodes=NODES):
-    changes = logging(PreviousBoot, root, entries, previous=previous, uptime_s=uptime_s, compare=False)
+    changes = logging(PreviousBoot, root, entries, previous=previous, uptime_s=uptime_s)
     return healthy().set("commands", changes["commands"], nodes)
 
 
@@ -39,7 +38,7 @@ def with_exits(state, root, tasks, entries, config=""):
     write(root, {"var/log/pve/tasks/index": "".join(tasks), "etc/pve/local/lxc/102.conf": config})
     if not config:
         (root / "etc/pve/local/lxc/102.conf").unlink()
-    return state.set("commands", logging(GuestExits, root, entries, compare=False)["commands"], ["pve02"])
+    return state.set("commands", logging(GuestExits, root, entries)["commands"], ["pve02"])
 
 
 def running(kind="qemu", node="pve02"):

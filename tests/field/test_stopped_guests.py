@@ -5,11 +5,10 @@ import pytest
 from bot.cluster.pve.guests.exits import GuestExits
 from bot.core.action import Severity
 from tests.cluster.health.guests.test_down import stopped
-from tests.field.journal import logging
+from tests.field.journal import logging, task, write
 from tests.field.node import NOW
 from tests.field.states import advice, finding_text
 from tests.field.test_past_events import CLEANUP, DEACTIVATED
-from tests.field.test_replaced_reads import task, write
 
 STOPPED = "guest.stopped-without-task"
 ONBOOT = "onboot: 1\n"
@@ -20,12 +19,12 @@ def lasting(kind, vmid, age_s, duration_s):
     return f"UPID:pve02:00000001:00000002:{NOW - age_s:08X}:{kind}:{vmid}:root@pam: {NOW - age_s + duration_s:08X} OK\n"
 
 
-def with_history(root, kind, tasks, exits_ago_s=(600,), config=ONBOOT, *, rotated=(), read=GuestExits):
+def with_history(root, kind, tasks, exits_ago_s=(600,), config=ONBOOT, *, rotated=()):
     folder, message = ("lxc", DEACTIVATED) if kind == "lxc" else ("qemu-server", CLEANUP)
     files = {"var/log/pve/tasks/index": "".join(tasks), f"etc/pve/local/{folder}/102.conf": config}
     write(root, files | ({"var/log/pve/tasks/index.1": "".join(rotated)} if rotated else {}))
     entries = [(age_s, 6, message) for age_s in exits_ago_s]
-    return stopped(kind).set("commands", logging(read, root, entries, compare=False)["commands"], ["pve02"])
+    return stopped(kind).set("commands", logging(GuestExits, root, entries)["commands"], ["pve02"])
 
 
 def is_reported(state, line="status"):
@@ -115,14 +114,3 @@ def test_ha_decides_about_its_resources(tmp_path):
     state = with_history(tmp_path, "qemu", [task("qmstart", 102, 900)])
     managed = state.set("files", {"/etc/pve/ha/resources.cfg": "vm: 102\n\tstate stopped\n"})
     assert STOPPED not in managed.run("status").codes
-
-
-class EarlierReader:
-    ARGV = GuestExits.ARGV
-    (REPLACEMENT_ARGV,) = GuestExits.EARLIER_REPLACEMENTS
-
-
-@pytest.mark.parametrize(("last_task", "expected"), [("vzstart", True), ("vzstop", False)])
-def test_earlier_reader_shows_a_guest_whose_last_task_is_its_start(tmp_path, last_task, expected):
-    state = with_history(tmp_path, "lxc", [task(last_task, 102, 603)], read=EarlierReader)
-    assert is_reported(state) == expected

@@ -73,8 +73,7 @@ class Site(FieldNodes):
         if not (is_of_guests or call.argv[-1].startswith(DIRECTORY)):
             return super()._answer(call)
         real, own = (NODES_DIR, self.folder / "nodes") if is_of_guests else (DIRECTORY, self.folder / call.node)
-        command = call.argv if is_of_guests else call.replacement or call.argv
-        argv = [word.replace(real, str(own)) for word in command if word == real or not word.startswith("/etc/")]
+        argv = [word.replace(real, str(own)) for word in call.argv if word == real or not word.startswith("/etc/")]
         done = subprocess.run(argv, capture_output=True, text=True, check=False, env={"PATH": "/usr/bin:/bin"})
         streams = (text.replace(str(own), real) for text in (done.stdout, done.stderr))
         return CommandResult(call.node, done.returncode, *streams, sent_at_us=NOW * 1_000_000)
@@ -148,15 +147,15 @@ def test_lock_alert_ends_with_its_own_lock_only(site):
     assert not site.watch().may_still_have("lock 430", ["pve01"])
 
 
-def test_older_sudoers_list_keeps_the_backup_lock_alert_and_names_the_gap(site):
+def test_unread_tasks_end_no_lock_alert_and_name_the_gap(site):
     site.guest(430, "backup")
     site.guest(431, "snapshot")
     site.refused = lambda call: call.argv == RecentTasks.ARGV
-    assert site.alerts() == ["backup-lock pve01"]
     assert "node.not-checked" in run(site, "diagnose").codes
-    assert all(site.watch().may_still_have(key, ["pve01"]) for key in ("lock 431", "stuck-task 1", "ha-migration 1"))
-    site.guest(430, "")
-    assert not site.watch().may_still_have("backup-lock pve01")
+    assert all(
+        site.watch().may_still_have(key, ["pve01"])
+        for key in ("backup-lock pve01", "lock 431", "stuck-task 1", "ha-migration 1")
+    )
 
 
 @pytest.mark.parametrize("line", ["diagnose", "tasks", "tasks 440"])

@@ -1,8 +1,12 @@
 """`init --read-only` and `--no-read-only` with real sudo, sshd and apt."""
 
+import json
+
 import pytest
 
+from bot.actions import load_actions
 from bot.app.factories import base, database
+from bot.commands.reads.node_reads import list_node_reads
 from bot.config.loader import load
 from bot.connectors.ssh.reader import READER_PATH, sudoers_rule
 from bot.core.events import EventType
@@ -10,9 +14,12 @@ from tests.cli.shell import Shell
 from tests.lab.dummy_packages import Package
 from tests.lab.mirror import UNAUTHORIZED_URL, serve_mirror
 from tests.lab.test_init import init
-from tests.support.released_sudoers import released_sudoers
+from tests.release.installed_reader import INSTALLED
+from tests.support.unsafe_sudo import per_command_rule
 
-OLD_RULES = "".join(f"{line}\n" for line in released_sudoers("0.4.0"))
+OLD_RULES = "".join(
+    per_command_rule("pvebot", read.argv) + "\n" for read in list_node_reads(load_actions()) if read.is_required
+)
 ROOT_FILES = ("/etc/pve/priv/authorized_keys", *(f"/root/.ssh/authorized_keys{end}" for end in ("", "2", ".org")))
 RESET = f"""
 for user in pvebot monitor; do pkill -KILL -u $user; userdel -rf $user; done
@@ -108,6 +115,21 @@ def test_a_trial_has_no_root_key_until_changes_are_enabled(setup):
     assert setup.with_root_key() == {"qnetd"}
     setup.init(setup.lab.address("qnetd"), "--read-only")
     assert not setup.with_root_key()
+
+
+def test_reader_of_the_last_release_leaves_checks_open_until_its_update(setup):
+    setup.init("pve01", "--read-only")
+    for node in setup.lab.members:
+        setup.sh(node, f"cat >{READER_PATH}", input=INSTALLED["program"])
+    before = json.loads(setup.do("status", "--json"))
+    findings = {finding["code"]: finding for finding in before["findings"]}
+    assert "3 of 3 votes" in setup.do("status")
+    assert "pve-cluster-bot init root@" in findings["node.reader-outdated"]["fix"]
+
+    setup.init("pve01")
+    after = json.loads(setup.do("status", "--json"))
+    assert findings.keys() - {finding["code"] for finding in after["findings"]} == {"node.reader-outdated"}
+    assert (setup.login(), setup.with_root_key()) == (("pvebot", True, True), set())
 
 
 def test_the_root_key_stays_until_the_new_login_works_on_every_node(setup):

@@ -152,9 +152,9 @@ def rare_scripts():
     for argv in (
         AptTrial.argv("install", "corosync-qnetd"),
         Bystanders.argv("pvestatd"),
-        GuestProcess.REPLACEMENT_COMMAND,
+        GuestProcess.COMMAND,
         Paths.argv(()),
-        RootInodes.REPLACEMENT_ARGV,
+        RootInodes.ARGV,
         SshTrust.argv({}),
         remove_scripts.remove_authorized_keys(NODE),
         remove_scripts.remove_known_hosts([NODE]),

@@ -22,7 +22,7 @@ NODE_PACKAGES = ("actions", "cli", "cluster", "commands", "connectors", "core", 
 SCRIPT_SYNTAX = re.compile(r"\$[\w({@]|^set -", re.MULTILINE)
 COST_OF_AN_EDIT = """What {file} sends to nodes has changed.
 A step or guard: open requests that contain it are superseded after the upgrade, and need new approvals.
-A read: installed readers refuse it until they are updated. Keep the released text, and add a replacement.
+A read: installed readers refuse it until they are updated. Say so in the changelog.
 See docs/development/node-scripts.md. If the change is intended, pin {digest} in tests/project/script_files.py."""
 needs_perl = pytest.mark.skipif(shutil.which("perl") is None, reason="Perl is not installed")
 

@@ -146,7 +146,7 @@ PLANTERS = {
         }
     ),
     "Identity": with_key,
-    "Journal": replacing("5 1 - qm >§\n5 2 - qm >update VM 100: -description §\nend\n"),
+    "Journal": replacing("5 1 - qm >update VM 100: -description §\nend\n"),
     "Kernels": lambda output: output.replace("@grub\n", "@grub\nGRUB_DEFAULT=0 # §\n"),
     "KeyLists": lambda output: re.sub(
         r"==> \S+/(\w+) <==\n", lambda match: match[0] + (HOSTS if match[1] == "known_hosts" else KEYS), output

@@ -13,7 +13,6 @@ from bot.cluster.host.mounts import Mounts
 from bot.cluster.host.network.reachability import Paths, Ping, Port
 from bot.cluster.host.network.resolver import KnownNames
 from bot.cluster.host.network.udp_sockets import UdpSockets
-from bot.cluster.host.root_disk import RootInodes
 from bot.cluster.host.services import DisabledUnits
 from bot.cluster.host.ssh_keys import HostKeys
 from bot.cluster.host.ssh_trust import SshTrust
@@ -34,7 +33,7 @@ def record(lab):
     lab.exec("pve01", "nft", "add", "table", "inet", failover_test.TABLE, check=True)
     lab.exec("pve01", "systemd-run", f"--unit={failover_test.UNIT}", "--on-active=1h", "true", check=True)
     peer = lab.address("pve02")
-    fixed = (ConfTest, CorosyncUnit, HostKeys, Mounts, NftTables, QdeviceDaemon, RevertTimer, RootInodes, UdpSockets)
+    fixed = (ConfTest, CorosyncUnit, HostKeys, Mounts, NftTables, QdeviceDaemon, RevertTimer, UdpSockets)
     fixed += (Candidates, DisabledUnits, Interfaces, Processor, QdeviceLog)
     reads = {fact: fact.ARGV for fact in fixed} | {
         AptTrial: AptTrial.argv("remove", "corosync-qdevice"),

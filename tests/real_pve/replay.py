@@ -6,10 +6,12 @@ from functools import cache
 from pathlib import Path
 
 from bot.cli.recording import recorded_argv
+from bot.cluster.pve.node_metrics import FullMetrics, NodeMetrics
 from bot.connectors.ssh import messages
 from bot.core.action import BackupExemptions, CommandResult, NodeUnreachableError, RemoteCommand
 from bot.core.i18n import verbatim
 from bot.core.names import NodeName
+from tests.real_pve.old_commands import current_command
 from tests.support.in_process import run, split_option, ssh_failure
 
 DATA = Path(__file__).parents[1] / "data" / "real-pve-9.2"
@@ -36,7 +38,7 @@ def records(state):
 
 def _decode(entries):
     return tuple(
-        Record(group, entry["node"], tuple(entry["argv"]), at, _answer(entry, at, took_s))
+        Record(group, entry["node"], current_command(entry["argv"]), at, _answer(entry, at, took_s))
         for entry in entries
         for group, (at, took_s) in entry["sent"].items()
     )
@@ -71,7 +73,7 @@ def _lines(name):
 class ReplayedNodes:
     """The cluster in `state`. A read gets the answer recorded for `command`, or else the one closest in time.
 
-    A read that was never recorded is listed in `unrecorded` and refused, as the released sudoers list would refuse it.
+    A read that was never recorded is listed in `unrecorded` and refused, as sudo would refuse it.
     `override` may answer a call first; it returns None to pass. `console` replaces pve02's failed logins with the
     answers recorded at its console.
     """
@@ -95,8 +97,9 @@ class ReplayedNodes:
 
     def _answer(self, call):
         of_node = [record for record in self._records if record.node == call.node]
+        argv = NodeMetrics.ARGV if call.argv == FullMetrics.ARGV else call.argv  # the same files, with a lower cap
         for record in of_node:
-            if record.argv == call.argv:
+            if record.argv == argv:
                 return record.answer
         if isinstance(of_node[0].answer, NodeUnreachableError):
             return of_node[0].answer

@@ -10,7 +10,7 @@ from bot.core.action import CommandResult, ParseError
 from tests.real_pve.replay import DATA
 
 RECORDED = json.loads((DATA / "excerpts" / "shortened-reads.json").read_text(encoding="utf-8"))
-COMMANDS = {"ConfigDigest": ConfigDigest.ARGV, "BriefLinkStats": LinkStats.BRIEF_ARGV}
+COMMANDS = {"ConfigDigest": ConfigDigest.ARGV, "BriefLinkStats": LinkStats.ARGV}
 
 
 def output(state, name):

@@ -1,19 +1,14 @@
-"""The plans with claims, the open `return` and the installed reader of 0.10.0 stay usable."""
+"""The plans with claims and the open `return` of 0.10.0 stay usable."""
 
-import gzip
-import json
 from itertools import count
 
 import pytest
 
-from bot.app.factories.base import node_reader
 from bot.approvals.request import State
-from bot.connectors.ssh.reader import sudoers_rule
 from bot.core.plan import hash_plan, parse_plan
 from bot.demo.cluster import persistence
 from tests.release import test_upgrade as upgrade
 from tests.release.test_upgrade import server
-from tests.release.test_upgrade_fencing import read_names
 from tests.release.test_upgrade_outage import expected
 from tests.release.upgrade_fixture.outage_drill import drill_on
 
@@ -71,9 +66,3 @@ def test_plain_return_does_not_take_on_the_new_meaning(open_return):
     open_return.play("run")
     assert open_return.request.state is State.SUPERSEDED
     assert not open_return.site.state.disks.overwritten
-
-
-def test_released_reads_keep_their_names():
-    reader = json.loads(gzip.decompress((RELEASE / "reader.json.gz").read_bytes()))
-    assert read_names(reader["program"]) - read_names(node_reader().program) == set()
-    assert sudoers_rule("pvebot") == reader["sudoers"]

@@ -1,17 +1,8 @@
-"""The BMC bindings, plans with BMC steps and installed reader of 0.5.0 stay usable."""
-
-import gzip
-import json
-import re
-import shutil
-import subprocess
+"""The BMC bindings and plans with BMC steps of 0.5.0 stay usable."""
 
 import pytest
 import tomlkit
 
-from bot.app.factories.base import node_reader
-from bot.cluster.host.boot_state import BootState
-from bot.connectors.ssh.reader import READER_PATH, is_reader_refusal, sudoers_rule
 from bot.core.bmc import BmcCommand, Power
 from bot.core.plan import parse_plan
 from tests.release import test_upgrade as upgrade
@@ -20,7 +11,6 @@ from tests.release.test_upgrade_outage import expected
 
 __all__ = ["server"]
 RELEASE = upgrade.FIXTURE / "5efb9eb9"
-READER = json.loads(gzip.decompress((RELEASE / "reader.json.gz").read_bytes()))
 
 
 @pytest.fixture(params=upgrade.DIALECTS)
@@ -56,29 +46,3 @@ def test_binding_works_and_pending_fence_runs_or_is_superseded(site):
         recover = upgrade.wait_for_end(site, released["recover"])
     upgrade.assert_ran_only_as_approved(site, recover)
     assert site.nodes.clusters[0].situation.has_power("pve03") == (recover.state == "superseded")
-
-
-def read_names(program):
-    return set(re.findall(r"^    '(\w+\.[0-9a-f]{12})' =>", program, re.MULTILINE))
-
-
-def test_released_reads_keep_their_names():
-    """A name is a hash of the read's command and patterns. An installed reader refuses any other name."""
-    released = read_names(READER["program"])
-    assert len(released) > 100
-    assert released - read_names(node_reader().program) == set()
-    assert sudoers_rule("pvebot").splitlines()[0] == READER["sudoers"]
-
-
-@pytest.mark.skipif(not shutil.which("perl"), reason="needs Perl")
-def test_installed_reader_runs_a_known_read_and_refuses_a_new_one(tmp_path):
-    (tmp_path / "reader").write_text(READER["program"])
-
-    def run(*words):
-        return subprocess.run(["perl", "-T", tmp_path / "reader", *words], capture_output=True, text=True, check=False)
-
-    command = node_reader().command(BootState.ARGV, 10)
-    known = run(*command[command.index(READER_PATH) + 1 :])
-    assert re.search(r"[0-9a-f-]{36}", known.stdout), known.stderr
-    unknown = run("NewFact.000000000000", "10")
-    assert is_reader_refusal(unknown.returncode, unknown.stderr)

@@ -1,16 +1,12 @@
-"""The background runs, snapshot plans, dismissals and installed reader of 0.9.0 stay usable."""
+"""The background runs, snapshot plans and dismissals of 0.9.0 stay usable."""
 
-import gzip
 import json
 
 import pytest
 
-from bot.app.factories.base import node_reader
-from bot.connectors.ssh.reader import sudoers_rule
 from bot.core.plan import hash_plan, parse_plan
 from tests.release import test_upgrade as upgrade
 from tests.release.test_upgrade import server
-from tests.release.test_upgrade_fencing import read_names
 from tests.release.test_upgrade_outage import expected
 
 __all__ = ["server"]
@@ -42,14 +38,6 @@ def test_background_backup_finishes_and_pending_rollback_runs_only_as_approved(s
 def test_failed_task_stays_dismissed(site):
     (failure,) = json.loads(site.shell("do", "--json", "--", "tasks", "--all").stdout)["data"]["failed"]
     assert failure["dismissed"]
-
-
-def test_released_reads_keep_their_names():
-    reader = json.loads(gzip.decompress((RELEASE / "reader.json.gz").read_bytes()))
-    released = read_names(reader["program"])
-    assert len(released) > 100
-    assert released - read_names(node_reader().program) == set()
-    assert sudoers_rule("pvebot") == reader["sudoers"]
 
 
 def test_open_guest_requests_survive_the_migration_and_hold_the_cluster(site):

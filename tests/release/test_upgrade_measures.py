@@ -1,22 +1,18 @@
-"""The record of open measures, the key copies and the installed reader of 0.7.0 stay usable."""
+"""The record of open measures and the key copies of 0.7.0 stay usable."""
 
-import gzip
 import json
 from dataclasses import asdict
 from itertools import count
 
 import pytest
 
-from bot.app.factories.base import node_reader
 from bot.cli.init.key_copy import plan_edit
-from bot.connectors.ssh.reader import sudoers_rule
 from bot.demo.cluster import persistence
 from bot.services.measures.record import find_power_requests, load_record
 from tests.cli import test_key_copy as keys
 from tests.cli.test_key_copy import node
 from tests.release import test_upgrade as upgrade
 from tests.release.test_upgrade import server
-from tests.release.test_upgrade_fencing import read_names
 from tests.release.test_upgrade_outage import expected
 from tests.release.upgrade_fixture.outage_drill import drill_on
 from tests.support.rollout_harness import CLUSTER
@@ -94,11 +90,3 @@ def test_key_copy_is_recognized_and_can_be_removed(node):
     assert [line.text for line in plan_edit(installed, is_wanted=False).removed] == files[keys.LOCAL].splitlines()
     node.write(keys.SHARED, keys.ADMIN)
     assert keys.codes(keys.read(node)) == ["revoked"]
-
-
-def test_released_reads_keep_their_names():
-    reader = json.loads(gzip.decompress((RELEASE / "reader.json.gz").read_bytes()))
-    released = read_names(reader["program"])
-    assert len(released) > 100
-    assert released - read_names(node_reader().program) == set()
-    assert sudoers_rule("pvebot") == reader["sudoers"]

@@ -1,19 +1,15 @@
-"""The routine plans, read digests, advance snoozes and installed reader of 0.8.0 stay usable."""
+"""The routine plans, read digests and advance snoozes of 0.8.0 stay usable."""
 
 import csv
-import gzip
 import json
 
 import pytest
 
-from bot.app.factories.base import node_reader
 from bot.commands.plans.routine import is_routine
-from bot.connectors.ssh.reader import sudoers_rule
 from bot.core.plan import parse_plan
 from tests.demo.request_cards import OPS
 from tests.release import test_upgrade as upgrade
 from tests.release.test_upgrade import server
-from tests.release.test_upgrade_fencing import read_names
 from tests.release.test_upgrade_outage import expected
 
 __all__ = ["server"]
@@ -67,11 +63,3 @@ def test_advance_snoozes_stay_in_effect(site):
     ):
         status = json.loads(site.shell("do", "--json", "--", "status", "--cluster", cluster).stdout)
         assert [[each["code"], each["subject"], each["reason"]] for each in status["data"]["snoozes"]] == [snooze]
-
-
-def test_released_reads_keep_their_names():
-    reader = json.loads(gzip.decompress((RELEASE / "reader.json.gz").read_bytes()))
-    released = read_names(reader["program"])
-    assert len(released) > 100
-    assert released - read_names(node_reader().program) == set()
-    assert sudoers_rule("pvebot") == reader["sudoers"]

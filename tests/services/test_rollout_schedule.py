@@ -177,7 +177,7 @@ def test_nodes_suspects_fencing_only_after_an_unclean_end(site, monkeypatch):
 
     def send_with_journal(call, *args):
         result = send(call, *args)
-        if call.argv not in {PreviousBoot.ARGV, PreviousBoot.REPLACEMENT_ARGV}:
+        if call.argv != PreviousBoot.ARGV:
             return result
         now_s = site.clock() // 1_000_000
         return replace(result, stdout=f"now {now_s} 60.00 1.00\nlast {now_s - 120}.000000\n{ending}\n")

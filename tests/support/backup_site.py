@@ -107,7 +107,7 @@ class Site:
             case ("grep", "-rE", _, pattern, "/etc/pve/nodes"):
                 lines = ((id_, line) for id_, guest in self.guests.items() for line in guest[2])
                 return "".join(f"{paths[id_]}:{line}\n" for id_, line in lines if re.search(pattern, line))
-            case ("grep", "-aHE", *_):
+            case ("grep", "-aHE", *_) | ("perl", "-le", _, "task-logs", *_):
                 asked = [(upid, log) for upid, *_, log in own_tasks if any(word.endswith(upid) for word in argv)]
                 return "".join(f"{DIRECTORY}/0/{upid}:{line}\n" for upid, log in asked for line in log)
         return answers.get(argv)

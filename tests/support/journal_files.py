@@ -61,18 +61,15 @@ def _install(folder, command):
 
 
 class JournalNodes:
-    """Each node has its entries, oldest first. The read runs in the reader, unless `as_root`.
+    """Each node has its entries, oldest first. The read runs in the reader, unless `as_root`."""
 
-    `program` is an installed reader of another version.
-    """
-
-    def __init__(self, folder, entries_by_node, *, write=write_export, as_root=False, program=""):
+    def __init__(self, folder, entries_by_node, *, write=write_export, as_root=False):
         self.names = tuple(map(NodeName, entries_by_node))
         self.outputs = []
         self._folder = folder
         self._as_root = as_root
         self._reader = Reader([AllowedRead(Journal, Journal.COMMAND, Journal.ARGUMENTS)])
-        program = program or self._reader.program
+        program = self._reader.program
         for node, entries in entries_by_node.items():
             home = folder / node
             home.mkdir()

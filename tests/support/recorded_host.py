@@ -5,6 +5,7 @@ from pathlib import Path
 
 from bot.core.action import CommandResult
 from bot.core.names import NodeName
+from tests.real_pve.old_commands import current_command
 
 DATA = Path(__file__).parents[1] / "data" / "host"
 
@@ -13,7 +14,7 @@ def recorded(fact, state="healthy"):
     """Return the read's result in that state."""
     recording = json.loads((DATA / f"{fact.__name__}.json").read_text(encoding="utf-8"))
     assert recording["source"]
-    assert not hasattr(fact, "ARGV") or tuple(recording["argv"]) == fact.ARGV, (
+    assert not hasattr(fact, "ARGV") or current_command(recording["argv"]) == fact.ARGV, (
         "the read has changed since it was recorded"
     )
     entry = recording["states"][state]

@@ -93,7 +93,8 @@ class RrdNode:
             finally:
                 daemon.terminate()
 
-    def read(self, command=RrdHistory.REPLACEMENT_COMMAND):
+    def read(self):
+        command = RrdHistory.COMMAND
         """Run the bot's read, 20 seconds into the current minute."""
         perl, flags, script, name = command
         local = {

@@ -107,7 +107,7 @@ class _Run:
     def _ask(self, calls):
         """Reads run side by side. The tools of one script count as if they ran in turn."""
         state = self._day.cluster.situation
-        by_read = [_list_tools(state, call.node, call.replacement or call.argv) for call in calls]
+        by_read = [_list_tools(state, call.node, call.argv) for call in calls]
         for turn in range(max(map(len, by_read), default=0)):
             self._rounds.append(Round(self._phase, tuple(tools[turn] for tools in by_read if turn < len(tools))))
         return self._nodes.ask(calls)

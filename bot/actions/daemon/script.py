@@ -12,7 +12,7 @@ pvedaemon and pve-cluster want corosync.service, so a plain start could also sta
 
 from __future__ import annotations
 
-from bot.cluster.host.daemon_probe import PORTS, DaemonProbe, hang_pattern
+from bot.cluster.host.daemon_probe import PORTS, PROBED, REFUSED, WAIT_S, hang_pattern
 from bot.cluster.host.services import PVESTATD
 from bot.core.names import NodeName
 
@@ -43,6 +43,18 @@ _STILL_RUNS = """if ! systemctl is-active --quiet {unit} || [ "$run" != "$(syste
   exit 1
 fi
 """
+# The step's own probe prints what `DaemonProbe` reads. It is a part of the approved plan.
+# A worker rejects HEAD at once, before TLS or authentication (pve-http-server 6.0.5, AnyEvent.pm).
+# The addresses come from ss because of LISTEN_IP. Proxmox VE does not depend on curl.
+_REQUEST = f'exec 3<>"/dev/tcp/$1/$2" || exit {REFUSED}; {{ echo "HEAD / HTTP/1.0"; echo; }} >&3; read -r _ <&3'
+_PROBE = (
+    f"ps -C {','.join(PROBED)} -o ppid=,stat=,etimes=,comm=; [ $? -le 1 ] || exit; "
+    f'sockets=$(ss -Hltn "{" or ".join(f"sport = :{port}" for port in PORTS.values())}") || exit; '
+    'while read -r _ _ _ at _; do [ -n "$at" ] || continue; host=${at%:*}; host=${host#"["}; host=${host%"]"}; '
+    '[ "$host" != "*" ] || host=127.0.0.1; '
+    f'{{ timeout {WAIT_S} bash -c "$1" request "$host" "${{at##*:}}" 2>/dev/null; echo "port ${{at##*:}} $?"; }} & '
+    'done <<<"$sockets"; wait'
+)
 _HANGS = """shift 2
 hangs() {{ found=$("$@") || exit 1; printf '%s\\n' "$found" | grep -Eq '{pattern}'; }}
 """
@@ -77,4 +89,5 @@ def restart_argv(unit: str, node: NodeName, *, is_hung: bool) -> tuple[str, ...]
         for command in last_resort:
             restart += f'if hangs "$@"; then\n{_START.format(unit=unit, command=command)}sleep {STAY_S}\nfi\n'
     script = _HANGS.format(pattern=hang_pattern(unit)) + restart + _ANSWERS.format(unit=unit) + still_runs
-    return ("sh", "-c", f"set -eu\n{script}", NAME, unit, node, *DaemonProbe.ARGV)
+    probe = ("bash", "-c", _PROBE, "daemon-probe", _REQUEST)
+    return ("sh", "-c", f"set -eu\n{script}", NAME, unit, node, *probe)

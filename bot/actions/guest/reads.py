@@ -34,8 +34,6 @@ class GuestState:
     """
 
     COMMAND: ClassVar[tuple[str, ...]] = ("sh", "-c", scripts.STATE, scripts.STATE_NAME)
-    REPLACEMENT_COMMAND: ClassVar[tuple[str, ...]] = ("sh", "-c", scripts.QUICK_STATE, scripts.STATE_NAME)
-    EARLIER_REPLACEMENTS: ClassVar = (("sh", "-c", scripts.QUICK_STATE_0_9, scripts.STATE_NAME),)
     MASKS: ClassVar[Masks] = NO_SECRETS
     ALLOWED_COMMANDS: ClassVar = (CommandPattern(COMMAND, once=("qm|pct", NUMBER, GUEST_CONFIG)),)
 
@@ -70,7 +68,6 @@ class GuestProcess:
     """Whether a guest runs on a node, wherever its configuration is."""
 
     COMMAND: ClassVar[tuple[str, ...]] = ("sh", "-c", scripts.PROCESS, scripts.PROCESS_NAME)
-    REPLACEMENT_COMMAND: ClassVar[tuple[str, ...]] = ("sh", "-c", scripts.PROCESS_OR_SCOPE, scripts.PROCESS_NAME)
     MASKS: ClassVar[Masks] = NO_SECRETS
     ALLOWED_COMMANDS: ClassVar = (CommandPattern(COMMAND, once=(NUMBER,)),)
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 from bot.cluster.operations.guests.force import LAST_RESET
 from bot.cluster.operations.guests.scripts import OWN_SCOPE
 from bot.cluster.pve.guests.state import GUEST_PID, GUEST_STATUS, IS_STOPPED, QUICK_POLL_S
-from bot.core.script_files import load_script
 
 STATE_NAME, PROCESS_NAME, BACKUPS_NAME = "guest-state", "guest-process", "guest-backups"
 REBOOT_NAME, UNLOCK_NAME = "reboot-guest", "unlock-guest"
@@ -17,14 +16,7 @@ _PENDING = r"""awk '/^\[/ { on = tolower($0) ~ /^\[(pve:)?pending\]/; next }
   on && $1 == "delete:" { print "pending: " $2; next }
   on && /^[a-z][a-z0-9._-]*:/ { sub(/:.*/, ""); print "pending: " $0 }' "$file"
 """
-# For readers that an earlier release installed.
-STATE = rf"""set -eu
-tool=$1 id=$2 file=$3
-status=$("$tool" status "$id" --verbose)
-printf '%s\n' "$status" | grep -E '^(status|qmpstatus|pid):'
-{_PENDING}"""
-QUICK_STATE_0_9 = load_script(__name__, "state_0_9.sh")
-QUICK_STATE = f"""set -eu
+STATE = f"""set -eu
 id=$2 file=$3
 {GUEST_STATUS}
 {GUEST_PID}
@@ -39,18 +31,17 @@ last_reset "$id" | sed 's/^/reset: /'
 {_PENDING}"""
 
 # `qm` and `pct` know only the guests whose configuration is on their node.
-PROCESS = """set -eu
+# A VM without its PID file is found by its scope (qemu-server 9.2.6, QemuServer.pm: vm_start_nolock). Helpers such
+# as swtpm share that scope, but only QEMU has the option -id.
+PROCESS = """pids=$(grep -s . "/sys/fs/cgroup/qemu.slice/$1.scope/cgroup.procs")
+for pid in $pids; do
+  if grep -qszx -e -id "/proc/$pid/cmdline"; then echo running; exit; fi
+done
+set -eu
 id=$1
 vm() { read -r pid <"/run/qemu-server/$id.pid" && grep -qzx "$id" "/proc/$pid/cmdline"; } 2>/dev/null
 if vm || grep -qs '^populated 1' "/sys/fs/cgroup/lxc/$id/cgroup.events"; then echo running; else echo absent; fi
 """
-# Also finds a VM without its PID file, by its scope (qemu-server 9.2.6, QemuServer.pm: vm_start_nolock). Helpers such
-# as swtpm share that scope, but only QEMU has the option -id.
-PROCESS_OR_SCOPE = f"""pids=$(grep -s . "/sys/fs/cgroup/qemu.slice/$1.scope/cgroup.procs")
-for pid in $pids; do
-  if grep -qszx -e -id "/proc/$pid/cmdline"; then echo running; exit; fi
-done
-{PROCESS}"""
 
 # Prints the UPID of each live backup task that may cover guest $1. vzdump backs up only its own node's guests, and a
 # task for several has no ID. A task is live if its PID and start time match a process (pve-common 9.2.1,

@@ -22,7 +22,6 @@ from bot.cluster.health.guests.locks import describe_own_locks, find_stale_locks
 from bot.cluster.health.guests.paused import find_halted_vms
 from bot.cluster.health.guests.quorum_effects import without_refused_changes
 from bot.cluster.health.host.container_volumes import find_damaged_containers
-from bot.cluster.health.host.kernel_log import covering_damage
 from bot.cluster.health.listing import MAX_ROWS, with_problems, with_table
 from bot.cluster.pve.guests.index import GuestIndex
 from bot.cluster.pve.guests.needs import GuestNeeds
@@ -190,11 +189,8 @@ def _check_log_reads(args: GuestsArgs, facts: Facts, guests: Sequence[ListedGues
     nodes = {guest.node for guest in guests if guest.state == "stopped" or args.guest is not None}
     exits, logs = _only_on(nodes, facts.exits), _only_on(nodes, facts.kernel_logs)
     container_logs = _only_on({guest.node for guest in guests if guest.kind == "lxc"}, facts.kernel_logs)
-    reads = {"down-guests": (exits, logs), "container-volumes": (covering_damage(container_logs),)}
-    for finding in facts.check_reads(**reads):
-        # Old sudo rules refuse these reads for good, which is worth saying only about a single guest.
-        if args.guest is not None or finding.code != REFUSED.code:
-            yield finding
+    reads = {"down-guests": (exits, logs), "container-volumes": (container_logs,)}
+    yield from facts.check_reads(**reads)
 
 
 def _check_volumes(facts: Facts, containers: Sequence[ListedGuest]) -> Iterator[Finding]:

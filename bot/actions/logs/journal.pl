@@ -7,7 +7,7 @@
 ##   SINCE, UNTIL  Unix microseconds; an UNTIL of 0 sets no end
 ##   LIMIT         the number of distinct lines that ends the page
 ## Output: "TIME NUMBER" for each line, to which its first occurrence adds "UNIT PROGRAM >TEXT". Then "end" or "more
-##   TIME". An installed reader answers with its own version of this script (see read_names.py), so keep that format.
+##   TIME".
 ## Exit codes: 0 the page is complete; otherwise journalctl failed.
 
 my ($source, $boot, $since, $until, $limit) = @ARGV[1 .. 5];

@@ -9,7 +9,7 @@ import re
 from dataclasses import dataclass
 from typing import ClassVar, NamedTuple, Self
 
-from bot.cluster.host.logs.journal_entries import ENTRY_FUNCTIONS, SETTINGS
+from bot.cluster.host.logs.journal_entries import ENTRY_FUNCTIONS
 from bot.cluster.host.unit_kinds import LOG_UNIT_PATTERN
 from bot.cluster.parsing.perl_read import perl_read
 from bot.core.action import CommandResult, ParseError
@@ -23,30 +23,6 @@ _ROW = re.compile(r"(\d{1,16}) (\d+)(?: (\S+) (\S+) >(.*))?")
 _LAST_ROW = re.compile(r"end|more (\d{1,16})")
 # systemd 252, then 257.
 _NO_BOOT = re.compile(r"Data from the specified boot|Specifying boot ID or boot offset|No journal boot entry found")
-
-
-def drop_note_lines(output: str) -> str:
-    """Remove all but the first line of each entry that quotes settings. The reader of 0.6.0 returns them.
-
-    The lines of an entry share their time, and come last line first.
-    """
-    if not SETTINGS.search(output):
-        return output
-    rows = output.split("\n")
-    matches = [_ROW.fullmatch(row) for row in rows]
-    definitions: dict[str, str] = {}  # by the number of the line
-    first_rows: dict[str, int] = {}  # by the time of the entry
-    for index, match in enumerate(matches):
-        if match and SETTINGS.search(definitions.setdefault(match[2], match.string[match.end(2) :])):
-            first_rows[match[1]] = index
-    kept = []
-    for index, match in enumerate(matches):
-        if match is None:
-            kept.append(rows[index])
-        elif index >= first_rows.get(match[1], 0):
-            # A removed row may have defined a line that another entry repeats.
-            kept.append(f"{match[1]} {match[2]}{definitions.pop(match[2], '')}")
-    return "\n".join(kept)
 
 
 class Message(NamedTuple):
@@ -87,9 +63,7 @@ class Journal:
         """Errors quote no log line, because they may be logged."""
         if _NO_BOOT.search(output.stderr):
             return cls(has_boot=False)
-        if "reader: invalid arguments" in output.stderr:
-            raise ParseError("the reader lacks this unit. Update it: pve-cluster-bot init root@NODE --read-only")
-        *rows, last_row = drop_note_lines(output.stdout).removesuffix("\n").split("\n")
+        *rows, last_row = output.stdout.removesuffix("\n").split("\n")
         ending = _LAST_ROW.fullmatch(last_row)
         if output.exit != 0 or ending is None:
             raise ParseError(f"line {len(rows) + 1}: incomplete, exit code {output.exit}. {output.stderr}".strip())

@@ -61,7 +61,7 @@ class ChangeTimes:
 
     ARGV: ClassVar[tuple[str, ...]] = (
         *("find", NODES_DIR, JOBS_FILE, CRON_FILE, USERS_FILE),
-        *("-maxdepth", "3", "-type", "f", "-printf", "%T@ ", "-print"),  # sudoers cannot match "\n"
+        *("-maxdepth", "3", "-type", "f", "-printf", "%T@ ", "-print"),
     )
     MAX_BYTES: ClassVar[int] = 8 << 20
     MASKS: ClassVar[Masks] = NO_SECRETS

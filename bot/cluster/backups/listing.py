@@ -24,9 +24,7 @@ _ROW = re.compile(r"(\d{1,9}) (qemu|lxc) (\d{1,12}) (\d{1,12})")
 _PROTECTED_ROW = re.compile(r"protected (\d{1,9}) (qemu|lxc) (\d{1,12})")
 _STORAGE_FAILED = 3
 
-_PRINT_PROTECTED = f'print "protected $vmid $type $time\\n" if $item->{{protected}} and index($item->{{notes}} // "", "{MARKER}") >= 0; '
-_REDUCE = load_script(__name__, "newest_backups.pl", PRINT_PROTECTED="")
-_REDUCE_WITH_PROTECTED = load_script(__name__, "newest_backups.pl", PRINT_PROTECTED=_PRINT_PROTECTED)
+_REDUCE = load_script(__name__, "newest_backups.pl", MARKER=MARKER)
 _PERL = ("sh", "-c", 'exec perl -e "$@"', NAME)
 
 
@@ -52,7 +50,6 @@ class BackupListings:
     """The storages that one node listed, each with its listing or the reason why there is none. A `SlowFact`."""
 
     COMMAND: ClassVar[tuple[str, ...]] = (*_PERL, _REDUCE, str(LIMIT_S))
-    REPLACEMENT_COMMAND: ClassVar[tuple[str, ...]] = (*_PERL, _REDUCE_WITH_PROTECTED, str(LIMIT_S))
     TIMEOUT_S: ClassVar[int] = LIMIT_S + 20
     MAX_BYTES: ClassVar[int] = 8 << 20
     MASKS: ClassVar[Masks] = NO_SECRETS

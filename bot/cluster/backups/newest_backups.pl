@@ -2,7 +2,7 @@
 ##
 ## Arguments: LIMIT_S NODE STORAGE
 ## Output: "VMID TYPE NEWEST NEWEST_CORRUPT" for each guest, in Unix seconds, with 0 for none.
-##   The replacement first prints "protected VMID TYPE TIME" for each protected backup that the bot has made.
+##   Before those, "protected VMID TYPE TIME" for each protected backup that the bot has made.
 ## Exit codes: 0 listed; 3 pvesh failed or did not answer in time; otherwise Perl's, as for invalid JSON.
 
 my ($limit, $node, $storage) = @ARGV;
@@ -30,7 +30,7 @@ for my $item (@{$decoder->decode($json)}) {
     my ($vmid, $type, $time) = map { $_ // "" } @$item{"vmid", "subtype", "ctime"};
     ## An unfinished snapshot on Proxmox Backup Server has size 1 (PBSPlugin.pm).
     next unless "$vmid $type $time" =~ /^\d{1,9} (qemu|lxc) \d{1,12}$/ and ($item->{size} // 0) > 1;
-    @PRINT_PROTECTED@my $is_corrupt = ($item->{verification}{state} // "") eq "failed" ? 1 : 0;
+    print "protected $vmid $type $time\n" if $item->{protected} and index($item->{notes} // "", "@MARKER@") >= 0; my $is_corrupt = ($item->{verification}{state} // "") eq "failed" ? 1 : 0;
     my $times = $newest{"$vmid $type"} //= [0, 0];
     $times->[$is_corrupt] = $time if $time > $times->[$is_corrupt];
 }

@@ -23,7 +23,6 @@ from bot.core.script_files import load_script
 CA = "pve-root-ca.pem"
 NODE = "pve-ssl.pem"
 CUSTOM = "pveproxy-ssl.pem"
-_FILES = (f"/etc/pve/{CA}", f"/etc/pve/local/{NODE}", f"/etc/pve/local/{CUSTOM}")
 _HEADER = re.compile(r"^==> (\S+) <==\n", re.MULTILINE)
 _PEM = re.compile(r"-----BEGIN CERTIFICATE-----.+?-----END CERTIFICATE-----", re.DOTALL)
 _US = 1_000_000
@@ -74,9 +73,7 @@ class Certificates:
         is_external: Whether pve-ssl.pem comes from another issuer than this or an earlier cluster CA.
     """
 
-    # Unlike cat, `head -v` labels each file, so a missing one does not affect the others.
-    ARGV: ClassVar[tuple[str, ...]] = ("head", "-v", "-c", "65536", *_FILES)
-    REPLACEMENT_ARGV: ClassVar[tuple[str, ...]] = _PERL
+    ARGV: ClassVar[tuple[str, ...]] = _PERL
     MASKS: ClassVar[Masks] = NO_SECRETS
 
     by_file: dict[str, Certificate]
@@ -225,7 +222,6 @@ class CertificateTexts:
     """A node's certificates and chains as PEM text by file name, without keys or other content."""
 
     ARGV: ClassVar[tuple[str, ...]] = Certificates.ARGV
-    REPLACEMENT_ARGV: ClassVar[tuple[str, ...]] = _PERL
     MASKS: ClassVar[Masks] = NO_SECRETS
 
     by_file: Mapping[str, str]

@@ -35,21 +35,14 @@ MAX_ROWS, MAX_FINDINGS = 12, 5
 
 @dataclass(frozen=True)
 class ListingFacts(Membership):
-    """Membership from every node, then the published status from one member. Subclasses add their own reads.
-
-    Attributes:
-        capped_metrics: Stands in for `full_metrics` where an older sudoers list refuses that.
-    """
+    """Membership from every node, then the published status from one member. Subclasses add their own reads."""
 
     clocks: PerNode[Clock]
     full_metrics: PerNode[FullMetrics] = NOT_QUERIED
-    capped_metrics: PerNode[NodeMetrics] = NOT_QUERIED
 
     @cached_property
     def base(self) -> Facts:
         """These facts as the health checks take them."""
-        read = {**self.capped_metrics.by_node, **self.full_metrics.by_node}
-        errors = {node: why for node, why in self.full_metrics.errors.items() if node not in read}
         return Facts(
             quorum=self.quorum,
             members=self.members,
@@ -58,7 +51,7 @@ class ListingFacts(Membership):
             fitness=self.fitness,
             work=self.work,
             clocks=self.clocks,
-            metrics=PerNode(read, errors),
+            metrics=PerNode[NodeMetrics](self.full_metrics.by_node, self.full_metrics.errors),
         )
 
     @cached_property
@@ -88,7 +81,7 @@ class ListingFacts(Membership):
 
     def followups(self, **reads: tuple[str, ...]) -> FollowupReads:
         """Request the published status and `reads` from the sources."""
-        wanted = {"full_metrics": FullMetrics.ARGV, "capped_metrics": NodeMetrics.ARGV, **reads}
+        wanted = {"full_metrics": FullMetrics.ARGV, **reads}
         return {name: dict.fromkeys(self.sources, argv) for name, argv in wanted.items()}
 
     def is_offline(self, node: str) -> bool:

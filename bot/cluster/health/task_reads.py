@@ -16,11 +16,11 @@ from bot.core.names import NodeName
 from bot.core.units import SECOND_US
 
 
-def recent_tasks(facts: Facts, kind: type[TaskHistory] = RecentTasks) -> dict[NodeName, TaskHistory]:
+def recent_tasks(facts: Facts) -> dict[NodeName, TaskHistory]:
     """Return the tasks of the nodes in the main partition, with `asked_at_s` by each node's own clock."""
     return {
         node: replace(history, asked_at_s=facts.node_time_s(node, history.asked_at_s * SECOND_US))
-        for node, history in facts.read(kind).by_node.items()
+        for node, history in facts.read(RecentTasks).by_node.items()
         if node in facts.readers
     }
 

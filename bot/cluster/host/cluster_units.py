@@ -50,10 +50,10 @@ class ClusterUnits(RestartableDaemons):
     """The installed units among `STARTABLE`, and pve-guests."""
 
     ARGV: ClassVar[tuple[str, ...]] = (
-        *RestartableDaemons.ARGV[:3],
+        *RestartableDaemons.ARGV[:2],
+        f"{RestartableDaemons.ARGV[2]},SubState",
         *(f"{unit}.service" for unit in (*STARTABLE, GUESTS)),
     )
-    REPLACEMENT_ARGV: ClassVar[tuple[str, ...]] = (*ARGV[:2], f"{ARGV[2]},SubState", *ARGV[3:])
     MASKS: ClassVar[Masks] = NO_SECRETS
 
     @classmethod

@@ -60,8 +60,7 @@ class RootDisk:
 class RootInodes:
     """The inode counts of df(1), coreutils 9.1. `total` is 0 on a file system without an inode limit."""
 
-    ARGV: ClassVar[tuple[str, ...]] = ("df", "--output=itotal,iavail", "/")
-    REPLACEMENT_ARGV: ClassVar[tuple[str, ...]] = ("sh", "-c", _INODES_AND_MODE, "root-inodes")
+    ARGV: ClassVar[tuple[str, ...]] = ("sh", "-c", _INODES_AND_MODE, "root-inodes")
     MASKS: ClassVar[Masks] = NO_SECRETS
 
     total: int

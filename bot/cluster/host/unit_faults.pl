@@ -126,3 +126,14 @@ for (1, 2) {
         return scalar %pending;
     }, "--reverse", unit_matches(sort keys %pending));
 }
+
+## The unit that systemd generates for rrdcached's init script has RemainAfterExit=yes, so it stays active after a crash.
+## The process is found by its PID file, because a container may run an rrdcached too.
+for (grep /^rrdcached\.service +loaded /, @rows) {
+    my (undef, undef, $active, $sub, $job) = split;
+    print "rrdcached stopping" if $active eq "deactivating";
+    print "rrdcached starting" if $active eq "activating" || $active =~ /^(?:inactive|failed)$/ && $job =~ /^(?:re)?start$/;
+    next if $sub ne "exited";
+    my $pid = int((file_lines("/run/rrdcached.pid"))[0]);
+    print "rrdcached crashed" if (file_lines("/proc/$pid/comm"))[0] ne "rrdcached";
+}

@@ -22,42 +22,22 @@ _LOOP_RESTARTS = 3
 _MAX_QUOTE = 200
 _PROPERTIES = (
     "Id,ActiveState,SubState,Result,Type,UnitFileState,NRestarts,Requires,BindsTo,WantedBy,TriggeredBy,"
-    "InactiveExitTimestampMonotonic,ConditionTimestampMonotonic"
+    "InactiveExitTimestampMonotonic,ConditionTimestampMonotonic,ExecMainStatus,RefuseManualStart"
 )
-_MORE_PROPERTIES = f"{_PROPERTIES},ExecMainStatus,RefuseManualStart"
 # Standard error is logged as information, so the priority alone does not identify an error.
 _ERROR_WORDS = "error|fatal|fail|unable|cannot|can.t|could ?n.t|denied|refused|invalid|busy|no such|no space|abort"
 _ASSERTION = re.compile(r"FAILED (?:ceph_)?assert|ceph_abort_msg|Assertion .* failed")
 _MOUNT_HINT = "dmesg(1) may have more information"
 _ENDED = re.compile(r"process exited|timed out|OOM killer|Watchdog timeout")
 
-_SCRIPT = load_script(__name__, "unit_faults.pl")
-# The unit that systemd generates for rrdcached's init script has RemainAfterExit=yes, so it stays active after a crash.
-# The process is found by its PID file, because a container may run an rrdcached too.
-_RRDCACHED_STATE = r"""
-for (grep /^rrdcached\.service +loaded /, @rows) {
-    my (undef, undef, $active, $sub, $job) = split;
-    print "rrdcached stopping" if $active eq "deactivating";
-    print "rrdcached starting" if $active eq "activating" || $active =~ /^(?:inactive|failed)$/ && $job =~ /^(?:re)?start$/;
-    next if $sub ne "exited";
-    my $pid = int((file_lines("/run/rrdcached.pid"))[0]);
-    print "rrdcached crashed" if (file_lines("/proc/$pid/comm"))[0] ne "rrdcached";
-}
-"""
-
-
-def _build_read(properties: str, epilogue: str = "") -> tuple[str, ...]:
-    return perl_read(
-        "unit-faults",
-        _SCRIPT + epilogue,
-        COVERED=UNIT_PATTERN,
-        PROPERTIES=properties,
-        ERROR_WORDS=_ERROR_WORDS,
-        SPAWN_FAILED=SPAWN_FAILED_ID,
-    )
-
-
-_READ_0_7 = _build_read(_MORE_PROPERTIES)
+_PERL = perl_read(
+    "unit-faults",
+    load_script(__name__, "unit_faults.pl"),
+    COVERED=UNIT_PATTERN,
+    PROPERTIES=_PROPERTIES,
+    ERROR_WORDS=_ERROR_WORDS,
+    SPAWN_FAILED=SPAWN_FAILED_ID,
+)
 
 
 @dataclass(frozen=True)
@@ -72,9 +52,9 @@ class UnitFault:
         requires: The units without which it cannot start.
         is_disabled: Whether nothing is set up to start it again.
         is_enabled: Whether `systemctl enable` has set it up. A static or generated unit is neither.
-        exit_status: That of its main process. It is 0 under an older reader.
+        exit_status: That of its main process.
         is_stopping: Whether the node is shutting down.
-        refuses_manual_start: Whether systemd starts it only as a dependency. It is False under an older reader.
+        refuses_manual_start: Whether systemd starts it only as a dependency.
     """
 
     name: str
@@ -113,12 +93,10 @@ class UnitFaults:
         inactive: The covered services that do not run and have not failed, whether or not they should run.
         stopped: Those of them that start at boot, and that no socket or timer starts again.
         rrdcached: "crashed" if its unit is active without a process, "stopping" or "starting". It is "" in any other
-            state, and under an older reader.
+            state.
     """
 
-    ARGV: ClassVar[tuple[str, ...]] = _build_read(_PROPERTIES)
-    REPLACEMENT_ARGV: ClassVar[tuple[str, ...]] = _build_read(_MORE_PROPERTIES, _RRDCACHED_STATE)
-    EARLIER_REPLACEMENTS: ClassVar[tuple[tuple[str, ...], ...]] = (_READ_0_7,)
+    ARGV: ClassVar[tuple[str, ...]] = _PERL
     MASKS: ClassVar[Masks] = JOURNAL_JSON
 
     faults: tuple[UnitFault, ...] = ()

@@ -21,7 +21,8 @@ from bot.core.names import NodeName
 
 _KEYS = "connected|enabled|latency_ave|latency_max|latency_samples|mtu|down_count|tx_total_errors"
 _STAT = re.compile(rf"^stats\.knet\.node(\d{{1,10}}\.link\d{{1,9}})\.({_KEYS}) \(\w+\) = (\d{{1,20}})$", re.MULTILINE)
-_BRIEF = f"all=$(corosync-cmapctl -m stats stats.knet) || exit; echo \"$all\" | grep -Ew '{_KEYS}'"
+# The filter keeps about a fifth of the output.
+_SCRIPT = f"all=$(corosync-cmapctl -m stats stats.knet) || exit; echo \"$all\" | grep -Ew '{_KEYS}'"
 _NOT_A_NUMBER = re.compile(r"\) = (?<=\d\) = )[^\d-]")  # the value of an integer type such as (u64)
 
 SLOW_US = 5000  # pvecm.adoc: below 5 ms between all nodes; above 10 ms it hardly works with more than three
@@ -53,8 +54,7 @@ class LinkStat:
 class LinkStats:
     """Statistics by peer ID and link number, including the node itself; None if corosync is not running."""
 
-    ARGV: ClassVar[tuple[str, ...]] = ("corosync-cmapctl", "-m", "stats", "stats.knet")
-    BRIEF_ARGV: ClassVar[tuple[str, ...]] = ("sh", "-c", _BRIEF, "link-stats")  # about a fifth of the output
+    ARGV: ClassVar[tuple[str, ...]] = ("sh", "-c", _SCRIPT, "link-stats")
     MASKS: ClassVar[Masks] = NO_SECRETS
 
     links: Mapping[tuple[int, int], LinkStat] | None

@@ -10,7 +10,7 @@ _HEADER = re.compile(r"^@(\w+)\n", re.MULTILINE)
 
 
 def build_read(name: str, **commands: str) -> tuple[str, ...]:
-    """Build a one-line script, as sudoers requires. A command fails the read only if it calls `exit`."""
+    """Build a one-line script. A command fails the read only if it calls `exit`."""
     sections = "".join(f"echo @{section}; {command}; echo; " for section, command in commands.items())
     return ("sh", "-c", f"{sections}echo @end", name)
 

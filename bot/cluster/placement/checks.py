@@ -162,7 +162,7 @@ def note_unread_hardware(model: ClusterModel, targets: Iterable[NodeName]) -> It
     """Name the targets whose kernel log could not be read, or only in part."""
     logs = model.facts.kernel_logs
     faultless = {node: log for node, log in logs.by_node.items() if not log.hardware_faults}
-    partial = {node for node, log in faultless.items() if not (log.is_complete and log.covers_damage)}
+    partial = {node for node, log in faultless.items() if not log.is_complete}
     if unread := sorted({*logs.errors, *partial}.intersection(targets)):
         yield Finding(Severity.NOTE, _HARDWARE_UNREAD.format(nodes=", ".join(unread)))
 

@@ -43,7 +43,6 @@ _QUICK_VALUES = {
     "QEMU": QEMU,
     "RUNS": RUNS,
 }
-QUICK_SCRIPT = load_script(__name__, "quick_move_conditions.sh", **_QUICK_VALUES)
 # Makes the calls of pvesh (pve-manager 9.2.11, CLI/pvesh.pm: call_api_method), and writes a file for each VM.
 _ASK_API = r"""use strict; use JSON; use PVE::RPCEnvironment; use PVE::API2;
 PVE::RPCEnvironment->setup_default_cli_env();
@@ -125,7 +124,6 @@ class MoveConditions:
     MASKS: ClassVar[Masks] = Masks(free_text=(r"^\+(?!\{)\K.+",))
     ALLOWED_COMMANDS: ClassVar = (
         CommandPattern(("sh", "-c", SCRIPT, "move-conditions"), once=(NODE_NAME,)),
-        CommandPattern(("sh", "-c", QUICK_SCRIPT, "move-conditions"), once=(NODE_NAME,)),
         CommandPattern(("sh", "-c", RANGE_SCRIPT, "move-conditions"), once=(NODE_NAME, NUMBER, NUMBER)),
         CommandPattern(("sh", "-c", SHARED_SCRIPT, "move-conditions"), once=(NODE_NAME,)),
     )
@@ -144,9 +142,7 @@ class MoveConditions:
         """
         ids = [guest.id for guest in (facts.resources.any or Resources()).on(node)]
         if node in facts.placement.configs.by_node:
-            released = ("sh", "-c", QUICK_SCRIPT, "move-conditions", node)
-            shared = ("sh", "-c", SHARED_SCRIPT, "move-conditions", node)
-            quick = RemoteCommand(node, released, PER_GUEST_S * BATCH_SIZE, replacement=shared)
+            quick = RemoteCommand(node, ("sh", "-c", SHARED_SCRIPT, "move-conditions", node), PER_GUEST_S * BATCH_SIZE)
             return [(quick, CHECKING.format(node=node, done=0, total=len(ids)))]
         bounds = [0, *ids[BATCH_SIZE::BATCH_SIZE], _END_OF_IDS]
         ranges = [("sh", "-c", RANGE_SCRIPT, "move-conditions", node, *map(str, pair)) for pair in pairwise(bounds)]

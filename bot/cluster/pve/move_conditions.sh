@@ -22,7 +22,7 @@ one() {
     grep -E '@KEYS@' "$3" | sed 's/^/|/' || true
   } >"$all/$1-$2.told"
 }
-## Everything above is also the SETUP of quick_move_conditions.sh.
+## Everything above is also the SETUP of shared_move_conditions.sh.
 count=0
 for file in qemu-server/*.conf lxc/*.conf; do
   [ -e "$file" ] || continue

@@ -20,15 +20,6 @@ _NOT_INSTALLED = 127
 _TIMED_OUT = 124
 _ZPOOL_TIMEOUT_S = 5
 _ZPOOL_FAILED = "zpool-status: exit"
-# zpool can hang in the kernel, where no signal ends it. So nothing waits for it, and it holds none of the read's pipes.
-# It does hold a lock on its own program file, which keeps later reads from starting another. Without a pool it is not
-# run, because it would load the module. One line, so that sudoers can list it.
-_ZPOOL_SCRIPT = (
-    f"grep -qrs --include=state . {_KSTAT} || exit 0; zpool=$(command -v zpool) || exit; "
-    f'exec 9<"$zpool"; flock -w {_ZPOOL_TIMEOUT_S} -E {_TIMED_OUT} 9 || exit; '
-    f"( (timeout -s KILL {_ZPOOL_TIMEOUT_S + 1} zpool status -x || echo {_ZPOOL_FAILED} $?) 2>&1 & ) "
-    f"| timeout {_ZPOOL_TIMEOUT_S} cat"
-)
 _NO_POOL_LISTED = ("", "all pools are healthy", "no pools available")
 
 _ZPOOL_PERL = perl_read(
@@ -70,8 +61,7 @@ class ZfsErrors:
         is_hung: Whether `zpool` did not answer in time, so that the errors are unknown.
     """
 
-    ARGV: ClassVar[tuple[str, ...]] = ("sh", "-c", _ZPOOL_SCRIPT, "zpool-status")
-    REPLACEMENT_ARGV: ClassVar[tuple[str, ...]] = _ZPOOL_PERL
+    ARGV: ClassVar[tuple[str, ...]] = _ZPOOL_PERL
     MASKS: ClassVar[Masks] = NO_SECRETS
 
     pools: tuple[str, ...] = ()

@@ -18,7 +18,6 @@ from bot.core.script_files import load_script
 
 QEMU, LXC = "qemu", "lxc"
 _FROM_FILES = perl_read("cluster-resources", load_script(__name__, "resources.pl"))
-_FROM_FILES_0_9 = perl_read("cluster-resources", load_script(__name__, "resources_0_9.pl"))
 
 
 @dataclass(frozen=True)
@@ -76,9 +75,7 @@ class StorageUsage:
 class Resources:
     """The guests, the online nodes, and in `rooms` the storage usage by node and storage ID."""
 
-    ARGV: ClassVar[tuple[str, ...]] = ("pvesh", "get", "/cluster/resources", "--output-format", "json")
-    REPLACEMENT_ARGV: ClassVar[tuple[str, ...]] = _FROM_FILES
-    EARLIER_REPLACEMENTS: ClassVar[tuple[tuple[str, ...], ...]] = (_FROM_FILES_0_9,)
+    ARGV: ClassVar[tuple[str, ...]] = _FROM_FILES
     MAX_BYTES: ClassVar[int] = 8 << 20
     MASKS: ClassVar[Masks] = NO_SECRETS
 

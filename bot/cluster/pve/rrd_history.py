@@ -22,26 +22,7 @@ MINUTES = 24 * 60
 Series = tuple[float | None, ...]
 """A value for each of the last `MINUTES`, oldest first; None where nothing was recorded."""
 
-# The released read, which older readers run. It has only the averages.
-_SCRIPT = r"""
-require RRDs;
-my ($kind, $id) = @ARGV[-2, -1];
-my $end = 60 * int(time / 60);
-my @daemon = -S "/var/run/rrdcached.sock" ? ("--daemon", "unix:/var/run/rrdcached.sock") : ();
-print "end", $end;
-for my $file (grep -e, map "/var/lib/rrdcached/db/$_", "pve2-$kind/$id.old", "pve2-$kind/$id", "pve-$kind-9.0/$id") {
-    my ($time, $step, $names, $rows) = RRDs::fetch($file, "AVERAGE", "-s", $end - 86280, "-e", $end - 1, "-r", 60, @daemon);
-    die RRDs::error(), "\n" if RRDs::error();
-    my @columns = grep $names->[$_] =~ /^(cpu|iowait|mem|maxmem|memused|memtotal|netin|netout|diskread|diskwrite)$/, 0 .. $#$names;
-    print "step", $step, @$names[@columns];
-    for my $row (@$rows) {
-        print $time, map { defined ? sprintf("%.4g", $_) : "U" } @$row[@columns] if grep defined, @$row[@columns];
-        $time += $step;
-    }
-}
-"""
-_COMMAND = perl_read("rrd-history", _SCRIPT)
-_WITH_PEAKS = perl_read("rrd-history", load_script(__name__, "rrd_history.pl"))
+_COMMAND = perl_read("rrd-history", load_script(__name__, "rrd_history.pl"))
 
 
 @dataclass(frozen=True)
@@ -51,17 +32,14 @@ class RrdHistory:
     Attributes:
         by_name: The averages: of each minute if the files have it, and otherwise of its half hour.
         peaks: For the minutes that have only the average of their half hour, the highest minute in that half hour.
-        lacks_peaks: Whether an older reader gave only half hours, without their peaks and the latest minutes.
     """
 
     COMMAND: ClassVar[tuple[str, ...]] = _COMMAND
-    REPLACEMENT_COMMAND: ClassVar[tuple[str, ...]] = _WITH_PEAKS
     MASKS: ClassVar[Masks] = NO_SECRETS
     ALLOWED_COMMANDS: ClassVar = (CommandPattern(COMMAND, once=("vm|node", NODE_NAME)),)
 
     by_name: Mapping[str, Series] = field(default_factory=dict)
     peaks: Mapping[str, Series] = field(default_factory=dict, kw_only=True)
-    lacks_peaks: bool = field(default=False, kw_only=True)
 
     @staticmethod
     def argv(kind: Literal["vm", "node"], name: str) -> tuple[str, ...]:
@@ -81,8 +59,7 @@ class RrdHistory:
         names = {name for copy in copies for name in copy.by_name}
         averages = {name: merge_series(copies, name) for name in sorted(names)}
         peaks = {name: merge_peaks(copies, name) for name in sorted(names)}
-        lacks_peaks = any(copy.lacks_peaks for copy in copies)
-        return cls(_with_values(averages), peaks=_with_values(peaks), lacks_peaks=lacks_peaks)
+        return cls(_with_values(averages), peaks=_with_values(peaks))
 
 
 @dataclass(frozen=True)
@@ -127,8 +104,7 @@ def _combine_tables(tables: Mapping[str, _Table]) -> RrdHistory:
         exact = latest.get(name, {})
         averages[name] = _to_series(column | exact)
         peaks[name] = _to_series(maxima.get(name, {}) | dict.fromkeys(exact))
-    is_coarse = tables["step"].step_s > 60 and any(tables["step"].columns.values())
-    return RrdHistory(averages, peaks=peaks, lacks_peaks=is_coarse and not maxima)
+    return RrdHistory(averages, peaks=peaks)
 
 
 def _to_series(by_minute: Mapping[int, float | None]) -> Series:

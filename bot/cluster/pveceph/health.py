@@ -63,7 +63,7 @@ RESTART_EFFECTS = frozenset(
 )
 
 # Every node has the client, which may be configured for an external cluster. A local one needs ceph-mon and
-# /etc/pve/ceph.conf (PVE/Ceph/Tools.pm, check_ceph_inited) with a monitor. One line, so that sudoers can list it.
+# /etc/pve/ceph.conf (PVE/Ceph/Tools.pm, check_ceph_inited) with a monitor.
 _SCRIPT = (
     "command -v ceph-mon >/dev/null || exit 0; cat /etc/pve/.members >/dev/null || exit; "
     "cat /etc/pve/ceph.conf 2>/dev/null | grep -q mon.host || exit 0; "

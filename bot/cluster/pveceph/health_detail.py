@@ -8,48 +8,36 @@ from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
 from bot.cluster.pve.ceph import is_ceph_absent
-from bot.cluster.pveceph.osds import OsdStates
 from bot.core.action import CommandResult, ParseError
 from bot.core.masks import LOG_TEXT, Masks
 from bot.core.redact import redact_log
 
-RETRY_S = 15  # installed readers allow the usual queries with this limit
+RETRY_S = 15
 PATIENT = ("timeout", "-k", "1", str(RETRY_S))
 _MAX_QUOTED = 3
 _MAX_QUOTE_CHARS = 120
 _CHECK = re.compile(r"\[(?:WRN|ERR)\] (\w+): ")
 _DAEMON = re.compile(r"(?:osd|mon)\.[\w.-]+")
 _POOL = re.compile(r"pool '(.*)' ")
-_POOL_FLAGS = re.compile(r"^pool \d+ '(.*)' .* flags (\S+)", re.MULTILINE)
 # Proxmox VE names each monitor after its node.
 _HOST = re.compile(r"(?:^osd\.\d+ \(\S*\bhost=|^host |^mon\.)([\w-]+)")
 
 
 @dataclass(frozen=True)
 class CephHealthDetail:
-    """The lines under each health check that is not muted, by its code. Ceph cuts long lists of placement groups.
-
-    Attributes:
-        is_complete: False if only the OSD map could be read, which names the down OSDs and the full pools.
-    """
+    """The lines under each health check that is not muted, by its code. Ceph cuts long lists of placement groups."""
 
     ARGV: ClassVar[tuple[str, ...]] = (*PATIENT, "ceph", "health", "detail")
-    # A reader of 0.7.0 lacks this read. Its refusal would make a healthy but slow Ceph Unknown, and raise an alert.
-    REPLACEMENT_ARGV: ClassVar[tuple[str, ...]] = ARGV
-    EARLIER_REPLACEMENTS: ClassVar[tuple[tuple[str, ...], ...]] = ((*PATIENT, *OsdStates.ARGV),)
     MASKS: ClassVar[Masks] = LOG_TEXT
 
     by_check: Mapping[str, list[str]] = field(default_factory=dict)
-    is_complete: bool = True
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
         if is_ceph_absent(output):
-            return cls(is_complete=False)
+            return cls()
         if output.exit != 0 or output.truncated:
             raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
-        if output.stdout.startswith("epoch "):
-            return cls(_lines_from_osd_map(output), is_complete=False)
         if not output.stdout.lstrip().startswith(("HEALTH_", "[WRN] ", "[ERR] ")):
             raise ParseError(f"line 1: {output.stdout[:80]!r}")
         by_check: dict[str, list[str]] = {}
@@ -86,14 +74,3 @@ class CephHealthDetail:
                 host = _HOST.match(line)
                 hosts[daemon[0]] = host[1] if host else ""
         return hosts
-
-
-def _lines_from_osd_map(output: CommandResult) -> dict[str, list[str]]:
-    """Derive the lines as Ceph does (OSDMap.cc, check_health)."""
-    down = [f"{osd} is down" for osd, state in OsdStates.parse(output).by_name.items() if state == "down/in"]
-    full = []
-    for pool, flags in _POOL_FLAGS.findall(output.stdout):
-        if "full" in flags.split(","):
-            reason = "running out of quota" if "full_quota" in flags else "no space"
-            full.append(f"pool '{pool}' is full ({reason})")
-    return {"OSD_DOWN": down, "POOL_FULL": full}

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
 from copy import copy
 from dataclasses import dataclass, field, fields, replace
 from functools import reduce
@@ -29,7 +29,7 @@ from bot.cluster.quorum.views import ClusterViews
 from bot.cluster.work import NO_WORK, Work
 from bot.commands.reads.read_log import OutputDigest as OutputDigest  # noqa: PLC0414 - its public name
 from bot.commands.reads.read_log import log_read
-from bot.commands.reads.shared_reads import Answer, Read, SharedReader, can_share, has_timed_out, is_answer
+from bot.commands.reads.shared_reads import Answer, Read, SharedReader, can_share
 from bot.core import progress
 from bot.core.action import (
     MAX_OUTPUT_BYTES,
@@ -55,7 +55,6 @@ from bot.core.action import (
     RecheckedPreconditions,
     RemoteCommand,
     RequestOrigin,
-    replacement_of,
 )
 from bot.core.bmc import Bmc, Bmcs, BmcState, Power
 from bot.core.command_names import name_command
@@ -600,21 +599,14 @@ class FactCollector:
         return {kind: _merged([parsed for _, parsed in islice(answers, len(nodes))]) for kind in kinds}
 
     def _read_each(self, reads: Sequence[Read]) -> list[Answer]:
-        """Run a round of reads. A fact's `BRIEF_ARGV` is tried first."""
-        first = {(kind, node, argv): (kind, node, getattr(kind, "BRIEF_ARGV", argv)) for kind, node, argv in reads}
-        answers = self._run_and_parse(first.values())
-        if full := [read for read in reads if first[read] != read and _needs_fallback(first[read], answers)]:
-            answers |= self._run_and_parse(full)
-        return [answers.get(read) or answers[first[read]] for read in reads]
-
-    def _run_and_parse(self, reads: Iterable[Read]) -> dict[Read, Answer]:
-        calls = {read: _call(*read) for read in reads}
-        outputs = self._run_each_once([*calls.values()])
+        """Run a round of reads, and return their answers in the same order."""
+        calls = [_call(*read) for read in reads]
+        outputs = self._run_each_once(calls)
         distinct: dict[Hashable, Any] = {}
-        answers = {}
-        for read, call in calls.items():
+        answers = []
+        for (kind, node, _), call in zip(reads, calls, strict=True):
             output = outputs[call]
-            answers[read] = output, _parse_results(read[0], [(call.node, output)], distinct)
+            answers.append((output, _parse_results(kind, [(node, output)], distinct)))
         return answers
 
     def _read_over_api(
@@ -731,24 +723,7 @@ def with_field(facts: Any, path: str, value: Any) -> Any:
 
 
 def _call(kind: Any, node: NodeName, argv: tuple[str, ...]) -> RemoteCommand:
-    max_bytes = getattr(kind, "MAX_BYTES", MAX_OUTPUT_BYTES)
-    replacement = replacement_of(kind, argv)
-    earlier = getattr(kind, "EARLIER_REPLACEMENTS", ()) if replacement else ()
-    if hasattr(kind, "REPLACEMENT_COMMAND"):
-        earlier = tuple((*command, *argv[len(kind.COMMAND) :]) for command in earlier)
-    return RemoteCommand(node, argv, max_bytes=max_bytes, replacement=replacement, earlier_replacements=earlier)
-
-
-def _needs_fallback(brief: Read, answers: Mapping[Read, Answer]) -> bool:
-    """Return whether a brief command failed, as under an older sudoers list, and neither its program nor its node hangs."""
-    (kind, node, brief_argv), (output, parsed) = brief, answers[brief]
-    if isinstance(output, CommandResult) and output.exit == 0 and not parsed.errors:
-        return False
-    node_answers = {argv: answer for (_, asked, argv), (answer, _) in answers.items() if asked == node}
-    hangs = any(
-        has_timed_out(node_answers[argv]) for argv in node_answers if argv == brief_argv or argv[0] == kind.ARGV[0]
-    )
-    return not hangs and any(map(is_answer, node_answers.values()))
+    return RemoteCommand(node, argv, max_bytes=getattr(kind, "MAX_BYTES", MAX_OUTPUT_BYTES))
 
 
 def _pmxcfs_timeouts(by_kind: Mapping[Any, PerNode[Any]]) -> dict[NodeName, Text]:

@@ -6,18 +6,16 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any, get_args, get_origin
 
+from bot.cluster.conf.model import CorosyncConf
+from bot.cluster.host.versions import PveVersion
 from bot.cluster.pve.ceph import is_ceph_absent
+from bot.cluster.pve.members import Members
+from bot.cluster.quorum.quorumtool import Quorum
 from bot.commands.reads.gather import declared_fields
 from bot.core.action import Action, CommandResult, Fact, ParseError, PerNode
 
-# One fact for each line of the sudoers list of 0.1.0. Nodes may still have that list, so every later read is optional.
-_REQUIRED_FACTS = """
-AcmeAccounts AcmePlugins Addresses AuthorityDigest AuthorityFiles Booted Ceph Certificates Clock ConfChange ConfTest
-CorosyncConf CorosyncLog CorosyncPackage CorosyncUnit CorosyncVersion Guests Ha HaLog HaPackage HaResources HaRules
-HostKeys Identity KeyLists Leftovers LinkRecord LinkStats LoadedTotem LocalConf LocalGuests LoginKeys Lrms Members
-Mounts NftTables NodeAcme NodeFiles NodeFolders OwnKey OwnName PmxcfsLog PveVersion QdeviceDaemon QdeviceStore
-Quorum Replication Resources RevertTimer RunningConfig Services Storages Tfa UdpSockets Writable
-"""
+# Without these, the bot knows neither what a node is nor which cluster it belongs to.
+_REQUIRED_FACTS = frozenset({PveVersion, Members, Quorum, CorosyncConf})
 
 
 @dataclass(frozen=True)
@@ -31,7 +29,7 @@ class NodeRead:
     @property
     def is_required(self) -> bool:
         """Whether `check` fails on a node that cannot run this command."""
-        return any(fact.__name__ in _REQUIRED_FACTS.split() and self.argv == tuple(fact.ARGV) for fact in self.facts)
+        return not _REQUIRED_FACTS.isdisjoint(self.facts)
 
     def parse_error(self, output: CommandResult) -> str | None:
         """Return an error if no fact can parse the output. One is enough: data for the others may be absent."""
@@ -52,8 +50,7 @@ def list_node_reads(actions: Mapping[str, Action]) -> tuple[NodeRead, ...]:
     """Return each command once, in the order the actions declare them."""
     users_by_argv: dict[tuple[str, ...], list[tuple[type[Fact], str]]] = {}
     for name, fact in _declared_facts(actions):
-        for argv in filter(None, (fact.ARGV, getattr(fact, "BRIEF_ARGV", None))):
-            users_by_argv.setdefault(tuple(argv), []).append((fact, name))
+        users_by_argv.setdefault(tuple(fact.ARGV), []).append((fact, name))
     return tuple(NodeRead(argv, *_deduplicate(pairs)) for argv, pairs in users_by_argv.items())
 
 

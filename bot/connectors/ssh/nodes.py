@@ -22,7 +22,6 @@ from bot.connectors.ssh.peer_progress import observe_peers
 from bot.connectors.ssh.persistent import PersistentConnection
 from bot.connectors.ssh.pmxcfs_gate import SUSPECT_AFTER_S, PmxcfsGate
 from bot.connectors.ssh.probe import SshProbe, probe_node
-from bot.connectors.ssh.replacements import Replacements
 from bot.connectors.ssh.step_executor import NodeStepExecutor
 from bot.core.action import CommandResult, NodeUnreachableError, RemoteCommand
 from bot.core.names import NodeName
@@ -43,7 +42,6 @@ class NodeClient:
         self.connection = PersistentConnection(login, connect, now_us, self.limiter)
         self.once = NodeStepExecutor(node, login, self.connection)
         self.threads = ThreadPoolExecutor(login.channels, thread_name_prefix=f"ssh-{node}")
-        self._replacements = Replacements(self._read_singly)
 
     def read(self, call: RemoteCommand) -> Future[CommandResult | NodeUnreachableError]:
         try:
@@ -55,7 +53,6 @@ class NodeClient:
 
     def start_reads(self, reads: Sequence[PendingRead]) -> None:
         """Send `reads` in as few execs as possible. Each gets its answer as it ends."""
-        reads = [self._replacements.substitute(read) for read in reads]
         if reader := self.login.reader:  # a single session reports a read that the reader lacks
             self._read_singly([read for read in reads if not reader.command(read.call.argv, read.call.timeout_s)])
             reads = [read for read in reads if reader.command(read.call.argv, read.call.timeout_s)]

@@ -21,7 +21,6 @@ from bot.connectors.ssh.login import Login
 from bot.connectors.ssh.login_limiter import LoginLimiter
 from bot.connectors.ssh.login_stage import LoginStage
 from bot.connectors.ssh.messages import unreachable_error
-from bot.connectors.ssh.replacements import RETRY_REFUSED_S
 from bot.connectors.ssh.session import ConnectionLostError, Session, SessionTimeoutError
 from bot.connectors.ssh.transport import Transport
 from bot.connectors.ssh.tunnel import open_tunnel
@@ -78,7 +77,6 @@ class PersistentConnection:
         self._used_at = time.monotonic()
         self._is_closed = False
         self._without_batches: paramiko.Transport | None = None
-        self._reader_batches_at = 0.0
         self.logins = 0  # the successful ones so far
         self.resumptions = 0  # how often it has returned to the fallback
         self.login_stage = LoginStage.IDLE
@@ -229,13 +227,11 @@ class PersistentConnection:
             self._release(lease.transport, is_healthy=is_healthy)
 
     def _run_in_reader(self, lease: ConnectionLease, reads: Sequence[PendingRead]) -> None:
-        """Try to answer `reads` with one call of sudo. The reader of 0.5.0 refuses that, and needs one for each."""
-        if self._login.reader is None or time.monotonic() < self._reader_batches_at:
+        """Try to answer `reads` with one call of sudo."""
+        if self._login.reader is None:
             return
         if words := self._login.reader.batch_command([read.call for read in reads]):
             BatchSession(self._login, reads, self._now_us, words).run_all(lease.transport, is_new=not lease.is_kept)
-            if unanswered(reads):
-                self._reader_batches_at = time.monotonic() + RETRY_REFUSED_S
 
     def _acquire(self, *, is_poll: bool = False) -> ConnectionLease:
         with self._lock:

@@ -15,9 +15,11 @@ from concurrent.futures import Future, wait
 from dataclasses import dataclass, field
 from functools import partial
 
+from bot.cluster.certs.facts import Certificates
 from bot.cluster.host.clock import Clock
 from bot.cluster.host.daemon_probe import DaemonProbe
 from bot.cluster.pve.members import Members
+from bot.cluster.pve.resources import Resources
 from bot.connectors.ssh import messages
 from bot.connectors.ssh.batch import PendingRead
 from bot.connectors.ssh.login import Login
@@ -41,6 +43,7 @@ _MAX_SENTINEL_S = 999
 _SENTINEL_GROWTH = 4
 
 _FILE_TOOLS = frozenset({"cat", "find", "grep", "head", "ls", "sha256sum", "stat"})
+_PMXCFS_SCRIPTS = frozenset({Certificates.ARGV, Resources.ARGV})
 # Root's authorized_keys and Ceph's configuration are links into /etc/pve.
 _PATH = re.compile(r"/etc/pve\b|/root/\.ssh/authorized_keys\b")
 _MENTION = re.compile(rf'{_PATH.pattern}|\bPVE::|\bpvesh[", ]+get\b|(?:^|\d )ceph ')
@@ -170,17 +173,14 @@ class PmxcfsGate:
 
     def _keep_sentinel(self, stall: _Stall) -> None:
         timeout_s = READ_TIMEOUT_S
-        max_timeout_s = _MAX_SENTINEL_S
         try:
             while not stall.ended.is_set():
                 started = time.monotonic()
                 code = self._run_sentinel(timeout_s)
                 has_expired = code == messages.COMMAND_TIMEOUT.code and time.monotonic() - started > _TRIAL_S
-                if code == messages.SUDO_REFUSED.code and timeout_s > READ_TIMEOUT_S:
-                    max_timeout_s = READ_TIMEOUT_S  # per-command sudo rules include the time limit
-                elif not has_expired:
+                if not has_expired:
                     return
-                timeout_s = min(timeout_s * _SENTINEL_GROWTH, max_timeout_s)
+                timeout_s = min(timeout_s * _SENTINEL_GROWTH, _MAX_SENTINEL_S)
         finally:
             stall.ended.set()
 
@@ -264,6 +264,8 @@ def _sort_reads(
 
 
 def _needs_pmxcfs(call: RemoteCommand) -> bool:
+    if call.argv in _PMXCFS_SCRIPTS:
+        return True
     program, *arguments = call.argv
     if program in _FILE_TOOLS:
         return any(map(_PATH.match, arguments))

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import asdict, replace
+from dataclasses import asdict
 from functools import cache, cached_property
 from hashlib import sha256
 from typing import TYPE_CHECKING
@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 from bot.connectors.ssh import supervisor
 from bot.connectors.ssh.command_line import KILL_AFTER_S, SUDO, wrap_with_timeout
 from bot.core import redact
-from bot.core.action import RemoteCommand, replacement_of
+from bot.core.action import RemoteCommand
 from bot.core.script_files import load_script
 
 if TYPE_CHECKING:
@@ -41,7 +41,7 @@ class Reader:
     """The program that is generated from a table of reads, and the commands that call it."""
 
     def __init__(self, reads: Iterable[AllowedRead]) -> None:
-        self._reads = tuple(_with_replacements(reads))
+        self._reads = tuple(reads)
         self._fixed = {read.command: read for read in self._reads if not (read.once or read.repeated)}
         self._variable = [read for read in self._reads if read.once or read.repeated]
 
@@ -89,14 +89,6 @@ class Reader:
             "MAX_READS": supervisor.MAX_READS,
         }
         return re.sub(f"@({'|'.join(values)})@", lambda match: str(values[match[1]]), _TEMPLATE)
-
-
-def _with_replacements(reads: Iterable[AllowedRead]) -> Iterator[AllowedRead]:
-    for read in reads:
-        yield read
-        if replacement := replacement_of(read.fact, read.command):
-            for command in (replacement, *getattr(read.fact, "EARLIER_REPLACEMENTS", ())):
-                yield replace(read, command=command)
 
 
 def _secret_patterns() -> Iterator[str]:

@@ -1,22 +1,10 @@
-"""sudo's messages and rule listings, and the per-command rules that releases up to 0.4.0 printed."""
+"""sudo's messages and rule listings."""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
 
-from bot.connectors.ssh.command_line import wrap_with_timeout
-from bot.core.action import READ_TIMEOUT_S
-
-_SPECIAL = re.compile(r"([\\,:=*?\[\]!\s#])")  # must be escaped in sudoers(5) arguments; an escaped " is a syntax error
 _RESOLVE_WARNING = "sudo: unable to resolve host "
-
-
-def sudoers_line(user: str, argv: Sequence[str], timeout_s: int = READ_TIMEOUT_S) -> str:
-    """Return the rule that releases up to 0.4.0 printed for a read. It is unsafe: use `reader.sudoers_rule`."""
-    program, *rest = wrap_with_timeout(argv, timeout_s)
-    words = " ".join(_SPECIAL.sub(r"\\\1", word) for word in rest)
-    return f"{user} ALL=(root) NOPASSWD: /usr/bin/{program} {words}"
 
 
 def parse_sudo_rules(listing: str) -> tuple[str, ...]:
@@ -25,7 +13,10 @@ def parse_sudo_rules(listing: str) -> tuple[str, ...]:
 
 
 def is_per_command_rule(rule: str) -> bool:
-    """Return whether a listed rule is a `sudoers_line`, whose words the caller can regroup into another command."""
+    """Return whether a listed rule is one that releases up to 0.4.0 printed for a single read.
+
+    Such a rule is unsafe: the caller can regroup its words into another command.
+    """
     return re.search(r"/usr/bin/timeout -k \d+ \d+ env LC_ALL", rule) is not None
 
 

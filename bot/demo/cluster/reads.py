@@ -7,9 +7,10 @@ from hashlib import sha256
 from importlib import import_module
 from pkgutil import walk_packages
 
-from bot.cluster.certs.facts import Certificates
+from bot.cluster.certs.facts import CA, CUSTOM, NODE, Certificates
 from bot.cluster.ha.shutdown import DATACENTER_CFG
 from bot.cluster.pve import config_digest
+from bot.cluster.pve.resources import Resources
 from bot.demo.cluster import handlers
 from bot.demo.cluster.handlers import (
     acme,
@@ -36,6 +37,8 @@ from bot.demo.cluster.model.state import Service
 from bot.demo.cluster.program import ProcessOutput
 from bot.demo.cluster.units import TIMED_OUT
 
+_CERTIFICATE_PATHS = [f"/etc/pve/{CA}", f"/etc/pve/local/{NODE}", f"/etc/pve/local/{CUSTOM}"]
+_CLIENTS = ("pvesh", "pvesm", "ha-manager", "qm", "pct")
 _FIRST = (
     machine.HANDLER,
     etc_pve.HANDLER,
@@ -84,14 +87,14 @@ def answer(host: HostContext, argv: Argv) -> ProcessOutput:
 
 def _fail_without_pmxcfs(host: HostContext, argv: Argv) -> ProcessOutput | None:
     """Fail a read that needs /etc/pve. One that would hang ends at once, with the exit code of timeout(1)."""
-    is_client = any(program in argv[:1] for program in ("pvesh", "pvesm", "ha-manager", "qm", "pct"))
+    is_client = argv == Resources.ARGV or any(program in argv[:1] for program in _CLIENTS)
     if not is_client and not any(f"{etc_pve.ROOT}/" in word for word in argv):
         return None
     if host.node in host.now.hung_pmxcfs:
         return ProcessOutput(exit=TIMED_OUT)
     if is_client:
         return ProcessOutput("", "ipcc_send_rec[1] failed: Connection refused\n", 111)
-    if argv[0] in {"cat", "head", "ls"}:  # these also read other files
+    if argv[0] in {"cat", "head", "ls"} or argv == Certificates.ARGV:  # these report each missing file
         return None
     return ProcessOutput("", f"{argv[0]}: {etc_pve.ROOT}/: No such file or directory\n", 1)
 
@@ -101,8 +104,9 @@ def _read_files(host: HostContext, argv: Argv) -> ProcessOutput | None:
         case ("cat", *paths):
             return _cat(_files(host), paths)
         case ("head", "-v", "-c", _, *paths):
-            output = _head(_files(host), paths)
-            return certs.add_key_states(host, output) if argv == Certificates.ARGV else output
+            return _head(_files(host), paths)
+        case Certificates.ARGV:
+            return certs.add_key_states(host, _head(_files(host), _CERTIFICATE_PATHS))
         case config_digest.ConfigDigest.ARGV:
             return _digest(_files(host))
     return None

@@ -32,7 +32,7 @@ def read(tmp_path, pem):
             file = (tmp_path / "pve/local" / name).resolve()
             file.parent.mkdir(parents=True, exist_ok=True)
             file.write_text(template.format(**pem))
-        script = Certificates.REPLACEMENT_ARGV[2].replace("/etc/", f"{tmp_path}/")
+        script = Certificates.ARGV[2].replace("/etc/", f"{tmp_path}/")
         command = [shutil.which("perl"), "-le", script]
         process = subprocess.run(command, env={"PATH": path}, capture_output=True, text=True, check=False)
         for name in KINDS:

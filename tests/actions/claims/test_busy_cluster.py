@@ -21,7 +21,7 @@ INTERRUPTS = "power.interrupts-request"
 
 def publish(site, changes):
     """Change rows of /cluster/resources, by their `id`."""
-    site.answers["", "/cluster/resources"] = lambda text: json.dumps(
+    site.answers["", "cluster-resources"] = lambda text: json.dumps(
         [row | changes.get(row["id"], {}) for row in json.loads(text)]
     )
 

@@ -8,7 +8,7 @@ from tests.actions.daemon.test_pmxcfs import LINE, hung
 from tests.actions.daemon.test_scripts import PROGRAMS
 from tests.actions.daemon.test_start import ALL, edited, prints, properties
 from tests.actions.patch_day.harness import PLAIN, codes
-from tests.field.journal import _run
+from tests.field.journal import run_script
 from tests.support.script_sandbox import Sandbox
 
 START = "daemon start rrdcached --node pve02"
@@ -47,7 +47,7 @@ def test_state_is_read(tmp_path, row, process, state):
     node = Sandbox(tmp_path, files, programs)
     for program in programs:
         node.path(program).symlink_to(f"bin/{program}")
-    assert UnitFaults.parse(_run(UnitFaults.REPLACEMENT_ARGV, tmp_path)).rrdcached == state
+    assert UnitFaults.parse(run_script(UnitFaults.ARGV, tmp_path)).rrdcached == state
 
 
 def test_crash_is_reported_and_its_repair_accepted():

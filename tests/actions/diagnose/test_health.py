@@ -9,12 +9,12 @@ from bot.actions.diagnose.report import _headline
 from bot.cli.check import check_reads
 from bot.cluster.health.corosync import service as corosync
 from bot.cluster.health.evidence import symptom_codes
+from bot.cluster.host.root_disk import RootDisk, RootInodes
 from bot.cluster.host.services import Daemons
 from bot.commands.reads.gather import FactCollector
 from bot.commands.reads.node_reads import list_node_reads
 from bot.connectors.ssh import messages
 from bot.connectors.ssh.login import Login
-from bot.connectors.ssh.sudoers import sudoers_line
 from bot.core.action import CommandResult, Finding, Severity
 from bot.core.i18n import verbatim
 from bot.demo.cluster.model.defects import NONE
@@ -24,10 +24,8 @@ from tests.actions.qdevice.outage_helpers import outage, recovered
 from tests.field.player import FieldNodes, play
 from tests.real_pve.replay import ReplayedNodes, records, replay
 from tests.support.in_process import ACTIONS, run, ssh_failure
-from tests.support.released_sudoers import released_sudoers
 from tests.support.simulated_nodes import SimulatedNodes
 
-RELEASED = released_sudoers("0.1.0")
 FAILED = {"ActiveState": "failed", "Result": "exit-code", "ExecMainStatus": "1"}
 STARTED = "Started pve-cluster.service - The Proxmox VE cluster filesystem."
 SYNCED = "[dcdb] notice: all data is up to date"
@@ -48,9 +46,9 @@ def watched(nodes):
     return snapshot.build_snapshot(FactCollector(nodes).gather(snapshot.Facts), 0)
 
 
-class ReleasedSudoers(FieldNodes):
+class RestrictedSudo(FieldNodes):
     def _answer(self, call):
-        if sudoers_line("pvebot", call.argv) in RELEASED:
+        if call.argv not in {RootDisk.ARGV, RootInodes.ARGV, Daemons.ARGV}:
             return super()._answer(call)
         return ssh_failure(messages.SUDO_REFUSED, call.node, error="a password is required")
 
@@ -108,7 +106,7 @@ def test_watch_reports_a_fault_once_until_it_is_fixed(case, about):
 
 
 def test_watch_does_not_resolve_an_incident_that_it_cannot_check():
-    seen = snapshot.decode_snapshot(watched(ReleasedSudoers("0-control")).text)
+    seen = snapshot.decode_snapshot(watched(RestrictedSudo("0-control")).text)
     assert seen.troubles == ()
     assert seen.may_still_have("disk-full pve03")
     assert not seen.may_still_have("off pve03")
@@ -242,22 +240,18 @@ def test_all_clear_lists_the_checks():
     assert "root disk space" in report.pairs[0][1].render("en")
 
 
-def test_released_sudoers_list_leaves_new_reads_not_checked():
-    result = run(ReleasedSudoers("0-control"), "diagnose")
+def test_reads_that_sudo_refuses_are_not_checked():
+    result = run(RestrictedSudo("0-control"), "diagnose")
     assert result.report.level is result.finding("node.not-checked").level is Severity.NOTE
-    assert {*result.report.data["not_checked"]} >= {
-        *("daemons", "disk", "inodes", "ha", "ceph", "web", "host-keys", "pools", "processes", "replication"),
-        *("fencing", "packages", "drained", "backups"),
-    }
+    assert {*result.report.data["not_checked"]} >= {"daemons", "disk", "inodes"}
     assert "root disk space" not in result.report.pairs[0][1].render("en")
-    assert run(ReleasedSudoers("0-control"), "status").report.level is Severity.GOOD
-    assert run(ReleasedSudoers("a-root-full"), "diagnose").alarms == ["pmxcfs.write-failed"]
+    assert run(RestrictedSudo("0-control"), "status").report.level is Severity.GOOD
+    assert run(RestrictedSudo("a-root-full"), "diagnose").alarms == ["pmxcfs.write-failed"]
 
 
-def test_check_fails_only_for_reads_of_the_released_list():
+def test_check_fails_only_for_the_reads_that_identify_a_node():
     login = Login("pve01", 22, "pvebot", Path("key"), sudo=True)
     for read in list_node_reads(ACTIONS):
-        line = sudoers_line("pvebot", read.argv)
         [found] = check_reads("pve01", login, {read: ssh_failure(messages.SUDO_REFUSED, "pve01", error="no")})
-        assert found.level is (Severity.BAD if line in RELEASED else Severity.WARNING), line
+        assert found.level is (Severity.BAD if read.is_required else Severity.WARNING), read.argv
         assert "init root@pve01 --read-only" in found.fix.render("en")

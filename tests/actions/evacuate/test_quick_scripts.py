@@ -58,15 +58,18 @@ def test_shared_read_has_the_answers_of_pvesh(tmp_path, read, with_devices, api,
     configs[111] += "vga: std,clipboard=vnc\n" * (with_devices > CONCURRENCY)
     files = {f"nodes/pve01/qemu-server/{vmid}.conf": text for vmid, text in configs.items()}
     files |= {"nodes/pve01/lxc/200.conf": "", "bin/perl": PERL, "bin/pvesh": PVESH, "starts": "", **api}
-    shared = MoveConditions.parse(run(read.replacement, tmp_path, files))
+    shared = MoveConditions.parse(run(read.argv, tmp_path, files))
     assert (tmp_path / "starts").read_text().split() == starts
-    assert shared == MoveConditions.parse(run(read.argv, tmp_path))
+    asked = {vmid: guest for vmid, guest in shared.by_id.items() if guest.is_asked}
+    from_pvesh = MoveConditions.parse(run(MoveConditions.argv("pve01"), tmp_path)).by_id
+    assert asked == {vmid: from_pvesh[vmid] for vmid in asked}
+    assert len(asked) == min(with_devices, CONCURRENCY) + (with_devices > CONCURRENCY)
     assert (shared.by_id[100].devices, shared.by_id[101].lock) == ((("usb0",), "backup") if starts else ((), ""))
 
 
-def test_reader_allows_both_commands(read):
+def test_reader_allows_the_shared_read(read):
     allowed = list_allowed_reads(load_actions())
-    assert all(any(entry.matches(argv) for entry in allowed) for argv in (read.argv, read.replacement))
+    assert any(entry.matches(read.argv) for entry in allowed)
 
 
 @pytest.mark.parametrize(

@@ -44,7 +44,7 @@ class ExtendedNodes(EditedNodes):
             return replace(answer, stdout=json.dumps([*self._storage_rows(call), *json.loads(answer.stdout)]))
         for vmid, text in self.configs.items():
             if call.argv == GuestFile.argv(vmid):
-                prefix, pattern = "", re.search("grep -E '(.*?)'", call.replacement[2])[1]
+                prefix, pattern = "", re.search("grep -E '(.*?)'", call.argv[2])[1]
             elif call.argv[:3] == GuestConfigs.argv()[:3] and {NODES_DIR, f"{NODES_DIR}/pve01"} & {*call.argv}:
                 folder = "lxc" if self.cluster.situation.layout.guest(vmid).kind == "lxc" else "qemu-server"
                 prefix, pattern = f"{NODES_DIR}/pve01/{folder}/{vmid}.conf:", call.argv[3]

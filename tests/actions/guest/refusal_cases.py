@@ -65,7 +65,7 @@ HA_STOPPED = in_ha("vm:101", "stopped")
 NAS = with_files({"storage.cfg": NFS.format(id="nas")})
 PINNED = with_rule("node-affinity: home\n\tresources vm:100\n\tnodes pve01\n\tstrict 1\n")
 DISK, ISO = "scsi1: local-lvm:vm-100-disk-1,size=1G", "ide2: local:iso/debian.iso,media=cdrom"
-RESOURCES, CONDITIONS = "/cluster/resources", "move-conditions"
+RESOURCES, CONDITIONS = "cluster-resources", "move-conditions"
 NO_KVM = ("guest-support", "kvm yes", "kvm no")
 
 SELECTION = {

@@ -76,7 +76,7 @@ class StorageNode(PatchDay):
         self.sandbox = Sandbox(root, files, {**lvs(), "stat": "echo 999999 4096", **setup.programs})
         self.sandbox.path("/etc/pve/local").symlink_to("nodes/pve01")
         monkeypatch.setattr(QemuPackages, "parse", partial(_with_server, QemuPackages.parse, setup.qemu_server))
-        listing = (*GuestSnapshots.REPLACEMENT_COMMAND, "100")
+        listing = (*GuestSnapshots.COMMAND, "100")
         monkeypatch.setattr(snapshots, "_list_snapshots", lambda *_: self._read(listing))
         monkeypatch.setattr(snapshots, "_test_volumes", lambda _, *words: self._read(GuestVolumes.argv(*words)))
 

@@ -144,7 +144,7 @@ def test_protected_guests_are_never_interrupted(line, code):
     [
         ("start 101", ONE_OFF, (), "guest.copy-not-checked"),
         ("start 101", locked(101, "suspended"), (), "guest.hibernated"),
-        ("start 101", PLAIN, [("/cluster/resources", '"maxmem": 4294967296', '"maxmem": 99e9')], "guest.low-memory"),
+        ("start 101", PLAIN, [("cluster-resources", '"maxmem": 4294967296', '"maxmem": 99e9')], "guest.low-memory"),
         ("reboot 100", PLAIN, [(scripts.STATE_NAME, "pid", "pending: memory\npid")], "guest.pending-changes"),
         ("reboot 102", PLAIN, (), "guest.reboot-downtime"),
         ("shutdown 100", HA, (), "guest.ha-shutdown"),

@@ -178,13 +178,13 @@ def test_a_reset_is_not_repeated(node):
 @pytest.mark.parametrize(("label", "expected"), [("tasks, reset", LAST_RESET), ("tasks, failed reset", "")])
 def test_the_state_names_the_last_successful_reset(node, label, expected):
     write_index(node, label)
-    state = GuestState.parse(node.run(("sh", "-c", scripts.QUICK_STATE, "test", "qm", "120", "wanted")))
+    state = GuestState.parse(node.run(("sh", "-c", scripts.STATE, "test", "qm", "120", "wanted")))
     assert (state.last_reset, state.has_monitor) == (expected, True)
 
 
 def test_the_state_shows_a_silent_monitor(node):
     node.write("/status")
-    state = GuestState.parse(node.run(("sh", "-c", scripts.QUICK_STATE, "test", "qm", "120", "wanted")))
+    state = GuestState.parse(node.run(("sh", "-c", scripts.STATE, "test", "qm", "120", "wanted")))
     assert (state.status, state.has_monitor) == ("running", False)
 
 

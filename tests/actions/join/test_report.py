@@ -8,6 +8,7 @@ import pytest
 
 from bot.actions import load_actions
 from bot.cluster.host.leftovers import FILES, KEY, SHARED_CONF
+from bot.cluster.links.state import LinkStats
 from bot.cluster.operations.join.report import HEADLINES, JoinProgress, failure_report, report
 from bot.commands.replies.suggestions import add_suggestions
 from bot.core.action import Report, Severity
@@ -271,9 +272,7 @@ def test_a_link_that_is_not_connected_is_said_once(ids: tuple[int, ...], others:
         for id_ in ids
         for key in ("connected", "enabled", *keys)
     )
-    made = report(
-        args(), gather_facts(), gather_facts({**joined(), (NEW, "corosync-cmapctl -m stats stats.knet"): stats})
-    )
+    made = report(args(), gather_facts(), gather_facts({**joined(), (NEW, " ".join(LinkStats.ARGV)): stats}))
     assert (made.level, texts(made)) == (Severity.WARNING, [f"Link 1 between pve04 and {others} is not connected"])
 
 

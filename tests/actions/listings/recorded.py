@@ -3,6 +3,8 @@
 import json
 import subprocess
 
+from bot.cluster.host.logs.kernel_log import KernelLog
+from bot.cluster.pve.guests.exits import GuestExits
 from bot.cluster.pve.guests.index import GuestIndex
 from bot.cluster.pve.node_metrics import FullMetrics, NodeMetrics
 from bot.cluster.pve.pools import StorageLog, ThinPools, ZfsErrors, ZfsPools
@@ -38,6 +40,8 @@ def ask(line, changes=None):
     outputs = {
         FullMetrics: head(),
         NodeMetrics: head(),
+        GuestExits: "end\n",
+        KernelLog: "now 0 0\nend\n",
         Storages: RECORDED["storage.cfg"],
         PoolMembers: pools,
         **dict.fromkeys((GuestIndex, ZfsPools, ZfsErrors, ThinPools, StorageLog), ""),

@@ -159,11 +159,11 @@ def test_ha_state_and_dead_manager():
     assert "ha.master-stale" in play("a-ha-manager-dead", "guests").codes
 
 
-def test_released_sudoers_list_still_gives_names_and_states():
+def test_refused_tags_and_pools_still_leave_names_and_states():
     result = replay("healthy", "guests")
     assert all(guest["name"] and guest["state"] != "unknown" for guest in guests_of(result).values())
     assert {(guest["tags"], guest["lock"], guest["pool"]) for guest in guests_of(result).values()} == {(None,) * 3}
-    assert {*result.codes} == {"guest.tags-not-read", "guest.pools-not-read"}
+    assert {*result.codes} == {"guest.tags-not-read", "guest.pools-not-read", "node.not-checked"}
 
 
 @pytest.mark.parametrize(("words", "fact"), [("--tag prod", GuestIndex), ("--pool team-a", PoolMembers)])

@@ -53,7 +53,7 @@ def test_result_reports_an_oops_and_offers_no_next_node(line):
     assert "node.kernel-oops" in codes(result)
 
 
-def test_result_admits_an_older_reader():
+def test_result_admits_an_unread_kernel_log():
     day = PatchDay()
-    rewrite(day, KernelLog.ARGV, lambda _node, text: text.replace("tainted 0", ""))
+    rewrite(day, KernelLog.ARGV, lambda _node, text: text.replace("end", ""))
     assert "reboot.kernel-not-checked" in codes(day.run("reboot pve01"))

@@ -27,7 +27,7 @@ def recheck(site, asked):
 
 
 def change_resources(site, change):
-    site.answers[FIRST, "/cluster/resources"] = lambda text: json.dumps([row | change(row) for row in json.loads(text)])
+    site.answers[FIRST, "cluster-resources"] = lambda text: json.dumps([row | change(row) for row in json.loads(text)])
 
 
 def target_of(asked):

@@ -98,7 +98,7 @@ def test_too_little_memory_can_be_accepted():
         return json.dumps([row | {"mem": row["maxmem"]} if row["type"] == "node" else row for row in json.loads(text)])
 
     site = sample_site()
-    site.answers[FIRST, "/cluster/resources"] = fill
+    site.answers[FIRST, "cluster-resources"] = fill
     assert site.ask_bot().refused
     assert not site.ask_bot("--accept memory").refused
     assert not site.ask_bot("--start none").refused

@@ -16,7 +16,7 @@ def ask_with_last_status(site, status, options=""):
     def publish(output):
         return json.dumps([row | {"status": status} if row.get("vmid") == 131 else row for row in json.loads(output)])
 
-    site.answers["", "/cluster/resources"] = publish
+    site.answers["", "cluster-resources"] = publish
     asked = site.ask_bot(f"--disable-replication {options}")
     site.answers.clear()
     return asked

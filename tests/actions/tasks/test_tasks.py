@@ -153,7 +153,9 @@ def test_unread_node_is_never_reported_as_good(tmp_path, refused):
 
 
 def test_unread_logs_keep_the_failure(tmp_path):
-    nodes = TaskNodes(tmp_path, {"index": entry("qmstart", "300", 1, "x")}, refused=lambda call: "-aHE" in call.argv)
+    nodes = TaskNodes(
+        tmp_path, {"index": entry("qmstart", "300", 1, "x")}, refused=lambda call: "task-logs" in call.argv
+    )
     assert run(nodes, "tasks").codes == ["tasks.failed", "tasks.logs-unread"]
 
 

@@ -15,11 +15,11 @@ from bot.core.action import CommandResult
 DATA = Path(__file__).parents[2] / "data" / "backups"
 
 
-def listing(tmp_path, script, limit_s=LIMIT_S, command=BackupListings.REPLACEMENT_COMMAND):
+def listing(tmp_path, script, limit_s=LIMIT_S):
     pvesh = tmp_path / "pvesh"
     pvesh.write_text(f"#!/bin/sh\n{script}\n")
     pvesh.chmod(0o755)
-    argv = [str(limit_s) if word == str(LIMIT_S) else word for word in (*command, "pve01", "pbs")]
+    argv = [str(limit_s) if word == str(LIMIT_S) else word for word in BackupListings.argv("pve01", "pbs")]
     env = {**os.environ, "PATH": f"{tmp_path}:{os.environ['PATH']}"}
     done = subprocess.run(argv, env=env, capture_output=True, text=True, timeout=20, check=False)
     part = BackupListings.parse(CommandResult("pve01", done.returncode, done.stdout, done.stderr))
@@ -63,9 +63,8 @@ def test_only_the_bots_own_protected_backups_are_listed(tmp_path):
     ]
     (tmp_path / "rows").write_text(json.dumps(rows))
     current = listing(tmp_path, f"cat {tmp_path}/rows")
-    released = listing(tmp_path, f"cat {tmp_path}/rows", command=BackupListings.COMMAND)
-    assert (current.protected_s, released.protected_s) == ({(100, "qemu"): [10]}, {})
-    assert current.by_guest == released.by_guest == {(100, "qemu"): Newest(30)}
+    assert current.protected_s == {(100, "qemu"): [10]}
+    assert current.by_guest == {(100, "qemu"): Newest(30)}
 
 
 def test_empty_storage_differs_from_a_failure(tmp_path):

@@ -1,16 +1,12 @@
-"""Restarts, slow status updates, standalone hosts and older sudoers lists: no false alarm, and no missed fault."""
+"""Restarts, slow status updates and standalone hosts: no false alarm, and no missed fault."""
 
 import json
 
 import pytest
 
 from bot.cluster.health import changes
-from bot.cluster.health.facts import quick_followups
 from bot.commands.reads.gather import FactCollector
-from bot.connectors.ssh import messages
-from bot.connectors.ssh.sudoers import sudoers_line
 from bot.core.names import NodeName
-from bot.services.monitoring import snapshot
 from tests.cluster.health.test_registry import (
     BAD,
     CONFIG,
@@ -28,8 +24,7 @@ from tests.cluster.health.test_registry import (
 )
 from tests.field.node import NOW
 from tests.field.player import FieldNodes, load, play
-from tests.support.in_process import run, ssh_failure
-from tests.support.released_sudoers import released_sudoers
+from tests.support.in_process import run
 
 STARTED = "Started pve-cluster.service - The Proxmox VE cluster filesystem."
 
@@ -148,23 +143,3 @@ def test_the_card_of_a_standalone_host_omits_the_faults_of_other_hosts(node, cod
     facts = FactCollector(nodes).gather(changes.CardFacts, changes.followup_facts)
     found = changes.check_dependencies(facts, changes.Dependencies(NodeName(node), True, (100,), ("data",)))
     assert [finding.code for finding in found] == codes
-
-
-class ReleasedSudoers(FieldNodes):
-    def __init__(self, case, version):
-        super().__init__(case)
-        self._allowed = released_sudoers(version)
-
-    def _answer(self, call):
-        if sudoers_line("pvebot", call.argv) in self._allowed:
-            return super()._answer(call)
-        return ssh_failure(messages.SUDO_REFUSED, call.node, error="a password is required")
-
-
-@pytest.mark.parametrize("version", ["0.1.0", "0.2.0"])
-def test_a_released_sudoers_list_raises_no_alarm(version):
-    nodes = ReleasedSudoers("0-control", version)
-    for line in ("status", "diagnose", "nodes"):
-        result = run(nodes, line)
-        assert {result.report.level, *(finding.level for finding in result.findings)} <= {"good", "note"}, result.text
-    assert snapshot.build_snapshot(FactCollector(nodes).gather(snapshot.Facts, quick_followups), 0).troubles == ()

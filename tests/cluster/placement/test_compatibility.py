@@ -214,13 +214,6 @@ def test_evacuation_avoids_a_damaged_node(damaged, other, worse, better):
     assert guest_targets(vm(), answers=answers) == {100: other}
 
 
-def test_older_reader_leaves_the_target_not_checked():
-    site = sample_site()
-    site.answers["new01", "kernel-log"] = recorded(KernelLog).stdout
-    findings = site.ask_bot("--guests 131 --to new01").plan.findings
-    assert "placement.hardware-not-checked" in [finding.code for finding in findings]
-
-
 @pytest.mark.parametrize(("severe", "corrected"), [("new01", "new02"), ("new02", "new01")])
 def test_recovery_prefers_corrected_errors_to_a_severe_fault(severe, corrected):
     site = sample_site()

@@ -98,10 +98,10 @@ class Vm:
         return result
 
 
-@pytest.fixture(params=["COMMAND", "REPLACEMENT_COMMAND"])
-def vm(request):
+@pytest.fixture
+def vm():
     with tempfile.TemporaryDirectory() as folder:  # a socket's path has at most 107 bytes
-        running = Vm(Path(folder), getattr(GuestAddresses, request.param))
+        running = Vm(Path(folder), GuestAddresses.COMMAND)
         running.listen("qmp")
         yield running
         for each in running.sockets:
@@ -142,14 +142,12 @@ def test_script_tells_a_missing_agent_from_a_stopped_vm(vm):
 
 @needs_perl
 @pytest.mark.parametrize(
-    ("vm", "status", "is_replicating", "gap"),
+    ("status", "is_replicating", "gap"),
     [
-        ("COMMAND", b"frozen", False, AddressGap.FROZEN),
-        ("REPLACEMENT_COMMAND", b"frozen", False, AddressGap.FROZEN),
-        ("REPLACEMENT_COMMAND", b"frozen", True, AddressGap.BUSY),
-        ("REPLACEMENT_COMMAND", b"thawed", False, AddressGap.REFUSED),
+        (b"frozen", False, AddressGap.FROZEN),
+        (b"frozen", True, AddressGap.BUSY),
+        (b"thawed", False, AddressGap.REFUSED),
     ],
-    indirect=["vm"],
 )
 def test_refusal_of_agent_10(vm, status, is_replicating, gap):
     reason = b"Command guest-network-get-interfaces has been disabled: the command is not allowed"

@@ -93,9 +93,8 @@ def test_invalid_output_raises_parse_error(stdout: str, exit_: int, stderr: str)
         parse(stdout, exit_, stderr)
 
 
-def test_the_replacement_adds_snapshots_but_no_secret(nodes: Path) -> None:
-    argv = [word.replace(NODES_DIR, str(nodes)) for word in GuestFile.REPLACEMENT_COMMAND]
+def test_snapshots_are_read_without_their_secrets(nodes: Path) -> None:
+    argv = [word.replace(NODES_DIR, str(nodes)) for word in GuestFile.COMMAND]
     output = subprocess.check_output([*argv, "100"], text=True).replace(str(nodes), NODES_DIR)
     assert "xyzzy" not in output
-    assert parse(output) == ran(nodes, "100")
     assert [disk.storage for disk in parse(output).needs.disks if disk.in_snapshot] == ["old-storage"]

@@ -8,8 +8,7 @@ import pytest
 
 from bot.actions.guest import scripts
 from bot.actions.guest.reads import GuestState
-from bot.cluster.pve.guests.index import GuestEntry
-from bot.core.action import CommandResult, ParseError, replacement_of
+from bot.core.action import CommandResult, ParseError
 from tests.support.guest_files import add_container, add_vm, add_vm_process, under
 
 GREETING = b'{"QMP": {"version": {"qemu": {"micro": 13, "minor": 0, "major": 10}}, "capabilities": []}}\r\n'
@@ -19,7 +18,7 @@ EVENT = b'{"timestamp": {"seconds": 1, "microseconds": 2}, "event": "MIGRATION",
 def read_state(root, vmid, folder="qemu-server"):
     (root / "lxc-info").write_text("#!/bin/sh\necho 'PID:            3176'\n")
     (root / "lxc-info").chmod(0o755)
-    script = under(".", scripts.QUICK_STATE).replace("alarm 5", "alarm 2")
+    script = under(".", scripts.STATE).replace("alarm 5", "alarm 2")
     argv = ["sh", "-c", script, "test", "-", str(vmid), f"etc/pve/local/{folder}/{vmid}.conf"]
     env = {"PATH": f"{root}:/usr/bin:/bin"}
     done = subprocess.run(argv, cwd=root, env=env, capture_output=True, text=True, check=False)
@@ -79,8 +78,3 @@ def test_a_guest_of_another_node_is_not_stopped(tmp_path):
 def test_pending_changes_are_named_without_their_values(tmp_path):
     add_vm(tmp_path, 100, runs=False, config="memory: 32\n\n[PENDING]\ncipassword: secret\n")
     assert read_state(tmp_path, 100).pending == ("cipassword",)
-
-
-def test_the_replacement_keeps_the_arguments():
-    released = GuestState.argv(GuestEntry(100, "qemu", "pve01"))
-    assert replacement_of(GuestState, released) == ("sh", "-c", scripts.QUICK_STATE, *released[3:])

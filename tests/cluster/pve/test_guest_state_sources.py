@@ -7,9 +7,7 @@ import pytest
 from bot.actions.guest.reads import GuestProcess, GuestState
 from bot.cluster.operations.evacuate.scripts import LOCATE_GUEST
 from bot.cluster.operations.guests.scripts import SHUTDOWN, START
-from bot.cluster.pve.guests.index import GuestEntry
 from bot.cluster.pve.guests.processes import GuestProcesses
-from bot.commands.reads.gather import _call
 from bot.core.action import CommandResult, ParseError
 from tests.cluster.pve.test_guest_state import read_state
 from tests.support.guest_files import VM_STOPS, _write, add_container, add_vm, under
@@ -104,8 +102,8 @@ def test_an_ordinary_start_asks_nothing(node):
 def test_a_copy_without_a_pid_file_is_found_in_its_scope(node, words, runs):
     _write(node / SCOPE / "cgroup.procs", "76\n77\n")
     _write(node / "proc/77/cmdline", "\0".join([*words, ""]))
-    assert GuestProcess.parse(run(node, *GuestProcess.REPLACEMENT_COMMAND, "100")).is_running == runs
-    assert (100 in GuestProcesses.parse(run(node, *GuestProcesses.REPLACEMENT_ARGV)).kinds) == runs
+    assert GuestProcess.parse(run(node, *GuestProcess.COMMAND, "100")).is_running == runs
+    assert (100 in GuestProcesses.parse(run(node, *GuestProcesses.ARGV)).kinds) == runs
 
 
 @pytest.mark.parametrize(("vmid", "output"), [(100, "pve02\n"), (101, "")])
@@ -114,9 +112,3 @@ def test_a_guest_is_located_despite_a_new_list_format(node, vmid, output):
     _write(node / "etc/pve/nodes/pve02/qemu-server/100.conf", "")
     result = run(node, "sh", "-euc", f"id={vmid}\n{LOCATE_GUEST}\nlocate")
     assert (result.exit, result.stdout) == (0, output)
-
-
-def test_the_read_of_an_older_reader_gets_the_arguments():
-    argv = GuestState.argv(GuestEntry(100, "qemu", "pve01"))
-    (earlier,) = _call(GuestState, "pve01", argv).earlier_replacements
-    assert earlier[3:] == argv[3:]

@@ -13,6 +13,8 @@ from bot.core.action import CommandResult, ParseError
 from tests.real_pve.replay import records
 from tests.support.guest_files import under
 
+ASK_API = ["pvesh", "get", "/cluster/resources", "--output-format", "json"]
+
 
 def recorded(name, argv):
     return next(record.answer.stdout for record in records(name) if (record.node, record.argv) == ("pve01", argv))
@@ -27,7 +29,7 @@ def read_files(root, name, **changed):
         (root / "etc/pve" / path).write_text(text)
     (root / "pvesh").write_text('#!/bin/sh\necho "pvesh $*"\n')
     (root / "pvesh").chmod(0o755)
-    argv = [under(root, word) for word in Resources.REPLACEMENT_ARGV]
+    argv = [under(root, word) for word in Resources.ARGV]
     return subprocess.run(argv, env={"PATH": f"{root}:/usr/bin"}, capture_output=True, text=True, check=True).stdout
 
 
@@ -92,7 +94,7 @@ def test_a_host_without_guests_needs_no_api(tmp_path):
 def test_the_api_answers_if_a_format_has_changed(tmp_path, name, old, new):
     read_files(tmp_path, "healthy")
     changed = re.sub(old, new, (tmp_path / "etc/pve" / name).read_text())
-    assert read_files(tmp_path, "healthy", **{name: changed}).split() == [*Resources.ARGV]
+    assert read_files(tmp_path, "healthy", **{name: changed}).split() == ASK_API
 
 
 def test_a_guest_list_under_a_new_key_is_not_taken_for_empty():
@@ -108,4 +110,4 @@ def test_a_standalone_host_lists_itself(tmp_path):
 
 @pytest.mark.parametrize("changed", [{".vmlist": ""}, {"storage.cfg": "storpool: fast\n"}], ids=["unread", "plugin"])
 def test_the_api_answers_where_the_files_do_not(tmp_path, changed):
-    assert read_files(tmp_path, "healthy", **changed).split() == [*Resources.ARGV]
+    assert read_files(tmp_path, "healthy", **changed).split() == ASK_API

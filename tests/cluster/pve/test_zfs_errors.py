@@ -41,8 +41,8 @@ def test_incomplete_answer_is_a_failed_read(change):
         ZfsErrors.parse(replace(recorded("repaired"), **change))
 
 
-@pytest.fixture(params=[ZfsErrors.ARGV, ZfsErrors.REPLACEMENT_ARGV], ids=["released", "replacement"])
-def read(request, tmp_path):
+@pytest.fixture
+def read(tmp_path):
     """Run the script with a stand-in for zpool, and with a limit of `limit_s`."""
     (tmp_path / "kstat/tank").mkdir(parents=True)
     (tmp_path / "kstat/tank/state").write_text("ONLINE\n")
@@ -50,11 +50,17 @@ def read(request, tmp_path):
     def run(zpool, limit_s=5):
         (tmp_path / "zpool").write_text(f"#!/bin/sh\n{zpool}\n")
         (tmp_path / "zpool").chmod(0o755)
-        script = request.param[2].replace("/proc/spl/kstat/zfs", "kstat").replace(" 5 ", f" {limit_s} ")
+        script = ZfsErrors.ARGV[2].replace("/proc/spl/kstat/zfs", "kstat")
         script = script.replace("alarm 5", f"alarm {max(1, limit_s)}")
         env = {"PATH": f"{tmp_path}:{os.environ['PATH']}"}
         done = subprocess.run(
-            [*request.param[:2], script], cwd=tmp_path, env=env, capture_output=True, text=True, timeout=20, check=False
+            [*ZfsErrors.ARGV[:2], script],
+            cwd=tmp_path,
+            env=env,
+            capture_output=True,
+            text=True,
+            timeout=20,
+            check=False,
         )
         return ZfsErrors.parse(CommandResult("pve01", done.returncode, done.stdout, done.stderr))
 

@@ -10,7 +10,6 @@ import time
 import weakref
 from contextlib import closing, contextmanager
 from dataclasses import replace
-from pathlib import Path
 
 import pytest
 
@@ -20,11 +19,11 @@ from bot.connectors.ssh.session import _ERRORS_WITHOUT_SECRETS, MAX_OUTPUT_BYTES
 from bot.core.action import CommandResult
 from bot.services.clock import now_us
 from tests.connectors.ssh.sshd import PVE01, RecordingConnector, call, nodes_of, reason, running_sshd, until
+from tests.support.unsafe_sudo import per_command_rule
 
 pytestmark = pytest.mark.usefixtures("sshd")  # skips where there is none
 ECHOES = [call("echo", word) for word in "abc"]
 ECHOED = ["a\n", "b\n", "c\n"]
-RELEASED_SUDOERS = Path(__file__).parents[2] / "data/sudoers/0.1.0.txt"
 
 
 class Server:
@@ -217,11 +216,11 @@ def test_a_login_that_hangs_times_out_each_read_under_its_own_name(server):
     assert time.monotonic() - begun < 15
 
 
-def test_the_released_sudoers_lines_work_on_a_read_only_disk(tmp_path):
+def test_a_batch_under_restricted_sudo_works_on_a_read_only_disk(tmp_path):
     if not shutil.which("sudo") or subprocess.run(["unshare", "-m", "true"], check=False).returncode:
         pytest.skip("needs sudo and a mount namespace")
     sudoers = tmp_path / "sudoers"
-    sudoers.write_text(RELEASED_SUDOERS.read_text().replace("pvebot ", "root ") + "Defaults !fqdn\n")
+    sudoers.write_text(per_command_rule("root", ("date", "+%s.%N")) + "\nDefaults !fqdn\n")
     sudoers.chmod(0o440)
     read_only = "mount --bind /tmp /tmp; mount -o remount,bind,ro /tmp; mount -o remount,bind,ro /"
     setup = f'mount --bind {sudoers} /etc/sudoers; {read_only}; exec "$@"'

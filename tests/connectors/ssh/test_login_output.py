@@ -11,10 +11,10 @@ from bot.connectors.ssh.command_line import build_command_line, output_marks
 from bot.connectors.ssh.login import Login
 from bot.connectors.ssh.prerequisites import PREREQUISITES_COMMAND, check_prerequisites
 from bot.connectors.ssh.session import MAX_OUTPUT_BYTES
-from bot.connectors.ssh.sudoers import sudoers_line
 from bot.core.action import CommandResult, ParseError
 from bot.core.step_ticket import StepStatus, StepTicket
 from tests.connectors.ssh.sshd import PVE01, SSHD, call, nodes_of, run_one, running_sshd
+from tests.support.unsafe_sudo import per_command_rule
 
 pytestmark = [pytest.mark.integration, pytest.mark.skipif(SSHD is None, reason="no sshd")]
 
@@ -88,9 +88,9 @@ def test_a_forced_command_with_a_list_of_exact_lines_refuses_once(sshd):
     assert (sshd.folder / "refused").read_text() == "\n"
 
 
-def test_sudo_gets_the_words_of_the_sudoers_line():
+def test_sudo_gets_the_words_of_the_per_command_rule():
     words = shlex.split(build_command_line(("id", "-u"), 20, sudo=True, reads=True, marked=True))
-    rule = sudoers_line("pvebot", ("id", "-u")).replace("\\", "")
+    rule = per_command_rule("pvebot", ("id", "-u")).replace("\\", "")
     assert rule.endswith("/usr/bin/" + " ".join(words[words.index("sudo") + 2 :]))
 
 

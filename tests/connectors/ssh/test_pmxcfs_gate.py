@@ -38,7 +38,6 @@ class Node:
         self.blocked = {*FILES_AND_API, *SCRIPTS}
         self.resumed = threading.Event()
         self.error = None
-        self.has_per_command_rules = False
         self.client = None
 
     def read(self, call):
@@ -47,8 +46,6 @@ class Node:
             self.resumed.wait(30)
         if self.error:
             return failure(self.error)
-        if self.has_per_command_rules and call.timeout_s != 20:
-            return failure(messages.SUDO_REFUSED)
         if call.argv in self.blocked and not self.resumed.wait(call.timeout_s * SCALE):
             return failure(messages.COMMAND_TIMEOUT)
         return CommandResult(PVE01, 0, "")
@@ -159,9 +156,8 @@ def test_hang_stays_known_on_a_new_connection(hung):
     assert hung.ask(KEYS) == ["skipped"]
 
 
-@pytest.mark.parametrize(("has_rules", "limits"), [(False, [20, 20, 80]), (True, [20, 20, 80, 20, 20])])
-def test_sentinel_is_renewed_less_often_where_sudo_allows_it(hung, has_rules, limits):
-    hung.has_per_command_rules = has_rules
+def test_sentinel_is_renewed_less_and_less_often(hung):
+    limits = [20, 20, 80]
     until(lambda: len(hung.limits_of(Members.ARGV)) >= len(limits))
     assert hung.limits_of(Members.ARGV)[: len(limits)] == limits
     assert hung.ask(KEYS) == ["skipped"]

@@ -3,27 +3,22 @@
 import shlex
 import shutil
 from contextlib import closing
-from types import SimpleNamespace
 
 import pytest
 
 from bot.app.factories.base import node_reader
 from bot.cluster.corosync.conf_test import Candidate
-from bot.cluster.host.clock import Clock
-from bot.cluster.host.root_disk import RootDisk
 from bot.cluster.packages.dpkg import DpkgState
 from bot.cluster.pve.storage.snippets import Snippets
 from bot.commands.reads.allowed_reads import AllowedRead
-from bot.commands.reads.gather import _call
 from bot.connectors.ssh.command_line import wrap_with_timeout
 from bot.connectors.ssh.nodes import SshNodes
 from bot.connectors.ssh.reader import READER_PATH, Reader, sudoers_rule
-from bot.connectors.ssh.sudoers import sudoers_line
 from bot.core.action import NodeUnreachableError, RemoteCommand
 from bot.services.clock import now_us
 from tests.cli.node import NEEDED, UID, USER, running_node, skip_reason
 from tests.connectors.ssh.sshd import PVE01
-from tests.release.test_upgrade_fencing import READER as RELEASED
+from tests.support.unsafe_sudo import per_command_rule
 
 pytestmark = [pytest.mark.integration, pytest.mark.skipif(bool(skip_reason()), reason=str(skip_reason()))]
 SURROUNDINGS = ("sh", "-c", "id -u; pwd; umask; cat; env -u PWD | sort")
@@ -65,7 +60,7 @@ def test_regrouped_words_run_as_root_only_under_the_per_command_rules(node, home
         if " 2>/dev/null " in " ".join(read.argv):
             assert node.run(f"cd {home}; {regrouped(read.argv)}").returncode == 1
     assert not (home / "ran").exists()
-    node.allow(sudoers_line(USER, Snippets.ARGV))
+    node.allow(per_command_rule(USER, Snippets.ARGV))
     node.run(f"cd {home}; {regrouped(Snippets.ARGV)}")
     assert (home / "ran").read_text() == "0\n"
 
@@ -120,39 +115,3 @@ def test_corosync_tests_a_candidate_without_root(node, home):
     assert (good.returncode, bad.returncode) == (0, 8), good.stderr
     assert "token timeout" in bad.stderr
     assert not (home / "log").exists()
-
-
-@pytest.mark.parametrize("installed", ["current reader", "reader of 0.5.0", "rules of 0.4.0"])
-def test_replacement_runs_if_the_node_allows_it_and_the_released_command_if_not(node, monkeypatch, installed):
-    monkeypatch.setattr(RootDisk, "REPLACEMENT_ARGV", ("echo", "replaced"), raising=False)
-    reader = Reader([AllowedRead(fact, fact.ARGV) for fact in (RootDisk, Clock)])
-    has_reader, is_current = "reader" in installed, installed == "current reader"
-    node.install(reader if is_current else SimpleNamespace(program=RELEASED["program"]))
-    rules = [RELEASED["sudoers"].replace("pvebot", USER)]
-    if not has_reader:
-        rules = [sudoers_line(USER, fact.ARGV) for fact in (RootDisk, Clock)]
-    log = node.folder / "sudo.log"
-    node.allow(f"Defaults logfile={log}, loglinelen=0", *rules)
-    calls = [RemoteCommand(PVE01, RootDisk.ARGV, replacement=("echo", "replaced")), RemoteCommand(PVE01, Clock.ARGV)]
-    login = node.sshd.login(user=USER, sudo=True, reader=reader if has_reader else None)
-    with closing(SshNodes({PVE01: login}, now_us=now_us)) as nodes:
-        for _round in range(2):
-            log.write_text("")
-            disk, clock = nodes.ask(calls)
-            assert disk.stdout.startswith("replaced" if is_current else "Filesystem")
-            assert clock.exit == 0
-    assert log.read_text().count("COMMAND=") == (1 if is_current else 2)  # refused calls are not repeated
-
-
-@pytest.mark.parametrize("installed", [0, 1, 2])
-def test_newest_command_that_the_reader_knows_runs(node, monkeypatch, installed):
-    commands = [RootDisk.ARGV, ("echo", "earlier"), ("echo", "newest")]
-    node.install(Reader([AllowedRead(RootDisk, argv) for argv in commands[: installed + 1]]))
-    node.allow(sudoers_rule(USER))
-    monkeypatch.setattr(RootDisk, "REPLACEMENT_ARGV", commands[2], raising=False)
-    monkeypatch.setattr(RootDisk, "EARLIER_REPLACEMENTS", (commands[1],), raising=False)
-    login = node.sshd.login(user=USER, sudo=True, reader=Reader([AllowedRead(RootDisk, RootDisk.ARGV)]))
-    with closing(SshNodes({PVE01: login}, now_us=now_us)) as nodes:
-        for _round in range(2):
-            (disk,) = nodes.ask([_call(RootDisk, PVE01, RootDisk.ARGV)])
-            assert disk.stdout.startswith(("Filesystem", "earlier", "newest")[installed])

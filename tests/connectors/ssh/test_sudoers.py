@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from bot.connectors.ssh.sudoers import is_sudo_refusal, strip_sudo_warnings, sudoers_line
+from bot.connectors.ssh.sudoers import is_sudo_refusal, strip_sudo_warnings
 
 COMPLAINT = "sudo: unable to resolve host pve01: Name or service not known\n"
 
@@ -27,8 +27,3 @@ def test_sudo_refusal_is_distinguished_from_warnings(
     exit_: int, stdout: str, stderr: str, complaint: str, *, is_no: bool
 ) -> None:
     assert is_sudo_refusal(exit_, stdout, strip_sudo_warnings(complaint + stderr)) is is_no
-
-
-def test_double_quotes_are_not_escaped() -> None:
-    """visudo rejects a backslash before a double quote."""
-    assert sudoers_line("bot", ("echo", '"a b"')).endswith(r' echo "a\ b"')

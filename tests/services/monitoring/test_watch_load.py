@@ -3,7 +3,6 @@
 import shlex
 import shutil
 import subprocess
-from dataclasses import replace
 from unittest.mock import patch
 
 import pytest
@@ -31,7 +30,7 @@ def batches():
         nodes.as_cluster().background_collector().gather(snapshot.Facts, snapshot.followup_reads)
     sent = []
     for asked in ask.call_args_list:
-        calls = [replace(call, argv=call.replacement or call.argv) for call in asked.args[0] if call.node == "pve01"]
+        calls = [call for call in asked.args[0] if call.node == "pve01"]
         sent += [calls[part] for part in split_batches(calls, sudo=True, reader=node_reader())]
     return sent
 

@@ -23,13 +23,11 @@ _ROW = re.compile(r"(\d{1,9}) (qemu|lxc) (\d{1,11}) (\d{1,20}) (p?)(m?)\.")
 class VzdumpDefaults:
     """The settings in /etc/vzdump.conf that a plan depends on."""
 
-    _RELEASED_KEYS: ClassVar[str] = "storage|dumpdir|compress|prune-backups|maxfiles|script"
     _KEYS: ClassVar[str] = (
-        f"^({_RELEASED_KEYS}|mode|tmpdir|bwlimit|ionice|performance|fleecing|stdexcludes"
+        "^(storage|dumpdir|compress|prune-backups|maxfiles|script|mode|tmpdir|bwlimit|ionice|performance|fleecing|stdexcludes"
         "|mailnotification|notification-mode):"
     )
-    ARGV: ClassVar[tuple[str, ...]] = ("grep", "-E", f"^({_RELEASED_KEYS}):", "/etc/vzdump.conf")
-    REPLACEMENT_ARGV: ClassVar[tuple[str, ...]] = ("grep", "-E", _KEYS, "/etc/vzdump.conf")
+    ARGV: ClassVar[tuple[str, ...]] = ("grep", "-E", _KEYS, "/etc/vzdump.conf")
     MASKS: ClassVar[Masks] = NO_SECRETS
 
     options: Mapping[str, str] = field(default_factory=dict)

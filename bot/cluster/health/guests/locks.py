@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 
 from bot.cluster.backups.guest_files import ChangeTimes
-from bot.cluster.backups.status import BackupTasks
 from bot.cluster.health.declaration import EVERYWHERE, NODE, Alert, InRollout, InStatus, Read, Topic, declare
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.guests.quorum_effects import without_refused_changes
@@ -115,11 +114,6 @@ def _on_sources(fact: type[GuestIndex | UnfinishedSnapshots | ChangeTimes]) -> R
     return Read(fact, lambda facts: dict.fromkeys(_sources(facts), fact.ARGV))
 
 
-def _backup_task_reads(facts: Facts) -> dict[NodeName, tuple[str, ...]]:
-    """Keep checking backup locks on nodes whose sudoers list predates `RecentTasks`."""
-    return {node: BackupTasks.ARGV for node in facts.read(RecentTasks).errors if node in facts.readers}
-
-
 def _check(facts: Facts) -> Iterator[Finding]:
     histories = recent_tasks(facts)
     work = facts.views.work
@@ -130,7 +124,6 @@ def _check(facts: Facts) -> Iterator[Finding]:
         )
         details = facts.read(UnfinishedSnapshots).by_node.get(source), facts.read(ChangeTimes).by_node.get(source)
         findings = [*find_stale_locks(index, work, relevant_histories, *details, has_all_nodes=has_all_nodes)]
-        findings += check_backup_locks(index, work, recent_tasks(facts, BackupTasks))
         yield from without_refused_changes(findings, facts.members)
         yield from (lock for lock in describe_own_locks(index, work) if lock.level is Severity.WARNING)
 
@@ -199,7 +192,7 @@ _FIXES = {
 CHECK = declare(
     "locks",
     _check,
-    Topic("backup-locks", Text("backup locks"), lambda facts: (facts.read(GuestIndex), facts.read(BackupTasks))),
+    Topic("backup-locks", Text("backup locks"), lambda facts: (facts.read(GuestIndex), facts.read(RecentTasks))),
     Topic(
         "locks",
         Text("guest locks"),
@@ -208,7 +201,6 @@ CHECK = declare(
     ),
     reads=(
         Read(RecentTasks),
-        Read(BackupTasks, _backup_task_reads),
         *map(_on_sources, (GuestIndex, UnfinishedSnapshots, ChangeTimes)),
     ),
     status=InStatus.NONE,

@@ -1,4 +1,4 @@
-## Print the sections of `BondPorts.ARGV` from one process, and without the configuration's comments.
+## Print the bonds' configuration, driver state and links, without the configuration's comments.
 ## perl_read() fills in the placeholders and adds its helper functions.
 ##
 ## Arguments: none.

@@ -12,7 +12,7 @@ from bot.cluster.health.facts import Facts, failed_pairs, link_interfaces
 from bot.cluster.health.node_health import STARTUP_S
 from bot.cluster.parsing.masks import COMMENT
 from bot.cluster.parsing.perl_read import perl_read
-from bot.cluster.parsing.sections import build_read, match_line, split_sections
+from bot.cluster.parsing.sections import match_line, split_sections
 from bot.core.action import CommandResult, Finding, Severity
 from bot.core.i18n import Text, join_texts
 from bot.core.masks import Masks
@@ -20,15 +20,6 @@ from bot.core.names import NodeName
 from bot.core.script_files import load_script
 
 _PROC = "/proc/net/bonding"
-# Prints "BOND auto|manual linux|ovs PORT…" for each bond in the configuration.
-_AWK = (
-    '$1 == "iface" { name = $2 } '
-    "$1 ~ /^(auto|allow-)/ { for (n = 2; n <= NF; n++) auto[$n] } "
-    '$1 == "ovs_bonds" { ovs[name] } '
-    '$1 ~ /^(bond[-_](slaves|ports)|slaves|ovs_bonds)$/ { $1 = ""; ports[name] = ports[name] $0; next } '
-    '$1 ~ /^bond[-_]master$/ { ports[$2] = ports[$2] " " name } '
-    'END { for (b in ports) print b, (b in auto) ? "auto" : "manual", ((b in ovs) ? "ovs" : "linux") ports[b] }'
-)
 _CONFIGURED = re.compile(r"(\S+) (auto|manual) (linux|ovs)(.*)")
 _DRIVER = re.compile(rf"{_PROC}/([^:]+):\s*([^:]+): (.*)")
 _DEVICE = re.compile(r"(\S+) (\w+) (0x[0-9a-f]+)")
@@ -68,17 +59,7 @@ class BondPorts:
         links: The operstate of the bonds and ports that exist, or "disabled" if they are administratively down.
     """
 
-    ARGV: ClassVar[tuple[str, ...]] = build_read(
-        "bond-ports",
-        configured="file=/etc/network/interfaces; grep -qs '^source.*interfaces.d' $file && file=\"$file $file.d/*\"; "
-        f"bonds=$(grep -sh . $file | awk '{_AWK}') || exit; printf %s \"$bonds\"",
-        driver=f"grep -sHE '^(MII Status|Slave Interface|.?Aggregator ID):' {_PROC}/*",
-        links=f"names=$(ls {_PROC} 2>/dev/null; grep -sh '^Slave Interface:' {_PROC}/*); set -f; "
-        "for name in $bonds $names; do "
-        "{ read -r state </sys/class/net/$name/operstate && read -r flags </sys/class/net/$name/flags; } 2>/dev/null "
-        '&& echo "$name $state $flags"; done | sort -u',
-    )
-    REPLACEMENT_ARGV: ClassVar[tuple[str, ...]] = _PERL
+    ARGV: ClassVar[tuple[str, ...]] = _PERL
     MASKS: ClassVar[Masks] = Masks(hidden=(COMMENT,))
 
     bonds: Mapping[str, _Bond] = field(default_factory=dict)

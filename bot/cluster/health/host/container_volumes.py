@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from bot.cluster.health.declaration import NODE, Alert, InRollout, InStatus, Read, Topic, declare
 from bot.cluster.health.evidence import with_evidence
 from bot.cluster.health.facts import Facts
-from bot.cluster.health.host.kernel_log import covering_damage, fault_evidence
+from bot.cluster.health.host.kernel_log import fault_evidence
 from bot.cluster.host.logs.kernel_log import KernelLog
 from bot.core.action import Finding, PerNode, Severity, Subject
 from bot.core.i18n import Text
@@ -46,9 +46,7 @@ _REPAIR = Text(
 CHECK = declare(
     "container-volumes",
     lambda facts: find_damaged_containers(facts, facts.read(KernelLog)),
-    Topic(
-        "container-volumes", Text("containers' file systems"), lambda facts: (covering_damage(facts.read(KernelLog)),)
-    ),
+    Topic("container-volumes", Text("containers' file systems"), lambda facts: (facts.read(KernelLog),)),
     reads=(Read(KernelLog),),
     status=InStatus.ALL,
     rollout=InRollout.IGNORE,

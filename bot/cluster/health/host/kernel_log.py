@@ -9,7 +9,7 @@ from bot.cluster.health.declaration import NODE, Alert, InRollout, Topic, declar
 from bot.cluster.health.evidence import log_evidence, with_evidence
 from bot.cluster.health.facts import Facts
 from bot.cluster.host.logs.kernel_log import WINDOW_H, FaultKind, HardwareFault, KernelLog, OomKill
-from bot.core.action import Finding, PerNode, Severity, Subject
+from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName, abbreviate
 from bot.core.times.parsing import format_timestamp
@@ -36,13 +36,6 @@ def describe_fault(node: NodeName, fault: HardwareFault) -> Finding:
 
 def fault_evidence(node: NodeName, fault: HardwareFault) -> Text:
     return log_evidence(node, fault.last) if fault.is_logged else verbatim(fault.last.text)
-
-
-def covering_damage(logs: PerNode[KernelLog]) -> PerNode[KernelLog]:
-    """Count the answer of an older reader as a failed read."""
-    current = {node: log for node, log in logs.by_node.items() if log.covers_damage}
-    outdated = {node: _UPDATE_READER for node in logs.by_node if node not in current}
-    return PerNode(current, {**logs.errors, **outdated}) if outdated else logs
 
 
 def _fix(fault: HardwareFault) -> Text:
@@ -138,9 +131,6 @@ _FIXES = {
     ).suggest_log("journalctl -k -g 'Hardware Error'"),
 }
 _AWAIT_REBUILD = Text("Do not remove a disk until it is rebuilt. On {node}, cat /proc/mdstat shows the progress")
-_UPDATE_READER = Text(
-    "`pve-cluster-bot check` names the command that updates the reader", code="ssh.sudo-reader-older-read"
-)
 _FIND_DISK = Text("On {node}, ls -l /sys/block shows the disk on {device}. Check it with smartctl -a, and its cable")
 _CHECK_BACKING = Text("Check the storage behind /dev/{device} on {node}, and the backups of the guests that use it")
 _FIND_NIC = Text("On {node}, lspci -k -s {device} shows the NIC and its driver. Look for a driver or firmware update")
@@ -157,9 +147,7 @@ _FLOODED = Text(
     code="node.kernel-log-flooded",
 )
 _FIND_FLOOD = Text("On {node}, {log_command} shows what floods it").suggest_log("journalctl -k -p warning -n 50")
-_DAMAGE = Topic(
-    "damage", Text("kernel faults, lost devices and md arrays"), lambda facts: (covering_damage(facts.read(KernelLog)),)
-)
+_DAMAGE = Topic("damage", Text("kernel faults, lost devices and md arrays"), lambda facts: (facts.read(KernelLog),))
 # The guests of a drained node can exhaust the memory, and a new kernel's driver can lose a device.
 _HALTING = (_OUT_OF_MEMORY.code, _LOGGED[FaultKind.LOST_DEVICE].code, *UNSTABLE_KERNEL)
 _PER_NODE = declare_per_node(
@@ -192,7 +180,7 @@ CHECK = replace(
     topics=(*_PER_NODE.topics, _DAMAGE.key),
     covers=(*_PER_NODE.covers, _DAMAGE),
     alerts=(
-        *(replace(alert, topic="hardware") for alert in _PER_NODE.alerts),  # an older reader can still end these
+        *_PER_NODE.alerts,
         Alert(
             "kernel-fault",
             {(*NODE, "kind"): (*_OF_KERNEL.values(),)},

@@ -29,7 +29,7 @@ def check_outage(boots: Mapping[NodeName, PreviousBoot], node: NodeName) -> Iter
 def with_power_offs(finding: Finding, power_offs: Sequence[tuple[NodeName, int]]) -> Finding:
     """Reduce an outage to a note if each node shut down just after one of the `power_offs`, given as node and time.
 
-    The journal usually shows the bot's own request, but an older reader does not return that line.
+    The journal usually shows the bot's own request, but that line can be lost or rotated away.
     """
     text = without_evidence(finding.text)
     ends_us = text.values.get("ends_us")

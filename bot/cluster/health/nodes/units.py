@@ -39,7 +39,6 @@ _OPTIONAL = re.compile(
     r"mnt-.+\.mount|nut-.+|apcupsd|smartmontools|multipathd|iscsid|open-iscsi|nfs-server|frr|dnsmasq"
 )
 _NO_SMART_DISKS_STATUS = 17  # smartd(8)
-_NO_SMART_DISKS = "Unable to monitor any SMART enabled devices"  # as behind many RAID controllers
 _BAD_CERTIFICATE_STORE = "Can't init nss"
 
 _Cause = tuple[NodeName, UnitFault]
@@ -103,9 +102,8 @@ def _is_minor(facts: Facts, node: NodeName, fault: UnitFault) -> bool:
 
 
 def _has_no_smart_disks(fault: UnitFault) -> bool:
-    # The exit status outlasts the journal, but an older reader returns only the quote.
     is_smartd = fault.name in {"smartd", "smartmontools"}
-    return is_smartd and (fault.exit_status == _NO_SMART_DISKS_STATUS or _NO_SMART_DISKS in fault.quote)
+    return is_smartd and fault.exit_status == _NO_SMART_DISKS_STATUS
 
 
 def _describe(facts: Facts, node: NodeName, fault: UnitFault) -> Text:

@@ -7,15 +7,14 @@ import re
 from bot.cluster.host.unit_kinds import IDENTIFIERS, SPAWN_FAILED_ID
 from bot.core.script_files import load_script
 
-SETTINGS = re.compile(r"(?:update VM \d+|starting new backup job): ")
-"""The start of an entry that can quote a guest's notes."""
+_SETTINGS = r"(?:update VM \d+|starting new backup job): "  # the start of an entry that can quote a guest's notes
 
 ENTRY_FUNCTIONS = load_script(
     __name__,
     "journal_entries.pl",
     IDENTIFIERS="|".join(IDENTIFIERS),
     SPAWN_FAILED=SPAWN_FAILED_ID,
-    SETTINGS=SETTINGS.pattern,
+    SETTINGS=_SETTINGS,
 )
 
 # A VMID in messages, HA resources, volumes, interfaces, paths, units and task IDs.

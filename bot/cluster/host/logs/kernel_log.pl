@@ -109,7 +109,7 @@ for my $device (sort keys %mentioned) {
         print "name", $device, value_of("/sys/bus/rbd/devices/$id/name") unless $is_snapshot;
     }
     print "working", $device if value_of("/sys/class/nvme/$device/state") eq "live"
-        or @NIC_WORKS@;
+        or nic_works($device);
     print "bound", $device if -e "/sys/bus/pci/devices/$device/driver";
 }
 if (%count) {
@@ -119,3 +119,14 @@ if (%count) {
     }
 }
 print "end";
+
+## igc detaches a dead NIC and leaves its operstate up, but a detached device has no speed. Reading the speed takes the
+## RTNL lock, which a hung driver can hold, so only lost NICs are asked.
+sub nic_works {
+    my ($device) = @_;
+    return 0 unless grep / \Q$device\E: (?:PCIe link lost|Adapter removed)/, map keys %$_, values %latest;
+    for my $name ($device, names_in("/sys/bus/pci/devices/$device/net")) {
+        return 1 if value_of("/sys/class/net/$name/operstate") eq "up" and length value_of("/sys/class/net/$name/speed");
+    }
+    return 0;
+}

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator, Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
 from enum import StrEnum
 from string import ascii_lowercase
 from typing import ClassVar, Self
@@ -126,12 +126,9 @@ class KernelLog:
         oom_kills: The latest kills, oldest first.
         is_complete: False if a flood of messages hid a part of that time.
         has_more_kills: Whether earlier kills of VMs or by the host are missing from `oom_kills`.
-        covers_damage: False for the output of `ARGV`, which lacks oopses, lost devices, md arrays and the like.
     """
 
-    ARGV: ClassVar[tuple[str, ...]] = ("sh", "-c", scripts.RELEASED_SCRIPT, "kernel-log")
-    REPLACEMENT_ARGV: ClassVar[tuple[str, ...]] = scripts.PERL_READ
-    EARLIER_REPLACEMENTS: ClassVar[tuple[tuple[str, ...], ...]] = (scripts.PERL_READ_0_6,)
+    ARGV: ClassVar[tuple[str, ...]] = scripts.PERL_READ
     MASKS: ClassVar[Masks] = LOG_TEXT
 
     hardware_faults: tuple[HardwareFault, ...] = ()
@@ -139,7 +136,6 @@ class KernelLog:
     is_complete: bool = True
     has_more_kills: bool = False
     damaged_volumes: tuple[DamagedVolume, ...] = ()
-    covers_damage: bool = field(default=True, compare=False)
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
@@ -158,7 +154,7 @@ class KernelLog:
             booted_us = int((now_s - uptime_s) * SECOND_US)
             faults, volumes = _parse_faults(records, booted_us, is_complete=is_complete)
             has_more = any(int(record.split()[2]) > scripts.MAX_KILLS for record in records.get("kills", ()))
-            return cls(faults, _parse_kills(records), is_complete, has_more, volumes, "tainted" in records)
+            return cls(faults, _parse_kills(records), is_complete, has_more, volumes)
         except (KeyError, IndexError, ValueError, OverflowError) as error:
             raise ParseError(f"line 1: {output.stdout[:200]!r}") from error
 

@@ -3,12 +3,11 @@
 The script counts lines by the text that matches, so a pattern ends before the details of a single event.
 """
 
-# These are part of the released script, so they never change.
 BLOCK = (
     "(blk_update_request: )?(I/O|critical (medium|target|nexus)|timeout|recoverable transport|device offline|protection)"
     " error, dev ((sd|vd|xvd|nvme|mmcblk|pmem)[a-z0-9]+),"
 )
-_RELEASED_RAID = "md/raid[0-9]*:[a-z0-9_]+: Disk failure on ([a-z0-9]+)"
+_RAID_MEMBER = "md/raid[0-9]*:[a-z0-9_]+: Disk failure on ([a-z0-9]+)"
 ATA = "(ata[0-9]+)[.][0-9]+: failed command: ((READ|WRITE) (FPDMA|DMA|SECTOR|MULTIPLE)|FLUSH)"
 NVME = "nvme (nvme[0-9]+): (I/O timeout, (abort|reset|disable)|controller is down|Disabling device|Device not ready)"
 FILE_SYSTEM = (
@@ -28,20 +27,16 @@ MACHINE_CHECK = (
 )
 FAILED_PATH = "device-mapper: multipath: ([0-9:]+ )?Failing path ([0-9]+):([0-9]+)"
 SUPPRESSED = "blk_print_req_error: "
-RELEASED_WANTED = (
-    f"{BLOCK}|{_RELEASED_RAID}|{ATA}|{NVME}|{FILE_SYSTEM}|{NIC}|{OLD_NIC}|{EDAC}|{POISONED}|{MACHINE_CHECK}|"
+_DEVICE_ERRORS = (
+    f"{BLOCK}|{_RAID_MEMBER}|{ATA}|{NVME}|{FILE_SYSTEM}|{NIC}|{OLD_NIC}|{EDAC}|{POISONED}|{MACHINE_CHECK}|"
     f"{FAILED_PATH}|{SUPPRESSED}"
 )
 # The parts that differ between two lines of one fault, and their replacements.
-RELEASED_VOLATILE = (
+VOLATILE = (
     ("^[{][0-9]+[}]", ""),
     ("CPU [0-9]+: Machine", "Machine"),
     ("I/O .*QID [0-9]+ timeout", "I/O timeout"),
     ("^Memory failure: 0x[0-9a-f]+:", "Memory failure:"),
-)
-
-VOLATILE = (
-    *RELEASED_VOLATILE,
     (r"^[A-Za-z][\w ,:-]*: [0-9a-f]{4} \[#\d+\]", "Oops:"),  # __die_header() names the trap
     (r"^INFO: task .*:\d+ blocked", "INFO: task blocked"),
     (r"^(NMI )?watchdog: (CPU\d+: )?", ""),
@@ -86,13 +81,12 @@ LOST = (
 )
 NIC_REMOVED = rf"\w+ ({_PCI_ADDRESS}): Adapter removed"  # ixgbe does not name the interface
 
-# The script of 0.6.0 contains the following patterns and their parts, so they never change either.
 LASTING = f"{OOPS}|{LOST}|{ATA_DISABLED}|{ATA_UNRESPONSIVE}"
 """Logged once, although the damage stays."""
-# The first alternative that matches wins, and some of these extend a released one.
+# The first alternative that matches wins, and some of these extend one of `_DEVICE_ERRORS`.
 WANTED = (
     f"{LASTING}|{LOCKUP}|{HUNG_TASK}|{RAID}|{PCIE}|{FIRMWARE_PCIE}|{CONTROLLER}|{EXT4_READ_ONLY}|{EXT4_UNREPAIRED}|"
-    f"{RELEASED_WANTED}"
+    f"{_DEVICE_ERRORS}"
 )
 REFUSED_COMMAND = (
     "critical target error.*(?:DISCARD|WRITE_ZEROES)"

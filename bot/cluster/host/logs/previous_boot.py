@@ -22,23 +22,25 @@ _SHUTDOWN = (
     "Stopped target (basic|sysinit|local-fs|Basic System|System Init|Local File)|"
     "Reached target (shutdown|final|reboot|poweroff|halt|kexec|System (Shutdown|Reboot|Power Off|Halt))))"
 )
-# From the likeliest cause to the least. awk keeps the last line for each text that matches.
-_RELEASED_SIGNS = (
+_TRAP = r"[A-Za-z ]+: [0-9a-f]{4} \[#[0-9]+\]"  # the header of any oops, such as "invalid opcode: 0000 [#1]"
+# From the likeliest cause to the least. The script keeps the last line for each text that matches.
+_CRASH_SIGNS = (
     "(mce: )?.Hardware Error.: (CPU [0-9]+: Machine Check Exception|Machine check: |Uncorrected|System Fatal)",
     "EDAC MC[0-9]+: [0-9]+ UE |Uhhuh. NMI|NMI: ",
     "BUG: |kernel BUG at|(Oops: )?general protection fault|PANIC|VERIFY",
     "Kernel panic",
-    "Oops",
+    f"Oops|{_TRAP}",
     "watchdog: BUG: soft lockup|(NMI watchdog: |watchdog: (CPU[0-9]+: )?)?Watchdog detected hard LOCKUP|rcu: INFO: rcu_",
+)
+_SIGNS = (
+    *_CRASH_SIGNS,
     ".*critical temperature reached|.*HARDWARE PROTECTION shutdown",
     "softdog: Initiating|client ([(]PID [0-9]+[)] )?(watchdog|did not stop)|exit watchdog-mux with active",
+    "watchdog: watchdog[0-9]+: watchdog did not stop",
     "Out of memory",
     "(mce: )?.Hardware Error.: (CPU|Corrected|event severity)",
     ".*(Unit Hang|NETDEV WATCHDOG)|INFO: task |(I/O|critical medium) error, dev (sd|vd|nvme)",
 )
-_TRAP = r"[A-Za-z ]+: [0-9a-f]{4} \[#[0-9]+\]"  # the header of any oops, such as "invalid opcode: 0000 [#1]"
-_CRASH_SIGNS = (*_RELEASED_SIGNS[:4], f"Oops|{_TRAP}", _RELEASED_SIGNS[5])
-_SIGNS = (*_CRASH_SIGNS, *_RELEASED_SIGNS[6:8], "watchdog: watchdog[0-9]+: watchdog did not stop", *_RELEASED_SIGNS[8:])
 _CRASH = re.compile("|".join(_CRASH_SIGNS))  # pstore also holds older lines, without their date
 # What the hardware tells the next boot, the most telling first.
 _RESET_REASONS = (
@@ -74,31 +76,6 @@ _ENTRY = re.compile(r"(\d{1,10})\.(\d{6}) \S+ [^ ]+: (.*)")
 _NAMED_ENTRY = re.compile(r"(\d{1,10})\.(\d{6}) \S+ (.*)")
 _NO_JOURNAL = re.compile("No journal boot entry|no persistent journal|No such boot ID|Data from the specified boot")
 
-# A panic rarely reaches the journal. If the firmware kept it, systemd-pstore archives it at the next boot.
-_SCRIPT = (
-    r"""log() { journalctl -b -1 --no-pager --quiet --output=short-unix "$@"; }
-now=$(date +%s); up=$(cat /proc/uptime); echo "now $now $up"
-end=$(log --lines=200) || exit
-last=$(printf '%s\n' "$end" | grep -a '^[0-9]' | tail -n 1)
-[ -n "$last" ] || exit 0
-echo "last ${last%% *}"
-case $last in *systemd-journald*': Journal stopped') echo clean; exit; esac
-printf '%s\n' "$end" | grep -aqE '@SHUTDOWN@' && { echo clean; exit; }
-signs='@SIGNS@'
-{ log -k --priority=warning --lines=2000 || echo failed
-  log --identifier=watchdog-mux --lines=5 || echo failed; } | awk -v signs="^($signs)" '
-/^failed$/ { print }
-{ text = $0 }
-sub(/^[0-9.]+ [^ ]+ (kernel|watchdog-mux[^ ]*): ([{][0-9]+[}])?/, "", text) && match(text, signs) {
-  key = substr(text, 1, RLENGTH); gsub(/[0-9]/, "", key); seen[key] = $0 }
-END { for (key in seen) if (n++ < 30) print "sign", substr(seen[key], 1, 300) }'
-find /var/lib/systemd/pstore -name dmesg.txt -newermt "@$((now - ${up%%.*}))" -exec cat {} + 2>/dev/null |
-  sed -n 's/^<[0-4]>\[[ 0-9.]*\] //p' | grep -aE "^($signs)" | tail -n 5 | cut -c 1-200 | sed 's/^/pstore /'
-echo unclean"""
-    .replace("@SHUTDOWN@", _SHUTDOWN)
-    .replace("@SIGNS@", "|".join(_RELEASED_SIGNS))
-)  # fmt: skip
-
 _PERL = perl_read(
     "previous-boot",
     load_script(__name__, "previous_boot.pl"),
@@ -127,8 +104,7 @@ class PreviousBoot:
         was_shut_down_by_bot: Whether a step of the bot asked for that shutdown.
     """
 
-    ARGV: ClassVar[tuple[str, ...]] = ("sh", "-c", _SCRIPT, "previous-boot")
-    REPLACEMENT_ARGV: ClassVar[tuple[str, ...]] = _PERL
+    ARGV: ClassVar[tuple[str, ...]] = _PERL
     MASKS: ClassVar[Masks] = LOG_TEXT
 
     uptime_s: int

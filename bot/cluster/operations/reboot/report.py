@@ -88,7 +88,7 @@ def _check_new_kernel(left: Leftovers) -> Iterator[Finding]:
     if not left.has_rebooted:
         return
     log = left.facts.kernel_log.by_node.get(left.node)
-    if log is None or not (log.covers_damage and log.is_complete):
+    if log is None or not log.is_complete:
         yield Finding(Severity.NOTE, _KERNEL_UNREAD.format(node=left.node))
     for fault in log.hardware_faults if log else ():
         finding = describe_fault(left.node, fault)

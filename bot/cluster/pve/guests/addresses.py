@@ -17,14 +17,14 @@ from bot.core.command_patterns import NUMBER, CommandPattern
 from bot.core.masks import Masks
 from bot.core.script_files import load_script
 
-_PARTS = {
-    "FOR_CONTAINER": load_script(__name__, "guest_addresses.pl", **LIMITS),
-    "QUERY": "guest-network-get-interfaces",
-}
-_COMMAND = perl_read("guest-addresses", AGENT_SCRIPT, **_PARTS, ON_REFUSAL="")
-_FREEZE_STATUS = load_script(__name__, "guest_freeze_status.pl")
-_WITH_FREEZE_STATUS = perl_read("guest-addresses", AGENT_SCRIPT, **_PARTS, ON_REFUSAL=_FREEZE_STATUS)
-# The refusals of a frozen qemu-ga 7.2 and 10.0. Under an older reader, the bot has nothing else to go by.
+_COMMAND = perl_read(
+    "guest-addresses",
+    AGENT_SCRIPT,
+    FOR_CONTAINER=load_script(__name__, "guest_addresses.pl", **LIMITS),
+    QUERY="guest-network-get-interfaces",
+    ON_REFUSAL=load_script(__name__, "guest_freeze_status.pl"),
+)
+# The refusals of a frozen qemu-ga 7.2 and 10.0.
 _FROZEN = re.compile("frozen|the command is not allowed")
 
 
@@ -46,7 +46,6 @@ class GuestAddresses:
     """Read it on the guest's node. IPv4 comes first; loopback and IPv6 link-local addresses are left out."""
 
     COMMAND: ClassVar[tuple[str, ...]] = _COMMAND
-    REPLACEMENT_COMMAND: ClassVar[tuple[str, ...]] = _WITH_FREEZE_STATUS
     MASKS: ClassVar[Masks] = Masks(hidden=(r'"ifalias" ?: ?"\K(?:[^"\\\n]|\\.)+',))
     ALLOWED_COMMANDS: ClassVar = (CommandPattern(COMMAND, once=(NUMBER,)),)
 

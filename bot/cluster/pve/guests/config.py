@@ -17,17 +17,8 @@ from bot.core.masks import NO_SECRETS, Masks
 _FILE = re.compile(rf"{NODES_DIR}/([^/]+)/(qemu-server|lxc)/(\d{{1,9}})\.conf")
 _ABSENT = ("No such file or directory", "Transport endpoint is not connected")
 
-_KEYS = "lock|template|rootfs|mp[0-9]+|(ide|sata|scsi|virtio)[0-9]+|efidisk0|tpmstate0|(hostpci|usb|dev)[0-9]+"
-# Read only these keys, because the file may hold passwords. Skip snapshot sections.
+# Read only these keys and the snapshots' headings, because the file may hold passwords.
 SCRIPT = f"""set -eu
-for file in {NODES_DIR}/*/qemu-server/"$1".conf {NODES_DIR}/*/lxc/"$1".conf; do
-  [ -e "$file" ] || continue
-  echo "file $file"
-  sed '/^\\[/,$d' "$file" | grep -E '^({_KEYS}):' || true
-done
-"""
-# Also reads snapshots, and every kind of device that a migration checks.
-_FULL_SCRIPT = f"""set -eu
 for file in {NODES_DIR}/*/qemu-server/"$1".conf {NODES_DIR}/*/lxc/"$1".conf; do
   [ -e "$file" ] || continue
   echo "file $file"
@@ -89,7 +80,6 @@ class GuestFile:
     """
 
     COMMAND: ClassVar[tuple[str, ...]] = ("sh", "-c", SCRIPT, "guest-file")
-    REPLACEMENT_COMMAND: ClassVar[tuple[str, ...]] = ("sh", "-c", _FULL_SCRIPT, "guest-file")
     MASKS: ClassVar[Masks] = NO_SECRETS
     ALLOWED_COMMANDS: ClassVar = (CommandPattern(COMMAND, once=(NUMBER,)),)
 

@@ -32,9 +32,6 @@ _CRASH = (
     r"|kernel: (traps: )?(kvm|CPU [0-9]+/KVM|IO [^ ]+|iou-wrk-[0-9]+)\[[0-9]+\]:? (segfault|general protection|trap )"
     r"|systemd-coredump[^ ]*: Process [0-9]+ \(kvm\))"
 )
-_SCRIPT = load_script(
-    __name__, "guest_exits.sh", DIRECTORY=DIRECTORY, SETTLE_S=_SETTLE_S, WINDOW_S=_WINDOW_S, CRASH=_CRASH
-).removesuffix("\n")
 _ENTRY = re.compile(r"(\d{1,12})\.(\d{6}) \S+ [^:]+: (.*)")
 
 _MIGRATION_FAILURE = "error while loading state|load of migration failed"
@@ -44,22 +41,17 @@ EXIT_LAG_S = 120
 """How long after its task a busy node may log the exit of a VM: qmeventd starts `qm` for that."""
 
 
-def _build_read(*files: str) -> tuple[str, ...]:
-    return perl_read(
-        "guest-exits",
-        "".join(load_script(__name__, file) for file in files),
-        TASKS=DIRECTORY,
-        SETTLE_S=_SETTLE_S,
-        WINDOW_S=_WINDOW_S,
-        RESTART_S=_RESTART_S,
-        EXIT_LAG_S=EXIT_LAG_S,
-        SLOW_SHUTDOWN_S=_SLOW_SHUTDOWN_S,
-        CRASH=f"{_CRASH}|^[^ ]+ [^ ]+ QEMU[^ ]*: .*({_MIGRATION_FAILURE})",
-    )
-
-
-_PERL = _build_read("guest_exits.pl")
-_PERL_WITH_IDLE = _build_read("guest_exits.pl", "idle_guests.pl")
+_PERL = perl_read(
+    "guest-exits",
+    load_script(__name__, "guest_exits.pl") + load_script(__name__, "idle_guests.pl"),
+    TASKS=DIRECTORY,
+    SETTLE_S=_SETTLE_S,
+    WINDOW_S=_WINDOW_S,
+    RESTART_S=_RESTART_S,
+    EXIT_LAG_S=EXIT_LAG_S,
+    SLOW_SHUTDOWN_S=_SLOW_SHUTDOWN_S,
+    CRASH=f"{_CRASH}|^[^ ]+ [^ ]+ QEMU[^ ]*: .*({_MIGRATION_FAILURE})",
+)
 
 
 @dataclass(frozen=True)
@@ -113,13 +105,11 @@ class GuestExits:
             be missing.
         is_starting_all: Whether the task `startall` runs. After a boot it lasts until the node has had quorum.
         starts_s: When the last such task began, if it is a start.
-        idle: An older reader lists none of these, and gives no `booted_s`.
+        idle: The guests with `onboot` that do not run.
         dismissals: The cluster's dismissals, by key. `FactCollector` adds them.
     """
 
-    ARGV: ClassVar[tuple[str, ...]] = ("sh", "-c", _SCRIPT, "guest-exits")
-    REPLACEMENT_ARGV: ClassVar[tuple[str, ...]] = _PERL_WITH_IDLE
-    EARLIER_REPLACEMENTS: ClassVar = (_PERL,)
+    ARGV: ClassVar[tuple[str, ...]] = _PERL
     MASKS: ClassVar[Masks] = Masks(free_text=(rf"{TASK_STATUS}|^(?:crash|unit) \K.+",))
 
     failed_starts: Mapping[int, TaskEntry] = field(default_factory=dict)

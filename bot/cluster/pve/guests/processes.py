@@ -13,17 +13,6 @@ from bot.core.masks import NO_SECRETS, Masks
 
 # These are Proxmox VE's own tests (qemu-server 9.2.6, Helpers.pm, vm_running_locally; pve-container, LXC.pm,
 # list_active_containers). A PID file outlives a killed VM, so the process must name that file.
-_SCRIPT = (
-    "set -e; cd /run; for file in qemu-server/[1-9]*.pid; do "
-    '{ read -r pid <"$file" && args=$(grep -zx -e -incoming -e ".*/$file" "/proc/$pid/cmdline" | xargs -0); } '
-    "2>/dev/null || continue; "
-    "id=${file#*/}; case $args in *.pid*) ;; *) continue ;; esac; "
-    'case $args in *-incoming*) echo "qemu ${id%.pid} incoming" ;; *) echo "qemu ${id%.pid}" ;; esac; done; '
-    "sed -n '/ @.var.lib.lxc.[0-9][0-9]*.command$/ { s|/command$||; s|.*/|lxc |p }' /proc/net/unix"
-)
-_LINE = re.compile(r"(qemu|lxc) (\d{1,9})( incoming)?")
-
-# The same in one process, however many guests run.
 _BY_PID_FILE = r"""
 for my $name (names_in("/run/qemu-server")) {
     my ($id) = $name =~ /^([1-9]\d*)[.]pid$/ or next;
@@ -46,6 +35,7 @@ for my $scope (names_in("/sys/fs/cgroup/qemu.slice")) {
     print "qemu", $id, $arguments =~ /\0-incoming\0/ ? "incoming" : () if $arguments =~ /\0-id\0/;
 }
 """
+_LINE = re.compile(r"(qemu|lxc) (\d{1,9})( incoming)?")
 _PERL = perl_read("guest-processes", _BY_PID_FILE + _BY_SCOPE)
 
 
@@ -58,9 +48,7 @@ class GuestProcesses:
         incoming: The VMs that were started as the target of a live migration, which may have ended long ago.
     """
 
-    ARGV: ClassVar[tuple[str, ...]] = ("sh", "-c", _SCRIPT, "guest-processes")
-    REPLACEMENT_ARGV: ClassVar[tuple[str, ...]] = _PERL
-    EARLIER_REPLACEMENTS: ClassVar = (perl_read("guest-processes", _BY_PID_FILE),)
+    ARGV: ClassVar[tuple[str, ...]] = _PERL
     MASKS: ClassVar[Masks] = NO_SECRETS
 
     kinds: Mapping[int, str] = field(default_factory=dict)

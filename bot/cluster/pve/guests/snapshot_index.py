@@ -18,7 +18,6 @@ _LINE = re.compile(rf"^{NODES_DIR}/[^/\n]+/(?:qemu-server|lxc)/(\d{{1,9}})\.conf
 _SNAPSHOT_SECTION = re.compile(r"\[(?!(?i:pending)\])([\w-]+)\]\s*", re.ASCII)
 _TIME = re.compile(r"[0-9]{1,11}")
 
-# One line, so that sudoers can list it.
 _ZFS_SCRIPT = "command -v zfs >/dev/null || exit 0; exec timeout -k 1 8 zfs list -Hp -t snapshot -o name,used,creation"
 _ZFS_LINE = re.compile(r"([^\t@]+)@([^\t]+)\t(\d{1,20})\t(\d{1,11})")
 _TIMED_OUT = frozenset({124, 137})

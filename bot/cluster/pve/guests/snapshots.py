@@ -23,9 +23,7 @@ _START_KEYS = (
     "|arch|balloon|bios|boot|cicustom|cpu|features|hookscript|hugepages|kvm|machine|onboot|protection|runningmachine"
     r"|scsihw|swap|unprivileged|vcpus|(?:dev|hostpci|ipconfig|net|parallel|serial|usb|virtiofs)\d+"
 )
-_SCRIPT = load_script(__name__, "guest_snapshots.pl")
-_READ = perl_read("guest-snapshots", _SCRIPT, MORE_KEYS="")
-_READ_WITH_START_KEYS = perl_read("guest-snapshots", _SCRIPT, MORE_KEYS=_START_KEYS)
+_READ = perl_read("guest-snapshots", load_script(__name__, "guest_snapshots.pl"), MORE_KEYS=_START_KEYS)
 _NAME = re.compile(r"[a-zA-Z][a-zA-Z0-9_-]{1,39}")  # `pve-snapshot-name` in JSONSchema.pm
 _SECTION = re.compile(r"^\[([\w-]+)\]\n", re.MULTILINE)
 _LINE = re.compile(rf"{NODES_DIR}/[^/]+/(?:qemu-server|lxc)/(\d{{1,9}})\.conf:(?:\[([\w-]+)\]\s*|(snapstate:).*|.*)")
@@ -103,7 +101,6 @@ class GuestSnapshots:
     """One guest's snapshots, oldest first, as any member reads them. `asked_at_s` is by the bot's clock."""
 
     COMMAND: ClassVar[tuple[str, ...]] = _READ
-    REPLACEMENT_COMMAND: ClassVar[tuple[str, ...]] = _READ_WITH_START_KEYS
     MASKS: ClassVar = Masks(free_text=(r"^#\K.+",))
     ALLOWED_COMMANDS: ClassVar = (CommandPattern(COMMAND, once=(NUMBER,)),)
 

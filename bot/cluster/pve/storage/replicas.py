@@ -25,7 +25,6 @@ _POOL_UNUSABLE = Text("ZFS pool {pool} is {state}")
 _POOL_NOT_IMPORTED = Text("ZFS pool {pool} is not imported")
 
 # Processes come first, so that a receive which ends in between is still reported. Other snapshots can be numerous.
-# One line, so that sudoers can list it.
 _SCRIPT = (
     "set -eu; command -v zfs >/dev/null || exit 0; "
     "pgrep -af '^zfs (recv|rollback) ' || [ $? -eq 1 ]; "

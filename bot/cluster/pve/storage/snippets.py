@@ -19,7 +19,6 @@ _DIRECTORIES = (
     '$1 == "content-dirs" && match($2, /snippets=[^,]+/) { folder = substr($2, RSTART + 9, RLENGTH - 9) } '
     'END { flush(); if (!seen) print "local /var/lib/vz/snippets" }'
 )
-# One line, so that sudoers can list it.
 _SCRIPT = (
     f"cat /etc/pve/storage.cfg 2>/dev/null | awk '{_DIRECTORIES}' | while read -r id folder; do "
     'for file in "$folder"/*; do [ ! -f "$file" ] || echo "$id:snippets/${file##*/}"; done; done'

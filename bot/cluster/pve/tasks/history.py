@@ -16,7 +16,7 @@ from bot.cluster.parsing.perl_read import perl_read
 from bot.cluster.pve.guests.needs import require_grep_output
 from bot.core.action import CommandResult, ParseError
 from bot.core.command_patterns import TASK_LOG, CommandPattern
-from bot.core.failure_cause import CONTEXT_LINES, find_cause, shorten
+from bot.core.failure_cause import find_cause, shorten
 from bot.core.hook_output import can_task_run_hooks, without_hook_output
 from bot.core.i18n import Text
 from bot.core.masks import Masks
@@ -35,7 +35,6 @@ _ENTRY = re.compile(rf"({_UPID})(?: [01](?= |$))?(?: ({_HEX})(?: (.*))?)?")
 _LOG_LINE = re.compile(rf"{DIRECTORY}/[0-9A-Fa-f]/({_UPID})[:-](.*)")  # grep marks context with a hyphen
 _FAILED_BACKUP = re.compile(r"ERROR: Backup of VM (\d{1,9}) failed - (.*)")
 _FINISHED_BACKUP = re.compile(r"INFO: Finished Backup of VM (\d{1,9}) ")
-_LOG_PATTERN = "ERROR: |^INFO: (Finished Backup of VM|starting new backup job:) "
 _BACKUP_COMMAND = re.compile(r"INFO: starting new backup job: (.*)")
 _REMOTE_NODE = re.compile(
     r"(?:(?:to|remote) node '|HostKeyAlias=|^(?:[\d-]+ [\d:]+ )?\[)([a-zA-Z](?:[a-zA-Z0-9-]{0,61}[a-zA-Z0-9])?)['\]]",
@@ -179,9 +178,7 @@ class TaskLogs:
         with_hook_output: The errors that differ if they do. The collector uses them for those who may use `logs`.
     """
 
-    COMMAND: ClassVar[tuple[str, ...]] = ("grep", "-aHE", f"-m{_MAX_LOG_LINES}", f"-B{CONTEXT_LINES}", _LOG_PATTERN)
-    # Unlike grep, it finds a complaint that is far ahead of the error.
-    REPLACEMENT_COMMAND: ClassVar[tuple[str, ...]] = perl_read("task-logs", _EXCERPT)
+    COMMAND: ClassVar[tuple[str, ...]] = perl_read("task-logs", _EXCERPT)
     MAX_BYTES: ClassVar[int] = 32 << 20
     MASKS: ClassVar[Masks] = Masks(hidden=_NOTE_LINES, free_text=(rf"^{_LOG_PATH}[:-]\K.+",))
     ALLOWED_COMMANDS: ClassVar = (CommandPattern(COMMAND, repeated=(TASK_LOG,)),)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from bot.cluster.host.root_disk import RootInodes
 from bot.cluster.host.services import DAEMONS, PMXCFS, RESTARTABLE
 from bot.demo.cluster.handlers.packages import installed_versions
 from bot.demo.cluster.host import Argv, Files, HostContext, ReadHandler
@@ -26,7 +27,7 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
             output = ProcessOutput(files.package("pve-manager", installed_versions(host)["pve-manager"]))
         case ("df", "-P", "/"):
             output = ProcessOutput(ROOT_DISK)
-        case ("df", "--output=itotal,iavail", "/"):
+        case RootInodes.ARGV:
             output = ProcessOutput(" Inodes   IFree\n6291456 6203114\n")
         case ("corosync", "-v"):
             output = ProcessOutput(COROSYNC_VERSION)

@@ -19,6 +19,7 @@ from bot.demo.cluster.program import ProcessOutput
 _HOUR_S = 3600
 _DAY_S = 24 * _HOUR_S
 _ADMINISTRATOR = "dana@pve"
+_EXCERPTED = "ERROR: |^INFO: (Finished Backup of VM|starting new backup job:) "  # by task_excerpt.pl
 _NOT_ROTATED = f"grep: {DIRECTORY}/index.1: No such file or directory\n"
 
 
@@ -113,7 +114,7 @@ def _backup_log(host: HostContext, path: str) -> list[str]:
 def _search_logs(host: HostContext, argv: Argv) -> ProcessOutput:
     """Search the logs of backups, without context lines."""
     paths = [word for word in argv if word.startswith(f"{DIRECTORY}/")]
-    pattern = argv[-len(paths) - 1] if argv[0] == "grep" else TaskLogs.COMMAND[-1]
+    pattern = argv[-len(paths) - 1] if argv[0] == "grep" else _EXCERPTED
     matches = [f"{path}:{line}\n" for path in paths for line in _backup_log(host, path) if re.search(pattern, line)]
     return ProcessOutput("".join(matches), exit=int(not matches))
 
@@ -132,7 +133,7 @@ def _read_logs(host: HostContext, argv: Argv) -> ProcessOutput | None:
         return ProcessOutput("".join(f"{int(host.clock)} {path}\n" for path in argv[3:]))
     if argv[:-1] == TaskLogTail.COMMAND:
         return _log(host, argv[-1])
-    searches_logs = argv[:2] == ("grep", "-aHE") or argv[:4] == TaskLogs.REPLACEMENT_COMMAND
+    searches_logs = argv[:2] == ("grep", "-aHE") or argv[:4] == TaskLogs.COMMAND
     if searches_logs and argv[-1].startswith(DIRECTORY):
         return _search_logs(host, argv)
     if argv[: len(TaskUnits.argv(()))] == TaskUnits.argv(()):

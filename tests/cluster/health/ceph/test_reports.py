@@ -281,17 +281,3 @@ def test_details_of_a_muted_check_are_left_out():
     assert (detail.daemons("MON_DOWN"), detail.daemons("OSD_DOWN")) == ({"mon.pve01": "pve01"}, {})
     with pytest.raises(ParseError):
         CephHealthDetail.parse(CommandResult("pve01", 0, "timed out"))
-
-
-def test_osd_map_stands_in_for_the_details_under_an_older_reader():
-    dump = recorded("node-down")["ceph osd dump"].stdout
-    result = reporting(osds_down(0, 1)).set("commands", {DETAIL: [0, dump, ""]}).run("ceph")
-    assert "osd.0, osd.1" in result.report.headline.render("en")
-    assert "ceph health detail" in result.text
-
-
-@pytest.mark.parametrize(("flags", "pools"), [("full,full_quota", 1), ("nearfull", 0)])
-def test_osd_map_names_the_full_pools(flags, pools):
-    """The flags are those of Ceph's osd_types.h, get_flag_name."""
-    dump = recorded("healthy")["ceph osd dump"].stdout.replace("hashpspool", f"hashpspool,{flags}", 1)
-    assert len(CephHealthDetail.parse(CommandResult("pve01", 0, dump)).pools("POOL_FULL")) == pools

@@ -1,4 +1,4 @@
-"""Answer the brief read of the link statistics."""
+"""Answer the read of the link statistics."""
 
 from __future__ import annotations
 
@@ -11,9 +11,9 @@ from bot.demo.cluster.program import ProcessOutput
 
 
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
-    if argv != LinkStats.BRIEF_ARGV:
+    if argv != LinkStats.ARGV:
         return None
-    whole = corosync_tools.answer(host.now, host.node, LinkStats.ARGV, host.clock)
+    whole = corosync_tools.answer(host.now, host.node, ("corosync-cmapctl", "-m", "stats", "stats.knet"), host.clock)
     if whole is None or whole.exit:
         return whole
     wanted = re.compile(r"\b({})\b".format(argv[2].split("'")[1]))

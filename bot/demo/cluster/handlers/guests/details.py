@@ -19,11 +19,11 @@ _BUSY = range(900, 960)
 
 
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
-    if argv[:-1] in {GuestAddresses.COMMAND, GuestAddresses.REPLACEMENT_COMMAND}:
+    if argv[:-1] == GuestAddresses.COMMAND:
         return ProcessOutput(_addresses(host, int(argv[-1])) + "\n")
     if argv[:-1] == GuestFileSystems.COMMAND:
         return ProcessOutput(_file_systems(host, int(argv[-1])) + "\n")
-    if argv[:-2] in {RrdHistory.COMMAND, RrdHistory.REPLACEMENT_COMMAND}:
+    if argv[:-2] == RrdHistory.COMMAND:
         return ProcessOutput(_history(host, *argv[-2:]))
     return None
 

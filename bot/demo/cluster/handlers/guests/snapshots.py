@@ -36,7 +36,7 @@ _LIST_DATASETS = VolumeSnapshots.argv(())
 
 
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
-    if argv[:-1] in {GuestSnapshots.COMMAND, GuestSnapshots.REPLACEMENT_COMMAND}:
+    if argv[:-1] == GuestSnapshots.COMMAND:
         return _list_snapshots(host, int(argv[-1]))
     if argv[:-2] == GuestVolumes.COMMAND:
         return _test_volumes(host, int(argv[-2]), argv[-1])

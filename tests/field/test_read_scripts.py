@@ -1,9 +1,7 @@
-"""A replacement finds what the released command finds. `run_both` compares them."""
+"""The scripts of some reads, run on given files and programs."""
 
 import socket
 import threading
-from dataclasses import replace
-from types import SimpleNamespace
 
 import pytest
 
@@ -12,15 +10,7 @@ from bot.cluster.host.daemon_probe import WAIT_S, DaemonProbe
 from bot.cluster.pve.guests.exits import GuestExits
 from bot.cluster.pve.guests.processes import GuestProcesses
 from bot.core.action import CommandResult
-from tests.field.journal import logging, run_both
-from tests.field.node import NOW
-
-
-def write(root, files):
-    for path, text in files.items():
-        (root / path).parent.mkdir(parents=True, exist_ok=True)
-        (root / path).write_text(text)
-        (root / path).chmod(0o755)
+from tests.field.journal import logging, run_script, task, write
 
 
 def test_guest_processes_ignore_stale_and_reused_pids(tmp_path):
@@ -31,7 +21,7 @@ def test_guest_processes_ignore_stale_and_reused_pids(tmp_path):
     files["proc/11/cmdline"] = "/usr/bin/kvm\0-pidfile\0/run/qemu-server/101.pid\0-incoming\0unix:x\0"
     files["proc/net/unix"] = "".join(f"0001 01 4711 {path}\n" for path in sockets)
     write(tmp_path, files)
-    processes = GuestProcesses.parse(run_both(GuestProcesses, tmp_path))
+    processes = GuestProcesses.parse(run_script(GuestProcesses.ARGV, tmp_path))
     assert processes == GuestProcesses({100: "qemu", 101: "qemu", 200: "lxc"}, frozenset({101}))
 
 
@@ -44,15 +34,10 @@ def test_bonds_of_every_syntax(tmp_path):
     for device in ("bond0", "nic1", "eno4", "tap100i0"):
         files |= {f"sys/class/net/{device}/operstate": "up\n", f"sys/class/net/{device}/flags": "0x1003\n"}
     write(tmp_path, files)
-    output = run_both(BondPorts, tmp_path)
+    output = run_script(BondPorts.ARGV, tmp_path)
     ports = BondPorts.parse(output)
     assert ({*ports.bonds}, {*ports.links}) == ({"bond0", "bond1", "bond2"}, {"bond0", "nic1", "eno4"})
     assert "hunter2" not in output.stdout
-
-
-def task(kind, vmid, age_s, status="OK"):
-    upid = f"UPID:pve01:00000001:00000002:{NOW - age_s:08X}:{kind}:{vmid}:root@pam:"
-    return f"{upid} {NOW - age_s + 1:08X} {status}\n" if status else f"{upid} 0\n"
 
 
 def test_guest_exits_tell_crashes_and_failed_starts_from_planned_stops(tmp_path):
@@ -73,19 +58,15 @@ def test_guest_exits_tell_crashes_and_failed_starts_from_planned_stops(tmp_path)
     for vmid, age_s in ((100, 500), (103, 400), (101, 300), (100, 200), (102, 20)):
         entries.append((age_s + 1, 6, "QEMU[7]: kvm: Assertion `ret == 0' failed."))
         entries.append((age_s, 6, f"qmeventd[8]: Starting cleanup for {vmid}"))
-    # Only the replacement lists the recent exits.
-    common = SimpleNamespace(ARGV=GuestExits.ARGV, REPLACEMENT_ARGV=GuestExits.REPLACEMENT_ARGV)
-    common.parse = lambda output: replace(GuestExits.parse(output), recent=())
-    (answer,) = logging(common, tmp_path, entries)["commands"].values()
+    (answer,) = logging(GuestExits, tmp_path, entries)["commands"].values()
     exits = GuestExits.parse(CommandResult("pve01", *answer))
     assert ({*exits.failed_starts}, {*exits.crashes}) == ({200}, {100, 103, 104, 202})
 
 
-def reply_twice(server):
-    for _command in range(2):
-        with server.accept()[0] as client:
-            client.recv(100)
-            client.sendall(b"HTTP/1.0 501\r\n")
+def reply(server):
+    with server.accept()[0] as client:
+        client.recv(100)
+        client.sendall(b"HTTP/1.0 501\r\n")
 
 
 @pytest.mark.integration
@@ -93,12 +74,10 @@ def test_daemon_probe_tells_hung_from_answering_and_closed_ports(tmp_path):
     address = ("127.0.0.1", 0)
     with socket.create_server(address) as hung, socket.create_server(address) as healthy, socket.socket() as closed:
         closed.bind(address)
-        threading.Thread(target=reply_twice, args=(healthy,), daemon=True).start()
+        threading.Thread(target=reply, args=(healthy,), daemon=True).start()
         statuses = {server.getsockname()[1]: status for server, status in ((hung, 124), (healthy, 0), (closed, 2))}
         listing = "".join(f"echo 'LISTEN 0 4096 *:{port} *:*'\n" for port in statuses)
         write(tmp_path, {"ss": f"#!/bin/sh\n{listing}", "ps": "#!/bin/sh\nexit 1\n"})
-        impatient = SimpleNamespace(parse=lambda output: {*output.stdout.splitlines()})
-        for name in ("ARGV", "REPLACEMENT_ARGV"):
-            setattr(impatient, name, [word.replace(f" {WAIT_S}", " 2") for word in getattr(DaemonProbe, name)])
-        lines = impatient.parse(run_both(impatient, tmp_path))
+        impatient = [word.replace(f" {WAIT_S}", " 2") for word in DaemonProbe.ARGV]
+        lines = {*run_script(impatient, tmp_path).stdout.splitlines()}
     assert lines == {f"port {port} {status}" for port, status in statuses.items()}

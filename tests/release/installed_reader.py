@@ -1,0 +1,27 @@
+"""The reader that 0.10.0 installed, and simulated nodes that have it."""
+
+import gzip
+import json
+from pathlib import Path
+
+from bot.app.factories.base import node_reader
+from bot.connectors.ssh import messages
+from bot.connectors.ssh.login import Login
+from bot.connectors.ssh.reader import READER_PATH
+from tests.support.simulated_nodes import SimulatedNodes
+
+_FILE = Path(__file__).with_name("upgrade_fixture") / "47b300ed/reader.json.gz"
+INSTALLED = json.loads(gzip.decompress(_FILE.read_bytes()))
+
+
+class NodesWithReader(SimulatedNodes):
+    """They refuse each read whose name is not in the reader's `program`."""
+
+    program = INSTALLED["program"]
+
+    def _answer(self, call):
+        words = node_reader().command(call.argv, call.timeout_s)
+        if READER_PATH in words and f"'{words[words.index(READER_PATH) + 1]}' =>" not in self.program:
+            login = Login(call.node, 22, "pvebot", Path(), reader=node_reader())
+            return messages.reader_error(messages.READER_OUTDATED, login)
+        return super()._answer(call)
