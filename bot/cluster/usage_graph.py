@@ -8,11 +8,11 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from statistics import fmean
 
-from bot.cluster.health.reads import is_reader_error
 from bot.cluster.pve.rrd_history import MINUTES, RrdHistory, Series, merge_peaks, merge_series
 from bot.core.action import Finding, Json, PerNode, Report, Severity
 from bot.core.attachments import COMMENT, Attachment, NavButton, picture_attachment
 from bot.core.i18n import Language, Text, join_texts, per_language
+from bot.core.silence import is_reader_error
 from bot.core.times.ages import format_age
 
 _PERCENT = ((0.01, Text("{percent}%"), Text("%")),)

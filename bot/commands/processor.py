@@ -19,7 +19,7 @@ from bot.approvals.requirements import (
     require_reason_and_ticket,
 )
 from bot.cluster.health.headlines import lead_with_cause
-from bot.cluster.health.reads import reader_finding
+from bot.cluster.health.reads import blame_reader
 from bot.cluster.host.clock import Clock
 from bot.cluster.operations.outage.record import POWERED_OFF_KEY
 from bot.cluster.operations.rollout.child import ChildFacts
@@ -825,9 +825,7 @@ def _with_secret(step: Step, cluster: Cluster) -> Step:
 
 def _with_reader_errors(report: Report, errors: Mapping[NodeName, Text]) -> Report:
     """Keep a report from being OK, whether or not its action shows the reads that failed."""
-    finding = reader_finding(errors)
-    if all(each.code != finding.code for each in report.findings):
-        report = replace(report, findings=(*report.findings, finding))
+    report = replace(report, findings=blame_reader(report.findings, errors))
     if report.level in {Severity.GOOD, Severity.NOTE}:
         return lead_with_cause(replace(report, level=Severity.UNKNOWN))
     return report

@@ -15,3 +15,8 @@ _NO_SIGN_OF_SILENCE = (
 def is_silence(error: Text) -> bool:
     """Return whether the error of a connection could mean that the node is off. It never proves that."""
     return not error.code.startswith(_NO_SIGN_OF_SILENCE)
+
+
+def is_reader_error(error: Text) -> bool:
+    """Return whether a read failed because the read-only login's reader is missing or outdated."""
+    return error.code.startswith("ssh.sudo-reader-")

@@ -8,13 +8,13 @@ from dataclasses import dataclass
 from bot.actions.guests.facts import UNKNOWN, Facts, ListedGuest
 from bot.cluster.backups.facts import BackupFacts, Location
 from bot.cluster.backups.latest import latest_backup, listing_age_s
-from bot.cluster.health.reads import is_reader_error
 from bot.cluster.pve.guests.addresses import AddressGap
 from bot.cluster.pve.guests.snapshots import Snapshot
 from bot.cluster.pve.tasks.history import BACKUP
 from bot.core.action import Cell, Finding, Json, Severity
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import NodeName, abbreviate
+from bot.core.silence import is_reader_error
 from bot.core.times.ages import format_age
 
 _MAX_ADDRESSES, _MAX_SNAPSHOTS = 4, 3

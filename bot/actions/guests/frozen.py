@@ -7,7 +7,6 @@ from dataclasses import replace
 from functools import partial
 
 from bot.actions.guests.facts import Facts, ListedGuest
-from bot.cluster.health.reads import is_reader_error
 from bot.cluster.pve.guests.addresses import AddressGap, GuestAddresses
 from bot.cluster.pve.guests.freeze import FreezeLogs, describe_failed_thaw, describe_frozen_vm
 from bot.cluster.pve.guests.index import GuestEntry
@@ -16,6 +15,7 @@ from bot.cluster.pve.tasks.history import BACKUP, TaskEntry
 from bot.core.action import Finding, FollowupReads, Severity
 from bot.core.i18n import Text
 from bot.core.names import NodeName
+from bot.core.silence import is_reader_error
 from bot.core.staged_reads import StagedReads
 
 _LOGGING_TASKS = frozenset({"qmsnapshot", "vzsnapshot", BACKUP})

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping
 
-from bot.cluster.health.reads import Reads, is_reader_error, reader_finding
+from bot.cluster.health.reads import Reads, reader_finding
 from bot.cluster.health.registry import TOPICS
 from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
+from bot.core.silence import is_reader_error
 
 CHECKS: Mapping[str, Text] = {key: topic.label for key, topic in TOPICS.items()}
 """The label of each topic, as the checks declare it."""

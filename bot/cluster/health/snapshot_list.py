@@ -8,7 +8,6 @@ from shlex import quote
 
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.listing import MAX_ROWS
-from bot.cluster.health.reads import is_reader_error
 from bot.cluster.health.storage.snapshot_room import FREE_FIRST
 from bot.cluster.health.storage.snapshots import BlockedMigration, ListedSnapshot, SnapshotFacts, SnapshotOrigin
 from bot.cluster.pve.guests.selector import guest_type
@@ -17,6 +16,7 @@ from bot.core.attachments import NavButton
 from bot.core.guest_label import guest_label
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import NodeName, truncate
+from bot.core.silence import is_reader_error
 from bot.core.sizes import format_bytes
 from bot.core.times.ages import format_age
 

@@ -25,6 +25,7 @@ from bot.core.bmc import BmcState
 from bot.core.enrollment import ENROLL_MEMBER, init_command
 from bot.core.i18n import Text
 from bot.core.names import NodeName
+from bot.core.silence import is_reader_error
 
 
 @dataclass(frozen=True)
@@ -328,6 +329,8 @@ def errors_by_node(*asked: PerNode[Any]) -> dict[NodeName, tuple[Text, ...]]:
 def _check_unreachable(views: ClusterViews) -> list[Finding]:
     # A missing corosync.conf is expected on a standalone host or without pmxcfs.
     explained = {n for n, m in views.members.by_node.items() if not m.mounted or not m.cluster}
+    # A reader that refuses this read has responded, and is reported on its own.
+    explained |= {node for node, reason in views.conf.errors.items() if is_reader_error(reason)}
     conf = PerNode(views.conf.by_node, {n: reason for n, reason in views.conf.errors.items() if n not in explained})
     outages = pmxcfs_outages(views)
     return [

@@ -13,7 +13,6 @@ from typing import Any, Protocol, get_args, get_origin, runtime_checkable
 from bot.cluster.fitness import Fitness
 from bot.cluster.ha.config import HaResources
 from bot.cluster.ha.status import Ha
-from bot.cluster.health.reads import is_reader_error
 from bot.cluster.host.clock import Clock
 from bot.cluster.measures import NO_MEASURES, OpenMeasures
 from bot.cluster.node_faults import FaultEvidence, facts_for_change
@@ -64,6 +63,7 @@ from bot.core.introspect import field_types
 from bot.core.keyed_reads import KEY_MARK, split_rounds, with_answers
 from bot.core.names import NodeName
 from bot.core.plan import Host
+from bot.core.silence import is_reader_error
 from bot.core.staged_reads import PromptReads, StagedReads
 from bot.core.step_ticket import StepStatus, StepTicket
 from bot.core.units import SECOND_US

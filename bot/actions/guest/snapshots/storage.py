@@ -18,7 +18,6 @@ from bot.actions.guest.snapshots.facts import GuestWithSnapshots
 from bot.actions.guest.snapshots.room import require_room
 from bot.cluster.health.ceph.storages import CephStorageFacts
 from bot.cluster.health.evidence import ceph_check_of
-from bot.cluster.health.reads import is_reader_error
 from bot.cluster.health.storage.snapshot_room import FREE_FIRST
 from bot.cluster.health.storage.status import GROW_METADATA, INSPECT_THIN
 from bot.cluster.operations.evacuate import refusals
@@ -42,6 +41,7 @@ from bot.cluster.pve.storage.storages import Storage
 from bot.core.action import Finding, Severity, blocker
 from bot.core.i18n import Text, join_texts
 from bot.core.overrides import SPACE, UNCHECKED, AcceptedRisks, accepts
+from bot.core.silence import is_reader_error
 
 _UNUSABLE = (VolumeState.NO_STORAGE, VolumeState.UNKNOWN)
 _CHAINS_SINCE = Machine(10, 0)  # qemu-server 9.2.6, QemuServer.pm: qemu_volume_snapshot, qemu_volume_snapshot_delete
