@@ -6,7 +6,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from bot.cluster.pve.combined_reads import ask_combined
+from bot.cluster.pve.combined_reads import COMMAND, ask_combined
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.resources import Resources
 from bot.cluster.pve.tasks.running import BackupJobs, Tasks
@@ -25,14 +25,14 @@ def parsed(answers):
 
 
 def perl_answers(**changes):
-    return lambda call, output: replace(output, **changes) if call.argv[0] == "perl" else output
+    return lambda call, output: replace(output, **changes) if call.argv[:3] == COMMAND else output
 
 
-@pytest.mark.parametrize("line", ["reboot pve02", "update pve02", "update --all"])
-def test_a_plan_starts_one_perl_tool(line):
+@pytest.mark.parametrize(("line", "tools"), [("reboot pve02", 1), ("update pve02", 1), ("update --all", 0)])
+def test_a_plan_starts_at_most_one_perl_tool(line, tools):
     nodes = Nodes()
     assert run(SimpleNamespace(names=nodes.names, ask=partial(ask_combined, nodes.ask)), line).plan
-    assert sum(count_starts(*read).total for answers in nodes.rounds for read in answers.items()) == 1
+    assert sum(count_starts(*read).total for answers in nodes.rounds for read in answers.items()) == tools
 
 
 def test_each_read_gets_its_own_line():

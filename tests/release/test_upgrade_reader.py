@@ -49,6 +49,10 @@ def faults(result):
     return [finding.code for finding in result.findings if finding.level in FAULTS]
 
 
+def blockers(result):
+    return [finding.code for finding in result.findings if finding.blocks]
+
+
 def alerts(nodes):
     collector = FactCollector(nodes)
     polled = snapshot.build_snapshot(collector.gather(snapshot.Facts, snapshot.followup_reads), 0)
@@ -59,7 +63,8 @@ def alerts(nodes):
 def test_report_is_unknown_until_the_update(nodes, line):
     before = run(nodes, line)
     assert (before.report.level, faults(before)) == (Severity.UNKNOWN, [])
-    assert "pve-cluster-bot init root@" in before.finding(OUTDATED).fix.render("en")
+    assert OUTDATED in before.codes
+    assert "pve-cluster-bot init root@" in before.text
 
     update_reader(nodes)
     after = run(nodes, line)
@@ -69,9 +74,9 @@ def test_report_is_unknown_until_the_update(nodes, line):
 
 @pytest.mark.parametrize("line", ["reboot pve02", "evacuate pve03", "update --all", "certs renew pve01"])
 def test_dry_run_is_refused_only_for_the_reader_until_the_update(nodes, line):
-    assert faults(run(nodes, f"{line} --dry-run")) == [OUTDATED]
+    assert blockers(run(nodes, f"{line} --dry-run")) == [OUTDATED]
     update_reader(nodes)
-    assert not any(finding.blocks for finding in run(nodes, f"{line} --dry-run").findings)
+    assert not run(nodes, f"{line} --dry-run").refused
 
 
 def test_watch_alerts_only_on_the_reader(nodes):

@@ -15,6 +15,7 @@ START_S = 1.0
 _TOOLS = "pvesh|pveversion|ha-manager|qm|pct|pvesm|pvecm|pvesr|pvenode|pveceph|pveum|pveam|pvesubscription|vzdump"
 TOOL_NAMES = frozenset(_TOOLS.split("|"))
 _START = re.compile(rf"(?:(?<![\w./-])|(?<=bin/))(?:{_TOOLS})(?![\w./:-]|\|\w)|\bperl\b(?:[^\n|;]|; use )*PVE::")
+_START_IN_PERL = re.compile(rf'(?:exec |system |output_of\()"(?:{_TOOLS})"|(?:use|require) PVE::')
 # Code that can run more than once: loop bodies, functions and xargs.
 _REPEATED = re.compile(r"\bdo\b.*?\bdone\b|\w\(\) *\{.*?[;\n] *\}|\bxargs\b[^\n|;]*", re.DOTALL)
 _GUESTS_AT_ONCE = 8  # in the script "move-conditions"
@@ -36,6 +37,11 @@ def count_starts(call: RemoteCommand, answer: CommandResult | NodeUnreachableErr
             output = answer.stdout if isinstance(answer, CommandResult) else ""
             guests = len(re.findall(r"(?m)^guest \w+ \d+ \d+$", output))
             return Starts(guests, ceil(guests / _GUESTS_AT_ONCE))
+        case ("perl", "-le", _, "cluster-resources"):
+            return Starts(0, 0)  # pvesh takes over only if the files have an unknown format
+        case ("perl", "-le", script, *_):
+            count = len(_START_IN_PERL.findall(script))
+            return Starts(count, count)
         case ("sh" | "bash", "-c", script, *_):
             code = re.sub(r"(?m)^\s*#.*", "", script)
         case _:

@@ -24,7 +24,7 @@ for my $path (@ARGV) {
 """
 COMMAND = ("perl", "-e", _SCRIPT)
 """Takes API paths, and prints one line of JSON for each."""
-_API_PATHS = {fact.ARGV: fact.ARGV[2] for fact in (Resources, Tasks, BackupJobs)}
+_API_PATHS = {Resources.ARGV: "/cluster/resources", Tasks.ARGV: Tasks.ARGV[2], BackupJobs.ARGV: BackupJobs.ARGV[2]}
 
 
 def ask_combined(ask: _Ask, calls: Sequence[RemoteCommand]) -> list[_Answer]:

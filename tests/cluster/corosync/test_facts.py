@@ -53,7 +53,7 @@ def test_the_settings_of_the_section_are_read_as_text() -> None:
 
 @pytest.mark.parametrize("fact", [RunningConfig, LoadedTotem, LinkStats])
 def test_stopped_corosync_is_a_valid_result(fact: type[RunningConfig | LoadedTotem | LinkStats]) -> None:
-    command = " ".join(fact.ARGV)
+    command = "corosync-cmapctl -m stats stats.knet" if fact is LinkStats else " ".join(fact.ARGV)
     assert fact.parse(recorded("corosync-stopped", command, "pve03")) == fact(None)
 
 

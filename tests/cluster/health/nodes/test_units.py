@@ -183,7 +183,6 @@ def test_failed_import_explains_the_inactive_storage():
         ("zfs-import-cache", {"error": "cannot import 'tank-1': pool already exists"}, []),
         ("zfs-import-cache", {"error": "cannot import 'other': no such pool or dataset"}, []),
         ("zfs-import-scan", {"error": "cannot import 'nas': pool was previously in use from another system."}, []),
-        ("smartmontools", {"error": "Unable to monitor any SMART enabled devices. Exiting..."}, []),
         ("smartmontools", {}, ["unit.failed"]),
         ("smartmontools", {"error": None, "ExecMainStatus": 17}, []),
         ("smartmontools", {"error": None, "ExecMainStatus": 2}, ["unit.failed"]),

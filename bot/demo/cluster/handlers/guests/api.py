@@ -65,7 +65,7 @@ def _guests(state: ClusterState, node: str) -> list[_Guest]:
 
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
     match argv:
-        case Resources.ARGV:
+        case Resources.ARGV | ("pvesh", "get", "/cluster/resources", "--output-format", "json"):
             return ProcessOutput(json.dumps([*_rows(host)]) + "\n")
         case ("sh", "-c", script, "move-conditions", node, *bounds):
             node_guests = sorted((g for g in _guests(host.now, host.node) if g.node == node), key=lambda g: g.id)
