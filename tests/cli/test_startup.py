@@ -79,7 +79,7 @@ def matching(modules, pattern):
 def test_version_and_help_import_no_command(line, tmp_path):
     modules = load_modules(Shell(tmp_path), line)
     assert matching(modules, r"(cryptography|paramiko|pydantic|sqlalchemy)$") == []
-    assert matching(modules, r"bot\.(?!core|app$|app\.(loading|logs)$|cli$|cli\.(_commands|root_group)$)") == []
+    assert matching(modules, r"bot\.(?!core|app$|app\.(loading|logs)$|cli$|cli\.(commands|root_group)$)") == []
 
 
 @pytest.fixture

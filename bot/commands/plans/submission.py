@@ -3,17 +3,20 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, replace
+from typing import TYPE_CHECKING
 
 from bot.approvals.messages import InboundCommand
 from bot.approvals.repository import request_event
 from bot.approvals.request import Request, State, StepRun
-from bot.commands.duplicates import DuplicateCheck
 from bot.commands.result import Proposal
 from bot.core.action import Json
 from bot.core.events import Event, EventType
 from bot.core.identity import User
 from bot.core.plan import hash_plan
 from bot.core.units import SECOND_US
+
+if TYPE_CHECKING:  # the database commands load this module, and start faster without the cluster's
+    from bot.commands.duplicates import DuplicateCheck
 
 
 @dataclass(frozen=True)

@@ -154,7 +154,8 @@ def test_status_without_ha_data() -> None:
     ("other", "text", "ask"),
     [
         (service_in_state("error"), checks.IN_ERROR, "guests 100"),
-        (service_in_state("error", "stopped"), checks.IN_ERROR, "ha set vm:100 --state stopped"),
+        (service_in_state("error", "stopped"), checks.IN_ERROR, "guests 100"),  # `ha set` could power the VM off
+        (service_in_state("error", "stopped", "ct:101"), checks.IN_ERROR, "ha set ct:101 --state stopped"),
         (service_in_state("stopped", "disabled"), status.IS_DISABLED, "ha set vm:100 --state started"),
         (service_in_state("started", sid="vm:777"), status.NO_GUEST, "ha remove vm:777"),
         ({"lrm": lrms("pve02")}, status.IN_MAINTENANCE, ""),
