@@ -6,9 +6,7 @@ import shlex
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 
-from bot.cluster.ha import live_status
 from bot.cluster.packages.transaction import APPROVED_KEY, PackageChange
-from bot.cluster.pve.storage.space import ON_NODES
 from bot.commands.plans.step_commands import is_scripted
 from bot.core.action import CodeBlock, Step
 from bot.core.i18n import Text, join_texts, per_language
@@ -85,16 +83,6 @@ def abridge_packages(plan: Plan) -> tuple[Step, ...]:
         else step
         for step in plan.steps
     )
-
-
-def without_read_scripts(plan: Plan) -> Plan:
-    """Return the plan for judging its length. Each read-only script counts as the one command that it stands for."""
-
-    def shorten(script: str) -> str:
-        return script.replace(live_status.COMMAND, "ha-manager status").replace(shlex.join(ON_NODES), "pvesm status")
-
-    steps = (replace(step, argv=tuple(map(shorten, step.argv)), guard=shorten(step.guard)) for step in plan.steps)
-    return replace(plan, steps=tuple(steps))
 
 
 def describe_timeout(where: Text, step: Step) -> Text:

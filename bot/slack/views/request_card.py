@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+import shlex
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from html import unescape
 
 from bot.approvals.labels import with_severity
@@ -16,7 +17,8 @@ from bot.approvals.requirements import describe_approvers, missing_approvals
 from bot.approvals.timers import last_deadline_us
 from bot.approvals.waiting import waits_for_others, waits_for_requester
 from bot.cluster.changes.approved_guests import LIST_KEY
-from bot.commands.plans.formatting import without_read_scripts
+from bot.cluster.ha import live_status
+from bot.cluster.pve.storage.space import ON_NODES
 from bot.commands.plans.routine import is_routine
 from bot.commands.plans.summary import group_steps
 from bot.commands.rollout.status import is_scheduled, label_state
@@ -377,7 +379,7 @@ def render_card(
     else:
         body = _render_body(request, language, TARGET_LENGTH - used)
     # Depends only on the plan, so the card stays consistent in every state.
-    is_short = _fits(render_plan(without_read_scripts(plan), language))
+    is_short = _fits(render_plan(_without_read_scripts(plan), language))
     shows_steps = is_short and not any(group.is_abridged for group in group_steps(plan))
     is_complete = _fits(body) and (shows_steps or is_routine(plan))
     buttons = render_buttons(
@@ -465,6 +467,16 @@ def fallbacks(request: Request, language: Language, *, has_glass: bool, can_canc
         _assemble(text, [shown], buttons),
         RenderedCard(f"{text}\n{REJECTED.render(language)}. {IN_HOME.render(language)}", []),
     ]
+
+
+def _without_read_scripts(plan: Plan) -> Plan:
+    """Return the plan for judging its length. Each read-only script counts as the one command that it stands for."""
+
+    def shorten(script: str) -> str:
+        return script.replace(live_status.COMMAND, "ha-manager status").replace(shlex.join(ON_NODES), "pvesm status")
+
+    steps = (replace(step, argv=tuple(map(shorten, step.argv)), guard=shorten(step.guard)) for step in plan.steps)
+    return replace(plan, steps=tuple(steps))
 
 
 def _fits(plan: list[Block]) -> bool:
