@@ -30,7 +30,6 @@ from bot.app.web.health import Health
 from bot.app.web.metrics import Metrics
 from bot.app.web.signature import SignatureGuard
 from bot.approvals.requirements import ApprovalRequirements
-from bot.commands.processor import CommandProcessor
 from bot.commands.replies.help import with_help
 from bot.core.events import Event
 from bot.core.identity import Account, MembershipStatus, User
@@ -45,6 +44,7 @@ from bot.slack.handlers.buttons import ButtonHandler, register_button_handlers
 from bot.slack.handlers.commands import CommandReceiver, register_command_handlers
 from bot.slack.handlers.recorder import InboxRecorder
 from bot.slack.outbound.replies import build_replies
+from tests.support.processors import make_processor
 
 IN_FLIGHT, COMMANDS, ROUNDS = 50, 500, 3
 SECRET = "bench"
@@ -100,7 +100,7 @@ def run() -> list[Figure]:
 
 def _command_handler(engine: Engine) -> tuple[CommandHandler, store.SqlRequestRepository]:
     requests = store.SqlRequestRepository(engine, now_us)
-    flow = CommandProcessor({}, with_help(load_actions()), ())
+    flow = make_processor({}, with_help(load_actions()), ())
     record, alarm = store.SqlLedger(engine, now_us).record, lambda _request, _said: ()
     approvals = ApprovalService(requests, StubDirectory(), record, alarm, rules=flow, channels=StubDirectory())
     return CommandHandler(flow, StubDirectory(), StubDirectory(), approvals, now_us, lambda: "unused"), requests

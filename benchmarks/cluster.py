@@ -19,6 +19,7 @@ from bot.app.factories import base
 from bot.cluster.ha.status import Ha, Lrms
 from bot.cluster.host.clock import Clock
 from bot.commands.processor import CommandProcessor
+from bot.commands.request_history import EmptyHistory
 from bot.commands.result import Response
 from bot.config.loader import parse
 from bot.core.identity import Account, MembershipStatus, User
@@ -71,7 +72,7 @@ class Cluster:
         }
         config = parse(document, self.folder)
         with base.open_clusters(config) as clusters:
-            yield base.build_processor(config, clusters)
+            yield base.build_processor(config, clusters, EmptyHistory())
 
     @contextmanager
     def command(self, line: str) -> Iterator[Callable[[], Response]]:

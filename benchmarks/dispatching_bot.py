@@ -20,7 +20,7 @@ from bot.app.factories.approvals import ApprovalServices, build_approval_service
 from bot.app.logs import log_to_stderr
 from bot.approvals.messages import InboundCommand, Interaction, InteractionType
 from bot.approvals.request import Request, State
-from bot.commands.processor import Cluster, CommandProcessor
+from bot.commands.cluster import Cluster
 from bot.core.action import CommandResult, NodeUnreachableError, RemoteCommand
 from bot.core.step_ticket import StepStatus, StepTicket, ticket_id
 from bot.demo.cluster.model.defects import NONE
@@ -31,6 +31,7 @@ from tests.app.dispatch.harness import ALICE, BOB
 from tests.app.dispatch.worker import WorkerSpec
 from tests.drills.clusters import build_cluster
 from tests.support.in_process import ACTIONS, OPT_IN_RULES
+from tests.support.processors import make_processor
 from tests.support.rollout_harness import CHANNEL, CLUSTER, Nodes
 
 _ROUND_TRIP_S = 0.03
@@ -133,9 +134,15 @@ def dispatching_bot(url: str = "") -> Iterator[DispatchingBot]:
         engine = store.open_checked_engine(url)
         nodes = _TimedNodes()
         clusters = {CLUSTER: Cluster(CLUSTER, nodes, frozenset({CHANNEL}), executor=nodes)}
-        processor = CommandProcessor(clusters, ACTIONS, OPT_IN_RULES, now_us=now_us)
         config = WorkerSpec(Path(folder), url, ("a",)).config
-        services = build_approval_services(config, engine, clusters, processor, OpenDirectory(), origin=None)
+        services = build_approval_services(
+            config,
+            engine,
+            clusters,
+            lambda history: make_processor(clusters, ACTIONS, OPT_IN_RULES, history=history),
+            OpenDirectory(),
+            origin=None,
+        )
         with closing(services.dispatcher):
             services.dispatcher.start()
             yield DispatchingBot(services, nodes)

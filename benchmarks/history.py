@@ -65,7 +65,7 @@ who = User(Account("T1", "U007"), "T1/U007", "007", MembershipStatus.MEMBER, "en
 for line in sys.stdin:
     command = parse(line.strip(), {"history": history_action.ACTION, "audit": action.ACTION})
     started = time.perf_counter()
-    HistoryService(audit).answer(command, who, None)
+    HistoryService(audit, None, lambda: make_processor({}, {})).answer(command, who, None)
     took_ms = (time.perf_counter() - started) * 1000
     rows = []
     for row in page.rows:

@@ -19,10 +19,12 @@ _PLANS = ("reboot pve02", "update pve02")
 # "first" deletes the record of open measures, so the command has to derive it from the stored requests.
 _WORKER = """
 import gc, shutil, sys, time
+from dataclasses import replace
 from benchmarks.cluster import ALICE, LARGEST, simulated
 from bot import store
 from bot.app.factories import approvals
 from bot.services.clock import now_us
+from bot.services.request_history import StoredRequestHistory
 from bot.store.db import tables
 from bot.store.db.engine import write_tx
 gc.freeze()  # as `serve` does after its imports
@@ -31,6 +33,8 @@ with simulated(LARGEST, float(sys.argv[1])) as cluster, cluster.processor() as p
     store.upgrade(url, now_us)
     engine = store.open_checked_engine(url)
     requests = approvals.RequestsHandler(store.SqlRequestRepository(engine, now_us), None, None)
+    history = StoredRequestHistory(requests.requests)
+    processor = replace(processor, clusters=history.attach(processor.clusters), history=history)
     processor = approvals.with_snoozes(approvals.with_local_handlers(processor, requests, None), engine, now_us)
     for line in sys.stdin:
         command = line.strip().removeprefix("first ")

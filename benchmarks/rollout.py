@@ -59,8 +59,8 @@ def run() -> Iterator[Figure]:
 
 def _plan_and_check_node(processor: CommandProcessor, rollout: Proposal) -> None:
     """Do the two reads of the whole cluster that lie between nodes. The first node has the most others to simulate."""
-    verdict = processor.plan_child(rollout.plan, "parent", 0, rollout.requirements)
-    soak = processor.check_soak(verdict.plan, "") if isinstance(verdict, Ready) else verdict
+    verdict = processor.replanner.plan_child(rollout.plan, "parent", 0, rollout.requirements)
+    soak = processor.replanner.check_soak(verdict.plan, "") if isinstance(verdict, Ready) else verdict
     # Nothing runs here, so the stopped guests that HA would have started are an expected objection.
     if soak and (isinstance(soak, Skip) or soak.why.code != NOT_RUNNING.code):
         raise RuntimeError(f"the node was not planned and checked: {soak}")

@@ -131,7 +131,7 @@ def build_container(config: Config, resources: SharedResources, cleanup: ExitSta
     directory = SlackDirectory(sync_client(settings), settings, now_us)
     transitions = _Transitions(metrics)
     dependencies = Dependencies(requests=partial(store.SqlRequestRepository, moved=transitions.record))
-    processor = base.build_processor(config, clusters)
+    processor = partial(base.build_processor, config, clusters)
     services = build_approval_services(config, engine, clusters, processor, directory, dependencies)
 
     # The services that work without a command.

@@ -15,6 +15,7 @@ from bot.app.factories.people import shell_account
 from bot.cli.audit_list import history_search
 from bot.cli.options import AsJson, ConfigFile
 from bot.cli.output import language, print_json, print_report, print_stderr
+from bot.commands.request_history import EmptyHistory
 from bot.config.loader import Config
 from bot.core.action import Json, Report
 from bot.core.events import Event, EventType
@@ -128,7 +129,8 @@ def _task_report(config: Config, search: HistorySearch, limit: int) -> Report:
         raise UserError(reason)
     who = people.ShellDirectory(config).who(shell_account())
     with base.open_clusters(config) as known:
-        clusters = task_clusters(base.build_processor(config, known), search.query, who)
+        processor = base.build_processor(config, known, EmptyHistory())  # it only chooses the clusters
+        clusters = task_clusters(processor, search.query, who)
         if not clusters:
             raise UserError(NO_TASKS)
         page = read_tasks(clusters, search.query, limit)

@@ -27,7 +27,8 @@ from bot.cli.config_filters import numbered_placeholders
 from bot.cli.recorded_reads import reduce_output
 from bot.cluster.corosync.conf_test import Candidate
 from bot.cluster.pve.api_status import ApiStatus
-from bot.commands.processor import Cluster, CommandProcessor
+from bot.commands.cluster import Cluster
+from bot.commands.processor import CommandProcessor
 from bot.commands.reads.allowed_reads import AllowedRead, list_allowed_reads
 from bot.commands.reads.gather import ApiReader, SlowReader
 from bot.commands.syntax.parser import Command
@@ -64,9 +65,9 @@ class Recording:
         def require_read(command: Command) -> None:
             if command.action.name == "overview":
                 raise UserError(_USES_STORED_DATA)
-            if command.action.name in processor.own:
+            if command.action.name in processor.local_handlers:
                 raise UserError(_READS_NO_NODE.format(action=command.action.name))
-            if (name := f"{command.action.name} {command.verb.name}") in processor.own:
+            if (name := f"{command.action.name} {command.verb.name}") in processor.local_handlers:
                 raise UserError(_NO_READ.format(command=name))
             if command.verb.change is not None and not command.dry_run:
                 raise UserError(_NEEDS_DRY_RUN)

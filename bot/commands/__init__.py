@@ -1,6 +1,8 @@
 """The command pipeline: parse a line, authorize it, gather facts, then report or plan.
 
-`processor` ties the stages together. Nodes are reached only through the protocols in `gather`. Individual commands
+`processor` ties the stages together: `cluster_choice`, `gatekeeper`, `reads.collectors`, and for a change
+`plans.proposer`. After approval, `plans.replanner` rechecks a plan and `replies.run_reporter` reports on its run.
+Nodes are reached only through the protocols in `gather`. Individual commands
 belong in `bot.actions`.
 
 A line that is no command goes to `phrases`, which matches it to a command or to buttons. `read_log` collects a command's

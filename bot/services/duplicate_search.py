@@ -60,7 +60,7 @@ class DuplicateSearch:
             return False
         # The plans may differ only in what each chose for itself, such as a snapshot's name. Judge as its run would.
         try:
-            return bool(stale_reason(other.plan, self.workflow.replan(other.plan, other.requirements).plan))
+            return bool(stale_reason(other.plan, self.workflow.replanner.replan(other.plan, other.requirements).plan))
         except UserError:
             return True
 

@@ -295,7 +295,11 @@ class CommandHandler:
         self.approvals.requests.require_open()
         is_own = not proposal.plan.cluster and {slot.group for slot in proposal.requirements.slots} == {REQUESTER}
         # Keep a self-approved request about the bot's own records private.
-        channel = command.account.user if is_own else self.workflow.channel_of(proposal.plan, command.channel)
+        channel = (
+            command.account.user
+            if is_own
+            else self.workflow.chooser.choose_channel(proposal.plan.cluster, command.channel)
+        )
         present = [*self.approvers.of(proposal.requirements, channel), who]
         request = build_request(proposal, command, who, self.new_id(), channel, self.approvals.requests.clock_us())
         has_glass = self.approvals.glass_group in who.groups

@@ -18,7 +18,8 @@ from bot.cluster.pve.api_status import ApiStatus
 from bot.cluster.pve.key_lists import KeyLists
 from bot.cluster.quorum.membership import Membership
 from bot.commands import policy
-from bot.commands.processor import Cluster, CommandProcessor
+from bot.commands.cluster import Cluster
+from bot.commands.processor import CommandProcessor
 from bot.commands.reads.gather import FactCollector
 from bot.core.action import NOT_QUERIED, FollowupReads, NodeUnreachableError, PerNode
 from bot.core.bmc import Bmcs, BmcState, Power

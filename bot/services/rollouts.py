@@ -289,7 +289,9 @@ class RolloutService:
         lead_us = self.requests.clock_lead_us()
         if lead_us > MAX_LEAD_US and rollout.now_us - lead_us < rollout.until_us:
             return Wait(describe_lead(lead_us))
-        is_open = _or_wait(rollout.parent, partial(self.workflow.is_window_open_on_nodes, rollout.parent.plan))
+        is_open = _or_wait(
+            rollout.parent, partial(self.workflow.replanner.is_window_open_on_nodes, rollout.parent.plan)
+        )
         return Wait(_HOST_AHEAD) if is_open is True else None
 
     def _expire(self, rollout: _Rollout) -> Transition:
@@ -333,7 +335,9 @@ class RolloutService:
                 return rollout_outcomes.transition_for_lapsed_approval(rollout.children, why)
             case Wait() as waiting:
                 return waiting
-        plan = partial(self.workflow.plan_child, parent.plan, parent.id, len(rollout.children), parent.requirements)
+        plan = partial(
+            self.workflow.replanner.plan_child, parent.plan, parent.id, len(rollout.children), parent.requirements
+        )
         objection = self._check_soak(rollout)
         verdict = _or_wait(parent, plan) if objection is None else objection
         if other := outdating_request(self.requests, parent.cluster, rollout.now_us):
@@ -359,7 +363,7 @@ class RolloutService:
             return None
         child = rollout.children[-1]
         boot_id = child.steps[-1].boot_id  # the last step runs on the node, after any reboot
-        return _or_wait(rollout.parent, partial(self.workflow.check_soak, child.plan, boot_id))
+        return _or_wait(rollout.parent, partial(self.workflow.replanner.check_soak, child.plan, boot_id))
 
     def _add_child(self, rollout: _Rollout, plan: Plan) -> None:
         errors: list[Text] = []
@@ -398,7 +402,7 @@ class RolloutService:
             return
         if any(event.kind == EventType.REQUEST_RECHECKED for event in self.requests.events(parent.id)):
             return
-        recheck = partial(self.workflow.recheck_rollout, parent.plan, parent.requirements)
+        recheck = partial(self.workflow.replanner.recheck_rollout, parent.plan, parent.requirements)
         verdict = self._check_approval(rollout) or _or_wait(parent, recheck)
         if isinstance(verdict, Wait) and rollout.now_us < due_us + _RECHECK_PATIENCE_US:
             return

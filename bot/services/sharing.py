@@ -75,7 +75,7 @@ class ReportSharing:
 
     def _authorize(self, who: User, line: str, name: ClusterName, channel: str) -> None:
         """Apply today's policy. What only some groups may read goes only to the cluster's own channels."""
-        rules, cluster = self.workflow.rules, self.workflow.cluster_for(name, None, who)
+        rules, cluster = self.workflow.rules, self.workflow.chooser.choose(name, None, who)
         command = parser.parse(line, self.workflow.actions)
         policy.authorize(who, command, name, rules)
         groups = policy.requester_groups(command.action.name, command.verb.name, name, rules)

@@ -16,7 +16,8 @@ from bot.cluster.health.guests.stopped import dismissed_guest
 from bot.cluster.parsing.results import no_answer_finding
 from bot.cluster.pve.guests.sightings import guest_name
 from bot.commands import policy
-from bot.commands.processor import Cluster, CommandProcessor
+from bot.commands.cluster import Cluster
+from bot.commands.processor import CommandProcessor
 from bot.commands.reads.gather import FactCollector
 from bot.commands.syntax.parser import Command, parse
 from bot.core.action import Json, Report, Severity
@@ -122,7 +123,7 @@ class DismissalHandler:
         return dismiss_guests.report_dismissal(guests, skipped, _describe(row))
 
     def _authorized_cluster(self, command: Command, user: User, channel: str | None) -> Cluster:
-        cluster = self.processor.cluster_for(command.cluster, channel, user)
+        cluster = self.processor.chooser.choose(command.cluster, channel, user)
         for needed in (command, parse(command.action.name, self.processor.actions)):  # the reply quotes that report
             policy.authorize(user, needed, cluster.name, self.processor.rules)
         return cluster

@@ -47,7 +47,9 @@ def outline(plan):
 
 
 def is_stale(site, result, bmcs):
-    replanned = in_process.build_processor(site, bmcs=bmcs).replan(result.plan, result.answer.proposal.requirements)
+    replanned = in_process.build_processor(site, bmcs=bmcs).replanner.replan(
+        result.plan, result.answer.proposal.requirements
+    )
     return stale_reason(result.plan, replanned.plan) is not None
 
 
@@ -161,7 +163,7 @@ def test_failed_fence_reports_each_power_state():
     site = lone_survivor()
     plan = ask(site, FENCE, Power.ON, Power.ON).plan
     processor = in_process.build_processor(site, bmcs=FakeBmcs({SECOND: Power.OFF, DEAD: Power.ON}))
-    report = processor.failure_report(plan, None, 1)
+    report = processor.reporter.failure_report(plan, None, 1)
     assert (report.level, report.data["expected"], report.commands) == (Severity.BAD, 3, (FENCE,))
     assert [finding.level for finding in report.findings] == [Severity.NOTE, Severity.WARNING]
 
@@ -240,7 +242,7 @@ def test_result_of_a_boot_names_the_missing_qdevice_vote():
     plan = in_process.run(site, "power on pve04", bmcs=bmcs).plan
     site.cluster.power("pve04", "on")
     site.cluster.power("qnetd", "off")
-    report = in_process.build_processor(site, bmcs=bmcs).final_report(plan, None)
+    report = in_process.build_processor(site, bmcs=bmcs).reporter.final_report(plan, None)
     assert "quorum.qdevice-vote-missing" in [finding.code for finding in report.findings]
 
 

@@ -62,7 +62,7 @@ def test_a_partial_archive_is_a_warning(part):
     day = PatchDay()
     plan = day.plan(f"{BACKUP} --node pve01")
     day.change(archives=(("pve01", f"{OLD}.{part}.tar.gz"),))
-    report = day.processor.final_report(plan, None)
+    report = day.processor.reporter.final_report(plan, None)
     assert (report.level, f"pmxcfs.backup-{part}" in codes(report)) == (Severity.WARNING, True)
 
 

@@ -1,6 +1,7 @@
 """`power on`, `off` and `cycle`: refusals, what approvers are told, plans and results."""
 
 import json
+from dataclasses import replace
 
 import pytest
 
@@ -202,7 +203,7 @@ def test_result_is_what_the_bmc_and_the_cluster_report(line, before, after, is_b
     plan = ask(line, before, site=site).plan
     if is_back:
         site.cluster.power(DEAD, "on")
-    report = in_process.build_processor(site, bmcs=FakeBmcs({DEAD: after})).final_report(plan, None)
+    report = in_process.build_processor(site, bmcs=FakeBmcs({DEAD: after})).reporter.final_report(plan, None)
     assert report.level is level
     assert ("power.guests-unchecked" in {finding.code for finding in report.findings}) is (is_back and line != OFF)
 
@@ -210,7 +211,7 @@ def test_result_is_what_the_bmc_and_the_cluster_report(line, before, after, is_b
 def test_read_only_mode_switches_nothing():
     bmcs = FakeBmcs({DEAD: Power.ON})
     processor = in_process.build_processor(sample_site(), bmcs=bmcs)
-    processor = in_process.CommandProcessor(processor.clusters, processor.actions, processor.rules, is_read_only=True)
+    processor = replace(processor, is_read_only=True)
     for line in (OFF, CYCLE, ON, f"recover {DEAD} --fence"):
         assert processor.process(line, in_process.ALICE).refusal.code == "policy.read-only"
     assert (bmcs.asked, bmcs.sent) == ([], [])

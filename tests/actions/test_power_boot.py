@@ -236,7 +236,9 @@ def test_power_state_is_a_read_that_needs_no_policy(line, power, state):
 def test_power_off_without_quorum_offers_expected(other, command):
     site = without_quorum()
     plan = ask(site, f"power off {DEAD}", new03=Power.ON).plan
-    report = in_process.build_processor(site, bmcs=FakeBmcs({DEAD: Power.OFF, SECOND: other})).final_report(plan, None)
+    report = in_process.build_processor(site, bmcs=FakeBmcs({DEAD: Power.OFF, SECOND: other})).reporter.final_report(
+        plan, None
+    )
     assert report.findings[0].command == command
 
 

@@ -73,7 +73,7 @@ def test_failed_check_fails_the_request(harness):
 def test_result_without_a_check_is_not_ok(harness):
     declare(harness, replace(RESTART, check=()))
     request = harness.run_to_end(harness.approved(LINE))
-    report = harness.bot.runner.workflow.final_report(request.plan, None)
+    report = harness.bot.runner.workflow.reporter.final_report(request.plan, None)
     assert (request.state, report.level, report.data["checked"]) == (State.SUCCEEDED, Severity.NOTE, False)
 
 

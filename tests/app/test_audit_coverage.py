@@ -14,7 +14,6 @@ import typer
 from bot.app.factories.base import all_actions
 from bot.approvals.messages import InboundCommand
 from bot.cli import app
-from bot.commands.processor import CommandProcessor
 from bot.commands.replies.help import with_help
 from bot.core.action import Action, AnySubcommand
 from bot.core.events import EventType
@@ -22,6 +21,7 @@ from bot.core.identity import Account, MembershipStatus, User
 from bot.ledger.labels import EVENT_DESCRIPTIONS
 from tests.cli.shell import NODES, SLACK, Shell
 from tests.support.command_handlers import read_only_handler
+from tests.support.processors import make_processor
 
 ACTIONS = with_help(all_actions())
 VERBS = [(action, verb) for action in ACTIONS.values() for verb in action.subcommands]
@@ -74,7 +74,7 @@ class AliceDirectory:
 @pytest.mark.parametrize(("action", "subcommand"), VERBS, ids=lambda one: one.name)
 def test_every_verb_leaves_an_event_that_names_it(action: Action, subcommand: AnySubcommand) -> None:
     """Even commands that fail for lack of a cluster or arguments are recorded."""
-    handler = read_only_handler(CommandProcessor({}, ACTIONS), AliceDirectory(), lambda: 1)
+    handler = read_only_handler(make_processor({}, ACTIONS), AliceDirectory(), lambda: 1)
     line = action.name if subcommand.name == action.name else f"{action.name} {subcommand.name}"
     event = handler.handle(InboundCommand("key", line, ALICE.account, "slack", 1)).event
     assert event.kind in {EventType.COMMAND_ANSWERED, EventType.COMMAND_REFUSED, EventType.COMMAND_FAILED}

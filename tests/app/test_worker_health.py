@@ -8,6 +8,7 @@ from unittest.mock import Mock, patch
 import pytest
 
 from bot.app import health
+from bot.commands.plans.replanner import Replanner
 from bot.commands.processor import CommandProcessor
 from bot.core.i18n import UserError, verbatim
 from bot.services.execution.local_dispatcher import LocalDispatcher
@@ -42,19 +43,19 @@ def test_failure_lasts_until_success_or_until_its_retry_is_overdue():
 
 @pytest.mark.integration
 @pytest.mark.parametrize(
-    ("method", "raised", "reason"),
+    ("owner", "method", "raised", "reason"),
     [
-        ("current_requirements", KeyError("x"), BUG),
-        ("current_requirements", UserError(verbatim("no database")), "failed: no database"),
-        ("plan_child", KeyError("x"), BUG),
-        ("plan_child", UserError(verbatim("no node responded")), None),
+        (CommandProcessor, "current_requirements", KeyError("x"), BUG),
+        (CommandProcessor, "current_requirements", UserError(verbatim("no database")), "failed: no database"),
+        (Replanner, "plan_child", KeyError("x"), BUG),
+        (Replanner, "plan_child", UserError(verbatim("no node responded")), None),
     ],
 )
-def test_failing_rollout_is_unhealthy_also_between_attempts(engine, method, raised, reason):
+def test_failing_rollout_is_unhealthy_also_between_attempts(engine, owner, method, raised, reason):
     site = RolloutHarness(engine)
     with closing(site.cluster):
         id_, failures = site.approved("reboot pve01,pve02"), site.bot.rollouts.failures
-        with patch.object(CommandProcessor, method, side_effect=raised):
+        with patch.object(owner, method, side_effect=raised):
             for seconds in (0, 1, 60):
                 site.advance(seconds)
                 assert error(failures) == (reason and f"{id_} {reason}")

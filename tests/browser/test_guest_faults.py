@@ -49,7 +49,7 @@ def test_a_lost_disk(show):
     plan = day.plan(ROLLBACK)
     day.change(full_pools=frozenset({"pve01"}))
     assert not day.run_step(replace(plan.steps[0], guard=":"))
-    message = show(day.processor.failure_report(plan, None, 0), "rollback-lost-disk")
+    message = show(day.processor.reporter.failure_report(plan, None, 0), "rollback-lost-disk")
     expect(message.locator("code", has_text="lvcreate")).to_be_visible()
 
 

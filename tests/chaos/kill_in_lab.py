@@ -7,7 +7,7 @@ from contextlib import closing, contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
-from bot.commands.processor import Cluster
+from bot.commands.cluster import Cluster
 from bot.connectors.ssh.login import Login
 from bot.connectors.ssh.nodes import SshNodes
 from bot.core.names import ClusterName

@@ -138,7 +138,6 @@ class Night(RolloutHarness):
             replace(bot.runner, step_monitor=monitor, sleep=self._sleep, **shared),
             replace(bot.rollouts, **shared),
             replace(bot.timers, requests=stored),
-            bot.factory,
         )
 
     def run(self, disturbances: Iterable[tuple[Point, Disturbance]] = ()) -> None:

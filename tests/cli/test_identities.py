@@ -8,6 +8,7 @@ import pytest
 
 from bot.app.factories.base import audit_settings, build_processor
 from bot.app.factories.people import ShellDirectory, shell_account
+from bot.commands.request_history import EmptyHistory
 from bot.config.loader import load
 from bot.config.logins import login_of
 from bot.core.identity import Account, MembershipStatus
@@ -24,7 +25,7 @@ def test_a_user_id_matches_with_or_without_a_name(tmp_path, uid, person):
     config = load(Shell(tmp_path).configure(SLACK, NODES, people).config)
     who = ShellDirectory(config).who(Account("os", login_of(uid)))
     assert who.person == person
-    is_own = str(who.account) in audit_settings(config, build_processor(config, {})).people["alice"]
+    is_own = str(who.account) in audit_settings(config, build_processor(config, {}, EmptyHistory())).people["alice"]
     assert is_own == (who.standing is MembershipStatus.OPERATOR) == (person == "alice")
 
 

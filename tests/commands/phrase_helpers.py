@@ -6,7 +6,6 @@ from types import SimpleNamespace
 
 from bot.app.factories.base import all_actions
 from bot.commands.phrases.answer import answer_line
-from bot.commands.processor import CommandProcessor
 from bot.commands.replies.help import with_help
 from bot.core.action import Report, Severity
 from bot.core.i18n import verbatim
@@ -14,6 +13,7 @@ from bot.core.plan import Host
 from bot.demo.cluster.simulated import SimulatedCluster, pve_prod
 from tests.support.builders import ALICE
 from tests.support.in_process import ACTIONS, OPT_IN_RULES
+from tests.support.processors import make_processor
 from tests.support.simulated_nodes import SimulatedNodes
 
 _NOW_US = 1_798_106_400_000_000  # Thursday 2026-12-24 10:00 UTC
@@ -26,7 +26,9 @@ def demo_processor(rules=OPT_IN_RULES):
         executor=SimpleNamespace(host=lambda node: Host(f"root@{node}:22", f"SHA256:{node}")),
     )
     own = dict.fromkeys(all_actions().keys() - ACTIONS.keys(), lambda *_: Report(Severity.NOTE, verbatim("empty")))
-    return CommandProcessor({cluster.name: cluster}, with_help(all_actions()), rules, own, now_us=lambda: _NOW_US)
+    return make_processor(
+        {cluster.name: cluster}, with_help(all_actions()), rules, local_handlers=own, now_us=lambda: _NOW_US
+    )
 
 
 def outcome(phrase, processor=None):

@@ -14,8 +14,8 @@ from bot.cluster.conf.packed import Digest, PackedConf
 from bot.cluster.links.args import LinkNumber
 from bot.cluster.pve.guests.selector import GuestList, GuestSelector
 from bot.cluster.pve.storage.replication import JobIds
+from bot.commands.cluster import Cluster
 from bot.commands.policy import Rule
-from bot.commands.processor import Cluster, CommandProcessor
 from bot.commands.replies.examples import declared_examples
 from bot.commands.replies.help import with_help
 from bot.commands.result import Response
@@ -37,6 +37,7 @@ from bot.core.i18n import verbatim
 from bot.core.identity import Account, MembershipStatus, User
 from bot.core.names import ClusterName, NodeName, Number
 from bot.demo.cluster.simulated import SimulatedCluster
+from tests.support.processors import make_processor
 
 ACTIONS = with_help(load_actions())
 VERBS = [(action, verb) for action in ACTIONS.values() for verb in action.subcommands]
@@ -65,7 +66,7 @@ def asked(line: str, who: User = ALICE, rules: Sequence[Rule] = ()) -> tuple[Res
     """Return the response and the number of reads it took."""
     nodes = CountingNodes(SIMULATED)
     cluster = Cluster(ClusterName("pve-prod"), nodes)
-    return CommandProcessor({cluster.name: cluster}, ACTIONS, rules).process(line, who), nodes.asked
+    return make_processor({cluster.name: cluster}, ACTIONS, rules).process(line, who), nodes.asked
 
 
 def refusal(line: str, who: User = ALICE, rules: Sequence[Rule] = ()) -> str:
@@ -253,7 +254,7 @@ def test_an_unmapped_login_may_read_and_no_more() -> None:
     subcommand = Subcommand(
         name="shake", summary=verbatim("s"), args=NoArgs, facts=NoFacts, report=lambda _a, _f, _g: report
     )
-    changes = CommandProcessor({}, {"shake": Action(name="shake", summary=verbatim("s"), subcommands=(subcommand,))})
+    changes = make_processor({}, {"shake": Action(name="shake", summary=verbatim("s"), subcommands=(subcommand,))})
     refused = changes.process("shake --cluster x", who).refusal
     assert refused is not None
     assert refused.render("en") == "The login zoe is not in [people] in the config, so it has read-only access"

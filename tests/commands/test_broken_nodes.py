@@ -163,7 +163,7 @@ def test_a_reboot_with_the_override_repairs_a_ceph_node():
 
 def test_a_reboot_that_did_not_happen_is_no_success():
     day = PatchDay(with_ha().with_service("pve03", Service.LRM, runs=False))
-    assert day.processor.final_report(day.plan(f"reboot pve03 {OVERRIDE}"), None).level is Severity.BAD
+    assert day.processor.reporter.final_report(day.plan(f"reboot pve03 {OVERRIDE}"), None).level is Severity.BAD
 
 
 @pytest.mark.parametrize("fault", ["unmounted", "hung", "full"])

@@ -3,13 +3,13 @@
 import pytest
 
 from bot.actions import load_actions
-from bot.commands.processor import CommandProcessor
 from bot.commands.reads.gather import FactCollector
 from bot.core.action import CommandResult, RemoteCommand
 from bot.demo.cluster.simulated import SimulatedCluster, pve_prod
 from bot.services.monitoring import snapshot
 from tests.support.builders import ALICE, PVE01
 from tests.support.perl_tools import Starts, count_starts, round_delay_s
+from tests.support.processors import make_processor
 from tests.support.simulated_nodes import SimulatedNodes
 
 SILENCE = CommandResult(PVE01, 0, "")
@@ -21,7 +21,7 @@ def starts(*argv):
 
 def status(nodes):
     cluster = nodes.as_cluster()
-    assert CommandProcessor({cluster.name: cluster}, load_actions()).process("status", ALICE).report
+    assert make_processor({cluster.name: cluster}, load_actions()).process("status", ALICE).report
 
 
 def watch(nodes):

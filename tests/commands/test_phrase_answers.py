@@ -6,10 +6,10 @@ from types import SimpleNamespace
 
 import pytest
 
+from bot.commands.cluster import Cluster
 from bot.commands.phrases import coverage, rules, vocabulary
 from bot.commands.phrases.answer import answer_line, answer_script_line
 from bot.commands.phrases.matcher import interpret
-from bot.commands.processor import Cluster
 from bot.commands.syntax.resolver import KnownNames
 from bot.core.action import Report, Severity
 from bot.core.i18n import verbatim
@@ -45,7 +45,13 @@ def real():
 @pytest.fixture(scope="module")
 def healthy(real):
     """Every report but `guests` finds nothing wrong, so only the phrase can withhold its OK."""
-    return replace(real, own={**real.own, **dict.fromkeys(READS, lambda *_: Report(Severity.GOOD, verbatim("fine")))})
+    return replace(
+        real,
+        local_handlers={
+            **real.local_handlers,
+            **dict.fromkeys(READS, lambda *_: Report(Severity.GOOD, verbatim("fine"))),
+        },
+    )
 
 
 def describe(answer):

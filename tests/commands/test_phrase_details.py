@@ -19,7 +19,7 @@ def processor():
 
 
 def _interpret(processor, phrase):
-    return interpret(phrase, processor.actions, processor.known_names(None))
+    return interpret(phrase, processor.actions, processor.chooser.known_names(None))
 
 
 @pytest.mark.parametrize(
@@ -165,7 +165,9 @@ def test_snooze_with_a_reason_keeps_its_duration(processor):
     def refuse(*_):
         raise UserError(verbatim("no such problem"))
 
-    answer = answer_line(replace(processor, own={"snooze": refuse}), "snooze pve01 for 2 hours --reason disk", ALICE)
+    answer = answer_line(
+        replace(processor, local_handlers={"snooze": refuse}), "snooze pve01 for 2 hours --reason disk", ALICE
+    )
     assert answer.offers == ('snooze pve01 --duration "2 hours" --reason disk',)
 
 
@@ -186,7 +188,7 @@ def test_question_with_a_bad_time_does_not_fall_back_to_a_read(processor):
 def test_report_offers_no_change_if_a_time_was_not_used(processor, phrase, commands):
     finding = Finding(Severity.NOTE, verbatim("due"), command="reboot pve01")
     report = Report(Severity.NOTE, verbatim("updates"), findings=(finding,), next=(suggest("update --all"),))
-    shown = answer_line(replace(processor, own={"updates": lambda *_: report}), phrase, ALICE).report
+    shown = answer_line(replace(processor, local_handlers={"updates": lambda *_: report}), phrase, ALICE).report
     assert list(shown.commands) == commands
     assert bool(shown.findings[0].command) == bool(commands)
 

@@ -15,7 +15,7 @@ ACTIONS = with_help(all_actions())
 
 @pytest.fixture(scope="module")
 def read():
-    known = demo_processor().known_names(None)
+    known = demo_processor().chooser.known_names(None)
     return lambda phrase: interpret(phrase, ACTIONS, known, lambda _cluster: ["wiki", "web-01"])
 
 

@@ -24,7 +24,7 @@ def processor():
 
 
 def _interpret(processor, phrase):
-    return interpret(phrase, processor.actions, processor.known_names(None), lambda _cluster: ())
+    return interpret(phrase, processor.actions, processor.chooser.known_names(None), lambda _cluster: ())
 
 
 @pytest.mark.parametrize("phrase", [phrase for phrase, offer in PHRASES if offer == "-"])
@@ -126,7 +126,7 @@ def test_restart_is_described_only_as_far_as_known(processor, uptime_s, code, en
     finding = Finding(Severity.NOTE, verbatim("found").with_code(code))
     data = {"nodes": [{"name": "pve02", "uptime_s": uptime_s}]}
     report = Report(Severity.NOTE, verbatim("verdict"), findings=(finding,), data=data)
-    answer = answer_line(replace(processor, own={"nodes": lambda *_: report}), "pve2 keeps rebooting", ALICE)
+    answer = answer_line(replace(processor, local_handlers={"nodes": lambda *_: report}), "pve2 keeps rebooting", ALICE)
     assert answer.report.headline.render("en").endswith(ending)
 
 
@@ -134,7 +134,9 @@ def test_report_on_a_description_has_no_disruptive_button(processor):
     finding = Finding(Severity.NOTE, verbatim("due"), command="reboot pve01")
     steps = (suggest("update pve01"), suggest("status"))
     report = Report(Severity.NOTE, verbatim("updates"), findings=(finding,), next=steps)
-    shown = answer_line(replace(processor, own={"updates": lambda *_: report}), "pve1 is updating", ALICE).report
+    shown = answer_line(
+        replace(processor, local_handlers={"updates": lambda *_: report}), "pve1 is updating", ALICE
+    ).report
     assert (shown.commands, shown.next, shown.findings[0].command) == (("status",), steps[1:], "")
 
 

@@ -6,8 +6,10 @@ from typing import ClassVar, Self
 
 import pytest
 
+from bot.commands.cluster import Cluster
+from bot.commands.plans.builder import with_secret
 from bot.commands.policy import RISKS, Rule
-from bot.commands.processor import Cluster, CommandProcessor, _with_secret
+from bot.commands.processor import CommandProcessor
 from bot.commands.reads.gather import FactCollector, _parse_results
 from bot.core.action import (
     NOT_QUERIED,
@@ -27,6 +29,7 @@ from bot.core.action import (
 from bot.core.i18n import Text, UserError, verbatim
 from bot.core.identity import Account, MembershipStatus, User
 from bot.core.names import ClusterName, NodeName
+from tests.support.processors import make_processor
 
 ALICE = User(Account("T1", "U1"), "alice", "alice", MembershipStatus.MEMBER, "en", frozenset({"operators"}))
 PVE01, PVE02 = NodeName("pve01"), NodeName("pve02")
@@ -84,8 +87,8 @@ STATUS = Action(
 )
 
 
-def make_processor(*clusters: Cluster, rules: Sequence[Rule] = ()) -> CommandProcessor:
-    return CommandProcessor({cluster.name: cluster for cluster in clusters}, {"status": STATUS}, rules)
+def processor_of(*clusters: Cluster, rules: Sequence[Rule] = ()) -> CommandProcessor:
+    return make_processor({cluster.name: cluster for cluster in clusters}, {"status": STATUS}, rules)
 
 
 def prod(nodes: FakeNodes, *channels: str) -> Cluster:
@@ -94,7 +97,7 @@ def prod(nodes: FakeNodes, *channels: str) -> Cluster:
 
 def test_every_node_is_asked_and_a_single_fact_comes_from_one_that_answers() -> None:
     nodes = FakeNodes(lambda call: verbatim("no route") if call.node == PVE01 else "7")
-    answer = make_processor(prod(nodes)).process("status", ALICE)
+    answer = processor_of(prod(nodes)).process("status", ALICE)
     assert answer.report is not None
     assert answer.report.headline.render("en") == "['pve02'] 7"
     assert [call.node for call in nodes.asked] == [PVE01, PVE02, PVE02]
@@ -121,13 +124,13 @@ def test_parser_bug_affects_only_one_node(error: Exception) -> None:
 
 
 def test_no_response_from_any_node_is_refused_with_reason() -> None:
-    answer = make_processor(prod(FakeNodes(lambda _call: verbatim("no route")))).process("status", ALICE)
+    answer = processor_of(prod(FakeNodes(lambda _call: verbatim("no route")))).process("status", ALICE)
     assert answer.refusal is not None
     assert "no route" in answer.refusal.render("en")
 
 
 def test_audit_log_stores_output_digests_not_text() -> None:
-    answer = make_processor(prod(FakeNodes(lambda _call: "7"))).process("status", ALICE)
+    answer = processor_of(prod(FakeNodes(lambda _call: "7"))).process("status", ALICE)
     assert [(seen.node, seen.exit, seen.bytes, len(seen.sha256)) for seen in answer.outputs] == [
         (PVE01, 0, 1, 64),
         (PVE02, 0, 1, 64),
@@ -137,13 +140,13 @@ def test_audit_log_stores_output_digests_not_text() -> None:
 
 def test_only_the_named_node_is_asked() -> None:
     nodes = FakeNodes(lambda _call: "7")
-    make_processor(prod(nodes)).process("status pve02", ALICE)
+    processor_of(prod(nodes)).process("status pve02", ALICE)
     assert {call.node for call in nodes.asked} == {PVE02}
 
 
 def test_a_node_that_the_cluster_does_not_have_is_refused_before_any_is_asked() -> None:
     nodes = FakeNodes(lambda _call: "7")
-    answer = make_processor(prod(nodes)).process("status pve09", ALICE)
+    answer = processor_of(prod(nodes)).process("status pve09", ALICE)
     assert answer.refusal is not None
     assert "pve09" in answer.refusal.render("fr")
     assert not nodes.asked
@@ -151,7 +154,7 @@ def test_a_node_that_the_cluster_does_not_have_is_refused_before_any_is_asked() 
 
 def test_the_channel_says_which_cluster_is_meant() -> None:
     there = Cluster(ClusterName("test"), FakeNodes(lambda _call: "1"), frozenset({"C2"}))
-    both = make_processor(prod(FakeNodes(lambda _call: "7"), "C1"), there)
+    both = processor_of(prod(FakeNodes(lambda _call: "7"), "C1"), there)
     assert both.process("status", ALICE, "C2").cluster == "test"
     assert both.process("status --cluster pve-prod", ALICE, "C2").cluster == "pve-prod"
 
@@ -160,7 +163,7 @@ def test_the_channel_says_which_cluster_is_meant() -> None:
 def test_default_cluster_applies_without_channel_mapping(channel: str | None) -> None:
     usual = replace(prod(FakeNodes(lambda _call: "7"), "C1"), is_default=True)
     other = Cluster(ClusterName("test"), FakeNodes(lambda _call: "1"), frozenset({"C2"}))
-    both = make_processor(other, usual)
+    both = processor_of(other, usual)
     assert both.process("status", ALICE, channel).cluster == "pve-prod"
     assert both.process("status", ALICE, "C2").cluster == "test"
 
@@ -168,7 +171,7 @@ def test_default_cluster_applies_without_channel_mapping(channel: str | None) ->
 @pytest.mark.parametrize(("line", "word"), [("status", "Which cluster"), ("status --cluster nope", "Unknown cluster")])
 def test_no_cluster_is_guessed(line: str, word: str) -> None:
     nodes = FakeNodes(lambda _call: "7")
-    answer = make_processor(prod(nodes), Cluster(ClusterName("test"), nodes)).process(line, ALICE, "C9")
+    answer = processor_of(prod(nodes), Cluster(ClusterName("test"), nodes)).process(line, ALICE, "C9")
     assert answer.refusal is not None
     assert word in answer.refusal.render("en")
     assert not nodes.asked
@@ -180,7 +183,7 @@ def test_no_cluster_is_guessed(line: str, word: str) -> None:
 def test_non_full_member_is_refused_with_specific_reason(standing: MembershipStatus) -> None:
     nodes = FakeNodes(lambda _call: "7")
     who = User(Account("T1", "U2"), "eve", "eve", standing, "en")
-    answer = make_processor(prod(nodes)).process("status", who)
+    answer = processor_of(prod(nodes)).process("status", who)
     assert answer.refusal is not None
     assert answer.refusal.render("en") != answer.refusal.render("fr")
     assert not nodes.asked
@@ -201,23 +204,23 @@ RULE = Rule(groups=frozenset({"admins"}))
     ],
 )
 def test_matching_rule_requires_its_group(rule: Rule, *, refused: bool) -> None:
-    answer = make_processor(prod(FakeNodes(lambda _call: "7")), rules=[rule]).process("status", ALICE)
+    answer = processor_of(prod(FakeNodes(lambda _call: "7")), rules=[rule]).process("status", ALICE)
     assert (answer.refusal is not None) == refused
 
 
 def test_audit_log_records_cluster_of_refused_command() -> None:
-    answer = make_processor(prod(FakeNodes(lambda _call: "7")), rules=[RULE]).process("status", ALICE)
+    answer = processor_of(prod(FakeNodes(lambda _call: "7")), rules=[RULE]).process("status", ALICE)
     assert (answer.action, answer.cluster, answer.refusal is None) == ("status", "pve-prod", False)
 
 
 @pytest.mark.parametrize("line", ["status pve09", "status"])
 def test_audit_log_records_cluster_of_failed_command(line: str) -> None:
-    answer = make_processor(prod(FakeNodes(lambda _call: verbatim("no route")))).process(line, ALICE)
+    answer = processor_of(prod(FakeNodes(lambda _call: verbatim("no route")))).process(line, ALICE)
     assert (answer.cluster, answer.refusal is None) == ("pve-prod", False)
 
 
 def test_audit_log_records_reads_before_a_refusal() -> None:
-    answer = make_processor(prod(FakeNodes(lambda _call: "?"))).process("status", ALICE)
+    answer = processor_of(prod(FakeNodes(lambda _call: "?"))).process("status", ALICE)
     assert answer.refusal is not None
     assert [(seen.node, seen.exit) for seen in answer.outputs] == [(PVE01, 0), (PVE02, 0)] * 2
 
@@ -271,7 +274,7 @@ def test_an_action_may_know_what_the_other_clusters_are_named() -> None:
 
     subcommand = Subcommand(name="status", summary=verbatim("s"), args=Args, facts=OtherClusterFacts, report=told)
     clusters = {name: replace(prod(FakeNodes(lambda _call: "7")), name=name) for name in map(ClusterName, "abc")}
-    CommandProcessor(clusters, {"status": replace(STATUS, subcommands=(subcommand,))}).process(
+    make_processor(clusters, {"status": replace(STATUS, subcommands=(subcommand,))}).process(
         "status --cluster b", ALICE
     )
     assert seen == [("a", "c")]
@@ -284,6 +287,6 @@ def test_unrequested_followup_is_not_queried() -> None:
 def test_a_secret_stands_in_a_plan_by_its_reference() -> None:
     step = Step(PVE01, verbatim("s"), ("x",), secret="root_password")
     cluster = replace(prod(FakeNodes(lambda _call: "7")), secrets={"root_password": "file:pw"})
-    assert _with_secret(step, cluster).secret == "file:pw"
+    assert with_secret(step, cluster).secret == "file:pw"
     with pytest.raises(UserError, match="needs root_password in"):
-        _with_secret(step, replace(cluster, secrets={}))
+        with_secret(step, replace(cluster, secrets={}))

@@ -177,13 +177,16 @@ def test_only_the_receiver_gets_further_reads_of_its_own_state():
 def test_approved_plan_stays_valid():
     processor = build_processor(Nodes(with_ha(), fences()))
     proposal = processor.process("reboot pve02", ALICE).proposal
-    assert planner.stale_reason(proposal.plan, processor.replan(proposal.plan, proposal.requirements).plan) is None
+    assert (
+        planner.stale_reason(proposal.plan, processor.replanner.replan(proposal.plan, proposal.requirements).plan)
+        is None
+    )
 
 
 def test_rollout_goes_on():
     processor = build_processor(Nodes(with_ha(), fences()))
     proposal = processor.process("reboot --all", ALICE).proposal
-    assert isinstance(processor.plan_child(proposal.plan, "r1", 0, proposal.requirements), Ready)
+    assert isinstance(processor.replanner.plan_child(proposal.plan, "r1", 0, proposal.requirements), Ready)
 
 
 @pytest.mark.parametrize(

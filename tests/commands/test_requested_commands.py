@@ -7,6 +7,7 @@ import pytest
 
 from bot.app.factories import base
 from bot.cli.init import config_file, template
+from bot.commands.request_history import EmptyHistory
 from bot.core.action import CommandResult
 from bot.core.plan import Host
 from bot.demo.cluster.handlers.membership.keys import root_public_key
@@ -52,7 +53,7 @@ def ask(tmp_path):
         executor = SimpleNamespace(host=lambda node: Host(f"root@{node}:22", "SHA256:key"))
         with base.open_clusters(config) as clusters:
             simulated = {name: replace(cluster, nodes=reader, executor=executor) for name, cluster in clusters.items()}
-            return Result(base.build_processor(config, simulated).process(line, OPERATOR))
+            return Result(base.build_processor(config, simulated, EmptyHistory()).process(line, OPERATOR))
 
     return answer
 

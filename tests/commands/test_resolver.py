@@ -7,13 +7,13 @@ import pytest
 
 from bot.app.factories.base import all_actions
 from bot.commands.policy import Rule
-from bot.commands.processor import CommandProcessor
 from bot.commands.replies.help import with_help
 from bot.commands.syntax.parser import parse
 from bot.commands.syntax.resolver import KnownNames, UnresolvedNodeError, resolve
 from bot.core.plan import Host
 from bot.demo.cluster.simulated import SimulatedCluster, pve_new
 from tests.support.builders import ALICE
+from tests.support.processors import make_processor
 from tests.support.simulated_nodes import SimulatedNodes
 
 ACTIONS = with_help(all_actions())
@@ -32,7 +32,7 @@ def processor():
     executor = SimpleNamespace(host=lambda node: Host(f"root@{node}:22", "SHA256:key"))
     prod = replace(SimulatedNodes(SimulatedCluster()).as_cluster(), executor=executor)
     new = replace(SimulatedNodes(SimulatedCluster(pve_new())).as_cluster("pve-new"), channels=frozenset({"C0NEW"}))
-    return CommandProcessor({one.name: one for one in (prod, new)}, ACTIONS)
+    return make_processor({one.name: one for one in (prod, new)}, ACTIONS)
 
 
 @pytest.mark.parametrize(
@@ -176,7 +176,7 @@ def test_the_plan_stores_the_resolved_line(processor):
     plan = response.proposal.plan
     assert plan.line == "remove pve04 --cluster pve-prod"
     assert plan.line in response.understood.render("fr")
-    assert processor.replan(plan, response.proposal.requirements).plan.steps == plan.steps
+    assert processor.replanner.replan(plan, response.proposal.requirements).plan.steps == plan.steps
 
 
 @pytest.mark.parametrize("line", ["nodes PVE01 PVE-PROD", "nodes x.example.com cluster=pve-prod"])

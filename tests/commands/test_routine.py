@@ -308,8 +308,8 @@ def test_a_reload_only_tightens_an_open_request():
 def test_the_verdict_is_taken_again_before_the_run(line, before, after):
     proposal = propose(line, before())
     stored = parse_plan(proposal.plan.text)
-    assert stale_reason(stored, processor(before()).replan(stored, proposal.requirements).plan) is None
-    fresh = processor(after(), load_measures=record_of(TAKEN)).replan(stored, proposal.requirements).plan
+    assert stale_reason(stored, processor(before()).replanner.replan(stored, proposal.requirements).plan) is None
+    fresh = processor(after(), load_measures=record_of(TAKEN)).replanner.replan(stored, proposal.requirements).plan
     assert stale_reason(stored, fresh).code == "policy.no-longer-routine"
 
 

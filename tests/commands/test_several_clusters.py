@@ -5,9 +5,9 @@ from types import SimpleNamespace
 
 import pytest
 
+from bot.commands.cluster import Cluster
 from bot.commands.phrases.answer import answer_line, answer_script_line
 from bot.commands.policy import Rule
-from bot.commands.processor import Cluster
 from bot.core.action import Report, Section, Severity
 from bot.core.attachments import NavButton
 from bot.core.i18n import verbatim
@@ -98,7 +98,7 @@ def test_symptom_gets_an_overview_without_disruptive_buttons(processor, phrase, 
     buttons = tuple(NavButton(verbatim(line), line) for line in lines)
     section = Section(level=Severity.BAD, title=verbatim("east"), buttons=buttons)
     report = Report(Severity.BAD, section.title, sections=(section,))
-    answer = answer_line(replace(processor, own={"overview": lambda *_: report}), phrase, ALICE, HERE)
+    answer = answer_line(replace(processor, local_handlers={"overview": lambda *_: report}), phrase, ALICE, HERE)
     assert answer.report.sections[0].buttons == buttons[:count]
 
 

@@ -8,7 +8,6 @@ from types import SimpleNamespace
 import pytest
 
 from bot.actions import load_actions
-from bot.commands.processor import CommandProcessor
 from bot.commands.reads.gather import FactCollector
 from bot.commands.result import Response
 from bot.core.action import CommandResult, NodeUnreachableError, RemoteCommand, Severity
@@ -18,6 +17,7 @@ from bot.demo.cluster.model.state import ClusterState, Layout
 from bot.demo.cluster.simulated import SimulatedCluster, pve_new
 from bot.services.monitoring.snapshot import LINKS, Facts, HealthSnapshot, build_snapshot
 from tests.support.builders import ALICE
+from tests.support.processors import make_processor
 from tests.support.simulated_nodes import SimulatedNodes
 
 CLUSTER = ClusterState(Layout(nodes=("pve01", "pve02", "pve03"), has_qdevice=False))
@@ -46,7 +46,7 @@ def process(line: str, spare: str = "new01") -> Response:
     nodes.spare = NodeName(spare)
     executor = SimpleNamespace(host=lambda node: Host(f"root@{node}:22", "SHA256:key"))
     cluster = replace(nodes.as_cluster(), executor=executor)
-    return CommandProcessor({cluster.name: cluster}, load_actions()).process(line, ALICE)
+    return make_processor({cluster.name: cluster}, load_actions()).process(line, ALICE)
 
 
 def watch(nodes: SimulatedNodes) -> HealthSnapshot:

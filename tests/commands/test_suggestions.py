@@ -9,7 +9,7 @@ import pytest
 
 from bot.actions import load_actions
 from bot.app.factories.base import all_actions
-from bot.commands.processor import Cluster, CommandProcessor
+from bot.commands.cluster import Cluster
 from bot.commands.replies.suggestions import add_suggestions, button_of, extract_command
 from bot.core.action import Finding, NoArgs, Report, Severity
 from bot.core.i18n import Text, join_texts, literal, suggest, verbatim
@@ -18,6 +18,7 @@ from scripts.translations import read_catalog
 from tests.support.builders import ALICE
 from tests.support.healthy_cluster import HealthyNodes
 from tests.support.in_process import OPT_IN_RULES
+from tests.support.processors import make_processor
 
 ACTIONS = load_actions()
 
@@ -79,7 +80,7 @@ def test_both_languages_name_the_same_command() -> None:
 
 def test_refusal_includes_fix_button() -> None:
     cluster = Cluster(ClusterName("prod"), HealthyNodes(), frozenset({"C1"}))
-    report = CommandProcessor({cluster.name: cluster}, ACTIONS).process("remove pve03", ALICE, "C1").report
+    report = make_processor({cluster.name: cluster}, ACTIONS).process("remove pve03", ALICE, "C1").report
     assert report is not None
     assert "evacuate pve03" in {one.command for one in report.findings if one.blocks}
 
@@ -130,7 +131,7 @@ def test_processor_reads_only_other_peoples_prose(name, buttons):
     report = Report(Severity.GOOD, verbatim("x"), next=(verbatim("Then /pve-cluster ha arm"),))
     subcommand = replace(ACTIONS["nodes"].subcommands[0], name=name, facts=NoArgs, report=lambda *_: report)
     actions = {**ACTIONS, name: replace(ACTIONS["nodes"], name=name, subcommands=(subcommand,))}
-    assert CommandProcessor({}, actions).process(name, ALICE, "C1").report.commands == buttons
+    assert make_processor({}, actions).process(name, ALICE, "C1").report.commands == buttons
 
 
 def test_no_message_spells_out_a_complete_command():

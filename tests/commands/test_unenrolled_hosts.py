@@ -16,6 +16,7 @@ from bot.core.plan import Host
 from bot.demo.cluster.model.state import ClusterState, Layout, Power
 from bot.demo.cluster.simulated import SimulatedCluster, pve_new, pve_prod
 from tests.support.builders import ALICE
+from tests.support.processors import make_processor
 from tests.support.simulated_nodes import SimulatedNodes
 
 INIT = "pve-cluster-bot init root@"
@@ -38,7 +39,7 @@ def processor(state: ClusterState, *missing: str, others: tuple[str, ...] = ()) 
     executor = SimpleNamespace(host=lambda node: Host(f"root@{node}:22", "SHA256:key"))
     cluster = replace(nodes.as_cluster("site"), executor=executor, is_default=True)
     rest = {name: nodes.as_cluster(name) for name in others}
-    return CommandProcessor({cluster.name: cluster, **rest}, load_actions())
+    return make_processor({cluster.name: cluster, **rest}, load_actions())
 
 
 def advice(response: Response) -> list[str]:

@@ -15,12 +15,13 @@ from bot.cluster.ha.commands import CrmCommands
 from bot.cluster.host.cluster_units import StrayFiles
 from bot.cluster.host.network.interfaces_file import ConfiguredPorts
 from bot.cluster.host.versions import PveVersion
-from bot.commands.processor import Cluster, CommandProcessor
+from bot.commands.cluster import Cluster
 from bot.commands.reads.node_reads import list_node_reads
 from bot.core.action import CommandResult, Fact, NodeUnreachableError, ParseError, RemoteCommand
 from bot.core.identity import Account, MembershipStatus, User
 from bot.core.names import ClusterName, NodeName
 from bot.demo.cluster.simulated import SimulatedCluster
+from tests.support.processors import make_processor
 
 ACTIONS = load_actions()
 FACTS = tuple(dict.fromkeys(fact for one in list_node_reads(ACTIONS) for fact in one.facts))
@@ -110,7 +111,7 @@ def test_every_subcommand_tolerates_arbitrary_node_output(
 ) -> None:
     cluster = Cluster(ClusterName("pve-prod"), CorruptedNodes(*damage, exit_))
     line = action if action == subcommand else f"{action} {subcommand}"
-    answer = CommandProcessor({cluster.name: cluster}, ACTIONS).process(line, ALICE)
+    answer = make_processor({cluster.name: cluster}, ACTIONS).process(line, ALICE)
     assert answer.report is not None or answer.refusal is not None
     if answer.report is not None:
         assert answer.report.headline.render("fr")

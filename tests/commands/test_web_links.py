@@ -11,8 +11,8 @@ import pytest
 
 import bot
 from bot.approvals.messages import SHARE_KEY, InboundCommand
+from bot.commands.cluster import Cluster
 from bot.commands.policy import Rule
-from bot.commands.processor import Cluster
 from bot.commands.result import Response
 from bot.core.i18n import verbatim
 from bot.demo.cluster.model.state import Power

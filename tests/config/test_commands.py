@@ -8,6 +8,7 @@ import pytest
 
 from bot.app.factories.base import all_actions, build_processor, config_snapshot
 from bot.commands.policy import OPT_INS, RISKS
+from bot.commands.request_history import EmptyHistory
 from bot.config.loader import ConfigError, parse
 from bot.config.open_changes import check_disabled_changes, check_open_changes
 from bot.ledger.config_events import change_events
@@ -107,14 +108,14 @@ def test_edit_is_audited_even_if_it_only_splits_an_argument():
 
 def test_no_command_exists_by_default():
     config = parse(BASE, Path())
-    assert build_processor(config, {}).process("run", ALICE).report.data == {"commands": []}
+    assert build_processor(config, {}, EmptyHistory()).process("run", ALICE).report.data == {"commands": []}
     assert not any(key.startswith("commands") for key in config_snapshot(config))
 
 
 def test_check_and_list_name_a_command_that_is_off():
     (finding,) = check_disabled_changes(load(), RISKS, OPT_INS)
     assert '"run fix"' in finding.fix.render("en")
-    (entry,) = build_processor(load(), {}).process("run", ALICE).report.data["commands"]
+    (entry,) = build_processor(load(), {}, EmptyHistory()).process("run", ALICE).report.data["commands"]
     assert (entry["usage"], entry["enabled"]) == ("run fix NODE chrony", False)
 
 

@@ -12,6 +12,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from bot.app.factories.base import _rule
+from bot.app.factories.health_watch import build_monitor
 from bot.approvals.messages import InboundCommand
 from bot.approvals.queue import find_runnable
 from bot.approvals.request import BUSY, Progress
@@ -59,10 +60,13 @@ class Deployment(RolloutHarness):
         super().restart(rules)
         bot = self.bot
         self.bot = replace(bot, runner=_observe(bot.runner, self._observer))
-        self._monitor = bot.factory.build_monitor(
-            {self.cluster_name: WatchSettings(CHANNEL, every_s=1)},
+        self._monitor = build_monitor(
+            bot.runner.workflow.clusters,
+            self.rules,
+            bot.requests,
             SqlSnapshotRepository(self.engine, self.clock),
-            self._post_alert,
+            watched={self.cluster_name: WatchSettings(CHANNEL, every_s=1)},
+            notify=self._post_alert,
             heartbeats={},  # a drill chooses the times of the polls
         )
 

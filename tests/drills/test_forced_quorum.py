@@ -83,7 +83,7 @@ def test_every_report_offers_the_same_single_node():
     drill = play(FENCED)
     assert "return pve02" in drill.fresh
     plan = drill.request.plan
-    remind = drill.deployment.bot.runner.workflow.reminder_report
+    remind = drill.deployment.bot.runner.workflow.reporter.reminder_report
     assert [finding.command for finding in remind(plan).findings] == ["return pve02"]
     for event in ("watch", "type status", "type diagnose", "type expected", "type power on pve02"):
         assert set(changes_offered(drill, event)) - {"recover pve02"} == {"return pve02"}, event

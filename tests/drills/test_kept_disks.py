@@ -60,7 +60,7 @@ def test_flag_names_the_default_and_contradicts_accept(script, line, flag):
 def test_plain_request_that_an_older_release_planned_to_overwrite_is_superseded(script, line):
     drill = play(script)
     older = replace(go_on(drill, f"type {line} --accept replication").request.plan, line=line)
-    replanned = drill.deployment.bot.runner.workflow.replan(older, drill.request.requirements)
+    replanned = drill.deployment.bot.runner.workflow.replanner.replan(older, drill.request.requirements)
     assert stale_reason(older, replanned.plan)
 
 

@@ -211,7 +211,7 @@ def test_lock_that_is_still_shown_just_after_the_run_is_waited_out():
     reboot = drill.request
     go_on(drill, f"type {SNAPSHOT}; approve; run")
     set_locks(drill, {200: "snapshot"})
-    replan = drill.deployment.bot.runner.workflow.replan
+    replan = drill.deployment.bot.runner.workflow.replanner.replan
     assert "guest.left-locked" not in codes(drill, "guests 200")
     with pytest.raises(UserError, match="earlier request"):
         replan(reboot.plan, reboot.requirements)

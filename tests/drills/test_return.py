@@ -360,7 +360,7 @@ def test_an_outdated_node_cannot_show_that_nothing_is_left():
     drill = play(f"{split}; type poweroff pve02; wait 10; approve; run 2 freeze pve01 pve02; press return pve02")
     assert blockers(drill, "return pve02") == ["return.run-unknown"]
     with pytest.raises(UserError):  # None would end the reminders
-        drill.deployment.bot.runner.workflow.reminder_report(drill.request.plan)
+        drill.deployment.bot.runner.workflow.reporter.reminder_report(drill.request.plan)
 
 
 def test_guest_that_the_outage_left_locked_leads_to_its_repair_instead_of_a_refused_return():

@@ -177,7 +177,7 @@ def test_an_approved_plan_outlives_the_failure_that_chose_its_target(site, line)
     proposal = run(site, line).answer.proposal
     approved = proposal.plan
     site.task("qmstart:560", 200, "OK")
-    again = build_processor(site).replan(approved, proposal.requirements).plan
+    again = build_processor(site).replanner.replan(approved, proposal.requirements).plan
     assert (again.steps, again.preconditions) == (approved.steps, approved.preconditions)
 
 

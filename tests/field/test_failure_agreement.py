@@ -11,7 +11,7 @@ import pytest
 
 from bot.cluster.host.repositories import LISTS, REFRESH_OK, Repositories
 from bot.cluster.pve.tasks.history import TaskHistory
-from bot.commands.processor import Cluster
+from bot.commands.cluster import Cluster
 from bot.core.action import Severity
 from bot.services.overview.hourly_facts import read_hourly_facts
 from tests.cluster.backups.test_watch import poll

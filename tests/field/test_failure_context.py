@@ -9,8 +9,8 @@ import pytest
 
 from bot.cluster.host.logs.upgrade_log import UpgradeLog
 from bot.cluster.pve.guests.exits import GuestExits
+from bot.commands.cluster import Cluster
 from bot.commands.policy import Rule
-from bot.commands.processor import Cluster
 from bot.core.action import CommandResult, Severity
 from bot.ledger.history import HistoryQuery
 from bot.ledger.query import AuditQuery

@@ -7,9 +7,9 @@ from unittest.mock import Mock
 import pytest
 
 from bot.app.factories.approvals import with_snoozes
-from bot.app.factories.safety import SafetyFactory
+from bot.app.factories.health_watch import build_monitor
+from bot.commands.cluster import Cluster
 from bot.commands.policy import Rule
-from bot.commands.processor import Cluster, CommandProcessor
 from bot.core.action import Risk
 from bot.services.clock import now_us
 from bot.services.overview.hourly_facts import HourlyFacts, load_hourly_facts
@@ -20,12 +20,13 @@ from tests.field.test_failure_agreement import EVERYWHERE, FULL, Site, backup, t
 from tests.services.monitoring.test_snooze_handler import ACTIONS, ALICE, BOB
 from tests.support.backup_site import DAY, HOUR, task
 from tests.support.in_process import run
+from tests.support.processors import make_processor
 
 pytestmark = pytest.mark.integration
 
 
 def build(site, engine, rules=()):
-    return with_snoozes(CommandProcessor({"lab": Cluster("lab", site)}, ACTIONS, rules), engine, now_us, config=None)
+    return with_snoozes(make_processor({"lab": Cluster("lab", site)}, ACTIONS, rules), engine, now_us, config=None)
 
 
 def dismiss(site, engine, words):
@@ -76,8 +77,10 @@ def test_plans_stop_quoting_a_dismissed_migration(engine, tmp_path):
 def test_health_watch_loads_the_dismissals(engine):
     site = Site(tasks=[backup(FULL, "--quiet 1")])
     stored = dismiss(site, engine, "all")["load_dismissals"]()
-    factory = SafetyFactory(CommandProcessor({"lab": Cluster("lab", site)}, ACTIONS), Mock())
-    monitor = factory.build_monitor({}, SqlSnapshotRepository(engine, now_us), Mock(), heartbeats={})
+    snapshots = SqlSnapshotRepository(engine, now_us)
+    monitor = build_monitor(
+        {"lab": Cluster("lab", site)}, (), Mock(), snapshots, watched={}, notify=Mock(), heartbeats={}
+    )
     assert monitor.clusters["lab"].background_collector().load_dismissals().keys() == stored.keys() != set()
 
 

@@ -13,8 +13,8 @@ from bot.cluster.pve.tasks.history import TaskEntry, TaskHistory
 from bot.cluster.pve.tasks.log import TaskLogTail
 from bot.cluster.pve.tasks.names import log_command
 from bot.cluster.task_records.evidence import SCOPE_PREFIX, BackupStops, TaskUnits
+from bot.commands.cluster import Cluster
 from bot.commands.plans.planner import stale_reason
-from bot.commands.processor import Cluster
 from bot.core.action import CommandResult, RemoteCommand, Severity
 from bot.ledger.history import HistoryQuery
 from bot.ledger.query import AuditQuery

@@ -15,6 +15,7 @@ from bot.approvals.request import Request, State, StepRun
 from bot.approvals.requirements import REQUESTER
 from bot.commands.plans.submission import Submission, build_request
 from bot.commands.processor import CommandProcessor
+from bot.commands.request_history import EmptyHistory
 from bot.commands.result import Response
 from bot.config.loader import Config, database_url, resolve_secret
 from bot.core.action import Report
@@ -164,7 +165,7 @@ def open_driver(config: Config, connect: Connect) -> Iterator[ChangeDriver]:
         step_monitor = StepMonitor(
             executors, now_us, time.sleep, partial(resolve_secret, folder=config.folder), PollTiming(grace_s=60)
         )
-        processor = base.build_processor(config, clusters)
+        processor = base.build_processor(config, clusters, EmptyHistory())
         yield ChangeDriver(processor, SqlRequestRepository(engine, now_us), SqlLedger(engine, now_us), step_monitor)
     engine.dispose()
 

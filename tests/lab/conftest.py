@@ -12,6 +12,7 @@ import pytest
 
 from bot.app.factories import base, database
 from bot.commands.policy import OPT_INS
+from bot.commands.request_history import EmptyHistory
 from bot.commands.result import Response
 from bot.config.loader import Config, load
 from bot.core.identity import Account, MembershipStatus, User
@@ -105,7 +106,7 @@ def booted(request: pytest.FixtureRequest) -> Iterator[Lab]:
 def lab_reader(booted: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[LabReader]:
     config = load(config_file(booted, tmp_path_factory.mktemp("bot")))
     with base.open_clusters(config, connector(booted)) as clusters:
-        processor = base.build_processor(config, clusters)
+        processor = base.build_processor(config, clusters, EmptyHistory())
         yield LabReader(booted, config, lambda line: processor.process(line, ALICE, "C0OPS"))
 
 

@@ -3,6 +3,7 @@
 import pytest
 
 from bot.app.factories.base import build_processor, open_clusters
+from bot.commands.request_history import EmptyHistory
 from bot.config.loader import load
 from tests.lab.conftest import ALICE, config_file
 from tests.lab.network import connector
@@ -23,7 +24,7 @@ def test_states_come_from_the_nodes_files(booted, tmp_path):
     assert done.returncode == 0, done.stderr
     config = load(config_file(booted, tmp_path))
     with open_clusters(config, connector(booted)) as clusters:
-        processor = build_processor(config, clusters)
+        processor = build_processor(config, clusters, EmptyHistory())
         first = processor.process("backups --node pve02", ALICE).report.data
         booted.exec("pve02", "bash", "-c", "rm /var/lib/vz/dump/*")
         cached = processor.process("backups 801", ALICE).report.data

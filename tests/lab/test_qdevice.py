@@ -6,6 +6,7 @@ from pathlib import Path
 import pytest
 
 from bot.app.factories import base
+from bot.commands.request_history import EmptyHistory
 from bot.config.loader import load
 from tests.lab.conftest import ALICE, READS, TOKEN_MS, LabReader, config_file
 from tests.lab.lab import Lab
@@ -21,7 +22,7 @@ def lab_reader(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LabReader]:
         set_up(lab)
         config = load(config_file(lab, _folder(tmp_path_factory)))
         with base.open_clusters(config, connector(lab)) as clusters:
-            processor = base.build_processor(config, clusters)
+            processor = base.build_processor(config, clusters, EmptyHistory())
             yield LabReader(lab, config, lambda line: processor.process(line, ALICE, "C0OPS"))
 
 

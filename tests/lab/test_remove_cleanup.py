@@ -105,10 +105,10 @@ def test_guard_refuses_changed_key_lines(removed_node_lab: RemovalLab) -> None:
 
 def test_returning_removed_node_is_reported(removed_node_lab: RemovalLab) -> None:
     removed = replace(removed_node_lab.bot.file(CLEANUP).plan, line=REMOVE)
-    assert removed_node_lab.bot.workflow.drift_report(removed) is None
+    assert removed_node_lab.bot.workflow.reporter.drift_report(removed) is None
     removal.power_on_as_it_was(removed_node_lab.lab)
     try:
-        report = removed_node_lab.bot.workflow.drift_report(removed)
+        report = removed_node_lab.bot.workflow.reporter.drift_report(removed)
     finally:
         removal.power_off(removed_node_lab.lab)
     assert report is not None

@@ -13,9 +13,9 @@ from bot.approvals.messages import InboundCommand, Interaction, InteractionType
 from bot.approvals.repository import RequestRepository
 from bot.approvals.request import Progress, Request, State, Verdict
 from bot.approvals.requirements import ApproverQuota
+from bot.commands.cluster import Cluster
 from bot.commands.plans.submission import build_request
 from bot.commands.policy import Rule
-from bot.commands.processor import Cluster, CommandProcessor
 from bot.commands.reads.gather import NodeReader, StepExecutor
 from bot.core.i18n import UserError
 from bot.core.names import ClusterName, Secret
@@ -30,6 +30,7 @@ from tests.model.fakes import FakeNode, FakePeople, ReadOnlyNodes, SteppedNodes,
 from tests.model.flow import APPROVE_BY, RUN_WITHIN, ModelState, Phase, Step, TicketState
 from tests.model.sample_action import TURN
 from tests.model.stepping import SteppedRepository, SteppedWorker
+from tests.support.processors import make_processor
 
 TICK_US = 900_000_000
 RULE = Rule(
@@ -80,7 +81,7 @@ class Replay:
         looking = cast("NodeReader", ReadOnlyNodes(self.node))
         executor = cast("StepExecutor", looking)
         cluster = Cluster(ClusterName(self.name), looking, frozenset({"C1"}), executor=executor)
-        self.workflow = CommandProcessor({cluster.name: cluster}, {"turn": TURN}, (RULE,))
+        self.workflow = make_processor({cluster.name: cluster}, {"turn": TURN}, (RULE,))
         self.requests = SqlRequestRepository(self.engine, self.now_us)
         ledger = SqlLedger(self.engine, self.now_us)
         alarm = lambda _request, _said: ()  # noqa: E731 - one use, one line

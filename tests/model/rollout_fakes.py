@@ -111,6 +111,14 @@ def rollout_plan(cluster: str, count: int, start_us: int) -> Plan:
 class WillingPlanner:
     """A command processor that never objects, even to a node that has rebooted already."""
 
+    @property
+    def replanner(self) -> WillingPlanner:
+        return self
+
+    @property
+    def reporter(self) -> WillingPlanner:
+        return self
+
     def plan_child(self, parent: Plan, parent_id: str, position: int, _requirements: object) -> Ready:
         work = parent.scope.nodes[position]
         link = ChildLink(parent_id, hash_plan(parent.text), position, Effects(work))

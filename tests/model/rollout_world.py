@@ -49,6 +49,8 @@ class Pausing:
 
     def __getattr__(self, name: str) -> Any:
         method = getattr(self.target, name)
+        if name == "replanner":
+            return Pausing(method, self.worker)
 
         def paused(*args: Any, **kwargs: Any) -> Any:
             if worker := self.worker():

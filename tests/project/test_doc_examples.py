@@ -17,6 +17,7 @@ from bot.approvals.requirements import describe_approvers
 from bot.cli import app
 from bot.commands.policy import requirements_for
 from bot.commands.replies.help import with_help
+from bot.commands.request_history import EmptyHistory
 from bot.commands.syntax.parser import parse
 from bot.config.loader import parse as parse_config
 from bot.core.names import ClusterName
@@ -51,7 +52,7 @@ def test_documented_slack_commands_parse(page: str, typed: str) -> None:
     actions = ACTIONS
     if typed.startswith("run "):
         config = parse_config(with_piece(blocks(PAGES["commands/run.md"], "toml")[0]), ROOT)
-        actions = build_processor(config, {}).actions
+        actions = build_processor(config, {}, EmptyHistory()).actions
     assert parse(words, actions).verb
 
 
@@ -104,6 +105,6 @@ def policy_examples() -> list[tuple[str, str, str]]:
 
 @pytest.mark.parametrize(("block", "typed", "who"), policy_examples())
 def test_documented_policies_require_stated_approvers(block: str, typed: str, who: str) -> None:
-    rules = build_processor(parse_config(with_piece(block), ROOT), {}).rules
+    rules = build_processor(parse_config(with_piece(block), ROOT), {}, EmptyHistory()).rules
     needed = requirements_for(parse(typed, ACTIONS), ClusterName("pve-prod"), rules)
     assert describe_approvers(needed).render("en") == who

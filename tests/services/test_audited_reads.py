@@ -14,14 +14,15 @@ from bot.app.factories.base import all_actions
 from bot.app.factories.overview import build_overview
 from bot.approvals.messages import InboundCommand
 from bot.cli.init import template
+from bot.commands.cluster import Cluster
 from bot.commands.policy import OPT_INS, Rule
-from bot.commands.processor import Cluster, CommandProcessor
 from bot.commands.reads.read_log import OutputDigest
 from bot.commands.replies.examples import examples_of
 from bot.config.schema import AuditTable
 from bot.services.audited_reads import list_each_read, list_node_digests, merge_reads
 from bot.store.db.tables import audit_event
 from tests.support.builders import ALICE
+from tests.support.processors import make_processor
 from tests.support.rollout_harness import CHANNEL, RolloutHarness, three_nodes
 
 SCRIPT = "echo a long script\n" * 10
@@ -134,10 +135,10 @@ def test_without_digests_every_read_has_an_entry_including_button_checks(engine,
 def test_overview_lists_its_live_reads_by_cluster(engine):
     site = RolloutHarness(engine)
     clusters = {"east": Cluster("east", site.nodes, frozenset({CHANNEL})), "west": Cluster("west", site.nodes)}
-    processor = CommandProcessor(clusters, all_actions())
+    processor = make_processor(clusters, all_actions())
     config = SimpleNamespace(clusters=dict.fromkeys(clusters, SimpleNamespace(watch=None)))
     overview = build_overview(config, engine, processor, site.bot.requests, site.clock)
-    event, size = send(site, "overview", workflow=replace(processor, own={"overview": overview.answer}))
+    event, size = send(site, "overview", workflow=replace(processor, local_handlers={"overview": overview.answer}))
     nodes = [(entry["cluster"], entry["node"]) for entry in event.detail["outputs"]]
     assert nodes == [(cluster, node) for cluster in clusters for node in site.nodes.names]
     assert event.cluster is None  # or the readers of one cluster's events would see the other's nodes

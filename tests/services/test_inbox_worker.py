@@ -8,7 +8,6 @@ import pytest
 from sqlalchemy import Engine
 
 from bot.approvals.messages import InboundCommand, OutboundMessage
-from bot.commands.processor import CommandProcessor
 from bot.commands.result import Response
 from bot.core.action import Action, NoArgs, NoFacts, Report, Severity, Subcommand
 from bot.core.events import EventType
@@ -18,6 +17,7 @@ from bot.services.inbox_worker import InboxWorker
 from bot.store import SqlInbox, SqlLedger, SqlOutbox
 from tests.conftest import NOON_US, noon_us
 from tests.support.command_handlers import read_only_handler
+from tests.support.processors import make_processor
 
 ALICE = Account("T1", "U1")
 
@@ -64,7 +64,7 @@ def pool() -> Iterator[ThreadPoolExecutor]:
 
 @pytest.fixture
 def worker_under_test(engine: Engine, pool: ThreadPoolExecutor) -> InboxWorker:
-    handler = read_only_handler(CommandProcessor({}, actions()), People(), noon_us)
+    handler = read_only_handler(make_processor({}, actions()), People(), noon_us)
     return InboxWorker(handler, SqlInbox(engine, noon_us), write, lambda _event: None, pool)
 
 

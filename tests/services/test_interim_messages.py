@@ -13,7 +13,6 @@ import pytest
 
 from bot.actions import load_actions
 from bot.cli import progress as terminal
-from bot.commands.processor import CommandProcessor
 from bot.commands.reads.gather import FactCollector
 from bot.commands.result import Response
 from bot.core import progress
@@ -29,6 +28,7 @@ from tests.conftest import NOON_US, noon_us
 from tests.connectors.ssh.sshd import until
 from tests.services.test_inbox_worker import ALICE, People, ask
 from tests.support.command_handlers import read_only_handler
+from tests.support.processors import make_processor
 from tests.support.simulated_nodes import SimulatedNodes
 
 WAIT_S = 30
@@ -48,7 +48,7 @@ class HungNodes(SimulatedNodes):
 class Bot:
     def __init__(self, engine):
         self.nodes, self.outbox, self.sent, self.pool = HungNodes(), SqlOutbox(engine), Queue(), ThreadPoolExecutor(1)
-        self.workflow = CommandProcessor({"pve-prod": self.nodes.as_cluster()}, load_actions())
+        self.workflow = make_processor({"pve-prod": self.nodes.as_cluster()}, load_actions())
         handler, inbox = read_only_handler(self.workflow, People(), noon_us), SqlInbox(engine, noon_us)
         self.inbox_worker = InboxWorker(
             handler, inbox, build_replies, lambda _event: None, self.pool, send_progress=self.send

@@ -338,7 +338,7 @@ def test_a_guest_that_serves_a_storage_stops_last_and_starts_before_that_storage
 
 def test_reminders_end_when_the_cluster_is_back(site):
     plan = site.run(DOWN).plan
-    remind = site.bot.runner.workflow.reminder_report
+    remind = site.bot.runner.workflow.reporter.reminder_report
     assert [finding.code for finding in remind(plan).findings] == ["outage.nodes-silent"]
     site.power_on()
     assert {"outage.guests-down", "outage.ha-disarmed", "outage.noout"} == {one.code for one in remind(plan).findings}

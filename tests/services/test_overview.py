@@ -17,8 +17,8 @@ from bot.cluster.packages.transaction import PendingUpgrade
 from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.cluster.pve.storage.storages import Storages
 from bot.cluster.pve.tasks.history import TaskHistory
+from bot.commands.cluster import Cluster
 from bot.commands.policy import Rule
-from bot.commands.processor import Cluster, CommandProcessor
 from bot.commands.syntax.parser import parse
 from bot.core.action import BackupExemptions, CommandResult, Severity
 from bot.core.events import Event, EventType
@@ -38,6 +38,7 @@ from bot.slack.views.overview import COMMAND_ACTION_IDS
 from tests.support import backup_site
 from tests.support.builders import ALICE, CAROL, make_request
 from tests.support.healthy_cluster import THREE, HealthyNodes, powered_off
+from tests.support.processors import make_processor
 
 ACTIONS = all_actions()
 GIB = 1 << 30
@@ -70,7 +71,7 @@ class Fleet:
         self.service = build_overview(
             SimpleNamespace(clusters=dict.fromkeys(nodes, table)),
             engine,
-            CommandProcessor(clusters, ACTIONS, rules),
+            make_processor(clusters, ACTIONS, rules),
             store.SqlRequestRepository(engine, self.now_us),
             self.now_us,
         )

@@ -10,13 +10,13 @@ from bot.approvals.messages import InteractionType
 from bot.approvals.request import State
 from bot.commands.plans.planner import READ_ONLY_SETUP
 from bot.commands.policy import Rule
-from bot.commands.processor import CommandProcessor
 from bot.commands.replies.examples import examples_of
 from bot.commands.syntax.parser import parse
 from bot.core.action import Risk
 from bot.core.identity import MembershipStatus
 from tests.support.builders import ALICE, BOB
 from tests.support.in_process import ACTIONS
+from tests.support.processors import make_processor
 from tests.support.rollout_harness import RolloutHarness
 
 pytestmark = pytest.mark.integration
@@ -33,7 +33,7 @@ def site(engine):
 
 def make_read_only(site):
     """Replace the bot without its sweep at startup, so that each later check is tested on its own."""
-    with patch("tests.support.rollout_harness.CommandProcessor", partial(CommandProcessor, is_read_only=True)):
+    with patch("tests.support.rollout_harness.make_processor", partial(make_processor, is_read_only=True)):
         site.bot = site.new_bot()
     return site.bot.handler.workflow
 

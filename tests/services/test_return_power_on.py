@@ -1,7 +1,6 @@
 """`return` powers on, through their BMCs, the nodes that `poweroff` has shut down."""
 
 from dataclasses import replace
-from functools import partial
 
 import pytest
 
@@ -12,7 +11,6 @@ from bot.core.bmc import Power, powered_on
 from bot.core.i18n import UserError
 from bot.demo.cluster.model import pmxcfs, votes
 from bot.demo.cluster.model.state import Power as NodePower
-from bot.services.monitoring.open_runs import mark_open_runs
 from tests.actions.test_power import failure
 from tests.services.test_outage_runs import DOWN, GUESTS, NODES, UP, Site
 from tests.support.builders import ALICE
@@ -119,7 +117,7 @@ def test_a_failure_after_the_power_on_names_the_storage_of_its_own_step(engine):
     number = next(at for at, step in enumerate(plan.steps) if "wait-storages" in step.argv)
     outage = plan.preconditions["outage"]
     outage["storages"]["pve01"].append("tank")
-    advice = [workflow.failure_report(plan, None, at).next[1].render("en") for at in (0, number)]
+    advice = [workflow.reporter.failure_report(plan, None, at).next[1].render("en") for at in (0, number)]
     assert [text.endswith("--skip-storages tank") for text in advice] == [False, True]
 
 
@@ -216,8 +214,7 @@ def test_a_power_loss_after_power_on_is_not_the_planned_power_off(engine):
     power_on(site, "pve01")
     site.cluster.power("pve01", "off")
     site.tick(600)
-    workflow = replace(site.bot.runner.workflow, mark=partial(mark_open_runs, site.bot.requests))
-    first = workflow.process("status", ALICE, CHANNEL).report.findings[0]
+    first = site.bot.runner.workflow.process("status", ALICE, CHANNEL).report.findings[0]
     assert (first.code, first.command) == ("node.offline", "power on pve01")
 
 

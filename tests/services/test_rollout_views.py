@@ -6,7 +6,7 @@ from sqlalchemy import select
 from bot.approvals.messages import InteractionType
 from bot.approvals.repository import Card
 from bot.approvals.request import State
-from bot.commands.processor import CommandProcessor
+from bot.commands.plans.replanner import Replanner
 from bot.commands.verdicts import Wait
 from bot.core.i18n import verbatim
 from bot.slack.outbound.card_sync import CardSync
@@ -90,7 +90,7 @@ def test_soak_that_fails_on_a_running_node_reports_no_outage(site):
 
 @pytest.mark.parametrize(("nodes", "state"), [("pve01,pve02", State.EXPIRED), ("pve01", State.FAILED)])
 def test_node_whose_soak_check_waits_out_the_window_is_not_done(site, monkeypatch, nodes, state):
-    monkeypatch.setattr(CommandProcessor, "check_soak", lambda *_: Wait(verbatim("Ceph is degraded")))
+    monkeypatch.setattr(Replanner, "check_soak", lambda *_: Wait(verbatim("Ceph is degraded")))
     id_ = site.approved(f'reboot {nodes} --until "in 1h"')
     site.tick()
     assert site.run_to_end(id_, step_s=1800).state is state

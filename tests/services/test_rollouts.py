@@ -602,7 +602,7 @@ def test_child_that_the_service_did_not_make_never_runs(site, forgery):
     parent = site.get(id_)
     site.clock.advance(3 * HOUR_S)
     forger = site.new_bot()  # the clock of a bot that has seen the later time does not go back
-    plan = forger.runner.workflow.plan_child(parent.plan, id_, 0, parent.requirements).plan
+    plan = forger.runner.workflow.replanner.plan_child(parent.plan, id_, 0, parent.requirements).plan
     if forgery == "command":
         plan = replace(plan, steps=(replace(plan.steps[0], argv=("true",)), *plan.steps[1:]))
     else:

@@ -8,7 +8,7 @@ import pytest
 from bot.approvals.outcomes import with_result
 from bot.approvals.request import State
 from bot.commands.plans.routine import is_routine
-from bot.commands.processor import CommandProcessor
+from bot.commands.replies.run_reporter import RunReporter
 from bot.core.action import Severity
 from bot.demo.cluster.handlers.guests import snapshots
 from bot.demo.cluster.model.guests import GuestSpec
@@ -47,14 +47,14 @@ def take(team, monkeypatch, guests, logs, failing=None):
         return single_stage(logging, seconds)
 
     name = "failure_report" if failing else "final_report"
-    make_report = getattr(CommandProcessor, name)
+    make_report = getattr(RunReporter, name)
 
     def record(*args):
         reports.append(rendered(make_report(*args)))
         return reports[-1]
 
     monkeypatch.setattr(snapshots, "single_stage", with_log)
-    monkeypatch.setattr(CommandProcessor, name, record)
+    monkeypatch.setattr(RunReporter, name, record)
     id_ = confirm(team, f"guest snapshot {guests} first")
     team.tick()
     return team.get(id_), reports

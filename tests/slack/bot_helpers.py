@@ -24,7 +24,6 @@ from bot.app.web.metrics import Metrics
 from bot.app.web.signature import SignatureGuard
 from bot.approvals.messages import InboundCommand, OutboundMessage
 from bot.commands.plans.submission import Submission
-from bot.commands.processor import CommandProcessor
 from bot.commands.replies.help import with_help
 from bot.config.loader import Config, load
 from bot.core.events import Event
@@ -43,6 +42,7 @@ from bot.slack.outbound.replies import build_replies
 from bot.store import SqlInbox
 from tests.demo.slack.helpers import until
 from tests.support.command_handlers import read_only_handler
+from tests.support.processors import make_processor
 
 FIELDS = {"team_id": "T0LOCAL", "user_id": "U0ALICE", "channel_id": "C0OPS", "trigger_id": "1.2.3"}
 SLASH = {**FIELDS, "command": "/pve-cluster", "text": "help", "response_url": "http://127.0.0.1:9/none"}
@@ -180,7 +180,7 @@ def make_inbox_worker(
     engine: Engine, pool: Executor, answered: Callable[[Event], None], directory: AliceDirectory | None = None
 ) -> InboxWorker:
     """Create a real inbox worker without clusters, which is enough for `help`."""
-    flow = CommandProcessor({}, with_help(load_actions()), ())
+    flow = make_processor({}, with_help(load_actions()), ())
     handler = read_only_handler(flow, directory or AliceDirectory(), now_us)
     return InboxWorker(handler, SqlInbox(engine, now_us), build_replies, answered, pool, 32)
 

@@ -12,7 +12,6 @@ from unittest.mock import patch
 from bot.app.factories.base import all_actions
 from bot.approvals.request import Request
 from bot.cluster.conf.packed import PackedConf
-from bot.commands.processor import CommandProcessor
 from bot.commands.result import Response
 from bot.core.bmc import Power
 from bot.core.i18n import verbatim
@@ -29,6 +28,7 @@ from tests.support.builders import ALICE, make_request
 from tests.support.fake_bmcs import FakeBmcs
 from tests.support.help_examples import unlisted_changes
 from tests.support.in_process import OPT_IN_RULES
+from tests.support.processors import make_processor
 from tests.support.simulated_nodes import SimulatedNodes
 
 KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAI" + "A" * 43
@@ -217,4 +217,4 @@ def _process(simulated: SimulatedCluster, line: str, bmcs: FakeBmcs | None = Non
         beside=(QNETD,) if layout.has_qdevice else (),
         bmcs=bmcs,
     )
-    return CommandProcessor({cluster.name: cluster}, all_actions(), OPT_IN_RULES).process(line, ALICE)
+    return make_processor({cluster.name: cluster}, all_actions(), OPT_IN_RULES).process(line, ALICE)

@@ -37,9 +37,13 @@ class Fleet:
         for name, table in tables.items():
             cluster = SimulatedNodes(self.simulated[name]).as_cluster(name)
             clusters[name] = replace(cluster, channels=table.channels, executor=slack.nodes)
-        processor = replace(base.build_processor(self.config, clusters), rules=rules, setup=SecureSetup())
+
+        def build_processor(history):
+            configured = base.build_processor(self.config, clusters, history)
+            return replace(configured, rules=rules, setup=SecureSetup(), allows_open_rules=True)
+
         self.services = build_approval_services(
-            self.config, slack.engine, clusters, processor, slack.directory, Dependencies(slack.now_us)
+            self.config, slack.engine, clusters, build_processor, slack.directory, Dependencies(slack.now_us)
         )
         self.overview = self.services.overview
         self.snapshots = store.SqlSnapshotRepository(slack.engine, slack.now_us)

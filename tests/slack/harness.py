@@ -21,8 +21,9 @@ from bot.app.factories.approvals import Dependencies, build_approval_services
 from bot.app.factories.snoozes import build_snooze_handler
 from bot.approvals.repository import RequestUpdate
 from bot.approvals.request import Request, State, Transition, Trigger
+from bot.commands.cluster import Cluster
 from bot.commands.policy import Rule
-from bot.commands.processor import Cluster, CommandProcessor, LocalHandler
+from bot.commands.processor import LocalHandler
 from bot.commands.replies.help import with_help
 from bot.config.loader import Config
 from bot.config.schema import AuditTable, BreakGlassTable, ReadingTable, SlackTable
@@ -56,6 +57,7 @@ from bot.store.repositories.cards import MIN_UPDATE_INTERVAL_US
 from tests.demo.slack.helpers import sim, until
 from tests.slack.bot_helpers import app_on, attached, settings_of
 from tests.slack.gear_action import GEAR, GearNodes
+from tests.support.processors import make_processor
 
 OPS = "C0OPS"
 JsonObject = dict[str, Any]
@@ -110,11 +112,14 @@ class SlackHarness:
         actions = with_help({"gear": GEAR, NAME: ACTION, AUDIT.name: AUDIT, HISTORY.name: HISTORY})
         cluster = Cluster(ClusterName("pve-prod"), self.nodes, self.channels, executor=self.nodes)
         clusters = {cluster.name: cluster}
-        flow = CommandProcessor(clusters, actions, self.rules, self.planted)
+
+        def build_processor(history):
+            return make_processor(clusters, actions, self.rules, history=history, local_handlers=self.planted)
+
         origin = Dependencies(now, self._new_id, self.new_docket, self.new_judge)
         config = _config(self.glass, self.reading, self.key)
         self.inbox = store.SqlInbox(engine, now, stamp=signing.build_row_mac(config))
-        self.made = build_approval_services(config, engine, clusters, flow, self.directory, origin)
+        self.made = build_approval_services(config, engine, clusters, build_processor, self.directory, origin)
         self.requests, self.cards, handler = self.made.requests, self.made.cards, self.made.handler
         self.ledger, self.notices = store.SqlLedger(engine, now), self.made.notices
         self.inbox_worker = InboxWorker(handler, self.inbox, build_replies, lambda _event: None, self.pool)

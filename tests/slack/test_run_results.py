@@ -12,7 +12,7 @@ from bot.approvals.messages import InteractionType
 from bot.approvals.request import State
 from bot.cli.do import describe_stage
 from bot.commands.policy import Rule
-from bot.commands.processor import CommandProcessor
+from bot.commands.replies.run_reporter import RunReporter
 from bot.core.action import Finding, Report, Severity
 from bot.core.i18n import Text
 from bot.ledger.history import HistoryQuery
@@ -47,13 +47,13 @@ def site(engine):
 
 
 def report_as(monkeypatch, level, findings=FINDINGS, method="final_report", only=""):
-    original = getattr(CommandProcessor, method)
+    original = getattr(RunReporter, method)
 
     def report(self, plan, *args):
         result = original(self, plan, *args)
         return Report(level, result.headline, findings=findings) if only in plan.line else result
 
-    monkeypatch.setattr(CommandProcessor, method, report)
+    monkeypatch.setattr(RunReporter, method, report)
 
 
 def notifications(site, to):
@@ -116,7 +116,7 @@ def test_plain_success_stays_ok(site):
 def test_requester_who_watches_the_card_is_notified_only_of_a_problem(site, monkeypatch, findings, count):
     site.restart([ROUTINE])
     report_as(monkeypatch, Severity.WARNING, findings)
-    monkeypatch.setattr(CommandProcessor, "settle_s", lambda _self, _plan: 0)
+    monkeypatch.setattr(RunReporter, "settle_s", lambda _self, _plan: 0)
     run(site, approver=ALICE)
     assert len(notifications(site, ALICE.account.user)) == count
 

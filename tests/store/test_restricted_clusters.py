@@ -20,6 +20,7 @@ from bot.services.audit.restrictions import ClusterAddress
 from bot.services.audit.service import AuditService, AuditSettings
 from bot.services.history.service import HistoryService
 from tests.support.builders import ALICE, BOB, NOON_US
+from tests.support.processors import make_processor
 
 MEMBER = replace(ALICE, groups=frozenset({"team"}))
 ADDRESSES = {
@@ -89,7 +90,8 @@ def lines_of(commands):
 
 
 def answer(audit, line, who, channel="COPEN"):
-    return HistoryService(audit, ExportService(audit, Mock(), Mock())).answer(parse(line, all_actions()), who, channel)
+    history = HistoryService(audit, ExportService(audit, Mock(), Mock()), lambda: make_processor({}, {}))
+    return history.answer(parse(line, all_actions()), who, channel)
 
 
 def test_barred_reader_sees_every_event_of_the_open_lines_and_no_other(audit):

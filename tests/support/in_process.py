@@ -8,8 +8,8 @@ from pathlib import Path
 from bot.actions import load_actions
 from bot.actions.run import build_action
 from bot.cli.output import print_report
+from bot.commands.cluster import Cluster
 from bot.commands.policy import OPT_INS, Rule
-from bot.commands.processor import Cluster, CommandProcessor
 from bot.commands.result import Response
 from bot.config.declared_commands import CommandTable
 from bot.connectors.ssh import messages
@@ -20,6 +20,7 @@ from bot.core.plan import Host
 from bot.demo.cluster.handlers.unit_restart import RESTART_UNIT
 from bot.services.clock import now_us
 from tests.support.builders import ALICE
+from tests.support.processors import make_processor
 
 ACTIONS = load_actions() | {"run": build_action([CommandTable(**RESTART_UNIT).declare("restart-unit")])}
 OPT_IN_RULES = (Rule(actions=frozenset(OPT_INS)),)
@@ -86,7 +87,7 @@ def run(nodes, line, **options):
 
 def build_processor(nodes, *, name="lab", clock=None, **cluster_options):
     cluster = Cluster(ClusterName(name), nodes, executor=_PlanningExecutor(), **cluster_options)
-    return CommandProcessor({cluster.name: cluster}, ACTIONS, OPT_IN_RULES, now_us=clock or now_us)
+    return make_processor({cluster.name: cluster}, ACTIONS, OPT_IN_RULES, now_us=clock or now_us)
 
 
 def ssh_failure(message, node, **values):

@@ -10,12 +10,11 @@ from pathlib import Path
 
 from sqlalchemy import Engine
 
-from bot.app.factories.safety import SafetyFactory
 from bot.approvals.messages import InboundCommand, Interaction, InteractionType
 from bot.approvals.queue import find_runnable
 from bot.approvals.request import Request
+from bot.commands.cluster import Cluster
 from bot.commands.policy import Rule
-from bot.commands.processor import Cluster, CommandProcessor
 from bot.connectors.ssh.login import Login
 from bot.connectors.ssh.step_executor import NodeStepExecutor
 from bot.core.action import CommandResult, NodeUnreachableError, RemoteCommand
@@ -36,6 +35,7 @@ from bot.services.execution.runner import Runner
 from bot.services.execution.step_monitor import StepMonitor
 from bot.services.inbox_worker import CommandHandler
 from bot.services.lost_steps import LostSteps
+from bot.services.request_history import StoredRequestHistory
 from bot.services.request_timers import GroupMembers, RequestTimers
 from bot.services.rollouts import RolloutService
 from bot.slack.outbound.notices import RequestNotices
@@ -43,6 +43,7 @@ from bot.store import SqlLedger, SqlRequestRepository
 from tests.support.approval_harness import FakeChannels, FakeDirectory
 from tests.support.builders import ALICE, BOB, CAROL, NOON_US
 from tests.support.in_process import ACTIONS
+from tests.support.processors import make_processor
 from tests.support.simulated_nodes import wait_for_unit
 
 CLUSTER, CHANNEL = ClusterName("pve-prod"), "C0OPS"
@@ -154,7 +155,6 @@ class Bot:
     runner: Runner
     rollouts: RolloutService
     timers: RequestTimers
-    factory: SafetyFactory
 
 
 class RolloutHarness:
@@ -200,10 +200,8 @@ class RolloutHarness:
         requests = SqlRequestRepository(
             self.engine, clock, build_notices=notices.ended, build_rollout_notices=notices.rollout_ended
         )
-        factory = SafetyFactory(
-            CommandProcessor({self.cluster_name: cluster}, self.actions, self.rules, now_us=clock), requests
-        )
-        flow = factory.build_processor()
+        history = StoredRequestHistory(requests)
+        flow = make_processor({self.cluster_name: cluster}, self.actions, self.rules, history=history, now_us=clock)
         record = SqlLedger(self.engine, clock).record
         approvals = ApprovalService(requests, people, record, notices.alarm, "ops", rules=flow, channels=people)
         approvals = replace(approvals, lost_steps=LostSteps(requests, flow))
@@ -216,7 +214,6 @@ class RolloutHarness:
             Runner(requests, flow, people, notices.tell, monitor, clock.advance, self._new_id(), "ops", fresh=fresh),
             RolloutService(requests, flow, people, self._new_id, notices.rollout_rechecked, fresh=fresh),
             RequestTimers(requests, flow, notices.remind, lambda _group: GroupMembers(), lambda _id: ()),
-            factory,
         )
 
     def restart(self, rules: Sequence[Rule] | None = None) -> None:

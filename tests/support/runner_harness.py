@@ -13,9 +13,10 @@ from bot.approvals.messages import InboundCommand, OutboundMessage
 from bot.approvals.repository import RequestUpdate
 from bot.approvals.request import Progress, Request, Transition, Trigger, Verdict, Vote
 from bot.cluster.host.clock import Clock
+from bot.commands.cluster import Cluster
 from bot.commands.plans.submission import build_request
 from bot.commands.policy import Rule
-from bot.commands.processor import Cluster, CommandProcessor
+from bot.commands.processor import CommandProcessor
 from bot.commands.reads.gather import StepExecutor
 from bot.core.action import Action, CommandResult, NodeUnreachableError, RemoteCommand, Report
 from bot.core.i18n import UserError, verbatim
@@ -33,6 +34,7 @@ from tests.app.dispatch.directory import OpenDirectory
 from tests.app.dispatch.harness import ALICE, BOB, ONE_OTHER
 from tests.app.dispatch.nodes import FileNodes, NodeBehavior
 from tests.app.dispatch.sample_action import NUMBER, WORK
+from tests.support.processors import make_processor
 
 HOUR_US = 3_600_000_000
 BUSY = "a2"
@@ -124,7 +126,7 @@ class RunnerHarness:
     def workflow(self, **nodes: object) -> CommandProcessor:
         with_them = replace(self.nodes, **nodes)  # type: ignore[arg-type]  # keyword arguments
         cluster = Cluster(ClusterName("a"), with_them, frozenset({"C1"}), executor=with_them)
-        return CommandProcessor({cluster.name: cluster}, {WORK.name: self.action}, (self.rule,))
+        return make_processor({cluster.name: cluster}, {WORK.name: self.action}, (self.rule,))
 
     def runner(self, **nodes: object) -> Runner:
         processor = self.workflow(**nodes)
@@ -133,7 +135,7 @@ class RunnerHarness:
 
     def runner_without_cluster(self) -> Runner:
         """Build a runner whose configuration no longer has the cluster."""
-        return self.runner_of(CommandProcessor({}, {WORK.name: WORK}, (self.rule,)), {})
+        return self.runner_of(make_processor({}, {WORK.name: WORK}, (self.rule,)), {})
 
     def runner_of(self, processor: CommandProcessor, executors: Mapping[ClusterName, StepExecutor]) -> Runner:
         step_monitor = StepMonitor(executors, now_us, lambda _s: None, Secret)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 
-from bot.commands.processor import Cluster
+from bot.commands.cluster import Cluster
 from bot.connectors.ssh.messages import COMMAND_TIMEOUT
 from bot.core.action import CommandResult, NodeUnreachableError, RemoteCommand
 from bot.core.i18n import verbatim

@@ -62,7 +62,7 @@ class _Run:
         plan = response.proposal.plan
 
         self._phase = "recheck"
-        rechecked = processor.replan(plan, response.proposal.requirements)
+        rechecked = processor.replanner.replan(plan, response.proposal.requirements)
         assert not stale_reason(plan, rechecked.plan)
 
         tasks = {}
@@ -78,7 +78,7 @@ class _Run:
             plan = replace(plan, preconditions={**plan.preconditions, TASKS_KEY: tasks})
 
         self._phase = "result"
-        report = processor.final_report(plan, rechecked.facts)
+        report = processor.reporter.final_report(plan, rechecked.facts)
         assert report.level is Severity.GOOD, f"the runner would read the result of `{line}` again: {report}"
         processor.without_refused_buttons(report, cluster.name, FOR_LATER)
         return self._rounds

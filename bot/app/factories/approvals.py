@@ -16,14 +16,15 @@ from bot import store
 from bot.app.factories import attachments, base, signing
 from bot.app.factories.attachments import AttachmentBuilder
 from bot.app.factories.people import SHELL_TEAM, ShellDirectory
-from bot.app.factories.safety import SafetyFactory
 from bot.app.factories.snoozes import build_snooze_handler
 from bot.app.verify_ledger import HOW_TO_PROVE, NO_CHECKPOINTS, Verifier
 from bot.approvals.messages import InboundCommand
 from bot.approvals.request import Request
 from bot.approvals.requirements import ApprovalRequirements
 from bot.commands import policy
-from bot.commands.processor import Cluster, CommandProcessor, LocalHandler
+from bot.commands.cluster import Cluster
+from bot.commands.processor import CommandProcessor, LocalHandler
+from bot.commands.request_history import RequestHistory
 from bot.commands.result import Response
 from bot.commands.syntax.parser import Command
 from bot.config.loader import Config, resolve_secret
@@ -54,6 +55,7 @@ from bot.services.monitoring.post_run import INTERVAL_S, DriftCheck, Reminders, 
 from bot.services.monitoring.snoozes import ACK, SNOOZE
 from bot.services.overview.action import ACTION as _OVERVIEW
 from bot.services.periodic import InterruptibleSleep, ParallelTask, PeriodicTask
+from bot.services.request_history import StoredRequestHistory
 from bot.services.request_timers import RequestTimers
 from bot.services.requests_command import CardPoster, RequestsHandler
 from bot.services.sharing import ReportSharing
@@ -164,7 +166,7 @@ def build_approval_services(
     config: Config,
     engine: Engine,
     clusters: Mapping[ClusterName, Cluster],
-    workflow: CommandProcessor,
+    build_processor: Callable[[RequestHistory], CommandProcessor],
     slack: SlackDirectory,
     origin: Dependencies | None,
 ) -> ApprovalServices:
@@ -187,6 +189,7 @@ def build_approval_services(
         stamp=signing.build_row_mac(config),
         build_rollout_notices=notices.rollout_ended,
     )
+    workflow = build_processor(StoredRequestHistory(repository))
     cards, pause = store.SqlCards(engine), InterruptibleSleep()
     glass_group, record = glass.group if glass else "", store.SqlLedger(engine, clock).record
     look_up = partial(people.look_up, workflow)
@@ -215,7 +218,8 @@ def build_approval_services(
         history.answer,
     )
     workflow = replace(
-        with_snoozes(workflow, engine, clock, config), carried_out={AUDIT: exports.execute, HISTORY: history.execute}
+        with_snoozes(workflow, engine, clock, config),
+        local_executors={AUDIT: exports.execute, HISTORY: history.execute},
     )
     overview = build_overview(config, engine, workflow, repository, clock) if _has_overview(workflow) else None
     render_overview = None
@@ -390,7 +394,7 @@ def run_shell_command(
         for cluster in known.values():
             if isinstance(cluster.bmcs, ClusterBmcs):
                 cluster.bmcs.await_next_read()
-        processor = base.build_processor(config, known)
+        processor = base.build_processor(config, known, StoredRequestHistory(repository))
         alarm = lambda _request, _said: ()  # noqa: E731 - the shell has no break-glass
         approval_service = ApprovalService(
             repository, operators, ledger.record, alarm, rules=processor, channels=approvers
@@ -453,9 +457,9 @@ def build_shell_repository(config: Config, engine: Engine) -> store.SqlRequestRe
 
 
 def with_local_handlers(workflow: CommandProcessor, requests: RequestsHandler, audit: LocalHandler) -> CommandProcessor:
-    """Add the commands that are answered from the bot's own database, and its open requests in reports."""
+    """Add the commands that are answered from the bot's own database."""
     answers: dict[str, LocalHandler] = {requests_command.NAME: requests.answer, AUDIT: audit, HISTORY: audit}
-    return replace(SafetyFactory(workflow, requests.requests).build_processor(), own={**answers, **workflow.own})
+    return replace(workflow, local_handlers={**answers, **workflow.local_handlers})
 
 
 def with_snoozes(workflow: CommandProcessor, engine: Engine, clock: Clock, config: Config | None) -> CommandProcessor:
@@ -465,14 +469,14 @@ def with_snoozes(workflow: CommandProcessor, engine: Engine, clock: Clock, confi
     return replace(
         workflow,
         clusters=with_dismissals(workflow.clusters, handler.snoozes),
-        own={
+        local_handlers={
             SNOOZE: handler.answer,
             ACK: handler.answer,
             "tasks dismiss": dismissals.answer,
             "guests dismiss": dismissals.dismiss_guests,
-            **workflow.own,
+            **workflow.local_handlers,
         },
-        mark=lambda command, cluster, report: handler.mark(command, cluster, workflow.mark(command, cluster, report)),
+        mark_snoozes=handler.mark,
     )
 
 
@@ -484,10 +488,10 @@ def _with_overview(processor: CommandProcessor, service: Callable[[], OverviewSe
     def answer(command: Command, who: User, channel: str | None) -> Report:
         return service().answer(command, who, channel)
 
-    handlers = {_OVERVIEW.name: answer, **processor.own}
+    handlers = {_OVERVIEW.name: answer, **processor.local_handlers}
     return replace(
         processor,
-        own=handlers,
+        local_handlers=handlers,
         known_guests=lambda cluster: service().known_guests(cluster),
         known_silent=lambda cluster: service().known_silent(cluster),
     )

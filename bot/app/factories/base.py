@@ -18,11 +18,13 @@ from bot.app.factories.people import SHELL_TEAM, actors_by_person, short_account
 from bot.approvals.requirements import ANYONE, ApproverQuota
 from bot.cluster.host.dmi import Dmi
 from bot.cluster.pve.combined_reads import ask_combined
+from bot.commands.cluster import Cluster
 from bot.commands.policy import DENY_BY_DEFAULT, OPT_INS, RISKS, Rule, find_operators, is_enabled
-from bot.commands.processor import Cluster, CommandProcessor
+from bot.commands.processor import CommandProcessor
 from bot.commands.reads.gather import ApiReader
 from bot.commands.reads.node_reads import NodeRead, list_node_reads
 from bot.commands.replies.help import with_help
+from bot.commands.request_history import RequestHistory
 from bot.config.loader import Config, database_url, resolve_secret, resolve_token, slack_proxy
 from bot.config.open_changes import inspect_setup
 from bot.config.schema import (
@@ -272,7 +274,11 @@ def all_actions() -> dict[str, Action]:
     return {OVERVIEW.name: OVERVIEW, **load_actions(), **{action.name: action for action in app_actions}}
 
 
-def build_processor(config: Config, known: Mapping[ClusterName, Cluster]) -> CommandProcessor:
+def build_processor(
+    config: Config, clusters: Mapping[ClusterName, Cluster], history: RequestHistory
+) -> CommandProcessor:
+    """Build the processor for commands that query nodes. `approvals` adds those that the database answers."""
+
     def zone_of(user: User) -> str:
         user_zone = host_zone() if user.account.team == SHELL_TEAM else user.zone
         return first_zone(user_zone, config.audit.reading.timezone)
@@ -280,14 +286,21 @@ def build_processor(config: Config, known: Mapping[ClusterName, Cluster]) -> Com
     rules = build_rules(config)
     actions = all_actions() | {RUN_ACTION: _build_run_action(config, rules)}
     return CommandProcessor(
-        known,
-        with_help(actions),
-        rules,
+        clusters=history.attach(clusters),
+        actions=with_help(actions),
+        rules=rules,
+        history=history,
         now_us=system_time_us,
         zone_of=zone_of,
         is_read_only=config.read_only,
         shell_only=frozenset(name for name, person in config.people.items() if not person.accounts),
         setup=inspect_setup(config, RISKS, OPT_INS),
+        local_handlers={},
+        local_executors={},
+        mark_snoozes=lambda _command, _cluster, report: report,
+        precheck=lambda _command: None,
+        known_guests=lambda _cluster: {},
+        known_silent=lambda _cluster: (),
     )
 
 

@@ -10,10 +10,10 @@ from sqlalchemy import Engine
 
 from bot import store
 from bot.app.factories import base
-from bot.app.factories.safety import SafetyFactory
+from bot.app.factories.health_watch import build_monitor
 from bot.approvals.repository import RequestRepository
 from bot.cluster.pve.combined_reads import ask_combined
-from bot.commands.processor import Cluster
+from bot.commands.cluster import Cluster
 from bot.config.loader import Config
 from bot.config.schema import ClusterTable, WatchTable
 from bot.connectors.ssh.heartbeat import ClusterHeartbeat
@@ -67,9 +67,16 @@ def build_health_monitor(
             heartbeat = cluster.nodes.heartbeat(now_us)
             heartbeats[name] = heartbeat.silences
             polled[name] = replace(cluster, nodes=_WatchedNodes(cluster.nodes.names, heartbeat))
-    factory = SafetyFactory(base.build_processor(config, polled), requests)
     snapshots = store.SqlSnapshotRepository(engine, now_us)
-    return factory.build_monitor(watched, snapshots, publisher.publish, heartbeats=heartbeats)
+    return build_monitor(
+        polled,
+        base.build_rules(config),
+        requests,
+        snapshots,
+        watched=watched,
+        notify=publisher.publish,
+        heartbeats=heartbeats,
+    )
 
 
 def build_tasks(made: HealthMonitor) -> Iterator[PeriodicTask]:

@@ -7,7 +7,7 @@ from collections.abc import Callable
 from sqlalchemy import Engine
 
 from bot import store
-from bot.app.factories.safety import SafetyFactory
+from bot.app.factories.health_watch import build_monitor
 from bot.approvals.repository import RequestRepository
 from bot.commands.processor import CommandProcessor
 from bot.config.loader import Config
@@ -35,7 +35,9 @@ def build_overview(
             watched[ClusterName(name)] = round(table.watch.every_s * SECOND_US)
     snapshots = store.SqlSnapshotRepository(engine, clock)
     # This monitor watches no cluster, so it never notifies.
-    monitor = SafetyFactory(processor, requests).build_monitor({}, snapshots, lambda *_alert: "", heartbeats={})
+    monitor = build_monitor(
+        processor.clusters, processor.rules, requests, snapshots, watched={}, notify=lambda *_alert: "", heartbeats={}
+    )
     return OverviewService(processor, monitor, SqlHourlyFacts(engine, clock), watched)
 
 

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field, replace
 from functools import cache, partial
 
 from bot.commands import policy
+from bot.commands.cluster_choice import WHICH_CLUSTER
 from bot.commands.phrases.claims import lead_with, lead_with_free_memory, lead_with_node
 from bot.commands.phrases.coverage import name_report
 from bot.commands.phrases.grammar import is_disruptive
@@ -15,7 +16,7 @@ from bot.commands.phrases.matcher import MAX_OFFERS, Interpretation, has_word_as
 from bot.commands.phrases.other_clusters import Locator
 from bot.commands.phrases.reading import GuestNames
 from bot.commands.plans.planner import DryRunReport
-from bot.commands.processor import WHICH_CLUSTER, CollectorHook, CommandProcessor
+from bot.commands.processor import CollectorHook, CommandProcessor
 from bot.commands.reads.read_log import OutputDigest
 from bot.commands.replies.suggestions import button_of, keep_buttons
 from bot.commands.result import Response, describe_unused
@@ -62,7 +63,7 @@ def answer_script_line(
         return replace(response, refusal=join_texts((response.refusal, *closest), "\n"))
     if response.refusal is None or response.action is not None or response.is_incomplete:
         return response
-    meaning = interpret(line, processor.actions, processor.known_names(channel))
+    meaning = interpret(line, processor.actions, processor.chooser.known_names(channel))
     if meaning is None:
         return response
     lines = asker.allowed(meaning.reads[:1] or meaning.offers)[0]
@@ -80,7 +81,7 @@ def _may_be_phrase(processor: CommandProcessor, response: Response, channel: str
         return False
     if response.action is None and not response.is_incomplete:
         return True
-    return has_word_as_name(response.line, processor.actions, processor.known_names(channel))
+    return has_word_as_name(response.line, processor.actions, processor.chooser.known_names(channel))
 
 
 def _is_understood(meaning: Interpretation) -> bool:
@@ -100,11 +101,11 @@ class _Asker:
 
     @property
     def locator(self) -> Locator:
-        return Locator(self.processor, self.processor.known_names(self.channel), self._may_run)
+        return Locator(self.processor, self.processor.chooser.known_names(self.channel), self._may_run)
 
     def visible_names(self) -> KnownNames:
         """Leave out the nodes of other clusters that the user may not read: a phrase's node selects its cluster."""
-        known = self.processor.known_names(self.channel)
+        known = self.processor.chooser.known_names(self.channel)
         hosts = dict(known.hosts)
         for name in known.hosts.keys() - {known.default}:
             if not any(self._may_run(f"{read} --cluster {name}") for read in ("nodes", "status", "guests")):
@@ -139,7 +140,7 @@ class _Asker:
 
     def guest_names(self, cluster: ClusterName | None) -> Collection[str] | None:
         """Return the names that the phrase may use. Words of the vocabulary cost a read only if they may be names."""
-        default = self.processor.known_names(self.channel).default
+        default = self.processor.chooser.known_names(self.channel).default
         here = cluster or default
         watched = {name.lower() for name in self.processor.known_guests(here).values()} if here else set()
         concepts = {concept for word in self.words for concept in concepts_of(word) or ()}
@@ -185,7 +186,7 @@ class _Asker:
         if len(vmids) != 1:
             return line
         if len(self.processor.clusters) > 1 and "--cluster" not in words:
-            words += ["--cluster", self.processor.cluster_for(None, self.channel, self.who).name]
+            words += ["--cluster", self.processor.chooser.choose(None, self.channel, self.who).name]
         return " ".join([action, *vmids, *words[1:]])
 
     def _find_home(self, vmid: str) -> ClusterName | None:
@@ -193,7 +194,7 @@ class _Asker:
         is_deleted = any(word == "destroyed" or "remove" in (concepts_of(word) or ()) for word in self.words)
         if len(self.processor.clusters) < 2 or is_deleted:
             return None
-        here = self.processor.known_names(self.channel).default
+        here = self.processor.chooser.known_names(self.channel).default
         homes = [name for name, guests in self._watched_guests().items() if int(vmid) in guests]
         if here and not self.processor.known_guests(here):
             self._read_names(None)
@@ -212,7 +213,7 @@ class _Asker:
         if blocked := self._find_better_recovery(offers):
             return replace(blocked, is_resolved=True, unused=meaning.unused)
         question = _choose(len(offers), meaning.unused)
-        if meaning.is_for_all_clusters and (here := self.processor.known_names(self.channel).default):
+        if meaning.is_for_all_clusters and (here := self.processor.chooser.known_names(self.channel).default):
             question = join_texts((question, _ONE_CLUSTER.format(cluster=here)), " ")
         return Response(refused.line, refusal=meaning.note or question, offers=offers)
 
@@ -281,7 +282,7 @@ class _Asker:
 
     def _may_be_question(self, unused: tuple[str, ...]) -> bool:
         """Rule out options, and the name of a node, which a report on its cluster includes."""
-        known = self.processor.known_names(self.channel)
+        known = self.processor.chooser.known_names(self.channel)
         return any(not run.startswith("-") and not known.is_node(run) for run in unused)
 
     def _without_disruption(self, report: Report, action: str) -> Report:

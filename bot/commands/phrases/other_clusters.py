@@ -8,11 +8,12 @@ from dataclasses import dataclass, replace
 
 from bot.cluster.pve.args import NodeNames
 from bot.cluster.pve.guests.selector import GuestList, GuestSelector
+from bot.commands.cluster_choice import WHICH_CLUSTER
 from bot.commands.phrases.claims import lead_with
 from bot.commands.phrases.lexicon import concepts_of, split_words
 from bot.commands.phrases.matcher import MAX_OFFERS
 from bot.commands.phrases.reading import GuestNames
-from bot.commands.processor import WHICH_CLUSTER, CommandProcessor
+from bot.commands.processor import CommandProcessor
 from bot.commands.reads.gather import NO_SUCH_NODE
 from bot.commands.result import Response
 from bot.commands.syntax import parser

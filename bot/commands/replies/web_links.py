@@ -10,8 +10,9 @@ from functools import cached_property
 from bot.cluster.pve.guests.index import GuestEntry, GuestIndex
 from bot.cluster.pve.members import Members
 from bot.commands import policy
+from bot.commands.cluster import Cluster
 from bot.commands.phrases.reading import read_phrase
-from bot.commands.processor import Cluster, CommandProcessor
+from bot.commands.processor import CommandProcessor
 from bot.commands.reads.gather import FactCollector
 from bot.commands.result import Response
 from bot.commands.syntax import parser
@@ -32,7 +33,7 @@ def needs_links(response: Response) -> bool:
 
 def add_links(processor: CommandProcessor, response: Response, typed: str, who: User, channel: str | None) -> Response:
     """Link to the report's own target, or else to the guest or node that was typed, or else to the cluster."""
-    known = processor.known_names(channel)
+    known = processor.chooser.known_names(channel)
     name = response.cluster or _named_cluster(typed, known) or known.default
     if name is None:
         return response

@@ -97,11 +97,11 @@ class ChildCheck:
     def _stale_reason(self) -> Text | None:
         """Compare the plan with one that keeps its placement. Only a new plan tells whether to wait or to halt."""
         child, parent, scope = self.child, self.parent, self.parent.plan.scope
-        current = self.workflow.replan(child.plan, parent.requirements).plan
+        current = self.workflow.replanner.replan(child.plan, parent.requirements).plan
         why = stale_reason(child.plan, current) or _joined(plan_violations(scope, current) if scope else ())
         if why is None and self.now_us - child.created_us <= _FRESH_US:
             return None
-        verdict = self.workflow.plan_child(parent.plan, parent.id, child.node_position, parent.requirements)
+        verdict = self.workflow.replanner.plan_child(parent.plan, parent.id, child.node_position, parent.requirements)
         if isinstance(verdict, Wait):
             raise UserError(verdict.why)
         return verdict.why if isinstance(verdict, Halt) else why and why.with_code(OUTDATED_CODE)

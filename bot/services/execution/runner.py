@@ -178,7 +178,7 @@ class Runner:
         if not follower.have_ended(request):
             return False
         try:
-            report = self.workflow.final_report(
+            report = self.workflow.reporter.final_report(
                 with_later_emergencies(with_task_results(request), request, self.requests), None
             )
         except UserError as reason:
@@ -239,7 +239,7 @@ class Runner:
         if failed_save := find_failed_save(self.requests, request):
             return failed_save, None
         with progress.reporting_to(progress.throttled(partial(self._notify, request), self.step_monitor.now_us)):
-            replanned = self.workflow.replan(request.plan, request.requirements)
+            replanned = self.workflow.replanner.replan(request.plan, request.requirements)
         stale = stale_reason(request.plan, replanned.plan)
         if stale is None and request.state is State.APPROVED:
             require_memory(replanned.plan)
@@ -585,7 +585,7 @@ class Runner:
         A Stop may reverse the order, because an urgent change may be waiting for the cluster.
         """
         query = partial(self._query_failure_report, request, number, before)
-        limit_s = self.workflow.settle_s(request.plan)
+        limit_s = self.workflow.reporter.settle_s(request.plan)
         try:
             report = poll_until_stable(
                 lambda: self._read(request, query), limit_s, self.sleep, self.step_monitor.now_us
@@ -611,7 +611,7 @@ class Runner:
 
     def _query_failure_report(self, request: Request, number: int, before: Any) -> Report | None:
         try:
-            return self.workflow.failure_report(_plan_for_report(request, self.requests), before, number)
+            return self.workflow.reporter.failure_report(_plan_for_report(request, self.requests), before, number)
         except UserError as reason:
             return Report(Severity.UNKNOWN, LEFT_UNSEEN.format(why=reason.text))
 
@@ -632,7 +632,7 @@ class Runner:
         return self.step_monitor.retry_write(lambda: self.requests.change(request.id, edit))
 
     def _finish(self, request: Request, before: Any) -> Request:
-        limit_s = self.workflow.settle_s(request.plan)
+        limit_s = self.workflow.reporter.settle_s(request.plan)
         query = partial(self._report, request, before)
         try:
             report = poll_until_good(lambda: self._read(request, query), limit_s, self.sleep, self.step_monitor.now_us)
@@ -648,7 +648,7 @@ class Runner:
 
     def _report(self, request: Request, before: Any) -> Report:
         try:
-            return self.workflow.final_report(_plan_for_report(request, self.requests), before)
+            return self.workflow.reporter.final_report(_plan_for_report(request, self.requests), before)
         except UserError as reason:
             return Report(Severity.UNKNOWN, NOT_SEEN.format(why=reason.text))
 
@@ -702,7 +702,7 @@ def _recheck(repository: RequestRepository, processor: CommandProcessor, request
         return None
     stale = find_failed_save(repository, request)
     if stale is None:
-        stale = stale_reason(request.plan, processor.replan(request.plan, request.requirements).plan)
+        stale = stale_reason(request.plan, processor.replanner.replan(request.plan, request.requirements).plan)
     if stale is None or is_behind_run(repository, request):
         return None
     why = with_disk_warning(stale, repository, request)

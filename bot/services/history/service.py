@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any, cast
 
@@ -57,8 +57,8 @@ class HistoryService:
     """
 
     audit: AuditService
-    exports: ExportService | None = None
-    processor: Callable[[], CommandProcessor] = field(default=lambda: CommandProcessor({}, {}))
+    exports: ExportService | None
+    processor: Callable[[], CommandProcessor]
 
     def answer(self, command: Command, who: User, channel: str | None) -> Report | LocalChange:
         """Answer `history`, or pass `audit` on. Raise `UserError` if the command is forbidden or invalid."""

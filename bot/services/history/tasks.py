@@ -11,7 +11,8 @@ from typing import NamedTuple
 from bot.cluster.task_records.attribution import TaskOrigin, TaskRecord, attribute_tasks
 from bot.cluster.task_records.facts import OPERATIONS, TaskFacts, TaskScope, examined_since_s, followup_reads
 from bot.commands import policy
-from bot.commands.processor import Cluster, CommandProcessor
+from bot.commands.cluster import Cluster
+from bot.commands.processor import CommandProcessor
 from bot.commands.reads.gather import FactCollector
 from bot.commands.syntax import parser
 from bot.core.i18n import Text

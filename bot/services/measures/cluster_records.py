@@ -10,7 +10,7 @@ import structlog
 
 from bot.approvals.repository import RequestRepository, StoredMeasures
 from bot.cluster.measures import NO_MEASURES, RecordDamage
-from bot.commands.processor import Cluster
+from bot.commands.cluster import Cluster
 from bot.core.action import NodeUnreachableError
 from bot.core.i18n import Text, UserError
 from bot.core.names import ClusterName

@@ -15,7 +15,7 @@ from bot.approvals.request import BUSY, Progress, Request, State
 from bot.cluster.measures import NO_MEASURES, OpenMeasures, RecordDamage
 from bot.cluster.operations.measures.observation import Baseline
 from bot.cluster.operations.outage.record import OUTAGE_KEY
-from bot.commands.processor import Cluster
+from bot.commands.cluster import Cluster
 from bot.core.claims import ClaimType
 from bot.core.i18n import UserError
 from bot.core.units import SECOND_US
@@ -90,7 +90,7 @@ class MeasureRecord:
 
 
 def with_measures(cluster: Cluster, requests: RequestRepository) -> Cluster:
-    """Give the record to a cluster that was not built by `SafetyFactory`."""
+    """Give the record to a cluster to which no `RequestHistory` has attached it."""
     return replace(cluster, load_measures=cluster.load_measures or partial(load_record, requests, cluster.name))
 
 

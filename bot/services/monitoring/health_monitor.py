@@ -11,8 +11,8 @@ import structlog
 from bot.approvals.repository import RequestRepository
 from bot.approvals.request import Request, State
 from bot.cluster.host.services import PMXCFS
+from bot.commands.cluster import Cluster
 from bot.commands.policy import Rule, is_enabled
-from bot.commands.processor import Cluster
 from bot.commands.reads.gather import INTERACTIVE
 from bot.core.action import Risk
 from bot.core.bmc import BmcState

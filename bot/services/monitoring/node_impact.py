@@ -14,7 +14,7 @@ from bot.cluster.impact.outage import Outage, assess_outages
 from bot.cluster.impact.outlook import group_by_outlook
 from bot.cluster.impact.summary import summarize_failure
 from bot.commands import policy
-from bot.commands.processor import Cluster
+from bot.commands.cluster import Cluster
 from bot.core.action import NOT_QUERIED, PerNode, Risk
 from bot.core.bmc import BmcState, Power
 from bot.core.i18n import Text

@@ -89,7 +89,7 @@ class DriftCheck(_PostRunCheck):
         unwatched = _actions_without(self.workflow, lambda change: change.watch_s > 0)
         for request in self._followed.update(self.requests, unwatched, self._subject, self.sleep):
             passed_us = self.now_us() - (request.ended_us or 0)
-            if passed_us >= self.workflow.watch_s(request.plan) * SECOND_US:
+            if passed_us >= self.workflow.reporter.watch_s(request.plan) * SECOND_US:
                 self._followed.forget(request)
             elif _is_check_due(passed_us):
                 yield request
@@ -101,7 +101,7 @@ class DriftCheck(_PostRunCheck):
         return True
 
     def _inspect(self, request: Request) -> _UpdateBuilder | None:
-        report = self.workflow.drift_report(request.plan)
+        report = self.workflow.reporter.drift_report(request.plan)
         return partial(self._build_update, report) if self._is_news(report, request) else None
 
     def _is_news(self, report: Report | None, request: Request) -> bool:
@@ -164,7 +164,7 @@ class Reminders(_PostRunCheck):
                 yield request
 
     def _subject(self, request: Request) -> Hashable | None:
-        key = self.workflow.reminder_key(request.plan) if request.may_have_begun else None
+        key = self.workflow.reporter.reminder_key(request.plan) if request.may_have_begun else None
         return None if key is None else (request.cluster, request.plan.action, key)
 
     def _is_due(self, request: Request) -> bool:
@@ -177,7 +177,7 @@ class Reminders(_PostRunCheck):
         return self.pace.due(self.now_us() - (request.ended_us or 0))
 
     def _inspect(self, request: Request) -> _UpdateBuilder | None:
-        report = self.workflow.reminder_report(request.plan)
+        report = self.workflow.reporter.reminder_report(request.plan)
         return None if report and self._is_worked_on(request) else partial(self._build_update, report)
 
     def _is_worked_on(self, request: Request) -> bool:

@@ -11,7 +11,8 @@ from bot.approvals.messages import OutboundMessage
 from bot.cluster.health.declaration import OFF
 from bot.cluster.health.evidence import symptom_codes
 from bot.commands import policy
-from bot.commands.processor import Cluster, CommandProcessor
+from bot.commands.cluster import Cluster
+from bot.commands.processor import CommandProcessor
 from bot.commands.syntax.parser import Command, parse
 from bot.core.action import Finding, Json, Report, Severity
 from bot.core.attachments import NavButton
@@ -109,7 +110,7 @@ class SnoozeHandler:
         return replace(report, findings=findings, data={**report.data, "snoozes": shown} if shown else report.data)
 
     def _authorized_cluster(self, command: Command, who: User, channel: str | None) -> Cluster:
-        cluster = self.processor.cluster_for(command.cluster, channel, who)
+        cluster = self.processor.chooser.choose(command.cluster, channel, who)
         for needed in (command, parse(STATUS, self.processor.actions)):  # the replies reveal the cluster's health
             policy.authorize(who, needed, cluster.name, self.processor.rules)
         return cluster

@@ -66,7 +66,7 @@ class OverviewService:
         """Raise `UserError` if the user may not read the named cluster, or any."""
         names = self._readable(who)
         if command.cluster:
-            names = [self.processor.cluster_for(command.cluster, None, who).name]
+            names = [self.processor.chooser.choose(command.cluster, None, who).name]
             policy.authorize(who, command, command.cluster, self.processor.rules)
         if not names:
             raise UserError(_NONE_READABLE)
@@ -145,7 +145,7 @@ class OverviewService:
         names = [name for name in self.processor.clusters if may_run("guests", name)]
         snapshots = self.monitor.snapshots.last()
         lists = self._load_guest_lists(names, snapshots)
-        matches = search_guests(lists, query, self.processor.known_names(channel or None).default, limit)
+        matches = search_guests(lists, query, self.processor.chooser.known_names(channel or None).default, limit)
         outdated = [name for name in names if self._is_stale(name, snapshots.get(name))]
         lookups = [offer_lookup(name, query) for name in outdated if not (matches and lists[name])]
         return [*matches, *lookups][:limit]

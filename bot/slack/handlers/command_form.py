@@ -189,7 +189,7 @@ class CommandFormHandler:
         if not get_type_hints(command.verb.facts):
             return FormChoices(told=readable, calendar=calendar_of(who, self.receiver.now_us()))
         try:
-            cluster = self.workflow.cluster_for(command.cluster, channel, who)
+            cluster = self.workflow.chooser.choose(command.cluster, channel, who)
         except UserError:
             if command.cluster or not readable:
                 raise

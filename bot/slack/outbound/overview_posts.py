@@ -87,7 +87,7 @@ class OverviewPosts:
         processor = self.overview.processor
         names = {name for name, cluster in processor.clusters.items() if channel in cluster.channels}
         names.update(self._watched_in(channel))
-        if not names and (default := processor.default_cluster(channel)):
+        if not names and (default := processor.chooser.find(None, channel)):
             names.add(default)
         return names
 

@@ -125,7 +125,8 @@ class HomeLoader:
         )
         waiting, rollouts, mine = self._load_requests(who) if self._may_run(who, "requests") else ((), (), ())
         shown = frozenset(offer.request.id for offer in (*waiting, *rollouts, *mine))
-        activity = HistoryService(self.audit).recent(who, EVENTS_MAX, is_opened=is_opened, without=shown)
+        history = HistoryService(self.audit, None, lambda: self.workflow)
+        activity = history.recent(who, EVENTS_MAX, is_opened=is_opened, without=shown)
         data = HomeData(who, clusters, waiting, mine, rollouts=rollouts, activity=activity)
         if self.overview is None:
             return data

@@ -34,7 +34,9 @@ def beside(*runs):
 
 
 def recheck(site, asked, **options):
-    replanned = in_process.build_processor(site, **options).replan(asked.plan, asked.answer.proposal.requirements)
+    replanned = in_process.build_processor(site, **options).replanner.replan(
+        asked.plan, asked.answer.proposal.requirements
+    )
     return stale_reason(asked.plan, replanned.plan)
 
 

@@ -109,7 +109,7 @@ def test_guest_that_its_dead_node_left_locked_stays_stopped_with_advice(lock, st
     plan = site.ask_bot(f"--guests 131 --start all --to {FIRST}").plan
     site.execute(plan.steps)
     assert site.places[131] == (FIRST, False)
-    report = in_process.build_processor(site, **beside(run)).final_report(plan, None)
+    report = in_process.build_processor(site, **beside(run)).reporter.final_report(plan, None)
     fixes = " ".join(finding.fix.render("en") for finding in report.findings if finding.fix)
     assert all(words in fixes for words in (advice, "qm unlock 131", f"requests {run.request}"))
 
@@ -120,7 +120,7 @@ def test_lost_shutdown_offers_no_force_for_its_recovered_guest(guests):
     shutdown = in_process.run(site, f"guest shutdown {guests}").plan
 
     def offers():
-        report = in_process.build_processor(site).failure_report(shutdown, None, 0)
+        report = in_process.build_processor(site).reporter.failure_report(shutdown, None, 0)
         return [finding.command for finding in report.findings if "--force" in (finding.command or "")]
 
     assert "guest shutdown 131 --force" in offers()

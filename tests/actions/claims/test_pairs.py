@@ -239,7 +239,7 @@ def test_child_of_a_rollout_has_the_claims_of_its_node():
     cluster = PatchDay()
     cluster.processor = replace(cluster.processor, now_us=now_us)
     rollout = cluster.ask("reboot pve01,pve02").proposal
-    child = cluster.processor.plan_child(rollout.plan, "62w7tc2bxa", 0, rollout.requirements).plan
+    child = cluster.processor.replanner.plan_child(rollout.plan, "62w7tc2bxa", 0, rollout.requirements).plan
     assert rollout.plan.claims is None
     assert child.claims == cluster.plan(child.line).claims is not None
 

@@ -42,7 +42,7 @@ def line(unit):
 )
 def test_result_is_ok_only_if_the_daemon_responds(unit, answer, level):
     day, _ = probed(**answer)
-    assert rendered(day.processor.final_report(day.plan(line(unit)), None)).level is level
+    assert rendered(day.processor.reporter.final_report(day.plan(line(unit)), None)).level is level
 
 
 @pytest.mark.parametrize("unit", PROBED)

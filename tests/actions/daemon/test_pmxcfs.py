@@ -62,7 +62,7 @@ def test_rrdcached_comes_first():
 def test_pmxcfs_that_rejects_writes_can_be_restarted():
     log = journal("[database] crit: commit transaction failed: database or disk is full")
     day = edited(PLAIN, {PmxcfsLog.ARGV: log})
-    assert "daemon.pmxcfs-read-only" in codes(day.processor.final_report(day.plan(LINE), None))
+    assert "daemon.pmxcfs-read-only" in codes(day.processor.reporter.final_report(day.plan(LINE), None))
 
 
 def test_wait_for_an_absent_node_is_refused():

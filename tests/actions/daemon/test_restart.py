@@ -107,7 +107,7 @@ def test_running_pvestatd_without_a_status_is_not_a_success():
     plan, (cluster,) = day.plan(LINE), day.processor.clusters.values()
     nodes = Edited(PLAIN, {NodeMetrics.ARGV: swap("node-9.0/pve02", "node-9.0/other")})
     processor = replace(day.processor, clusters={cluster.name: replace(cluster, nodes=nodes)})
-    assert rendered(processor.final_report(plan, None)).level is Severity.BAD
+    assert rendered(processor.reporter.final_report(plan, None)).level is Severity.BAD
 
 
 @pytest.mark.parametrize("line", ["status", "diagnose"])

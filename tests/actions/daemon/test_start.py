@@ -132,7 +132,7 @@ def test_restart_of_a_stopped_service_leads_to_start(unit):
 )
 def test_failed_start_quotes_the_error(unit, argv, line):
     day = edited(stopped(unit, "pve-ha-lrm"), {argv: journal(line), **properties({"pve-ha-lrm": FAILED, unit: FAILED})})
-    report = rendered(day.processor.failure_report(day.plan(ALL), None, 0))
+    report = rendered(day.processor.reporter.failure_report(day.plan(ALL), None, 0))
     assert (report.level, report.findings[0].text.values["line"]) == (Severity.BAD, line)
 
 

@@ -14,7 +14,7 @@ from bot.approvals.request import State
 from bot.cluster.pve.guests.needs import GuestConfigs
 from bot.cluster.pve.migration import MoveConditions
 from bot.cluster.pve.resources import Resources
-from bot.commands.processor import Cluster, CommandProcessor
+from bot.commands.cluster import Cluster
 from bot.core import progress
 from bot.core.action import CommandResult, NodeUnreachableError
 from bot.core.i18n import verbatim
@@ -35,6 +35,7 @@ from tests.app.dispatch.directory import OpenDirectory
 from tests.app.dispatch.harness import ALICE, BOB
 from tests.real_pve.replay import ReplayedNodes, records, replay
 from tests.support.in_process import ACTIONS, run
+from tests.support.processors import make_processor
 
 LINE = "evacuate pve01 --to pve03"
 ID = "abc"
@@ -111,7 +112,7 @@ class CrowdedCluster(RecordedCluster):
 class Bot:
     def __init__(self, engine, nodes):
         cluster, people = Cluster(ClusterName("lab"), nodes, frozenset({"C1"}), executor=nodes), OpenDirectory()
-        processor, notices = CommandProcessor({cluster.name: cluster}, ACTIONS), RequestNotices(now_us, "en", "")
+        processor, notices = make_processor({cluster.name: cluster}, ACTIONS), RequestNotices(now_us, "en", "")
         self.inbox, self.outbox = SqlInbox(engine, now_us), SqlOutbox(engine)
         self.requests, self.ledger = SqlRequestRepository(engine, now_us), SqlLedger(engine, now_us)
         approvals = ApprovalService(

@@ -127,7 +127,7 @@ def test_guest_migrate_advises_no_start_on_damaged_disks(monkeypatch, is_damaged
     day.change(full_pools=frozenset(["pve02"] if is_damaged else []))
     list_failed_migration(monkeypatch)
 
-    advice = advice_of(day.processor.failure_report(plan, None, 1))
+    advice = advice_of(day.processor.reporter.failure_report(plan, None, 1))
 
     assert ("backups 100" in advice, "guest start 100" in advice) == (is_damaged, not is_damaged)
 
@@ -142,7 +142,7 @@ def test_reboot_advises_a_return_that_leaves_a_damaged_guest_stopped(monkeypatch
     day.change(full_pools=frozenset({"pve02", "pve03"}), unstartable=frozenset())
     list_failed_migration(monkeypatch)
 
-    failure = day.processor.failure_report(plan, None, failed_step)
+    failure = day.processor.reporter.failure_report(plan, None, failed_step)
     refusal = day.ask("reboot pve01").report
 
     next_steps = " ".join(text.render("en") for text in failure.next)

@@ -15,6 +15,7 @@ from bot.cluster.measures import Origin, RecoveredGuest
 from bot.cluster.pve.tasks.running import BackupJobs
 from bot.cluster.pve.vzdump_jobs import parse_arguments
 from bot.commands.plans.routine import is_routine
+from bot.commands.replies.run_reporter import RunReporter
 from bot.core import bmc
 from bot.core.action import CommandResult, NodeUnreachableError, ParseError
 from bot.core.events import EventType
@@ -377,7 +378,7 @@ def test_finished_backup_succeeds_with_a_warning_if_no_node_answers_afterwards(s
         raise NodeUnreachableError(literal("no answer", "pas de réponse"))
 
     id_ = site.start("guest backup 100")
-    monkeypatch.setattr(type(site.bot.runner.workflow), "final_report", fail)
+    monkeypatch.setattr(RunReporter, "final_report", fail)
     request = site.run_to_end(id_)
     assert (request.state, request.result.finding.code) == (State.SUCCEEDED, "request.result-unread")
 
@@ -455,7 +456,7 @@ def test_backup_ends_once_its_nodes_guests_are_recovered(site):
 def report_on_task(day, plan, output):
     task = {"upid": "UPID:pve01:00000F11:00079072:6B2E7BEE:vzdump:100:root@pam:", "output": output, "has_ended": True}
     plan = replace(plan, preconditions={**plan.preconditions, TASKS_KEY: {"pve01": task}})
-    return rendered(day.processor.final_report(plan, None))
+    return rendered(day.processor.reporter.final_report(plan, None))
 
 
 @pytest.mark.parametrize(

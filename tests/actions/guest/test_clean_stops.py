@@ -109,8 +109,8 @@ def test_force_is_not_offered_if_the_shutdown_never_ran(line):
     day = cluster("ha add 202")
     plan = day.plan(line)
     refused = replace(plan, preconditions={**plan.preconditions, NEVER_RAN_KEY: True})
-    assert offers(day.processor.failure_report(plan, None, 0))
-    assert not offers(day.processor.failure_report(refused, None, 0))
+    assert offers(day.processor.reporter.failure_report(plan, None, 0))
+    assert not offers(day.processor.reporter.failure_report(refused, None, 0))
 
 
 def test_ha_set_runs_the_step_of_guest_shutdown():

@@ -198,9 +198,9 @@ def test_the_chosen_target_avoids_an_offline_node():
 def test_the_result_is_observed_on_the_node(line, state):
     day = PatchDay(state)
     plan = day.plan(f"guest {line}")
-    assert day.processor.final_report(plan, None).level is Severity.BAD
+    assert day.processor.reporter.final_report(plan, None).level is Severity.BAD
     assert all(map(day.run_step, plan.steps)), day.output
-    assert day.processor.final_report(plan, None).level is Severity.GOOD
+    assert day.processor.reporter.final_report(plan, None).level is Severity.GOOD
 
 
 @pytest.mark.parametrize(
@@ -218,7 +218,7 @@ def test_the_guard_notices_a_change_after_approval(line, before, after):
 
 def test_a_guest_left_stopped_is_offered_a_start():
     plan = PatchDay().plan("guest reboot 100")
-    report = PatchDay(written(power=((100, False),))).processor.failure_report(plan, None, 0)
+    report = PatchDay(written(power=((100, False),))).processor.reporter.failure_report(plan, None, 0)
     assert [finding.command for finding in report.findings] == ["guest start 100"]
 
 
@@ -236,7 +236,7 @@ def test_a_failed_start_through_ha_quotes_the_task(monkeypatch):
         )
 
     monkeypatch.setattr(SimulatedNodes, "_answer", with_failed_task)
-    cause = day.processor.failure_report(plan, None, 1).findings[0]
+    cause = day.processor.reporter.failure_report(plan, None, 1).findings[0]
     assert (cause.code, cause.text.values["error"]) == ("guest.task-failed", f"{status}: kvm: no memory")
 
 
@@ -299,7 +299,7 @@ def test_a_result_skips_the_reads_that_only_the_card_needs(monkeypatch):
     assert all(map(day.run_step, plan.steps))
     asked, ask_nodes = set(), SimulatedNodes.ask
     monkeypatch.setattr(SimulatedNodes, "ask", lambda nodes, calls: asked.update(calls) or ask_nodes(nodes, calls))
-    assert day.processor.final_report(plan, None).level is Severity.GOOD
+    assert day.processor.reporter.final_report(plan, None).level is Severity.GOOD
     assert CorosyncLog.ARGV not in {call.argv for call in asked}
 
 

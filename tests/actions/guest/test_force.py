@@ -127,9 +127,9 @@ def test_the_plan_says_that_it_forces_and_is_never_routine(line, summary, comman
 def test_the_result_is_observed(line, state):
     day = PatchDay(state)
     plan = day.plan(f"guest {line} --force")
-    assert day.processor.final_report(plan, None).level is Severity.BAD
+    assert day.processor.reporter.final_report(plan, None).level is Severity.BAD
     assert all(map(day.run_step, plan.steps)), day.output
-    assert day.processor.final_report(plan, None).level is Severity.GOOD
+    assert day.processor.reporter.final_report(plan, None).level is Severity.GOOD
 
 
 @pytest.mark.parametrize(
@@ -140,7 +140,7 @@ def test_a_reset_is_seen_by_its_task_and_the_vm_must_run(monkeypatch, edits, lev
     plan = PatchDay().plan("guest reboot 100 --force")
     monkeypatch.setattr(harness, "SimulatedNodes", EditedNodes)
     monkeypatch.setattr(EditedNodes, "edits", edits)
-    report = PatchDay().processor.final_report(plan, None)
+    report = PatchDay().processor.reporter.final_report(plan, None)
     assert (report.level, harness.codes(report)) == (level, codes)
 
 
@@ -150,14 +150,14 @@ def test_a_clean_change_that_times_out_offers_the_forced_one(subcommand, state):
     day = PatchDay(replace(state, hung_guests=frozenset({100})))
     plan = day.plan(f"guest {subcommand} 100")
     assert not day.run_step(plan.steps[0])
-    offer = day.processor.failure_report(plan, None, 0).findings[0].command
+    offer = day.processor.reporter.failure_report(plan, None, 0).findings[0].command
     assert offer == f"guest {subcommand} 100 --force"
     assert day.run(offer).level is Severity.GOOD
 
 
 def test_a_list_offers_to_force_only_the_guest_that_hung():
     day = PatchDay(replace(PLAIN, hung_guests=frozenset({100})))
-    report = day.processor.failure_report(day.plan("guest shutdown 100,102"), None, 0)
+    report = day.processor.reporter.failure_report(day.plan("guest shutdown 100,102"), None, 0)
     assert [finding.command for finding in report.findings if finding.command] == ["guest shutdown 100 --force"]
 
 
@@ -165,7 +165,7 @@ def test_a_list_offers_to_force_only_the_guest_that_hung():
 def test_the_offer_to_force_links_to_the_console(line):
     day = PatchDay(replace(PLAIN, hung_guests=frozenset({100})))
     plan = day.plan(f"guest {line}")
-    report = day.processor.failure_report(plan, None, 0)
+    report = day.processor.reporter.failure_report(plan, None, 0)
     assert report.links[-1].url == "https://pve01:8006/?console=kvm&novnc=1&vmid=100&node=pve01&resize=scale"
     assert any(block.has_links for block in render_report(report, "en", ""))
     assert "8006" not in repr(plan)
@@ -173,7 +173,7 @@ def test_the_offer_to_force_links_to_the_console(line):
 
 def test_a_container_is_offered_the_forced_stop_instead_of_a_reset():
     day = PatchDay()
-    (offer,) = day.processor.failure_report(day.plan("guest reboot 102"), None, 0).findings
+    (offer,) = day.processor.reporter.failure_report(day.plan("guest reboot 102"), None, 0).findings
     assert offer.command == "guest shutdown 102 --force"
 
 

@@ -78,10 +78,10 @@ def test_each_guest_that_needs_it_is_changed_once_in_the_order_typed(line, state
     proposal = day.ask(f"guest {line}").proposal
     plan = parse_plan(proposal.plan.text)
     assert planned(plan) == vmids
-    assert stale_reason(plan, day.processor.replan(plan, proposal.requirements).plan) is None
-    assert day.processor.final_report(plan, None).level is Severity.BAD
+    assert stale_reason(plan, day.processor.replanner.replan(plan, proposal.requirements).plan) is None
+    assert day.processor.reporter.final_report(plan, None).level is Severity.BAD
     assert all(map(day.run_step, plan.steps)), day.output
-    assert rendered(day.processor.final_report(plan, None)).level is Severity.GOOD
+    assert rendered(day.processor.reporter.final_report(plan, None)).level is Severity.GOOD
 
 
 def test_a_list_has_the_steps_and_guards_of_its_guests():
@@ -175,7 +175,7 @@ def test_a_failure_offers_a_working_command_for_what_is_left(line, fault, comman
     plan = day.plan(f"guest {line}")
     assert day.run_step(plan.steps[0])
     day.cluster.change(fault)
-    report = rendered(day.processor.failure_report(plan, None, 1))
+    report = rendered(day.processor.reporter.failure_report(plan, None, 1))
     assert list(report.commands) == [f"guest {command}" for command in commands]
     assert day.run(report.commands[0]).level is Severity.GOOD
 
@@ -221,7 +221,7 @@ def test_the_result_explains_a_guest_that_is_not_done_and_one_that_is_gone():
     day = PatchDay()
     plan = day.plan("guest shutdown 100,102")
     day.change(layout=replace(PLAIN.layout, guests_per_node=1))
-    assert {"guest.not-done", "guest.not-listed"} <= codes(rendered(day.processor.final_report(plan, None)))
+    assert {"guest.not-done", "guest.not-listed"} <= codes(rendered(day.processor.reporter.final_report(plan, None)))
 
 
 @pytest.mark.parametrize(
@@ -234,7 +234,7 @@ def test_the_result_explains_a_guest_that_is_not_done_and_one_that_is_gone():
 )
 def test_a_failure_offers_no_command_that_would_be_refused(later):
     plan = PatchDay(HA).plan("guest shutdown 100,102")
-    report = rendered(PatchDay(later).processor.failure_report(plan, None, 0))
+    report = rendered(PatchDay(later).processor.reporter.failure_report(plan, None, 0))
     assert report.commands
     assert not [command for command in report.commands if "100" in command]
 
@@ -244,7 +244,7 @@ def test_a_guest_whose_turn_never_came_gets_no_offer_of_force(subcommand):
     day = PatchDay()
     plan = day.plan(f"guest {subcommand} 200,100")
     day.cluster.change(lambda state: state.with_power("pve02", Power.OFF).with_power("pve03", Power.OFF))
-    report = rendered(day.processor.failure_report(plan, None, 0))
+    report = rendered(day.processor.reporter.failure_report(plan, None, 0))
     texts = [finding.text.render("en") for finding in report.findings]
     assert "VM 100 qemu100 is running on pve01" in texts
     assert [text for text in texts if "has not shut down" in text or "did not restart" in text] == []

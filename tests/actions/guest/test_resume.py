@@ -140,7 +140,7 @@ def test_deleted_snapshot_leads_to_the_paused_vms(state, command):
     before = collector.gather(deletion.verb.facts, partial(deletion.verb.followup_reads, deletion.args))
     assert day.run_step(plan.steps[0])
     day.change(full_pools=state.full_pools)  # a deletion may free too little
-    result = day.processor.final_report(plan, before)
+    result = day.processor.reporter.final_report(plan, before)
     assert (result.level, [finding.command.split(" --cluster")[0] for finding in result.findings]) == (
         Severity.GOOD,
         [command],

@@ -117,7 +117,7 @@ def test_pool_that_fills_meanwhile_fails_the_run_and_names_the_guest(line):
     plan = day.plan(line)
     assert all(map(day.run_step, plan.steps))
     leave_free(day, 0)
-    report = rendered(day.processor.final_report(plan, None))
+    report = rendered(day.processor.reporter.final_report(plan, None))
     assert report.level is Severity.BAD
     assert "VM 100 web cannot write" in report.headline.render("en")
 

@@ -127,7 +127,7 @@ def test_after_a_lost_disk_only_the_repair_is_offered(in_ha):
     day.change(full_pools=frozenset({"pve01"}))
     assert not day.run_step(replace(plan.steps[0], guard=":"))
 
-    report = rendered(day.processor.failure_report(plan, None, 0))
+    report = rendered(day.processor.reporter.failure_report(plan, None, 0))
     assert (report.level, report.findings[0].code) == (Severity.BAD, "guest.volume-missing")
     fix = report.findings[0].fix.render("en")
     assert fix.index("lvextend") < fix.index(RECREATE) < fix.index("`qm unlock 100`")

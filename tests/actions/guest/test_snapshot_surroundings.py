@@ -124,8 +124,8 @@ def test_a_failed_rollback_says_how_it_left_the_ha_resource():
     day = cluster("guest snapshot web first", "ha add 100")
     plan = day.plan(ROLLBACK)
     day.run("guest shutdown web")
-    report = rendered(day.processor.failure_report(plan, None, 0))
+    report = rendered(day.processor.reporter.failure_report(plan, None, 0))
     assert findings(report)["guest.rollback-left-stopped"].command == "guest start 100"
 
     day.cluster.change(lambda state: with_ha(state, errors=("vm:100",)))
-    assert "guest.ha-error" in findings(rendered(day.processor.failure_report(plan, None, 0)))
+    assert "guest.ha-error" in findings(rendered(day.processor.reporter.failure_report(plan, None, 0)))

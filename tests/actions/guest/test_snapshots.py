@@ -72,7 +72,7 @@ def is_routine(plan):
 
 
 def staleness(day, proposal):
-    return stale_reason(proposal.plan, day.processor.replan(proposal.plan, proposal.requirements).plan)
+    return stale_reason(proposal.plan, day.processor.replanner.replan(proposal.plan, proposal.requirements).plan)
 
 
 def test_a_snapshot_has_a_dated_name_and_says_who_wanted_it_and_why():
@@ -193,7 +193,7 @@ def test_a_snapshot_with_ram_starts_a_stopped_vm_and_says_so():
 
 def test_a_rollback_that_did_nothing_is_no_success():
     day = cluster("guest snapshot web first")
-    assert day.processor.final_report(day.plan("guest rollback web first"), None).level is Severity.BAD
+    assert day.processor.reporter.final_report(day.plan("guest rollback web first"), None).level is Severity.BAD
 
 
 def test_a_protected_guest_is_not_stopped_by_a_rollback():

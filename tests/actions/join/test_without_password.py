@@ -8,13 +8,15 @@ from types import SimpleNamespace
 import pytest
 
 from bot.actions import load_actions
+from bot.commands.cluster import Cluster
 from bot.commands.plans.planner import stale_reason
-from bot.commands.processor import Cluster, CommandProcessor
+from bot.commands.processor import CommandProcessor
 from bot.core.names import ClusterName
 from bot.core.plan import Host, Plan
 from tests.actions.build_cluster import helpers as build
 from tests.actions.join import helpers as join
 from tests.support.builders import ALICE
+from tests.support.processors import make_processor
 
 PASSWORD = {"root_password": "file:pw"}
 BOTH = pytest.mark.parametrize("line", [join.OVER_API, build.LINE], ids=["join", "build"])
@@ -25,7 +27,7 @@ def processor(line: str, secrets: dict[str, str], more: join.Answers | None = No
     nodes = build.Hosts() if is_build else join.OpenNetwork(join.SITUATION, join.default_answers(more), (join.NEW,))
     executor = SimpleNamespace(host=lambda node: Host(f"root@{node}:22", "SHA256:key"))
     cluster = Cluster(ClusterName("pve-prod"), nodes, executor=executor, secrets=secrets)
-    return CommandProcessor({cluster.name: cluster}, load_actions())
+    return make_processor({cluster.name: cluster}, load_actions())
 
 
 def plan_for(line: str, secrets: dict[str, str], more: join.Answers | None = None) -> Plan:

@@ -8,7 +8,6 @@ from types import SimpleNamespace
 from uuid import uuid4
 
 from bot.actions import load_actions
-from bot.commands.processor import CommandProcessor
 from bot.commands.reads.gather import FactCollector
 from bot.commands.syntax.parser import parse
 from bot.core.action import NOT_YET
@@ -22,6 +21,7 @@ from bot.demo.cluster.units import TransientUnit
 from bot.slack.outbound.replies import render_report
 from tests.support.builders import ALICE
 from tests.support.in_process import OPT_IN_RULES
+from tests.support.processors import make_processor
 from tests.support.simulated_nodes import SimulatedNodes, wait_for_unit
 
 NODES = ("pve01", "pve02", "pve03")
@@ -36,7 +36,7 @@ class PatchDay:
         self.cluster = SimulatedCluster(state, defects=NONE, pace=0)
         executor = SimpleNamespace(host=lambda node: Host(f"root@{node}:22", "SHA256:key"))
         cluster = replace(SimulatedNodes(self.cluster).as_cluster(), executor=executor)
-        self.processor = CommandProcessor({cluster.name: cluster}, load_actions(), OPT_IN_RULES)
+        self.processor = make_processor({cluster.name: cluster}, load_actions(), OPT_IN_RULES)
         self.output = ""
 
     def copy(self):
@@ -69,8 +69,8 @@ class PatchDay:
         plan = self.plan(line)
         for number, step in enumerate(plan.steps):
             if before_step(step) == "stop" or not self.run_step(step):
-                return rendered(self.processor.failure_report(plan, None, number))
-        return rendered(self.processor.final_report(plan, None))
+                return rendered(self.processor.reporter.failure_report(plan, None, number))
+        return rendered(self.processor.reporter.final_report(plan, None))
 
     def run_step(self, step):
         if step.wait:

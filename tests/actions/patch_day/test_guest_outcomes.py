@@ -65,7 +65,7 @@ def fail_after_migration(day, vmid, phase, line=REBOOT):
         assert day.run_step(step), day.output
         if step.phase == phase and str(vmid) in step.argv and not step.wait:
             set_running(day, vmid, False)
-            return rendered(day.processor.failure_report(plan, None, number))
+            return rendered(day.processor.reporter.failure_report(plan, None, number))
     raise AssertionError("the guest did not migrate")
 
 
@@ -85,7 +85,9 @@ def power_steps(plan):
 def staleness(day, line):
     proposal = day.ask(line).proposal
     assert proposal, day.blockers(line)
-    return lambda: stale_reason(proposal.plan, day.processor.replan(proposal.plan, proposal.requirements).plan)
+    return lambda: stale_reason(
+        proposal.plan, day.processor.replanner.replan(proposal.plan, proposal.requirements).plan
+    )
 
 
 @pytest.mark.parametrize(
@@ -136,7 +138,7 @@ def test_an_update_without_a_drain_is_not_green_without_guest_status():
     plan = day.plan("update pve01")
     assert all(map(day.run_step, plan.steps))
     edit_rows(day, lambda _node, row: row | {"status": "unknown"} if row.get("vmid") == 101 else row)
-    assert codes(rendered(day.processor.final_report(plan, None))) == {"reboot.guest-status-unknown"}
+    assert codes(rendered(day.processor.reporter.final_report(plan, None))) == {"reboot.guest-status-unknown"}
 
 
 def test_a_guest_that_stops_during_an_update_without_a_drain_is_started():
@@ -163,7 +165,7 @@ def test_the_result_follows_the_observed_status_after_a_bot_restart(status, leve
     plan = day.plan(REBOOT)
     assert all(map(day.run_step, plan.steps))
     edit_rows(day, lambda _node, row: row | {"status": status} if row.get("vmid") == 100 else row)
-    report = rendered(day.processor.final_report(plan, None))
+    report = rendered(day.processor.reporter.final_report(plan, None))
     assert (report.level, bool(report.commands)) == (level, level is Severity.GOOD)
 
 
@@ -184,9 +186,9 @@ def test_a_return_after_evacuate_checks_only_the_guests_that_ran():
     day.run("evacuate pve01")
     plan = day.plan(f"{UNDO} --guests 100,101,102")
     assert all(map(day.run_step, plan.steps))
-    assert (day.processor.final_report(plan, None).level, guest(day, 101)) == (Severity.GOOD, ("pve01", False))
+    assert (day.processor.reporter.final_report(plan, None).level, guest(day, 101)) == (Severity.GOOD, ("pve01", False))
     set_running(day, 102, False)
-    assert "102" in text_of(day.processor.final_report(plan, None), "reboot.guests-stopped")
+    assert "102" in text_of(day.processor.reporter.final_report(plan, None), "reboot.guests-stopped")
 
 
 def test_a_released_record_is_finished():
@@ -337,7 +339,7 @@ def test_the_placement_of_the_load_balancer_is_accepted(crs, level, code):
     plan = day.plan(REBOOT)
     assert all(map(day.run_step, plan.steps))
     day.cluster.change(lambda state: pmxcfs.write(state, "pve01", homes=((100, "pve03"),)))
-    report = rendered(day.processor.final_report(plan, None))
+    report = rendered(day.processor.reporter.final_report(plan, None))
     assert (report.level, codes(report)) == (level, {code})
 
 

@@ -36,7 +36,7 @@ def reach(phase, offset=0):
 
 
 def stop(day, number):
-    return rendered(day.processor.failure_report(recorded_run()[0], None, number))
+    return rendered(day.processor.reporter.failure_report(recorded_run()[0], None, number))
 
 
 def run_until_failure(day, number):
@@ -190,12 +190,12 @@ def test_guests_can_be_left_where_they_are():
 
 def test_reminders_last_until_the_node_is_back_in_service():
     (day, _), plan = reach(phases.RETURN), recorded_run()[0]
-    assert rendered(day.processor.reminder_report(plan)).commands == (LINE, UNDO)
+    assert rendered(day.processor.reporter.reminder_report(plan)).commands == (LINE, UNDO)
     day.run(UNDO)
-    assert day.processor.reminder_report(plan) is None
+    assert day.processor.reporter.reminder_report(plan) is None
     for node in NODES:
         day.cluster.power(node, "off")
     with pytest.raises(UserError):
-        day.processor.reminder_report(plan)
+        day.processor.reporter.reminder_report(plan)
     assert "reboot.left-guests-unknown" in codes(stop(day, 5))
-    assert day.processor.final_report(plan, None).level is Severity.UNKNOWN
+    assert day.processor.reporter.final_report(plan, None).level is Severity.UNKNOWN

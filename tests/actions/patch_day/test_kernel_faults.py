@@ -25,9 +25,9 @@ def test_standing_fault_allows_the_reboot_but_a_recurring_oops_halts(message, ve
     day = PatchDay()
     cure = log_on(day, "pve01", message)
     child = Night(day).run()
-    assert outcome(day.processor.check_soak(child, "")) == verdict
+    assert outcome(day.processor.replanner.check_soak(child, "")) == verdict
     cure()
-    assert outcome(day.processor.check_soak(child, "")) is None
+    assert outcome(day.processor.replanner.check_soak(child, "")) is None
 
 
 def test_soak_of_the_last_node():
@@ -40,7 +40,7 @@ def test_soak_of_the_last_node():
     }
     for message, verdict in verdicts.items():
         cure = log_on(night.day, "pve03", message)
-        assert outcome(night.day.processor.check_soak(children[-1], "")) == verdict
+        assert outcome(night.day.processor.replanner.check_soak(children[-1], "")) == verdict
         cure()
 
 

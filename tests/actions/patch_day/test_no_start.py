@@ -142,7 +142,7 @@ def test_obstacle_that_arises_after_the_approval_stops_the_run(volumes):
     night = Night(line="reboot pve01,pve02 --shutdown 100")
     assert isinstance(night.verdict(), Ready)
     volumes[VM] = ProcessOutput(f"{NO_ISO}end\n")
-    assert stale_reason(approved.plan, day.processor.replan(approved.plan, approved.requirements).plan)
+    assert stale_reason(approved.plan, day.processor.replanner.replan(approved.plan, approved.requirements).plan)
     assert isinstance(night.verdict(), Halt)
 
 

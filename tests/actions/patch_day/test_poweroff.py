@@ -109,7 +109,7 @@ def test_return_waits_before_it_unsets_noout():
     ]
     assert day.run("return pve02").level is Severity.GOOD, day.output
     assert day.service_state() == _in_service().service_state()
-    assert day.processor.reminder_report(_powered_off()[1]) is None
+    assert day.processor.reporter.reminder_report(_powered_off()[1]) is None
 
 
 def test_boot_after_a_power_off_replaces_no_later_request():
@@ -131,7 +131,7 @@ def test_unfinished_reboot_does_not_replace_the_power_off():
 
 def test_reminders_offer_only_the_return():
     day, plan, _ = _powered_off()
-    off, on = (rendered(each.processor.reminder_report(plan)) for each in (day, _powered_on()))
+    off, on = (rendered(each.processor.reporter.reminder_report(plan)) for each in (day, _powered_on()))
     assert _advice(off).startswith("Once someone has powered it on: /pve-cluster return pve02 If pve02 stays down")
     assert on.commands == ("return pve02",)
 
@@ -140,7 +140,7 @@ def test_failure_says_what_repeating_does():
     stopped = _Day().run("poweroff pve02", stop_at(phases.POWER_OFF))
     assert "poweroff.not-happened" in codes(stopped)
     assert stopped.commands == ("poweroff pve02", "return pve02")
-    booted = rendered(_powered_on().processor.final_report(_powered_off()[1], None))
+    booted = rendered(_powered_on().processor.reporter.final_report(_powered_off()[1], None))
     assert booted.level is Severity.WARNING
     assert "To power it off again" in _advice(booted)
 

@@ -26,7 +26,7 @@ pytestmark = pytest.mark.integration
 def test_one_node(state, level, name):
     day, plan = _powered_off()[0].copy(), _powered_off()[1]
     bmcs = with_bmcs(day, pve01=Power.ON, pve02=state)
-    report = rendered(day.processor.final_report(plan, None))
+    report = rendered(day.processor.reporter.final_report(plan, None))
     assert (report.level, report.data["power"], bmcs.asked) == (level, {"pve02": name}, ["pve02"])
     assert ("is off" in report.headline.render("en")) is (state is Power.OFF)
     assert ("not proof" in _advice(report)) is ("poweroff.unconfirmed" in codes(report)) is (state is TIMEOUT)
@@ -55,7 +55,7 @@ def _all_off():
 def test_whole_cluster(third, level, headline, found):
     day, plan = _all_off()
     with_bmcs(day, pve01=Power.OFF, pve02=Power.OFF, **third)
-    report = rendered(day.processor.final_report(plan, None))
+    report = rendered(day.processor.reporter.final_report(plan, None))
     assert (report.level, codes(report)) == (level, {f"poweroff.{code}" for code in found})
     assert report.headline.render("en").startswith(headline)
     assert ("Power on external storage and the nodes" in _advice(report)) is ("silence-is-no-proof" in found)
@@ -76,16 +76,16 @@ def test_a_node_that_was_silent_before_counts_too(third, headline, code):
     plan = day.plan("poweroff --all")
     for node in NODES:
         day.cluster.power(node, "off")
-    report = rendered(day.processor.final_report(plan, None))
+    report = rendered(day.processor.reporter.final_report(plan, None))
     assert report.headline.render("en").startswith(headline)
     assert codes(report) - {"poweroff.confirmed"} == {code} - {None}
 
 
 def test_only_a_cluster_with_bmcs_waits_for_a_power_state():
     day, plan = _powered_off()[0].copy(), _powered_off()[1]
-    without = day.processor.settle_s(plan)
+    without = day.processor.reporter.settle_s(plan)
     with_bmcs(day, pve02=Power.ON)
-    assert (without, day.processor.settle_s(plan)) == (30, 180)
+    assert (without, day.processor.reporter.settle_s(plan)) == (30, 180)
 
 
 @pytest.mark.parametrize(("state", "code"), [(Power.OFF, "off"), (Power.ON, "on-but-silent"), (TIMEOUT, "left-out")])

@@ -57,7 +57,7 @@ class Night:
         return Night(self.day.copy(), proposal=self.proposal)
 
     def verdict(self, position=0):
-        return self.day.processor.plan_child(self.parent, "parent", position, self.requirements)
+        return self.day.processor.replanner.plan_child(self.parent, "parent", position, self.requirements)
 
     def ready(self, position=0):
         verdict = self.verdict(position)
@@ -74,7 +74,7 @@ class Night:
         self.parent = replace(self.parent, scope=replace(self.parent.scope, start_us=now_us()))
 
     def recheck(self):
-        return outcome(self.day.processor.recheck_rollout(self.parent, self.requirements))
+        return outcome(self.day.processor.replanner.recheck_rollout(self.parent, self.requirements))
 
     def write(self, **fields):
         self.day.cluster.change(lambda state: pmxcfs.write(state, "pve01", **fields))
@@ -133,7 +133,7 @@ def soaking():
     night, child = _after_canary()
     night = night.copy()
     boot_id = night.boot_id("pve01")
-    night.soak = lambda: outcome(night.day.processor.check_soak(child, boot_id))
+    night.soak = lambda: outcome(night.day.processor.replanner.check_soak(child, boot_id))
     return night
 
 
@@ -142,12 +142,12 @@ def test_every_node_gets_the_approved_versions_although_newer_ones_appear():
     day, initial = night.day, night.day.service_state()
     for position, node in enumerate(NODES):
         plan = night.run(position)
-        report = rendered(day.processor.final_report(plan, None))
+        report = rendered(day.processor.reporter.final_report(plan, None))
         assert (report.level, report.commands, report.data["next"]) == (Severity.GOOD, (), None)
         assert ("rollout.newer-packages" in codes(plan) & codes(report)) == (position > 0)
         for each in NODES:
             day.change_packages(each, newer=NEWER)
-        assert outcome(day.processor.check_soak(plan, night.boot_id(node))) is None
+        assert outcome(day.processor.replanner.check_soak(plan, night.boot_id(node))) is None
         packages = day.cluster.situation.packages_of(node)
         assert (packages.running, packages.installed_newer) == (NEW_KERNEL, frozenset())
     assert day.service_state() == initial
@@ -156,10 +156,10 @@ def test_every_node_gets_the_approved_versions_although_newer_ones_appear():
 def test_a_child_is_replanned_and_reported_with_the_approved_versions(night):
     plan = night.ready()
     night.day.change_packages("pve01", newer=NEWER)
-    assert stale_reason(plan, night.day.processor.replan(plan, night.requirements).plan) is None
+    assert stale_reason(plan, night.day.processor.replanner.replan(plan, night.requirements).plan) is None
     night.day.change_packages("pve01", withdrawn=frozenset({"qemu-server=9.1.4"}))
-    assert stale_reason(plan, night.day.processor.replan(plan, night.requirements).plan)
-    report = rendered(night.day.processor.failure_report(plan, None, 0))
+    assert stale_reason(plan, night.day.processor.replanner.replan(plan, night.requirements).plan)
+    report = rendered(night.day.processor.reporter.failure_report(plan, None, 0))
     assert codes(report) == {"request.ended-at-step", "reboot.not-happened", "packages.none-applied"}
 
 
@@ -446,9 +446,9 @@ def test_a_standing_warning_passes_the_soak_but_not_on_another_node(night):
     night.day.change(stopped=frozenset({("pve02", "pveproxy")}))
     night = Night(night.day)
     child = night.run()
-    assert outcome(night.day.processor.check_soak(child, "")) is None
+    assert outcome(night.day.processor.replanner.check_soak(child, "")) is None
     night.day.change(stopped=frozenset({("pve03", "pveproxy")}))
-    assert outcome(night.day.processor.check_soak(child, "")) == (Halt, "service.not-running")
+    assert outcome(night.day.processor.replanner.check_soak(child, "")) == (Halt, "service.not-running")
 
 
 def standalone():
@@ -478,7 +478,7 @@ def test_an_untidy_cluster_that_is_unchanged_continues(make, line):
     assert night.recheck() is None
     night.open_window()
     child = night.run()
-    assert outcome(night.day.processor.check_soak(child, night.boot_id(child.parent.effects.node))) is None
+    assert outcome(night.day.processor.replanner.check_soak(child, night.boot_id(child.parent.effects.node))) is None
     assert all(night.ready(position) for position in range(1, len(night.parent.scope.nodes)))
 
 
@@ -492,6 +492,6 @@ def test_an_update_in_place_ignores_backups_and_a_newer_kernel():
     day.change_packages("pve01", newer=(PackageChange("proxmox-kernel-6.17.2-1-pve-signed", "", "6.17.2-1"),))
     child = night.run()
     assert not child.parent.effects.work.drains
-    assert day.processor.final_report(child, None).level is Severity.GOOD
-    assert outcome(day.processor.check_soak(child, "")) is None
+    assert day.processor.reporter.final_report(child, None).level is Severity.GOOD
+    assert outcome(day.processor.replanner.check_soak(child, "")) is None
     assert isinstance(night.verdict(0), Skip)

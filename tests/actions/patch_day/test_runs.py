@@ -79,7 +79,7 @@ def test_a_node_that_only_needs_a_reboot_is_not_skipped():
 def test_a_node_that_never_rebooted_is_not_reported_as_back():
     """PegaProx/project-pegaprox#715."""
     day = PatchDay()
-    report = day.processor.final_report(day.plan("reboot pve02"), None)
+    report = day.processor.reporter.final_report(day.plan("reboot pve02"), None)
     assert (report.level, report.commands) == (Severity.UNKNOWN, ())
 
 
@@ -126,7 +126,7 @@ def test_only_relevant_changes_supersede_a_request():
     proposal = day.ask("update pve02").proposal
 
     def why():
-        return stale_reason(proposal.plan, day.processor.replan(proposal.plan, proposal.requirements).plan)
+        return stale_reason(proposal.plan, day.processor.replanner.replan(proposal.plan, proposal.requirements).plan)
 
     day.run("updates refresh")
     day.change(tasks=(("pve02", "vncproxy", "200"),))

@@ -50,7 +50,7 @@ def test_card_counts_a_guest_that_has_just_started(earlier, line):
     catch_up = publish(day, status="stopped")
     early = day.ask(line).proposal
     catch_up()
-    later = day.processor.replan(early.plan, early.requirements).plan
+    later = day.processor.replanner.replan(early.plan, early.requirements).plan
     assert early.plan.findings == later.findings
     assert stale_reason(early.plan, later) is None
 

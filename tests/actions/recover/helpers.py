@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field, replace
 
-from bot.commands.processor import Cluster, CommandProcessor
+from bot.commands.cluster import Cluster
 from bot.commands.reads.gather import FactCollector
 from bot.commands.syntax.parser import parse
 from bot.core.action import CommandResult, NodeUnreachableError
@@ -15,6 +15,7 @@ from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.output.files import guests
 from bot.demo.cluster.simulated import SimulatedCluster, pve_new
 from tests.support import in_process
+from tests.support.processors import make_processor
 from tests.support.simulated_nodes import SimulatedNodes
 
 DEAD, FIRST, SECOND = "new03", "new01", "new02"
@@ -60,10 +61,10 @@ class Site(SimulatedNodes):
 
     def report(self, plan, failed_at=None):
         cluster = Cluster(ClusterName("lab"), self)
-        processor = CommandProcessor({cluster.name: cluster}, in_process.ACTIONS, in_process.OPT_IN_RULES)
+        processor = make_processor({cluster.name: cluster}, in_process.ACTIONS, in_process.OPT_IN_RULES)
         if failed_at is None:
-            return processor.final_report(plan, None)
-        return processor.failure_report(plan, None, failed_at)
+            return processor.reporter.final_report(plan, None)
+        return processor.reporter.failure_report(plan, None, failed_at)
 
     @property
     def places(self):

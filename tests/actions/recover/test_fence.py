@@ -89,14 +89,14 @@ def test_approval_survives_a_power_off_but_not_a_power_on(before, now, is_stale)
     site, bmcs = sample_site(), FakeBmcs({DEAD: before})
     proposal = site.ask_bot("--fence", bmcs=bmcs).answer.proposal
     bmcs.states[DEAD] = now
-    replanned = in_process.build_processor(site, bmcs=bmcs).replan(proposal.plan, proposal.requirements)
+    replanned = in_process.build_processor(site, bmcs=bmcs).replanner.replan(proposal.plan, proposal.requirements)
     assert bool(stale_reason(proposal.plan, replanned.plan)) is is_stale
 
 
 def test_failed_fence_reports_that_nothing_moved():
     site, bmcs = sample_site(), FakeBmcs({DEAD: Power.ON})
     plan = site.ask_bot("--fence", bmcs=bmcs).plan
-    report = in_process.build_processor(site, bmcs=bmcs).failure_report(plan, None, 0)
+    report = in_process.build_processor(site, bmcs=bmcs).reporter.failure_report(plan, None, 0)
     assert (report.level, report.data["guests"], report.data["left"]) == (Severity.BAD, [], [130, 131, 132, 133])
 
 

@@ -20,7 +20,6 @@ from bot.approvals.request import OPEN, Request, State
 from bot.approvals.requirements import ApproverQuota
 from bot.commands.plans.submission import build_request
 from bot.commands.policy import Rule
-from bot.commands.processor import CommandProcessor
 from bot.core.identity import Account
 from bot.services.clock import now_us
 from bot.store import SqlInbox, SqlLedger, SqlRequestRepository, open_engine
@@ -33,6 +32,7 @@ from tests.app.dispatch.sample_action import ACTIONS
 from tests.app.dispatch.worker import WorkerSpec, main
 from tests.connectors.ssh.sshd import until
 from tests.support.deadlines import scaled
+from tests.support.processors import make_processor
 from tests.support.program import FORKS
 
 ALICE, BOB = Account("T1", "alice"), Account("T1", "bob")
@@ -123,7 +123,7 @@ class DispatchHarness:
         """Create a pending request and return its ID."""
         who = OpenDirectory().who(ALICE)
         with self.task.reached(cluster) as known:
-            processor = CommandProcessor({known.name: known}, ACTIONS, self.task.rules)
+            processor = make_processor({known.name: known}, ACTIONS, self.task.rules)
             answer = processor.process(f"{action} --cluster {cluster}", who)
         assert answer.proposal is not None, answer
         id_ = f"{self._name}-{next(self._numbers)}"

@@ -19,8 +19,8 @@ from sqlalchemy import Engine
 from bot.app import server
 from bot.app.factories.approvals import ApprovalServices, build_approval_services
 from bot.app.postgres_dispatcher import PostgresDispatcher
+from bot.commands.cluster import Cluster
 from bot.commands.policy import Rule
-from bot.commands.processor import Cluster, CommandProcessor
 from bot.config.loader import Config, parse
 from bot.core.i18n import UserError
 from bot.core.names import ClusterName
@@ -33,6 +33,7 @@ from bot.store import SqlInbox
 from tests.app.dispatch.directory import OpenDirectory
 from tests.app.dispatch.nodes import FileNodes
 from tests.app.dispatch.sample_action import ACTIONS
+from tests.support.processors import make_processor
 
 LOOK_S = 0.05
 
@@ -97,9 +98,13 @@ def main(task: WorkerSpec, pipe: Connection) -> None:
 
 def build_services(task: WorkerSpec, engine: Engine, reached: Sequence[Cluster]) -> ApprovalServices:
     clusters = {cluster.name: cluster for cluster in reached}
-    processor = CommandProcessor(clusters, ACTIONS, task.rules)
     services = build_approval_services(
-        task.config, engine, clusters, processor, cast("SlackDirectory", OpenDirectory()), origin=None
+        task.config,
+        engine,
+        clusters,
+        lambda history: make_processor(clusters, ACTIONS, task.rules, history=history),
+        cast("SlackDirectory", OpenDirectory()),
+        origin=None,
     )
     return replace(services, dispatcher=_with_short_intervals(task, services.dispatcher))
 

@@ -7,7 +7,7 @@ import pytest
 
 from bot.cluster.backups.status import BackupTasks
 from bot.cluster.pve.vzdump_jobs import VzdumpJobs
-from bot.commands.processor import Cluster, CommandProcessor
+from bot.commands.cluster import Cluster
 from bot.commands.syntax.parser import parse
 from bot.connectors.ssh import messages
 from bot.connectors.ssh.cache import ReadCache
@@ -15,6 +15,7 @@ from bot.core.action import BackupExemptions
 from bot.services.monitoring import snapshot
 from tests.support.backup_site import DAY, HOUR, Site, job
 from tests.support.in_process import ACTIONS, run, ssh_failure
+from tests.support.processors import make_processor
 
 OLD = {"pbs": [(100, "qemu", 3 * DAY)]}
 REFUSED = ssh_failure(messages.SUDO_REFUSED, "pve01", error="no")
@@ -87,8 +88,8 @@ def test_only_evidence_resolves_an_issue(changes, persists):
 
 def test_change_never_uses_the_cache():
     cluster = Cluster("lab", Site(), cache=Background(Site()).cache)
-    processor = CommandProcessor({cluster.name: cluster}, ACTIONS)
-    caches = [processor._collector(cluster, parse(line, ACTIONS)).cache for line in ("backups", "reboot pve01")]
+    processor = make_processor({cluster.name: cluster}, ACTIONS)
+    caches = [processor._collectors.build(cluster, parse(line, ACTIONS)).cache for line in ("backups", "reboot pve01")]
     assert caches == [cluster.cache, None]
 
 

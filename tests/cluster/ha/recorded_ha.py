@@ -13,7 +13,6 @@ from bot.cluster.ha.config import HaResources, HaRules
 from bot.cluster.ha.requests import WaitForHa
 from bot.cluster.ha.status import Ha, Lrms
 from bot.cluster.operations.ha_effects import _read_requests
-from bot.commands.processor import CommandProcessor
 from bot.core.action import CommandResult
 from bot.core.plan import Host
 from bot.demo.cluster.model import pmxcfs
@@ -24,6 +23,7 @@ from bot.demo.cluster.simulated import SimulatedCluster
 from bot.demo.cluster.workloads import _NFS, STORAGE
 from tests.support.builders import ALICE
 from tests.support.in_process import OPT_IN_RULES
+from tests.support.processors import make_processor
 from tests.support.simulated_nodes import SimulatedNodes
 
 _actions = cache(load_actions)
@@ -101,7 +101,7 @@ def build_processor(case, outputs=None, **cluster_fields):
     nodes.outputs = _ha_files(case) | (outputs or {})
     executor = SimpleNamespace(host=lambda node: Host(f"root@{node}:22", "SHA256:key"))
     cluster = replace(nodes.as_cluster(), executor=executor, **cluster_fields)
-    return CommandProcessor({cluster.name: cluster}, _actions(), OPT_IN_RULES)
+    return make_processor({cluster.name: cluster}, _actions(), OPT_IN_RULES)
 
 
 def ask(case):

@@ -9,7 +9,7 @@ import pytest
 
 from bot.cluster.pve.tasks.history import TaskHistory
 from bot.cluster.task_records.evidence import SCOPE_PREFIX, TaskMarkers
-from bot.commands.processor import Cluster
+from bot.commands.cluster import Cluster
 from bot.core.action import CommandResult, NodeUnreachableError
 from bot.core.i18n import verbatim
 from bot.core.step_ticket import unit_name

@@ -8,7 +8,7 @@ import pytest
 
 from bot.approvals.request import Progress, State, StepRun
 from bot.cluster.changes.power import confirm_off_step, power_off_step
-from bot.commands.processor import Cluster, CommandProcessor
+from bot.commands.cluster import Cluster
 from bot.core.action import CommandResult, NodeUnreachableError, Step
 from bot.core.bmc import BmcError, BmcUnconfirmedError, Power
 from bot.core.i18n import verbatim
@@ -23,6 +23,7 @@ from tests.actions.recover.helpers import DEAD, Site, sample_site
 from tests.services.test_return_power_on import plain_site, wire
 from tests.support import in_process
 from tests.support.fake_bmcs import TIMEOUT, FakeBmcs, bmc_of
+from tests.support.processors import make_processor
 from tests.support.runner_harness import die, runner_env
 
 pytestmark = pytest.mark.integration
@@ -64,7 +65,7 @@ class Frozen:
         self.harness, self.site, self.skipped_s = harness, sample_site(), 0
         self.bmcs = FakeBmcs({DEAD: Power.ON}, on_switch=self.switch)
         cluster = Cluster(ClusterName("a"), self.site, frozenset({"C1"}), executor=Executor(self.site), bmcs=self.bmcs)
-        self.processor = CommandProcessor({cluster.name: cluster}, in_process.ACTIONS, in_process.OPT_IN_RULES)
+        self.processor = make_processor({cluster.name: cluster}, in_process.ACTIONS, in_process.OPT_IN_RULES)
         harness.requests = SqlRequestRepository(harness.engine, self.now_us)
         harness.workflow = lambda: self.processor
         harness.line = line

@@ -196,7 +196,7 @@ def test_a_reset_that_comes_too_late_says_how_to_start_the_guest():
     reset = scenario.run(scenario.forced)
     assert_state(reset, State.SUPERSEDED)
     assert "guest start 200" in reset.why.render("en")
-    rechecked = scenario.bot.bot.runner.workflow.replan(reset.plan, reset.requirements).plan
+    rechecked = scenario.bot.bot.runner.workflow.replanner.replan(reset.plan, reset.requirements).plan
     assert [finding.code for finding in rechecked.findings if finding.blocks] == ["guest.reset-too-late"]
 
 

@@ -5,7 +5,8 @@ from dataclasses import replace
 import pytest
 
 from bot.approvals.request import State, Trigger
-from bot.commands.processor import CommandProcessor
+from bot.commands.plans.builder import PlanBuilder
+from bot.commands.plans.replanner import Replanner
 from bot.demo.cluster.model import pmxcfs
 from bot.store import SqlLedger
 from tests.actions.guest.test_backup import Site
@@ -24,19 +25,19 @@ def site(engine):
 @pytest.fixture
 def rechecks(monkeypatch):
     """Record the rechecked commands. `before` and `after` hold what happens around the next recheck."""
-    replan = CommandProcessor.replan
+    replan = Replanner.replan
     log = {"lines": [], "before": [], "after": []}
 
-    def recorded(processor, plan, requirements):
+    def recorded(replanner, plan, requirements):
         log["lines"].append(plan.line)
         while log["before"]:
             log["before"].pop()()
-        result = replan(processor, plan, requirements)
+        result = replan(replanner, plan, requirements)
         while log["after"]:
             log["after"].pop()()
         return result
 
-    monkeypatch.setattr(CommandProcessor, "replan", recorded)
+    monkeypatch.setattr(Replanner, "replan", recorded)
     return log
 
 
@@ -77,9 +78,9 @@ def test_run_between_recheck_and_claim_causes_a_new_recheck(site, rechecks):
 
 
 def test_plan_of_an_earlier_release_runs_and_holds_the_cluster(site, monkeypatch):
-    build = CommandProcessor._build_plan
+    build = PlanBuilder.build
     with monkeypatch.context() as earlier_release:
-        earlier_release.setattr(CommandProcessor, "_build_plan", lambda *args: replace(build(*args), claims=None))
+        earlier_release.setattr(PlanBuilder, "build", lambda *args: replace(build(*args), claims=None))
         old = site.confirm("guest start 103")
     new, attempts = site.confirm("guest snapshot 200"), []
     site.nodes.before_step = lambda _ticket: attempts.append(site.new_bot().runner.run(new))

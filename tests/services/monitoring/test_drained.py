@@ -1,11 +1,9 @@
 """`status`, `diagnose` and the health watch name a node that was left drained, but not one whose run is open."""
 
 from dataclasses import replace
-from types import SimpleNamespace
 
 import pytest
 
-from bot.app.factories.approvals import with_local_handlers
 from bot.approvals.request import State, Trigger
 from bot.cluster.health import changes
 from bot.cluster.health.overview import check_overview
@@ -17,6 +15,7 @@ from bot.core.action import PerNode, Severity
 from bot.core.rollout import caveats_of
 from bot.services.monitoring import snapshot
 from bot.services.monitoring.open_runs import status_with_runs
+from bot.services.request_history import StoredRequestHistory
 from bot.store import SqlRequestRepository
 from bot.store.db.engine import write_tx
 from bot.store.repositories.requests import insert_request
@@ -25,6 +24,7 @@ from tests.services.monitoring.test_health_monitor import MonitorHarness
 from tests.store.conftest import now_us
 from tests.store.sample_requests import apply_triggers
 from tests.support.builders import make_request
+from tests.support.processors import make_processor
 from tests.support.simulated_nodes import SimulatedNodes
 
 pytestmark = pytest.mark.integration
@@ -54,7 +54,10 @@ def start_request(engine, day, plan):
         insert_request(connection, make_request(made=plan, id="abc-1", cluster="pve-prod"), ("C1",), now_us())
     requests = SqlRequestRepository(engine, now_us)
     apply_triggers(requests, "abc-1", Trigger.APPROVE, Trigger.CLAIM)
-    day.processor = with_local_handlers(day.processor, SimpleNamespace(requests=requests, answer=None), None)
+    processor = day.processor
+    day.processor = make_processor(
+        processor.clusters, processor.actions, processor.rules, history=StoredRequestHistory(requests)
+    )
     return requests
 
 

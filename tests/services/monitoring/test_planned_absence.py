@@ -4,11 +4,9 @@ import time
 from dataclasses import replace
 from functools import cache
 from itertools import takewhile
-from types import SimpleNamespace
 
 import pytest
 
-from bot.app.factories.approvals import with_local_handlers
 from bot.approvals.request import Trigger
 from bot.cluster.health.nodes import absence
 from bot.commands.reads.gather import FactCollector
@@ -18,6 +16,7 @@ from bot.core.units import SECOND_US
 from bot.demo.cluster.handlers import ceph
 from bot.services.monitoring import snapshot
 from bot.services.monitoring.open_runs import find_planned_outage
+from bot.services.request_history import StoredRequestHistory
 from bot.store import SqlSnapshotRepository
 from bot.store.db.engine import write_tx
 from bot.store.repositories.requests import insert_request
@@ -26,6 +25,7 @@ from tests.services.monitoring.test_health_monitor import PROD
 from tests.services.monitoring.test_run_effects import OUTAGE, WatchedRun
 from tests.store.sample_requests import apply_triggers
 from tests.support.builders import make_request
+from tests.support.processors import make_processor
 from tests.support.simulated_nodes import SimulatedNodes
 
 pytestmark = pytest.mark.integration
@@ -55,7 +55,10 @@ def power_off(engine, line, *nodes, until=None, end=Trigger.SUCCEED):
         run.end(end)
     for node in nodes:
         day.cluster.power(node, "off")
-    day.processor = with_local_handlers(day.processor, SimpleNamespace(requests=run.requests, answer=None), None)
+    processor = day.processor
+    day.processor = make_processor(
+        processor.clusters, processor.actions, processor.rules, history=StoredRequestHistory(run.requests)
+    )
     return day, run
 
 

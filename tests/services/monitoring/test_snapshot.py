@@ -10,7 +10,6 @@ import pytest
 
 from bot.cluster.health import registry
 from bot.cluster.links.state import LinkStats
-from bot.commands.processor import CommandProcessor
 from bot.commands.reads.gather import FactCollector
 from bot.core.action import CommandResult, NodeUnreachableError, PerNode, RemoteCommand, Severity
 from bot.core.i18n import verbatim
@@ -29,6 +28,7 @@ from bot.services.monitoring.snapshot import (
 )
 from tests.app.test_audit_coverage import ACTIONS, ALICE
 from tests.support.healthy_cluster import THREE, HealthyNodes
+from tests.support.processors import make_processor
 from tests.support.simulated_nodes import SimulatedNodes
 
 DAY_US = 24 * 3600 * 1_000_000
@@ -46,7 +46,7 @@ def issue_keys(cluster: SimulatedCluster) -> set[str]:
 
 def test_snapshot_verdicts_match_commands() -> None:
     cluster = SimulatedNodes(SimulatedCluster()).as_cluster()
-    processor, health = CommandProcessor({cluster.name: cluster}, ACTIONS), snapshot_of(SimulatedCluster())
+    processor, health = make_processor({cluster.name: cluster}, ACTIONS), snapshot_of(SimulatedCluster())
     for line in (STATUS, LINKS, CERTS):
         report = processor.process(line, ALICE).report
         assert report is not None

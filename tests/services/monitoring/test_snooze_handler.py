@@ -12,7 +12,6 @@ from sqlalchemy import Engine
 from bot.app.factories.approvals import with_snoozes
 from bot.app.factories.base import all_actions
 from bot.commands.policy import Rule
-from bot.commands.processor import CommandProcessor
 from bot.commands.replies.help import with_help
 from bot.commands.result import Response
 from bot.core.action import Report, Risk, Severity
@@ -26,6 +25,7 @@ from bot.services.monitoring.snooze_actions import Duration, Reason
 from bot.services.monitoring.snoozes import SNOOZE, Snooze, command_for, is_snoozed
 from bot.store import SqlLedger, SqlSnoozeRepository
 from tests.conftest import NOON_US
+from tests.support.processors import make_processor
 from tests.support.simulated_nodes import SimulatedNodes
 
 ACTIONS = with_help(all_actions())
@@ -46,7 +46,7 @@ class Site:
     at_us: int = NOON_US + SECOND_US
 
     def run(self, line: str, who: User = ALICE) -> Response:
-        processor = CommandProcessor({PROD: SimulatedNodes(self.cluster).as_cluster()}, ACTIONS, self.rules)
+        processor = make_processor({PROD: SimulatedNodes(self.cluster).as_cluster()}, ACTIONS, self.rules)
         return with_snoozes(processor, self.engine, lambda: self.at_us, config=None).process(line, who)
 
     def report(self, line: str) -> Report:

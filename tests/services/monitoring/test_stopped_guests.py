@@ -10,7 +10,6 @@ from bot.app.factories.approvals import with_snoozes
 from bot.cluster.health.declaration import Observed
 from bot.cluster.pve.guests.sightings import GuestSightings
 from bot.commands.policy import Rule
-from bot.commands.processor import CommandProcessor
 from bot.core.action import Risk, Severity
 from bot.core.i18n import verbatim
 from bot.core.units import MINUTE_US
@@ -28,6 +27,7 @@ from bot.store import SqlLedger, SqlSnoozeRepository
 from tests.actions.guest.test_commands import EditedNodes
 from tests.services.monitoring.test_health_monitor import PROD, MonitorHarness
 from tests.services.monitoring.test_snooze_handler import ACTIONS, ALICE, BOB
+from tests.support.processors import make_processor
 from tests.support.simulated_nodes import SimulatedNodes
 
 pytestmark = pytest.mark.integration
@@ -55,7 +55,7 @@ class Watch(MonitorHarness):
         return replace(monitor, clusters=clusters, rules=self.rules, end_dismissals=partial(end_guest_dismissals, rows))
 
     def run(self, line, user=ALICE):
-        processor = CommandProcessor({PROD: SimulatedNodes(self.cluster).as_cluster()}, ACTIONS, self.rules)
+        processor = make_processor({PROD: SimulatedNodes(self.cluster).as_cluster()}, ACTIONS, self.rules)
         return with_snoozes(processor, self.engine, self.now_us, config=None).process(line, user)
 
     def write(self, **fields):

@@ -6,7 +6,7 @@ import pytest
 
 from bot.cluster.pve.tasks.activity import RecentTasks
 from bot.cluster.pve.tasks.history import DIRECTORY
-from bot.commands.processor import Cluster
+from bot.commands.cluster import Cluster
 from bot.core.action import Severity
 from tests.cluster.health.storage.test_zfs_data_errors import recorded, tank
 from tests.cluster.health.test_registry import ZFS

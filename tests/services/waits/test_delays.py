@@ -5,8 +5,8 @@ import pytest
 from bot.approvals.messages import InteractionType
 from bot.approvals.queue import MAX_ORDINARY_RUNS
 from bot.approvals.request import State, Trigger
+from bot.commands.plans.replanner import Replanner
 from bot.commands.policy import Rule
-from bot.commands.processor import CommandProcessor
 from bot.core.events import EventType
 from bot.core.i18n import UserError, verbatim
 from bot.core.units import MINUTE_US
@@ -107,7 +107,7 @@ def test_outage_is_named_once_on_the_card_and_at_the_expiry(site, outage):
 def test_request_runs_after_a_failed_attempt_whose_exception_stays_private(site, monkeypatch):
     waiter = site.approved(WAITER)
     with monkeypatch.context() as patch:
-        patch.setattr(CommandProcessor, "replan", lambda *_: {}["secret"])
+        patch.setattr(Replanner, "replan", lambda *_: {}["secret"])
         with pytest.raises(KeyError):
             site.bot.runner.run(waiter)
     assert "Internal error" in site.text(waiter)

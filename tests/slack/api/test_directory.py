@@ -13,7 +13,6 @@ from bot.actions import load_actions
 from bot.approvals.messages import InboundCommand
 from bot.approvals.requirements import ANYONE, ApprovalRequirements, ApproverQuota
 from bot.commands.policy import Rule
-from bot.commands.processor import CommandProcessor
 from bot.commands.replies.help import with_help
 from bot.core.i18n import UserError
 from bot.core.identity import Account, MembershipStatus
@@ -27,6 +26,7 @@ from bot.slack.api.settings import Group
 from tests.conftest import NOON_US
 from tests.slack.bot_helpers import settings_of
 from tests.support.command_handlers import read_only_handler
+from tests.support.processors import make_processor
 
 ALICE, BOB, CAROL = (Account(TEAM, user) for user in ("U0ALICE", "U0BOB", "U0CAROL"))
 ANN = Account(TEAM, "U0ANN")
@@ -53,7 +53,7 @@ class DirectoryHarness:
 
     def asks(self, account: Account, *rules: Rule, line: str = "help") -> HandledCommand:
         handler = read_only_handler(
-            CommandProcessor({}, with_help(load_actions()), rules), self.directory, lambda: self.at_us
+            make_processor({}, with_help(load_actions()), rules), self.directory, lambda: self.at_us
         )
         return handler.handle(InboundCommand("k", line, account, "slack", self.at_us, "C0OPS"))
 

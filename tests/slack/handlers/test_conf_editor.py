@@ -18,7 +18,7 @@ from bot.actions import load_actions
 from bot.actions.corosync.conf_change import ReplaceArgs
 from bot.approvals.messages import InboundCommand
 from bot.cluster.conf.packed import MAX_CONF_LENGTH
-from bot.commands.processor import Cluster, CommandProcessor
+from bot.commands.cluster import Cluster
 from bot.commands.replies.help import with_help
 from bot.commands.syntax.parser import parse
 from bot.core.identity import Account, MembershipStatus, User
@@ -34,6 +34,7 @@ from tests.demo.slack.helpers import BUTTON, Person, call, sim, until
 from tests.slack.bot_helpers import app_on, attached, delivered, running_bot
 from tests.slack.harness import RunningListeners
 from tests.support.healthy_cluster import HealthyNodes
+from tests.support.processors import make_processor
 
 ACTIONS = with_help(load_actions())
 NAME = ClusterName("pve-lab")
@@ -53,7 +54,7 @@ class EditorHarness:
     async def open(self) -> AsyncIterator[None]:
         app = app_on(self.slack)
         receiver = CommandReceiver(InboxRecorder(self.inbox, lambda: None, self.threads), now_us)
-        processor = CommandProcessor({NAME: Cluster(NAME, self.nodes, frozenset({"C0OPS"}))}, ACTIONS)
+        processor = make_processor({NAME: Cluster(NAME, self.nodes, frozenset({"C0OPS"}))}, ACTIONS)
         editor = ConfEditor(app, receiver, processor, self.who)
         register_editor_handlers(editor)
         register_command_handlers(app, receiver, editor.on_command)

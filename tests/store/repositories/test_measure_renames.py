@@ -6,7 +6,7 @@ from types import SimpleNamespace
 import pytest
 
 from bot.cluster.measures import OpenMeasures, Origin, PowerOff
-from bot.commands.processor import Cluster
+from bot.commands.cluster import Cluster
 from bot.core.plan import Host
 from bot.services.clock import now_us
 from bot.services.measures.cluster_records import ClusterRecords

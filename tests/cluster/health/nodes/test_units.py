@@ -10,7 +10,7 @@ from bot.cluster.host.unit_faults import UnitFaults
 from bot.cluster.operations.rollout.soak import health_baseline
 from bot.cluster.pve.pools import ZfsPools
 from bot.cluster.pveceph.health import CephStatus
-from bot.commands.processor import Cluster
+from bot.commands.cluster import Cluster
 from bot.core.action import Severity
 from bot.core.names import ClusterName
 from bot.demo.cluster.model.layout import Layout

@@ -1,0 +1,44 @@
+"""Build the health monitor for the watch and for `overview`. This module imports nothing of Slack."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from functools import partial
+
+from bot import store
+from bot.approvals.repository import RequestRepository
+from bot.commands.cluster import Cluster
+from bot.commands.policy import Rule
+from bot.core.names import ClusterName, NodeName
+from bot.services.measures.cluster_records import ClusterRecords
+from bot.services.monitoring.health_monitor import HealthMonitor, IncidentNotifier, WatchSettings
+from bot.services.request_history import StoredRequestHistory
+from bot.services.task_dismissals import end_guest_dismissals, with_dismissals
+
+
+def build_monitor(
+    clusters: Mapping[ClusterName, Cluster],
+    rules: Sequence[Rule],
+    requests: RequestRepository,
+    snapshots: store.SqlSnapshotRepository,
+    *,
+    watched: Mapping[ClusterName, WatchSettings],
+    notify: IncidentNotifier,
+    heartbeats: Mapping[ClusterName, Callable[[], Mapping[NodeName, int]]],
+) -> HealthMonitor:
+    """Build a monitor that sees the same open measures, runs and dismissals as commands do."""
+    snoozes = store.SqlSnoozeRepository(snapshots.engine, snapshots.now_us)
+    with_history = StoredRequestHistory(requests).attach(clusters)
+    return HealthMonitor(
+        with_dismissals(with_history, snoozes),
+        watched,
+        snapshots,
+        requests,
+        notify,
+        snapshots.now_us,
+        rules=rules,
+        snoozes=snoozes.active,
+        heartbeats=heartbeats,
+        hosts_of=ClusterRecords(requests, clusters).hosts_of,
+        end_dismissals=partial(end_guest_dismissals, snoozes),
+    )

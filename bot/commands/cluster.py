@@ -1,0 +1,88 @@
+"""A configured cluster, and the connections to it."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, field
+
+from bot.cluster.pve.web_interface import WebInterface
+from bot.cluster.work import NO_WORK, Work
+from bot.commands.reads.gather import (
+    BACKGROUND,
+    ApiReader,
+    BmcClient,
+    FactCollector,
+    LoadedMeasures,
+    NodeReader,
+    SlowReader,
+    StepExecutor,
+)
+from bot.core.action import BackupExemptions
+from bot.core.i18n import Text, UserError
+from bot.core.names import ClusterName, NodeName
+
+_READ_ONLY = Text("Cluster {cluster} is read-only")
+
+
+@dataclass(frozen=True)
+class Cluster:
+    """A configured cluster and the connections to it.
+
+    Attributes:
+        channels: The Slack channels in which this cluster is the default.
+        api: An optional second way to check whether a node is alive.
+        executor: The step executor; None if the cluster is read-only.
+        secrets: References, by name, to the secrets that steps may read from stdin.
+        is_default: Whether it is the default in all other channels.
+        beside: External hosts that `nodes` and `executor` can also reach.
+        hosts: The SSH host of each node, which users may type instead of its name.
+        protected_guests: The VMIDs of guests that must never be stopped.
+        cache: The slow reads that commands and the health watch share.
+        bmcs: The nodes' BMCs, if any is configured.
+        load_measures: Loads the record of its open measures.
+        load_dismissals: Loads who dismissed which failed tasks and stopped guests.
+        load_work: Loads the bot's own runs in it.
+        web_url: The address of its web interface, if one is configured.
+    """
+
+    name: ClusterName
+    nodes: NodeReader
+    channels: frozenset[str] = frozenset()
+    api: ApiReader | None = None
+    executor: StepExecutor | None = None
+    secrets: Mapping[str, str] = field(default_factory=dict)
+    is_default: bool = False
+    beside: tuple[NodeName, ...] = ()
+    hosts: Mapping[str, str] = field(default_factory=dict)
+    protected_guests: frozenset[int] = frozenset()
+    backup_exemptions: BackupExemptions = field(default_factory=BackupExemptions)
+    cache: SlowReader | None = None
+    bmcs: BmcClient | None = None
+    load_measures: Callable[[], LoadedMeasures] | None = None
+    load_dismissals: Callable[[], Mapping[str, Text]] = field(default=dict, kw_only=True)
+    load_work: Callable[[int | None], Work] = field(default=lambda _read_us: NO_WORK, kw_only=True)
+    web_url: str = field(default="", kw_only=True)
+
+    @property
+    def web_interface(self) -> WebInterface:
+        return WebInterface(self.name, {node: self.hosts.get(node, node) for node in self.nodes.names}, self.web_url)
+
+    def background_collector(self) -> FactCollector:
+        """Return a collector for the health watch, which starts slow reads but never waits for them."""
+        return FactCollector(
+            self.nodes,
+            protected=self.protected_guests,
+            backup_exemptions=self.backup_exemptions,
+            cache=self.cache,
+            cache_policy=BACKGROUND,
+            bmcs=self.bmcs,
+            load_measures=self.load_measures,
+            load_dismissals=self.load_dismissals,
+            load_work=self.load_work,
+        )
+
+    def require_executor(self) -> StepExecutor:
+        """Return the step executor. Raise `UserError` if the cluster is read-only."""
+        if self.executor is None:
+            raise UserError(_READ_ONLY.format(cluster=self.name))
+        return self.executor

@@ -1,0 +1,95 @@
+"""Decide which cluster a command is meant for, and name it where a reply would be ambiguous."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, replace
+
+from bot.approvals.requirements import NO_ACCESS
+from bot.commands import policy
+from bot.commands.cluster import Cluster
+from bot.commands.syntax.resolver import KnownNames
+from bot.core.action import Finding
+from bot.core.enrollment import for_cluster
+from bot.core.i18n import Text, UserError
+from bot.core.identity import User
+from bot.core.names import ClusterName
+
+WHICH_CLUSTER = Text("Which cluster? Add --cluster with one of: {known}")
+_NO_SUCH_CLUSTER = Text("Unknown cluster “{name}”. Configured clusters: {known}")
+_NO_CHANNEL = Text("Cluster {cluster} has no channel for approvals. Add one to its `channels` in the config.")
+
+
+@dataclass(frozen=True)
+class ClusterChooser:
+    """Chooses among the configured clusters."""
+
+    clusters: Mapping[ClusterName, Cluster]
+    rules: Sequence[policy.Rule]
+
+    def find(self, name: ClusterName | None, channel: str | None) -> ClusterName | None:
+        """Return the named cluster, else the channel's, else the default, else the only one."""
+        if name is not None:
+            return name if name in self.clusters else None
+        candidates = self._list_candidates(channel)
+        return candidates[0] if len(candidates) == 1 else None
+
+    def choose(self, name: ClusterName | None, channel: str | None, user: User) -> Cluster:
+        """Return the cluster that `find` selects.
+
+        Raises:
+            UserError: The name is unknown or the choice is ambiguous. It lists only the user's own clusters.
+        """
+        chosen = self.find(name, channel)
+        if chosen:
+            return self.clusters[chosen]
+
+        candidates = self._list_candidates(channel) if name is None else list(self.clusters)
+        visible = [candidate for candidate in candidates if policy.has_any_access(user, candidate, self.rules)]
+        if self.clusters and not visible:
+            raise UserError(NO_ACCESS)
+        message = WHICH_CLUSTER if name is None else _NO_SUCH_CLUSTER
+        raise UserError(message.format(name=name, known=", ".join(visible)))
+
+    def _list_candidates(self, channel: str | None) -> list[ClusterName]:
+        of_channel = [name for name, cluster in self.clusters.items() if channel in cluster.channels]
+        if of_channel:
+            return of_channel
+        defaults = [name for name, cluster in self.clusters.items() if cluster.is_default]
+        return defaults or list(self.clusters)
+
+    def known_names(self, channel: str | None) -> KnownNames:
+        """Return the names of the clusters and nodes, with the channel's cluster as the default."""
+        hosts = {}
+        for name, cluster in self.clusters.items():
+            hosts[name] = {node: cluster.hosts.get(node, "") for node in cluster.nodes.names}
+        return KnownNames(hosts, self.find(None, channel))
+
+    def choose_channel(self, cluster_name: str, preferred: str | None) -> str:
+        """Choose the channel for a request's card. One without a cluster may go to the channel of any.
+
+        Raises:
+            UserError: The cluster has no channel.
+        """
+        channels: set[str] = set()
+        for name, cluster in self.clusters.items():
+            if not cluster_name or name == cluster_name:
+                channels |= cluster.channels
+        if not channels:
+            raise UserError(_NO_CHANNEL.format(cluster=cluster_name))
+        if preferred is not None and preferred in channels:
+            return preferred
+        return min(channels)
+
+    def name_in_text(self, text: Text, cluster: ClusterName | None) -> Text:
+        """Complete the text's `init` commands, which need the cluster's name if there are several."""
+        if cluster and len(self.clusters) > 1:
+            return for_cluster(text, cluster)
+        return text
+
+    def name_in_fixes(self, findings: Iterable[Finding], cluster: ClusterName | None) -> tuple[Finding, ...]:
+        completed = []
+        for finding in findings:
+            fix = self.name_in_text(finding.fix, cluster) if finding.fix else None
+            completed.append(replace(finding, fix=fix))
+        return tuple(completed)

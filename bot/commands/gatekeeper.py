@@ -1,0 +1,112 @@
+"""Admit or refuse a command: by the policy, and by whether the setup allows changes at all."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass
+
+from bot.approvals.requirements import (
+    ApprovalRequirements,
+    ReadOnlyRequirements,
+    RedeclaredRequirements,
+    UnsecuredRequirements,
+)
+from bot.commands import policy
+from bot.commands.plans import planner, routine
+from bot.commands.syntax import parser
+from bot.commands.syntax.parser import Command
+from bot.core.action import Action
+from bot.core.i18n import Text, UserError
+from bot.core.identity import MembershipStatus, User
+from bot.core.names import ClusterName
+from bot.core.plan import Plan
+from bot.core.secure_setup import SecureSetup
+
+_IN_THE_SHELL = frozenset({MembershipStatus.OPERATOR, MembershipStatus.UNMAPPED})
+_NO_REQUESTERS = Text(
+    "“{action}” is refused until a policy names who may request it. Reads and --dry-run still work. {fix}",
+    code="policy.no-requesters",
+)
+_NO_AUDIT_KEY = Text(
+    "Changes are refused until the audit log has a key, because approvals could be forged without one. "
+    "Reads and --dry-run still work. {fix}",
+    code="policy.no-audit-key",
+)
+
+
+@dataclass(frozen=True)
+class Gatekeeper:
+    """Applies one configuration's rules.
+
+    Attributes:
+        local_actions: The actions that are answered from the bot's own data, and so change no cluster.
+        is_read_only: Whether every change to a cluster is refused.
+    """
+
+    actions: Mapping[str, Action]
+    rules: Sequence[policy.Rule]
+    local_actions: Collection[str]
+    is_read_only: bool
+    setup: SecureSetup
+
+    def changes_cluster(self, command: Command) -> bool:
+        return command.verb.change is not None and command.action.name not in self.local_actions
+
+    def authorize(self, user: User, command: Command, cluster: ClusterName | None) -> None:
+        """Raise `UserError` unless the user may issue the command. `cluster` is None if it is not yet chosen."""
+        is_change = self.changes_cluster(command)
+        if is_change and not command.dry_run:
+            self._require_working_setup(user, command, cluster)
+
+        if is_change and self.is_read_only and user.standing in _IN_THE_SHELL:
+            # A trial without Slack has no operators, and a shell user holds the bot's key anyway.
+            policy.authorize_as_read(user, command, cluster, self.rules)
+        else:
+            policy.authorize(user, command, cluster, self.rules)
+
+    def may_run(self, user: User, line: str, cluster: ClusterName) -> bool:
+        try:
+            self.authorize(user, parser.parse(line, self.actions), cluster)
+        except UserError:
+            return False
+        return True
+
+    def current_requirements(self, approved: Plan, command: Command) -> ApprovalRequirements:
+        """Return the plan's requirements today. Their type says if the configuration no longer lets it run."""
+        current = requirements_of(approved, command, self.rules)
+        change = command.verb.change
+        if change and change.declaration != approved.preconditions.get("declaration", ""):
+            return RedeclaredRequirements(**vars(current))
+        if not approved.cluster:
+            return current
+        if self.is_read_only:
+            return ReadOnlyRequirements(**vars(current))
+        if self._find_setup_gap(command, cluster_of(approved)):
+            return UnsecuredRequirements(**vars(current))
+        return current
+
+    def _require_working_setup(self, user: User, command: Command, cluster: ClusterName | None) -> None:
+        if self.is_read_only and user.standing in policy.ALLOWED_STATUSES:
+            raise UserError(planner.READ_ONLY_SETUP)
+        if user.standing is MembershipStatus.UNMAPPED:
+            return  # the policy refuses them, with better advice
+        gap = self._find_setup_gap(command, cluster)
+        if gap:
+            policy.require_access(user, command, cluster, self.rules)  # nobody else learns about the setup
+            raise UserError(gap)
+
+    def _find_setup_gap(self, command: Command, cluster: ClusterName | None) -> Text | None:
+        if policy.lacks_requesters(command, cluster, self.rules):
+            return _NO_REQUESTERS.format(action=command.action.name, fix=self.setup.fix)
+        if not self.setup.has_audit_key:
+            return _NO_AUDIT_KEY.format(fix=self.setup.fix)
+        return None
+
+
+def requirements_of(plan: Plan, command: Command, rules: Sequence[policy.Rule]) -> ApprovalRequirements:
+    """Return what the rules require for a plan, which records whether it is routine."""
+    return policy.requirements_for(command, cluster_of(plan), rules, is_routine=routine.is_routine(plan))
+
+
+def cluster_of(plan: Plan) -> ClusterName | None:
+    return ClusterName(plan.cluster) if plan.cluster else None

@@ -1,0 +1,71 @@
+"""Set up the collector that gathers one command's facts."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from dataclasses import dataclass
+from functools import partial
+from typing import Any
+
+from bot.cluster.operations.outage.record import POWERED_OFF_KEY
+from bot.commands.cluster import Cluster
+from bot.commands.reads.gather import FactCollector
+from bot.commands.request_history import RequestHistory
+from bot.commands.syntax.parser import Command
+from bot.core.action import ROOT_PASSWORD, Json
+from bot.core.names import ClusterName
+from bot.core.plan import Plan
+
+
+@dataclass(frozen=True)
+class Observation:
+    """Gathered facts, with the cluster and collector they came from."""
+
+    cluster: Cluster
+    collector: FactCollector
+    facts: Any
+
+
+@dataclass(frozen=True)
+class CollectorFactory:
+    """Gives each collector what the configuration and the bot's earlier requests say about its cluster."""
+
+    cluster_names: Collection[ClusterName]
+    history: RequestHistory
+
+    def build(self, cluster: Cluster, command: Command, approved: Plan | None = None) -> FactCollector:
+        """Return a new collector. `approved` is the command's plan, once it has run."""
+        other_clusters = tuple(name for name in self.cluster_names if name != cluster.name)
+        is_for_change = command.verb.change is not None
+        return FactCollector(
+            cluster.nodes,
+            cluster.api,
+            command.verb.on(command.args),
+            cluster.beside,
+            other_clusters,
+            approved=approved.preconditions if approved else {},
+            protected=cluster.protected_guests,
+            missing_secrets=frozenset({ROOT_PASSWORD}).difference(cluster.secrets),
+            backup_exemptions=cluster.backup_exemptions,
+            cache=None if is_for_change else cluster.cache,  # a plan never rests on a cached read
+            outage=partial(self._load_outage, cluster, command),
+            bmcs=cluster.bmcs,
+            load_measures=cluster.load_measures,
+            load_dismissals=cluster.load_dismissals,
+            load_work=cluster.load_work,
+            is_for_change=is_for_change,
+        )
+
+    def _load_outage(self, cluster: Cluster, command: Command) -> dict[str, Json]:
+        outage: dict[str, Json] = {}
+        request = self.history.find_outage(cluster.name)
+        if request:
+            outage.update(request.plan.preconditions, request=request.id)
+        if cluster.bmcs and getattr(command.verb.facts, "POWERS_ON", False):
+            outage[POWERED_OFF_KEY] = self.history.find_power_offs(cluster.name)
+        return outage
+
+
+def gather_facts(collector: FactCollector, command: Command) -> Any:
+    """Read the facts that the subcommand declares, with its follow-up reads."""
+    return collector.gather(command.verb.facts, partial(command.verb.followup_reads, command.args))
