@@ -131,8 +131,10 @@ class TimedProxy:
     part: object
     watch: Stopwatch
 
-    def __getattr__(self, name: str) -> Callable[..., object]:
-        method: Callable[..., object] = getattr(self.part, name)
+    def __getattr__(self, name: str) -> Any:
+        method = getattr(self.part, name)
+        if name in {"replanner", "reporter"}:
+            return TimedProxy(method, self.watch)
 
         def timed(*words: object, **named: object) -> object:
             with self.watch.timing(name):
