@@ -6,9 +6,9 @@ from collections.abc import Sequence
 
 from bot.approvals.labels import STATE_LABELS, is_done_with_warning
 from bot.approvals.request import NEVER_RAN, Progress, Request, State, StepRun, Transition, Trigger
-from bot.core import stored_sentences
 from bot.core.action import Finding, Severity
 from bot.core.i18n import Text
+from bot.core.legacy import sentences
 from bot.core.rollout import PREPARATION_KEY, EarlierChild
 from bot.core.run_result import RunResult, find_worst, worst_level
 
@@ -82,7 +82,7 @@ def transition_for_soak(child: Request, why: Text, trigger: Trigger = Trigger.FA
 
 def failed_soak(parent: Request, child: Request) -> bool:
     """Return whether `transition_for_soak` ended the rollout at this child. A stored reason has no code to test."""
-    return stored_sentences.SOAK_NOT_PASSED.matches(parent.why, _SOAK_NOT_PASSED.format(node=node_of(child)))
+    return sentences.SOAK_NOT_PASSED.matches(parent.why, _SOAK_NOT_PASSED.format(node=node_of(child)))
 
 
 def transition_for_lapsed_approval(children: Sequence[Request], why: Text) -> Transition:

@@ -9,8 +9,8 @@ from typing import ClassVar, Self
 
 from bot.core.action import Step
 from bot.core.i18n import Text, UserError
+from bot.core.legacy.sentences import POWER_UNCHANGED
 from bot.core.names import NodeName
-from bot.core.stored_sentences import POWER_UNCHANGED
 
 WAKE_ON_LAN = ("pvenode", "wakeonlan")
 NODE_OFF = Text("The BMC reports that {node} is off")

@@ -10,6 +10,8 @@ from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from typing import Any
 
+from bot.core.legacy.later_keys import CLAIMS_KEYS, omit_unset
+
 
 class ClaimType(StrEnum):
     """The type of a change, which decides what its claims are compared with."""
@@ -132,13 +134,10 @@ class Claims:
             "arrivals": [[node, vmid] for node, vmid in sorted(self.arrivals)],
             "resources": sorted(self.resources),
             "steps": [{**vars(step), "related": sorted(step.related)} for step in self.steps],
+            "memory": [{**vars(use)} for use in self.memory],
+            "pools": sorted(self.pools),
         }
-        # The plans of 0.10.0 lack these keys, and must keep their hashes.
-        if self.memory:
-            document["memory"] = [{**vars(use)} for use in self.memory]
-        if self.pools:
-            document["pools"] = sorted(self.pools)
-        return document
+        return omit_unset(document, CLAIMS_KEYS)
 
     @classmethod
     def from_json(cls, document: dict[str, Any]) -> Claims:

@@ -114,7 +114,7 @@ class Text:
                 yield from value.parts()
 
     def is_from(self, message: Text) -> bool:
-        """Return whether this is `message`, with at least its values. For stored text, see `stored_sentences`."""
+        """Return whether this is `message`, with at least its values. For stored text, see `legacy.sentences`."""
         return self.en == message.en and message.values.items() <= self.values.items()
 
     def includes(self, message: Text) -> bool:

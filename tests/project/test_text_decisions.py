@@ -1,6 +1,6 @@
 """No decision depends on the wording of a message.
 
-Use a finding's code, a value, or `Text.is_from`. For text in stored data, see bot/core/stored_sentences.py.
+Use a finding's code, a value, or `Text.is_from`. For text in stored data, see bot/core/legacy/sentences.py.
 The scan follows a wording through the variables of one function, but not into another. Grouping equal texts is allowed.
 """
 
@@ -22,10 +22,10 @@ CONVERSIONS = {"lower", "upper", "casefold", "strip", "lstrip", "rstrip", "repla
 # By reason, the functions that may look at a wording, each with the number of places in which it does.
 ALLOWED = {
     "implements the matching": {
-        "core/stored_sentences.py:matches": 1,
-        "core/stored_sentences.py:occurs_in": 1,
-        "services/overview/findings.py:is_standalone": 1,
-        "core/stored_sentences.py:starts": 1,
+        "core/legacy/sentences.py:matches": 1,
+        "core/legacy/sentences.py:occurs_in": 1,
+        "core/legacy/sentences.py:without_user_id": 1,
+        "core/legacy/sentences.py:starts": 1,
         "core/i18n.py:__post_init__": 1,
         "core/i18n.py:is_from": 1,
     },
@@ -37,7 +37,6 @@ ALLOWED = {
         "slack/outbound/notices.py:_direct_reports": 1,
         "slack/views/request_summary.py:requester_rows": 1,
         "slack/views/request_summary.py:render_diff": 1,
-        "slack/views/request_summary.py:summarize_outcome": 1,
         "slack/views/button_labels.py:_lead_with_target": 1,
         "slack/views/brief.py:_evidence_lines": 2,
     },

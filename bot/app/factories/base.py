@@ -56,6 +56,7 @@ from bot.core.declared_command import RUN_ACTION, policy_name
 from bot.core.hardware_id import HardwareId
 from bot.core.i18n import Text, UserError, verbatim
 from bot.core.identity import User, channel_group
+from bot.core.legacy.later_keys import omit_unset_settings
 from bot.core.names import ClusterName, NodeName
 from bot.ledger.config_events import FlatConfig, flatten
 from bot.ledger.query import Scope
@@ -341,20 +342,7 @@ def audit_settings(config: Config, flow: CommandProcessor) -> AuditSettings:
 
 def config_snapshot(config: Config) -> FlatConfig:
     """Flatten the configuration into keys and values. Secrets appear only as references."""
-    tables = config.model_dump(exclude={"folder"})
-    if not config.read_only:
-        del tables["read_only"]
-    if not config.slack.proxy:
-        del tables["slack"]["proxy"]
-    if config.break_glass and not config.break_glass.window_min:
-        del tables["break_glass"]["window_min"]
-    for cluster in tables["clusters"].values():
-        if not cluster["workspace_reads"]:
-            del cluster["workspace_reads"]
-    for rule in tables["policy"]:
-        for key in ("approvals_except", "self_confirm_routine"):
-            if not rule[key]:  # older releases lack the key, and an upgrade is no policy change
-                del rule[key]
+    tables = omit_unset_settings(config.model_dump(exclude={"folder"}))
     for name, command in config.commands.items():  # keep the boundaries of arguments and the order of parameters
         parameters = {key: table.model_dump(exclude_unset=True) for key, table in command.parameters.items()}
         tables["commands"][name].update(

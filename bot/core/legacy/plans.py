@@ -8,6 +8,8 @@ from dataclasses import replace
 from bot.core.action import Action
 from bot.core.plan import Plan
 
+_BOOT_OVERWRITES = frozenset({"power.failback-overwrites", "replication.overwrites-on-return"})
+
 
 def actions_for_line(plan: Plan, actions: Mapping[str, Action]) -> Mapping[str, Action]:
     """Return the actions under which the plan's command line means what it did when it was typed.
@@ -19,3 +21,11 @@ def actions_for_line(plan: Plan, actions: Mapping[str, Action]) -> Mapping[str, 
     power = actions["power"]
     only_on = tuple(subcommand for subcommand in power.subcommands if subcommand.name == "on")
     return {"power": replace(power, subcommands=only_on)}
+
+
+def overwrites_without_accept(plan: Plan) -> bool:
+    """Return whether a `return` warned that the node's boot overwrites newer disks.
+
+    Up to 0.10.0, approving that warning gave the disks up, without `--accept`.
+    """
+    return any(finding.code in _BOOT_OVERWRITES for finding in plan.findings)

@@ -16,6 +16,7 @@ from bot.core.action import NOT_YET, NodeUnreachableError, ParseError, Step
 from bot.core.backoff import backoff_s
 from bot.core.bmc import NODE_OFF
 from bot.core.i18n import Language, Text, UserError, replace_surrogates
+from bot.core.legacy.sentences import STEP_UNREADABLE
 from bot.core.names import ClusterName, Secret
 from bot.core.redact import redact, redact_log
 from bot.core.silence import is_silence
@@ -28,7 +29,6 @@ from bot.core.step_ticket import (
     interpret_status,
     ticket_id,
 )
-from bot.core.stored_sentences import STEP_UNREADABLE
 from bot.core.units import SECOND_US
 from bot.services.execution.silent_node import NodeOffError, PowerWatch, StopGate, expects_power_off
 from bot.services.execution.stopping import RunStoppedError, StopCheck, read_unless_stopped

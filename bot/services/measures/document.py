@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import json
 from collections.abc import Mapping
-from dataclasses import asdict, dataclass, field, is_dataclass, replace
-from types import UnionType
-from typing import Any, get_args, get_origin
+from dataclasses import asdict, dataclass, field, replace
+from typing import Any
+
+import msgspec
 
 from bot.cluster.measures import NO_MEASURES, OpenMeasures
 from bot.cluster.operations.measures.observation import Baseline
+from bot.core.i18n import UserError
 from bot.core.introspect import field_types
 
 
@@ -69,28 +71,18 @@ def _take_fields(kind: type, values: dict[str, Any], damaged: list[str]) -> dict
     for name, field_type in field_types(kind).items():
         if name in values:
             try:
-                readable[name] = _convert(field_type, values.pop(name))
-            except TypeError:
+                readable[name] = msgspec.convert(values.pop(name), field_type, dec_hook=_convert_name)
+            except msgspec.ValidationError:
                 damaged.append(name)
     return readable
 
 
-def _convert(kind: Any, value: Any) -> Any:
-    """Build the annotated type from JSON, ignoring unknown keys. Raise `TypeError` if the value does not fit."""
-    if kind in {int, bool}:
-        return _require(kind, value)
-    container = get_origin(kind)
-    if container is UnionType:
-        return None if value is None else _convert(get_args(kind)[0], value)
-    if container is tuple:
-        item_type = get_args(kind)[0]
-        return tuple(_convert(item_type, item) for item in _require(list, value))
-    if container is Mapping:
-        return {key: _convert(get_args(kind)[1], item) for key, item in _require(dict, value).items()}
-    if isinstance(kind, type) and is_dataclass(kind):
-        types = field_types(kind)
-        return kind(**{name: _convert(types[name], value[name]) for name in _require(dict, value) if name in types})
-    return _require(str, value)
+def _convert_name(kind: type, name: object) -> object:
+    """Build a subclass of `str`, such as `NodeName`. msgspec reports these errors as a `ValidationError`."""
+    try:
+        return kind(_require(str, name))
+    except UserError as error:
+        raise ValueError(name) from error
 
 
 def _require(kind: type, value: Any) -> Any:

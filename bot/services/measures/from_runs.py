@@ -24,6 +24,7 @@ from bot.cluster.operations.outage.record import OUTAGE_KEY
 from bot.core import overrides
 from bot.core.action import Step
 from bot.core.bmc import BmcCommand, Power, was_not_needed
+from bot.core.legacy.plans import overwrites_without_accept
 from bot.core.names import NodeName
 from bot.core.plan import Plan
 from bot.core.units import MINUTE_US
@@ -33,7 +34,6 @@ IN_DOUBT = frozenset({Progress.STARTED, Progress.UNKNOWN})
 OPENING_ACTIONS = frozenset({"expected", "power", "poweroff", "recover", "replication", "return"})
 _AFTER_SILENCE_US = 3 * MINUTE_US
 _SYNC_OVERWRITES = "replication.overwrites-newer-data"
-_BOOT_OVERWRITES = frozenset({"power.failback-overwrites", "replication.overwrites-on-return"})
 _SEES_NODE_RUN = frozenset({"poweroff", "power", "reboot", "recover", "remove", "return", "update"})
 
 
@@ -171,13 +171,13 @@ def _gives_up(request: Request, disk: NewerDisk) -> bool:
 
 
 def _return_gives_up(plan: Plan, disk: NewerDisk) -> bool:
-    """Go by the card, not the command line: up to 0.10.0, a plain `return` overwrote the disks too."""
+    """Go by the card that people approved, not by the command line."""
     codes = {finding.code for finding in plan.findings}
     synced: Any = plan.preconditions.get(JOBS_KEY, ())
     if _SYNC_OVERWRITES in codes and any(job.startswith(f"{disk.guest}-") for job in synced):
         return True
     accepted = {finding.code for finding in plan.findings if finding.override == overrides.REPLICATION}
-    return bool(accepted - {_SYNC_OVERWRITES} or codes & _BOOT_OVERWRITES)
+    return bool(accepted - {_SYNC_OVERWRITES}) or overwrites_without_accept(plan)
 
 
 def _apply_command(measures: OpenMeasures, request: Request, run: StepRun, origin: Origin) -> OpenMeasures:

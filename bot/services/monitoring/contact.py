@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import Any
 
 
 @dataclass(frozen=True)
@@ -59,11 +58,3 @@ class Contact:
     def held_silence(self) -> Silence | None:
         silence = self.open_silence
         return silence if silence and silence.is_held else None
-
-
-def decode_contact(document: dict[str, Any]) -> Contact:
-    names = {key: tuple(document.get(key, ())) for key in ("hosts", "absent")}
-    silence = document.get("silence")
-    drops = document.get("drops")
-    decoded = {"silence": silence and Silence(**silence), "drops": drops and Drops(**drops)}
-    return Contact(**{**document, **names, **decoded})

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable
 from dataclasses import dataclass, field
-from typing import Any
 
 from bot.cluster.backups.status import BackupState, BackupStatusFacts
 from bot.cluster.health.facts import Facts
@@ -146,15 +145,3 @@ def _count_sound_backups(facts: BackupStatusFacts, guest_count: int) -> dict[str
     elif facts.jobs and not facts.unreadable:
         states.update(status.state for status in facts.statuses if not status.guest.is_template)
     return {state.name.lower(): states[state] for state in (BackupState.OK, BackupState.PENDING, BackupState.EXEMPT)}
-
-
-def decode_figures(document: dict[str, Any] | None) -> Figures:
-    """Return empty figures for the snapshot of an earlier release."""
-    if not document:
-        return Figures()
-    nodes = []
-    for node in document["nodes"]:
-        usage = node["usage"] and NodeUsage(**node["usage"])
-        storage = node["storage"] and _StorageFigures(**node["storage"])
-        nodes.append(NodeFigures(node["name"], node["is_online"], node["responds"], usage, node["guests"], storage))
-    return Figures(tuple(nodes), document["backups"], document["guest_names"], document.get("sound_backups", {}))

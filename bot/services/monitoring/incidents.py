@@ -7,6 +7,8 @@ from collections.abc import Callable, Collection, Iterator, Mapping
 from dataclasses import asdict, dataclass, field, replace
 from typing import Any
 
+import msgspec
+
 from bot.approvals.repository import BOT
 from bot.cluster.health.corosync.membership import MARGIN
 from bot.cluster.health.declaration import OFF, Resolution
@@ -14,9 +16,10 @@ from bot.cluster.health.open_measures import RECOVERY
 from bot.core.action import Json, Severity
 from bot.core.events import Event, EventType
 from bot.core.i18n import Text, join_texts
+from bot.core.legacy.monitoring import upgrade_impact, upgrade_state
 from bot.core.plan import Plan
 from bot.core.units import MINUTE_US
-from bot.services.monitoring.contact import Contact, decode_contact
+from bot.services.monitoring.contact import Contact
 from bot.services.monitoring.guest_faults import Fault, Faults
 from bot.services.monitoring.resolution import cleared_guests, describe_resolution
 from bot.services.monitoring.run_effects import predicts_no_margin
@@ -81,7 +84,7 @@ class NodeImpact:
     Attributes:
         offers_recover: Whether plain `recover` is offered. It refuses a node that `is_on` according to its BMC.
         offers_fence: Whether `recover --fence` is offered instead.
-        command: The offered command with its options. It is empty in an impact that an older version stored.
+        command: The offered command with its options.
         guests_down: How many of its guests should run and do not.
         risks_data: Whether `text` tells of lost or outdated disks.
         outlook: The names of the guests that are down, by what brings them back.
@@ -97,11 +100,6 @@ class NodeImpact:
     guests_down: int = field(default=0, kw_only=True)
     risks_data: bool = field(default=False, kw_only=True)
     outlook: Mapping[str, list[str]] = field(default_factory=dict, kw_only=True, hash=False)
-
-    @property
-    def recover_command(self) -> str:
-        fence = " --fence" if self.offers_fence else ""
-        return self.command or f"recover {self.node}{fence}"
 
 
 @dataclass(frozen=True)
@@ -169,7 +167,6 @@ class FailureSeries:
         longest_us: The length of the longest recurrence that is over.
         posts: The time of each recent message about the problem, by its timestamp in Slack.
         announced: What those messages reported: each issue's key with its severity, code, guests and parts.
-        closed_alert: Unused. Version 0.8.0 stored here what is now in `MonitorState.closed_alerts`.
     """
 
     node: str
@@ -181,7 +178,6 @@ class FailureSeries:
     longest_us: int = 0
     posts: Mapping[str, int] = field(default_factory=dict)
     announced: tuple[str, ...] = ()
-    closed_alert: Incident | None = None
     about: str = field(default="", kw_only=True)
 
 
@@ -230,17 +226,15 @@ class MonitorState:
 
 
 def decode_state(text: str) -> MonitorState:
-    document = json.loads(text) if text else {}
-    failures = document.get("failures", ())
-    closed = [*document.get("closed_alerts", ()), *filter(None, (series["closed_alert"] for series in failures))]
-    document["closed_alerts"] = tuple(map(_decode_incident, closed))
-    document["failures"] = tuple(map(_decode_series, failures))
-    document["contact"] = decode_contact(document.get("contact", {}))
-    document["shutdowns"] = tuple(Shutdown(**entry) for entry in document.get("shutdowns", ()))
-    keys = {name: tuple(document.get(name, ())) for name in ("missed", "meant", "running_guests")}
-    return MonitorState(
-        **{**document, **keys, "incidents": tuple(map(_decode_incident, document.get("incidents", ())))}
-    )
+    document = upgrade_state(json.loads(text) if text else {})
+    for key in ("incidents", "closed_alerts"):
+        document[key] = tuple(map(_decode_incident, document.get(key, ())))
+    for key in ("missed", "meant", "running_guests"):
+        document[key] = tuple(document.get(key, ()))
+    document["failures"] = msgspec.convert(document["failures"], tuple[FailureSeries, ...])
+    document["contact"] = msgspec.convert(document.get("contact", {}), Contact)
+    document["shutdowns"] = msgspec.convert(document.get("shutdowns", ()), tuple[Shutdown, ...])
+    return MonitorState(**document)
 
 
 def expected_issues(plans: Collection[Plan]) -> frozenset[str]:
@@ -574,21 +568,14 @@ def rank(level: Severity) -> int:
 
 def _decode_entry(document: dict[str, Any]) -> IncidentEntry:
     note, resolution, power = document.get("note"), document.get("resolution"), document.get("power")
-    if power and power["faults"] is not None:
-        power = {**power, "faults": tuple(power["faults"])}
     decoded = {
         "trouble": decode_issue(document["trouble"]),
         "note": note and Text(**note),
         "resolution": resolution and Resolution(Text(**resolution["text"]), resolution["is_healthy"]),
-        "power": power and ShownPower(**power),
+        "power": power and msgspec.convert(power, ShownPower),
         "cleared": tuple(document.get("cleared", ())),
     }
     return IncidentEntry(**{**document, **decoded})
-
-
-def _decode_series(document: dict[str, Any]) -> FailureSeries:
-    decoded: dict[str, Any] = {"announced": tuple(document["announced"]), "closed_alert": None}
-    return FailureSeries(**{**document, **decoded})
 
 
 def _decode_incident(document: dict[str, Any]) -> Incident:
@@ -597,7 +584,7 @@ def _decode_incident(document: dict[str, Any]) -> Incident:
     lines = tuple(map(_decode_entry, document["lines"]))
     ids = {name: tuple(document.get(name, ())) for name in ("mentions", "earlier", "retired", "newer_disks")}
     impacts = tuple(
-        NodeImpact(**{**impact, "text": impact["text"] and Text(**impact["text"])})
+        NodeImpact(**{**upgrade_impact(impact), "text": impact["text"] and Text(**impact["text"])})
         for impact in document.get("impacts", ())
     )
     return Incident(**{**document, **ids, "lines": lines, "verdict": Text(**document["verdict"]), "impacts": impacts})

@@ -159,7 +159,7 @@ def _offer_fence(line: IncidentEntry, impacts: Sequence[NodeImpact]) -> Incident
     command = "" if issue.command.startswith("recover ") else issue.command
     for impact in impacts:
         if impact.offers_fence and impact.node == issue.subjects[0]:
-            command = impact.recover_command
+            command = impact.command
     return replace(line, trouble=replace(issue, command=command))
 
 

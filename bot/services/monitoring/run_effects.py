@@ -18,8 +18,8 @@ from bot.cluster.operations.reboot import phases
 from bot.commands.syntax.parser import parse
 from bot.core.action import Step
 from bot.core.bmc import powered_on
+from bot.core.legacy.sentences import REBOOT_PHASE, RECOVERY_PHASE
 from bot.core.plan import Plan
-from bot.core.stored_sentences import REBOOT_PHASE, RECOVERY_PHASE
 from bot.core.units import SECOND_US
 from bot.services.monitoring.snapshot import HealthIssue, HealthSnapshot
 

@@ -9,6 +9,8 @@ from functools import cached_property
 from itertools import product
 from typing import Any
 
+import msgspec
+
 from bot.actions import status
 from bot.actions.certs import status as certs
 from bot.actions.links import status as links
@@ -45,11 +47,12 @@ from bot.cluster.quorum.votes import failure_tolerance
 from bot.commands.replies.log_advice import logs_for_finding
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, NoArgs, PerNode, Severity, Subject
 from bot.core.i18n import Text, join_texts, literal
+from bot.core.legacy.monitoring import upgrade_verdict
 from bot.core.names import NodeName
 from bot.core.times.clock_times import with_clock_times
 from bot.core.units import SECOND_US
 from bot.services.monitoring import open_runs
-from bot.services.monitoring.figures import Figures, build_figures, decode_figures
+from bot.services.monitoring.figures import Figures, build_figures
 from bot.services.monitoring.guest_faults import Fault, Faults, faults_of
 from bot.services.monitoring.planned_outage import is_planned_state
 
@@ -273,14 +276,7 @@ class HealthSnapshot:
 
 def decode_snapshot(text: str) -> HealthSnapshot:
     document = json.loads(text)
-    verdicts = {
-        line: Verdict(
-            Severity(verdict["level"]),
-            Text(**verdict["text"]),
-            summary=verdict.get("summary") and Text(**verdict["summary"]),
-        )
-        for line, verdict in document["verdicts"].items()
-    }
+    verdicts = {line: _decode_verdict(verdict) for line, verdict in document["verdicts"].items()}
     issues = tuple(decode_issue(issue) for issue in document["troubles"])
     return HealthSnapshot(
         document["at_us"],
@@ -290,11 +286,15 @@ def decode_snapshot(text: str) -> HealthSnapshot:
         tuple(document.get("unchecked", ())),
         document.get("ceph_restart_effects", {}),
         unchecked_guests=tuple(document.get("unchecked_guests", ())),
-        figures=decode_figures(document.get("figures")),
-        quiet_faults=tuple(
-            Verdict(Severity(fault["level"]), Text(**fault["text"])) for fault in document.get("quiet_faults", ())
-        ),
+        figures=msgspec.convert(document.get("figures", {}), Figures),
+        quiet_faults=tuple(map(_decode_verdict, document.get("quiet_faults", ()))),
     )
+
+
+def _decode_verdict(stored: dict[str, Any]) -> Verdict:
+    document = upgrade_verdict(stored)
+    summary = Text(**document["summary"]) if document.get("summary") else None
+    return Verdict(Severity(document["level"]), Text(**document["text"]), summary=summary)
 
 
 def decode_issue(document: dict[str, Any]) -> HealthIssue:
@@ -302,7 +302,7 @@ def decode_issue(document: dict[str, Any]) -> HealthIssue:
     stored = document.get("subject")
     subject = stored and Subject(**{**stored, "nodes": tuple(stored["nodes"]), "guests": tuple(stored["guests"])})
     level, text = Severity(document["level"]), Text(**document["text"])
-    faults = tuple(Fault(**{**fault, "task_nodes": tuple(fault["task_nodes"])}) for fault in document.get("faults", ()))
+    faults = msgspec.convert(document.get("faults", ()), tuple[Fault, ...])
     return HealthIssue(**{**document, "level": level, "text": text, "fix": fix, "subject": subject, "faults": faults})
 
 

@@ -11,6 +11,7 @@ from bot.approvals.messages import OutboundMessage
 from bot.core.action import Json, Severity
 from bot.core.events import Event
 from bot.core.i18n import Text, join_texts, verbatim
+from bot.core.legacy.monitoring import upgrade_issue_code
 from bot.core.names import abbreviate
 from bot.core.times.parsing import format_timestamp
 from bot.services.monitoring.snapshot import WATCHED, HealthIssue
@@ -127,9 +128,9 @@ def name_targets(snoozes: Sequence[Snooze]) -> Text:
 
 
 def code_of(issue: HealthIssue) -> str:
-    """Return the issue's finding code. One stored by an older release may have none, and gets a code of its kind."""
+    """Return the finding code by which commands name the issue."""
     codes = [code for code, (kind, _names) in WATCHED.items() if kind == issue.kind]
-    return codes[0] if codes and issue.text.code not in codes else issue.text.code
+    return upgrade_issue_code(issue.code, codes)
 
 
 def command_for(kind: str, issues: Collection[HealthIssue], duration: str | None = None) -> str:

@@ -7,7 +7,6 @@ from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
 from bot.actions import backups as backups_action
-from bot.actions.status import STANDALONE
 from bot.actions.updates.status import SOME_PENDING, SOME_REBOOTS, SOME_UNKNOWN
 from bot.approvals.request import State
 from bot.cluster.backups.status import BackupState
@@ -18,12 +17,19 @@ from bot.cluster.health.headlines import states
 from bot.cluster.impact.outlook import describe_outlook
 from bot.cluster.task_records.interruptions import INTERRUPTED
 from bot.commands.rollout.status import STARTS, label_state, scheduled_start_us
-from bot.core import stored_sentences
 from bot.core.action import Finding, Severity
 from bot.core.i18n import Text, join_texts, literal, per_language
 from bot.core.names import truncate
 from bot.core.times.parsing import TIMESTAMP_PATTERN, format_timestamp
-from bot.services.monitoring.snapshot import CERTS, LINKS, SILENT_KINDS, STATUS, HealthIssue, HealthSnapshot
+from bot.services.monitoring.snapshot import (
+    CERTS,
+    LINKS,
+    SILENT_KINDS,
+    STATUS,
+    HealthIssue,
+    HealthSnapshot,
+    is_standalone_verdict,
+)
 from bot.services.monitoring.snoozes import note_for
 from bot.services.overview.down_guests import list_stranded
 from bot.services.overview.faults import Fault, link_faults
@@ -72,8 +78,7 @@ def is_single_host(state: OverviewState) -> bool:
 def is_standalone(state: OverviewState) -> bool:
     if state.snapshot is None:
         return False
-    verdict = state.snapshot.verdicts[STATUS].state
-    return verdict.code == STANDALONE.code or verdict.render("en") == stored_sentences.STANDALONE
+    return is_standalone_verdict(state.snapshot.verdicts[STATUS].state)
 
 
 def _check_health(state: OverviewState, snapshot: HealthSnapshot) -> list[Finding]:

@@ -6,6 +6,8 @@ import json
 from dataclasses import asdict, dataclass, field, replace
 from typing import Protocol
 
+import msgspec
+
 from bot.cluster.health import failed_tasks
 from bot.cluster.health.declaration import with_reads
 from bot.cluster.health.guests import interrupted as interrupted_guests
@@ -103,10 +105,8 @@ def load_hourly_facts(repository: HourlyFactRepository, now_us: int) -> dict[str
 
 def _decode(at_us: int, text: str) -> HourlyFacts:
     try:
-        document = json.loads(text)
-        down = DownGuests(**document.get("down", {}))
-        return HourlyFacts(**{**document, "at_us": at_us, "tasks_read": tuple(document["tasks_read"]), "down": down})
-    except (ValueError, TypeError, KeyError):  # they cover no node, so they are read again
+        return replace(msgspec.convert(json.loads(text), HourlyFacts), at_us=at_us)
+    except (ValueError, msgspec.ValidationError):  # they cover no node, so they are read again
         return HourlyFacts(at_us)
 
 

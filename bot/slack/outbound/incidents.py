@@ -26,8 +26,8 @@ from bot.core.action import Finding, Severity
 from bot.core.attachments import NavButton
 from bot.core.bmc import Power
 from bot.core.i18n import Language, Text, UserError
+from bot.core.legacy.sentences import FENCING_ADVICE, POWER_ON_ADVICE
 from bot.core.names import abbreviate
-from bot.core.stored_sentences import FENCING_ADVICE, POWER_ON_ADVICE
 from bot.core.units import SECOND_US
 from bot.services.monitoring.health_monitor import MessageNotEditableError
 from bot.services.monitoring.incidents import Incident, IncidentEntry, NodeImpact
@@ -335,10 +335,10 @@ def _buttons(cluster: str, incident: Incident, ongoing: list[IncidentEntry]) -> 
 def _label_commands(incident: Incident, ongoing: list[IncidentEntry]) -> dict[str, Text]:
     dead = _dead_nodes(incident)[:DEAD_NODES_MAX]
     labels = _label_protection(incident)
-    labels |= {impact.recover_command: _FENCE.format(node=impact.node) for impact in dead if impact.offers_fence}
+    labels |= {impact.command: _FENCE.format(node=impact.node) for impact in dead if impact.offers_fence}
     if len(dead) == 1:
         labels[f"impact {dead[0].node}"] = IMPACT.format(node=dead[0].node)
-    labels |= {impact.recover_command: RECOVER.format(node=impact.node) for impact in dead if impact.offers_recover}
+    labels |= {impact.command: RECOVER.format(node=impact.node) for impact in dead if impact.offers_recover}
     issues = [line.trouble for line in ongoing]
     if dead:  # the room goes to the headline, and to the steps that end the outage or protect data
         issues[1:] = [issue for issue in issues[1:] if issue.kind in _URGENT_FIXES]

@@ -15,7 +15,8 @@ from bot.commands.plans.summary import StepGroup, describe_quorum, fold_findings
 from bot.commands.plans.whole_commands import format_calls, list_calls
 from bot.commands.rollout.format import describe_scope
 from bot.core.action import Cell, CodeBlock, Finding, Severity, Step
-from bot.core.i18n import Language, Text, per_language, verbatim
+from bot.core.i18n import Language, Text, verbatim
+from bot.core.legacy.sentences import without_user_id
 from bot.core.names import abbreviate
 from bot.core.plan import Plan
 from bot.slack.views import block_kit
@@ -82,7 +83,7 @@ CAUTIONS = frozenset(
         *_SKIPPED_NODES,
     }
 )
-_ACCOUNT = re.compile(r" \((?:[A-Z0-9]+/)+[UW][A-Z0-9]+\)")
+
 _LASTING_HAZARDS = frozenset({"remove.node-must-stay-off"})
 # Findings whose fix is only advice, which a crowded card leaves to the full plan. Other fixes may state a risk.
 OPTIONAL_ADVICE = frozenset(
@@ -116,11 +117,9 @@ def is_routine_alone(request: Request) -> bool:
 
 
 def summarize_outcome(request: Request) -> Text | None:
-    """Say why the request ended, without the user ID that releases up to 0.7.0 stored in that sentence."""
+    """Say why the request ended, without anyone's user ID."""
     outcome = describe_outcome(request)
-    if outcome is None or not _ACCOUNT.search(outcome.render("en")):
-        return outcome
-    return per_language(lambda language: _ACCOUNT.sub("", outcome.render(language), count=1))
+    return without_user_id(outcome) if outcome else None
 
 
 def render_risks(plan: Plan, language: Language, *, is_crowded: bool = False) -> list[Block]:

@@ -26,9 +26,9 @@ from bot.commands.rollout.status import label_state
 from bot.commands.syntax.tokenizer import tokenize
 from bot.core.action import ROLLOUT_OPTIONS, Cell, Finding, Report, Severity
 from bot.core.i18n import Text, join_texts, verbatim
+from bot.core.legacy.sentences import NODE_NOT_BACK
 from bot.core.rollout import NodeScope, Scope
 from bot.core.run_result import find_worst, worst_level
-from bot.core.stored_sentences import NODE_NOT_BACK
 from bot.core.times.parsing import format_iso_utc
 from bot.core.units import SECOND_US
 from bot.services.audit.timeline import format_elapsed

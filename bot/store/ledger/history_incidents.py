@@ -9,7 +9,7 @@ from dataclasses import replace
 from typing import Any
 
 from bot.core.i18n import Text, literal, verbatim
-from bot.core.stored_sentences import GUEST_LIST, NODE_IN_TEXT
+from bot.core.legacy.sentences import GUEST_LIST, NODE_IN_TEXT
 from bot.ledger.history import HistoryRow
 
 _NUMBERED = re.compile(r"(?:vm:|ct:)?([0-9]{3,9})(?:-[0-9]+)?")  # a VMID, HA resource or replication job

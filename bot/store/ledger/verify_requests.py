@@ -13,6 +13,7 @@ from sqlalchemy import Connection, Row, select
 from bot.approvals.request import STATE_EVENTS, TRANSITIONS, IllegalTransitionError, Progress, State
 from bot.core.claims import SHARED_TYPES
 from bot.core.events import EventType
+from bot.core.legacy import audit_events
 from bot.core.step_ticket import BACKGROUND_WAIT_NAME
 from bot.ledger.verify_audit import RolloutAudit
 from bot.store.db.tables import audit_blob, request, request_step, request_vote
@@ -94,12 +95,11 @@ class ReplayedRequest:
     def apply_step(self, progress: str | None, detail: Mapping[str, Any]) -> None:
         number, output = detail["step"], detail.get("output") or {}
         step = {"progress": progress, **_pick(detail, STEP_FIELDS)}
-        if "sha256" in output:  # earlier versions stored output only in the step's row
-            step["said"] = output["sha256"]
+        row_digest = audit_events.row_digest(output)
+        if row_digest is not None:
+            step["said"] = row_digest
         elif output:
-            # Before 0.10.0, a database failure could make the bot store a result twice, each with its own salt.
-            earlier = self.outputs.get(number)
-            copies = [*earlier["copies"], earlier["digest"]] if earlier else []
+            copies = audit_events.superseded_digests(self.outputs.get(number))
             self.outputs[number] = {"digest": str(output["digest"]), "bytes": output["bytes"], "copies": copies}
         self.steps[number] = {**self.steps.get(number, {}), **step}
 
@@ -177,8 +177,7 @@ def _is_row_missing(id_: str, replayed: ReplayedRequest, seen: set[str]) -> bool
 
 def _initial_fields(actor: str, detail: Mapping[str, Any]) -> dict[str, Any]:
     names = ("plan_hash", "demand", "person", "name", "channel", "reason", "ticket", "created_us", "approve_by_us")
-    # Earlier versions did not record later field updates, so initial values cannot be assumed for them.
-    new = INITIAL_REQUEST if "created_us" in detail else {}
+    new = INITIAL_REQUEST if audit_events.records_field_updates(detail) else {}
     link = {"parent_id": "", "position": 0, **_pick(detail, ("parent_id", "position"))}
     return {**new, **link, "requester": actor, "plan_text": _digest(detail["plan"]), **_pick(detail, names)}
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Any
 
+import msgspec
 import pytest
 
 from bot.actions.build.checks import ALREADY_COMPLETE
@@ -64,7 +65,7 @@ def test_draft_round_trips_and_other_versions_are_ignored() -> None:
     made = replace(draft(), page=Page.CHECKLIST, links=("10.0.0.0/24",))
     assert Draft.read(made.text) == made
     for strange in ("", "{}", "[]", made.text.replace("checklist", "seventh")):
-        with pytest.raises((ValueError, TypeError, KeyError)):
+        with pytest.raises(msgspec.DecodeError):
             Draft.read(strange)
 
 

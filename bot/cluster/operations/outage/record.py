@@ -10,13 +10,12 @@ from typing import Any, Self
 
 from bot.core.action import Json
 from bot.core.guest_label import guest_label
+from bot.core.legacy.later_keys import OUTAGE_KEYS, omit_unset
 from bot.core.names import NodeName
 
 OUTAGE_KEY = "outage"
 POWERED_OFF_KEY = "powered_off"  # in `OpenOutage`, for facts with `POWERS_ON`: the result of `find_power_offs`
 RECOVERED_KEY = "recovered"
-# Records of 0.4.0 lack these. They are stored only if set, so that a `return --all` approved then keeps its plan.
-_OPTIONAL = frozenset({"other_storages", "ceph_nodes", "ceph_storages", "stops_in_background", "kept_stopped"})
 
 
 @dataclass(frozen=True)
@@ -92,7 +91,7 @@ def _parse_guests(stored: Iterable[Mapping[str, Any]]) -> tuple[StoppedGuest, ..
 
 
 def _without_unused(items: Iterable[tuple[str, Any]]) -> dict[str, Any]:
-    return {key: value for key, value in items if value or key not in _OPTIONAL}
+    return omit_unset(dict(items), OUTAGE_KEYS)
 
 
 def _with_tuples(document: Mapping[str, Any]) -> dict[str, Any]:

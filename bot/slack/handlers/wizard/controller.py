@@ -8,6 +8,7 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 from typing import Any, Protocol
 
+import msgspec
 import structlog
 from slack_bolt.async_app import AsyncApp
 from slack_sdk.errors import SlackApiError
@@ -139,7 +140,7 @@ class Wizard:
             raise WizardRefusedError(refused.text) from None
         try:
             return Draft.read(self.drafts.get(account, cluster))
-        except (ValueError, TypeError, KeyError):
+        except msgspec.DecodeError:
             return None
 
     def save_draft(self, account: Account, draft: Draft) -> None:

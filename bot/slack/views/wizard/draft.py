@@ -9,6 +9,8 @@ from dataclasses import asdict, dataclass, replace
 from enum import StrEnum
 from typing import Any, Self
 
+import msgspec
+
 RECOMMENDED_LINKS = 2  # the wizard has inputs for links 0 and 1
 
 
@@ -88,12 +90,8 @@ class Draft:
 
     @classmethod
     def read(cls, text: str) -> Self:
-        """Parse a stored draft. Raise `ValueError`, `TypeError` or `KeyError` if its format is incompatible."""
-        document = json.loads(text)
-        networks = tuple(Network(**each) for each in document["offer"]["networks"])
-        offer = Inventory(document["offer"]["hosts"], networks, tuple(document["offer"]["silent"]))
-        chosen = {"hosts": tuple(document["hosts"]), "links": tuple(document["links"]), "page": Page(document["page"])}
-        return cls(**{**document, **chosen, "offer": offer})
+        """Parse a stored draft. Raise `msgspec.DecodeError` if its format is incompatible."""
+        return msgspec.json.decode(text, type=cls)
 
     def with_inventory(self, offer: Inventory) -> Draft:
         """Apply a fresh inventory. If a choice is no longer valid, go back to the page where it was made."""

@@ -6,9 +6,9 @@ from bot.approvals.rollout_outcomes import _SOAK_NOT_PASSED
 from bot.cluster.ha.checks import AWAIT_FENCING
 from bot.cluster.health.nodes.power import START_NODE
 from bot.cluster.operations.reboot import leftovers, phases
-from bot.core import stored_sentences as table
 from bot.core.bmc import NOT_NEEDED
 from bot.core.i18n import Text, join_texts, literal, verbatim
+from bot.core.legacy import sentences as table
 from bot.services.execution.step_monitor import POLL_FAILED
 
 CURRENT = {

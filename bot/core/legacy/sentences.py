@@ -10,7 +10,7 @@ import re
 from dataclasses import dataclass
 from string import Formatter
 
-from bot.core.i18n import Text
+from bot.core.i18n import Text, per_language
 from bot.core.suggestion import Suggestion
 
 
@@ -80,9 +80,6 @@ FENCING_ADVICE = _StoredSentence(
 # The advice for a node that is off and only needs power.
 POWER_ON_ADVICE = _StoredSentence(("To start it: /pve-cluster power on {node}",))
 
-# The headline in a health snapshot of 0.1.0. Later releases store its code.
-STANDALONE = "Not in a cluster: the nodes that answered stand alone"
-
 # How the events of incidents name the guests and nodes that their keys lack.
 _LIST_START = (
     r"\b(?:VMs?|[Gg]uests?|jobs?|(?:failed|verification|overdue) for|job covers"
@@ -91,3 +88,12 @@ _LIST_START = (
 _GUEST = r"[0-9]{3,9}(?:-[0-9]+)?\b(?: [\w(][^\s,;]*)?"  # with its name or node
 GUEST_LIST = re.compile(rf"(?:{_LIST_START}|\b(?:vm|ct):)({_GUEST}(?:, {_GUEST})*)((?: …)? \(\+[0-9]+\))?")
 NODE_IN_TEXT = re.compile(r"(?<=\bon )[\w-]+|(?<=\bfrom )[\w-]+|[\w-]+(?= was removed| is offline \()")
+
+_USER_ID = re.compile(r" \((?:[A-Z0-9]+/)+[UW][A-Z0-9]+\)")
+
+
+def without_user_id(outcome: Text) -> Text:
+    """Remove the Slack ID that releases up to 0.7.0 stored after a name, in the reason why a request ended."""
+    if not _USER_ID.search(outcome.render("en")):
+        return outcome
+    return per_language(lambda language: _USER_ID.sub("", outcome.render(language), count=1))
