@@ -18,7 +18,7 @@ from bot.cluster.conf.lint.engine import lint as flaws_of
 from bot.cluster.conf.lint.engine import worst_issue_severity
 from bot.cluster.conf.lint.report import issue_table, issue_to_json, summarize_issues
 from bot.cluster.conf.offline_edit import apply_settings
-from bot.config.user_files import is_utf16
+from bot.config.user_files import encoding_of
 from bot.core.action import ParseError, Report, Severity
 from bot.core.i18n import Text, UserError
 
@@ -84,7 +84,7 @@ def _read(file: Path) -> str:
         raise UserError(NOT_READ.format(file=file, why=error)) from None
     if len(content) > MAX_FILE_BYTES:
         raise UserError(TOO_LARGE.format(file=file))
-    if is_utf16(content):
+    if encoding_of(content).startswith("utf-16"):
         raise UserError(UTF16.format(file=file))
     # corosync allows any bytes in comments, so preserve invalid UTF-8.
     return content.decode(errors="surrogateescape")

@@ -128,7 +128,7 @@ def resolve_secret(reference: str, folder: Path) -> Secret:
     Lines of the form NAME=REFERENCE resolve to lines of NAME=SECRET.
 
     Raises:
-        ConfigError: The secret is missing or empty.
+        ConfigError: The secret is missing, empty or not valid text.
     """
     if NAMED_REFERENCES.fullmatch(reference):
         named = (line.partition("=") for line in reference.splitlines())
@@ -137,7 +137,9 @@ def resolve_secret(reference: str, folder: Path) -> Secret:
     places = {"file": folder, "credential": Path(os.environ.get("CREDENTIALS_DIRECTORY", CREDENTIALS))}
     try:
         value = os.environ[name] if kind == "env" else read_text(places[kind] / name)
-    except (KeyError, OSError, ValueError):  # ValueError: invalid UTF-8 or file name
+    except UnicodeDecodeError:
+        raise ConfigError((SECRET_NOT_UTF8.format(reference=reference),)) from None
+    except (KeyError, OSError, ValueError):  # ValueError: an invalid file name
         raise ConfigError((NO_SECRET.format(reference=reference),)) from None
     first = value.partition("\n")[0].removesuffix("\r")
     if not first.strip():
@@ -204,5 +206,6 @@ def secret_references(config: Config) -> Iterator[tuple[str, str]]:
 NO_FILE = Text("{path}: {why}")
 NOT_TOML = Text("{path} is not valid TOML: {why}")
 NO_SECRET = Text("{reference} is missing, empty or unreadable; set the secret or change the reference")
+SECRET_NOT_UTF8 = Text("{reference}: invalid text encoding. Save the file as UTF-8")
 NOT_UTF8 = Text("{path}, line {line}: invalid text encoding. Save the file as UTF-8")
 NOT_ASCII = Text("{error}. The character there is {character}; remove it or retype it in ASCII")

@@ -2,28 +2,22 @@
 
 from __future__ import annotations
 
-import codecs
+import json
 from io import BytesIO, TextIOWrapper
 from pathlib import Path
 
-from bot.core.i18n import Text
 
-BOM_NOT_ALLOWED = Text("the file starts with a byte-order mark (BOM); save it as UTF-8 without BOM")
+def encoding_of(content: bytes) -> str:
+    """Return the codec for a file: `utf-8`, `utf-8-sig`, or one for UTF-16 or UTF-32.
 
-
-def has_bom(content: bytes) -> bool:
-    return content.startswith(codecs.BOM_UTF8) or is_utf16(content)
-
-
-def is_utf16(content: bytes) -> bool:
-    return content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
+    Nothing in this call is specific to JSON. It goes by the first four bytes, and never guesses a code page,
+    which could silently change a password.
+    """
+    return json.detect_encoding(content)
 
 
 def read_text(path: Path, errors: str = "strict") -> str:
-    """Return the text without a byte-order mark and with Unix line endings. UTF-8 unless the mark says UTF-16.
-
-    Raises `OSError` or `UnicodeDecodeError`.
-    """
+    """Return the text without a byte-order mark and with Unix line endings. Raise `OSError` or `UnicodeDecodeError`."""
     content = path.read_bytes()
-    with TextIOWrapper(BytesIO(content), "utf-16" if is_utf16(content) else "utf-8-sig", errors) as text:
+    with TextIOWrapper(BytesIO(content), encoding_of(content), errors) as text:
         return text.read()

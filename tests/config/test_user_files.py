@@ -7,7 +7,6 @@ import pytest
 
 from bot.cli import conf
 from bot.config import loader
-from bot.config.user_files import BOM_NOT_ALLOWED
 from bot.connectors.ssh import host_keys, identities
 from bot.connectors.ssh.login import Login
 from bot.core.action import NodeUnreachableError
@@ -43,6 +42,20 @@ def test_a_legacy_encoding_is_refused_with_its_line(tmp_path: Path) -> None:
     assert error.value.text == loader.NOT_UTF8.format(path=path, line=2)
 
 
+@pytest.mark.parametrize("secret", ["x", "+/v8-token", "é", "密码", "ÿþ"])
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
+def test_a_short_secret_is_not_mistaken_for_another_encoding(tmp_path: Path, secret: str, encoding: str) -> None:
+    (tmp_path / "password").write_text(secret, encoding=encoding)
+    assert loader.resolve_secret("file:password", tmp_path).reveal() == secret
+
+
+def test_a_secret_in_a_legacy_encoding_is_refused_for_that(tmp_path: Path) -> None:
+    (tmp_path / "password").write_text("clé secrète\n", encoding="cp1252")
+    with pytest.raises(loader.ConfigError) as error:
+        loader.resolve_secret("file:password", tmp_path)
+    assert error.value.text == loader.SECRET_NOT_UTF8.format(reference="file:password")
+
+
 def test_a_utf16_corosync_conf_is_refused_for_its_encoding(tmp_path: Path) -> None:
     path = save_with_bom(tmp_path / "corosync.conf", "totem {\n}\n", "utf-16-le")
     with pytest.raises(UserError) as error:
@@ -72,4 +85,4 @@ def test_a_private_key_is_refused_for_its_byte_order_mark(tmp_path: Path, encodi
     paramiko.ECDSAKey.generate().write_private_key_file(str(path))
     with pytest.raises(NodeUnreachableError) as error:
         identities.load_identities(Login("pve01", 22, "root", save_with_bom(path, path.read_text(), encoding)))
-    assert error.value.text.values["error"] == BOM_NOT_ALLOWED
+    assert error.value.text.values["error"] == identities.BOM_NOT_ALLOWED

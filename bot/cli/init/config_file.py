@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import codecs
 import json
 import os
 import re
@@ -20,7 +19,7 @@ from bot.cli.init import files, template
 from bot.cli.init.prompts import tell
 from bot.config.loader import Config, parse
 from bot.config.schema import SshTable
-from bot.config.user_files import read_text
+from bot.config.user_files import encoding_of, read_text
 from bot.connectors.ssh.enrollment import DiscoveredNode
 from bot.core.i18n import Text, UserError
 
@@ -73,11 +72,9 @@ def edit(path: Path) -> Iterator[tomlkit.TOMLDocument]:
 
 
 def _encode_like(original: bytes, text: str) -> bytes:
-    marks = {codecs.BOM_UTF8: "utf-8", codecs.BOM_UTF16_LE: "utf-16-le", codecs.BOM_UTF16_BE: "utf-16-be"}
-    mark = next((mark for mark in marks if original.startswith(mark)), b"")
-    encoding = marks.get(mark, "utf-8")
+    encoding = encoding_of(original)
     newline = "\r\n" if "\r\n" in original.decode(encoding) else "\n"
-    return mark + text.replace("\n", newline).encode(encoding)
+    return text.replace("\n", newline).encode(encoding)
 
 
 def add_node(document: tomlkit.TOMLDocument, cluster: str, node: DiscoveredNode) -> None:

@@ -14,7 +14,7 @@ from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import ec, ed25519, rsa
 from paramiko.pkey import PublicBlob
 
-from bot.config.user_files import BOM_NOT_ALLOWED, has_bom, read_text
+from bot.config.user_files import encoding_of, read_text
 from bot.connectors.ssh import agent, messages
 from bot.connectors.ssh.certificates import SshCertificate, key_type, plain_key
 from bot.connectors.ssh.login import Login
@@ -70,10 +70,13 @@ def _read_public(path: Path) -> bytes:
     return blob if key_type(blob) == type_ else b""
 
 
+_WITH_BOM = frozenset({"utf-8-sig", "utf-16", "utf-32"})  # ssh refuses such a private key too
+
+
 def _private_key(login: Login) -> paramiko.PKey:
     try:
         content = Path(_key_path(login)).read_bytes()
-        if has_bom(content):
+        if encoding_of(content) in _WITH_BOM:
             raise unreachable_error(messages.KEY_UNUSABLE, login, error=BOM_NOT_ALLOWED)
         return _parse_private_key(content)
     except OSError as error:
@@ -102,6 +105,7 @@ def _parse_private_key(content: bytes) -> paramiko.PKey:
     raise UnsupportedAlgorithm(type(key).__name__)
 
 
+BOM_NOT_ALLOWED = Text("the file starts with a byte-order mark (BOM); save it as UTF-8 without BOM")
 ENCRYPTED = Text("protected by a passphrase")
 UNKNOWN_FORMAT = Text("not an Ed25519, ECDSA or RSA private key")
 AGENT_EMPTY = Text("ssh-agent has no keys or is locked: add the bot's key with `ssh-add`", code="ssh.agent-empty")
