@@ -162,7 +162,9 @@ def _column_widths(table: Table, lang: Language, available: int) -> list[int] | 
     if sum(minimums) > room:
         return None
     while sum(widths) > room:
-        widths[max((at for at, width in enumerate(widths) if width > minimums[at]), key=widths.__getitem__)] -= 1
+        shrinkable = [column for column, width in enumerate(widths) if width > minimums[column]]
+        widest = max(shrinkable, key=lambda column: widths[column])
+        widths[widest] -= 1
     return widths
 
 

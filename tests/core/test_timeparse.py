@@ -15,9 +15,9 @@ from bot.core.times.parsing import (
     MAX_TIME_US,
     Calendar,
     TimeRange,
-    fold,
     format_iso_utc,
     local_time,
+    normalize_words,
     parse_duration_s,
     parse_since,
     parse_time_range,
@@ -182,8 +182,8 @@ def test_pagination_timestamp_round_trips(at_s: int) -> None:
 
 
 def test_folding_takes_accents_capitals_and_blanks_away() -> None:
-    assert fold("  La semaine   DERNIÈRE ") == "la semaine derniere"
-    assert fold("nœud d’Éva") == "noeud d'eva"
+    assert normalize_words("  La semaine   DERNIÈRE ") == "la semaine derniere"
+    assert normalize_words("nœud d’Éva") == "noeud d'eva"
 
 
 @pytest.mark.parametrize("now", [datetime(2026, 3, 29, 1, 30, tzinfo=UTC), datetime(2026, 10, 25, 1, 30, tzinfo=UTC)])

@@ -66,18 +66,20 @@ def _followup_reads(args: Args, facts: Facts) -> FollowupReads:
 
 def _check(args: _ResumeArgs, facts: Facts) -> list[Finding]:
     guest = select(args, facts)
-    refused = (
-        checks.check_node(guest)
-        or [*checks.check_template(guest)]
-        or _check_lock(guest)
-        or [*_check_state(guest)]
-        or [*_check_ha(guest), *start.check_no_copy(guest), *_check_storages(guest)]
-    )
+    refused = _find_refusals(guest)
     if refused:
         return refused
     power_states = facts.power_states if isinstance(facts, _ResumeFacts) else NOT_QUERIED
     findings = [*copies.check_before_resume(guest, power_states), *_describe(guest)]
     return overrides.with_offer(findings, "guest resume", args)
+
+
+def _find_refusals(guest: Selected) -> list[Finding]:
+    for check in (checks.check_node, checks.check_template, _check_lock, _check_state):
+        refusals = list(check(guest))
+        if refusals:
+            return refusals  # each check relies on the earlier ones
+    return [*_check_ha(guest), *start.check_no_copy(guest), *_check_storages(guest)]
 
 
 def _check_lock(guest: Selected) -> list[Finding]:

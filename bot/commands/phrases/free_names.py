@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 
 from bot.commands.phrases.lexicon import concepts_of, split_words
 from bot.commands.phrases.qualifiers import split_qualifiers
-from bot.commands.syntax.aliases import fold
+from bot.core.folding import fold
 from bot.core.times.parsing import mentions_time
 
 _IsName = Callable[[str], bool]

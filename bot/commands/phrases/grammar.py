@@ -15,9 +15,9 @@ from bot.commands.phrases.reading import Reading, Term
 from bot.commands.phrases.vocabulary import VERBS
 from bot.commands.policy import RISKS
 from bot.commands.syntax import parser
-from bot.commands.syntax.aliases import fold
 from bot.commands.syntax.spelling import closest
 from bot.core.action import Action, Risk
+from bot.core.folding import fold
 
 
 def _set(text: str) -> frozenset[str]:

@@ -7,8 +7,8 @@ from collections.abc import Iterable, Mapping
 from difflib import get_close_matches
 
 from bot.commands.phrases.vocabulary import FILLER, MOODS, RELATED, TOPICS, VERBS
-from bot.commands.syntax.aliases import fold
 from bot.commands.syntax.spelling import closest
+from bot.core.folding import fold
 
 _WORD = re.compile(r"[^\W_]+(?:[-_.:][^\W_]+)*")
 _CONTRACTION = re.compile(

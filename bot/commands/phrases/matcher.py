@@ -23,13 +23,14 @@ from bot.commands.phrases.rules import PhraseRule
 from bot.commands.phrases.vocabulary import VERBS
 from bot.commands.result import describe_unused
 from bot.commands.syntax import parser
-from bot.commands.syntax.aliases import expand_alias, fold, translate_action
+from bot.commands.syntax.aliases import expand_alias, translate_action
 from bot.commands.syntax.resolver import KnownNames, resolve
 from bot.commands.syntax.spelling import action_hint
 from bot.commands.syntax.tokenizer import tokenize
 from bot.commands.syntax.usage import common_options, options, positionals
 from bot.core.action import Action, AnySubcommand
 from bot.core.declared_command import LIST_SUBCOMMAND, RUN_ACTION
+from bot.core.folding import fold
 from bot.core.i18n import Text, UserError, join_texts
 from bot.core.names import ClusterName, NodeName, truncate
 

@@ -14,7 +14,7 @@ from bot.commands.syntax.tokenizer import tokenize
 from bot.core.i18n import Text, UserError
 from bot.core.introspect import format_line
 from bot.core.times.grammar import Moment, parse_moment, parse_window
-from bot.core.times.parsing import fold, future_time, local_time
+from bot.core.times.parsing import future_time, local_time, normalize_words
 from bot.core.times.windows import windows_close_at
 from bot.core.units import MINUTE_US, SECOND_US
 
@@ -67,12 +67,12 @@ def pin_window(
 
 def _parts(args: Args) -> tuple[Moment | None, Moment | None]:
     """Return the start and the end, each None if it is not given or not understood. Both use a zone named in --at."""
-    start, end = (parse_window(fold(args.at)) if args.at else None) or (None, None)
+    start, end = (parse_window(normalize_words(args.at)) if args.at else None) or (None, None)
     if not args.until:
         return start, end
     if end:
         raise UserError(_TWO_ENDS.format(word=args.at))
-    end = parse_moment(fold(args.until))
+    end = parse_moment(normalize_words(args.until))
     if start and start.clock and end and end.clock:
         if _is_named(end.zone) and not start.zone:
             raise UserError(_ZONE_OF_END.format(word=args.until))

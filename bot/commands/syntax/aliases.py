@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import re
-import unicodedata
 from collections.abc import Mapping, Sequence
 from itertools import takewhile
+
+from bot.core.folding import fold
 
 FRENCH_ACTIONS: Mapping[str, str] = {
     **dict.fromkeys(("statut", "etat"), "status"),
@@ -102,12 +103,6 @@ def matches_keyword(typed: str, word: str) -> bool:
     """Return whether `typed` is the subcommand keyword `word` or a French alias of it."""
     folded = fold(typed)
     return folded == word or folded in FRENCH_SUBCOMMANDS.get(word, ())
-
-
-def fold(word: str) -> str:
-    """Convert to lowercase and remove accents."""
-    letters = unicodedata.normalize("NFKD", word.lower().replace("œ", "oe"))
-    return "".join(letter for letter in letters if not unicodedata.combining(letter))
 
 
 _GUEST_TOOLS = ("qm", "pct")

@@ -7,7 +7,7 @@ import shlex
 from collections.abc import Iterator, Mapping
 
 from bot.core.free_text import FreeTextSpan
-from bot.core.times.parsing import fold
+from bot.core.times.parsing import normalize_words
 
 # English or French spelling → canonical filter name.
 FILTER_ALIASES: Mapping[str, str] = {
@@ -77,6 +77,6 @@ def find_filters(line: str) -> Iterator[FreeTextSpan]:
 def _french_words(line: str) -> Iterator[FreeTextSpan]:
     """Yield words such as `aujourd'hui` and `dernière`, which need no filter's name."""
     for match in _LETTERS.finditer(line):
-        word = fold(match[0])
+        word = normalize_words(match[0])
         if word.isascii() and ("'" in word or not match[0].isascii()) and word not in FILTER_ALIASES:
             yield FreeTextSpan((word,), match[0], match.start(), match.end())

@@ -8,7 +8,7 @@ from datetime import UTC
 from bot.commands.syntax.audit_filters import FILTER_ALIASES
 from bot.core.i18n import UserError
 from bot.core.times.grammar import calendar_names
-from bot.core.times.parsing import AmbiguousMonthError, Calendar, fold, parse_time_range
+from bot.core.times.parsing import AmbiguousMonthError, Calendar, normalize_words, parse_time_range
 
 _ANY_DAY = Calendar.at(1_735_600_000_000_000, UTC)  # the end of a leap year, to check syntax only
 _FREE_FORM_FILTERS = frozenset({"text", "since", "until"})
@@ -35,7 +35,7 @@ def _split_trailing_period(name: str, value: str) -> list[str]:
     head, _, tail = value.partition(" ")
     if not tail or name in _FREE_FORM_FILTERS:
         return []
-    if name == "who" and fold(tail) in {*calendar_names("months"), *calendar_names("days")}:
+    if name == "who" and normalize_words(tail) in {*calendar_names("months"), *calendar_names("days")}:
         return []  # it may be a surname
     period = _period_filters(tail)
     return [f"{name}:{head}", *period] if period else []
@@ -43,7 +43,7 @@ def _split_trailing_period(name: str, value: str) -> list[str]:
 
 def _period_filters(words: str) -> list[str]:
     first, _, rest = words.partition(" ")
-    bound = FILTER_ALIASES.get(fold(first))
+    bound = FILTER_ALIASES.get(normalize_words(first))
     is_bound = bound in {"since", "until"}
     try:
         span = parse_time_range(rest if is_bound else words, _ANY_DAY)

@@ -32,7 +32,7 @@ from bot.core.i18n import Text, UserError
 from bot.core.names import ClusterName, NodeName, truncate
 from bot.core.times.durations import NUMBER_WORDS
 from bot.core.times.grammar import NOW, calendar_names
-from bot.core.times.parsing import fold, is_schedule
+from bot.core.times.parsing import is_schedule, normalize_words
 
 _TRUE = frozenset({"1", "true", "yes", "on", "oui"})
 _LATER = frozenset({"tonight", "tomorrow", "later", "ce soir", "cette nuit", "demain", "plus tard"})
@@ -195,10 +195,10 @@ def _has_snooze_target(line: str, known: KnownNames) -> bool:
 
 
 def _names_start(words: str) -> bool:
-    is_time = is_schedule(words) and not words.isdecimal() and fold(words) not in {*NUMBER_WORDS, *NOW}
-    lead, _, day = fold(words).rpartition(" ")
+    is_time = is_schedule(words) and not words.isdecimal() and normalize_words(words) not in {*NUMBER_WORDS, *NOW}
+    lead, _, day = normalize_words(words).rpartition(" ")
     is_day = len(day) > 4 and day in {*calendar_names("days"), "weekend", "week-end"}
-    return is_time or fold(words) in _LATER or (is_day and lead in {"on", "this", "next", "ce", "pour"})
+    return is_time or normalize_words(words) in _LATER or (is_day and lead in {"on", "this", "next", "ce", "pour"})
 
 
 def _join_lists(tokens: list[str], known: KnownNames) -> list[str]:

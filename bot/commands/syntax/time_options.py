@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator, Mapping
 
 from bot.core.free_text import FreeTextSpan
 from bot.core.times.durations import UNITS
-from bot.core.times.parsing import fold, is_schedule, mentions_time, parse_duration_s
+from bot.core.times.parsing import is_schedule, mentions_time, normalize_words, parse_duration_s
 from bot.core.times.zones import find_zone
 
 _ACCEPTS: Mapping[str, Callable[[str], object]] = {
@@ -58,7 +58,7 @@ def read_time_value(line: str, start: int, accepts: Callable[[str], object]) -> 
 
 
 def _is_unit(word: str) -> bool:
-    return fold(word) in UNITS
+    return normalize_words(word) in UNITS
 
 
 def _unquote(quoted: str) -> str:

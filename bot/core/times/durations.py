@@ -1,6 +1,6 @@
 """The grammar of durations, in English and French: `90m`, `1h30`, `2 hours`, `une heure et demie`.
 
-The functions take text that `timeparse.fold` has normalized.
+The functions take text that `parsing.normalize_words` has returned.
 """
 
 from __future__ import annotations

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-import unicodedata
 from calendar import monthrange
 from collections.abc import Mapping
 from contextlib import suppress
@@ -12,6 +11,7 @@ from datetime import UTC, date, datetime, time, timedelta, tzinfo
 from difflib import get_close_matches
 from typing import Literal
 
+from bot.core.folding import fold
 from bot.core.i18n import Text, UserError
 from bot.core.names import truncate
 from bot.core.times.durations import UNITS, parse_amounts, total_seconds
@@ -88,9 +88,7 @@ def calendar_words() -> list[str]:
 TIMESTAMP_PATTERN = re.compile(r"\b\d{4}-\d\d-\d\d \d\d:\d\d:\d\d UTC\b", re.ASCII)
 _TIMESTAMP_FORMAT = "%Y-%m-%d %H:%M:%S UTC"
 MAX_TIME_US = 2**63 - 1  # the largest database integer
-_ASCII_EQUIVALENTS = str.maketrans(
-    {"\u2019": "'", "\u0153": "oe", "\u00e6": "ae", **dict.fromkeys("\u2010\u2011\u2012\u2013\u2014\u2212", "-")}
-)
+_ASCII_EQUIVALENTS = str.maketrans({"\u2019": "'", **dict.fromkeys("\u2010\u2011\u2012\u2013\u2014\u2212", "-")})
 
 
 @dataclass(frozen=True)
@@ -146,15 +144,14 @@ def format_iso_utc(at_us: int) -> str:
         return "9999-12-31"
 
 
-def fold(words: str) -> str:
-    """Normalize accents, case and whitespace: “La semaine dernière” becomes `la semaine derniere`."""
-    plain = unicodedata.normalize("NFKD", words.translate(_ASCII_EQUIVALENTS))
-    return " ".join("".join(c for c in plain if not unicodedata.combining(c)).lower().split())
+def normalize_words(words: str) -> str:
+    """Fold, and unify punctuation and spaces: “La semaine dernière” becomes `la semaine derniere`."""
+    return " ".join(fold(words.translate(_ASCII_EQUIVALENTS)).split())
 
 
 def parse_time_range(words: str, calendar: Calendar) -> TimeRange:
     """Parse a past time, day or period, or raise `UserError` with the closest known phrase."""
-    normalized = fold(words)
+    normalized = normalize_words(words)
     for parser in (_parse_period, _parse_month, _parse_ago, _parse_past):
         time_range = parser(normalized, calendar)
         if time_range is not None:
@@ -164,7 +161,7 @@ def parse_time_range(words: str, calendar: Calendar) -> TimeRange:
 
 def parse_since(words: str, calendar: Calendar) -> int:
     """Return the start of `parse_time_range`. A time of day that is still to come today means yesterday's."""
-    start_us, moment = parse_time_range(words, calendar).start_us, parse_moment(fold(words))
+    start_us, moment = parse_time_range(words, calendar).start_us, parse_moment(normalize_words(words))
     if moment and moment.clock and not moment.has_day and start_us > calendar.to_us(calendar.now):
         return parse_time_range(words, replace(calendar, now=calendar.now - timedelta(days=1))).start_us
     return start_us
@@ -172,7 +169,7 @@ def parse_since(words: str, calendar: Calendar) -> int:
 
 def parse_duration_s(words: str) -> int | None:
     """Parse a duration such as `10m`, `1h30` or `deux heures`; return None if the text is not one."""
-    return total_seconds(parse_amounts(re.sub(r"^(?:for|pendant|pour) ", "", fold(words))))
+    return total_seconds(parse_amounts(re.sub(r"^(?:for|pendant|pour) ", "", normalize_words(words))))
 
 
 def count_of(words: str, unit_s: int) -> str:
@@ -186,7 +183,7 @@ def is_schedule(words: str) -> bool:
     if words.rpartition(" ")[2] in _ALSO_WORDS:
         return False
     try:
-        window = parse_window(fold(words))
+        window = parse_window(normalize_words(words))
     except UserError:
         return True
     return window is not None and (window[0].clock is not None or window[0].delay_s is not None)
@@ -194,7 +191,7 @@ def is_schedule(words: str) -> bool:
 
 def mentions_time(word: str) -> bool:
     """Return whether a word is a time, a day, a duration or a unit of one. A bare number is none of these."""
-    folded = fold(word).rstrip(",")
+    folded = normalize_words(word).rstrip(",")
     is_unit = len(folded) > 2 and folded in UNITS
     return is_unit or is_time_word(folded) or parse_amounts(folded) is not None or ("-" in folded and is_schedule(word))
 

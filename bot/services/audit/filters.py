@@ -13,7 +13,7 @@ from bot.commands.syntax.audit_filters import ROLE_FILTERS
 from bot.core.events import EventType
 from bot.core.i18n import Text, UserError, suggest
 from bot.core.names import ClusterName, NodeName, truncate
-from bot.core.times.parsing import Calendar, fold, parse_since, parse_time_range
+from bot.core.times.parsing import Calendar, normalize_words, parse_since, parse_time_range
 from bot.ledger.query import AuditQuery, ReadAccess, Scope
 from bot.services.audit.args import Filter, ListArgs, RequestIdArg
 
@@ -96,10 +96,10 @@ def resolve_person(filter_name: str, word: str | None, caller: Caller, values: F
     """Return the accounts that a filter names. Raise `UserError` if the person is unknown or not open to the caller."""
     if word is None:
         return frozenset()
-    name = fold(word).removeprefix("@")
+    name = normalize_words(word).removeprefix("@")
     if name in OWN:
         return caller.accounts
-    people = {fold(person): accounts for person, accounts in values.people().items()}
+    people = {normalize_words(person): accounts for person, accounts in values.people().items()}
     accounts = people.get(name) or _by_user(name, people)
     if caller.scope is Scope.OWN and not (accounts and accounts <= caller.accounts):
         raise UserError(ONLY_YOURS.format(name=filter_name))
@@ -111,14 +111,14 @@ def resolve_person(filter_name: str, word: str | None, caller: Caller, values: F
 def _by_user(name: str, people: Mapping[str, frozenset[str]]) -> frozenset[str]:
     """Find accounts by a Slack user ID without its workspace, such as `U0BOB`."""
     return frozenset(
-        account for accounts in people.values() for account in accounts if fold(account).endswith(f"/{name}")
+        account for accounts in people.values() for account in accounts if normalize_words(account).endswith(f"/{name}")
     )
 
 
 def _outcomes(word: str | None, values: FilterValues) -> frozenset[str]:
     if word is None:
         return frozenset()
-    name = OUTCOMES.get(fold(word), fold(word).replace(" ", "_"))
+    name = OUTCOMES.get(normalize_words(word), normalize_words(word).replace(" ", "_"))
     known = values.outcomes()
     if name not in known:
         raise UserError(_unknown(NO_OUTCOME, word, name, known, lists=True))
@@ -141,7 +141,7 @@ def _filter_by_type(query: AuditQuery, word: str | None, values: FilterValues) -
     """Apply `what:`, which names an event type, a type prefix or an action."""
     if word is None:
         return query
-    name = WHAT.get(fold(word), fold(word))
+    name = WHAT.get(normalize_words(word), normalize_words(word))
     stem = name.removesuffix("s")
     kinds = frozenset(str(kind) for kind in EventType if name == kind or kind.partition(".")[0] in {name, stem})
     actions = frozenset({name} & set(values.actions()))

@@ -14,7 +14,7 @@ from bot.commands.syntax.audit_filters import ROLE_FILTERS
 from bot.core.i18n import Text, UserError
 from bot.core.names import truncate
 from bot.core.times.grammar import calendar_names
-from bot.core.times.parsing import calendar_words, fold
+from bot.core.times.parsing import calendar_words, normalize_words
 from bot.ledger.history import BREAK_GLASS, CHANGE, INCIDENT, INCIDENT_OUTCOMES, RUN, HistoryQuery
 from bot.ledger.query import AuditQuery, LedgerReader
 from bot.services.audit.args import Filter, ListArgs
@@ -136,7 +136,10 @@ def _resolve(
 
 
 def _what(word: str, caller: Caller, values: FilterValues) -> str:
-    name, actions = WHAT.get(fold(word), fold(word)), set(values.actions()) - {"requests", "guests"}  # reads
+    name, actions = (
+        WHAT.get(normalize_words(word), normalize_words(word)),
+        set(values.actions()) - {"requests", "guests"},
+    )  # reads
     for candidate in (name, name.removesuffix("s")):
         if candidate in _KINDS:
             return _KINDS[candidate]
@@ -148,7 +151,9 @@ def _what(word: str, caller: Caller, values: FilterValues) -> str:
 
 def _with_state(filter_: Filter) -> Filter:
     same = (
-        _SAME_OUTCOME.get(OUTCOMES.get(fold(filter_.value), fold(filter_.value))) if filter_.name == "outcome" else None
+        _SAME_OUTCOME.get(OUTCOMES.get(normalize_words(filter_.value), normalize_words(filter_.value)))
+        if filter_.name == "outcome"
+        else None
     )
     return Filter(f"outcome:{same}") if same else filter_
 
@@ -165,10 +170,10 @@ class _HistoryValues:
     @cached_property
     def _people(self) -> Mapping[str, frozenset[str]]:
         """Read the people once, however many filters name one. Names are compared without case and accents."""
-        accounts = {fold(name): known for name, known in self.audit.people().items()}
+        accounts = {normalize_words(name): known for name, known in self.audit.people().items()}
         for participant in self.records.participants():
-            name = fold(participant.name)
-            accounts.setdefault(fold(participant.account), frozenset({participant.account}))
+            name = normalize_words(participant.name)
+            accounts.setdefault(normalize_words(participant.account), frozenset({participant.account}))
             accounts[name] = accounts.get(name, frozenset()) | {participant.account}
         return accounts
 

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from bot.commands.syntax.audit_filters import FILTER_ALIASES
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName
-from bot.core.times.parsing import AmbiguousMonthError, Calendar, TimeRange, fold, parse_time_range
+from bot.core.times.parsing import AmbiguousMonthError, Calendar, TimeRange, normalize_words, parse_time_range
 from bot.services.audit.args import Filter
 
 # As in `history of vm 130` and `historique du conteneur 200`.
@@ -35,7 +35,10 @@ def sort_words(words: Sequence[str], known: Collection[str], calendar: Calendar)
     rest, period = list(words), list[Filter]()
     while time_run := _find_time(rest, known, calendar):
         start, end, span = time_run
-        typed, bound = " ".join(rest[start:end]), FILTER_ALIASES.get(fold(rest[start - 1])) if start else None
+        typed, bound = (
+            " ".join(rest[start:end]),
+            FILTER_ALIASES.get(normalize_words(rest[start - 1])) if start else None,
+        )
         if bound in {"since", "until"}:
             start, bounds = start - 1, [bound]
         else:
@@ -45,7 +48,7 @@ def sort_words(words: Sequence[str], known: Collection[str], calendar: Calendar)
         del rest[start:end]
     guests = tuple(dict.fromkeys(word for word in rest if word.isdecimal()))
     names = [word for word in rest if word not in guests]
-    names = [word for word in names if word in known or not (guests and fold(word) in _GUEST_WORDS)]
+    names = [word for word in names if word in known or not (guests and normalize_words(word) in _GUEST_WORDS)]
     for name in names:
         _require_name(name, calendar)
     if small := [word for word in guests if int(word) < _FIRST_VMID]:

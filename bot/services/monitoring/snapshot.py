@@ -208,18 +208,29 @@ class HealthSnapshot:
 
         `nodes` are those of the issue's subject, for a key that names none.
         """
+        if self._is_blind or about in self.near_limit:
+            return True
         kind, *names = about.split()
         present = {issue.about for issue in (*self.troubles, *self.planned)}
-        is_seen = about in self.near_limit or any(_covers(key, kind, names) for key in present)
-        is_explained = not present.isdisjoint(_explanations(about))
+        if any(_covers(key, kind, names) for key in present):
+            return True
+        if present.intersection(_explanations(about)):
+            return True
+        return self._missed_a_read(kind, names, nodes)
+
+    def _missed_a_read(self, kind: str, names: list[str], nodes: Sequence[str]) -> bool:
         alert = _ALERTS.get(kind, _UNDECLARED)
-        topics, names = _TOPICS_OF.get(kind, (kind,)), [] if alert.outlasts_node else names
-        names_node = any(_NODE_PARTS & {*parts} for parts in alert.findings if len(parts) == len(about.split()) - 1)
-        if alert.findings and not (names_node or alert.is_cluster_wide):
-            names = [*names, *(nodes or (node for gap in self.unchecked for node in _split(gap)[1]))]
-        is_unchecked = any(_split(gap)[0] in topics and {*_split(gap)[1]} <= {*names} for gap in self.unchecked)
-        is_unverified = not alert.outlasts_node and self._is_unverified(kind, about.split()[1:])
-        return self._is_blind or is_seen or is_explained or is_unchecked or is_unverified
+        if not alert.outlasts_node and self._is_unverified(kind, names):
+            return True
+
+        gaps = [_split(gap) for gap in self.unchecked]
+        concerned = set() if alert.outlasts_node else set(names)
+        key_names_node = any(_NODE_PARTS.intersection(parts) for parts in alert.findings if len(parts) == len(names))
+        if alert.findings and not key_names_node and not alert.is_cluster_wide:
+            concerned.update(nodes or [node for _, gap_nodes in gaps for node in gap_nodes])
+
+        topics = _TOPICS_OF.get(kind, (kind,))
+        return any(topic in topics and concerned.issuperset(gap_nodes) for topic, gap_nodes in gaps)
 
     def has_not_checked(self, about: str) -> bool:
         """Return whether this poll says nothing about an issue. What a node showed as it went down is void."""
