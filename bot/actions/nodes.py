@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
-from functools import cached_property
+from functools import cached_property, partial
 
 from bot.cluster.conf.model import CorosyncConf
 from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
@@ -61,14 +61,14 @@ from bot.core.action import (
 )
 from bot.core.attachments import WebTarget
 from bot.core.bmc import Bmcs, BmcState
-from bot.core.i18n import Text, UserError, suggest
+from bot.core.i18n import Language, Text, UserError, per_language, suggest
 from bot.core.names import NodeName
 from bot.core.sizes import format_bytes
+from bot.core.times.spans import format_duration
 from bot.core.traits import Trait
 
 CLOCK_LIMIT_US = 1_000_000  # certificates, HA and Ceph need less than 1 s of skew between nodes
 RECENT_S = 600
-_DAY_S, _HOUR_S, _MINUTE_S = 86_400, 3600, 60
 _HOST_CHECKS = (*registry.HOST_CHECKS, packages.ESSENTIALS_CHECK, packages.INSTALLATIONS_CHECK)
 _STORAGE_CHECKS = registry.select("storage", "ceph")  # their faults can explain why a node is slow
 
@@ -330,7 +330,7 @@ def _check_recent_boots(facts: Facts) -> list[Finding]:
         if booted.uptime_s >= RECENT_S:
             continue
         previous = facts.health.read(PreviousBoot).by_node.get(node)
-        text = RESTARTED.format(node=node, since=_format_uptime(booted.uptime_s))
+        text = RESTARTED.format(node=node, since=format_duration(booted.uptime_s))
         findings.append(Finding(Severity.NOTE, text, _advise_on_boot(node, previous)))
     return findings
 
@@ -389,15 +389,19 @@ def _describe_nodes(facts: Facts) -> Iterator[tuple[Text, Cell]]:
     versions = {pve.version for pve in facts.pve.by_node.values()}
     if len(versions) == 1:
         yield _PVE_LABEL, versions.pop()
-    if uptimes := {node: _format_uptime(booted.uptime_s) for node, booted in facts.booted.by_node.items()}:
-        yield _UPTIME_LABEL, format_by_value(uptimes)
+    if uptimes := {node: format_duration(booted.uptime_s) for node, booted in facts.booted.by_node.items()}:
+        yield _UPTIME_LABEL, per_language(partial(_format_uptimes, uptimes))
+
+
+def _format_uptimes(uptimes: Mapping[NodeName, Text], language: Language) -> str:
+    return format_by_value({node: uptime.render(language) for node, uptime in uptimes.items()})
 
 
 def _describe_node(node: NodeName, facts: Facts) -> Iterator[tuple[Text, Cell]]:
     if (pressure := facts.pressure.by_node.get(node)) and pressure.arc:
         yield _ARC_LABEL, _ARC.format(size=format_bytes(pressure.arc))
     if booted := facts.booted.by_node.get(node):
-        yield _UPTIME_LABEL, _format_uptime(booted.uptime_s)
+        yield _UPTIME_LABEL, format_duration(booted.uptime_s)
     if pve := facts.pve.by_node.get(node):
         yield _PVE_LABEL, pve.version
     if corosync := facts.corosync.by_node.get(node):
@@ -425,11 +429,6 @@ def _format_guests(count: GuestCount | None) -> Cell:
     if count is None or count.unknown:
         return UNKNOWN if count is None else f"?/{count.total}"
     return f"{count.running}/{count.total}"
-
-
-def _format_uptime(seconds: int) -> str:
-    days, hours, minutes = seconds // _DAY_S, seconds % _DAY_S // _HOUR_S, seconds % _HOUR_S // _MINUTE_S
-    return f"{days} d {hours} h" if days else f"{hours} h {minutes:02} min"
 
 
 def _format_offset(clock: Clock) -> str:

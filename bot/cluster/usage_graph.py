@@ -14,6 +14,8 @@ from bot.core.attachments import COMMENT, Attachment, NavButton, picture_attachm
 from bot.core.i18n import Language, Text, join_texts, per_language
 from bot.core.silence import is_reader_error
 from bot.core.times.ages import format_age
+from bot.core.times.spans import format_duration
+from bot.core.units import MINUTE_S
 
 _PERCENT = ((0.01, Text("{percent}%"), Text("%")),)
 _SIZES = ((1 << 20, Text("{n} MiB"), Text("MiB")), (1 << 30, Text("{n} GiB"), Text("GiB")))
@@ -97,7 +99,7 @@ def report_graph(subject: str, line: str, history: PerNode[RrdHistory]) -> Repor
     findings = tuple(_describe_limits(leading))
     pairs = [pair for panel in panels for pair in _summarize(panel)]
     if gap_minutes := _count_gap_minutes(leading):
-        pairs.append((_GAPS, _format_duration(gap_minutes)))
+        pairs.append((_GAPS, format_duration(gap_minutes * MINUTE_S)))
     figures = (_PAIR.format(name=name, value=value) for name, value in pairs)
     alt = join_texts((headline, *(finding.text for finding in findings), *figures), ". ")
     return Report(
@@ -140,11 +142,7 @@ def _count_gap_minutes(line: _Line) -> int:
 
 def _describe_limits(line: _Line) -> Iterator[Finding]:
     if line.minutes_behind > _MARGIN_MINUTES:
-        yield Finding(Severity.NOTE, _ENDS_EARLY.format(duration=_format_duration(line.minutes_behind)))
-
-
-def _format_duration(minutes: int) -> Text:
-    return (_DURATION if minutes >= 60 else _MINUTES).format(hours=minutes // 60, minutes=minutes % 60)
+        yield Finding(Severity.NOTE, _ENDS_EARLY.format(duration=format_duration(line.minutes_behind * MINUTE_S)))
 
 
 def _summarize(panel: _Panel) -> Iterator[tuple[Text, Text]]:
@@ -237,8 +235,7 @@ _PEAK_TIME = Text("{summary} ({age})")
 _ROUGH_PEAK_TIME = Text("{summary} (about {age})")
 _ENDS_EARLY = Text("No data for the last {duration}", code="graph.ends-early")
 _PAIR = Text("{name}: {value}")
-_GAPS, _DURATION = Text("Without data"), Text("{hours} h {minutes} min")
-_MINUTES = Text("{minutes} min")
+_GAPS = Text("Without data")
 _SPAN = Text("Last 24 hours. Grey: no data")
 _SPAN_WITH_PEAKS = Text("Last 24 hours. Pale: peaks. Grey: no data")
 _HOURS_BEFORE, _NOW = Text("\N{MINUS SIGN}{n} h"), Text("now")

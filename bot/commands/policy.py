@@ -16,6 +16,7 @@ from bot.core.identity import MembershipStatus, User, channel_group, check_membe
 from bot.core.names import ClusterName
 from bot.core.opt_in import OptIn, enables, is_enabled_by_groups, names_action, needs_enabling
 from bot.core.overrides import may_lose_data
+from bot.core.units import HOUR_S
 
 
 @dataclass(frozen=True)
@@ -257,7 +258,7 @@ class Rule:
 DENY_BY_DEFAULT = Rule(denies_by_default=True)
 """The rule of every config: only those whom another rule names have access, or may request a change."""
 
-_MAX_WAIT_S = 4 * 3600  # covers a node's update, a long migration and the hour that Proxmox VE waits for a freeze
+_MAX_WAIT_S = 4 * HOUR_S  # covers a node's update, a long migration and the hour that Proxmox VE waits for a freeze
 DEFAULTS: Mapping[Risk, ApprovalRequirements] = {
     Risk.READ: ApprovalRequirements(()),
     Risk.CHANGE: ApprovalRequirements((ApproverQuota(REQUESTER),)),

@@ -2,5 +2,11 @@
 
 from __future__ import annotations
 
+MINUTE_S = 60
+HOUR_S = 60 * MINUTE_S
+DAY_S = 24 * HOUR_S
+
 SECOND_US = 1_000_000
-MINUTE_US = 60 * SECOND_US
+MINUTE_US = MINUTE_S * SECOND_US
+HOUR_US = HOUR_S * SECOND_US
+DAY_US = DAY_S * SECOND_US

@@ -11,12 +11,12 @@ from dataclasses import dataclass, field
 from typing import Protocol
 
 from bot.core.i18n import Text, UserError
-from bot.core.units import MINUTE_US
+from bot.core.units import HOUR_US, MINUTE_US
 from bot.ledger.checkpoint import Keyring, SignedCheckpoint
 
-INTERVAL_US = 23 * 60 * MINUTE_US  # leaves an hour for retries
+INTERVAL_US = 23 * HOUR_US  # leaves an hour for retries
 RETRY_US = 5 * MINUTE_US
-FIRST_POST_US = 60 * MINUTE_US  # after the first checkpoint, so that a setup or a trial run posts nothing
+FIRST_POST_US = HOUR_US  # after the first checkpoint, so that a setup or a trial run posts nothing
 
 
 @dataclass(frozen=True)

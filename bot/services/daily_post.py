@@ -8,9 +8,9 @@ from typing import Protocol
 
 from bot.approvals.messages import DEADLINE_KEY, OutboundMessage
 from bot.core.times.daily_time import DailyTime
-from bot.core.units import MINUTE_US
+from bot.core.units import HOUR_US
 
-_MAX_DELAY_US = 12 * 60 * MINUTE_US  # after that, the next post is closer
+_MAX_DELAY_US = 12 * HOUR_US  # after that, the next post is closer
 
 
 class _DailyPostRepository(Protocol):

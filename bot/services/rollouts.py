@@ -30,7 +30,7 @@ from bot.core.plan import Plan
 from bot.core.rollout import PLANNER_VERSION, Scope, soak_ends_us
 from bot.core.scope_check import PLANNER_CHANGED
 from bot.core.times.windows import is_within
-from bot.core.units import MINUTE_US, SECOND_US
+from bot.core.units import HOUR_US, MINUTE_US, SECOND_US
 from bot.services.approval_service import LookupFactory, UserDirectory
 from bot.services.clock_lead import MAX_LEAD_US, describe_lead
 from bot.services.execution.authorization import approval_error
@@ -49,7 +49,7 @@ log = structlog.get_logger()
 T = TypeVar("T")
 INTERVAL_S = 1.0
 MAX_THREADS = 4  # planning is partly CPU-bound, and must leave time to answer Slack
-RECHECK_AHEAD_US = 60 * MINUTE_US
+RECHECK_AHEAD_US = HOUR_US
 _RECHECK_PATIENCE_US = 5 * MINUTE_US  # before the requester is told that the recheck got no answer
 _SOAK_PATIENCE_US = 15 * MINUTE_US  # for the last node's soak check, once the window has ended
 _MAX_BACKOFF_US = 15 * MINUTE_US  # for a guard that keeps refusing what planning accepts

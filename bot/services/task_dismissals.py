@@ -26,14 +26,14 @@ from bot.core.i18n import Text, join_texts
 from bot.core.identity import User
 from bot.core.names import ClusterName
 from bot.core.times.parsing import format_timestamp
-from bot.core.units import SECOND_US
+from bot.core.units import DAY_US
 from bot.services.monitoring.snooze_actions import Reason
 from bot.services.monitoring.snoozes import WITH_REASON, Snooze, SnoozeRepository
 
 # Dismissals are rows of the snoozes' table. No cluster name has a colon, so no release takes them for snoozes.
 _CLUSTER_PREFIX = "tasks:"
 _KIND = "dismissal"
-_KEPT_US = 366 * 86_400 * SECOND_US
+_KEPT_US = 366 * DAY_US
 _GUEST_KEPT_US = 100 * _KEPT_US  # until the guest runs
 _MAX_SHOWN = 10
 

@@ -33,9 +33,10 @@ from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName, Number
 from bot.core.overrides import AcceptedRisks
 from bot.core.times.parsing import count_of
+from bot.core.units import HOUR_S
 
 BACKUP_LOCK, HIBERNATED_LOCK = "backup", "suspended"
-MAX_TIMEOUT_S = 3600
+MAX_TIMEOUT_S = HOUR_S
 
 
 class ShutdownTimeout(int):

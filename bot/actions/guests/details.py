@@ -18,6 +18,7 @@ from bot.core.guest_label import guest_label
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import truncate
 from bot.core.sizes import format_bytes
+from bot.core.times.spans import format_duration
 
 _MAX_DISKS = 6
 
@@ -113,9 +114,7 @@ def guest_to_json(guest: ListedGuest, facts: Facts) -> dict[str, Json]:
 def _describe_figures(guest: ListedGuest, needs: GuestNeeds | None) -> Iterator[tuple[Text, Cell]]:
     figures = guest.figures
     if figures and figures.uptime_s:
-        days, minutes = divmod(figures.uptime_s // 60, 24 * 60)
-        text = DAYS if days else HOURS
-        yield UPTIME, text.format(days=days, hours=minutes // 60, minutes=minutes % 60)
+        yield UPTIME, format_duration(figures.uptime_s)
     if figures and (percent := cpu_percent(guest)) is not None:
         yield _CPU, _CPU_USED.format(percent=percent, n=figures.cpu_limit if figures.cpu_limit % 1 else figures.cpus)
     elif cpus := (figures and figures.cpus) or (needs and needs.vcpus):
@@ -172,8 +171,6 @@ NO_STATUS = Text("unknown")
 LOCKED = Text("{state}, locked ({lock})")
 UPTIME, CPUS, MEMORY = Text("Uptime"), Text("vCPUs"), Text("Memory")
 _CPU, _CPU_USED = Text("CPU"), Text("{percent}% of {n} {n:CPU|CPUs}")
-DAYS = Text("{days} d {hours} h")
-HOURS = Text("{hours} h {minutes} min")
 USED_OF = Text("{used} of {total}")
 HA, NOT_MANAGED = Text("HA"), Text("not an HA resource")
 ONBOOT, YES, NO = Text("Start at boot"), Text("yes"), Text("no")

@@ -15,11 +15,12 @@ from bot.cluster.pveceph.health import check_monitor_count
 from bot.core.action import CodeBlock, Finding, Json, Report, Severity, Table
 from bot.core.i18n import Text, UserError, suggest
 from bot.core.names import NodeName
+from bot.core.units import DAY_S
 
 RELOAD = "corosync-cfgtool -R"
 SETTLE_S = 20  # membership settles only after the token and consensus timeouts
 _REPAIRS = frozenset({"reset", "join"})
-WATCH_S = 30 * 24 * 3600  # a retired host may be powered on much later
+WATCH_S = 30 * DAY_S  # a retired host may be powered on much later
 
 
 def leftover_findings(removal: Removal) -> tuple[Finding, ...]:

@@ -28,9 +28,9 @@ from bot.core.action import NOT_QUERIED, FollowupReads, PerNode
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName, Number
 from bot.core.times.parsing import count_of
+from bot.core.units import DAY_S
 
 DEFAULT_DAYS = 7
-DAY_S = 86_400
 
 
 class Days(Number):

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from bot.actions.tasks.facts import (
-    DAY_S,
     DEFAULT_DAYS,
     Args,
     Facts,
@@ -32,9 +31,9 @@ from bot.cluster.task_failures.findings import FIX_REFRESH
 from bot.core.action import Finding, Json, Report, Severity, Subject, Table
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName, abbreviate
+from bot.core.times.spans import format_rough
 
 _MAX_FAILURES, _MAX_RUNNING, _MAX_WITH_ALL = 5, 8, 100
-_HOUR_S = 3600
 
 
 def report(args: Args, facts: Facts, _after: Facts) -> Report:
@@ -127,7 +126,7 @@ def _headline(args: Args, vmid: int | None, failed: int, running: int, *, is_par
 def _pairs(args: Args, facts: Facts, resolved: int) -> Iterator[tuple[Text, Text]]:
     period = LAST_DAYS.format(n=int(args.days or DEFAULT_DAYS))
     if shorter := _shorter_periods(args, facts):
-        span = _format_span(facts.now_s - max(shorter.values()))
+        span = format_rough(facts.now_s - max(shorter.values()))
         period = ROTATED.format(period=period, nodes=abbreviate([*shorter]), span=span)
     yield PERIOD, period
     if resolved:
@@ -156,7 +155,7 @@ def describe_failure(failure: Failure, now_s: int) -> Finding:
         task=f"{task.type} {abbreviate([*map(str, guests)], 10) or task.id}".strip(),
         node=failure.node,
         n=failure.count,
-        span=_format_span(now_s - (task.ended_s or now_s)),
+        span=format_rough(now_s - (task.ended_s or now_s)),
         error=error,
     )
     subject = Subject((failure.node,), guests)
@@ -192,7 +191,7 @@ def _check_vmid(vmid: int | None, facts: Facts) -> Iterator[Finding]:
 
 
 def _row(task: TaskEntry, now_s: int) -> tuple[str | Text, ...]:
-    return f"{task.type} {task.id}".strip(), task.node, _format_span(now_s - task.started_s), task.user
+    return f"{task.type} {task.id}".strip(), task.node, format_rough(now_s - task.started_s), task.user
 
 
 def _more(args: Args, hidden: int) -> Text:
@@ -200,12 +199,6 @@ def _more(args: Args, hidden: int) -> Text:
         return MORE_IN_JSON.format(n=hidden)
     words = (args.guest, args.node and f"--node {args.node}", args.days and f"--days {args.days}", "--all")
     return MORE.format(n=hidden, options=" ".join(word for word in words if word))
-
-
-def _format_span(seconds: int) -> Text:
-    if seconds >= 2 * DAY_S:
-        return DAYS.format(n=seconds // DAY_S)
-    return HOURS.format(n=seconds // _HOUR_S) if seconds >= 2 * _HOUR_S else MINUTES.format(n=max(0, seconds) // 60)
 
 
 def _data(
@@ -278,4 +271,3 @@ _TO_DISMISS = Text("If a failure needs no repair: `{suggestion}`").suggest(
 )
 MORE_IN_JSON = Text("{n} more are not shown. Select a node or a guest")
 COLUMNS = (Text("Task"), Text("Node"), Text("Running for"), Text("User"))
-DAYS, HOURS, MINUTES = Text("{n} days"), Text("{n} h"), Text("{n} min")

@@ -25,6 +25,8 @@ from bot.core.action import NOT_QUERIED, Cell, CodeBlock, Finding, FollowupReads
 from bot.core.i18n import Text, join_texts, suggest, verbatim
 from bot.core.names import NodeName
 from bot.core.times.ages import format_age
+from bot.core.times.spans import format_rough
+from bot.core.units import DAY_S
 
 MAX_LISTED = 15  # per group of nodes; `--node` lists all
 
@@ -163,10 +165,7 @@ def _lists_age_s(facts: Facts, node: NodeName) -> int | None:
 
 
 def _format_age(age_s: int | None) -> Cell:
-    if age_s is None:
-        return UNKNOWN
-    hours = age_s // 3600
-    return DAYS.format(n=hours // 24) if hours >= 48 else f"{hours} h" if hours else f"{age_s // 60} min"
+    return UNKNOWN if age_s is None else format_rough(age_s)
 
 
 def _package_lists(facts: Facts, nodes: list[NodeName]) -> Iterator[CodeBlock]:
@@ -219,7 +218,6 @@ DUE = Text("due")
 DUE_FOR = Text("due: {kernel}")
 AFTER_UPDATE = Text("after update")
 NOT_DUE = Text("not due")
-DAYS = Text("{n} {n:day|days}")
 PENDING_ON = Text("Pending on {nodes}")
 MORE = Text("… and {n} more: {suggestion}").suggest("updates --node {node}")
 COLUMNS = (
@@ -229,6 +227,6 @@ COLUMNS = (
     Text("List age"),
     Text("Running kernel"),
 )
-_RECENT_S = 7 * 86_400
+_RECENT_S = 7 * DAY_S
 _RECENT_UPGRADES = Text("Last upgrade of Proxmox's packages")
 _UPGRADED = Text("{node}, {age}: {packages}")

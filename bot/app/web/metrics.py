@@ -8,11 +8,11 @@ from prometheus_client import CollectorRegistry, Counter, Gauge, Histogram
 
 from bot.approvals.request import Request, State
 from bot.core.events import Event
-from bot.core.units import SECOND_US
+from bot.core.units import DAY_S, HOUR_S, SECOND_US
 
 RUN_END_STATES = frozenset({State.SUCCEEDED, State.FAILED, State.ABORTED, State.INDETERMINATE})
 ACK_BUCKETS_S = (0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 1.5, 3)  # Slack waits for 3 s
-APPROVAL_BUCKETS_S = (60, 300, 900, 3600, 4 * 3600, 24 * 3600, 7 * 24 * 3600)
+APPROVAL_BUCKETS_S = (60, 300, 900, HOUR_S, 4 * HOUR_S, DAY_S, 7 * DAY_S)
 
 
 class Metrics:

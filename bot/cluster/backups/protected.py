@@ -11,8 +11,9 @@ from bot.cluster.backups.listing import Listing
 from bot.core.action import Finding, Severity
 from bot.core.i18n import Text, join_texts
 from bot.core.times.ages import format_age
+from bot.core.units import DAY_S
 
-_OLD_S = 7 * 86_400
+_OLD_S = 7 * DAY_S
 _MAX_LISTED = 10
 
 

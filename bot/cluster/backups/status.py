@@ -26,9 +26,9 @@ from bot.core.action import NOT_QUERIED, FollowupReads, PerNode, followups_in
 from bot.core.i18n import Text
 from bot.core.masks import Masks
 from bot.core.names import NodeName
+from bot.core.units import DAY_S, HOUR_S
 
-DAY_S = 86_400
-GRACE_S = 6 * 3600  # a backup is dated by its start, and a node backs up one guest after another
+GRACE_S = 6 * HOUR_S  # a backup is dated by its start, and a node backs up one guest after another
 _FORGET_FAILURES_S = 35 * DAY_S
 _IRREGULAR_S = 366 * DAY_S  # the interval assumed for a schedule such as a list of months or a single date
 _FIRST_BACKUP_S = 7 * DAY_S  # a first backup copies everything, perhaps over a slow link

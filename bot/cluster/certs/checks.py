@@ -13,12 +13,11 @@ from bot.cluster.pve.members import Members
 from bot.core.action import NOT_QUERIED, Finding, PerNode, Severity, Subject
 from bot.core.i18n import Text
 from bot.core.names import NodeName
-from bot.core.units import SECOND_US
+from bot.core.units import DAY_US, HOUR_US
 
 # Proxmox VE renews node certificates 14 days before expiry, but its daily timer (pveupdate) can run up to 29 h later.
 SOON_DAYS, URGENT_DAYS = 30, 12
-_HOUR_US = 3600 * SECOND_US
-_DAY_US, _TIMER_GAP_US = 24 * _HOUR_US, 29 * _HOUR_US
+_TIMER_GAP_US = 29 * HOUR_US
 CA_SIGNS_DAYS = 14  # a CA with less time left signs nothing (gen_pve_ssl_cert, Setup.pm)
 _RENEW_CA = "certs renew-ca"
 
@@ -164,14 +163,14 @@ def _thresholds_us(certificate: Certificate) -> tuple[int, int]:
     due by the lifetime, at least three days before expiry; earlier versions renew 30 days before. The shares are those
     of the same rule in Proxmox Backup Server (certificates.rs: cert_renew_lead_time).
     """
-    soon_us, urgent_us = SOON_DAYS * _DAY_US, URGENT_DAYS * _DAY_US
+    soon_us, urgent_us = SOON_DAYS * DAY_US, URGENT_DAYS * DAY_US
     if certificate.file != CUSTOM:
         return soon_us, urgent_us
     lifetime_us = max(0, certificate.not_after_us - certificate.not_before_us)
-    share_us = lifetime_us // (2 if lifetime_us < 10 * _DAY_US else 3)
-    due_us = min(lifetime_us, max(share_us, 3 * _DAY_US))
+    share_us = lifetime_us // (2 if lifetime_us < 10 * DAY_US else 3)
+    due_us = min(lifetime_us, max(share_us, 3 * DAY_US))
     soon_us = min(soon_us, max(due_us - _TIMER_GAP_US, lifetime_us // 6))  # the latter: too short for a daily timer
-    return soon_us, min(urgent_us, max(due_us * URGENT_DAYS // SOON_DAYS, 2 * _DAY_US))
+    return soon_us, min(urgent_us, max(due_us * URGENT_DAYS // SOON_DAYS, 2 * DAY_US))
 
 
 def _check_cas(by_node: Mapping[NodeName, Certificates], *, is_one_cluster: bool) -> Iterator[Finding]:

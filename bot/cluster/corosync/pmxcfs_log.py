@@ -12,9 +12,9 @@ from bot.cluster.parsing.journal import LogLine, lines_after
 from bot.core.action import Severity
 from bot.core.i18n import Text
 from bot.core.masks import JOURNAL_JSON, Masks
-from bot.core.units import SECOND_US
+from bot.core.units import HOUR_S, SECOND_US
 
-FRESH_S, RECONNECT_S = 3600, 30
+FRESH_S, RECONNECT_S = HOUR_S, 30
 # The messages are those of pve-cluster 9.1.6, src/pmxcfs.
 _START = re.compile(r"Start(?:ing|ed) (?:pve-cluster|The Proxmox VE cluster filesystem)")
 _RECOVERED = re.compile(r"all data is up to date|node has quorum")

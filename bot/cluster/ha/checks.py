@@ -18,8 +18,10 @@ from bot.core.evidence_links import guest_report, link_evidence
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName, format_list
 from bot.core.suggestion import Suggestion
+from bot.core.times.ages import AGO, format_age
 from bot.core.times.clock_times import as_age
-from bot.core.units import SECOND_US
+from bot.core.times.spans import format_exact
+from bot.core.units import MINUTE_S, SECOND_US
 
 T = TypeVar("T")
 _IN_ERROR_CODE = "ha.service-error"
@@ -210,14 +212,9 @@ def ha_subject(node: str, sids: Iterable[str] = ()) -> Subject:
 
 
 def _format_age(age_s: int) -> Text:
-    return as_age(_AGO.format(duration=_format_duration(age_s)), age_s)
-
-
-def _format_duration(seconds: int) -> str:
-    if seconds < 120:
-        return f"{seconds} s"
-    minutes = round(seconds / 60)
-    return f"{minutes} min" if minutes < 120 else f"{minutes // 60} h"
+    if age_s >= 2 * MINUTE_S:
+        return format_age(age_s)
+    return as_age(AGO.format(duration=format_exact(age_s)), age_s)  # HA's timeouts are a matter of seconds
 
 
 def check_service_errors(ha: Ha, configured: HaResources | None = None) -> Iterator[Finding]:
@@ -283,7 +280,6 @@ def check_active_lrms(views: ClusterViews, ha: Ha, lrms: Lrms) -> Iterator[Findi
             )
 
 
-_AGO = Text("{duration} ago")
 IN_ERROR = Text("{sid} on {node} is in error state: HA has stopped trying to recover it", code=_IN_ERROR_CODE)
 CLEAR_ERROR = Text(
     "Fix the cause on {node}, then clear the error and start the guest: `{suggestion}`. To move it to another "

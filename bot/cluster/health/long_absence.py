@@ -14,9 +14,9 @@ from bot.core.action import NOT_QUERIED, FactGroup, FollowupReads, PerNode
 from bot.core.i18n import Text
 from bot.core.names import NodeName, abbreviate
 from bot.core.times.ages import format_age
-from bot.core.units import SECOND_US
+from bot.core.units import DAY_S, SECOND_US
 
-_LONG_S = 2 * 86_400
+_LONG_S = 2 * DAY_S
 _WITNESSES = 2  # one may have been down itself while the node was back
 # corosync 3.1, totemsrp.c: "A new membership (1.4a) was formed. Members joined: 2 left: 4 5"
 _START = re.compile(r"Corosync Cluster Engine .*starting up")

@@ -10,8 +10,9 @@ from bot.cluster.pve.storage.replicas import Replica, dataset_of
 from bot.cluster.pve.storage.replication import ReplicationJob
 from bot.core.i18n import Text
 from bot.core.names import NodeName
+from bot.core.units import HOUR_S
 
-OVERDUE_AFTER_S = 3600
+OVERDUE_AFTER_S = HOUR_S
 """How long after its next scheduled run a job counts as having stopped."""
 
 

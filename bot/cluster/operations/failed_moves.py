@@ -18,10 +18,11 @@ from bot.core.action import Finding, FollowupReads, PerNode, Severity
 from bot.core.evidence_links import guest_report, link_evidence
 from bot.core.i18n import Text
 from bot.core.names import NodeName
+from bot.core.units import HOUR_S
 
 _STARTS = frozenset({"qmstart", "vzstart"})
 _MIGRATIONS = frozenset({"qmigrate", "vzmigrate"})
-_RECENT_S = 3600
+_RECENT_S = HOUR_S
 
 
 def task_reads(views: ClusterViews) -> FollowupReads:

@@ -8,10 +8,11 @@ from bot.core.action import Step
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.script_files import load_script
+from bot.core.units import HOUR_S
 
 SYNC_NAME = "sync-job"
 _LOCK_WAIT_S = 600  # for a lock that no running job explains
-_OVERDUE_S = 3600
+_OVERDUE_S = HOUR_S
 _COMMAND = 'pvesr run --id "$job"'
 _SYNC = load_script(
     __name__,

@@ -16,8 +16,8 @@ from bot.core.action import Finding, Severity, blocker
 from bot.core.i18n import Text
 from bot.core.names import NodeName, abbreviate
 from bot.core.overrides import SPACE
+from bot.core.units import DAY_S
 
-DAY_S = 86_400
 STALE_S = 3 * DAY_S  # nodes refresh daily; pveupgrade has the same limit (pve-manager 9.2.11)
 REFRESH = "updates refresh"
 SYSTEM_MIB = (1024, 5000)

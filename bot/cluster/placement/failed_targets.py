@@ -7,9 +7,10 @@ from dataclasses import replace
 
 from bot.cluster.pve.tasks.operations import MIGRATE, START
 from bot.cluster.task_failures.findings import describe_failures
-from bot.cluster.task_failures.tasks import DAY_S, FailureFacts, TaskFailure
+from bot.cluster.task_failures.tasks import FailureFacts, TaskFailure
 from bot.core.action import Finding
 from bot.core.i18n import Text
+from bot.core.units import DAY_S
 
 FAILED_BEFORE = "guest.migration-failed-before"
 _MAX_FINDINGS = 5

@@ -5,7 +5,8 @@ from __future__ import annotations
 import re
 from itertools import pairwise
 
-_MINUTE_S, _HOUR_S, _DAY_S = 60, 3600, 86_400
+from bot.core.units import DAY_S, HOUR_S, MINUTE_S
+
 _WEEKDAYS = ("mon", "tue", "wed", "thu", "fri", "sat", "sun")
 # [WEEKDAYS] [[*-]*-DAYS] [[HOURS:]MINUTES[:SECONDS]]: any event that recurs at least once a month.
 _EVENT = re.compile(
@@ -14,14 +15,14 @@ _EVENT = re.compile(
     r"(?P<time>[\d*/.,:]*)(?: ?utc)?"
 )
 _KEYWORDS = {
-    "minutely": _MINUTE_S,
-    "hourly": _HOUR_S,
-    "daily": _DAY_S,
-    "weekly": 7 * _DAY_S,
-    "monthly": 31 * _DAY_S,
-    "quarterly": 92 * _DAY_S,
-    **dict.fromkeys(("semiannually", "semi-annually"), 184 * _DAY_S),
-    **dict.fromkeys(("yearly", "annually"), 366 * _DAY_S),
+    "minutely": MINUTE_S,
+    "hourly": HOUR_S,
+    "daily": DAY_S,
+    "weekly": 7 * DAY_S,
+    "monthly": 31 * DAY_S,
+    "quarterly": 92 * DAY_S,
+    **dict.fromkeys(("semiannually", "semi-annually"), 184 * DAY_S),
+    **dict.fromkeys(("yearly", "annually"), 366 * DAY_S),
 }
 
 
@@ -34,14 +35,14 @@ def max_interval_s(schedule: str) -> int | None:
     if event["first"]:
         first, last = int(event["first"]), int(event["last"] or event["first"])
         if not event["weekdays"]:
-            return 31 * _DAY_S if first <= 28 else None
-        return 35 * _DAY_S if min(last, 28) - first >= 6 else None
+            return 31 * DAY_S if first <= 28 else None
+        return 35 * DAY_S if min(last, 28) - first >= 6 else None
     if event["weekdays"]:
-        return _longest_gap(event["weekdays"]) * _DAY_S
+        return _longest_gap(event["weekdays"]) * DAY_S
     hours, _, minutes = event["time"].partition(":") if ":" in event["time"] else ("*", "", event["time"])
     if hours != "*" or not event["time"]:
-        return _step(hours, 24) * _HOUR_S
-    return _step(minutes, 60) * _MINUTE_S
+        return _step(hours, 24) * HOUR_S
+    return _step(minutes, 60) * MINUTE_S
 
 
 def daily_gaps_s(schedule: str) -> list[int]:
@@ -49,8 +50,8 @@ def daily_gaps_s(schedule: str) -> list[int]:
     schedule = schedule.strip().lower().removesuffix(" utc")
     time = {"minutely": "*", "hourly": "*:0"}.get(schedule) or schedule.rpartition(" ")[2]
     hours, minutes, *_seconds = time.split(":") if ":" in time else ("*", time)
-    starts = [hour * _HOUR_S + minute * _MINUTE_S for hour in _expand(hours, 24) for minute in _expand(minutes, 60)]
-    return [after - before for before, after in pairwise([*starts, starts[0] + _DAY_S])] if starts else [_DAY_S]
+    starts = [hour * HOUR_S + minute * MINUTE_S for hour in _expand(hours, 24) for minute in _expand(minutes, 60)]
+    return [after - before for before, after in pairwise([*starts, starts[0] + DAY_S])] if starts else [DAY_S]
 
 
 def _expand(values: str, cycle: int) -> list[int]:

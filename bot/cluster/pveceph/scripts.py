@@ -9,10 +9,11 @@ from __future__ import annotations
 from bot.cluster.pveceph.health import HARMLESS_CHECKS
 from bot.core.action import NOT_YET
 from bot.core.script_files import load_script
+from bot.core.units import HOUR_S
 
 # From pve-manager 9.2.11, PVE/Ceph/Services.pm.
 LOCK_PREFIX = "pve/ceph-bulk-restart/lock/"
-_LOCK_EXPIRY_S = 4 * 3600
+_LOCK_EXPIRY_S = 4 * HOUR_S
 _HARMLESS_FLAGS = "noout|noscrub|nodeep-scrub|nosnaptrim|noautoscale|notieragent"
 _FORMAT_FLAGS = "sortbitwise|recovery_deletes|purged_snapdirs|pglog_hardlimit"  # always set
 _MONITOR_SETTLE_S = 5

@@ -17,10 +17,11 @@ from bot.cluster.pve.tasks.excuses import had_nothing_to_do
 from bot.cluster.pve.tasks.history import TaskEntry
 from bot.cluster.pve.tasks.operations import HA_REQUESTS, MIGRATE, REBOOT, START, STOP
 from bot.cluster.task_failures.storages import storage_pattern
-from bot.cluster.task_failures.tasks import DAY_S, FailureFacts, TaskFailure, guest_of, operation_of
+from bot.cluster.task_failures.tasks import FailureFacts, TaskFailure, guest_of, operation_of
 from bot.cluster.task_records.facts import TaskScope
 from bot.core.action import Subject
 from bot.core.names import NodeName
+from bot.core.units import DAY_S
 
 _WARNING = 4  # syslog's priority
 _MAX_GUEST_NODES = 3

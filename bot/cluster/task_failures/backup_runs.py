@@ -8,8 +8,9 @@ from collections.abc import Collection, Iterable, Sequence
 from bot.cluster.pve.tasks.history import ROOT, TaskErrors
 from bot.cluster.pve.vzdump_jobs import VzdumpJob, parse_arguments
 from bot.cluster.task_failures.backup_attempts import Attempt
+from bot.core.units import HOUR_S
 
-_UNATTENDED_S = 3600  # a job waits 3 hours for the node's backup lock
+_UNATTENDED_S = HOUR_S  # a job waits 3 hours for the node's backup lock
 
 
 def job_storages(jobs: Iterable[VzdumpJob], node: str, vmid: int | None) -> set[str]:

@@ -35,8 +35,8 @@ from bot.core.action import NOT_QUERIED, FactGroup, FollowupReads, PerNode, foll
 from bot.core.failure_cause import without_details
 from bot.core.i18n import Text
 from bot.core.names import NodeName
+from bot.core.units import DAY_S
 
-DAY_S = 86_400
 _REPORTED_S = 7 * DAY_S
 _COUNTED_S = 15 * DAY_S  # two runs of a weekly job
 _CLOCK_SKEW_S = 5

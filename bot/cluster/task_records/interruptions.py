@@ -18,12 +18,13 @@ from bot.cluster.task_records.facts import RELATED_WITHIN_S, TaskFacts
 from bot.core.action import Finding, PerNode, Severity, Subject
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
+from bot.core.times.spans import format_rough
+from bot.core.units import HOUR_S, MINUTE_S
 
-_HOUR_S = 3600
-_PERIOD_S = 24 * _HOUR_S
+_PERIOD_S = 24 * HOUR_S
 _MIN_BY_PROGRAM = 5  # more than every six hours
 _MIN_BY_ANYONE = 10  # more than a person's attempts at a repair
-_MIN_PAUSE_S = 2 * _HOUR_S
+_MIN_PAUSE_S = 2 * HOUR_S
 _ATTRIBUTED = 15  # of each guest's newest
 _MAX_UNIT_READS = 150  # per node
 _MAX_ACTORS = 3
@@ -132,13 +133,13 @@ def _describe(records: Sequence[TaskRecord], recent: Iterable[TaskRecord], now_s
     last = records[-1].last_task
     operations = Counter(record.operation for record in records)
     span_s = now_s - records[0].task.started_s
-    minutes = max(1, round(span_s / 60))
+    unit_s = MINUTE_S if span_s < 2 * HOUR_S else HOUR_S
     return INTERRUPTED.format(
         guest=f"{'VM' if last.type.startswith('qm') else 'CT'} {last.id}",
         node=records[-1].node,
         how=join_texts((_HOW[operation] for operation, _ in operations.most_common()), ", "),
         n=len(records),
-        span=_MINUTES.format(n=minutes) if span_s < 2 * _HOUR_S else _HOURS.format(n=round(span_s / _HOUR_S)),
+        span=format_rough(max(1, round(span_s / unit_s)) * unit_s),
         actors=join_texts(_list_actors(recent), "; "),
     )
 
@@ -165,5 +166,3 @@ _HOW = {
     REBOOT: Text("rebooted"),
     RESET: Text("reset by force"),
 }
-_MINUTES = Text("{n} min")
-_HOURS = Text("{n} h")

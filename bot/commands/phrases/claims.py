@@ -10,9 +10,10 @@ from bot.core.action import Report
 from bot.core.i18n import Text, join_texts
 from bot.core.sizes import format_bytes
 from bot.core.times.ages import format_age
+from bot.core.units import DAY_S
 
 _UNCLEAN = "node.unclean-restart"
-_UNCLEAN_REPORTED_S = 7 * 86_400  # older restarts are not reported, so silence says nothing about them
+_UNCLEAN_REPORTED_S = 7 * DAY_S  # older restarts are not reported, so silence says nothing about them
 
 
 def lead_with(report: Report, lead: Text) -> Report:

@@ -13,6 +13,7 @@ from bot.core.i18n import Text, format_date, join_texts, per_language, verbatim
 from bot.core.names import abbreviate
 from bot.core.plan import Plan
 from bot.core.rollout import NodeScope, Scope
+from bot.core.times.spans import format_exact
 from bot.core.units import SECOND_US
 
 NAMES_LENGTH_MAX = 320  # characters of node names on a card
@@ -116,11 +117,9 @@ def _describe_soak(scope: Scope) -> Cell:
     if not scope.soak_s:
         return NO_SOAK
     text = SOAKS if len(scope.nodes) > 1 else SOAKS_ONCE
-    return text.format(node=scope.nodes[0].node, first=_duration(scope.soak_s), later=_duration(scope.later_soak_s))
-
-
-def _duration(seconds: int) -> Text:
-    return SECONDS.format(seconds=seconds) if seconds % 60 else MINUTES.format(minutes=seconds // 60)
+    return text.format(
+        node=scope.nodes[0].node, first=format_exact(scope.soak_s), later=format_exact(scope.later_soak_s)
+    )
 
 
 def _package_rows(scope: Scope) -> Iterator[tuple[Text, Cell]]:
@@ -180,8 +179,6 @@ SOAK = Text("Soak")
 SOAKS = Text("{first} after {node} (canary), then {later} after each node")
 SOAKS_ONCE = Text("{first} after {node}")
 NO_SOAK = Text("no wait after a node")
-SECONDS = Text("{seconds} s")
-MINUTES = Text("{minutes} min")
 PACKAGES = Text("Packages")
 SAME_COUNT = Text("{n} per node: {names}")
 VARYING_COUNT = Text("{least} to {n} per node: {names}")

@@ -13,6 +13,7 @@ from bot.core.names import NodeName
 from bot.core.plan import Host, Plan
 from bot.core.rollout import HostIdentity, NodeScope, Scope
 from bot.core.times.parsing import local_time
+from bot.core.times.spans import format_exact
 from bot.core.units import SECOND_US
 
 
@@ -33,7 +34,7 @@ def show_scope(report: Report, plan: Plan, scope: Scope) -> Report:
     start, until = (
         f"{local_time(at_us, zone):%Y-%m-%d %H:%M} {scope.zone}" for at_us in (scope.start_us, scope.until_us)
     )
-    soak = SOAK_TIMES.format(first=_duration(scope.soak_s), later=_duration(scope.later_soak_s))
+    soak = SOAK_TIMES.format(first=format_exact(scope.soak_s), later=format_exact(scope.later_soak_s))
     pairs = ((START, start if scope.scheduled else ON_APPROVAL), (LATEST_START, until), (SOAK, soak))
     rows = tuple(_row(number, node) for number, node in enumerate(scope.nodes, 1))
     return replace(
@@ -43,10 +44,6 @@ def show_scope(report: Report, plan: Plan, scope: Scope) -> Report:
         code=tuple(_packages(scope)),
         data={**report.data, "scope": scope.to_json()},
     )
-
-
-def _duration(seconds: int) -> str:
-    return f"{seconds} s" if seconds % 60 or not seconds else f"{seconds // 60} min"
 
 
 def _row(number: int, node: NodeScope) -> tuple[Cell, ...]:

@@ -20,12 +20,12 @@ from bot.core.i18n import Text, UserError, join_texts
 from bot.core.rollout import NodeScope, Scope
 from bot.core.times.parsing import local_time
 from bot.core.times.windows import windows_close_at
-from bot.core.units import MINUTE_US, SECOND_US
+from bot.core.units import DAY_US, MINUTE_US, SECOND_US
 
 _MAX_OPEN = 1_000
 _USABLE_US = 30 * MINUTE_US  # no shorter window is suggested
 _SEARCH_STEP_US = 15 * MINUTE_US
-_MAX_AHEAD_US = MAX_DAYS * 24 * 60 * MINUTE_US
+_MAX_AHEAD_US = MAX_DAYS * DAY_US
 _CONTEXT_OPTIONS = frozenset({"--cluster", "--ticket", "--reason"})  # they end a rollout's line
 
 

@@ -16,13 +16,12 @@ from bot.core.introspect import format_line
 from bot.core.times.grammar import Moment, parse_moment, parse_window
 from bot.core.times.parsing import future_time, local_time, normalize_words
 from bot.core.times.windows import windows_close_at
-from bot.core.units import MINUTE_US, SECOND_US
+from bot.core.units import DAY_US, HOUR_US, MINUTE_US, SECOND_US
 
-_HOUR_US = 60 * MINUTE_US
 MAX_DAYS = 7
-_MAX_AHEAD_US = MAX_DAYS * 24 * _HOUR_US
-_PER_NODE_US, _SHORTEST_US, _LONGEST_US = 30 * MINUTE_US, 4 * _HOUR_US, 12 * _HOUR_US  # of the default window
-_OVERNIGHT_US = 18 * _HOUR_US  # `--at 22:00 --until 06:00` is a night; `--at 02:00 --until 01:00` is a mistake
+_MAX_AHEAD_US = MAX_DAYS * DAY_US
+_PER_NODE_US, _SHORTEST_US, _LONGEST_US = 30 * MINUTE_US, 4 * HOUR_US, 12 * HOUR_US  # of the default window
+_OVERNIGHT_US = 18 * HOUR_US  # `--at 22:00 --until 06:00` is a night; `--at 02:00 --until 01:00` is a mistake
 
 
 def is_rollout(command: Command) -> bool:
@@ -51,7 +50,7 @@ def pin_window(
         count = len(args.nodes.names) if args.nodes else node_count
         waiting_s = requirements.cooldown_s + requirements.approve_within_s if args.at is None else 0
         length_us = min(max(count * _PER_NODE_US, _SHORTEST_US), _LONGEST_US) + (waiting_s + args.soak_s) * SECOND_US
-        until_us = start_us - start_us % MINUTE_US + length_us - length_us % _HOUR_US
+        until_us = start_us - start_us % MINUTE_US + length_us - length_us % HOUR_US
     if args.all == bool(args.nodes):
         text = _ALL_AND_NODES.format(word=args.nodes) if args.nodes else WHICH_NODES
         raise UserError(text.format(action=command.action.name))

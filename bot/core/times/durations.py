@@ -9,6 +9,8 @@ import re
 from collections.abc import Mapping
 from fractions import Fraction
 
+from bot.core.units import DAY_S, HOUR_S, MINUTE_S
+
 UNITS: Mapping[str, str] = {
     **dict.fromkeys(("s", "sec", "secs", "second", "seconds", "seconde", "secondes"), "seconds"),
     **dict.fromkeys(("m", "min", "mins", "mn", "minute", "minutes"), "minutes"),
@@ -26,7 +28,7 @@ NUMBER_WORDS: Mapping[str, int] = {
     )
     for word, number in zip(words.split(), (*range(1, 13), 15, 20, 30), strict=True)
 }
-_UNIT_S = {"weeks": 7 * 86400, "days": 86400, "hours": 3600, "minutes": 60, "seconds": 1}  # months vary
+_UNIT_S = {"weeks": 7 * DAY_S, "days": DAY_S, "hours": HOUR_S, "minutes": MINUTE_S, "seconds": 1}  # months vary
 _HALF = Fraction(1, 2)
 _COUNTS: Mapping[str, Fraction | int] = {
     **NUMBER_WORDS,

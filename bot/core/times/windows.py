@@ -8,10 +8,10 @@ from dataclasses import dataclass
 from datetime import UTC, datetime, time
 from zoneinfo import ZoneInfo, ZoneInfoNotFoundError
 
-from bot.core.units import MINUTE_US, SECOND_US
+from bot.core.units import DAY_US, MINUTE_US, SECOND_US
 
 DAYS = ("Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun")
-WEEK_US = 7 * 24 * 60 * MINUTE_US
+WEEK_US = 7 * DAY_US
 MONDAY_US = 1_767_571_200 * SECOND_US  # 5 January 2026
 _FORM = re.compile(
     r"(?P<first>[A-Z][a-z]{2})(?:-(?P<last>[A-Z][a-z]{2}))? (?P<from>\d\d:\d\d)-(?P<to>\d\d:\d\d) (?P<zone>[\w/+-]+)"

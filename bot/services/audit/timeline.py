@@ -11,6 +11,7 @@ from bot.core.action import Cell, Report
 from bot.core.events import EventType
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import truncate
+from bot.core.times.spans import format_elapsed
 from bot.ledger.query import Entry
 from bot.services.audit.listing import CLUSTER, MAX_DETAIL_LENGTH, DisplayContext, has_output, zone_name
 from bot.services.audit.request_views import base_report, list_work, plan_buttons, summary_button
@@ -185,20 +186,7 @@ def _via(entry: Entry) -> Text:
     return VIAS.get(str(entry.detail.get("via")), verbatim(""))
 
 
-def format_elapsed(took_us: int) -> Text:
-    """Format a duration, with tenths of a second below one minute."""
-    tenths = max(0, took_us) // 100_000
-    if tenths < 600:
-        return SECONDS.format(seconds=tenths / 10)
-    minutes, rest = divmod(tenths // 10, 60)
-    hours, minutes = divmod(minutes, 60)
-    return HOURS.format(hours=hours, minutes=minutes) if hours else MINUTES.format(minutes=minutes, seconds=rest)
-
-
 THE_BOT = Text("The bot")
-SECONDS = Text("{seconds} s")
-MINUTES = Text("{minutes} min {seconds} s")
-HOURS = Text("{hours} h {minutes} min")
 OTHER = Text("{who}: {kind} ({outcome})")
 BECAUSE = Text("{told}: “{why}”")
 CREATED = Text("{who} created the request")

@@ -136,10 +136,8 @@ def _resolve(
 
 
 def _what(word: str, caller: Caller, values: FilterValues) -> str:
-    name, actions = (
-        WHAT.get(normalize_words(word), normalize_words(word)),
-        set(values.actions()) - {"requests", "guests"},
-    )  # reads
+    name = WHAT.get(normalize_words(word), normalize_words(word))
+    actions = set(values.actions()) - {"requests", "guests"}  # reads
     for candidate in (name, name.removesuffix("s")):
         if candidate in _KINDS:
             return _KINDS[candidate]

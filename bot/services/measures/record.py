@@ -18,7 +18,7 @@ from bot.cluster.operations.outage.record import OUTAGE_KEY
 from bot.commands.cluster import Cluster
 from bot.core.claims import ClaimType
 from bot.core.i18n import UserError
-from bot.core.units import SECOND_US
+from bot.core.units import DAY_US
 from bot.services.measures.document import Document, decode, encode
 from bot.services.measures.from_runs import (
     IN_DOUBT,
@@ -37,7 +37,7 @@ _MAX_UNSTORED_EVENTS = 500  # each load searches the audit events since the reco
 _MAX_UNFINISHED = 1000
 _POWER_REQUESTS_PER_NODE = 6
 _RECENT_CLAIMS = 20  # how far a new or rebuilt record looks back for HA states, which people also change
-_LONG_OVER_US = 30 * 86_400 * SECOND_US
+_LONG_OVER_US = 30 * DAY_US
 
 
 @dataclass

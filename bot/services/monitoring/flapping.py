@@ -15,13 +15,12 @@ from bot.cluster.health.host.previous_boot import UNCLEAN_RESTART
 from bot.cluster.health.open_measures import RECOVERY
 from bot.core.i18n import Text, join_texts
 from bot.core.times.parsing import format_timestamp
-from bot.core.units import MINUTE_US
+from bot.core.units import HOUR_US, MINUTE_US
 from bot.services.monitoring.absence_effects import SETTLE_US, follows_from_absence, open_entries
 from bot.services.monitoring.incidents import FailureSeries, Incident, IncidentEntry, MonitorState
 from bot.services.monitoring.outage_alert import follow_outage, merge_incidents
 from bot.services.monitoring.snapshot import SILENT_KINDS, STATUS, HealthIssue, HealthSnapshot, freeze_text
 
-_HOUR_US = 60 * MINUTE_US
 _POSTS_PER_HOUR = 3
 _POSTS_KEPT = 10
 _SERIES_SHOWN = 3
@@ -72,7 +71,7 @@ def is_occurrence(line: IncidentEntry, series: FailureSeries) -> bool:
 
 
 def _count_failures(memory: MonitorState, current: HealthSnapshot) -> MonitorState:
-    recent = [series for series in memory.failures if 0 <= current.at_us - series.seen_down_us < _HOUR_US]
+    recent = [series for series in memory.failures if 0 <= current.at_us - series.seen_down_us < HOUR_US]
     absences = _count_absences(memory, [series for series in recent if not series.about], current)
     of_nodes = [series for series in absences if series.node]
     lines = [line for line in open_entries(memory) if not any(_is_effect(line, node, current) for node in of_nodes)]
@@ -219,7 +218,7 @@ def _with_posts(series: FailureSeries, incidents: Sequence[Incident], current: H
 
 
 def _posts_left(series: FailureSeries, at_us: int) -> int:
-    return _POSTS_PER_HOUR - sum(at_us - posted_us < _HOUR_US for posted_us in series.posts.values())
+    return _POSTS_PER_HOUR - sum(at_us - posted_us < HOUR_US for posted_us in series.posts.values())
 
 
 def _reopen(memory: MonitorState, series: FailureSeries, current: HealthSnapshot) -> tuple[Incident, ...]:

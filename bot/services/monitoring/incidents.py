@@ -18,7 +18,7 @@ from bot.core.events import Event, EventType
 from bot.core.i18n import Text, join_texts
 from bot.core.legacy.monitoring import upgrade_impact, upgrade_state
 from bot.core.plan import Plan
-from bot.core.units import MINUTE_US
+from bot.core.units import HOUR_US
 from bot.services.monitoring.contact import Contact
 from bot.services.monitoring.guest_faults import Fault, Faults
 from bot.services.monitoring.resolution import cleared_guests, describe_resolution
@@ -26,7 +26,7 @@ from bot.services.monitoring.run_effects import predicts_no_margin
 from bot.services.monitoring.snapshot import STATUS, WORSE, HealthIssue, HealthSnapshot, decode_issue
 
 _RANK = (Severity.BAD, Severity.WARNING)
-_NIGHT_US = 12 * 60 * MINUTE_US
+_NIGHT_US = 12 * HOUR_US
 _STORAGE_KINDS = frozenset({"storage", "space", "space-full"})
 
 

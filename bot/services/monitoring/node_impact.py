@@ -19,13 +19,13 @@ from bot.core.action import NOT_QUERIED, PerNode, Risk
 from bot.core.bmc import BmcState, Power
 from bot.core.i18n import Text
 from bot.core.names import ClusterName, NodeName, abbreviate
-from bot.core.units import SECOND_US
+from bot.core.units import HOUR_US, SECOND_US
 from bot.services.monitoring.incidents import Incident, IncidentEntry, MonitorState, NodeImpact
 from bot.services.monitoring.snapshot import HealthSnapshot, freeze_text
 
 log = structlog.get_logger()
 # The impact is read with each poll while a failure is new, and rarely for a node that stays off.
-_NEW_US, _LATER_EVERY_US = 3600 * SECOND_US, 600 * SECOND_US
+_NEW_US, _LATER_EVERY_US = HOUR_US, 600 * SECOND_US
 
 
 @dataclass(frozen=True)

@@ -10,7 +10,7 @@ from bot.cluster.health.ha.unrestored import NOT_RESTORED
 from bot.cluster.health.host.previous_boot import UNCLEAN_RESTART
 from bot.cluster.health.nodes.shutdown import SHUTDOWN
 from bot.cluster.health.open_measures import RECOVERY
-from bot.core.units import MINUTE_US
+from bot.core.units import HOUR_US
 from bot.services.monitoring.incidents import Incident, IncidentEntry, MonitorState
 from bot.services.monitoring.resolution import describe_resolution
 from bot.services.monitoring.snapshot import (
@@ -29,7 +29,7 @@ _CLUSTER_WIDE_EFFECTS = ("ha-", "ceph", "replication")
 _NEED_QUORUM = frozenset({"forced", "ha-fence", "ha-recovery", "ha-master"})
 _GUEST_CHANGE = "guest "
 _REPAIRS = ("corosync ", "daemon ", _GUEST_CHANGE)
-_EFFECTS_WITHIN_US = 60 * MINUTE_US  # a node that stays off for weeks does not explain every later fault
+_EFFECTS_WITHIN_US = HOUR_US  # a node that stays off for weeks does not explain every later fault
 
 
 def is_outage(incident: Incident) -> bool:

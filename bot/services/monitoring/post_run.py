@@ -21,14 +21,13 @@ from bot.core.action import Change, Report, Severity
 from bot.core.events import EventType
 from bot.core.i18n import Text, UserError
 from bot.core.plan import Plan
-from bot.core.units import SECOND_US
+from bot.core.units import DAY_US, HOUR_US, SECOND_US
 from bot.services.monitoring.followed_requests import FollowedRequests
 from bot.services.own_work import describe_run, load_work
 
 log = structlog.get_logger()
 INTERVAL_S = 300.0
 MAX_WATCHED = 2_000  # newest requests
-HOUR_US, DAY_US = 3600 * SECOND_US, 24 * 3600 * SECOND_US
 MAX_REMINDED = 10_000
 ENDED = (State.SUCCEEDED, State.FAILED, State.RECONCILED)  # A failed run may still have taken effect.
 REMINDED_STATES = (*ENDED, State.ABORTED)  # A run may be stopped after its first step.

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from bot.core.units import MINUTE_US
+from bot.core.units import HOUR_US
 from bot.services.monitoring.incidents import MonitorState
 from bot.services.monitoring.witnesses import Witnesses
 
 # Some checks stay incomplete for as long as a node is off. Two sightings that are days apart confirm nothing.
-_MAX_AGE_US = 60 * MINUTE_US
+_MAX_AGE_US = HOUR_US
 _MAX_AGE_INTERVALS = 5
 
 

@@ -21,7 +21,7 @@ from bot.core.i18n import Text, UserError, join_texts, verbatim
 from bot.core.identity import User
 from bot.core.names import ClusterName, abbreviate, truncate
 from bot.core.traits import Trait
-from bot.core.units import SECOND_US
+from bot.core.units import HOUR_US, SECOND_US
 from bot.services.monitoring import snapshot
 from bot.services.monitoring.repository import SnapshotRepository
 from bot.services.monitoring.snapshot import SILENT_KINDS, STATUS, WATCHED, HealthIssue
@@ -44,7 +44,7 @@ MAX_SHOWN = 20
 MAX_BUTTONS = 5
 FRESH_US = 120 * SECOND_US
 _REPEAT_US = 120 * SECOND_US  # covers a double submission, and a command that another replica takes over
-_FORM_AGE_US = 3600 * SECOND_US  # the watch's longest interval
+_FORM_AGE_US = HOUR_US  # the watch's longest interval
 _Problem = TypeVar("_Problem", bound=HealthIssue | Snooze)
 
 

@@ -19,12 +19,12 @@ from bot.cluster.packages.space import PackageSpace, UpgradeSize
 from bot.commands.reads.gather import FactCollector
 from bot.core.action import NOT_QUERIED, PerNode, Severity
 from bot.core.names import NodeName
-from bot.core.units import MINUTE_US
+from bot.core.units import HOUR_US, MINUTE_US
 from bot.services.monitoring import snapshot
 from bot.services.monitoring.figures import Figures
 from bot.services.overview.down_guests import DownGuests, read_down_guests
 
-_INTERVAL_US = 60 * MINUTE_US
+_INTERVAL_US = HOUR_US
 STALE_US = _INTERVAL_US + 10 * MINUTE_US
 _CHANGES_PACKAGES = frozenset({"update", "updates", "reboot", "return", "power", "run"})
 

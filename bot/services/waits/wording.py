@@ -13,15 +13,13 @@ from bot.core.action import Cell, Finding, Severity
 from bot.core.claims import ClaimType
 from bot.core.i18n import Text, join_texts
 from bot.core.times.parsing import format_timestamp
+from bot.core.times.spans import format_exact, format_rough
 from bot.core.times.windows import next_closing_us, windows_open_at
-from bot.core.units import MINUTE_US, SECOND_US
+from bot.core.units import MINUTE_S, MINUTE_US, SECOND_US
 from bot.services.waits.failed_attempts import is_wait
 from bot.services.waits.passing import passed_rows
 from bot.services.waits.status import MAX_NAMED, OtherChange, QueueStatus
 from bot.services.waits.way_out import describe_way_out
-
-_MINUTE_S = 60
-_HOUR_S = 3600
 
 
 def queue_rows(request: Request, status: QueueStatus) -> list[tuple[Text, Cell]]:
@@ -65,7 +63,7 @@ def start_limit_rows(request: Request, status: QueueStatus) -> list[tuple[Text, 
     if request.state is not State.PENDING or request.is_rollout or not max_wait_s:
         return []
     has_to_wait = _has_to_wait(request, status)
-    limit = _format_duration(max_wait_s) if has_to_wait else describe_start_limit(request)
+    limit = format_exact(max_wait_s) if has_to_wait else describe_start_limit(request)
     if closing_us := _find_closing_us(request, status.at_us):
         until = _UNTIL_HOURS_END.format(moment=format_timestamp(closing_us))
         limit = until if has_to_wait else _ONLY_UNTIL.format(limit=limit, until=until)
@@ -84,10 +82,10 @@ def _find_closing_us(request: Request, at_us: int) -> int | None:
 
 def describe_start_limit(request: Request) -> Text:
     requirements = request.requirements
-    usual = _format_duration(requirements.execute_within_s)
+    usual = format_exact(requirements.execute_within_s)
     if not requirements.max_wait_s or request.parent_id:
         return usual
-    return _BOTH_LIMITS.format(usual=usual, longest=_format_duration(requirements.max_wait_s))
+    return _BOTH_LIMITS.format(usual=usual, longest=format_exact(requirements.max_wait_s))
 
 
 def queue_findings(request: Request, status: QueueStatus) -> list[Finding]:
@@ -170,18 +168,9 @@ def _remaining_guests(request: Request, other: OtherChange) -> Sequence[str]:
 
 
 def _format_age(age_s: int) -> Text:
-    if age_s < _MINUTE_S:
+    if age_s < MINUTE_S:
         return _UNDER_A_MINUTE
-    unit_s = _HOUR_S if age_s >= 2 * _HOUR_S else _MINUTE_S
-    return _format_duration(age_s - age_s % unit_s)
-
-
-def _format_duration(seconds: int) -> Text:
-    if seconds % _MINUTE_S:
-        return _SECONDS.format(seconds=seconds)
-    if seconds % _HOUR_S:
-        return _MINUTES.format(minutes=seconds // _MINUTE_S)
-    return _HOURS.format(hours=seconds // _HOUR_S)
+    return format_rough(age_s)
 
 
 _WOULD_WAIT = Text("Will wait behind")
@@ -214,6 +203,3 @@ _MAY_EXPIRE = Text(
     "This request may expire first: the policy gives it {limit} to start once approved", code="request.may-expire"
 )
 _UNDER_A_MINUTE = Text("under a minute")
-_SECONDS = Text("{seconds} s")
-_MINUTES = Text("{minutes} min")
-_HOURS = Text("{hours} h")

@@ -20,7 +20,7 @@ from bot.core.i18n import Language, UserError
 from bot.core.identity import Account, User
 from bot.core.names import ClusterName
 from bot.core.times.parsing import Calendar
-from bot.core.units import SECOND_US
+from bot.core.units import HOUR_US, SECOND_US
 from bot.services.periodic import ItemFailures
 from bot.slack.api.errors import CALL_ERRORS, parse_failure
 from bot.slack.api.rate_limit import UpdateBudget
@@ -29,7 +29,7 @@ from bot.slack.views.home_data import HomeData
 
 log = structlog.get_logger()
 POLL_S = 5.0
-VISIT_TTL_US = 3600 * SECOND_US  # after this, the tab is refreshed only on the next visit
+VISIT_TTL_US = HOUR_US  # after this, the tab is refreshed only on the next visit
 REFRESH_INTERVAL_US = 5 * SECOND_US  # minimum time between one user's updates
 SNAPSHOT_MAX_AGE_US = 120 * SECOND_US
 TOO_MANY = 429

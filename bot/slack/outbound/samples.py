@@ -20,7 +20,7 @@ from bot.core.names import ClusterName, NodeName
 from bot.core.plan import Host, Plan, hash_plan
 from bot.core.rollout import ClusterShape, NodeScope, Scope
 from bot.core.times.parsing import format_timestamp
-from bot.core.units import SECOND_US
+from bot.core.units import HOUR_US
 from bot.ledger.checkpoint import Checkpoint, Receipt, SignedCheckpoint
 from bot.services.monitoring.incidents import Incident, IncidentEntry
 from bot.services.monitoring.snapshot import HealthIssue
@@ -37,7 +37,6 @@ _ACCOUNT = Account(_NAME, _NAME)
 _NODES = (NodeName("sample1"), NodeName("sample2"))
 _HASH = "0" * 64
 _OVERVIEW_CLUSTERS, _OVERVIEW_CLUSTERS_IN_FULL = 25, 4
-_HOUR_US = 3600 * SECOND_US
 
 
 @dataclass(frozen=True)
@@ -135,9 +134,7 @@ def _requests(now_us: int, language: Language) -> list[Sample]:
     done = StepRun(0, Progress.DONE, exit=0, said=_NAME, started_us=now_us, finished_us=now_us)
     finished = replace(simple, state=State.SUCCEEDED, steps=(done, replace(done, number=1)))
     running = replace(phased, state=State.RUNNING, steps=(done, StepRun(1, Progress.STARTED, started_us=now_us)))
-    scope = Scope(
-        "reboot", tuple(NodeScope(node, "") for node in _NODES), (), ClusterShape(), now_us, now_us + _HOUR_US
-    )
+    scope = Scope("reboot", tuple(NodeScope(node, "") for node in _NODES), (), ClusterShape(), now_us, now_us + HOUR_US)
     rollout = _request(replace(_plan(), steps=(), scope=scope), now_us)
     notices = RequestNotices(lambda: now_us, language, alarm_channel=_NAME)
     checkpoints = CheckpointNotices(lambda: now_us, language, _NAME)
@@ -184,7 +181,7 @@ def _request(plan: Plan, now_us: int) -> Request:
         plan_hash=hash_plan(plan.text),
         requirements=ApprovalRequirements((ApproverQuota(_NAME),)),
         created_us=now_us,
-        approve_by_us=now_us + _HOUR_US,
+        approve_by_us=now_us + HOUR_US,
         steps=tuple(map(StepRun, range(len(plan.steps)))),
     )
 

@@ -13,7 +13,7 @@ from bot.commands.rollout.format import list_guests
 from bot.core.action import Step
 from bot.core.i18n import Text, join_texts
 from bot.core.rollout import GuestImpact
-from bot.services.audit.timeline import format_elapsed
+from bot.core.times.spans import format_elapsed
 
 _SHUTDOWNS = frozenset({scripts.SHUTDOWN_NAME, scripts.HA_SHUTDOWN_NAME})
 _STARTS = frozenset({scripts.START_NAME, scripts.START_ALL_NAME, scripts.STARTED_NAME})

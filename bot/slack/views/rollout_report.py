@@ -30,8 +30,8 @@ from bot.core.legacy.sentences import NODE_NOT_BACK
 from bot.core.rollout import NodeScope, Scope
 from bot.core.run_result import find_worst, worst_level
 from bot.core.times.parsing import format_iso_utc
+from bot.core.times.spans import format_elapsed
 from bot.core.units import SECOND_US
-from bot.services.audit.timeline import format_elapsed
 from bot.slack.views.guest_downtime import describe_guest_downtime
 
 NEWER_CODE = "rollout.newer-packages"

@@ -10,12 +10,13 @@ from typing import Any
 from sqlalchemy import ColumnElement, Engine, Row, delete, exists, insert, or_, select, update
 
 from bot.approvals.messages import DRY_RUN_KEY, POSTED_KEY, SET_ASIDE, SHARE_KEY, OutboundMessage
+from bot.core.units import DAY_US
 from bot.store.db.engine import read_tx, write_tx
 from bot.store.db.tables import outbox
 
 LEASE_US = 25 * 1_000_000  # up to three delivery methods, 8 s each
 FAILING_ATTEMPTS = 3
-RETENTION_US = 24 * 3600 * 1_000_000
+RETENTION_US = DAY_US
 
 
 @dataclass(frozen=True)

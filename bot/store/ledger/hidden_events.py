@@ -16,7 +16,7 @@ from sqlalchemy.sql.compiler import SQLCompiler
 from sqlalchemy.sql.functions import FunctionElement
 
 from bot.core.events import EventType
-from bot.core.units import SECOND_US
+from bot.core.units import DAY_US
 from bot.ledger.entries import ClusterTraces, ReadAccess
 from bot.store.db.tables import audit_event, request
 
@@ -24,7 +24,7 @@ _Condition = ColumnElement[bool]
 _REFUSALS = (EventType.COMMAND_REFUSED.value, EventType.REQUEST_REFUSED.value)
 _OUTCOMES = (EventType.COMMAND_ANSWERED.value, EventType.COMMAND_FAILED.value, *_REFUSALS)
 _CONFIGURATION = (EventType.CONFIG_CHANGED.value, EventType.CONFIG_REFUSED.value)
-_MAX_COMMAND_US = 86_400 * SECOND_US  # a command that a crash interrupts is answered after the restart
+_MAX_COMMAND_US = DAY_US  # a command that a crash interrupts is answered after the restart
 # These patterns mean the same in Python and PostgreSQL.
 _IN_STRING = r'(?:[^"\\]|\\.)*'
 _BEFORE_NAME = rf'(?:{_IN_STRING}(?:[^a-z0-9_"\\-]|\\[^u]|\\u....))?'

@@ -16,7 +16,7 @@ from bot.approvals.requirements import parse_requirements
 from bot.core.bmc import was_not_needed
 from bot.core.events import EventType
 from bot.core.i18n import Text, literal, verbatim
-from bot.core.units import SECOND_US
+from bot.core.units import DAY_US
 from bot.ledger.history import (
     BEGAN,
     INCIDENT,
@@ -44,7 +44,7 @@ _UNKNOWN = "?"
 _ROUTINE_NOTE = '"code":"policy.routine"'
 _SENT = (Progress.STARTED, Progress.DONE, Progress.UNKNOWN)
 _INCIDENT_OUTCOMES = {EventType.INCIDENT_BEGAN: BEGAN, EventType.INCIDENT_OVER: RESOLVED}
-_LONGEST_CHANGE_US = 7 * 86_400 * SECOND_US  # from request to end; each node of a rollout has its own request
+_LONGEST_CHANGE_US = 7 * DAY_US  # from request to end; each node of a rollout has its own request
 _r, _v, _e = request.c, request_vote.c, audit_event.c
 _SHOWN = (_r.id, _r.state, _r.cluster, _r.requester, _r.name, _r.plan_text, _r.reason, _r.ticket, _r.created_us)
 _RESULT = (_r.ended_us, _r.by_glass, _r.fence, _r.parent_id, _r.not_before_us, _r.why, _r.demand)

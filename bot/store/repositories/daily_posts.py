@@ -13,13 +13,13 @@ from sqlalchemy import ColumnElement, Engine, insert, select, update
 from sqlalchemy.exc import IntegrityError
 
 from bot.approvals.messages import OutboundMessage
-from bot.core.units import MINUTE_US
+from bot.core.units import HOUR_US
 from bot.store.db.engine import read_tx, write_tx
 from bot.store.db.outbox import encode_message
 from bot.store.db.tables import outbox, sight
 
 _PREFIX = "daily#"
-_MAX_LEAD_US = 25 * 60 * MINUTE_US  # a later date comes from a wrong clock, and must not suspend the posts
+_MAX_LEAD_US = 25 * HOUR_US  # a later date comes from a wrong clock, and must not suspend the posts
 
 
 @dataclass(frozen=True)

@@ -20,6 +20,7 @@ from bot.core.i18n import Text
 from bot.core.identity import Account
 from bot.core.names import truncate
 from bot.core.redact import redact
+from bot.core.units import DAY_US
 from bot.ledger.mac import NO_MAC, RowMac
 from bot.store.db.engine import ACK_BUSY_MS, read_tx, write_tx
 from bot.store.db.errors import StorageError
@@ -32,7 +33,7 @@ from bot.store.repositories.requests import insert_submission
 DEAD_AFTER_US = 20 * 1_000_000  # a frozen replica's commands must be answered within 30 s
 CLOCK_SKEW_US = 60 * 1_000_000
 PROBE_BYTES = 16_000  # the size of the longest command
-RETENTION_US = 24 * 3600 * 1_000_000  # Slack redelivers for an hour; a key must outlive that
+RETENTION_US = DAY_US  # Slack redelivers for an hour; a key must outlive that
 
 
 @dataclass(frozen=True)

@@ -16,8 +16,9 @@ from bot.core.action import Change, Json, Step, Subcommand, Votes
 from bot.core.claims import Claims
 from bot.core.i18n import Text, join_texts
 from bot.core.step_ticket import BACKGROUND_WAIT_NAME
+from bot.core.units import DAY_S
 
-_FOLLOW_S = 7 * 86_400
+_FOLLOW_S = 7 * DAY_S
 # These override vzdump.conf and the storage (pve-manager 9.2.11, VZDump.pm). With `--remove 0` alone, vzdump fails
 # once the retention's limit is reached. A hook script may do anything, and `--stop` would end another backup.
 _SAFE_OPTIONS = {

@@ -31,6 +31,7 @@ from bot.core import overrides
 from bot.core.action import Finding, Report, Severity, Step, Subcommand, blocker
 from bot.core.claims import Claims
 from bot.core.i18n import Text
+from bot.core.units import HOUR_S
 
 SCRIPT_NAME = "delete-snapshot"
 _COMMAND = '"$tool" delsnapshot "$id" "$name"'
@@ -38,7 +39,7 @@ _SCRIPT = f"""set -eu
 tool=$1 id=$2 name=$3
 {_COMMAND}
 """
-_OVERDUE_S = 3600
+_OVERDUE_S = HOUR_S
 
 
 def _check(args: SnapshotArgs, facts: Facts) -> list[Finding]:

@@ -18,9 +18,10 @@ from bot.core.action import CodeBlock, Finding, Json, PerNode, Report, Severity,
 from bot.core.i18n import Text, UserError, suggest
 from bot.core.names import NodeName
 from bot.core.times.parsing import format_timestamp
+from bot.core.units import DAY_US
 
 _MAX_LINES = 500
-_RECENT_US = 7 * 86_400 * 1_000_000
+_RECENT_US = 7 * DAY_US
 
 
 class LineCount(int):

@@ -8,11 +8,12 @@ from typing import Any
 
 from bot.cluster.backups import findings, status
 from bot.cluster.backups.findings import check_backups, check_unknown
-from bot.cluster.backups.status import DAY_S, BackupState, BackupStatusFacts, GuestBackups, StorageVerdict
+from bot.cluster.backups.status import BackupState, BackupStatusFacts, GuestBackups, StorageVerdict
 from bot.cluster.health.declaration import NODE, Alert, InRollout, InStatus, Topic, Unknown, declare
 from bot.cluster.health.facts import Facts
 from bot.core.action import Finding, FollowupReads, PerNode
 from bot.core.i18n import Text
+from bot.core.units import DAY_S
 
 AGE, COVERAGE, LOCK = "backups", "backup-coverage", "backup-lock"
 FOLLOW_GUESTS = frozenset({AGE, COVERAGE})

@@ -17,10 +17,11 @@ from bot.cluster.work import LOCKS_OF_COPIES, Work
 from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text
 from bot.core.names import NodeName, abbreviate
+from bot.core.units import HOUR_S
 
 _HIBERNATED = "suspended"
 _WITHOUT_TASK = frozenset({"mounted", "fstrim"})  # set by `pct mount`, `pct df` and `pct fstrim`
-_WITHOUT_TASK_S = 12 * 3600
+_WITHOUT_TASK_S = 12 * HOUR_S
 _ACROSS_NODES = LOCKS_OF_COPIES | {"migrate"}
 
 

@@ -27,10 +27,10 @@ from bot.core.action import Finding, PerNode, Severity, Subject
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 from bot.core.times.ages import format_age
+from bot.core.units import HOUR_S
 
-_HOUR_S = 3600
 _MIN_AGE_S = 900
-_QUICK_S, _REPORTING_S, _OTHER_S = 2 * _HOUR_S, 6 * _HOUR_S, 48 * _HOUR_S
+_QUICK_S, _REPORTING_S, _OTHER_S = 2 * HOUR_S, 6 * HOUR_S, 48 * HOUR_S
 _QUICK = re.compile(r"(?:qm|vz)(?:start|stop|shutdown|reboot|reset|pause|resume|snapshot)|srv\w+|aptupdate")
 # These log their progress, or rarely take an hour. A container's backup, restore or copy can be silent throughout.
 _REPORTING = frozenset({"qmigrate", "qmrestore", "qmmove", "qmclone", "qmsuspend", "qmdelsnapshot", "vzdelsnapshot"})

@@ -17,9 +17,9 @@ from bot.core.names import abbreviate
 from bot.core.times.ages import format_age
 from bot.core.times.clock_times import as_age
 from bot.core.times.parsing import format_timestamp
-from bot.core.units import SECOND_US
+from bot.core.units import DAY_US, SECOND_US
 
-WARN_US, NOTE_US = (days * 86_400 * SECOND_US for days in (2, FenceLog.DAYS))
+WARN_US, NOTE_US = (days * DAY_US for days in (2, FenceLog.DAYS))
 
 
 def check(facts: Facts) -> Iterator[Finding]:

@@ -17,11 +17,11 @@ from bot.core.names import NodeName
 from bot.core.times.ages import format_age
 from bot.core.times.clock_times import as_age
 from bot.core.times.parsing import format_timestamp
-from bot.core.units import MINUTE_US
+from bot.core.units import DAY_S, MINUTE_US
 
 UNCLEAN_RESTART = "unclean-restart"
 """The kind of its alert."""
-_WARN_S = 86_400
+_WARN_S = DAY_S
 _FURTHER_SIGNS = 3
 _CLOCK_MARGIN_US = MINUTE_US  # between the clocks of the bot and the node
 

@@ -11,9 +11,9 @@ from bot.core.i18n import Text
 from bot.core.names import NodeName, abbreviate
 from bot.core.times.ages import format_age
 from bot.core.times.parsing import format_timestamp
-from bot.core.units import MINUTE_US
+from bot.core.times.spans import format_duration
+from bot.core.units import DAY_S, MINUTE_S, MINUTE_US
 
-_DAY_S = 86_400
 _TOGETHER_US = 10 * MINUTE_US  # each node first waits for its own guests
 _SHUTDOWN_US = 30 * MINUTE_US
 _MAX_UPS_EVENTS = 3
@@ -80,24 +80,17 @@ def _describe(outage: Mapping[NodeName, PreviousBoot]) -> Finding:
         cause=cause,
         ends_us=tuple((node, _end_us(outage[node])) for node in nodes),
     )
-    is_recent = any(outage[node].uptime_s < _DAY_S for node in nodes)
+    is_recent = any(outage[node].uptime_s < DAY_S for node in nodes)
     level = Severity.WARNING if is_recent else Severity.NOTE
     finding = Finding(level, text, _FIND_CAUSE.format(node=witness), subject=Subject(tuple(nodes)))
     return with_evidence(finding, *(log_evidence(witness, line) for line in boot.ups_events[-_MAX_UPS_EVENTS:]))
 
 
 def _format_range(durations_s: Sequence[int]) -> Text:
-    longest = _format_duration(max(durations_s))
+    longest = format_duration(round(max(durations_s) / MINUTE_S) * MINUTE_S)
     if min(durations_s) >= 0.9 * max(durations_s):
         return longest
     return _UP_TO.format(duration=longest)
-
-
-def _format_duration(seconds: int) -> Text:
-    if seconds >= 2 * _DAY_S:
-        return _DAYS.format(n=seconds // _DAY_S)
-    hours, minutes = divmod(round(seconds / 60), 60)
-    return _HOURS.format(hours=hours, minutes=minutes) if hours else _MINUTES.format(minutes=minutes)
 
 
 WAS_OFF = Text(
@@ -111,6 +104,3 @@ _FIND_CAUSE = Text("If this was not planned, read what led to it. On {node}: {lo
     "journalctl -b -1 -e"
 )
 _UP_TO = Text("up to {duration}")
-_DAYS = Text("{n} days")
-_HOURS = Text("{hours} h {minutes} min")
-_MINUTES = Text("{minutes} min")

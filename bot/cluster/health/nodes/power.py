@@ -24,10 +24,11 @@ from bot.core.bmc import BmcState, Power
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import NodeName, abbreviate, truncate
 from bot.core.times.ages import format_age
+from bot.core.units import DAY_S
 
 _SILENCE = (POWERED_OFF.code, OFFLINE.code, UNREACHABLE.code, NO_ANSWER.code)  # the most specific first
 _CURRENT_S = 10
-_RECENT_EVENT_S = 86_400
+_RECENT_EVENT_S = DAY_S
 _MAX_FAULTS, _MAX_EVENTS, _MAX_FAULTY_NODES, _MAX_QUOTE = 5, 3, 2, 120
 
 

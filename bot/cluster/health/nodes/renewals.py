@@ -15,9 +15,9 @@ from bot.cluster.task_failures.tasks import FailureFacts, TaskFailure, operation
 from bot.core.action import Finding
 from bot.core.i18n import Text
 from bot.core.names import NodeName
-from bot.core.units import SECOND_US
+from bot.core.units import HOUR_S, SECOND_US
 
-_BACKDATING_S = 2 * 3600  # Let's Encrypt backdates a certificate by an hour
+_BACKDATING_S = 2 * HOUR_S  # Let's Encrypt backdates a certificate by an hour
 
 
 def failed_orders(tasks: FailureFacts, by_node: Mapping[NodeName, Certificates]) -> list[TaskFailure]:

@@ -13,10 +13,10 @@ from bot.core.action import CommandResult, Finding, ParseError, Severity
 from bot.core.i18n import Text
 from bot.core.masks import NO_SECRETS, Masks
 from bot.core.names import NodeName
-from bot.core.units import SECOND_US
+from bot.core.units import DAY_S, SECOND_US
 
 _NOT_INSTALLED = 127
-_MAX_AGE_S = 86_400  # chronyd still says "Normal" after it has lost all its servers
+_MAX_AGE_S = DAY_S  # chronyd still says "Normal" after it has lost all its servers
 _NO_DAEMON = "506 Cannot talk to daemon"
 _UNSYNCHRONIZED = "Not synchronised"
 _LEAP_STATES = ("Normal", "Insert second", "Delete second", _UNSYNCHRONIZED)  # the last field (chronyc(1), tracking)

@@ -26,8 +26,8 @@ from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName, abbreviate
 from bot.core.times.ages import format_age
+from bot.core.units import DAY_S, HOUR_S
 
-_HOUR_S, _DAY_S = 3600, 86_400
 CATCH_UP_S = 600  # a failed job is retried 5 minutes later, once its target is online (ReplicationState.pm, job_status)
 # The errors that a restart of either node can cause. ssh exits with 255 if it loses its connection, but also if the
 # remote tool dies.
@@ -160,7 +160,7 @@ def _lagging_jobs(facts: Facts) -> Iterator[tuple[NodeName, _Lag]]:
             continue
         age_s = facts.node_time_s(source, states.asked_at_us) - state.last_sync_s if state.last_sync_s else None
         # A node runs its jobs one after another, so a long transfer delays them all.
-        grace_s = state.duration_s + (_DAY_S if states.is_busy else _HOUR_S)
+        grace_s = state.duration_s + (DAY_S if states.is_busy else HOUR_S)
         is_overdue = age_s is not None and job.max_interval_s is not None and age_s > job.max_interval_s + grace_s
         if state.fail_count or is_overdue:
             yield source, _Lag(job, state, age_s)
@@ -178,7 +178,7 @@ def _finding(source: NodeName, target: NodeName, lags: list[_Lag]) -> Finding:
         "error": oldest.state.short_error,
         "failures": max(lag.state.fail_count for lag in lags),
     }
-    is_far_behind = oldest.age_s is not None and oldest.age_s > (oldest.job.max_interval_s or 366 * _DAY_S) + _DAY_S
+    is_far_behind = oldest.age_s is not None and oldest.age_s > (oldest.job.max_interval_s or 366 * DAY_S) + DAY_S
     text, fix = (FAILING, READ_LOG) if oldest.state.fail_count else (OVERDUE, CHECK_SCHEDULER)
     if oldest.state.fail_count and len(errors := _distinct_errors(lags)) > 1:
         text, values["errors"] = _FAILING_DIFFERENTLY.with_code(FAILING.code), join_texts(errors, "; ")

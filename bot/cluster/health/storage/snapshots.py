@@ -29,12 +29,13 @@ from bot.cluster.task_failures.rollbacks import find_failed_rollbacks, may_be_on
 from bot.cluster.task_failures.tasks import FailureFacts
 from bot.core.action import NOT_QUERIED, FactGroup, FollowupReads, PerNode
 from bot.core.names import NodeName
+from bot.core.units import DAY_S
 
 _VOLUME = re.compile(r"(?:vm|subvol|base|basevol)-(\d{1,9})-[\w.-]+")  # pve-storage 9.1.7, ZFSPoolPlugin.pm
 _REPLICATION = re.compile(rf"{REPLICATION_PREFIX}(\d{{1,9}}-\d{{1,9}})_\d{{1,11}}__")
 # Those of a template, and of a migration in progress (ZFSPoolPlugin.pm: create_base; Storage.pm: storage_migrate).
 _INTERNAL = frozenset({"__base__", "__migration__"})
-_ROUTINE_REPLICATION_S = 24 * 3600
+_ROUTINE_REPLICATION_S = DAY_S
 _MIGRATION_REFUSALS = frozenset({refusals.SNAPSHOTS.code, refusals.CDROM_IN_SNAPSHOT.code})
 
 

@@ -13,7 +13,7 @@ from bot.core.action import CommandResult, ParseError
 from bot.core.masks import LOG_TEXT, Masks
 from bot.core.script_files import load_script
 from bot.core.step_ticket import unit_name
-from bot.core.units import MINUTE_US, SECOND_US
+from bot.core.units import DAY_S, MINUTE_US, SECOND_US
 
 _EVIDENCE_US = 30 * MINUTE_US  # before the last entry
 # The late part of a shutdown. The journal ends before shutdown.target if /var/log is a file system of its own.
@@ -68,7 +68,7 @@ _SHUTDOWN_BEGAN = r"systemd-logind\S*: System is (powering down|rebooting|haltin
 _REQUEST_US = 5 * MINUTE_US  # from a request until the shutdown begins
 LONG_OUTAGE_S = 15 * 60
 """A reboot takes less time, even on a server with a slow self-test."""
-REPORTED_S = 7 * 86_400
+REPORTED_S = 7 * DAY_S
 """For how long after a boot the cause of the restart is looked up."""
 _HA_WATCHDOG = re.compile("client |exit watchdog-mux")
 _HA_EXPIRED = re.compile("client .*watchdog expired")

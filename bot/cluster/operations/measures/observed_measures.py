@@ -35,11 +35,11 @@ from bot.cluster.quorum.quorumtool import QuorumView
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.bmc import BmcState
 from bot.core.names import NodeName, truncate
-from bot.core.units import SECOND_US
+from bot.core.units import DAY_S, HOUR_S, SECOND_US
 
-_SHUTDOWN_S = 3600  # a node may go on responding for this long after it was told to power off
+_SHUTDOWN_S = HOUR_S  # a node may go on responding for this long after it was told to power off
 _LAST_WRITE_MARGIN_S = 180
-_RECENT_EVENT_S = 86_400
+_RECENT_EVENT_S = DAY_S
 _MAX_MESSAGES = 3
 
 

@@ -52,10 +52,10 @@ from bot.core.names import NodeName, format_list
 from bot.core.preconditions import precondition
 from bot.core.step_ticket import START_WITHIN_S
 from bot.core.suggestion import Suggestion
-from bot.core.units import SECOND_US
+from bot.core.units import HOUR_S, SECOND_US
 
 DEFAULT_WAIT_MINUTES = 10
-BACKUP_SOON_S = 3600
+BACKUP_SOON_S = HOUR_S
 MAX_CLOCK_SKEW_S = START_WITHIN_S // 2
 STOPPING_MODES = ("shutdown", "restart")  # an LRM's modes while it or its node stops (pve-ha-manager 5.2.0, LRM.pm)
 _NEEDS_NO_FENCING = Ha.AT_REST | {"freeze", ERROR, RECOVERY}  # service states on an offline node

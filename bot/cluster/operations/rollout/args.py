@@ -16,11 +16,11 @@ from bot.core.names import NodeName, truncate
 from bot.core.overrides import AcceptedRisks
 from bot.core.times.parsing import parse_duration_s
 from bot.core.times.zones import UNKNOWN_ZONE, find_zone
-from bot.core.units import SECOND_US
+from bot.core.units import DAY_S, SECOND_US
 
 A = TypeVar("A", bound=NodeArgs)
 DEFAULT_SOAK_S = 600
-MAX_SOAK_S = 24 * 3600
+MAX_SOAK_S = DAY_S
 
 
 class When(str):

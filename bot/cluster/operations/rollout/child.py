@@ -26,11 +26,11 @@ from bot.core.action import NOT_QUERIED, Finding, FollowupReads, PerNode, Severi
 from bot.core.i18n import Text
 from bot.core.names import NodeName, abbreviate, format_list
 from bot.core.rollout import NodeScope, Scope
+from bot.core.units import DAY_S
 
 BACKUP_DUE_S = 1800
 _REFRESH_TASK = "aptupdate"
 _BACKUP_STARTING_S = 120  # pvescheduler looks for due jobs once a minute, and its loop drifts
-_DAY_S = 86_400
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -135,7 +135,7 @@ def _is_due(job: BackupJob) -> bool:
     if median(gaps_s) <= BACKUP_DUE_S + _BACKUP_STARTING_S:  # such a job is always about to start
         return False
     # The next run moves on at the scheduled second (pve-manager, API2/Backup.pm), before the job has a task.
-    is_starting = any((gap_s - job.starts_in_s) % _DAY_S <= _BACKUP_STARTING_S for gap_s in gaps_s)
+    is_starting = any((gap_s - job.starts_in_s) % DAY_S <= _BACKUP_STARTING_S for gap_s in gaps_s)
     return is_starting or -_BACKUP_STARTING_S <= job.starts_in_s <= BACKUP_DUE_S
 
 

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from bot.actions.logs.journal import Journal
 from bot.cluster.host.logs.error_log import ERROR_WORDS, ErrorLog
 from bot.cluster.parsing.journal import parse_journal
-from bot.core.units import SECOND_US
+from bot.core.units import DAY_S, SECOND_US
 from bot.demo.cluster.handlers.unit_faults import CHRONY_ERROR
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.model.state import Service
@@ -17,7 +17,6 @@ from bot.demo.cluster.program import ProcessOutput
 
 _Entry = tuple[int, str, str, str]  # the time in microseconds, unit, program and text
 _DAEMONS = ("pve-cluster", "corosync", "pvestatd", "pvedaemon", "pveproxy", "pve-ha-crm", "pve-ha-lrm", "pvescheduler")
-_DAY_S = 86_400
 
 
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
@@ -26,7 +25,7 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
     if argv[: len(Journal.COMMAND)] != Journal.COMMAND:
         return None
     source, boot, since, until, _ = argv[len(Journal.COMMAND) :]
-    booted_us = int(host.clock // _DAY_S - 1) * _DAY_S * SECOND_US
+    booted_us = int(host.clock // DAY_S - 1) * DAY_S * SECOND_US
     entries = list(_shutdown(booted_us - 90 * SECOND_US))
     if boot != "previous":
         entries += [*_boot(host, booted_us), *_faults(host)]

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from bot.cluster.host.root_disk import RootInodes
 from bot.cluster.host.services import DAEMONS, PMXCFS, RESTARTABLE
+from bot.core.units import DAY_S
 from bot.demo.cluster.handlers.packages import installed_versions
 from bot.demo.cluster.host import Argv, Files, HostContext, ReadHandler
-from bot.demo.cluster.model.defects import DAY_S
 from bot.demo.cluster.model.reboot import RebootPhase
 from bot.demo.cluster.output import files
 from bot.demo.cluster.program import ProcessOutput

@@ -14,13 +14,13 @@ from bot.cluster.packages.last_install import REBOOT_MARKER, LastInstall
 from bot.cluster.packages.next_boot import ESP_CHECK_NAME
 from bot.cluster.packages.space import PackageSpace, UpgradeSize
 from bot.cluster.packages.transaction import APT_ERROR, PackageChange, PendingRepair, PendingUpgrade, PinnedUpgrade
+from bot.core.units import DAY_S, HOUR_S
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
-from bot.demo.cluster.model.defects import DAY_S
 from bot.demo.cluster.model.packages import KERNEL_PACKAGE, PVE, NodePackages, published_updates
 from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.program import Invocation, ProcessOutput, Program, Scripts, Stage, print_effect, single_stage
 
-DAILY_REFRESH_S = 3 * 3600  # after midnight
+DAILY_REFRESH_S = 3 * HOUR_S  # after midnight
 SOURCES = (("deb.debian.org/debian", "main"), ("download.proxmox.com/debian/pve", "pve-no-subscription"))
 MIRROR_DOWN = (
     "E: Failed to fetch http://download.proxmox.com/debian/pve/dists/trixie/InRelease  "

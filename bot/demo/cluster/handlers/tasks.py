@@ -11,13 +11,12 @@ from bot.cluster.pve.tasks.activity import RecentTasks
 from bot.cluster.pve.tasks.history import BACKUP, DIRECTORY, ROOT, TaskHistory, TaskLogs
 from bot.cluster.pve.tasks.log import TaskLogTail
 from bot.cluster.task_records.evidence import SCOPE_PREFIX, TaskUnits
+from bot.core.units import DAY_S, HOUR_S
 from bot.demo.cluster.backup_log import log_lines, task_status
 from bot.demo.cluster.handlers import ha
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.program import ProcessOutput
 
-_HOUR_S = 3600
-_DAY_S = 24 * _HOUR_S
 _ADMINISTRATOR = "dana@pve"
 _EXCERPTED = "ERROR: |^INFO: (Finished Backup of VM|starting new backup job:) "  # by task_excerpt.pl
 _NOT_ROTATED = f"grep: {DIRECTORY}/index.1: No such file or directory\n"
@@ -52,7 +51,7 @@ def _backups(host: HostContext, flag: str) -> Iterator[str]:
 
 def _by_hand(host: HostContext) -> Iterator[str]:
     """Yield yesterday's work in the web interface: a shell, and the stop of each guest that is off at first."""
-    at_s = int(host.clock) // _DAY_S * _DAY_S - 10 * _HOUR_S
+    at_s = int(host.clock) // DAY_S * DAY_S - 10 * HOUR_S
     yield f"{_upid(host.node, 1000, at_s, 'vncshell', '')} {at_s + 300:08X} OK\n"
     at_s += 420
     for vmid, guest in host.now.layout.all_guests.items():
@@ -62,7 +61,7 @@ def _by_hand(host: HostContext) -> Iterator[str]:
 
 
 def _history(host: HostContext, *, with_index: bool) -> ProcessOutput:
-    hour_s = int(host.clock) // _HOUR_S * _HOUR_S
+    hour_s = int(host.clock) // HOUR_S * HOUR_S
     own_backups = {(task.node, BACKUP, task.id) for task in host.now.backup_tasks if task.is_running}
     running = [
         f"{_upid(node, 4000 + number, hour_s, type_, id_)} 0\n"
@@ -70,7 +69,7 @@ def _history(host: HostContext, *, with_index: bool) -> ProcessOutput:
         if node == host.node and (node, type_, id_) not in own_backups
     ]
     running += [f"{task.upid} 0\n" for task in host.now.guest_tasks if task.node == host.node]
-    started_s = hour_s - 9 * _HOUR_S
+    started_s = hour_s - 9 * HOUR_S
     finished = f"{_upid(host.node, 2000, started_s, 'aptupdate', '')} {started_s + 4:08X} OK\n"
     finished = "".join(_by_hand(host)) + finished
     flag = "" if with_index else " 1"

@@ -3,16 +3,15 @@
 from __future__ import annotations
 
 from bot.cluster.host.logs.upgrade_log import UpgradeLog
+from bot.core.units import DAY_S
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.program import ProcessOutput
-
-_DAY_S = 86_400
 
 
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
     if argv != UpgradeLog.ARGV:
         return None
-    at_s = (int(host.clock) // _DAY_S - 30) * _DAY_S
+    at_s = (int(host.clock) // DAY_S - 30) * DAY_S
     return ProcessOutput(f"{at_s} pve-container 6.1.9 6.1.10\nend\n")
 
 

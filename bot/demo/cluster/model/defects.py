@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
-DAY_S = 86_400
+from bot.core.units import DAY_S
 
 
 @dataclass(frozen=True)

@@ -5,9 +5,9 @@ import pytest
 from bot.cluster.certs.facts import CUSTOM, Certificate, Certificates
 from bot.cluster.health.nodes.renewals import failed_orders
 from bot.cluster.pve.tasks.history import TaskEntry, TaskHistory
-from bot.cluster.task_failures.tasks import DAY_S, FailureFacts
+from bot.cluster.task_failures.tasks import FailureFacts
 from bot.core.action import PerNode
-from bot.core.units import SECOND_US
+from bot.core.units import DAY_S, SECOND_US
 
 NOW_S = 1_800_000_000
 ORDERED_S = NOW_S - 20 * DAY_S

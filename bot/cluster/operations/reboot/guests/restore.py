@@ -37,9 +37,10 @@ from bot.core.action import Finding, Json, Severity, Step, Subject, blocker
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName, format_list
 from bot.core.overrides import AcceptedRisks
+from bot.core.units import HOUR_S
 
 _WAIT_S = 900
-_RESUMED_MOVES_S = 4 * 3600
+_RESUMED_MOVES_S = 4 * HOUR_S
 
 
 @dataclass(frozen=True)

@@ -6,14 +6,14 @@ from collections.abc import Iterator
 
 from bot.cluster.backups.guest_files import ChangeTimes
 from bot.cluster.backups.listing import NAME
-from bot.cluster.backups.status import DAY_S
 from bot.cluster.pve.vzdump_jobs import CRON_FILE, JOBS_FILE, parse_jobs
+from bot.core.units import DAY_S, HOUR_S
 from bot.demo.cluster.handlers.disk import FOLDERS, NODES
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.output.files import guests
 from bot.demo.cluster.program import ProcessOutput
 
-_STARTS_S = 2 * 3600  # the time of day of the demo's job, in UTC
+_STARTS_S = 2 * HOUR_S  # the time of day of the demo's job, in UTC
 
 
 def list_archives(host: HostContext, storage: str) -> Iterator[tuple[int, str, int, str]]:
