@@ -12,7 +12,7 @@ from bot.cluster.ha.status import Ha
 from bot.cluster.host.clock import Clock
 from bot.cluster.host.services import CRM, Daemons
 from bot.cluster.quorum.views import ClusterViews
-from bot.core.action import CommandResult, Finding, ParseError, PerNode, Severity, Subject
+from bot.core.action import CommandResult, Finding, PerNode, Severity, Subject
 from bot.core.i18n import Text
 from bot.core.masks import NO_SECRETS, Masks
 from bot.core.names import truncate
@@ -32,9 +32,8 @@ class CrmCommands:
     def parse(cls, output: CommandResult) -> Self:
         if output.exit == 1 and "No such file or directory" in output.stderr:
             return cls()
-        if output.exit != 0 or output.truncated:
-            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
-        return cls(tuple(line.strip() for line in output.stdout.splitlines() if line.strip()))
+        stdout = output.complete_stdout()
+        return cls(tuple(line.strip() for line in stdout.splitlines() if line.strip()))
 
 
 def idle_master_problem(

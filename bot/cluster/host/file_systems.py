@@ -147,9 +147,7 @@ class FileSystems:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        if output.exit != 0 or output.truncated:
-            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
-        lines = output.stdout.splitlines()
+        lines = output.complete_stdout().splitlines()
         read_only = {_unescape(line.partition(" ")[2]) for line in lines if line.startswith("read-only ")}
         distinct: list[FileSystem] = []
         for line in lines:

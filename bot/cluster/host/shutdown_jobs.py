@@ -29,9 +29,7 @@ class ShutdownJobs:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        if output.exit != 0 or output.truncated:
-            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
-        lines, jobs = output.stdout.splitlines(), []
+        lines, jobs = output.complete_stdout().splitlines(), []
         for number, line in enumerate(lines, 1):
             if job := _JOB.fullmatch(line):
                 jobs.append(job.groups())

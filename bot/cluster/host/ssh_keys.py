@@ -56,9 +56,8 @@ class LoginKeys:
     def parse(cls, output: CommandResult) -> Self:
         if output.exit != 0 and "No such file or directory" in output.stderr:
             return cls(bot=output.key)
-        if output.exit != 0 or output.truncated:
-            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
-        keys = tuple(_parse_authorized_key(number, line) for number, line in _key_lines(output.stdout))
+        stdout = output.complete_stdout()
+        keys = tuple(_parse_authorized_key(number, line) for number, line in _key_lines(stdout))
         bot_key = output.key.split()[:2]
         return cls(keys, any([key.type, key.blob] == bot_key for key in keys), output.key)
 

@@ -80,11 +80,10 @@ class SshTrust:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        if output.exit != 0 or output.truncated:
-            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
+        stdout = output.complete_stdout()
         # ssh's messages end in \r\n, but only \n separates results.
-        lines = output.stdout.replace("\r", "").removesuffix("\n").split("\n")
-        return cls(dict(_parse_attempt(number, line) for number, line in enumerate(lines, 1) if output.stdout))
+        lines = stdout.replace("\r", "").removesuffix("\n").split("\n")
+        return cls(dict(_parse_attempt(number, line) for number, line in enumerate(lines, 1) if stdout))
 
     def can_log_in(self, address: str) -> bool:
         return address in self.tried and self.tried[address].way is LoginStatus.OPEN

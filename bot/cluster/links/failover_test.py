@@ -169,10 +169,9 @@ class NftTables:
     def parse(cls, output: CommandResult) -> Self:
         if output.exit == _NOT_FOUND:
             return cls(None)
-        if output.exit != 0 or output.truncated:
-            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
+        stdout = output.complete_stdout()
         try:
-            tables = [item["table"] for item in read_json(output.stdout)["nftables"] if "table" in item]
+            tables = [item["table"] for item in read_json(stdout)["nftables"] if "table" in item]
             return cls(tuple(sorted(f"{table['family']} {table['name']}" for table in tables)))
         except (KeyError, TypeError) as error:
             raise ParseError(f"line 1: not a list of tables: {error}") from error
@@ -193,9 +192,7 @@ class RevertTimer:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        if output.exit != 0 or output.truncated:
-            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
-        timers = read_json(output.stdout)
+        timers = read_json(output.complete_stdout())
         try:
             return cls(next((int(timer["next"]) for timer in timers if timer["unit"] == f"{UNIT}.timer"), None))
         except (KeyError, TypeError, ValueError) as error:

@@ -71,9 +71,7 @@ def parse_config_output(output: CommandResult) -> tuple[ConfigSection, ...]:
     """Parse the output of `cat`. A missing file has no sections."""
     if output.exit != 0 and _ABSENT in output.stderr:
         return ()
-    if output.exit != 0 or output.truncated:
-        raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
-    return parse_sections(output.stdout)
+    return parse_sections(output.complete_stdout())
 
 
 def split_head_output(output: CommandResult, paths: tuple[str, ...], max_bytes: int = MAX_FILE_BYTES) -> dict[str, str]:

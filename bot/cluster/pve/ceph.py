@@ -33,9 +33,7 @@ class Ceph:
             return cls()
         if output.exit != 0 and CONF_ERROR in output.stderr:
             raise ParseError(f"Ceph cannot read ceph.conf: {output.stderr.strip()[:200]!r}")
-        if output.exit != 0 or output.truncated:
-            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
-        document = read_json(output.stdout)
+        document = read_json(output.complete_stdout())
         try:
             return cls(_by_node(document))
         except (KeyError, TypeError, AttributeError) as error:

@@ -145,10 +145,9 @@ class RunningMachines:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        if output.exit != 0 or output.truncated:
-            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
+        stdout = output.complete_stdout()
         vms, types, programs = {}, {}, {}
-        for number, line in enumerate(output.stdout.splitlines(), 1):
+        for number, line in enumerate(stdout.splitlines(), 1):
             if match := _VM_LINE.fullmatch(line):
                 vms[match[2]] = int(match[1]), match[3]
             elif match := _MACHINE_LINE.fullmatch(line):

@@ -56,12 +56,11 @@ class MigrationSettings:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        if output.exit != 0 or output.truncated:
-            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
+        stdout = output.complete_stdout()
         bwlimit, synced = 0, None
         speeds: dict[int, int] = {}
         unused: dict[int, tuple[str, ...]] = {}
-        for number, line in enumerate(output.stdout.splitlines(), 1):
+        for number, line in enumerate(stdout.splitlines(), 1):
             if line.startswith("replication "):
                 synced = _synced(line.partition(" ")[2])
             elif line.startswith("/etc/pve/datacenter.cfg bwlimit:"):

@@ -48,10 +48,9 @@ class NodeFolders:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        if output.exit != 0 or output.truncated:
-            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
+        stdout = output.complete_stdout()
         names_by_node: dict[str, tuple[str, ...]] = {}
-        for number, line in enumerate(output.stdout.splitlines(), 1):
+        for number, line in enumerate(stdout.splitlines(), 1):
             node, _, name = line.removeprefix(f"{NODES_DIR}/").partition("/")
             if not line.startswith(f"{NODES_DIR}/") or "/" in name:
                 raise ParseError(f"line {number}: {line[:200]!r}")

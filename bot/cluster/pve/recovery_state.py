@@ -61,11 +61,10 @@ class RecoveryState:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        if output.exit != 0 or output.truncated:
-            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
+        stdout = output.complete_stdout()
         digests: dict[int, str] = {}
         notes: dict[int, StartNote] = {}
-        for number, line in enumerate(output.stdout.splitlines(), 1):
+        for number, line in enumerate(stdout.splitlines(), 1):
             if note := _NOTE.fullmatch(line):
                 notes[int(note[1])] = StartNote(note[2], note[3], note[4].strip())
             elif digest := _DIGEST.fullmatch(line):

@@ -59,10 +59,9 @@ class CephConf:
     def parse(cls, output: CommandResult) -> Self:
         if output.exit != 0 and "No such file" in output.stderr:
             return cls()
-        if output.exit != 0 or output.truncated:
-            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
-        digest = sha256(output.stdout.encode(errors="surrogateescape")).hexdigest()
-        return cls(_parse_sections(output.stdout), digest)
+        stdout = output.complete_stdout()
+        digest = sha256(stdout.encode(errors="surrogateescape")).hexdigest()
+        return cls(_parse_sections(stdout), digest)
 
     @property
     def fsid(self) -> str:

@@ -144,11 +144,10 @@ class CephStatus:
     def parse(cls, output: CommandResult) -> Self:
         if output.exit == NO_RESPONSE:
             return cls(is_set_up=True, has_conf_error=CONF_ERROR in output.stderr)
-        if output.exit != 0 or output.truncated:
-            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
-        if not output.stdout:
+        stdout = output.complete_stdout()
+        if not stdout:
             return cls()
-        status = read_json(output.stdout)
+        status = read_json(stdout)
         try:
             return cls(
                 is_set_up=True,

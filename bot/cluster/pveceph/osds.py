@@ -30,11 +30,10 @@ class OsdStates:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        if output.exit != 0 or output.truncated:
-            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
-        states = {name: f"{up}/{in_}" for name, up, in_ in _OSD.findall(output.stdout)}
-        if not states and not output.stdout.startswith("epoch "):
-            raise ParseError(f"line 1: {output.stdout[:80]!r}")
-        epochs = {name: max(int(up), int(down)) for name, up, down in _EPOCHS.findall(output.stdout)}
+        stdout = output.complete_stdout()
+        states = {name: f"{up}/{in_}" for name, up, in_ in _OSD.findall(stdout)}
+        if not states and not stdout.startswith("epoch "):
+            raise ParseError(f"line 1: {stdout[:80]!r}")
+        epochs = {name: max(int(up), int(down)) for name, up, down in _EPOCHS.findall(stdout)}
         latest = max(epochs.values(), default=0)
         return cls(states, frozenset(name for name, epoch in epochs.items() if epoch == latest))

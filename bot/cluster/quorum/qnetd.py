@@ -38,11 +38,8 @@ class Qnetd:
             return cls(running=False, installed=False)
         if output.exit != 0 and NOT_RUNNING in output.stderr:
             return cls(running=False)
-        if output.exit != 0 or output.truncated:
-            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
-        unindented = (
-            (n, line) for n, line in enumerate(output.stdout.splitlines(), 1) if line and not line[0].isspace()
-        )
+        stdout = output.complete_stdout()
+        unindented = ((n, line) for n, line in enumerate(stdout.splitlines(), 1) if line and not line[0].isspace())
         return cls(running=True, clusters=tuple(_parse_cluster_line(number, line) for number, line in unindented))
 
 
@@ -63,14 +60,9 @@ class QnetdCertificates:
     def parse(cls, output: CommandResult) -> Self:
         if output.exit != 0 and "No such file or directory" in output.stderr:
             return cls()
-        if output.exit != 0 or output.truncated:
-            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
+        stdout = output.complete_stdout()
         return cls(
-            tuple(
-                sorted(
-                    _parse_certificate_path(number, line) for number, line in enumerate(output.stdout.splitlines(), 1)
-                )
-            )
+            tuple(sorted(_parse_certificate_path(number, line) for number, line in enumerate(stdout.splitlines(), 1)))
         )
 
 

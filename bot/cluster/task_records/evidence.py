@@ -53,10 +53,9 @@ class TaskUnits:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        if output.exit != 0 or output.truncated:
-            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
+        stdout = output.complete_stdout()
         units: dict[str, str] = {}
-        for number, line in enumerate(filter(None, output.stdout.split("\n")), 1):
+        for number, line in enumerate(filter(None, stdout.split("\n")), 1):
             entry = read_json(line, first_line=number)
             if not isinstance(entry, dict) or not isinstance(entry.get("MESSAGE"), str):
                 raise ParseError(f"line {number}: {line[:80]!r}")

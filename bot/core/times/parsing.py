@@ -197,7 +197,13 @@ def mentions_time(word: str) -> bool:
 
 
 def future_time(moment: Moment | None, typed: str, now_us: int, zone: tzinfo, after_us: int | None = None) -> int:
-    """Like `parse_future_time`, for the parts of a time. Errors quote `typed`."""
+    """Resolve an instant such as `02:00`, `samedi à 22h` or `in 2h`. Errors quote `typed`.
+
+    A time of day or a weekday means its first occurrence after `after_us`, by default now. Other forms may be past.
+
+    Raises:
+        UserError: The text is no instant, or could be several.
+    """
     typed, after_us = truncate(typed), after_us or now_us
     if moment is None:
         raise UserError((_DURATION_AS_TIME if parse_duration_s(typed) else NO_FUTURE_TIME).format(word=typed))

@@ -51,10 +51,9 @@ class Addresses:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        if output.exit != 0 or output.truncated:
-            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
+        stdout = output.complete_stdout()
         try:
-            return cls(tuple(_parse_interface(each) for each in read_json(output.stdout)))
+            return cls(tuple(_parse_interface(each) for each in read_json(stdout)))
         except (KeyError, TypeError, AttributeError, ValueError) as error:
             raise ParseError(f"line 1: not a list of interfaces: {error}") from error
 

@@ -68,12 +68,11 @@ class Bridges:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        if output.exit != 0 or output.truncated:
-            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
+        stdout = output.complete_stdout()
         bridges: dict[str, Bridge] = {}
         uplinks: dict[str, int] = {}
         port = ""
-        for number, line in enumerate(output.stdout.splitlines(), 1):
+        for number, line in enumerate(stdout.splitlines(), 1):
             match line.split():
                 case ["bridge", name, "0" | "1" as aware]:
                     uplinks, port = {}, ""

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import ClassVar, Self
 
 from bot.cluster.parsing.masks import COMMENT
-from bot.core.action import CommandResult, ParseError
+from bot.core.action import CommandResult
 from bot.core.masks import Masks
 
 _PORT_KEYS = frozenset({"bridge-ports", "bond-slaves", "slaves"})
@@ -26,11 +26,10 @@ class ConfiguredPorts:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        if output.exit != 0 or output.truncated:
-            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
+        stdout = output.complete_stdout()
         by_interface: dict[str, tuple[str, ...]] = {}
         name = ""
-        for key, *values in filter(None, map(str.split, output.stdout.splitlines())):
+        for key, *values in filter(None, map(str.split, stdout.splitlines())):
             if key == "iface" and values:
                 name = values[0]
             elif name and key.replace("_", "-") in _PORT_KEYS:

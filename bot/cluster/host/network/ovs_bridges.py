@@ -32,13 +32,12 @@ class OvsBridges:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        if output.exit != 0 or output.truncated:
-            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
+        stdout = output.complete_stdout()
         try:
-            tables = [read_json(line)["data"] for line in output.stdout.splitlines()]
+            tables = [read_json(line)["data"] for line in stdout.splitlines()]
             return cls(_join_tables(*tables)) if tables else cls()
         except (ValueError, LookupError, TypeError) as error:
-            raise ParseError(f"line 1: {output.stdout[:200]!r}") from error
+            raise ParseError(f"line 1: {stdout[:200]!r}") from error
 
 
 def _join_tables(bridge_rows: list[Any], port_rows: list[Any], internal_rows: list[Any]) -> Bridges:

@@ -102,12 +102,11 @@ class Paths:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        if output.exit != 0 or output.truncated:
-            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
+        stdout = output.complete_stdout()
         echoes: dict[Ping, PingResult] = {}
         ports: dict[Port, PortState] = {}
         unresolved: set[str] = set()
-        for number, line in enumerate(output.stdout.splitlines(), 1):
+        for number, line in enumerate(stdout.splitlines(), 1):
             match = _LINE.fullmatch(line)
             if match is None:
                 raise ParseError(f"line {number}: {line[:200]!r}")

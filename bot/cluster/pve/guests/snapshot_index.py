@@ -115,10 +115,9 @@ class ZfsSnapshots:
     def parse(cls, output: CommandResult) -> Self:
         if output.exit in _TIMED_OUT:
             raise ParseError("zfs list timed out")
-        if output.exit != 0 or output.truncated:
-            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
+        stdout = output.complete_stdout()
         snapshots = []
-        for number, line in enumerate(output.stdout.splitlines(), 1):
+        for number, line in enumerate(stdout.splitlines(), 1):
             if not (match := _ZFS_LINE.fullmatch(line)):
                 raise ParseError(f"line {number}: {line[:200]!r}")
             snapshots.append(ZfsSnapshot(match[1], match[2], int(match[3]), int(match[4])))

@@ -26,10 +26,9 @@ class ZfsDatasets:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        if output.exit != 0 or output.truncated:
-            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
+        stdout = output.complete_stdout()
         written = {}
-        for number, line in enumerate(output.stdout.splitlines(), 1):
+        for number, line in enumerate(stdout.splitlines(), 1):
             if not (match := _LINE.fullmatch(line)):
                 raise ParseError(f"line {number}: {line[:200]!r}")
             written[match[1]] = int(match[2])

@@ -51,11 +51,10 @@ class LocalVolumes:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        if output.exit != 0 or output.truncated:
-            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
+        stdout = output.complete_stdout()
         sizes_by_storage: dict[str, dict[str, int]] = {}
         id_, depth = "", 0
-        for number, line in enumerate(map(str.strip, output.stdout.splitlines()), 1):
+        for number, line in enumerate(map(str.strip, stdout.splitlines()), 1):
             if storage := _STORAGE.fullmatch(line):
                 id_, depth = storage[1], 2 if storage[2] == "dir" else 1
                 sizes_by_storage[id_] = {}

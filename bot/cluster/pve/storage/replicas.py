@@ -74,12 +74,11 @@ class ReplicaSnapshots:
     def parse(cls, output: CommandResult) -> Self:
         if output.exit in _TIMED_OUT:
             raise ParseError("zfs list timed out")
-        if output.exit != 0 or output.truncated:
-            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
+        stdout = output.complete_stdout()
         by_dataset: dict[str, set[ReplicaSnapshot]] = {}
         receiving: set[str] = set()
         receivers: dict[str, int] = {}
-        for number, line in enumerate(output.stdout.splitlines(), 1):
+        for number, line in enumerate(stdout.splitlines(), 1):
             if process := _RECEIVE.fullmatch(line):
                 receiving.add(process[3])
                 if process[2] == "recv":

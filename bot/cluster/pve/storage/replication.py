@@ -143,8 +143,7 @@ class ReplicationStates:
     def parse(cls, output: CommandResult) -> Self:
         if output.exit == 1 and "No such file or directory" in output.stderr:
             return cls()
-        if output.exit != 0 or output.truncated:
-            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
+        stdout = output.complete_stdout()
         try:
             states = {
                 (int(guest), target.removeprefix("local/")): JobState(
@@ -155,7 +154,7 @@ class ReplicationStates:
                     "pid" in state,
                     int(state.get("last_try", 0)),
                 )
-                for guest, jobs in read_json(output.stdout.strip() or "{}").items()
+                for guest, jobs in read_json(stdout.strip() or "{}").items()
                 for target, state in jobs.items()
             }
         except (AttributeError, TypeError, ValueError, OverflowError) as error:

@@ -100,10 +100,9 @@ class VolumeSnapshots:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        if output.exit != 0 or output.truncated:
-            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
+        stdout = output.complete_stdout()
         names: dict[str, list[str]] = {}
-        for number, line in enumerate(output.stdout.splitlines(), 1):
+        for number, line in enumerate(stdout.splitlines(), 1):
             dataset, _, name = line.partition("@")
             if not name:
                 raise ParseError(f"line {number}: {line[:80]!r}")

@@ -36,9 +36,7 @@ class Snippets:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        if output.exit != 0 or output.truncated:
-            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
-        lines = output.stdout.splitlines()
+        lines = output.complete_stdout().splitlines()
         for number, line in enumerate(lines, 1):
             if ":snippets/" not in line:
                 raise ParseError(f"line {number}: {line[:200]!r}")

@@ -43,13 +43,12 @@ class TaskLogTail:
     def parse(cls, output: CommandResult) -> Self:
         if output.exit == 1 and "No such file or directory" in output.stderr:
             return cls()
-        if output.exit != 0 or output.truncated:
-            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
-        if not output.stdout.startswith("==> "):
+        stdout = output.complete_stdout()
+        if not stdout.startswith("==> "):
             raise ParseError("line 1: expected the name of the log")
         # Only `redact` sees more than a line, as it must for a private key.
-        _header, *lines = cls.MASKS.apply(redact(output.stdout)).split("\n")
-        is_complete = output.stdout.count("\n") <= _READ_LINES
+        _header, *lines = cls.MASKS.apply(redact(stdout)).split("\n")
+        is_complete = stdout.count("\n") <= _READ_LINES
         return cls(tuple(_printable(line) for line in lines if line.strip()), is_complete)
 
 
