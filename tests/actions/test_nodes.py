@@ -50,7 +50,9 @@ def findings_text(seen: Report) -> str:
 def test_identical_nodes_are_ok_without_findings() -> None:
     seen = asked()
     assert (seen.level, seen.findings) == (Severity.GOOD, ())
-    assert [value for _, value in seen.pairs] == ["9.1.1", "pve01, pve02, pve03: 1 d 1 h"]
+    (_, version), (_, uptime) = seen.pairs
+    assert (version, uptime.render("en")) == ("9.1.1", "pve01, pve02, pve03: 1 d 1 h")
+    assert uptime.render("fr").endswith("1 j 1 h")
 
 
 def publishing(entry: str) -> dict[str, str]:
@@ -88,7 +90,7 @@ def test_a_clock_that_is_off_stands_out() -> None:
 
 
 def test_a_node_that_just_started_is_noted() -> None:
-    assert findings_text(asked(pve02={BOOTED: "61.00 1.00\n6.17.2-1-pve\n"})) == "pve02 booted 0 h 01 min ago"
+    assert findings_text(asked(pve02={BOOTED: "61.00 1.00\n6.17.2-1-pve\n"})) == "pve02 booted 1 min ago"
 
 
 def test_unreachable_node_keeps_its_row_and_error() -> None:

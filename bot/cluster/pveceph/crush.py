@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from typing import Any, ClassVar, Self
 
 from bot.cluster.parsing.json_output import read_json
-from bot.cluster.pveceph.maps import CEPH_CLIENT, require_success, with_longer_limit
+from bot.cluster.pveceph.maps import CEPH_CLIENT, with_longer_limit
 from bot.core.action import CommandResult, ParseError
 from bot.core.command_patterns import CommandPattern
 from bot.core.masks import NO_SECRETS, Masks
@@ -43,8 +43,7 @@ class CephCrushMap:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        require_success(output)
-        document = read_json(output.stdout)
+        document = read_json(output.complete_stdout())
         try:
             buckets = {
                 int(bucket["id"]): Bucket(

@@ -71,9 +71,9 @@ class CephOsdMap:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        require_success(output)
-        if not re.search(r"^(epoch |osd\.)\d", output.stdout, re.MULTILINE):
-            raise ParseError(f"line 1: not an OSD map: {output.stdout[:80]!r}")
+        stdout = output.complete_stdout()
+        if not re.search(r"^(epoch |osd\.)\d", stdout, re.MULTILINE):
+            raise ParseError(f"line 1: not an OSD map: {stdout[:80]!r}")
         pools = {
             int(id_): CephPool(
                 name,
@@ -83,9 +83,9 @@ class CephOsdMap:
                 int(rule),
                 is_erasure=kind == "erasure",
             )
-            for id_, name, kind, size, min_size, rule, rest in _POOL.findall(output.stdout)
+            for id_, name, kind, size, min_size, rule, rest in _POOL.findall(stdout)
         }
-        rows = _OSD.findall(output.stdout)
+        rows = _OSD.findall(stdout)
         return cls(
             pools,
             frozenset(int(id_) for id_, up, _, _ in rows if up == "up"),
@@ -117,8 +117,7 @@ class CephPlacementGroups:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        require_success(output)
-        document = read_json(output.stdout)
+        document = read_json(output.complete_stdout())
         acting_sets: dict[int, set[frozenset[int]]] = {}
         states: dict[int, Counter[str]] = {}
         try:
@@ -150,8 +149,7 @@ class CephMonMap:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        require_success(output)
-        document = read_json(output.stdout)
+        document = read_json(output.complete_stdout())
         try:
             vectors = {str(mon["name"]): mon["public_addrs"]["addrvec"] for mon in document["mons"]}
             return cls(
@@ -176,8 +174,7 @@ class CephMdsMap:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        require_success(output)
-        document = read_json(output.stdout)
+        document = read_json(output.complete_stdout())
         try:
             ranked = (mds for system in document["filesystems"] for mds in system["mdsmap"]["info"].values())
             is_laggy = {str(mds["name"]): "laggy_since" in mds for mds in (*ranked, *document["standbys"])}
@@ -200,8 +197,3 @@ class CephQuorum:
     def parse(cls, output: CommandResult) -> Self:
         is_responding = CephStatus.parse(output).health
         return cls(frozenset(map(str, read_json(output.stdout)["quorum_names"])) if is_responding else frozenset())
-
-
-def require_success(output: CommandResult) -> None:
-    if output.exit != 0 or output.truncated:
-        raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")

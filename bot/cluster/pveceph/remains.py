@@ -11,7 +11,7 @@ from bot.cluster.conf.model import is_ip
 from bot.cluster.pve.ceph import Ceph
 from bot.cluster.pveceph.conf import CephConf, Section, hosts_of, split_addresses
 from bot.cluster.pveceph.crush import CephCrushMap
-from bot.cluster.pveceph.maps import CephMdsMap, CephMonMap, CephOsd, CephOsdMap, require_success
+from bot.cluster.pveceph.maps import CephMdsMap, CephMonMap, CephOsd, CephOsdMap
 from bot.core.action import CommandResult
 from bot.core.command_patterns import CommandPattern
 from bot.core.masks import NO_SECRETS, Masks
@@ -40,8 +40,7 @@ class CephDaemonKeys:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        require_success(output)
-        return cls(frozenset(output.stdout.split()))
+        return cls(frozenset(output.complete_stdout().split()))
 
 
 @dataclass(frozen=True)
