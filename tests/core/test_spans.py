@@ -8,7 +8,7 @@ from bot.core.times.spans import format_duration, format_elapsed, format_exact, 
 @pytest.mark.parametrize(
     ("seconds", "exact", "rough", "duration", "elapsed"),
     [
-        (0, "0 s", "0 min", "0 min", "0.0 s"),
+        (0, "0 s", "0 min", "0 min", "0 s"),
         (90, "90 s", "1 min", "1 min", "1 min 30 s"),
         (3600, "1 h", "60 min", "1 h 0 min", "1 h 0 min"),
         (7140, "119 min", "119 min", "1 h 59 min", "1 h 59 min"),

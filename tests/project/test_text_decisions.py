@@ -22,6 +22,7 @@ CONVERSIONS = {"lower", "upper", "casefold", "strip", "lstrip", "rstrip", "repla
 # By reason, the functions that may look at a wording, each with the number of places in which it does.
 ALLOWED = {
     "implements the matching": {
+        "core/legacy/monitoring.py:upgrade_verdict": 1,
         "core/legacy/sentences.py:matches": 1,
         "core/legacy/sentences.py:occurs_in": 1,
         "core/legacy/sentences.py:without_user_id": 1,
