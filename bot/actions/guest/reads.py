@@ -107,6 +107,4 @@ class GuestBackupTasks:
 
 
 def _lines(output: CommandResult) -> list[str]:
-    if output.exit != 0 or output.truncated:
-        raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
-    return output.stdout.splitlines()
+    return output.complete_stdout().splitlines()

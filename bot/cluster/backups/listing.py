@@ -72,11 +72,10 @@ class BackupListings:
         """Parse the output for one storage. `join` gives it its name."""
         if output.exit == _STORAGE_FAILED:
             return cls({"": verbatim(find_cause(output.stderr))})
-        if output.exit != 0 or output.truncated:
-            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
+        stdout = output.complete_stdout()
         by_guest = {}
         protected_s: dict[tuple[int, str], list[int]] = {}
-        for number, line in enumerate(output.stdout.splitlines(), 1):
+        for number, line in enumerate(stdout.splitlines(), 1):
             if row := _ROW.fullmatch(line):
                 by_guest[int(row[1]), row[2]] = Newest(int(row[3]), int(row[4]))
             elif row := _PROTECTED_ROW.fullmatch(line):

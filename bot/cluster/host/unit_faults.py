@@ -110,10 +110,9 @@ class UnitFaults:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        if output.exit != 0 or output.truncated:
-            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
+        stdout = output.complete_stdout()
         rows = defaultdict(list)
-        for line in output.stdout.split("\n"):
+        for line in stdout.split("\n"):
             kind, _, row = line.partition(" ")
             rows[kind].append(row)
         try:

@@ -122,9 +122,8 @@ class ThinPools:
     def parse(cls, output: CommandResult) -> Self:
         if output.exit == _NOT_INSTALLED:
             return cls()
-        if output.exit != 0 or output.truncated:
-            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
-        rows = (row.groups() for row in _match_lines(_THIN, output.stdout))
+        stdout = output.complete_stdout()
+        rows = (row.groups() for row in _match_lines(_THIN, stdout))
         return cls(
             {
                 f"{group}/{name}": ThinPool(

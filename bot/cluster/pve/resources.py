@@ -89,9 +89,7 @@ class Resources:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        if output.exit != 0 or output.truncated:
-            raise ParseError(f"exit {output.exit}: {(output.stderr or output.stdout).strip()[:200]!r}")
-        rows = read_json(output.stdout)
+        rows = read_json(output.complete_stdout())
         try:
             return cls(_parse_guests(rows), _parse_nodes(rows), _parse_storages(rows))
         except (KeyError, TypeError, AttributeError, ValueError, OverflowError, UserError) as error:

@@ -48,10 +48,9 @@ class RrdHistory:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        if output.exit != 0 or output.truncated:
-            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
+        stdout = output.complete_stdout()
         files: list[dict[str, _Table]] = []
-        for table in _parse_tables(output.stdout):
+        for table in _parse_tables(stdout):
             if table.kind == "step" or not files:
                 files.append({})
             files[-1][table.kind] = table

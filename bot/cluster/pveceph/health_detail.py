@@ -36,13 +36,12 @@ class CephHealthDetail:
     def parse(cls, output: CommandResult) -> Self:
         if is_ceph_absent(output):
             return cls()
-        if output.exit != 0 or output.truncated:
-            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
-        if not output.stdout.lstrip().startswith(("HEALTH_", "[WRN] ", "[ERR] ")):
-            raise ParseError(f"line 1: {output.stdout[:80]!r}")
+        stdout = output.complete_stdout()
+        if not stdout.lstrip().startswith(("HEALTH_", "[WRN] ", "[ERR] ")):
+            raise ParseError(f"line 1: {stdout[:80]!r}")
         by_check: dict[str, list[str]] = {}
         lines: list[str] = []
-        for line in filter(str.strip, output.stdout.splitlines()):
+        for line in filter(str.strip, stdout.splitlines()):
             if line.startswith(" "):
                 lines.append(redact_log(line.strip()))
                 continue

@@ -58,9 +58,7 @@ class GuestAddresses:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        if output.exit != 0 or output.truncated:
-            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
-        source, _, payload = output.stdout.strip().partition(" ")
+        source, _, payload = output.complete_stdout().strip().partition(" ")
         if source in set(AddressGap):
             return cls(gap=AddressGap(source))
         if source not in {"agent", "container"}:

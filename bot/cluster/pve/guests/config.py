@@ -45,11 +45,10 @@ class LocalGuests:
     def parse(cls, output: CommandResult) -> Self:
         if output.exit != 0 and any(reason in output.stderr for reason in _ABSENT):
             return cls(mounted=False)
-        if output.exit != 0 or output.truncated:
-            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
+        stdout = output.complete_stdout()
         ids_by_node: dict[str, tuple[int, ...]] = {}
         containers: set[int] = set()
-        for number, line in enumerate(output.stdout.splitlines(), 1):
+        for number, line in enumerate(stdout.splitlines(), 1):
             if not line.startswith(f"{NODES_DIR}/"):
                 raise ParseError(f"line {number}: {line[:200]!r}")
             if match := _FILE.fullmatch(line):

@@ -56,10 +56,9 @@ class GuestProcesses:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        if output.exit != 0 or output.truncated:
-            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
+        stdout = output.complete_stdout()
         rows = []
-        for number, line in enumerate(output.stdout.splitlines(), 1):
+        for number, line in enumerate(stdout.splitlines(), 1):
             if not (row := _LINE.fullmatch(line)):
                 raise ParseError(f"line {number}: {line[:80]!r}")
             rows.append(row)

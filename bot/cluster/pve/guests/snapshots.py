@@ -114,9 +114,7 @@ class GuestSnapshots:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        if output.exit != 0 or output.truncated:
-            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
-        path, _, text = output.stdout.partition("\n")
+        path, _, text = output.complete_stdout().partition("\n")
         if not path.startswith(f"file {NODES_DIR}/"):
             raise ParseError(f"line 1: {path[:80]!r}")
         kind = LXC if path.split("/")[-2] == LXC else QEMU
