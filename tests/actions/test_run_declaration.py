@@ -8,8 +8,8 @@ import tomllib
 
 import pytest
 
+from bot.actions.run.change import find_fencing_services
 from bot.actions.run.declaration import check_declaration
-from bot.actions.run.fencing import find_fencing_services
 from bot.core.declared_command import DeclaredCommand, fill_in
 
 SHELLS = ["sh", "bash", "dash", "zsh", "ksh93", "mksh", "busybox ash"]

@@ -11,7 +11,7 @@ import pytest
 
 from bot.connectors.ssh import step_unit
 from bot.connectors.ssh.login import Login
-from bot.connectors.ssh.prerequisites import PREREQUISITES_COMMAND, check_prerequisites
+from bot.connectors.ssh.probe import PREREQUISITES_COMMAND, check_prerequisites
 from bot.core.action import CommandResult
 from bot.core.names import NodeName
 from bot.core.step_ticket import StepOutcome, StepResult, StepTicket, interpret_status

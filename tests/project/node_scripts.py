@@ -36,7 +36,7 @@ from bot.connectors.ssh.batch_protocol import batch_line
 from bot.connectors.ssh.command_line import build_command_line
 from bot.connectors.ssh.host_keys import HostKey
 from bot.connectors.ssh.key_copy import RootKeys, edit_argv
-from bot.connectors.ssh.prerequisites import PREREQUISITES_COMMAND
+from bot.connectors.ssh.probe import PREREQUISITES_COMMAND
 from bot.core.action import CommandResult, RemoteCommand
 from bot.core.i18n import UserError
 from bot.core.names import NodeName

@@ -23,7 +23,7 @@ class Pin(NamedTuple):
 
 # Before you change a hash, read "Change a script" in docs/development/node-scripts.md.
 PINS = (
-    Pin("actions/certs/remove_ca.sh", "scripts:_ARCHIVE_SCRIPT", "d5f1c999b900"),
+    Pin("actions/certs/remove_ca.sh", "renew_ca:_ARCHIVE_SCRIPT", "d5f1c999b900"),
     Pin("actions/certs/remove_ca.sh", "archive:_SCRIPT", "11abb4e27dcd"),
     Pin("actions/corosync/restore/restore.sh", "steps:_SCRIPT", "0c1558ed0055"),
     Pin("actions/corosync/service/restart.sh", "scripts:_RESTART", "749ad677ec32"),

@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 import typer
 
-from bot.actions.certs.scripts import ARCHIVE_PREFIX
+from bot.actions.certs.renew_ca import ARCHIVE_PREFIX
 from bot.actions.remove.scripts import ARCHIVES as NODES
 from bot.app.factories.base import all_actions
 from bot.cli import app

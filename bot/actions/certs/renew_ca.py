@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from dataclasses import replace
 
 from bot.actions.certs import archive, checks, messages, renew, steps
 from bot.actions.certs.checks import NODE_OFFLINE
 from bot.actions.certs.facts import Facts, current_votes
 from bot.actions.certs.renew import certificate_table, was_renewed
-from bot.actions.certs.scripts import ARCHIVE_PREFIX, CA_FILES, archive_and_remove, restore_commands
 from bot.actions.certs.status import format_date
 from bot.cluster.certs.ca import DIGEST_COMMAND
 from bot.cluster.certs.checks import format_days
@@ -18,11 +18,38 @@ from bot.cluster.quorum.quorumtool import QuorumView
 from bot.core.action import CodeBlock, Finding, Json, NoArgs, Report, Severity, Step, Votes, blocker
 from bot.core.i18n import Text, suggest
 from bot.core.names import NodeName
+from bot.core.script_files import load_script
+from bot.core.step_ticket import NODE_STATE_DIR
+
+CA_FILES = ("pve-root-ca.pem", "priv/pve-root-ca.key")
+ARCHIVE_PREFIX = f"{NODE_STATE_DIR}/ca-"
+
+_ARCHIVE_SCRIPT = load_script(
+    __name__, "remove_ca.sh", ARCHIVE_PREFIX=ARCHIVE_PREFIX, CA_FILES=" ".join(CA_FILES), NODE_STATE_DIR=NODE_STATE_DIR
+)
 
 SETTLE_S = 30
 ARCHIVE_S = 60
 
 _RETRY = suggest("certs renew-ca")
+
+
+def restore_commands(files: Iterable[str]) -> tuple[str, ...]:
+    """Return one restore command per CA file, given by its absolute path.
+
+    Each command restores a complete file or nothing, so a wrong archive name is harmless. tar cannot extract in
+    place because /etc/pve rejects changes of owner and mode.
+    """
+    return tuple(_restore_command(file.removeprefix("/etc/pve/")) for file in files)
+
+
+def _restore_command(file: str) -> str:
+    out = f"/root/{file.rpartition('/')[2]}.back"
+    return f"(umask 077; tar -xOf ARCHIVE {file} >{out} && cp {out} /etc/pve/{file} && rm {out})"
+
+
+def archive_and_remove() -> tuple[str, ...]:
+    return ("sh", "-c", _ARCHIVE_SCRIPT, "remove-ca")
 
 
 def check(_args: NoArgs, facts: Facts) -> list[Finding]:

@@ -2,25 +2,29 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+import re
+from collections.abc import Iterator, Mapping, Sequence
 
 from bot.actions.guests.care import describe_addresses, describe_last_backup, describe_snapshots
 from bot.actions.guests.facts import UNKNOWN, Facts, ListedGuest
-from bot.actions.guests.gateways import check_gateways
 from bot.actions.guests.space import check_storages, describe_file_systems
 from bot.actions.guests.usage import cpu_percent
+from bot.cluster.parsing.property_string import parse_boolean, parse_properties
 from bot.cluster.pve.guests.needs import Disk, GuestNeeds
 from bot.cluster.pve.guests.selector import guest_type
+from bot.cluster.pve.resources import LXC
 from bot.cluster.pve.storage.replication import ReplicationJob
-from bot.core.action import Cell, Json, Report, Severity
+from bot.core.action import Cell, Finding, Json, Report, Severity, Subject
 from bot.core.attachments import WebTarget
 from bot.core.guest_label import guest_label
 from bot.core.i18n import Text, join_texts, verbatim
-from bot.core.names import truncate
+from bot.core.names import NodeName, truncate
 from bot.core.sizes import format_bytes
 from bot.core.times.spans import format_duration
 
 _MAX_DISKS = 6
+
+_GATEWAY_FAMILIES = {"gw": "IPv4", "gw6": "IPv6"}
 
 
 def describe_guest(guest: ListedGuest, facts: Facts, *, show_all: bool) -> Report:
@@ -48,7 +52,7 @@ def describe_guest(guest: ListedGuest, facts: Facts, *, show_all: bool) -> Repor
         HEADLINE.format(guest=name_guest(guest), node=guest.node, state=describe_state(guest, facts)),
         pairs=(*figures, *answers, *settings),
         small_pairs=(tuple(label for label, _ in figures), _minor_labels(guest, settings)),
-        findings=(*check_storages(guest, facts), *findings, *check_gateways(guest, facts)),
+        findings=(*check_storages(guest, facts), *findings, *_check_gateways(guest, facts)),
         data={"guests": [{**guest_to_json(guest, facts), **details}]},
         web_target=_web_target(guest, facts),
     )
@@ -157,6 +161,29 @@ def _disk_to_json(disk: Disk) -> Json:
     return {"volume": disk.volume, "storage": disk.storage, "size_bytes": disk.size or None}
 
 
+def _check_gateways(guest: ListedGuest, facts: Facts) -> Iterator[Finding]:
+    listed = facts.guest_snapshots.by_node.get(guest.source)
+    interfaces = _address_settings(guest, listed.current.options) if listed else {}
+    for option, family in _GATEWAY_FAMILIES.items():
+        keys = [key for key, value in interfaces.items() if parse_properties(value).get(option)]
+        if len(keys) > 1:
+            text = _SEVERAL_GATEWAYS.format(keys=", ".join(keys), family=family)
+            yield Finding(Severity.NOTE, text, _KEEP_ONE_GATEWAY, subject=Subject((NodeName(guest.node),), (guest.id,)))
+
+
+def _address_settings(guest: ListedGuest, options: Mapping[str, str]) -> dict[str, str]:
+    """Return the option with the addresses of each connected interface. A VM gets them only from a cloud-init image."""
+    if guest.kind != LXC and not any("cloudinit" in value and "media=cdrom" in value for value in options.values()):
+        return {}
+    settings = {}
+    for key, value in options.items():
+        nic = re.fullmatch(r"net(\d+)", key)
+        if nic and not parse_boolean(parse_properties(value).get("link_down")):
+            address_key = key if guest.kind == LXC else f"ipconfig{nic[1]}"
+            settings[address_key] = options.get(address_key, "")
+    return settings
+
+
 _STATES = {
     "running": Text("running", context="guest"),
     "stopped": Text("stopped", context="guest"),
@@ -176,3 +203,10 @@ HA, NOT_MANAGED = Text("HA"), Text("not an HA resource")
 ONBOOT, YES, NO = Text("Start at boot"), Text("yes"), Text("no")
 DISKS, HOST_RESOURCES, BRIDGES = Text("Disks"), Text("Host devices and paths"), Text("Bridges")
 REPLICATED_TO, TAGS, POOL = Text("Replicates to"), Text("Tags"), Text("Pool")
+
+
+_SEVERAL_GATEWAYS = Text(
+    "{keys} each set a default {family} gateway, so replies can leave by the wrong interface",
+    code="guest.several-gateways",
+)
+_KEEP_ONE_GATEWAY = Text("Unless the guest has routing rules of its own, keep only one gateway")

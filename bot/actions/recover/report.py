@@ -8,18 +8,20 @@ from dataclasses import replace
 from bot.actions.recover import checks, notes
 from bot.actions.recover.args import Args
 from bot.actions.recover.facts import DETACHED, TARGETS, TO_ABANDON, TO_START, TO_STOP, UNEVEN, Facts
-from bot.actions.recover.locks import advise_on_lock
 from bot.actions.recover.recovery import Recovery
 from bot.cluster.changes.boot_harm import warn_of_reversal
 from bot.cluster.changes.return_offers import leads_to_return, offer_return
 from bot.cluster.ha.recovery import HaOutcome
+from bot.cluster.health.guests.locks import advise_unlock
 from bot.cluster.operations.replication_jobs import CHECK_BOOT
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.messages import format_guests
 from bot.cluster.pve.storage.replication import ReplicationJob, format_job_ids
+from bot.cluster.work import Work
 from bot.core.action import Finding, Json, Report, Severity, Table
+from bot.core.claims import guest_key
 from bot.core.evidence_links import guest_report, link_evidence
-from bot.core.i18n import Text, suggest
+from bot.core.i18n import Text, join_texts, suggest
 from bot.core.introspect import format_line
 
 _DONE = frozenset({"started", "moved", "abandoned"})
@@ -148,7 +150,7 @@ def _offer_starts(recovery: Recovery, outcomes: Mapping[int, str]) -> Iterator[F
     for guest in filter(None, moved):
         lock = recovery.entry(guest).lock
         if lock and lock != "suspended":  # a start resumes a hibernated VM
-            fix = advise_on_lock(guest, lock, recovery.facts.views.work)
+            fix = _advise_on_lock(guest, lock, recovery.facts.views.work)
             yield Finding(Severity.WARNING, _describe_stopped(recovery, guest), fix)
         elif recovery.may_have_run(guest):
             stopped.append(guest)
@@ -231,6 +233,14 @@ def _next_steps(recovery: Recovery, *, is_done: bool) -> tuple[tuple[Text, ...],
     return (*restore, *on_return, REMOVE.format(node=node)), (f"remove {node}",)
 
 
+def _advise_on_lock(guest: Guest, lock: str, work: Work) -> Text:
+    """Give the repair for a guest that has moved. The request that set the lock holds the guest until it ends."""
+    holders = [run.request for run, claims in work.guest_runs if guest_key(guest.id) in claims.guests]
+    advice = [_SETTLE_FIRST.format(id=id_) for id_ in holders]
+    advice += [_LOCKED.format(lock=lock), advise_unlock(guest.kind, guest.id, guest.node, lock)]
+    return join_texts(advice, ". ")
+
+
 UNKNOWN = Text("The result of the recovery from {node} could not be read")
 RECOVERED = Text("Recovered {n} {n:guest|guests} from {node}")
 ABANDONED = Text("Abandoned {n} {n:guest|guests} of {node}")
@@ -279,3 +289,7 @@ RETURN_ALONE = Text(
     "guests of {node} again"
 )
 REMOVE = Text("Only if {node} will not come back as it is: {suggestion}").suggest("remove {node}")
+
+
+_LOCKED = Text("The guest is locked ({lock})")
+_SETTLE_FIRST = Text("Request {id} still holds the guest. Settle it first: {suggestion}").suggest("requests {id}")

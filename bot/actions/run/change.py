@@ -6,12 +6,12 @@ import re
 import shlex
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
+from fnmatch import fnmatchcase
 from functools import cache, partial
 from itertools import pairwise
 
 from bot.actions.run.arguments import Args, build_args, describe_usage
 from bot.actions.run.declaration import check_declaration
-from bot.actions.run.fencing import find_fencing_services
 from bot.cluster.changes.guards import build_guard, require_hostname
 from bot.cluster.changes.guest_guards import require_guest
 from bot.cluster.host.clock import Clock
@@ -42,6 +42,10 @@ _GUEST_KINDS = {"vm": {"qemu"}, "container": {"lxc"}, "any": {"qemu", "lxc"}}
 _GUEST_TOOL = re.compile(r"\b(?:qm|pct|vzdump|ha-manager|lxc-[a-z]+) .*")
 _VMID_OPTIONS = frozenset({"--vmid", "-vmid", "--name", "-n"})
 _PREFIXED_VMID = re.compile(r"(?:\b(?:vm|ct):|/(?:qemu|lxc)/|pve-container@)(\d+)\b")
+
+_FENCING_SERVICES = ("corosync", "pve-cluster", "pmxcfs", "pve-ha-crm", "pve-ha-lrm", "watchdog-mux", "networking")
+_INTERRUPTION = re.compile(r"(?:[a-z-]+-|cond)?restart|stop|freeze|force-reload|p?kill|killall")
+_PROGRAM_FOLDER = re.compile(r"(?:/usr)?/s?bin/|/etc/init\.d/")
 
 
 @dataclass(frozen=True)
@@ -216,6 +220,16 @@ def report_result(approved: Mapping[str, Json]) -> Report:
     if approved["has_check"]:
         return Report(Severity.GOOD, _CHECKED.format(name=name, node=node), data=data)
     return Report(Severity.NOTE, _EXITED.format(name=name, node=node), data=data)
+
+
+def find_fencing_services(argv: tuple[str, ...]) -> list[str]:
+    """Match words in any order, because a script gets its verb or its service as a later argument."""
+    words = set(re.findall(r"[\w./@*?$-]+", _PROGRAM_FOLDER.sub(" ", " ".join(argv))))
+    stops_now = "--now" in words and not words.isdisjoint({"disable", "mask"})
+    if not stops_now and not any(map(_INTERRUPTION.fullmatch, words)):
+        return []
+    patterns = [word.removesuffix(".service") for word in words if word != "*" or word in argv]
+    return [service for service in _FENCING_SERVICES if any(fnmatchcase(service, pattern) for pattern in patterns)]
 
 
 _SUMMARY = Text("Run {command} on {node}")

@@ -6,8 +6,9 @@ import json
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import Any, cast
+from typing import Any, NamedTuple, cast
 
+from bot.cluster.pve.guests.selector import AMBIGUOUS
 from bot.commands import policy
 from bot.commands.processor import CommandProcessor
 from bot.commands.result import LocalChange
@@ -17,7 +18,7 @@ from bot.core.action import Cell, Finding, Json, Report, Severity
 from bot.core.attachments import Attachment
 from bot.core.i18n import Text, UserError, suggest, verbatim
 from bot.core.identity import Account, User
-from bot.core.names import ClusterName
+from bot.core.names import ClusterName, abbreviate
 from bot.core.plan import Plan
 from bot.core.times.parsing import format_iso_utc
 from bot.ledger.history import HistoryPage, HistoryQuery
@@ -32,7 +33,6 @@ from bot.services.history import rows as history_rows
 from bot.services.history import task_rows as history_task_rows
 from bot.services.history.action import ACTION, NAME, NOTHING, Cursor, PageArgs, SearchArgs, Selector
 from bot.services.history.filters import HistorySearch, resolve_search
-from bot.services.history.names import find_guest
 from bot.services.history.tasks import (
     NO_TASKS,
     SHELL_HINT,
@@ -118,7 +118,7 @@ class HistoryService:
         processor = self.processor()
         readable = readable_clusters(processor, "guests", who, self.audit.caller(who, _READING).reach)
         guests = {each.name: processor.known_guests(each.name) for each in readable if cluster in {None, each.name}}
-        guest = find_guest([word for word in args.filters if word not in self.audit.setting.nodes], guests)
+        guest = _find_named_guest([word for word in args.filters if word not in self.audit.setting.nodes], guests)
         if guest is None:
             return None
         words = (Selector(str(guest.vmid)) if word == guest.name else word for word in args.filters)
@@ -268,6 +268,31 @@ def _encode(query: HistoryQuery) -> dict[str, Json]:
     if query.approvers:
         encoded["approvers"] = [*sorted(query.approvers)]
     return encoded
+
+
+class NamedGuest(NamedTuple):
+    name: str
+    vmid: int
+    cluster: ClusterName
+
+
+def _find_named_guest(words: Sequence[str], guests: Mapping[ClusterName, Mapping[int, str]]) -> NamedGuest | None:
+    """Search the clusters that the words name, or else all. Raise `UserError` if several guests have the name."""
+    clusters = [name for name in guests if name in words or f"cluster:{name}" in words] or [*guests]
+    for word in words:
+        if word.isdecimal() or word in guests:
+            continue
+        matches = []
+        for cluster in clusters:
+            for vmid, name in guests[cluster].items():
+                if name.lower() == word.lower():
+                    matches.append(NamedGuest(word, vmid, cluster))
+        if len(matches) > 1:
+            choices = abbreviate([f"{guest.vmid} ({guest.cluster})" for guest in matches], 10)
+            raise UserError(AMBIGUOUS.format(n=len(matches), word=str(word), guests=choices))
+        if matches:
+            return matches[0]
+    return None
 
 
 IN_HISTORY = Text("The history of changes has matches: {command}", code="audit.found-in-history")

@@ -15,6 +15,7 @@ from bot.core.times.ages import format_age
 from bot.core.times.parsing import format_timestamp
 from bot.core.units import MINUTE_US
 from bot.services.monitoring.figures import NodeFigures
+from bot.services.monitoring.snoozes import SNOOZE, group_by_command, name_targets
 from bot.services.overview.action import NAME
 from bot.services.overview.data import cluster_data
 from bot.services.overview.faults import DIAGNOSE, FULL_DIAGNOSIS, FULL_STATUS, Fault
@@ -27,7 +28,6 @@ from bot.services.overview.findings import (
     is_unread,
     list_findings,
 )
-from bot.services.overview.snoozes import list_wide_snoozes
 from bot.services.overview.state import OverviewState, cpu_percent, memory_percent
 from bot.services.overview.summary import (
     describe_backups,
@@ -43,6 +43,8 @@ _MAX_FINDINGS_IF_SHORT, _MAX_FINDINGS, _MAX_FINDINGS_OF_ONE = 3, 8, 40
 _MAX_BUTTONS = 3
 _NOTICEABLE_US = 5 * MINUTE_US
 _MAX_HEALTHY_LINES = 8
+
+_MAX_SNOOZE_LINES = 3
 
 
 @dataclass(frozen=True)
@@ -108,7 +110,7 @@ def _build_entry(state: OverviewState) -> _Entry:
     narrow = [snooze for snooze in state.snoozes if not snooze.is_wide]
     findings = list_findings(replace(state, snoozes=narrow))
     notes_start = max(1, sum(finding.level not in HEALTHY for finding in findings))
-    findings[notes_start:notes_start] = list_wide_snoozes(state)
+    findings[notes_start:notes_start] = _list_wide_snoozes(state)
     return _Entry(state, findings)
 
 
@@ -288,6 +290,17 @@ def _describe_usage(state: OverviewState, node: NodeFigures) -> Cell:
     return join_texts(parts, " ") if parts else "?"
 
 
+def _list_wide_snoozes(state: OverviewState) -> list[Finding]:
+    """Return a note for each command that set some, with the cluster's first."""
+    wide = sorted((snooze for snooze in state.snoozes if snooze.is_wide), key=lambda snooze: snooze.node)
+    groups = group_by_command(wide)
+    texts = [_SNOOZED.format(targets=name_targets(group), note=group[0].note) for group in groups[:_MAX_SNOOZE_LINES]]
+    if others := [snooze for group in groups[_MAX_SNOOZE_LINES:] for snooze in group]:
+        texts.append(_ALSO_SNOOZED.format(targets=name_targets(others)))
+    command = SNOOZE if state.may_run(SNOOZE) else ""
+    return [Finding(Severity.NOTE, text, command=command) for text in texts]
+
+
 _NO_CLUSTER = Text("No cluster to show")
 _ONE_TROUBLED = Text("{cluster} needs attention")
 _TROUBLED = Text("{n} of {total} clusters {n:needs|need} attention")
@@ -325,3 +338,7 @@ _LABELS = {
     "requests": Text("Requests"),
     "snooze": Text("Snoozes"),
 }
+
+
+_SNOOZED = Text("Alerts for {targets} · {note}", code="overview.snoozed")
+_ALSO_SNOOZED = Text("Also snoozed: {targets}", code="overview.more-snoozes")

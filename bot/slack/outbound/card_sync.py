@@ -11,6 +11,7 @@ from functools import partial
 import structlog
 from slack_sdk.web.async_client import AsyncWebClient
 
+from bot.approvals.messages import OutboundMessage
 from bot.approvals.queue import Turn
 from bot.approvals.repository import Card, CardRepository, CorruptRequestError, QueueEntry, RequestRepository
 from bot.approvals.request import Request, State
@@ -31,7 +32,6 @@ from bot.slack.api.errors import (
 )
 from bot.slack.api.rate_limit import BACKGROUND_MAX, COPY_MAX, RateLimits, UpdateBudget
 from bot.slack.api.shared_channels import SharedChannelGuard
-from bot.slack.outbound import card_failures
 from bot.slack.outbound.delivery import send_message
 from bot.slack.outbound.queue_watch import QueueWatch
 from bot.slack.views import block_kit
@@ -188,7 +188,7 @@ class CardSync:
             after_s = RECHECK_US / SECOND_US if card.ts else INVITATION_S - self.now_us() / SECOND_US % INVITATION_S
         if should_notify and (card.needs_repost or not card.ts) and PERSON.fullmatch(user):
             language = await asyncio.to_thread(self._language, user)
-            notice = card_failures.not_posted(request, card.place, error, language, self.now_us())
+            notice = _not_posted(request, card.place, error, language, self.now_us())
             await asyncio.to_thread(self.cards.notify_once, notice)
         await self._schedule_retry(card, str(error), after_s)
 
@@ -344,8 +344,38 @@ def _can_cancel(card: Card, request: Request) -> bool:
     return not _is_copy(card, request) or card.place == request.requester.user
 
 
+def _not_posted(
+    request: Request, place: str, error: RetryableError | PermanentError, language: Language, at_us: int
+) -> OutboundMessage:
+    """Tell the requester: in the request's channel where that is possible, otherwise in a direct message."""
+    user, why = request.requester.user, str(error)
+    if isinstance(error, RetryableError):
+        fix = RETRYING
+    elif PERSON.fullmatch(place):
+        fix = OPEN_IT
+    else:
+        fix = ALLOW_POSTS if why.startswith("restricted_action") else _POSTING_FIXES.get(why, OPEN_IT)
+    link = f"<@{place}>" if PERSON.fullmatch(place) else f"<#{place}>"
+    text = NOT_POSTED.format(id=request.id, place=link, why=IS_SHARED if why == SHARED else why, fix=fix).render(
+        language
+    )
+    if why == SHARED:
+        return OutboundMessage("message", user, {"text": text}, at_us)
+    return OutboundMessage("ephemeral", f"{request.channel}/{user}", {"text": text}, at_us)
+
+
 MOVED = Text("Request {id} was reposted. Use the newer card.")
 WITHDRAWN = Text(
     "Request {id} is no longer shown here because this channel is shared with another organization. Run "
     "{suggestion} in a direct message."
 ).suggest("requests {id}")
+
+
+NOT_POSTED = Text("The card of request {id} could not be sent to {place} ({why}). {fix}")
+IS_SHARED = Text("shared with another organisation")
+RETRYING = Text("The bot retries until Slack accepts it")
+OPEN_IT = Text("Approvers can find the request in the bot's Home tab")
+INVITE = Text("Add the bot to that channel with /invite, and the card will follow")
+UNARCHIVE = Text("Unarchive the channel, and the card will follow")
+ALLOW_POSTS = Text("Ask a Slack admin to let the bot post there, and the card will follow")
+_POSTING_FIXES = {"not_in_channel": INVITE, "channel_not_found": INVITE, "is_archived": UNARCHIVE}

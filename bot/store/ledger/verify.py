@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from functools import partial
 from itertools import islice
 from typing import Any
 
 import structlog
-from sqlalchemy import Connection, Engine, func, select
+from sqlalchemy import Connection, Engine, Row, func, select
 from sqlalchemy.exc import NoResultFound, OperationalError
 
 from bot.core.events import EventType
@@ -18,11 +18,10 @@ from bot.core.i18n import Text, UserError
 from bot.ledger.checkpoint import Keyring, SignedCheckpoint, parse_checkpoint
 from bot.store.db.engine import read_tx
 from bot.store.db.errors import describe_decode_error
-from bot.store.db.tables import CHAIN, audit_event, audit_head
+from bot.store.db.tables import CHAIN, audit_checkpoint, audit_event, audit_head
 from bot.store.ledger.archives import NO_SEAL_EVENT, Archive, ChainStart, load_archives, load_chain_start
 from bot.store.ledger.chain import VerificationResult, check_row, decode_row, select_rows
 from bot.store.ledger.checkpoints import decode_checkpoint, decode_frontier
-from bot.store.ledger.stored_checkpoints import StoredCheckpoints
 from bot.store.ledger.verify_parallel import ParallelReader
 from bot.store.ledger.verify_requests import RequestReplay
 from bot.store.ledger.verify_scan import (
@@ -34,10 +33,42 @@ from bot.store.ledger.verify_scan import (
     stream_expected_roots,
 )
 
+_CHECKPOINT_BATCH_SIZE = 500
+_MAX_CHECKPOINT_NUMBER = 2**63 - 1
+_checkpoint_number = audit_checkpoint.c.number
+
 log = structlog.get_logger()
 ProgressCallback = Callable[[int, int], object]
 """A function that is called periodically with the total number of rows and the number read."""
 BATCH_SIZE = 2_000
+
+
+@dataclass(frozen=True)
+class StoredCheckpoints:
+    """The checkpoints by number. Each iteration reads them again, in the connection's snapshot."""
+
+    connection: Connection
+
+    def __iter__(self) -> Iterator[SignedCheckpoint]:
+        return map(decode_checkpoint, self.rows())
+
+    def rows(self) -> Iterator[Row[Any]]:
+        first_batch = select(audit_checkpoint).order_by(_checkpoint_number).limit(_CHECKPOINT_BATCH_SIZE)
+        query = first_batch
+        while batch := self.connection.execute(query).all():
+            yield from batch
+            query = first_batch.where(_checkpoint_number > batch[-1].number)
+
+    def find_different(self, anchors: Iterable[SignedCheckpoint]) -> Iterator[SignedCheckpoint]:
+        """Yield the anchors that are not exact copies of a stored checkpoint."""
+        remaining = iter(anchors)
+        while batch := list(islice(remaining, _CHECKPOINT_BATCH_SIZE)):
+            numbers = [
+                anchor.checkpoint.number for anchor in batch if abs(anchor.checkpoint.number) <= _MAX_CHECKPOINT_NUMBER
+            ]
+            rows = self.connection.execute(select(audit_checkpoint).where(_checkpoint_number.in_(numbers)))
+            stored = {row.number: decode_checkpoint(row) for row in rows}
+            yield from (anchor for anchor in batch if stored.get(anchor.checkpoint.number) != anchor)
 
 
 def verify_database(

@@ -6,7 +6,7 @@ import tarfile
 import pytest
 
 from bot.actions.certs import archive as certs_archive
-from bot.actions.certs.scripts import CA_FILES, archive_and_remove
+from bot.actions.certs.renew_ca import CA_FILES, archive_and_remove
 from bot.core.step_ticket import NODE_STATE_DIR
 from tests.support.script_sandbox import Sandbox
 

@@ -11,7 +11,7 @@ import pytest
 
 from bot.actions.certs import messages, renew, renew_ca, update
 from bot.actions.certs.facts import Facts
-from bot.actions.certs.scripts import CA_FILES, restore_commands
+from bot.actions.certs.renew_ca import CA_FILES, restore_commands
 from bot.cluster.certs.ca import CERTIFICATE, DIGEST_COMMAND, EMPTY_DIGEST, FILES, AuthorityDigest, AuthorityFiles
 from bot.cluster.certs.facts import CA, CUSTOM, NODE, ServedCertificate
 from bot.cluster.host.identity import Identity

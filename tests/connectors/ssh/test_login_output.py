@@ -9,7 +9,7 @@ import pytest
 
 from bot.connectors.ssh.command_line import build_command_line, output_marks
 from bot.connectors.ssh.login import Login
-from bot.connectors.ssh.prerequisites import PREREQUISITES_COMMAND, check_prerequisites
+from bot.connectors.ssh.probe import PREREQUISITES_COMMAND, check_prerequisites
 from bot.connectors.ssh.session import MAX_OUTPUT_BYTES
 from bot.core.action import CommandResult, ParseError
 from bot.core.step_ticket import StepStatus, StepTicket

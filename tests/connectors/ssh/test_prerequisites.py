@@ -8,7 +8,7 @@ import pytest
 
 from bot.connectors.ssh.login import Login
 from bot.connectors.ssh.nodes import SshNodes
-from bot.connectors.ssh.prerequisites import PREREQUISITES_COMMAND, check_prerequisites
+from bot.connectors.ssh.probe import PREREQUISITES_COMMAND, check_prerequisites
 from bot.core.action import CommandResult
 from bot.core.names import NodeName
 from tests.connectors.ssh.sshd import PVE01, Sshd, nodes_of, run_one

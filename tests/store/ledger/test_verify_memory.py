@@ -8,14 +8,14 @@ from sqlalchemy import Engine, event
 
 from bot import store
 from bot.connectors.anchors import AnchorSequence, FileAnchor
-from bot.store.ledger import stored_checkpoints, verify
+from bot.store.ledger import verify
 from tests.store.ledger.test_chain import without_guards
 from tests.support.aged_database import CHECKPOINTS_FILE, create_aged_database
 
 
 @pytest.fixture(autouse=True)
 def _small_batches(monkeypatch):
-    monkeypatch.setattr(stored_checkpoints, "_BATCH_SIZE", 20)
+    monkeypatch.setattr(verify, "_CHECKPOINT_BATCH_SIZE", 20)
     monkeypatch.setattr(verify, "BATCH_SIZE", 20)
 
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
 
@@ -14,7 +14,6 @@ from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.host.services import Daemons
 from bot.cluster.host.versions import PveVersion
 from bot.cluster.operations import failed_moves
-from bot.cluster.operations.maintenance import failback
 from bot.cluster.placement import facts as placement
 from bot.cluster.placement.facts import PlacementFacts
 from bot.cluster.placement.guest import Guest
@@ -179,7 +178,7 @@ class Facts(HaFacts):
 
     def not_returning(self, node: NodeName, sids: Iterable[str]) -> dict[str, str]:
         targets = self.targets
-        return {sid: reason for sid in sids if (reason := failback.find_obstacle(self, sid, node, targets))}
+        return {sid: reason for sid in sids if (reason := _find_failback_obstacle(self, sid, node, targets))}
 
     def _displaced(self, node: NodeName) -> list[str]:
         """Return the services moved off the node. HA also marks those that it could not move."""
@@ -245,3 +244,11 @@ def _followup_report(args: Args, facts: Facts) -> FollowupReads:
 def _vmid(sid: str) -> int:
     number = sid.partition(":")[2]
     return int(number) if number.isascii() and number.isdecimal() and len(number) <= 9 else 0
+
+
+def _find_failback_obstacle(facts: HaFacts, sid: str, home: NodeName, targets: Sequence[NodeName]) -> str:
+    """Return the state, option or rule that keeps `sid` from returning to `home`, or "" if it returns.
+
+    `targets`: the other nodes that accept services.
+    """
+    return facts.scheduler.return_obstacle(sid, home, targets)
