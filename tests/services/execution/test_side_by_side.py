@@ -48,9 +48,9 @@ def begin_snapshot(site, id_):
 
 
 def test_run_rechecks_only_the_cards_that_it_can_affect(site, rechecks):
-    duplicate, unrelated = site.submit("guest start old"), site.submit("guest shutdown 300")
+    outdated, unrelated = site.submit("guest migrate old pve02"), site.submit("guest shutdown 300")
     assert site.bot.runner.run(site.confirm("guest start 103"))
-    assert [site.get(id_).state for id_ in (duplicate, unrelated)] == [State.SUPERSEDED, State.PENDING]
+    assert [site.get(id_).state for id_ in (outdated, unrelated)] == [State.SUPERSEDED, State.PENDING]
     assert "guest shutdown 300" not in rechecks["lines"]
 
 
