@@ -4,7 +4,7 @@ from bot.core import progress
 from bot.core.action import Report, Severity
 from bot.core.i18n import Text, UserError, verbatim
 from bot.core.units import SECOND_US
-from bot.services.execution import runner
+from bot.services.execution import polling
 
 
 def test_notices_are_throttled_and_end_with_the_command() -> None:
@@ -38,5 +38,5 @@ def test_slow_reads_count_against_the_settling_time() -> None:
         spent_s.append(70)
         return Report(Severity.WARNING, verbatim("not yet"))
 
-    runner.poll_until_good(look, 40, spent_s.append, lambda: int(sum(spent_s) * SECOND_US))
-    assert spent_s == [70, runner.SETTLE_POLL_S, 70]
+    polling.poll_until_good(look, 40, spent_s.append, lambda: int(sum(spent_s) * SECOND_US))
+    assert spent_s == [70, polling.SETTLE_POLL_S, 70]

@@ -19,6 +19,7 @@ from bot.approvals.request import BUSY, Progress
 from bot.cli.init import config_file, template
 from bot.core.names import ClusterName
 from bot.services.execution.runner import Runner
+from bot.services.execution.steps import StepRunner
 from bot.services.monitoring.health_monitor import WatchSettings
 from bot.services.waits.status import load_status
 from bot.slack.outbound.incidents import render_incident
@@ -169,20 +170,24 @@ def _init_rules():
 
 
 def _observe(runner, observer):
-    class ObservedRunner(Runner):
-        def _run_step(self, request, number, before):
+    class ObservedSteps(StepRunner):
+        def _run_step(self, request, number):
             observer.before_step(request, number)
-            return super()._run_step(request, number, before)
+            return super()._run_step(request, number)
 
-        def _record_start(self, request, number, before):
-            started = super()._record_start(request, number, before)
+        def _record_start(self, request, number):
+            started = super()._record_start(request, number)
             if started.steps[number].progress is Progress.STARTED:  # a Stop prevents that
                 observer.check_overlaps(request, number)
             return started
 
-        def _end_step(self, request, ended, before):
+        def _end_step(self, request, ended):
             observer.within_step()
-            return super()._end_step(request, ended, before)
+            return super()._end_step(request, ended)
+
+    class ObservedRunner(Runner):
+        def _build_step_runner(self, before):
+            return ObservedSteps(**vars(super()._build_step_runner(before)))
 
     return ObservedRunner(
         runner.requests,

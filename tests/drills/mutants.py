@@ -17,7 +17,7 @@ from bot.cluster.operations import ha_effects, start_check
 from bot.cluster.operations.maintenance import scripts
 from bot.cluster.operations.reboot.leftovers import Leftovers
 from bot.cluster.quorum import outdated
-from bot.services.execution import runner
+from bot.services.execution import pending_requests, runner
 
 
 def _no_findings(*_args, **_options):
@@ -44,7 +44,8 @@ def _without_start_check():
 
 
 def _without_recheck():
-    yield patch.object(runner, "stale_reason", lambda _approved, _now: None)
+    for module in (runner, pending_requests):
+        yield patch.object(module, "stale_reason", lambda _approved, _now: None)
 
 
 def _without_last_link_check():

@@ -208,7 +208,7 @@ def test_change_during_the_lead_does_not_halt_a_rollout_after_the_reset(site):
 def test_reset_is_refused_while_a_request_runs(site):
     site.lead(HOUR_S)
     pending, running = site.submit("reboot pve02"), site.approved(CHANGE)
-    site.bot.runner._claim(site.get(running))
+    site.bot.runner._claim(site.get(running), (), None)
     with pytest.raises(UserError, match=f"Request {running} is running"):
         site.reset()
     assert (site.get(pending).state, site.bot.requests.clock_lead_us()) == (State.PENDING, HOUR_S * SECOND_US)
