@@ -13,7 +13,6 @@ from bot.approvals.labels import STATE_LABELS
 from bot.approvals.lost_step import UNCHECKED, StepCheck
 from bot.approvals.messages import Interaction, InteractionType
 from bot.approvals.request import (
-    BUSY,
     REVIEW_DUE,
     REVIEW_WAIVED,
     Request,
@@ -111,8 +110,8 @@ class Decision:
 
 def decide(
     request: Request,
-    act: Interaction,
-    who: User,
+    interaction: Interaction,
+    user: User,
     at_us: int,
     glass: BreakGlassPolicy,
     lead_us: int = 0,
@@ -125,20 +124,26 @@ def decide(
     `at_us` must be the database time, read while the request is locked. `lead_us` is its lead over the host's clock.
     `may_request` returns whether the current policy lets a user request the same change.
     """
-    stops_routine = act.deed is InteractionType.STOP and _may_stop_routine(request, who, may_request)
-    if not (who.is_member or stops_routine or _is_own_cli_cancel(request, act, who)):
-        raise UserError(NOT_A_MEMBER[who.standing].format(name=who.name))
-    if act.deed is not InteractionType.CANCEL:  # a requester may cancel even after losing access
-        require_visible(request, who)
-    if act.plan_hash and act.plan_hash != request.plan_hash:
+    is_stop = interaction.deed is InteractionType.STOP
+    stops_routine = is_stop and _may_stop_routine(request, user, may_request)
+
+    # Only full members act on requests. The shell may withdraw its own, and stop what it could have started alone.
+    if not (user.is_member or stops_routine or _is_own_cli_cancel(request, interaction, user)):
+        raise UserError(NOT_A_MEMBER[user.standing].format(name=user.name))
+    if interaction.deed is not InteractionType.CANCEL:  # a requester may cancel even after losing access
+        require_visible(request, user)
+    if interaction.plan_hash and interaction.plan_hash != request.plan_hash:
         raise UserError(PLAN_MISMATCH)
-    require_short(act.typed, act.statement, act.reason)
-    if act.deed is InteractionType.STOP and not stops_routine:
-        _require_may_stop(request, who)
-    if act.deed in ANSWERS:
-        return _answer(request, act, who, at_us, glass, step_check)
-    decision = _HANDLERS[act.deed](request, act, who, at_us, glass)
-    if act.deed is InteractionType.APPROVE:
+    require_short(interaction.typed, interaction.statement, interaction.reason)
+    if is_stop and not stops_routine:
+        _require_may_stop(request, user)
+
+    if interaction.deed in ANSWERS:
+        return _answer(request, interaction, user, at_us, glass, step_check)
+    handler = _HANDLERS[interaction.deed]
+    decision = handler(request, interaction, user, at_us, glass)
+    if interaction.deed is InteractionType.APPROVE:
+        # The handler has checked the hours by the bot's time. The host's may be the true one.
         _require_hours(request, at_us - lead_us)
     return decision
 
@@ -185,14 +190,10 @@ def _approve(request: Request, interaction: Interaction, user: User, at_us: int,
     if user.person != request.person:  # the requester already typed the command
         _require_confirmation(request, interaction)
     _require_time_window(request, at_us)
-    if not _is_eligible(request, user):
-        raise UserError(
-            SELF_APPROVAL
-            if user.person == request.person
-            else NOT_ELIGIBLE.format(groups=describe_approvers(request.requirements))
-        )
-    if any(vote.person == user.person for vote in request.votes_for(Verdict.APPROVE)):
-        raise UserError(ALREADY_VOTED)
+    if user.person == request.person and not _is_eligible(request, user):
+        raise UserError(SELF_APPROVAL)
+    _require_eligible(request, user)
+    _require_first_vote(request.votes_for(Verdict.APPROVE), user)
     return Decision(COUNTED, vote=_build_vote(Verdict.APPROVE, request, interaction, user, at_us))
 
 
@@ -218,9 +219,14 @@ def has_enough_approvers(request: Request, voters: Iterable[User]) -> bool:
 
 
 def _execution_window(requirements: ApprovalRequirements, at_us: int, scope: Scope | None = None) -> dict[str, int]:
-    not_before_us = max(at_us + requirements.cooldown_s * SECOND_US, scope.start_us if scope else 0)
-    limit_us = not_before_us + requirements.execute_within_s * SECOND_US
-    execute_by_us = scope.until_us if scope else next_closing_us(requirements.hours, not_before_us, limit_us)
+    """Return the fields that say when a request that is approved at `at_us` may start."""
+    not_before_us = at_us + requirements.cooldown_s * SECOND_US
+    if scope:  # a rollout's approvers have seen its own window
+        not_before_us = max(not_before_us, scope.start_us)
+        execute_by_us = scope.until_us
+    else:
+        limit_us = not_before_us + requirements.execute_within_s * SECOND_US
+        execute_by_us = next_closing_us(requirements.hours, not_before_us, limit_us)
     return {"approved_us": at_us, "not_before_us": not_before_us, "execute_by_us": execute_by_us}
 
 
@@ -261,12 +267,25 @@ def _cancel(request: Request, interaction: Interaction, user: User, at_us: int, 
 def _stop(request: Request, interaction: Interaction, user: User, at_us: int, _glass: BreakGlassPolicy) -> Decision:
     if request.state is State.APPROVED:
         return Decision(STOPPED, moved=_final_transition(Trigger.STOP, STOPPED_BY, user, interaction))
-    if request.state is State.ACTIVE:  # the repository passes this on to the open child
-        reply = STOPPED if at_us < (request.not_before_us or 0) else ROLLOUT_STOPPING
-        return Decision(reply, fields={"stop_by": request.stop_by or user.name})
-    if request.state is not State.RUNNING:
-        raise UserError(_too_late_message(request))
-    if request.may_have_begun and any(step.argv[3:4] == (BACKGROUND_WAIT_NAME,) for step in request.plan.steps):
+    if request.state is State.ACTIVE:
+        return _stop_rollout(request, user, at_us)
+    if request.state is State.RUNNING:
+        return _stop_run(request, user)
+    raise UserError(_too_late_message(request))
+
+
+def _stop_rollout(request: Request, user: User, at_us: int) -> Decision:
+    """Record the Stop, which the repository passes on to the open child."""
+    fields = {"stop_by": request.stop_by or user.name}
+    if at_us < (request.not_before_us or 0):
+        return Decision(STOPPED, fields=fields)
+    return Decision(ROLLOUT_STOPPING, fields=fields)
+
+
+def _stop_run(request: Request, user: User) -> Decision:
+    """Record the Stop. Only the run's worker ends it, because a step may be on its way to a node."""
+    is_backup = any(step.argv[3:4] == (BACKGROUND_WAIT_NAME,) for step in request.plan.steps)
+    if is_backup and request.may_have_begun:
         return Decision(_STOPPING_BACKUP, fields={"stop_by": request.stop_by or user.name})
     if request.stops_at_once:
         return Decision(STOPPING_NOW, fields={"stop_by": user.name})
@@ -286,8 +305,7 @@ def _answer(
     if verdict is Verdict.CANNOT_TELL:
         return _cannot_tell(request, interaction, user, at_us, glass, check)
     _require_eligible(request, user)
-    if any(vote.person == user.person for vote in request.current_votes_for(verdict)):
-        raise UserError(ALREADY_VOTED)
+    _require_first_vote(request.current_votes_for(verdict), user)
     return Decision(COUNTED, vote=_build_vote(verdict, request, interaction, user, at_us))
 
 
@@ -306,8 +324,12 @@ def _cannot_tell(
     if uses_glass:
         why = _describe_cannot_tell(user.name, _with_reason(BREAK_GLASS_BY, user, interaction.reason), check)
         return Decision(why, vote=vote, moved=Transition(Trigger.RECONCILE, why))
+
+    # An earlier answer counts only while the question is the same.
     for earlier in request.current_votes_for(Verdict.CANNOT_TELL):
-        if earlier.person == user.person and check.is_answered_by(earlier) and not _has_gained_proof(earlier, check):
+        if earlier.person != user.person:
+            continue
+        if check.is_answered_by(earlier) and not _has_gained_proof(earlier, check):
             raise UserError(ALREADY_VOTED)
     return Decision(COUNTED, vote=vote)
 
@@ -336,13 +358,34 @@ def reconcile_transition(
     if verdict is Verdict.CANNOT_TELL:
         basis = _ON_STATEMENT if step_check.question else step_check.evidence
         return Transition(Trigger.RECONCILE, why=_describe_cannot_tell(names, basis, step_check))
-    explanation = (CONFIRMED_RAN if verdict is Verdict.DID else CONFIRMED_NOT_RUN).format(names=names)
-    return Transition(Trigger.RECONCILE, why=explanation, fields={"did": verdict is Verdict.DID})
+    if verdict is Verdict.DID:
+        return Transition(Trigger.RECONCILE, why=CONFIRMED_RAN.format(names=names), fields={"did": True})
+    return Transition(Trigger.RECONCILE, why=CONFIRMED_NOT_RUN.format(names=names), fields={"did": False})
 
 
 def _break_glass(
     request: Request, interaction: Interaction, user: User, at_us: int, glass: BreakGlassPolicy
 ) -> Decision:
+    _require_may_break_glass(request, interaction, user, at_us, glass)
+
+    # An emergency waits neither for the cooldown nor for the allowed hours.
+    at_once = replace(request.requirements, cooldown_s=0, hours=())
+    fields: dict[str, object] = {**_execution_window(at_once, at_us), "by_glass": True}
+    reply = BREAK_GLASS_USED
+    if glass.unreviewed:  # a further use within the window of the first
+        fields["reviewed_by"] = REVIEW_DUE
+    elif glass.window_s:
+        window_end = format_timestamp(at_us + glass.window_s * SECOND_US)
+        reply = _WINDOW_OPENED.format(used=BREAK_GLASS_USED, moment=window_end)
+
+    vote = _build_vote(Verdict.APPROVE, request, interaction, user, at_us)
+    reason = _with_reason(BREAK_GLASS_BY, user, interaction.reason)
+    return Decision(reply, vote=vote, moved=Transition(Trigger.APPROVE, why=reason, fields=fields))
+
+
+def _require_may_break_glass(
+    request: Request, interaction: Interaction, user: User, at_us: int, glass: BreakGlassPolicy
+) -> None:
     if not glass.group:
         raise UserError(BREAK_GLASS_DISABLED)
     if request.is_rollout:
@@ -356,17 +399,6 @@ def _break_glass(
         raise UserError(UNREVIEWED.format(id=glass.unreviewed))
     if not interaction.reason.strip():
         raise UserError(BREAK_GLASS_NEEDS_REASON)
-    fields: dict[str, object] = {
-        **_execution_window(replace(request.requirements, cooldown_s=0, hours=()), at_us),
-        "by_glass": True,
-    }
-    if glass.unreviewed:
-        fields["reviewed_by"] = REVIEW_DUE
-    transition = Transition(Trigger.APPROVE, why=_with_reason(BREAK_GLASS_BY, user, interaction.reason), fields=fields)
-    reply = BREAK_GLASS_USED
-    if glass.window_s and not glass.unreviewed:
-        reply = _WINDOW_OPENED.format(used=reply, moment=format_timestamp(at_us + glass.window_s * SECOND_US))
-    return Decision(reply, vote=_build_vote(Verdict.APPROVE, request, interaction, user, at_us), moved=transition)
 
 
 def _review(request: Request, _interaction: Interaction, user: User, _at_us: int, _glass: BreakGlassPolicy) -> Decision:
@@ -430,20 +462,39 @@ def _require_eligible(request: Request, user: User) -> None:
         raise UserError(NOT_ELIGIBLE.format(groups=describe_approvers(request.requirements)))
 
 
+def _require_first_vote(votes: Iterable[Vote], user: User) -> None:
+    """Count a person once, whichever of their accounts they use."""
+    for vote in votes:
+        if vote.person == user.person:
+            raise UserError(ALREADY_VOTED)
+
+
 def _is_eligible(request: Request, user: User) -> bool:
     return check_membership(lambda candidate: can_approve(candidate, request.requirements, request.person), user)
 
 
 def _build_vote(verdict: Verdict, request: Request, interaction: Interaction, user: User, at_us: int) -> Vote:
-    typed, statement = interaction.typed.strip(), interaction.statement.strip()
-    cast = (verdict, user.account, user.person, user.name, request.plan_hash, at_us, interaction.via, typed, statement)
-    return Vote(*cast, user.groups, _vote_number(verdict, request, user))
+    return Vote(
+        verdict=verdict,
+        account=user.account,
+        person=user.person,
+        name=user.name,
+        plan_hash=request.plan_hash,
+        at_us=at_us,
+        via=interaction.via,
+        typed=interaction.typed.strip(),
+        statement=interaction.statement.strip(),
+        groups=user.groups,
+        number=_vote_number(verdict, request, user),
+    )
 
 
 def _vote_number(verdict: Verdict, request: Request, user: User) -> int:
     """Return 0 for an approval, which is cast once. Outcome votes can be revised, and count from 1."""
-    earlier = [vote for vote in request.votes if vote.person == user.person and vote.verdict is not Verdict.APPROVE]
-    return 0 if verdict is Verdict.APPROVE else len(earlier) + 1
+    if verdict is Verdict.APPROVE:
+        return 0
+    earlier = [vote for vote in request.votes_on_question(verdict) if vote.person == user.person]
+    return len(earlier) + 1
 
 
 def _final_transition(trigger: Trigger, text: Text, user: User, interaction: Interaction) -> Transition:
@@ -451,13 +502,17 @@ def _final_transition(trigger: Trigger, text: Text, user: User, interaction: Int
 
 
 def _with_reason(text: Text, user: User, reason: str) -> Text:
-    message = BECAUSE.format(reason=reason.strip()) if reason.strip() else Text("")
-    return text.format(name=user.name, because=message)
+    reason = reason.strip()
+    if not reason:
+        return text.format(name=user.name, because=Text(""))
+    return text.format(name=user.name, because=BECAUSE.format(reason=reason))
 
 
 def _too_late_message(request: Request) -> Text:
-    if request.state in BUSY:
-        return RUNNING_NOW if request.state is State.RUNNING else OUTCOME_UNKNOWN
+    if request.state is State.RUNNING:
+        return RUNNING_NOW
+    if request.state is State.INDETERMINATE:
+        return OUTCOME_UNKNOWN
     return TOO_LATE.format(state=STATE_LABELS[request.state])
 
 

@@ -104,7 +104,7 @@ TRANSITIONS: Mapping[State, Mapping[Trigger, State]] = {
     State.RECONCILED: {},
     State.REFUSED: {},
 }
-OPEN = frozenset(state for state, moves in TRANSITIONS.items() if moves)
+OPEN = frozenset(state for state, triggers in TRANSITIONS.items() if triggers)
 BUSY = frozenset({State.RUNNING, State.INDETERMINATE})  # it holds its claims, but see `Request.holds_cluster`
 ABANDONED = frozenset({State.DENIED, State.CANCELLED, State.EXPIRED, State.SUPERSEDED, State.ABORTED})
 WITH_RESULT = frozenset({State.SUCCEEDED, State.FAILED, State.ABORTED, State.INDETERMINATE})
@@ -135,12 +135,12 @@ class IllegalTransitionError(BotError):
     """The trigger is not allowed in the request's current state."""
 
 
-def next_state(state: State, move: Trigger) -> State:
+def next_state(state: State, trigger: Trigger) -> State:
     """Return the state that the trigger leads to, or raise `IllegalTransitionError`."""
     try:
-        return TRANSITIONS[state][move]
+        return TRANSITIONS[state][trigger]
     except KeyError:
-        raise IllegalTransitionError(f"{move} is not allowed in state {state}") from None
+        raise IllegalTransitionError(f"{trigger} is not allowed in state {state}") from None
 
 
 class Verdict(StrEnum):
@@ -316,7 +316,9 @@ class Request:
     @property
     def node_position(self) -> int:
         """The index of a child's node in the scope."""
-        return self.plan.parent.position if self.plan.parent else self.position
+        if self.plan.parent is None:
+            return self.position
+        return self.plan.parent.position  # the same for a postponed child and its successor
 
     @property
     def is_postponed(self) -> bool:
@@ -335,21 +337,29 @@ class Request:
     @property
     def is_unstarted(self) -> bool:
         """Whether it is approved or claimed with no step started. A plan without steps takes effect as it ends."""
-        waits = all(step.progress is Progress.TODO for step in self.steps)
-        return self.state is State.APPROVED or (self.state is State.RUNNING and waits)
+        if self.state is State.RUNNING:
+            return all(step.progress is Progress.TODO for step in self.steps)
+        return self.state is State.APPROVED
 
     @property
     def current_step(self) -> StepRun | None:
         """The first step that has not succeeded, if any."""
-        return next((step for step in self.steps if step.progress is not Progress.DONE), None)
+        for step in self.steps:
+            if step.progress is not Progress.DONE:
+                return step
+        return None
 
     @property
     def stops_at_once(self) -> bool:
         """Whether the run is at a wait, or at the final check of a plan with waits."""
+        if self.state is not State.RUNNING:
+            return False
         if self.is_background:
-            return self.state is State.RUNNING
+            return True
         step = self.current_step
-        return self.state is State.RUNNING and (self.plan.steps[step.number].wait if step else self.plan.has_waits)
+        if step is None:
+            return self.plan.has_waits
+        return self.plan.steps[step.number].wait
 
     @property
     def was_stopped(self) -> bool:
@@ -366,13 +376,16 @@ class Request:
 
     def votes_on_question(self, verdict: Verdict) -> tuple[Vote, ...]:
         """Return all approvals if `verdict` is APPROVE, otherwise all outcome votes."""
-        about_outcome = verdict is not Verdict.APPROVE
-        return tuple(vote for vote in self.votes if (vote.verdict is not Verdict.APPROVE) == about_outcome)
+        if verdict is Verdict.APPROVE:
+            return self.votes_for(Verdict.APPROVE)
+        return tuple(vote for vote in self.votes if vote.verdict is not Verdict.APPROVE)
 
     def current_votes_for(self, verdict: Verdict) -> tuple[Vote, ...]:
         """Return the votes with this verdict that have not been revised since."""
-        last = {vote.person: vote for vote in self.votes_on_question(verdict)}
-        return tuple(vote for vote in last.values() if vote.verdict is verdict)
+        latest = {}
+        for vote in self.votes_on_question(verdict):  # oldest first, so a revision replaces the earlier vote
+            latest[vote.person] = vote
+        return tuple(vote for vote in latest.values() if vote.verdict is verdict)
 
 
 @dataclass(frozen=True)

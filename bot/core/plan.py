@@ -76,10 +76,15 @@ class Plan:
 
     def absence_s(self, number: int) -> int:
         """Return how long a step may take its own node away: the timeout of the wait for it that follows, or 0."""
-        step, following = self.steps[number], self.steps[number + 1 : number + 2]
+        step = self.steps[number]
         if step.wait or step.until_silent or not step.kill_on_timeout:
             return 0
-        return sum(after.timeout_s for after in following if after.wait and after.disrupts == (step.on,))
+        if number + 1 == len(self.steps):
+            return 0
+        following = self.steps[number + 1]
+        if following.wait and following.disrupts == (step.on,):
+            return following.timeout_s
+        return 0
 
     @property
     def text(self) -> str:
@@ -96,17 +101,26 @@ def parse_plan(text: str) -> Plan:
     """Decode a plan so that `parse_plan(text).text == text`. Raise `ValueError` for an unknown version."""
     document = json.loads(text)
     version = document.pop("v")
-    if version not in (VERSION, _ROLLOUT_VERSION) or _version(plan := _decode_plan(document)) != version:
+    if version not in (VERSION, _ROLLOUT_VERSION):
+        raise ValueError("unsupported plan version")
+    plan = _decode_plan(document)
+    if _version(plan) != version:
         raise ValueError("unsupported plan version")
     return plan
 
 
 def _version(plan: Plan) -> int:
-    return _ROLLOUT_VERSION if plan.scope or plan.parent else VERSION
+    if plan.scope or plan.parent:
+        return _ROLLOUT_VERSION
+    return VERSION
+
+
+# A stored plan has to encode to the same bytes for ever, or its hash and its votes would no longer match. So a key
+# never changes, and one that a later release has added is left out while it has its default.
 
 
 def _encode_plan(plan: Plan) -> dict[str, Json]:
-    return {
+    document: dict[str, Json] = {
         "cluster": plan.cluster,
         "line": plan.line,
         "action": plan.action,
@@ -116,50 +130,60 @@ def _encode_plan(plan: Plan) -> dict[str, Json]:
         "steps": [_encode_step(step) for step in plan.steps],
         "undo": _encode_text(plan.undo),
         "rests_on": dict(plan.preconditions),
-        "hosts": {node: {"login": h.login, "fingerprint": h.fingerprint} for node, h in plan.hosts.items()},
+        "hosts": {node: _encode_host(host) for node, host in plan.hosts.items()},
         "findings": [_encode_finding(finding) for finding in plan.findings],
         "before": _encode_votes(plan.before),
         "after": _encode_votes(plan.after),
         "confirm": plan.confirm,
-        "statement": _encode_text(plan.statement) if plan.statement else None,
-        **({"scope": plan.scope.to_json()} if plan.scope else {}),
-        **({"parent": plan.parent.to_json()} if plan.parent else {}),
-        **({"claims": plan.claims.to_json()} if plan.claims else {}),
-        **({"guests": [*sorted(plan.guests)]} if plan.guests else {}),
+        "statement": _encode_text(plan.statement),
     }
+    if plan.scope:
+        document["scope"] = plan.scope.to_json()
+    if plan.parent:
+        document["parent"] = plan.parent.to_json()
+    if plan.claims:
+        document["claims"] = plan.claims.to_json()
+    if plan.guests:
+        document["guests"] = [*sorted(plan.guests)]
+    return document
 
 
-def _encode_text(text: Text) -> Json:
+def _encode_host(host: Host) -> Json:
+    return {"login": host.login, "fingerprint": host.fingerprint}
+
+
+def _encode_text(text: Text | None) -> Json:
+    if text is None:
+        return None
     return {"en": text.render("en"), "fr": text.render("fr")}
 
 
 def _encode_step(step: Step) -> Json:
-    # Optional keys are omitted, so that plans stored without them keep their hashes.
-    described: dict[str, Json] = {"key_commands": [*step.key_commands]} if step.key_commands else {}
-    if step.key_files:
-        described["key_files"] = [*step.key_files]
-    if isinstance(step.guard, DescribedShell):
-        described["preconditions"] = [_encode_description(item) for item in step.guard.descriptions]
-    optional: dict[str, Json] = {
-        "marker": step.marker,
-        "wait": step.wait,
-        "phase": _encode_text(step.phase) if step.phase else None,
-        "disrupts": [*step.disrupts],
-        "until_silent": step.until_silent,
-        "on_bmc": step.on_bmc,
-        "guard_on": step.guard_on,
-    }
-    return {
+    document: dict[str, Json] = {
         "on": step.on,
         "title": _encode_text(step.title),
         "argv": list(step.argv),
         "guard": str(step.guard),
         "timeout_s": step.timeout_s,
         "secret": step.secret,
-        **{key: value for key, value in optional.items() if value},
-        **({} if step.kill_on_timeout else {"kill_on_timeout": False}),
-        **described,
     }
+    optional: dict[str, Json] = {
+        "marker": step.marker,
+        "wait": step.wait,
+        "phase": _encode_text(step.phase),
+        "disrupts": [*step.disrupts],
+        "until_silent": step.until_silent,
+        "on_bmc": step.on_bmc,
+        "guard_on": step.guard_on,
+        "key_commands": [*step.key_commands],
+        "key_files": [*step.key_files],
+    }
+    document.update({key: value for key, value in optional.items() if value})
+    if not step.kill_on_timeout:
+        document["kill_on_timeout"] = False
+    if isinstance(step.guard, DescribedShell):
+        document["preconditions"] = [_encode_description(item) for item in step.guard.descriptions]
+    return document
 
 
 def _encode_description(description: Description) -> Json:
@@ -167,61 +191,90 @@ def _encode_description(description: Description) -> Json:
 
 
 def _encode_finding(finding: Finding) -> Json:
-    fix = _encode_text(finding.fix) if finding.fix else None
-    # Plans stored without codes must serialize to the same bytes, or their hashes would change.
-    code: dict[str, Json] = {"code": finding.code} if finding.code else {}
-    return {
+    document: dict[str, Json] = {
         "level": str(finding.level),
         "text": _encode_text(finding.text),
-        "fix": fix,
+        "fix": _encode_text(finding.fix),
         "blocks": finding.blocks,
-        **code,
-        **({"override": finding.override} if finding.override else {}),
-        **({"question": _encode_text(finding.question)} if finding.question else {}),
     }
+    if finding.code:
+        document["code"] = finding.code
+    if finding.override:
+        document["override"] = finding.override
+    if finding.question:
+        document["question"] = _encode_text(finding.question)
+    return document
 
 
 def _encode_votes(votes: Votes | None) -> Json:
-    return dict(vars(votes)) if votes else None
+    if votes is None:
+        return None
+    return dict(vars(votes))
+
+
+# Plans and steps pass every stored key to their constructor. An unknown one then raises, so that this release never
+# runs a newer one's plan without a part of it.
 
 
 def _decode_plan(document: dict[str, Any]) -> Plan:
-    decoded = {
-        "risk": Risk(document["risk"]),
-        "summary": literal(**document.pop("words")),
-        "preconditions": document.pop("rests_on"),
-        "undo": literal(**document["undo"]),
-        "statement": literal(**document["statement"]) if document["statement"] else None,
-        "steps": tuple(_decode_step(step) for step in document["steps"]),
-        "findings": tuple(_decode_finding(finding) for finding in document["findings"]),
-        "hosts": {NodeName(node): Host(**host) for node, host in document["hosts"].items()},
-        "before": Votes(**document["before"]) if document["before"] else None,
-        "after": Votes(**document["after"]) if document["after"] else None,
-        "scope": Scope.from_json(document["scope"]) if "scope" in document else None,
-        "parent": ChildLink.from_json(document["parent"]) if "parent" in document else None,
-        "claims": Claims.from_json(document["claims"]) if "claims" in document else None,
-        "guests": frozenset(document.get("guests", ())),
-    }
-    return Plan(**{**document, **decoded})
+    fields = dict(document)
+    fields["summary"] = literal(**fields.pop("words"))
+    fields["preconditions"] = fields.pop("rests_on")
+    fields["risk"] = Risk(document["risk"])
+    fields["undo"] = literal(**document["undo"])
+    fields["statement"] = _decode_optional_text(document["statement"])
+    fields["steps"] = tuple(_decode_step(step) for step in document["steps"])
+    fields["findings"] = tuple(_decode_finding(finding) for finding in document["findings"])
+    fields["hosts"] = {NodeName(node): Host(**host) for node, host in document["hosts"].items()}
+    fields["before"] = _decode_votes(document["before"])
+    fields["after"] = _decode_votes(document["after"])
+    fields["guests"] = frozenset(document.get("guests", ()))
+    if "scope" in document:
+        fields["scope"] = Scope.from_json(document["scope"])
+    if "parent" in document:
+        fields["parent"] = ChildLink.from_json(document["parent"])
+    if "claims" in document:
+        fields["claims"] = Claims.from_json(document["claims"])
+    return Plan(**fields)
 
 
-def _decode_step(step: dict[str, Any]) -> Step:
-    decoded = {"on": NodeName(step["on"]), "title": literal(**step["title"]), "argv": tuple(step["argv"])}
-    decoded |= {key: tuple(step.get(key, ())) for key in ("key_commands", "key_files", "disrupts")}
-    if "phase" in step:
-        decoded["phase"] = literal(**step["phase"])
-    if "preconditions" in step:
-        decoded["guard"] = with_descriptions(step["guard"], tuple(map(_decode_description, step.pop("preconditions"))))
-    return Step(**{**step, **decoded})
+def _decode_step(document: dict[str, Any]) -> Step:
+    fields = dict(document)
+    fields["on"] = NodeName(document["on"])
+    fields["title"] = literal(**document["title"])
+    fields["argv"] = tuple(document["argv"])
+    for key in ("key_commands", "key_files", "disrupts"):
+        fields[key] = tuple(document.get(key, ()))
+    if "phase" in document:
+        fields["phase"] = literal(**document["phase"])
+    if "preconditions" in document:
+        descriptions = tuple(_decode_description(item) for item in fields.pop("preconditions"))
+        fields["guard"] = with_descriptions(document["guard"], descriptions)
+    return Step(**fields)
+
+
+def _decode_optional_text(document: dict[str, str] | None) -> Text | None:
+    if not document:
+        return None
+    return literal(**document)
+
+
+def _decode_votes(document: dict[str, Any] | None) -> Votes | None:
+    if not document:
+        return None
+    return Votes(**document)
 
 
 def _decode_description(description: dict[str, Any]) -> Description:
     return Description(**{name: literal(**text) for name, text in description.items()})
 
 
-def _decode_finding(finding: dict[str, Any]) -> Finding:
-    fix = literal(**finding["fix"]) if finding["fix"] else None
-    text = literal(**finding["text"]).with_code(finding.get("code", ""))
-    question = literal(**finding["question"]) if "question" in finding else None
-    override = finding.get("override", "")
-    return Finding(Severity(finding["level"]), text, fix, finding["blocks"], override=override, question=question)
+def _decode_finding(document: dict[str, Any]) -> Finding:
+    return Finding(
+        level=Severity(document["level"]),
+        text=literal(**document["text"]).with_code(document.get("code", "")),
+        fix=_decode_optional_text(document["fix"]),
+        blocks=document["blocks"],
+        override=document.get("override", ""),
+        question=_decode_optional_text(document.get("question")),
+    )
