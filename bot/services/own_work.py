@@ -8,7 +8,7 @@ from bot.approvals.repository import QueueEntry, RequestRepository
 from bot.approvals.request import BUSY, NEVER_RAN, Progress, Request, State, StepRun
 from bot.cluster.changes.approved_guests import ApprovedGuest, ApprovedGuests
 from bot.cluster.operations.moved_guests import find_moved_guests
-from bot.cluster.pve.guests.config import NODES_DIR
+from bot.cluster.pve.guests.needs import NODES_DIR
 from bot.cluster.pve.resources import LXC
 from bot.cluster.pve.run_record import record_path
 from bot.cluster.work import LAG_S, GuestWork, Operation, Run, Work

@@ -228,7 +228,7 @@ def test_takeover_reads_every_fenced_node_again_despite_a_passing_error(frozen, 
         plan=SimpleNamespace(steps=[*fencing, Step("third", verbatim("Force quorum"), ("pvecm", "expected", "1"))]),
         steps=[StepRun(number, Progress.DONE, fence) for number, fence in enumerate((1, 1, 1, last_fence))],
     )
-    error = node.runner()._fence_error(request, len(fencing))
+    error = node.runner()._build_step_runner(None)._find_fence_error(request, len(fencing))
     assert (error and error.values["node"]) == ("first" if state is Power.ON else None)
 
 
