@@ -119,13 +119,13 @@ class Runner:
             return True  # only its children run
 
         try:
-            with recording_failure(self.requests, request):
+            # A lost claim is no failed attempt: the worker that has taken over reports the result.
+            with recording_failure(self.requests, request), suppress(ClaimLostError):
                 return self._run(request)
         except UserError as error:
             log.info("request is waiting", request_id=id_, reason=str(error))
             return False
-        except ClaimLostError:
-            return True
+        return True
 
     def _run(self, request: Request) -> bool:
         if self._is_resting(request):
