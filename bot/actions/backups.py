@@ -1,10 +1,14 @@
-"""/pve-cluster backups: show which guests the backup jobs cover, and the age of each guest's last good backup."""
+"""/pve-cluster backups: show which guests the backup jobs cover, and the age of each guest's last good backup.
+
+A read has arguments, facts and a report; `ACTION`, at the end, declares them. `bot.cluster.backups` judges the backups,
+so that `status` and the health watch agree with this command.
+"""
 
 from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from bot.cluster.backups import findings
 from bot.cluster.backups.facts import Location
@@ -18,17 +22,18 @@ from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.health.task_context import with_task_context
 from bot.cluster.host.logs.upgrade_log import UpgradeLog
 from bot.cluster.parsing.results import select_nodes
-from bot.cluster.pve.guests.index import GuestIndex
+from bot.cluster.pve.guests.index import GuestEntry, GuestIndex
 from bot.cluster.pve.guests.selector import GuestSelector, resolve_guest
 from bot.cluster.pve.tasks.history import TaskHistory, TaskLogs
 from bot.cluster.pve.vzdump_jobs import VzdumpJob
 from bot.cluster.task_failures.findings import describe_failures, select_persistent
-from bot.cluster.task_failures.tasks import FailureFacts
+from bot.cluster.task_failures.tasks import FailureFacts, TaskFailure
 from bot.core.action import (
     NOT_QUERIED,
     Action,
     Cell,
     Finding,
+    FollowupReads,
     Json,
     NodeUnreachableError,
     PerNode,
@@ -40,7 +45,9 @@ from bot.core.action import (
 from bot.core.i18n import Text, UserError, join_texts, verbatim
 from bot.core.names import NodeName, abbreviate, truncate
 
-MAX_ROWS, MIN_ROWS = 10, 4
+MAX_ROWS = 10
+MIN_ROWS = 4
+_MAX_NAME_CHARS = 22
 _ORDER = tuple(BackupState)
 
 
@@ -57,88 +64,192 @@ class Facts:
     upgrades: PerNode[UpgradeLog] = field(default=NOT_QUERIED, kw_only=True)
 
     @property
-    def _failures(self) -> FailureFacts:
-        history: PerNode[TaskHistory] = PerNode({**self.backups.tasks.by_node}, {})
+    def failures(self) -> FailureFacts:
+        """The failed backup tasks, on the nodes whose guests this command shows."""
+        history: PerNode[TaskHistory] = PerNode(dict(self.backups.tasks.by_node), {})
         failures = FailureFacts(history, self.failure_logs, job_files=self.backups.job_files, upgrades=self.upgrades)
         return failures.on(self.backups.readers)
 
 
+def followup_reads(_args: BackupsArgs, facts: Facts) -> FollowupReads:
+    """List the storages that the jobs use, and read what may explain the failed tasks."""
+    reads = dict(followup_facts(facts.backups))
+    reads["failure_logs"] = facts.failures.log_reads()
+    reads["upgrades"] = facts.failures.upgrade_reads()
+    return reads
+
+
 def report(args: BackupsArgs, gathered: Facts, _after: Facts) -> Report:
+    """Show one guest in detail, or a table of the guests with the worst first.
+
+    Raises:
+        NodeUnreachableError: The guests could not be read.
+        UserError: The arguments name no known guest or node.
+    """
     facts = gathered.backups
-    if not facts.readers or (facts.index.errors and not facts.guests):
-        errors = (*facts.index.errors.values(), *facts.members.errors.values(), *facts.storages.errors.values())
-        raise NodeUnreachableError(NO_MEMBER.format(why=next(iter(errors), NOT_MOUNTED)))
+    _require_guests(facts)
     statuses = sorted(_select(args, facts), key=_worst_first)
-    failed = (*findings.check_backups(facts, statuses), *_failed_runs(gathered, statuses))
-    problems = [
-        *with_task_context(failed, gathered._failures),
-        *_stale_locks(facts, statuses),
-        *findings.check_unknown(statuses, facts),
-    ]
     protected = _select_protected(args, facts, statuses)
-    is_unknown = any(status.state is BackupState.UNKNOWN for status in statuses)
-    has_warning = any(finding.level is Severity.WARNING for finding in problems)
     is_single = args.guest is not None
-    rows = max(MIN_ROWS, MAX_ROWS - 2 * len(problems))  # findings take the room of rows on a phone
+
+    problems = _find_problems(gathered, statuses)
+    notes = list(check_protected(protected, facts.now_s, only_old=not is_single))
+    notes += [Finding(Severity.NOTE, text) for text in _notes(facts, statuses, is_single=is_single)]
     result = Report(
-        Severity.WARNING if has_warning else Severity.UNKNOWN if is_unknown else Severity.GOOD,
+        _level(statuses, problems),
         _headline(statuses, is_single=is_single),
-        pairs=tuple(_details(facts, statuses[0])) if is_single else (),
-        findings=(
-            *problems,
-            *check_protected(protected, facts.now_s, only_old=not is_single),
-            *_notes(facts, statuses, is_single=is_single),
-        ),
-        tables=(_table(facts, statuses[:rows]),) if statuses and not is_single else (),
-        next=(MORE.format(n=len(statuses) - rows),) if len(statuses) > rows else (),
-        data={**_data(facts, statuses), "protected": [_protected_data(facts, each) for each in protected]},
+        findings=tuple(problems + notes),
+        data=_data(facts, statuses, protected),
     )
+
+    if is_single:
+        result = replace(result, pairs=tuple(_details(facts, statuses[0])))
+    elif statuses:
+        rows = max(MIN_ROWS, MAX_ROWS - 2 * len(problems))  # findings take the room of rows on a phone
+        result = replace(result, tables=(_table(facts, statuses[:rows]),))
+        if len(statuses) > rows:
+            result = replace(result, next=(MORE.format(n=len(statuses) - rows),))
     return lead_with_cause(result)
 
 
+def _require_guests(facts: BackupStatusFacts) -> None:
+    """Refuse to report if the guests are unknown, which would look like a cluster without any."""
+    is_index_unread = bool(facts.index.errors) and not facts.guests
+    if facts.readers and not is_index_unread:
+        return
+    for read in (facts.index, facts.members, facts.storages):
+        for why in read.errors.values():
+            raise NodeUnreachableError(NO_MEMBER.format(why=why))
+    raise NodeUnreachableError(NO_MEMBER.format(why=NOT_MOUNTED))
+
+
 def _select(args: BackupsArgs, facts: BackupStatusFacts) -> list[GuestBackups]:
-    nodes = sorted({*(facts.views.ids or facts.readers), *(guest.node for guest in facts.guests.values())})
-    if args.node and args.node not in nodes:
-        raise UserError(NO_SUCH_NODE.format(node=args.node, known=", ".join(nodes)))
-    statuses = [status for status in facts.statuses if args.node in {None, status.guest.node}]
+    statuses = list(facts.statuses)
+    if args.node:
+        _require_node(args.node, facts)
+        statuses = [status for status in statuses if status.guest.node == args.node]
     if args.guest is None:
         return statuses
-    if args.guest.id is None and facts.index.errors:
-        raise NodeUnreachableError(NO_MEMBER.format(why=next(iter(facts.index.errors.values()))))
-    namesakes = [status.guest for status in statuses if status.guest.name.lower() == args.guest.lower()]
-    guest = resolve_guest(args.guest, namesakes if namesakes and args.guest.id is None else facts.guests.values())
-    if args.node not in {None, guest.node}:
+
+    guest = _find_guest(args.guest, facts, statuses)
+    if args.node and guest.node != args.node:
         raise UserError(ELSEWHERE.format(vmid=guest.id, home=guest.node, node=args.node))
     return [status for status in statuses if status.guest.id == guest.id]
+
+
+def _require_node(node: NodeName, facts: BackupStatusFacts) -> None:
+    known: set[str] = set(facts.views.ids or facts.readers)
+    known.update(guest.node for guest in facts.guests.values())  # a removed node can still own guests
+    if node not in known:
+        raise UserError(NO_SUCH_NODE.format(node=node, known=", ".join(sorted(known))))
+
+
+def _find_guest(selector: GuestSelector, facts: BackupStatusFacts, candidates: Sequence[GuestBackups]) -> GuestEntry:
+    if selector.id is not None:
+        return resolve_guest(selector, facts.guests.values())
+    if facts.index.errors:  # a guest that could not be read may have the same name
+        why = next(iter(facts.index.errors.values()))
+        raise NodeUnreachableError(NO_MEMBER.format(why=why))
+    # The candidates come first, so that --node chooses among guests of the same name.
+    namesakes = [status.guest for status in candidates if status.guest.name.lower() == selector.lower()]
+    return resolve_guest(selector, namesakes or facts.guests.values())
+
+
+def _worst_first(status: GuestBackups) -> tuple[bool, int, int, int]:
+    backup = status.latest.backup
+    last_s = backup.at_s if backup else 0
+    return not status.is_overdue, _ORDER.index(status.state), last_s, status.guest.id
 
 
 def _select_protected(
     args: BackupsArgs, facts: BackupStatusFacts, statuses: Sequence[GuestBackups]
 ) -> list[ProtectedBackup]:
-    """Without a filter, include those of deleted guests: nothing else would show them."""
+    if args.guest is None and args.node is None:
+        return list(list_protected(facts))  # includes those of deleted guests, which nothing else would show
     vmids = {status.guest.id for status in statuses}
-    is_filtered = args.guest is not None or args.node is not None
-    return [protected for protected in list_protected(facts) if protected.vmid in vmids or not is_filtered]
+    return [protected for protected in list_protected(facts) if protected.vmid in vmids]
 
 
-def _failed_runs(facts: Facts, statuses: Sequence[GuestBackups]) -> Iterator[Finding]:
+def _find_problems(gathered: Facts, statuses: Sequence[GuestBackups]) -> list[Finding]:
+    facts = gathered.backups
+    failed = list(findings.check_backups(facts, statuses))
+    failed.extend(_failed_runs(gathered, statuses))
+
+    problems = list(with_task_context(failed, gathered.failures))
+    problems.extend(_stale_locks(facts, statuses))
+    problems.extend(findings.check_unknown(statuses, facts))
+    return problems
+
+
+def _failed_runs(gathered: Facts, statuses: Sequence[GuestBackups]) -> Iterator[Finding]:
+    """Describe the failed tasks of these guests that their states do not already account for."""
     vmids = {status.guest.id for status in statuses}
     nodes = {status.guest.node for status in statuses}
-    failures = without_judged(select_persistent(facts._failures.unresolved), facts.backups)
-    return describe_failures(
-        failure for failure in failures if (failure.vmid in vmids if failure.vmid else failure.node in nodes)
-    )
+
+    def is_selected(failure: TaskFailure) -> bool:
+        if failure.vmid:
+            return failure.vmid in vmids
+        return failure.node in nodes  # the whole job failed
+
+    failures = without_judged(select_persistent(gathered.failures.unresolved), gathered.backups)
+    return describe_failures(filter(is_selected, failures))
 
 
 def _stale_locks(facts: BackupStatusFacts, statuses: Sequence[GuestBackups]) -> Iterator[Finding]:
     selected = GuestIndex({status.guest.id: status.guest for status in statuses})
-    locks = check_backup_locks(selected, facts.work, select_nodes(facts.tasks, facts.readers).by_node)
+    tasks = select_nodes(facts.tasks, facts.readers)
+    locks = check_backup_locks(selected, facts.work, tasks.by_node)
     return without_refused_changes(locks, facts.members)
 
 
-def _worst_first(status: GuestBackups) -> tuple[bool, int, int, int]:
-    last_s = status.latest.backup.at_s if status.latest.backup else 0
-    return not status.is_overdue, _ORDER.index(status.state), last_s, status.guest.id
+def _notes(facts: BackupStatusFacts, statuses: Sequence[GuestBackups], *, is_single: bool) -> Iterator[Text]:
+    age_note = listing_age_note(facts)
+    if age_note:
+        yield age_note
+    yield from _coverage_notes(statuses)
+    yield from _unknown_notes(facts, statuses)
+    has_separate_hosts = not facts.views.ring and len(facts.members.by_node) > 1
+    if has_separate_hosts and not is_single:
+        yield ONE_HOST.format(node=facts.readers[0])
+
+
+def _coverage_notes(statuses: Sequence[GuestBackups]) -> Iterator[Text]:
+    """Name what a good backup still does not protect against."""
+    excluded_disks = []
+    on_own_node = []
+    for status in statuses:
+        if not status.jobs or status.state is BackupState.EXEMPT:
+            continue
+        latest = status.latest
+        if latest.excluded_disks:
+            excluded_disks.append(f"{status.guest.id} ({', '.join(latest.excluded_disks)})")
+        if latest.backup and latest.backup.node == status.guest.node:
+            on_own_node.append(status)
+    if excluded_disks:
+        yield EXCLUDED.format(disks=abbreviate(excluded_disks))
+    if on_own_node:
+        yield LOCAL.format(guests=findings.name_guests(on_own_node))
+
+
+def _unknown_notes(facts: BackupStatusFacts, statuses: Sequence[GuestBackups]) -> Iterator[Text]:
+    """Name the first listing and the first list of tasks that could not be read."""
+    if not any(status.why for status in statuses):  # otherwise `check_unknown` gives the reason
+        for status in statuses:
+            if status.latest.unknown:
+                yield status.latest.unknown
+                break
+    for node, why in facts.tasks.errors.items():
+        if node in facts.readers:
+            yield NO_TASKS.format(node=node, why=why)
+            break
+
+
+def _level(statuses: Sequence[GuestBackups], problems: Sequence[Finding]) -> Severity:
+    if any(finding.level is Severity.WARNING for finding in problems):
+        return Severity.WARNING
+    if any(status.state is BackupState.UNKNOWN for status in statuses):
+        return Severity.UNKNOWN
+    return Severity.GOOD
 
 
 def _headline(statuses: Sequence[GuestBackups], *, is_single: bool) -> Text:
@@ -147,80 +258,69 @@ def _headline(statuses: Sequence[GuestBackups], *, is_single: bool) -> Text:
     if is_single:
         return ONE.format(guest=findings.name_guests(statuses), state=STATES[statuses[0].state])
     counts = Counter(status.state for status in statuses)
-    parts = (COUNT.format(n=n, state=STATES[state]) for state, n in counts.items())
+    parts = [COUNT.format(n=count, state=STATES[state]) for state, count in counts.items()]
     return HEADLINE.format(n=len(statuses), counts=join_texts(parts, " · "))
 
 
 def _table(facts: BackupStatusFacts, statuses: Sequence[GuestBackups]) -> Table:
-    rows = (
-        (truncate(findings.name_guests([status]), 22), STATES[status.state], _cause(facts, status))
-        for status in statuses
-    )
+    rows = []
+    for status in statuses:
+        guest = truncate(findings.name_guests([status]), _MAX_NAME_CHARS)
+        rows.append((guest, STATES[status.state], _describe_deciding_backup(facts, status)))
     return Table((GUEST, STATE, LAST), tuple(rows))
 
 
-def _cause(facts: BackupStatusFacts, status: GuestBackups) -> Text:
+def _describe_deciding_backup(facts: BackupStatusFacts, status: GuestBackups) -> Text:
     """Return the age of the last good backup, on the storage that explains the state if another has a newer one."""
     worst = next(iter(status.verdicts), None)
     if worst is None or status.state is BackupState.OK or worst.latest.backup == status.latest.backup:
-        return _last(facts, status)
+        return _describe_last_backup(facts, status)
     return _LAST_ON.format(last=findings.format_last_backup(facts, worst), storage=worst.storage)
 
 
-def _last(facts: BackupStatusFacts, status: GuestBackups) -> Text:
-    is_unknown = status.latest.backup is None and (status.latest.unknown or status.why)
-    return findings.UNKNOWN if is_unknown else findings.format_backup_age(facts, status.latest.backup)
+def _describe_last_backup(facts: BackupStatusFacts, status: GuestBackups) -> Text:
+    latest = status.latest
+    if latest.backup is None and (latest.unknown or status.why):  # one may exist where the bot could not look
+        return findings.UNKNOWN
+    return findings.format_backup_age(facts, latest.backup)
 
 
 def _details(facts: BackupStatusFacts, status: GuestBackups) -> Iterator[tuple[Text, Cell]]:
     yield NODE, status.guest.node
-    yield LAST, _last(facts, status)
-    if backup := status.latest.backup:
+    yield LAST, _describe_last_backup(facts, status)
+    backup = status.latest.backup
+    if backup:
         yield STORAGE, str(Location(backup.storage, backup.node))
     if status.jobs:
         yield JOBS, ", ".join(f"{job.id} ({job.schedule})" for job in status.jobs)
-    for storage, verdict in status.by_storage.items() if len(status.by_storage) > 1 else ():
+
+    if len(status.by_storage) <= 1:  # the lines above say it all
+        return
+    for storage, verdict in status.by_storage.items():
         if storage:
-            yield (
-                verbatim(storage),
-                join_texts((STATES[verdict.state], findings.format_last_backup(facts, verdict)), " · "),
-            )
+            last_backup = findings.format_last_backup(facts, verdict)
+            yield verbatim(storage), join_texts((STATES[verdict.state], last_backup), " · ")
 
 
-def _notes(facts: BackupStatusFacts, statuses: Sequence[GuestBackups], *, is_single: bool) -> Iterator[Finding]:
-    covered = [status for status in statuses if status.jobs and status.state is not BackupState.EXEMPT]
-    notes = [listing_age_note(facts)]
-    if partial := [status for status in covered if status.latest.excluded_disks]:
-        disks = [f"{status.guest.id} ({', '.join(status.latest.excluded_disks)})" for status in partial]
-        notes.append(EXCLUDED.format(disks=abbreviate(disks)))
-    if local := [
-        status for status in covered if status.latest.backup and status.latest.backup.node == status.guest.node
-    ]:
-        notes.append(LOCAL.format(guests=findings.name_guests(local)))
-    if not any(status.why for status in statuses):
-        notes.append(next(filter(None, (status.latest.unknown for status in statuses)), None))
-    notes += [NO_TASKS.format(node=node, why=why) for node, why in facts.tasks.errors.items() if node in facts.readers][
-        :1
-    ]
-    if not facts.views.ring and len(facts.members.by_node) > 1 and not is_single:
-        notes.append(ONE_HOST.format(node=facts.readers[0]))
-    return (Finding(Severity.NOTE, note) for note in notes if note)
-
-
-def _data(facts: BackupStatusFacts, statuses: Sequence[GuestBackups]) -> dict[str, Json]:
+def _data(
+    facts: BackupStatusFacts, statuses: Sequence[GuestBackups], protected: Sequence[ProtectedBackup]
+) -> dict[str, Json]:
+    """Return the output of `--json`. It has every selected guest, however few the table shows."""
+    jobs: Json = None
+    if facts.jobs is not None:
+        jobs = [_job_data(job) for job in facts.jobs]
     return {
         "guests": [_guest_data(facts, status) for status in statuses],
-        "jobs": None if facts.jobs is None else [_job_data(job) for job in facts.jobs],
-        "not_listed": [
-            {"storage": location.storage, "node": location.node or None, "error": why.render("en")}
-            for location, why in facts.unlisted.items()
-        ],
+        "jobs": jobs,
+        "not_listed": [_unlisted_data(location, why) for location, why in facts.unlisted.items()],
         "listing_age_s": listing_age_s(facts),
+        "protected": [_protected_data(facts, backup) for backup in protected],
     }
 
 
 def _guest_data(facts: BackupStatusFacts, status: GuestBackups) -> Json:
-    guest, unknown = status.guest, status.why or status.latest.unknown
+    guest = status.guest
+    unknown = status.why or status.latest.unknown
     return {
         "vmid": guest.id,
         "name": guest.name,
@@ -231,7 +331,7 @@ def _guest_data(facts: BackupStatusFacts, status: GuestBackups) -> Json:
         "last_good": _backup_data(facts, status.latest.backup),
         "failed_verification": _backup_data(facts, status.latest.corrupt),
         "error": status.failure.error if status.failure else None,
-        "excluded_disks": [*status.latest.excluded_disks],
+        "excluded_disks": list(status.latest.excluded_disks),
         "unknown": unknown.render("en") if unknown else None,
         "storages": [_verdict_data(facts, verdict) for verdict in status.by_storage.values()],
     }
@@ -257,9 +357,18 @@ def _protected_data(facts: BackupStatusFacts, protected: ProtectedBackup) -> Jso
     return {"vmid": protected.vmid, "backup": _backup_data(facts, protected.backup)}
 
 
+def _unlisted_data(location: Location, why: Text) -> Json:
+    return {"storage": location.storage, "node": location.node or None, "error": why.render("en")}
+
+
 def _job_data(job: VzdumpJob) -> Json:
-    place: dict[str, Json] = {"node": job.node or None, "storage": job.storage or None}
-    return {"id": job.id, "schedule": job.schedule, "enabled": job.is_enabled, **place}
+    return {
+        "id": job.id,
+        "schedule": job.schedule,
+        "enabled": job.is_enabled,
+        "node": job.node or None,
+        "storage": job.storage or None,
+    }
 
 
 STATES = {
@@ -276,8 +385,12 @@ HEADLINE = Text("Backups of {n} {n:guest|guests}: {counts}")
 COUNT = Text("{n} {state}", context="backup count")
 ONE = Text("Backup of {guest}: {state}")
 NO_GUESTS = Text("There are no guests to back up")
-GUEST, STATE, LAST = Text("Guest"), Text("State"), Text("Last good backup")
-NODE, STORAGE, JOBS = Text("Node"), Text("Storage"), Text("Backup jobs")
+GUEST = Text("Guest")
+STATE = Text("State")
+LAST = Text("Last good backup")
+NODE = Text("Node")
+STORAGE = Text("Storage")
+JOBS = Text("Backup jobs")
 _LAST_ON = Text("{last} ({storage})")
 MORE = Text("{n} more {n:guest is|guests are} not shown. Name a guest, or add --node NODE or --json")
 EXCLUDED = Text("Backups leave out these disks: {disks}", code="backup.excluded-disks")
@@ -301,11 +414,7 @@ ACTION = Action(
             examples=("backups", "backups 101", "backups --node pve02"),
             args=BackupsArgs,
             facts=Facts,
-            followup_reads=lambda _args, facts: {
-                **followup_facts(facts.backups),
-                "failure_logs": facts._failures.log_reads(),
-                "upgrades": facts._failures.upgrade_reads(),
-            },
+            followup_reads=followup_reads,
             report=report,
         ),
     ),

@@ -1,9 +1,14 @@
-"""`pmxcfs backup`: archive /etc/pve and its database on each node. It needs no quorum, and nothing leaves the node."""
+"""`pmxcfs backup`: archive /etc/pve and its database on each node. It needs no quorum, and nothing leaves the node.
+
+`CHANGE`, at the end, declares the pure functions of a change. The bot calls `check`, then `plan` and `preconditions`,
+both for the request and again before it runs. `report` gets the facts from before and after the run.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
+from typing import Self
 
 from bot.actions.pmxcfs import listing, script
 from bot.actions.pmxcfs.listing import Args
@@ -43,18 +48,37 @@ class Facts(listing.Facts):
     approved: ApprovedPreconditions
 
 
+@dataclass(frozen=True)
+class _Scope:
+    """The plan's preconditions that `report` needs, because `before` lacks the old archives after a takeover."""
+
+    nodes: list[NodeName]
+    old_archives: list[str]
+
+    @classmethod
+    def from_preconditions(cls, stored: Mapping[str, Json]) -> Self:
+        nodes = [NodeName(node) for node in _strings(stored["nodes"])]
+        return cls(nodes, _strings(stored["archives"]))
+
+
+def _strings(values: Json) -> list[str]:
+    if not isinstance(values, list):
+        return []
+    return [str(value) for value in values]
+
+
 def _skipped(facts: Facts) -> dict[NodeName, Text]:
     """Return the nodes that cannot be backed up, each with the reason."""
-    reasons = {
-        node: fault.text
-        for node in facts.archives.by_node
-        if (fault := facts.fitness.step_fault(node, needs_pmxcfs=False))
-    }
+    # A later reason replaces an earlier one: the free space of the wrong host is of no interest.
+    reasons = {}
+    for node in facts.archives.by_node:
+        fault = facts.fitness.step_fault(node, needs_pmxcfs=False)
+        if fault:
+            reasons[node] = fault.text
     for node, disk in facts.disk.by_node.items():
         free_mib = disk.available_kib // 1024
         if free_mib < script.RESERVE_MIB:
             reasons[node] = DISK_FULL.format(free=free_mib, needed=script.RESERVE_MIB)
-    # A later reason replaces an earlier one: the free space of the wrong host is of no interest.
     for node, identity in facts.identity.by_node.items():
         if identity.host != node:
             reasons[node] = OTHER_HOST.format(host=identity.host)
@@ -72,15 +96,19 @@ def summarize(_args: Args, facts: Facts) -> Text:
 
 
 def check(_args: Args, facts: Facts) -> list[Finding]:
+    """Refuse only if no node can be backed up. Each member has a whole copy of /etc/pve, so any one is useful."""
     skipped = [SKIPPED.format(node=node, why=why) for node, why in _skipped(facts).items()]
     if not _targets(facts):
         return [blocker(text) for text in skipped]
-    # Each member has a whole copy of /etc/pve, so a backup of the remaining nodes is still useful.
-    warnings = [Finding(Severity.WARNING, text) for text in skipped]
-    return [*warnings, *_check_copies(facts), _secrets_note()]
+
+    findings = [Finding(Severity.WARNING, text) for text in skipped]
+    findings.extend(_check_copies(facts))
+    findings.append(Finding(Severity.NOTE, SECRETS.format(directory=DIRECTORY)))
+    return findings
 
 
 def _check_copies(facts: Facts) -> Iterator[Finding]:
+    """Name the nodes whose copy of /etc/pve is incomplete or may be out of date."""
     unmounted = []
     without_quorum = []
     for node in _targets(facts):
@@ -97,38 +125,36 @@ def _check_copies(facts: Facts) -> Iterator[Finding]:
         yield Finding(Severity.NOTE, NO_QUORUM.format(nodes=", ".join(without_quorum)))
 
 
-def _secrets_note() -> Finding:
-    return Finding(Severity.NOTE, SECRETS.format(directory=DIRECTORY))
-
-
 def plan(_args: Args, facts: Facts) -> tuple[Step, ...]:
-    return tuple(
-        Step(
-            node,
-            STEP,
-            script.backup_argv(node),
-            build_guard(require_hostname(node)),
-            timeout_s=TIMEOUT_S,
-            key_commands=script.KEY_COMMANDS,
-        )
-        for node in _targets(facts)
+    return tuple(_backup_step(node) for node in _targets(facts))
+
+
+def _backup_step(node: NodeName) -> Step:
+    return Step(
+        on=node,
+        title=STEP,
+        argv=script.backup_argv(node),
+        guard=build_guard(require_hostname(node)),  # the address may lead to another host by the time it runs
+        timeout_s=TIMEOUT_S,
+        key_commands=script.KEY_COMMANDS,
     )
 
 
 def preconditions(_args: Args, facts: Facts) -> dict[str, Json]:
+    """Return what must be unchanged when the request runs. The archives let `report` tell the new ones from the old."""
     nodes = _targets(facts)
     cluster, config_version = _cluster_and_version(facts, nodes)
     archives: list[Json] = []
     for node in nodes:
         archives.extend(archive.name for archive in facts.archives.by_node[node].archives)
-    return {"cluster": cluster, "config_version": config_version, "nodes": [*nodes], "archives": archives}
+    return {"cluster": cluster, "config_version": config_version, "nodes": list(nodes), "archives": archives}
 
 
 def _cluster_and_version(facts: Facts, nodes: list[NodeName]) -> tuple[str, int]:
     for node, identity in facts.identity.by_node.items():
         if node in nodes and identity.conf:
             return identity.conf.name, identity.conf.version
-    return "", 0
+    return "", 0  # a standalone host
 
 
 def predict_votes(_args: Args, facts: Facts) -> tuple[Votes | None, Votes | None]:
@@ -136,27 +162,26 @@ def predict_votes(_args: Args, facts: Facts) -> tuple[Votes | None, Votes | None
 
 
 def report(args: Args, before: Facts, after: Facts) -> Report:
-    """Show the new archives. The approved plan lists the old ones, which `before` does not after a takeover."""
-    planned = after.approved or preconditions(args, before)
-    nodes = [NodeName(node) for node in _strings(planned["nodes"])]
-    created = _new_archives(after, nodes, _strings(planned["archives"]))
-    missing = [node for node in nodes if node not in created]
+    """Show the new archives. Success is an archive that the node lists, never a step's exit code."""
+    scope = _Scope.from_preconditions(after.approved or preconditions(args, before))
+    created = _new_archives(after, scope)
+    missing = [node for node in scope.nodes if node not in created]
     unverified = [node for node in missing if node in after.archives.errors]
 
     findings = [Finding(Severity.UNKNOWN, UNVERIFIED.format(node=node)) for node in unverified]
+    can_restore_files = False
     for node, archives in created.items():
-        findings.extend(_check_contents(node, archives[-1]))
-    if missing:
-        # A node whose archives could not be listed may well have the new one.
-        level = Severity.UNKNOWN if unverified == missing else Severity.BAD
-        headline = NOT_DONE.format(nodes=", ".join(missing))
-    else:
-        level = Severity.WARNING if findings else Severity.GOOD
-        headline = DONE.format(nodes=", ".join(created), directory=DIRECTORY)
+        newest = archives[-1]
+        findings.extend(_check_contents(node, newest))
+        can_restore_files |= newest.has_files
+    level = _level(missing, unverified, findings)
     if created:
         findings.append(Finding(Severity.NOTE, COPY_AWAY))
 
-    can_restore_files = any(archives[-1].has_files for archives in created.values())
+    if missing:
+        headline = NOT_DONE.format(nodes=", ".join(missing))
+    else:
+        headline = DONE.format(nodes=", ".join(created), directory=DIRECTORY)
     return Report(
         level,
         headline,
@@ -168,17 +193,13 @@ def report(args: Args, before: Facts, after: Facts) -> Report:
     )
 
 
-def _new_archives(facts: Facts, nodes: list[NodeName], old_names: list[str]) -> dict[NodeName, list[Archive]]:
+def _new_archives(facts: Facts, scope: _Scope) -> dict[NodeName, list[Archive]]:
     created = {}
     for node, directory in facts.archives.by_node.items():
-        archives = [archive for archive in directory.archives if archive.name not in old_names]
-        if node in nodes and archives:
+        archives = [archive for archive in directory.archives if archive.name not in scope.old_archives]
+        if node in scope.nodes and archives:
             created[node] = archives
     return created
-
-
-def _strings(values: Json) -> list[str]:
-    return [str(value) for value in values] if isinstance(values, list) else []
 
 
 def _check_contents(node: NodeName, archive: Archive) -> Iterator[Finding]:
@@ -186,6 +207,16 @@ def _check_contents(node: NodeName, archive: Archive) -> Iterator[Finding]:
         yield Finding(Severity.WARNING, NO_DATABASE.format(node=node, path=script.DATABASE), KEEP_RUNNING)
     if not archive.has_files:
         yield Finding(Severity.WARNING, NOT_MOUNTED.format(nodes=node), suggest("diagnose"))
+
+
+def _level(missing: list[NodeName], unverified: list[NodeName], findings: list[Finding]) -> Severity:
+    if missing != unverified:
+        return Severity.BAD
+    if unverified:  # a node whose archives could not be listed may well have the new one
+        return Severity.UNKNOWN
+    if findings:
+        return Severity.WARNING
+    return Severity.GOOD
 
 
 SUMMARY = Text("Back up /etc/pve on {nodes}")
