@@ -11,7 +11,8 @@ from benchmarks.cluster import LARGEST, simulated
 from benchmarks.figure import Figure
 from benchmarks.scale import LIMITS_S, ROUND_TRIP_S
 from benchmarks.timing import measure
-from bot.commands.reads.gather import FactCollector, NodeReader
+from bot.commands.cluster_access import NodeReader
+from bot.commands.reads.gather import FactCollector
 from bot.connectors.ssh.nodes import SshNodes
 from bot.services.monitoring import snapshot
 from tests.support.perl_tools import count_starts, round_delay_s

@@ -28,9 +28,9 @@ from bot.cli.recorded_reads import reduce_output
 from bot.cluster.corosync.conf_test import Candidate
 from bot.cluster.pve.api_status import ApiStatus
 from bot.commands.cluster import Cluster
+from bot.commands.cluster_access import ApiReader, SlowReader
 from bot.commands.processor import CommandProcessor
 from bot.commands.reads.allowed_reads import AllowedRead, list_allowed_reads
-from bot.commands.reads.gather import ApiReader, SlowReader
 from bot.commands.syntax.parser import Command
 from bot.config.private_files import open_private
 from bot.core.action import CommandResult, Json, NodeUnreachableError, RemoteCommand

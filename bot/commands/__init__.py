@@ -2,7 +2,7 @@
 
 `processor` ties the stages together: `cluster_choice`, `gatekeeper`, `reads.collectors`, and for a change
 `plans.proposer`. After approval, `plans.replanner` rechecks a plan and `replies.run_reporter` reports on its run.
-Nodes are reached only through the protocols in `gather`. Individual commands
+Nodes are reached only through the protocols in `cluster_access`. Individual commands
 belong in `bot.actions`.
 
 A line that is no command goes to `phrases`, which matches it to a command or to buttons. `read_log` collects a command's
@@ -15,7 +15,7 @@ The commands that a report suggests are values, which `suggestions` turns into b
 For a change, `planner` builds the plan, and `_receiver_health` adds what `status` says about the nodes that receive
 guests. `routine` decides whether the requester may confirm it alone (ADR 25).
 
-A follow-up fact that can take minutes, such as a backup listing, is a `gather.SlowFact`. It runs in the background and
+A follow-up fact that can take minutes, such as a backup listing, is a `SlowFact`. It runs in the background and
 is cached per cluster. The health watch never waits for it, and a change never gets it from the cache.
 
 `status`, `diagnose` and the health watch read a fact marked `CLUSTER_WIDE` from one member of each partition

@@ -19,7 +19,7 @@ from bot.cluster.pve.resources import Resources
 from bot.cluster.pve.tasks.activity import RecentTasks
 from bot.cluster.pve.tasks.running import Tasks
 from bot.cluster.work import Work
-from bot.commands.reads.gather import declared_fields, with_field
+from bot.commands.reads.fact_fields import declared_fields, with_field
 from bot.commands.syntax.parser import Command
 from bot.core.action import PerNode
 from bot.core.traits import Trait

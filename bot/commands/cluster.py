@@ -7,16 +7,9 @@ from dataclasses import dataclass, field
 
 from bot.cluster.pve.web_interface import WebInterface
 from bot.cluster.work import NO_WORK, Work
-from bot.commands.reads.gather import (
-    BACKGROUND,
-    ApiReader,
-    BmcClient,
-    FactCollector,
-    LoadedMeasures,
-    NodeReader,
-    SlowReader,
-    StepExecutor,
-)
+from bot.commands.cluster_access import ApiReader, BmcClient, LoadedMeasures, NodeReader, SlowReader, StepExecutor
+from bot.commands.reads.followups import BACKGROUND
+from bot.commands.reads.gather import FactCollector
 from bot.core.action import BackupExemptions
 from bot.core.i18n import Text, UserError
 from bot.core.names import ClusterName, NodeName

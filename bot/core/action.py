@@ -111,15 +111,6 @@ class Fact(Protocol):
     def parse(cls, output: CommandResult) -> Self: ...
 
 
-class ApiFact(Protocol):
-    """Information read from `PATH` of a node's API, if a token is configured."""
-
-    PATH: ClassVar[str]
-
-    @classmethod
-    def parse(cls, output: CommandResult) -> Self: ...
-
-
 @dataclass(frozen=True)
 class PerNode(Generic[T]):
     """A fact read from several nodes.

@@ -19,7 +19,7 @@ from bot.cluster.backups.running import follows_task
 from bot.cluster.quorum.quorumtool import Quorum
 from bot.commands.plans.planner import build_plan
 from bot.commands.policy import ACTION_POLICIES, DEFAULTS, RISKS, requirements_for, risk_of
-from bot.commands.reads.gather import declared_fields
+from bot.commands.reads.fact_fields import declared_fields
 from bot.commands.replies.help import marked_summary, with_help
 from bot.commands.syntax.parser import Command, parse
 from bot.core.action import Action, AnySubcommand, Change, PerNode, Risk

@@ -14,7 +14,8 @@ from bot.actions import load_actions
 from bot.app.factories.base import node_reader
 from bot.cluster.health.nodes.time_sync import TimeSync
 from bot.commands.reads.allowed_reads import list_allowed_reads
-from bot.commands.reads.gather import FactCollector, declared_fields
+from bot.commands.reads.fact_fields import declared_fields
+from bot.commands.reads.gather import FactCollector
 from bot.connectors.ssh import messages
 from bot.connectors.ssh.login import Login
 from bot.connectors.ssh.reader import Reader

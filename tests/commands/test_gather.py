@@ -5,7 +5,8 @@ from dataclasses import dataclass, field, make_dataclass
 from types import SimpleNamespace
 
 from bot.cluster.ha.status import Ha
-from bot.commands.reads.gather import FactCollector, declared_fields
+from bot.commands.reads.fact_fields import declared_fields
+from bot.commands.reads.gather import FactCollector
 from bot.core.action import NOT_QUERIED, CommandResult, FactGroup, ParseError, PerNode, ProtectedGuests, followups_in
 
 

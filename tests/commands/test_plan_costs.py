@@ -4,6 +4,7 @@ import sys
 from collections import Counter
 from dataclasses import dataclass, replace
 from functools import cache, wraps
+from pathlib import Path
 
 import pytest
 
@@ -24,7 +25,8 @@ from bot.cluster.pve.guests import counts as guests
 from bot.cluster.pve.guests import needs as guest_needs
 from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.cluster.pve.resources import Resources
-from bot.commands.reads import gather
+from bot.commands.reads import first_round, gather
+from bot.commands.reads.first_round import FirstRound
 from bot.connectors.ssh import messages
 from bot.core.action import PerNode
 from bot.demo.cluster.model.state import ClusterState, Layout, Power
@@ -105,11 +107,12 @@ CONDITIONAL = {
 
 @pytest.mark.parametrize("line", ["reboot pve02", "poweroff pve02", "update pve02", "update --all", "evacuate pve02"])
 def test_a_plan_uses_every_fact_of_its_first_round(line, monkeypatch):
-    unused, read_per_node = {}, gather.FactCollector._read_per_node
+    unused, read_per_node = {}, FirstRound.read_per_node
+    collector_folder = str(Path(gather.__file__).parent)
 
     class Watched(PerNode):
         def __getattribute__(self, name):
-            if name in {"by_node", "errors"} and sys._getframe(1).f_code.co_filename != gather.__file__:
+            if name in {"by_node", "errors"} and not sys._getframe(1).f_code.co_filename.startswith(collector_folder):
                 unused.pop(id(self), None)
             return super().__getattribute__(name)
 
@@ -117,10 +120,10 @@ def test_a_plan_uses_every_fact_of_its_first_round(line, monkeypatch):
         found = {
             key: Watched(fact.by_node, fact.errors) for key, fact in read_per_node(collector, kinds, shared).items()
         }
-        unused.update({id(fact): kinds[key].__name__ for key, fact in found.items()})
+        unused.update({id(fact): key.__name__ for key, fact in found.items()})
         return found
 
-    monkeypatch.setattr(gather.FactCollector, "_read_per_node", read_and_watch)
+    monkeypatch.setattr(FirstRound, "read_per_node", read_and_watch)
     assert not run(Nodes(pve_prod(ceph=True)), line).refused
     assert {*unused.values()} - CONDITIONAL.keys() <= {"ConfigDigest"}  # which the collector itself uses
 
@@ -213,6 +216,6 @@ def test_skipped_reads_change_no_plan(cluster, line, monkeypatch):
         return findings, None if result.refused else result.plan.steps
 
     with_skipped_reads = outcome()
-    monkeypatch.setattr(gather, "can_share", lambda _kinds: False)
+    monkeypatch.setattr(first_round, "can_share", lambda _kinds: False)
     monkeypatch.setattr(guest_facts, "_has_every_status", lambda _members, _resources: False)
     assert with_skipped_reads == outcome()

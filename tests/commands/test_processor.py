@@ -10,7 +10,8 @@ from bot.commands.cluster import Cluster
 from bot.commands.plans.builder import with_secret
 from bot.commands.policy import RISKS, Rule
 from bot.commands.processor import CommandProcessor
-from bot.commands.reads.gather import FactCollector, _parse_results
+from bot.commands.reads.gather import FactCollector
+from bot.commands.reads.read_runner import parse_outputs
 from bot.core.action import (
     NOT_QUERIED,
     Action,
@@ -118,7 +119,7 @@ def test_parser_bug_affects_only_one_node(error: Exception) -> None:
                 raise error
             return super().parse(output)
 
-    results = _parse_results(Clumsy, [(node, CommandResult(node, 0, "7")) for node in (PVE01, PVE02)])
+    results = parse_outputs(Clumsy, [(node, CommandResult(node, 0, "7")) for node in (PVE01, PVE02)])
     assert str(error) in results.errors[PVE01].render("en")
     assert results.by_node[PVE02].value == 7
 

@@ -11,7 +11,7 @@ from bot.cluster.links.state import LinkStats
 from bot.cluster.pve.config_digest import FILES, ConfigDigest
 from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.cluster.pve.storage.storages import Storages
-from bot.commands.reads import gather
+from bot.commands.reads import first_round
 from bot.commands.reads.gather import FactCollector
 from bot.connectors.ssh import messages
 from bot.core.action import CommandResult, NodeUnreachableError, ParseError
@@ -185,7 +185,7 @@ def test_a_refused_digest_loses_no_check():
 @pytest.mark.parametrize("case", CASES)
 def test_sharing_changes_no_finding(case, monkeypatch):
     shared = run(FieldNodes(case), "status").text
-    monkeypatch.setattr(gather, "can_share", lambda _kinds: False)
+    monkeypatch.setattr(first_round, "can_share", lambda _kinds: False)
     assert shared == run(FieldNodes(case), "status").text
 
 

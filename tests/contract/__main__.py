@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import time
 
-from bot.commands.reads.gather import NodeReader
+from bot.commands.cluster_access import NodeReader
 from bot.demo.cluster.model.state import Layout
 from tests.contract import backends
 from tests.contract.normalize import ANSWERS, Plain, collect_answers

@@ -65,7 +65,7 @@ from bot.cluster.pve.usage import ClusterUsage
 from bot.cluster.pve.vzdump_jobs import VzdumpJobs
 from bot.cluster.quorum.qdevice import QdeviceDaemon, QdeviceLog
 from bot.cluster.quorum.quorumtool import Quorum
-from bot.commands.reads.gather import NodeReader
+from bot.commands.cluster_access import NodeReader
 from bot.core.action import CommandResult, Fact, NodeUnreachableError, ParseError, RemoteCommand
 from tests.support import recorded_host
 from tests.support.declared_checks import DECLARED_FACTS

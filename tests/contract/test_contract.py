@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 import pytest
 
-from bot.commands.reads.gather import NodeReader
+from bot.commands.cluster_access import NodeReader
 from bot.demo.cluster.model.state import Layout
 from tests.contract import backends
 from tests.contract.normalize import ANSWERS, Plain, collect_answers, find_facts, load

@@ -14,9 +14,9 @@ from bot.approvals.repository import RequestRepository
 from bot.approvals.request import Progress, Request, State, Verdict
 from bot.approvals.requirements import ApproverQuota
 from bot.commands.cluster import Cluster
+from bot.commands.cluster_access import NodeReader, StepExecutor
 from bot.commands.plans.submission import build_request
 from bot.commands.policy import Rule
-from bot.commands.reads.gather import NodeReader, StepExecutor
 from bot.core.i18n import UserError
 from bot.core.names import ClusterName, Secret
 from bot.services.approval_service import ApprovalService

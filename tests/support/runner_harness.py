@@ -14,10 +14,10 @@ from bot.approvals.repository import RequestUpdate
 from bot.approvals.request import Progress, Request, Transition, Trigger, Verdict, Vote
 from bot.cluster.host.clock import Clock
 from bot.commands.cluster import Cluster
+from bot.commands.cluster_access import StepExecutor
 from bot.commands.plans.submission import build_request
 from bot.commands.policy import Rule
 from bot.commands.processor import CommandProcessor
-from bot.commands.reads.gather import StepExecutor
 from bot.core.action import Action, CommandResult, NodeUnreachableError, RemoteCommand, Report
 from bot.core.i18n import UserError, verbatim
 from bot.core.identity import Account, MembershipStatus, User

@@ -22,7 +22,7 @@ from bot.cluster.pve.vzdump_jobs import VzdumpJobs
 from bot.core.action import FollowupReads
 from bot.core.i18n import UserError
 from bot.core.names import NodeName
-from bot.core.staged_reads import PromptReads, StagedReads
+from bot.core.reads import PromptReads, StagedReads
 
 _LISTING_WAIT_S = 3  # pvesh takes about half of that to start
 

@@ -15,8 +15,8 @@ from bot.cluster.pve.tasks.history import BACKUP, TaskEntry
 from bot.core.action import Finding, FollowupReads, Severity
 from bot.core.i18n import Text
 from bot.core.names import NodeName
+from bot.core.reads import StagedReads
 from bot.core.silence import is_reader_error
-from bot.core.staged_reads import StagedReads
 
 _LOGGING_TASKS = frozenset({"qmsnapshot", "vzsnapshot", BACKUP})
 _FREEZING_TASKS = frozenset({*_LOGGING_TASKS, "qmclone"})

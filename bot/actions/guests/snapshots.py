@@ -16,7 +16,7 @@ from bot.cluster.pve.vzdump_jobs import PoolMembers
 from bot.core.action import FollowupReads, Report, Severity, followups_in
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
-from bot.core.staged_reads import StagedReads
+from bot.core.reads import StagedReads
 
 
 def snapshot_reads(args: GuestsArgs, facts: Facts) -> FollowupReads:

@@ -19,9 +19,9 @@ from bot.approvals.requirements import ANYONE, ApproverQuota
 from bot.cluster.host.dmi import Dmi
 from bot.cluster.pve.combined_reads import ask_combined
 from bot.commands.cluster import Cluster
+from bot.commands.cluster_access import ApiReader
 from bot.commands.policy import DENY_BY_DEFAULT, OPT_INS, RISKS, Rule, find_operators, is_enabled
 from bot.commands.processor import CommandProcessor
-from bot.commands.reads.gather import ApiReader
 from bot.commands.reads.node_reads import NodeRead, list_node_reads
 from bot.commands.replies.help import with_help
 from bot.commands.request_history import RequestHistory

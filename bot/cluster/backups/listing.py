@@ -13,6 +13,7 @@ from bot.core.failure_cause import find_cause
 from bot.core.i18n import Text, verbatim
 from bot.core.masks import NO_SECRETS, Masks
 from bot.core.names import NodeName
+from bot.core.reads import SlowFact
 from bot.core.script_files import load_script
 from bot.core.units import SECOND_US
 
@@ -46,8 +47,8 @@ class Listing:
 
 
 @dataclass(frozen=True)
-class BackupListings:
-    """The storages that one node listed, each with its listing or the reason why there is none. A `SlowFact`."""
+class BackupListings(SlowFact):
+    """The storages that one node listed, each with its listing or the reason why there is none."""
 
     COMMAND: ClassVar[tuple[str, ...]] = (*_PERL, _REDUCE, str(LIMIT_S))
     TIMEOUT_S: ClassVar[int] = LIMIT_S + 20

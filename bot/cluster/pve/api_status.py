@@ -8,10 +8,11 @@ from typing import Any, ClassVar, Self
 from bot.cluster.parsing.json_output import read_json
 from bot.core.action import CommandResult, ParseError
 from bot.core.masks import NO_SECRETS, Masks
+from bot.core.reads import ApiFact
 
 
 @dataclass(frozen=True)
-class ApiStatus:
+class ApiStatus(ApiFact):
     """The quorum state and online nodes that one host reports. `quorate` is None on a standalone host."""
 
     PATH: ClassVar[str] = "/cluster/status"

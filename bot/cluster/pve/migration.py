@@ -16,6 +16,7 @@ from bot.core.command_patterns import NODE_NAME, NUMBER, CommandPattern
 from bot.core.i18n import Text, UserError
 from bot.core.masks import Masks
 from bot.core.names import NodeName
+from bot.core.reads import BatchedFact
 from bot.core.redact import redact_log
 from bot.core.script_files import load_script
 
@@ -120,7 +121,7 @@ class _HasResources(Protocol):
 
 
 @dataclass(frozen=True)
-class MoveConditions:
+class MoveConditions(BatchedFact):
     MASKS: ClassVar[Masks] = Masks(free_text=(r"^\+(?!\{)\K.+",))
     ALLOWED_COMMANDS: ClassVar = (
         CommandPattern(("sh", "-c", SCRIPT, "move-conditions"), once=(NODE_NAME,)),

@@ -5,13 +5,12 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
-from typing import get_args, get_origin
 
 from bot.cluster.recent_evidence.facts import EvidenceFacts
-from bot.commands.reads.gather import declared_fields
+from bot.commands.reads.fact_fields import per_node_fields
 from bot.commands.reads.node_reads import list_node_reads
 from bot.commands.reads.read_names import read_name
-from bot.core.action import Action, PerNode
+from bot.core.action import Action
 from bot.core.command_patterns import declared_commands
 from bot.core.masks import UNDECLARED, Masks, declared_masks
 
@@ -62,13 +61,6 @@ def _facts_in_use(actions: Mapping[str, Action]) -> Iterator[type]:
     for action in actions.values():
         for subcommand in action.subcommands:
             for form in subcommand.forms:
-                yield from _facts_in(form.facts)
+                yield from per_node_fields(form.facts).values()
     # No subcommand declares these: the processor reads them for any report that asks for recent evidence.
-    yield from _facts_in(EvidenceFacts)
-
-
-def _facts_in(facts: type) -> Iterator[type]:
-    """Yield the facts that can be given a command of their own, which are the `PerNode` fields."""
-    for _, kind, _ in declared_fields(facts):
-        if get_origin(kind) is PerNode:
-            yield get_args(kind)[0]
+    yield from per_node_fields(EvidenceFacts).values()

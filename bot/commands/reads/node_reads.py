@@ -11,8 +11,9 @@ from bot.cluster.host.versions import PveVersion
 from bot.cluster.pve.ceph import is_ceph_absent
 from bot.cluster.pve.members import Members
 from bot.cluster.quorum.quorumtool import Quorum
-from bot.commands.reads.gather import declared_fields
+from bot.commands.reads.fact_fields import declared_fields
 from bot.core.action import Action, CommandResult, Fact, ParseError, PerNode
+from bot.core.reads import fixed_command
 
 # Without these, the bot knows neither what a node is nor which cluster it belongs to.
 _REQUIRED_FACTS = frozenset({PveVersion, Members, Quorum, CorosyncConf})
@@ -59,7 +60,7 @@ def _declared_facts(actions: Mapping[str, Action]) -> Iterator[tuple[str, type[F
         for subcommand in (form for each in action.subcommands for form in each.forms):
             for _, kind, _ in declared_fields(subcommand.facts):
                 fact = get_args(kind)[0] if get_origin(kind) is PerNode else kind
-                if hasattr(fact, "ARGV"):  # the others are API or follow-up reads
+                if fixed_command(fact):  # the others are API or follow-up reads
                     yield name, fact
 
 

@@ -18,6 +18,7 @@ from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.core.action import CommandResult, NodeUnreachableError, PerNode
 from bot.core.i18n import Text
 from bot.core.names import NodeName
+from bot.core.reads import is_cluster_wide
 
 Read: TypeAlias = tuple[Any, NodeName, tuple[str, ...]]
 """A fact class, a node and a command."""
@@ -56,7 +57,7 @@ class SharedReader:
     ) -> None:
         self._kinds, self._nodes, self._ask = kinds, nodes, ask
         if shared is None:
-            shared = [kind for kind in kinds if getattr(kind, "CLUSTER_WIDE", False)]
+            shared = [kind for kind in kinds if is_cluster_wide(kind)]
         self._shared = shared
         self._outputs: dict[Read, CommandResult | NodeUnreachableError] = {}
         self._values: dict[Any, dict[NodeName, Any]] = {kind: {} for kind in kinds}

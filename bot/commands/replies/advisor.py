@@ -9,7 +9,8 @@ from functools import partial
 from bot.commands.cluster import Cluster
 from bot.commands.gatekeeper import Gatekeeper
 from bot.commands.reads.collectors import CollectorFactory
-from bot.commands.reads.gather import BACKGROUND, FactCollector
+from bot.commands.reads.followups import BACKGROUND
+from bot.commands.reads.gather import FactCollector
 from bot.commands.replies.button_check import ButtonCheck
 from bot.commands.replies.reinstalled_nodes import explain_reinstalled, find_suspects
 from bot.commands.replies.suggestions import add_suggestions

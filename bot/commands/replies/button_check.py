@@ -10,9 +10,10 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 
 from bot.cluster.operations.rollout.command import RolloutChange
+from bot.commands.cluster_access import NodeReader
 from bot.commands.plans.broken_nodes import check_steps
 from bot.commands.plans.planner import change_of, run_checks
-from bot.commands.reads.gather import FactCollector, NodeReader
+from bot.commands.reads.gather import FactCollector
 from bot.commands.replies.suggestions import keep_buttons
 from bot.commands.rollout.window import is_rollout
 from bot.commands.syntax.parser import Command

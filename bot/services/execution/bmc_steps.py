@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from typing import cast
 
 from bot.approvals.request import Progress, Request, StepRun
-from bot.commands.reads.gather import BmcClient, Prober
+from bot.commands.cluster_access import BmcClient, Prober
 from bot.core.action import NodeUnreachableError, Step
 from bot.core.bmc import NODE_OFF, NOT_NEEDED, BmcCommand, BmcError, BmcUnconfirmedError, Power
 from bot.core.i18n import Text, UserError, join_texts

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from functools import partial
 
 from bot.cluster.operations.reboot.boot import ARM_NAME
-from bot.commands.reads.gather import BmcClient
+from bot.commands.cluster_access import BmcClient
 from bot.core.backoff import backoff_s
 from bot.core.bmc import BmcError, Power, powered_on
 from bot.core.errors import BotError

@@ -11,7 +11,7 @@ from typing import Protocol, TypeVar, cast, runtime_checkable
 from bot.approvals.request import Progress, Request, StepRun
 from bot.approvals.step_output import last_message, tail, with_first_error_last
 from bot.cluster.operations.ha_waits import waits_for_ha
-from bot.commands.reads.gather import BmcClient, Prober, StepExecutor
+from bot.commands.cluster_access import BmcClient, Prober, StepExecutor
 from bot.core.action import NOT_YET, NodeUnreachableError, ParseError, Step
 from bot.core.backoff import backoff_s
 from bot.core.bmc import NODE_OFF

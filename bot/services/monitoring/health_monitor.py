@@ -13,7 +13,7 @@ from bot.approvals.request import Request, State
 from bot.cluster.host.services import PMXCFS
 from bot.commands.cluster import Cluster
 from bot.commands.policy import Rule, is_enabled
-from bot.commands.reads.gather import INTERACTIVE
+from bot.commands.reads.followups import INTERACTIVE
 from bot.core.action import Risk
 from bot.core.bmc import BmcState
 from bot.core.i18n import Text, UserError

@@ -24,7 +24,8 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import NameOID
 
 from bot.cluster.pve.api_status import ApiStatus
-from bot.commands.reads.gather import NO_API, FactCollector
+from bot.commands.reads.first_round import NO_API
+from bot.commands.reads.gather import FactCollector
 from bot.connectors.pve_api.nodes import ApiLogin, ApiNodes
 from bot.core.action import CommandResult, NodeUnreachableError, PerNode
 from bot.core.names import NodeName, Secret

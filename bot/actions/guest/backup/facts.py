@@ -37,7 +37,7 @@ from bot.core.action import NOT_QUERIED, FollowupReads, PerNode
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName, truncate
 from bot.core.overrides import AcceptedRisks
-from bot.core.staged_reads import StagedReads
+from bot.core.reads import StagedReads
 
 STORAGE_KEY = "backup_storage"
 _BYTES_PER_S = 50 << 20  # about half of what a gigabit link carries

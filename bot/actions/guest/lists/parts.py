@@ -14,7 +14,7 @@ from bot.cluster.pve.guests.selector import GuestList, GuestSelector
 from bot.core.action import AnySubcommand, ApprovedPreconditions, Change, Finding, FollowupReads, Json, Step
 from bot.core.claims import Claims
 from bot.core.i18n import UserError
-from bot.core.keyed_reads import KEY_MARK, answers_for
+from bot.core.reads import KEY_MARK, answers_for
 from bot.core.run_result import NEVER_RAN_KEY
 
 _PER_GUEST_FIELDS = ("states", "processes", "backup_tasks", "task_logs", "snapshots", "volumes")

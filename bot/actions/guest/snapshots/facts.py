@@ -38,7 +38,7 @@ from bot.core.i18n import Text, join_texts
 from bot.core.names import truncate
 from bot.core.overrides import AcceptedRisks
 from bot.core.preconditions import precondition
-from bot.core.staged_reads import StagedReads
+from bot.core.reads import StagedReads
 from bot.core.times.ages import format_age
 from bot.core.times.parsing import format_timestamp
 from bot.core.units import SECOND_US

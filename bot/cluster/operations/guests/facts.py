@@ -23,9 +23,9 @@ from bot.cluster.pve.guests.volumes import GuestVolumes
 from bot.cluster.pve.resources import Resource, Resources
 from bot.cluster.pve.writable import Writable
 from bot.core.action import NOT_QUERIED, ApprovedPreconditions, FollowupReads, PerNode, followups_in
-from bot.core.fallback_reads import FallbackReads
 from bot.core.introspect import project
 from bot.core.names import NodeName
+from bot.core.reads import FallbackReads
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -1,0 +1,52 @@
+"""Load a cluster's record of open measures, and update it from what a command has read."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any
+
+from bot.cluster.measures import NO_MEASURES, OpenMeasures
+from bot.cluster.operations.measures.departures import with_baseline
+from bot.cluster.operations.measures.observation import Baseline, Observation
+from bot.cluster.operations.measures.observed_measures import apply_observation, find_missing_reads
+from bot.commands.cluster_access import LoadedMeasures, WithBaseline
+from bot.commands.reads.fact_fields import get_field, per_node_fields
+from bot.commands.reads.read_runner import ReadRunner, add_result
+from bot.core.action import PerNode
+from bot.core.i18n import UserError
+
+
+def load_record(load: Callable[[], LoadedMeasures] | None) -> tuple[LoadedMeasures | None, OpenMeasures]:
+    """Return the record, or None if there is none to update, and the measures that count for the command."""
+    if load is None:
+        return None, NO_MEASURES
+    try:
+        record = load()
+    except UserError as error:  # the nodes' answers are still worth showing
+        return None, OpenMeasures(unread=error.text)
+    return record, record.with_running_step(record.measures)
+
+
+def observe(record: LoadedMeasures, facts: Any, runner: ReadRunner, *, may_store: bool) -> OpenMeasures:
+    """Return the measures that are open according to the facts, and to the further reads that the record needs."""
+    results: dict[type, PerNode[Any]] = {}
+    for path, fact in per_node_fields(type(facts)).items():
+        add_result(results, fact, get_field(facts, path))
+    seen = Observation(results, record.at_us)  # it also shows what is added to `results` below
+    earlier = record.baseline if isinstance(record, WithBaseline) else Baseline()
+
+    missing = find_missing_reads(record.measures, earlier, seen)
+    while True:
+        runner.read_missing(results, missing)
+        measures, baseline = apply_observation(record.measures, earlier, seen)
+        # An entry that these reads have opened needs further reads, and counts for this command already.
+        missing = find_missing_reads(measures, earlier, seen)
+        if not missing:
+            break
+
+    if may_store:
+        if isinstance(record, WithBaseline) and baseline != earlier:
+            record.store(measures, baseline)
+        elif measures != record.measures:
+            record.store(measures)
+    return record.with_running_step(with_baseline(measures, baseline, seen))
