@@ -10,9 +10,9 @@ from bot.cluster.work import NO_WORK, Work
 from bot.commands.cluster_access import ApiReader, BmcClient, LoadedMeasures, NodeReader, SlowReader, StepExecutor
 from bot.commands.reads.followups import BACKGROUND
 from bot.commands.reads.gather import FactCollector
-from bot.core.action import BackupExemptions
 from bot.core.i18n import Text, UserError
 from bot.core.names import ClusterName, NodeName
+from bot.core.supplied_facts import BackupExemptions
 
 _READ_ONLY = Text("Cluster {cluster} is read-only")
 

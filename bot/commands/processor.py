@@ -37,7 +37,7 @@ from bot.commands.rollout.window import is_rollout, pin_window, pinned_line
 from bot.commands.syntax import link_owner, parser
 from bot.commands.syntax.parser import Command
 from bot.commands.syntax.resolver import UnresolvedNodeError, resolve
-from bot.core.action import Action, NodeUnreachableError, Report, RequestOrigin, Severity
+from bot.core.action import Action, NodeUnreachableError, Report, Severity
 from bot.core.enrollment import enroll_new_host
 from bot.core.i18n import Text, UserError, join_texts
 from bot.core.identity import MembershipStatus, User
@@ -46,6 +46,7 @@ from bot.core.menus import Menu, MenuSpec
 from bot.core.names import ClusterName, NodeName
 from bot.core.plan import Plan
 from bot.core.secure_setup import SecureSetup
+from bot.core.supplied_facts import RequestOrigin
 from bot.core.traits import Trait
 
 LocalHandler = Callable[[Command, User, str | None], Report | Text | LocalChange]

@@ -1,4 +1,13 @@
-"""The API for writing actions: what an action declares, and the values it receives and returns."""
+"""The API for writing actions: what an action declares, and the values it receives and returns.
+
+An action does no I/O. It declares facts, which the bot reads from the nodes, and pure functions of them:
+
+    arguments and facts -> report
+    arguments and facts -> findings, steps and preconditions -> (approval, run) -> report
+
+The sections below follow that order: facts, findings and reports, changes, and the declarations that tie them together.
+`bot.actions.backups` is a complete read, and `bot.actions.pmxcfs.backup` a small change.
+"""
 
 from __future__ import annotations
 
@@ -20,10 +29,6 @@ A = TypeVar("A")
 F = TypeVar("F")
 T = TypeVar("T")
 
-A_contra = TypeVar("A_contra", contravariant=True)
-F_contra = TypeVar("F_contra", contravariant=True)
-
-
 READ_TIMEOUT_S = 20
 MAX_OUTPUT_BYTES = 1 << 20
 ROOT_PASSWORD = "root_password"  # noqa: S105 - the name of a secret
@@ -32,22 +37,17 @@ ROLLOUT_OPTIONS = frozenset({"--all", "--at", "--until", "--soak", "--zone", "--
 Json: TypeAlias = "str | int | bool | list[Json] | dict[str, Json] | None"
 
 
-class Risk(StrEnum):
-    """How much damage a subcommand can do. `bot.commands.policy` assigns risks and their requirements."""
-
-    READ = "read"
-    CHANGE = "change"
-    DESTRUCTIVE = "destructive"
+# Facts. `bot.core.reads` has the rarer kinds of read, and `bot.core.supplied_facts` more fields that need none.
 
 
-class Severity(StrEnum):
-    """The severity of a report or finding, which selects its icon."""
+@dataclass(frozen=True)
+class RemoteCommand:
+    """A read-only command for one node. The timeout is also enforced there. Each stream is cut at `max_bytes`."""
 
-    GOOD = "good"
-    NOTE = "note"
-    WARNING = "warning"
-    BAD = "bad"
-    UNKNOWN = "unknown"
+    node: NodeName
+    argv: tuple[str, ...]
+    timeout_s: int = READ_TIMEOUT_S
+    max_bytes: int = field(default=MAX_OUTPUT_BYTES, compare=False)
 
 
 @dataclass(frozen=True)
@@ -73,16 +73,6 @@ class CommandResult:
         if self.exit != 0 or self.truncated:
             raise ParseError(f"exit {self.exit}: {self.stderr.strip()[:200]!r}")
         return self.stdout
-
-
-@dataclass(frozen=True)
-class RemoteCommand:
-    """A read-only command for one node. The timeout is also enforced there. Each stream is cut at `max_bytes`."""
-
-    node: NodeName
-    argv: tuple[str, ...]
-    timeout_s: int = READ_TIMEOUT_S
-    max_bytes: int = field(default=MAX_OUTPUT_BYTES, compare=False)
 
 
 class NodeUnreachableError(UserError):
@@ -150,6 +140,48 @@ def followups_in(group: str, reads: FollowupReads) -> FollowupReads:
 
 
 @dataclass(frozen=True)
+class NoFacts:
+    """The facts of a subcommand that queries no node."""
+
+
+class ApprovedPreconditions(dict[str, Json]):
+    """A facts field with the approved plan's `preconditions`. It is empty while planning, and causes no read.
+
+    Unlike the facts from before the run, it is still available after another worker takes over.
+    """
+
+    __slots__ = ()
+
+
+class RecheckedPreconditions(dict[str, Json]):
+    """A facts field with the `preconditions` of the plan that is being rechecked, and otherwise empty. It causes no read.
+
+    It lets a plan keep its earlier choice among equally valid ones, so that the approval stays valid.
+    """
+
+    __slots__ = ()
+
+
+class ProtectedGuests(frozenset[int]):
+    """A facts field with the VMIDs that the cluster's configuration forbids stopping. It causes no read."""
+
+    __slots__ = ()
+
+
+# Findings and reports.
+
+
+class Severity(StrEnum):
+    """The severity of a report or finding, which selects its icon."""
+
+    GOOD = "good"
+    NOTE = "note"
+    WARNING = "warning"
+    BAD = "bad"
+    UNKNOWN = "unknown"
+
+
+@dataclass(frozen=True)
 class Subject:
     """What a finding is about. A storage or guest on one node has both set; the default is the whole cluster.
 
@@ -165,7 +197,12 @@ class Subject:
     link: int | None = None
 
     def to_json(self) -> Json:
-        return {"nodes": [*self.nodes], "guests": [*self.guests], "storage": self.storage or None, "link": self.link}
+        return {
+            "nodes": list(self.nodes),
+            "guests": list(self.guests),
+            "storage": self.storage or None,
+            "link": self.link,
+        }
 
 
 @dataclass(frozen=True)
@@ -199,63 +236,6 @@ class Finding:
 def blocker(text: Text, fix: Text | None = None, command: str = "", *, override: str = "") -> Finding:
     """Build a finding that prevents the change, unless the requester accepts the risk named `override`."""
     return Finding(Severity.BAD, text, fix, blocks=True, command=command, override=override)
-
-
-@dataclass(frozen=True)
-class Step:
-    """A remote command in a plan, run at most once unless it is a wait.
-
-    Attributes:
-        on: The node to run it on.
-        guard: A shell script run immediately before, in the same unit. The command runs only if it exits with 0.
-        secret: The secret to pass on stdin. Actions give its name in the cluster's configuration; the stored plan has
-            the reference configured under that name.
-        marker: Output required for success, for commands that exit with 0 even on failure.
-        key_commands: For a script, the commands to show on the request card, copied exactly from the script.
-        key_files: The files that a script changes, as it spells them. Shown where its commands would say nothing.
-        wait: Whether `argv` is a quick read-only probe, which the bot repeats until it exits with 0. `NOT_YET` or no
-            response continues the wait; any other exit code, or `timeout_s`, fails it. It has no guard or secret.
-            $BOT_TIME holds the bot's Unix time.
-        kill_on_timeout: If false, a step that exceeds `timeout_s` is reported as overdue and keeps running.
-        phase: The heading under which the card groups consecutive steps.
-        disrupts: The nodes whose absence is expected while this is the current step.
-        until_silent: Whether the node is meant to stop responding for good. A wait then succeeds on silence, and so
-            does a command whose result can no longer be read. Silence does not prove that the node is off.
-        on_bmc: Whether the bot's host sends it to the BMC of `on`. `bot.cluster.changes.power` builds such steps.
-        guard_on: The node that runs the guard of a step on a BMC.
-    """
-
-    on: NodeName
-    title: Text
-    argv: tuple[str, ...]
-    guard: str = ""
-    timeout_s: int = 60
-    secret: str = ""
-    marker: str = ""
-    key_commands: tuple[str, ...] = ()
-    key_files: tuple[str, ...] = ()
-    wait: bool = False
-    kill_on_timeout: bool = True
-    phase: Text | None = None
-    disrupts: tuple[NodeName, ...] = ()
-    until_silent: bool = False
-    on_bmc: bool = False
-    guard_on: str = ""
-
-    def __post_init__(self) -> None:
-        if self.wait and (self.guard or self.secret or self.marker):
-            raise ValueError("a waiting step cannot have a guard, secret or marker")
-
-
-@dataclass(frozen=True)
-class Votes:
-    """Quorum figures. `survives` is how many more voters may fail in the worst case."""
-
-    present: int
-    expected: int
-    needed: int
-    quorate: bool
-    survives: int
 
 
 Cell: TypeAlias = str | Text
@@ -403,8 +383,78 @@ class Report:
     @property
     def refers_to_web(self) -> bool:
         """Whether it tells the reader to go to Proxmox VE. A brief report may leave that advice out."""
-        fixes = () if self.brief else (finding.fix for finding in self.findings if finding.fix)
-        return any(text.refers_to_web for text in (self.headline, *fixes, *self.next))
+        texts = [self.headline, *self.next]
+        if not self.brief:
+            texts.extend(finding.fix for finding in self.findings if finding.fix)
+        return any(text.refers_to_web for text in texts)
+
+
+# Changes.
+
+
+class Risk(StrEnum):
+    """How much damage a subcommand can do. `bot.commands.policy` assigns risks and their requirements."""
+
+    READ = "read"
+    CHANGE = "change"
+    DESTRUCTIVE = "destructive"
+
+
+@dataclass(frozen=True)
+class Step:
+    """A remote command in a plan, run at most once unless it is a wait.
+
+    Attributes:
+        on: The node to run it on.
+        guard: A shell script run immediately before, in the same unit. The command runs only if it exits with 0.
+        secret: The secret to pass on stdin. Actions give its name in the cluster's configuration; the stored plan has
+            the reference configured under that name.
+        marker: Output required for success, for commands that exit with 0 even on failure.
+        key_commands: For a script, the commands to show on the request card, copied exactly from the script.
+        key_files: The files that a script changes, as it spells them. Shown where its commands would say nothing.
+        wait: Whether `argv` is a quick read-only probe, which the bot repeats until it exits with 0. `NOT_YET` or no
+            response continues the wait; any other exit code, or `timeout_s`, fails it. It has no guard or secret.
+            $BOT_TIME holds the bot's Unix time.
+        kill_on_timeout: If false, a step that exceeds `timeout_s` is reported as overdue and keeps running.
+        phase: The heading under which the card groups consecutive steps.
+        disrupts: The nodes whose absence is expected while this is the current step.
+        until_silent: Whether the node is meant to stop responding for good. A wait then succeeds on silence, and so
+            does a command whose result can no longer be read. Silence does not prove that the node is off.
+        on_bmc: Whether the bot's host sends it to the BMC of `on`. `bot.cluster.changes.power` builds such steps.
+        guard_on: The node that runs the guard of a step on a BMC.
+    """
+
+    on: NodeName
+    title: Text
+    argv: tuple[str, ...]
+    guard: str = ""
+    timeout_s: int = 60
+    secret: str = ""
+    marker: str = ""
+    key_commands: tuple[str, ...] = ()
+    key_files: tuple[str, ...] = ()
+    wait: bool = False
+    kill_on_timeout: bool = True
+    phase: Text | None = None
+    disrupts: tuple[NodeName, ...] = ()
+    until_silent: bool = False
+    on_bmc: bool = False
+    guard_on: str = ""
+
+    def __post_init__(self) -> None:
+        if self.wait and (self.guard or self.secret or self.marker):
+            raise ValueError("a waiting step cannot have a guard, secret or marker")
+
+
+@dataclass(frozen=True)
+class Votes:
+    """Quorum figures. `survives` is how many more voters may fail in the worst case."""
+
+    present: int
+    expected: int
+    needed: int
+    quorate: bool
+    survives: int
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -473,6 +523,14 @@ class Change(Generic[A, F]):
     moved_guests: Callable[[A, F], Iterable[int]] = lambda _args, _facts: ()
     claims: Callable[[A, F, tuple[Step, ...]], Claims | None] = lambda _args, _facts, _steps: None
     guests: Callable[[A, F], Iterable[int]] = lambda _args, _facts: ()
+
+
+# Declarations.
+
+
+@dataclass(frozen=True)
+class NoArgs:
+    """The arguments of a subcommand that takes none."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -544,117 +602,3 @@ class Action:
     keywords: tuple[str, ...] = ()
     group: Literal["health", "guests", "maintenance", "membership"] | None = None
     traits: Trait = Trait.NONE
-
-
-@dataclass(frozen=True)
-class NoArgs:
-    """The arguments of a subcommand that takes none."""
-
-
-@dataclass(frozen=True)
-class NoFacts:
-    """The facts of a subcommand that queries no node."""
-
-
-class ChangeModule(Protocol[A_contra, F_contra]):
-    """A module with the functions of a `Change`, under their usual names."""
-
-    def summarize(self, args: A_contra, facts: F_contra, /) -> Text: ...
-    def plan(self, args: A_contra, facts: F_contra, /) -> tuple[Step, ...]: ...
-    def preconditions(self, args: A_contra, facts: F_contra, /) -> dict[str, Json]: ...
-    def describe_undo(self, args: A_contra, facts: F_contra, /) -> Text: ...
-    def predict_votes(self, args: A_contra, facts: F_contra, /) -> tuple[Votes | None, Votes | None]: ...
-
-
-def change_from_module(
-    by: ChangeModule[A, F],
-    check: Callable[[A, F], list[Finding]],
-    *,
-    settle_s: int = 0,
-    failure_report: Callable[[A, F, F, int], Report] | None = None,
-) -> Change[A, F]:
-    """Build a `Change` from a module's functions. Set other fields with `dataclasses.replace`."""
-    return Change(
-        summary=by.summarize,
-        check=check,
-        plan=by.plan,
-        preconditions=by.preconditions,
-        undo=by.describe_undo,
-        votes=by.predict_votes,
-        settle_s=settle_s,
-        failure_report=failure_report,
-    )
-
-
-class ExternalHosts(tuple[NodeName, ...]):
-    """A facts field listing the cluster's configured hosts that are not nodes, such as the QDevice host.
-
-    Only follow-up reads and steps can target them.
-    """
-
-    __slots__ = ()
-
-
-class OtherClusters(tuple[str, ...]):
-    """A facts field listing the names of the other configured clusters. It causes no read."""
-
-    __slots__ = ()
-
-
-class ApprovedPreconditions(dict[str, Json]):
-    """A facts field with the approved plan's `preconditions`. It is empty while planning, and causes no read.
-
-    Unlike the facts from before the run, it is still available after another worker takes over.
-    """
-
-    __slots__ = ()
-
-
-class RecheckedPreconditions(dict[str, Json]):
-    """A facts field with the `preconditions` of the plan that is being rechecked, and otherwise empty. It causes no read.
-
-    It lets a plan keep its earlier choice among equally valid ones, so that the approval stays valid.
-    """
-
-    __slots__ = ()
-
-
-@dataclass(frozen=True)
-class RequestOrigin:
-    """A facts field that says who is asking, and why. It is empty after the first plan, and causes no read."""
-
-    requester: str = ""
-    reason: str = ""
-    ticket: str = ""
-    zone: str = "UTC"
-
-
-class OpenOutage(dict[str, Json]):
-    """A facts field with the `preconditions` of the `poweroff --all` that has not been undone, if any.
-
-    `request` holds that request's ID. It comes from the bot's database, and causes no read.
-    """
-
-    __slots__ = ()
-
-
-class ProtectedGuests(frozenset[int]):
-    """A facts field with the VMIDs that the cluster's configuration forbids stopping. It causes no read."""
-
-    __slots__ = ()
-
-
-@dataclass(frozen=True)
-class BackupExemptions:
-    """A facts field with the guests that, by the cluster's configuration, need no backup job. It causes no read."""
-
-    guests: frozenset[int] = frozenset()
-    tags: frozenset[str] = frozenset()
-    pools: frozenset[str] = frozenset()
-    all: bool = False
-
-
-class MissingSecrets(frozenset[str]):
-    """A facts field with the optional secrets, such as `ROOT_PASSWORD`, that the cluster lacks. It causes no read."""
-
-    __slots__ = ()

@@ -16,9 +16,7 @@ from bot.core.action import (
     NOT_QUERIED,
     Action,
     CommandResult,
-    ExternalHosts,
     NodeUnreachableError,
-    OtherClusters,
     ParseError,
     PerNode,
     RemoteCommand,
@@ -30,6 +28,7 @@ from bot.core.action import (
 from bot.core.i18n import Text, UserError, verbatim
 from bot.core.identity import Account, MembershipStatus, User
 from bot.core.names import ClusterName, NodeName
+from bot.core.supplied_facts import ExternalHosts, OtherClusters
 from tests.support.processors import make_processor
 
 ALICE = User(Account("T1", "U1"), "alice", "alice", MembershipStatus.MEMBER, "en", frozenset({"operators"}))

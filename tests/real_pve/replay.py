@@ -8,9 +8,10 @@ from pathlib import Path
 from bot.cli.recording import recorded_argv
 from bot.cluster.pve.node_metrics import FullMetrics, NodeMetrics
 from bot.connectors.ssh import messages
-from bot.core.action import BackupExemptions, CommandResult, NodeUnreachableError, RemoteCommand
+from bot.core.action import CommandResult, NodeUnreachableError, RemoteCommand
 from bot.core.i18n import verbatim
 from bot.core.names import NodeName
+from bot.core.supplied_facts import BackupExemptions
 from tests.real_pve.old_commands import current_command
 from tests.support.in_process import run, split_option, ssh_failure
 

@@ -10,7 +10,8 @@ from bot.app.factories.people import shell_account
 from bot.cli.recording import _redact_output, open_recording
 from bot.cluster.certs.facts import ServedCertificate
 from bot.cluster.pve.pools import StorageLog
-from bot.core.action import BackupExemptions, CommandResult, RemoteCommand
+from bot.core.action import CommandResult, RemoteCommand
+from bot.core.supplied_facts import BackupExemptions
 from bot.demo.cluster.simulated import SimulatedCluster
 from bot.demo.nodes import SimulatedNodes
 from tests.cli.shell import SLACK, Shell

@@ -10,7 +10,8 @@ from bot.actions.build.checks import check
 from bot.actions.build.facts import Args, Facts
 from bot.actions.build.report import failure_report, report
 from bot.actions.build.state import followup_facts
-from bot.core.action import Action, Subcommand, change_from_module
+from bot.core.action import Action, Subcommand
+from bot.core.change_modules import change_from_module
 from bot.core.i18n import Text
 from bot.core.traits import Trait
 

@@ -11,8 +11,9 @@ from bot.cluster.operations.create import facts as create
 from bot.cluster.operations.join import facts as join
 from bot.cluster.parsing.results import exclude_nodes
 from bot.cluster.pve.writable import Writable
-from bot.core.action import OtherClusters, PerNode
+from bot.core.action import PerNode
 from bot.core.names import ClusterName, NodeName
+from bot.core.supplied_facts import OtherClusters
 
 
 @dataclass(frozen=True)

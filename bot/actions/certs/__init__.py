@@ -8,7 +8,8 @@ from __future__ import annotations
 from bot.actions.certs import backup, renew, renew_ca, status, update
 from bot.actions.certs.acme.subcommands import SUBCOMMANDS
 from bot.actions.certs.facts import Facts, followup_facts
-from bot.core.action import Action, Change, NoArgs, Subcommand, change_from_module
+from bot.core.action import Action, Change, NoArgs, Subcommand
+from bot.core.change_modules import change_from_module
 from bot.core.i18n import Text
 
 STATUS = Subcommand(

@@ -9,7 +9,8 @@ from bot.actions.create import plan
 from bot.cluster.operations.create.checks import check
 from bot.cluster.operations.create.facts import Args, Facts, followup_facts
 from bot.cluster.operations.create.report import failure_report
-from bot.core.action import Action, Subcommand, change_from_module
+from bot.core.action import Action, Subcommand
+from bot.core.change_modules import change_from_module
 from bot.core.i18n import Text
 from bot.core.traits import Trait
 

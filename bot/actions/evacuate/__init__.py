@@ -11,7 +11,8 @@ from bot.cluster.operations.evacuate.checks import check
 from bot.cluster.operations.evacuate.facts import Args, Facts, all_followup_facts
 from bot.cluster.operations.evacuate.placement import place_guests
 from bot.cluster.operations.ha_effects import with_ha_effects
-from bot.core.action import Action, Subcommand, change_from_module
+from bot.core.action import Action, Subcommand
+from bot.core.change_modules import change_from_module
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.traits import Trait

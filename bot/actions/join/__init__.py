@@ -9,7 +9,8 @@ from bot.actions.join import plan
 from bot.cluster.operations.join.checks import check, followup_facts
 from bot.cluster.operations.join.facts import Args, Facts
 from bot.cluster.operations.join.report import failure_report, report
-from bot.core.action import Action, Subcommand, change_from_module
+from bot.core.action import Action, Subcommand
+from bot.core.change_modules import change_from_module
 from bot.core.i18n import Text
 from bot.core.traits import Trait
 

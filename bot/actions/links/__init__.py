@@ -8,7 +8,8 @@ from __future__ import annotations
 from bot.actions.links import add, common, failover, priority, remove, status
 from bot.actions.links.facts import AddFacts, Facts
 from bot.cluster.links import state
-from bot.core.action import Action, NoArgs, Subcommand, change_from_module
+from bot.core.action import Action, NoArgs, Subcommand
+from bot.core.change_modules import change_from_module
 from bot.core.i18n import Text
 from bot.core.traits import Trait
 

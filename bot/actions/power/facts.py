@@ -15,10 +15,11 @@ from bot.cluster.pve.api_status import ApiStatus
 from bot.cluster.pve.run_record import RunRecord, RunRecords
 from bot.cluster.pve.wake_on_lan import WakeOnLan
 from bot.cluster.quorum.views import ClusterViews
-from bot.core.action import NOT_QUERIED, ApprovedPreconditions, FollowupReads, Json, OpenOutage, PerNode, followups_in
+from bot.core.action import NOT_QUERIED, ApprovedPreconditions, FollowupReads, Json, PerNode, followups_in
 from bot.core.bmc import BmcState
 from bot.core.names import NodeName
 from bot.core.overrides import AcceptedRisks
+from bot.core.supplied_facts import OpenOutage
 
 
 @dataclass(frozen=True)

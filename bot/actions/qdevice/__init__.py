@@ -7,7 +7,8 @@ from __future__ import annotations
 
 from bot.actions.qdevice import followup, remove, restore, setup, status
 from bot.actions.qdevice.facts import Facts, RemoveArgs, SetupArgs
-from bot.core.action import Action, NoArgs, Subcommand, change_from_module
+from bot.core.action import Action, NoArgs, Subcommand
+from bot.core.change_modules import change_from_module
 from bot.core.i18n import Text
 from bot.core.traits import Trait
 

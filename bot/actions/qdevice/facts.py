@@ -23,8 +23,9 @@ from bot.cluster.quorum.qnetd import Qnetd, QnetdCertificates
 from bot.cluster.quorum.quorumtool import QuorumView
 from bot.cluster.quorum.views import ClusterViews
 from bot.cluster.quorum.votes import as_votes, count_tolerated_failures, votes_needed
-from bot.core.action import NOT_QUERIED, ExternalHosts, Json, PerNode, Votes
+from bot.core.action import NOT_QUERIED, Json, PerNode, Votes
 from bot.core.names import NodeName
+from bot.core.supplied_facts import ExternalHosts
 
 
 @dataclass(frozen=True)

@@ -9,10 +9,11 @@ from typing import Any, ClassVar
 from bot.cluster.changes.power import power_on_step
 from bot.cluster.operations.outage.record import POWERED_OFF_KEY
 from bot.cluster.operations.reboot.phases import POWER_ON, in_phase
-from bot.core.action import NOT_QUERIED, FollowupReads, Json, OpenOutage, PerNode, RecheckedPreconditions, Step
+from bot.core.action import NOT_QUERIED, FollowupReads, Json, PerNode, RecheckedPreconditions, Step
 from bot.core.bmc import Bmcs, BmcState, Power
 from bot.core.i18n import Text
 from bot.core.names import NodeName
+from bot.core.supplied_facts import OpenOutage
 
 _KEY = "nodes_to_power_on"
 

@@ -42,22 +42,14 @@ from bot.connectors.host_zone import first_zone, host_zone
 from bot.connectors.ssh.cache import ReadCache
 from bot.connectors.ssh.nodes import Login, SshNodes, SshProbe
 from bot.connectors.ssh.reader import Reader
-from bot.core.action import (
-    Action,
-    BackupExemptions,
-    CommandResult,
-    Json,
-    NodeUnreachableError,
-    ParseError,
-    RemoteCommand,
-    Risk,
-)
+from bot.core.action import Action, CommandResult, Json, NodeUnreachableError, ParseError, RemoteCommand, Risk
 from bot.core.declared_command import RUN_ACTION, policy_name
 from bot.core.hardware_id import HardwareId
 from bot.core.i18n import Text, UserError, verbatim
 from bot.core.identity import User, channel_group
 from bot.core.legacy.later_keys import omit_unset_settings
 from bot.core.names import ClusterName, NodeName
+from bot.core.supplied_facts import BackupExemptions
 from bot.ledger.config_events import FlatConfig, flatten
 from bot.ledger.query import Scope
 from bot.services import requests_command

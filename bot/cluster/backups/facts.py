@@ -16,9 +16,10 @@ from bot.cluster.pve.usage import ClusterUsage
 from bot.cluster.pve.vzdump_jobs import VzdumpJob, VzdumpJobs
 from bot.cluster.quorum.membership import Membership
 from bot.cluster.quorum.views import ClusterViews
-from bot.core.action import NOT_QUERIED, BackupExemptions, FollowupReads, PerNode, followups_in
+from bot.core.action import NOT_QUERIED, FollowupReads, PerNode, followups_in
 from bot.core.i18n import Text
 from bot.core.names import NodeName
+from bot.core.supplied_facts import BackupExemptions
 
 T = TypeVar("T")
 FIELD = "backups"

@@ -43,21 +43,23 @@ from bot.commands.reads.task_annotations import with_dismissals, with_hook_outpu
 from bot.core.action import (
     NOT_QUERIED,
     ApprovedPreconditions,
-    BackupExemptions,
-    ExternalHosts,
     Json,
-    MissingSecrets,
     NodeUnreachableError,
-    OpenOutage,
-    OtherClusters,
     PerNode,
     ProtectedGuests,
     RecheckedPreconditions,
-    RequestOrigin,
 )
 from bot.core.bmc import Bmcs
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName
+from bot.core.supplied_facts import (
+    BackupExemptions,
+    ExternalHosts,
+    MissingSecrets,
+    OpenOutage,
+    OtherClusters,
+    RequestOrigin,
+)
 
 
 @dataclass

@@ -9,7 +9,8 @@ from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.cluster.pve.vzdump_jobs import PoolMembers, VzdumpJobs
 from bot.commands.reads.gather import FactCollector
 from bot.connectors.ssh import messages
-from bot.core.action import BackupExemptions, Severity
+from bot.core.action import Severity
+from bot.core.supplied_facts import BackupExemptions
 from tests.support.backup_site import DAY, HOUR, STORAGES, Site, job
 from tests.support.in_process import run, ssh_failure
 

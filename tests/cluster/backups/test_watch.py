@@ -11,7 +11,7 @@ from bot.commands.cluster import Cluster
 from bot.commands.syntax.parser import parse
 from bot.connectors.ssh import messages
 from bot.connectors.ssh.cache import ReadCache
-from bot.core.action import BackupExemptions
+from bot.core.supplied_facts import BackupExemptions
 from bot.services.monitoring import snapshot
 from tests.support.backup_site import DAY, HOUR, Site, job
 from tests.support.in_process import ACTIONS, run, ssh_failure

@@ -6,7 +6,8 @@ from bot.actions.certs.acme import account, domain, listing, order, plugin
 from bot.actions.certs.acme import facts as acme_facts
 from bot.actions.certs.acme.facts import Facts
 from bot.actions.certs.facts import followup_facts
-from bot.core.action import Change, NoArgs, Subcommand, change_from_module
+from bot.core.action import Change, NoArgs, Subcommand
+from bot.core.change_modules import change_from_module
 from bot.core.i18n import Text
 
 LIST = Subcommand(

@@ -5,7 +5,8 @@ from __future__ import annotations
 from bot.actions.corosync.restore import checks, facts, report, steps
 from bot.actions.corosync.service import start
 from bot.actions.corosync.service.replication import StartArgs
-from bot.core.action import Change, Subcommand, change_from_module
+from bot.core.action import Change, Subcommand
+from bot.core.change_modules import change_from_module
 from bot.core.i18n import Text
 from bot.core.traits import Trait
 

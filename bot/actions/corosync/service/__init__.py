@@ -6,7 +6,8 @@ from bot.actions.corosync.service import restart, start, stop
 from bot.actions.corosync.service.replication import StartArgs
 from bot.cluster.operations.corosync_service.facts import Args, Facts, RestartArgs
 from bot.cluster.quorum.qnetd_choice import rival_power_reads
-from bot.core.action import Change, Subcommand, change_from_module
+from bot.core.action import Change, Subcommand
+from bot.core.change_modules import change_from_module
 from bot.core.i18n import Text
 from bot.core.traits import Trait
 

@@ -21,24 +21,14 @@ from bot.cluster.pve.storage.space import StorageSpace
 from bot.cluster.pve.storage.storages import Storages
 from bot.cluster.room import Pools
 from bot.cluster.work import Operation
-from bot.core.action import (
-    NOT_QUERIED,
-    Finding,
-    FollowupReads,
-    Json,
-    PerNode,
-    Report,
-    RequestOrigin,
-    Severity,
-    blocker,
-    followups_in,
-)
+from bot.core.action import NOT_QUERIED, Finding, FollowupReads, Json, PerNode, Report, Severity, blocker, followups_in
 from bot.core.bmc import BmcState
 from bot.core.i18n import Text, join_texts
 from bot.core.names import truncate
 from bot.core.overrides import AcceptedRisks
 from bot.core.preconditions import precondition
 from bot.core.reads import StagedReads
+from bot.core.supplied_facts import RequestOrigin
 from bot.core.times.ages import format_age
 from bot.core.times.parsing import format_timestamp
 from bot.core.units import SECOND_US

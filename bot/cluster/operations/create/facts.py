@@ -19,8 +19,9 @@ from bot.cluster.pve.guests.config import LocalGuests
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.writable import Writable
 from bot.cluster.quorum.quorumtool import Quorum, QuorumView
-from bot.core.action import NOT_QUERIED, OtherClusters, PerNode
+from bot.core.action import NOT_QUERIED, PerNode
 from bot.core.names import ClusterName, NodeName, Number
+from bot.core.supplied_facts import OtherClusters
 
 
 @dataclass(frozen=True)

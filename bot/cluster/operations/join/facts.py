@@ -21,9 +21,10 @@ from bot.cluster.links.state import LinkStats
 from bot.cluster.pve.guests.config import LocalGuests
 from bot.cluster.pve.tfa import Tfa
 from bot.cluster.quorum.membership import Membership
-from bot.core.action import NOT_QUERIED, MissingSecrets, PerNode
+from bot.core.action import NOT_QUERIED, PerNode
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName, Number, truncate
+from bot.core.supplied_facts import MissingSecrets
 
 _FINGERPRINT = re.compile(r"([0-9A-F]{2}:){31}[0-9A-F]{2}")
 

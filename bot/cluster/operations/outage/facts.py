@@ -25,13 +25,13 @@ from bot.core.action import (
     ApprovedPreconditions,
     Finding,
     FollowupReads,
-    OpenOutage,
     PerNode,
     ProtectedGuests,
     Severity,
 )
 from bot.core.i18n import Text
 from bot.core.names import NodeName, format_list
+from bot.core.supplied_facts import OpenOutage
 
 
 @dataclass(frozen=True, kw_only=True)
