@@ -77,7 +77,7 @@ def _run_batch(server, channel, batch, max_bytes) -> ProcessOutput:
     lock = threading.Lock()
 
     def answer(index: int) -> None:
-        result = server._run(sshd._as_released(batch[index]), lambda _most: b"")
+        result = server._run(batch[index], lambda _most: b"")
         frame = batch_protocol.Frame(index, result.exit, 0, result.stdout.encode(), result.stderr.encode())
         with lock, suppress(OSError, EOFError):
             channel.sendall(frame.encode(max_bytes))
