@@ -16,7 +16,8 @@ import pytest
 from bot.actions import load_actions
 from bot.actions.run.change import build_subcommand
 from bot.cluster.health import registry
-from bot.commands.processor import CommandProcessor
+from bot.commands.plans.builder import PlanBuilder
+from bot.commands.plans.proposer import Proposer
 from bot.commands.rollout.child import ChildPlanner
 from bot.core.action import Finding, Report, Step, blocker
 from bot.core.plan import Plan
@@ -129,9 +130,11 @@ def scan_plans() -> dict[str, str]:
     rollouts = [getattr(subcommand.change, "prepare", None) for subcommand in changes]
     others = (build_subcommand, export_plan.CHANGE, history_action._check)
     pipeline = (
-        CommandProcessor._propose,
-        CommandProcessor._build_plan,
-        CommandProcessor._judge_routine,
+        Proposer.propose,
+        Proposer.propose_local,
+        Proposer._judge_routine,
+        PlanBuilder.build,
+        PlanBuilder.with_conflicts,
         ChildPlanner._plan_node,
     )
     return scan_warnings("bot", *changes, *rollouts, *others, *pipeline)
