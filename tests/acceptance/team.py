@@ -274,6 +274,10 @@ class Team:
         else:
             card.click(_BOB, "cannot_tell")
 
+    def answer_did_not_run(self, card: Card) -> None:
+        self._progress("[The step did not run]")
+        card.click(_BOB, "did_not")
+
     def time_change_alone(self, line: str) -> float:
         """Confirm a routine change as soon as its card appears. Return the seconds from the command to its result."""
         self._progress(f"/pve-cluster {line}")
@@ -362,6 +366,10 @@ class Team:
     def wait_for_alert(self, quote: str, since: float = 0) -> list[str]:
         """Wait for an alert that contains `quote`, and return the commands of its buttons."""
         return [button.get("value", "") for button in _buttons(self._await_alert(quote, since))]
+
+    def expect_no_alert(self, since: float) -> None:
+        alerts = [blocks_text(alert["blocks"]) for alert in self._alerts(since)]
+        assert not alerts, "unexpected alert\n" + "\n\n".join(alerts)
 
     def expect_no_alert_about(self, names: Collection[str], since: float) -> None:
         for alert in self._alerts(since):
