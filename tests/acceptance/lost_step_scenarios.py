@@ -93,7 +93,7 @@ systemctl daemon-reload""")
     assert recovery.state == "approved and queued", f"the recovery did not wait\n{recovery.text}"
     bed.team.answer_cannot_tell(recovery, "Its console hangs")
     bed.team.await_success(line, recovery)
-    assert "may have run" in restart.text, f"the restart does not count as possibly run\n{restart.text}"
+    _await_may_have_run(restart)
     assert bed.nodes_running(SHARED_CT, [first, third]), f"container {SHARED_CT} was not recovered"
 
     _return(bed, home)
@@ -109,6 +109,10 @@ def _freeze(node: Node, witness: Node) -> None:
 def _settle(bed: Testbed, card: Card) -> None:
     """The BMC proves that the step is over, so one tap is enough."""
     bed.team.answer_cannot_tell(card)
+    _await_may_have_run(card)
+
+
+def _await_may_have_run(card: Card) -> None:
     until(lambda: "may have run" in card.text or None, lambda: card.text, _GIVE_UP_S)
 
 
