@@ -27,7 +27,7 @@ _WAITS = "Will wait behind"
 _BACKUP_KIB_S = 24  # 170 s for a VM's 4 MiB
 _STALE_LOCK_S = 65  # a lock counts as stale only after a minute
 _ENDLESS_MIGRATION_KIB_S = 16  # less than the VM writes
-_NEXT_POLL_S = 70
+_POLL_S = 65
 _GIVE_UP_S = 300
 _CUT_FLAG = "/etc/pve/acceptance-cut"
 
@@ -37,12 +37,13 @@ def _watched_update(bed: Testbed) -> None:
     on_each(bed.nodes, apt_repository.create)
     bed.team.change_alone("updates refresh")
     line = "update --all --no-reboot --soak 10s"
+    time.sleep(2 * _POLL_S)  # a new bot first reports the power cuts of earlier scenarios
     bed.team.wait_until_allowed(line)
     started, started_on_node = time.time(), home.run("date +%s")
     incidents = _read_incidents(bed)
     with without_ha_failure(bed):
         bed.team.change(line)
-    time.sleep(_NEXT_POLL_S)
+    time.sleep(_POLL_S)
 
     assert all(map(apt_repository.is_upgraded, bed.nodes)), "a node was not upgraded"
     for vmid in (PLAIN_VM, HA_VM, PLAIN_CT, HA_CT):
