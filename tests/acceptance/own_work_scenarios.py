@@ -20,11 +20,12 @@ from tests.acceptance.scenario import Scenario
 from tests.acceptance.testbed import HA_CT, HA_VM, PLAIN_CT, PLAIN_VM, Stage, Testbed, add_storage
 from tests.acceptance.vm_scenarios import expect_vms_on
 from tests.acceptance.vms import Vm, create_vm
-from tests.demo.request_cards import until
+from tests.demo.request_cards import Card, until
 
 _VM, _STOPPED_VM = 99950, 99951
-_WAITS = "Will wait behind"
-_BACKUP_KIB_S = 24  # 170 s for a VM's 4 MiB
+_BACKUP = f"guest backup {_VM} --storage {BACKUP_STORAGE}"
+_REBOOT = f"guest reboot {_VM}"
+_LIMITED_KIB = 3072  # of the VM's 4 MiB, the first passes at once
 _STALE_LOCK_S = 65  # a lock counts as stale only after a minute
 _ENDLESS_MIGRATION_KIB_S = 16  # less than the VM writes
 _POLL_S = 65
@@ -62,38 +63,43 @@ def _read_incidents(bed: Testbed) -> list[dict]:
 
 
 def _reboot_behind_backup(bed: Testbed) -> None:
-    """The first reboot is requested before the backup, and approved during it."""
+    """Each reboot gets its own backup, because one would supersede the other."""
     node = bed.nodes[2]
     team = bed.team
-    backup, early, late = (
-        f"guest backup {_VM} --storage {BACKUP_STORAGE}",
-        f"guest reboot {_VM}",
-        f"guest reboot {_VM} --timeout 120",
-    )
     add_storage(node, BACKUP_STORAGE, {"type": "dir", "path": BACKUP_PATH, "content": "backup", "nodes": node})
-    node.run(f"cp -p /etc/vzdump.conf {SAVED_VZDUMP_CONF}; echo 'bwlimit: {_BACKUP_KIB_S}' >/etc/vzdump.conf")
+    node.run(f"cp -p /etc/vzdump.conf {SAVED_VZDUMP_CONF}")
     with _extra_vm(bed, SHARED_STORAGE) as vm:
-        team.wait_until_allowed(early)
+        team.wait_until_allowed(_REBOOT)
         started = node.run("date +%s")
-        with team.pending_change(early):
-            backup_card = team.begin_change(backup)
-            node.wait_for(f"grep -qx 'lock: backup' /etc/pve/local/qemu-server/{_VM}.conf")
-            locked_at = time.monotonic()
-            late_card = team.begin_change(late, _WAITS, backup_card.request_id)
-            time.sleep(max(0, locked_at + _STALE_LOCK_S - time.monotonic()))
-            for line in (f"guests {_VM}", "tasks", "overview"):
-                report = team.open_report(line)
-                assert "unlock" not in f"{report.text} {report.commands}", f"`{line}` advises an unlock\n{report.text}"
-            assert "lock: backup" in read_config(node, _VM), "the backup ended before the reports"
-        team.await_success(backup, backup_card)
-        team.await_success(late, late_card)
+        with team.pending_change(_REBOOT):
+            backup = _begin_slow_backup(bed, took_s=45)
+        team.await_success(_BACKUP, backup)
+
+        backup = _begin_slow_backup(bed, took_s=_STALE_LOCK_S + 45)
+        locked_at = time.monotonic()
+        reboot = team.begin_change(_REBOOT, "Will wait behind", backup.request_id)
+        time.sleep(max(0, locked_at + _STALE_LOCK_S - time.monotonic()))
+        for line in (f"guests {_VM}", "tasks", "overview"):
+            report = team.open_report(line)
+            assert "unlock" not in f"{report.text} {report.commands}", f"`{line}` advises an unlock\n{report.text}"
+        assert "lock: backup" in read_config(node, _VM), "the backup ended before the reports"
+        team.await_success(_BACKUP, backup)
+        team.await_success(_REBOOT, reboot)
 
         tasks = [task for task in read_tasks(node, _VM, started) if task in {"vzdump", "qmreboot"}]
-        assert tasks == ["vzdump", "qmreboot", "qmreboot"], f"{vm} had the tasks {tasks}"
-        node.run(f"ls {BACKUP_PATH}/dump/vzdump-qemu-{_VM}-*.vma.zst")
+        assert tasks == ["vzdump", "qmreboot", "vzdump", "qmreboot"], f"{vm} had the tasks {tasks}"
         vm.wait_for_write(node)
     node.run(RESTORE_VZDUMP_CONF)
     remove_storage(node, BACKUP_STORAGE)
+
+
+def _begin_slow_backup(bed: Testbed, took_s: int) -> Card:
+    """Return once the VM is locked."""
+    node = bed.nodes[2]
+    node.run(f"echo 'bwlimit: {_LIMITED_KIB // took_s}' >/etc/vzdump.conf")
+    card = bed.team.begin_change(_BACKUP)
+    node.wait_for(f"grep -qx 'lock: backup' /etc/pve/local/qemu-server/{_VM}.conf")
+    return card
 
 
 def _followed_shutdown(bed: Testbed) -> None:
