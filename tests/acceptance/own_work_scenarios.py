@@ -110,6 +110,7 @@ def _followed_shutdown(bed: Testbed) -> None:
     shutdown = bed.team.begin_change(f"guest shutdown {PLAIN_VM} --timeout 1800")
     node.wait_for(is_shutting_down)
     with _unreachable_from_here(node, witness):
+        until(lambda: "stop" in shutdown.buttons or None, lambda: shutdown.text, _GIVE_UP_S)  # once it is silent
         bed.team.stop_from(shutdown)
         shutdown.becomes("in an unknown state", _GIVE_UP_S)
     node.wait_for(is_shutting_down)
