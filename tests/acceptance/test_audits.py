@@ -59,5 +59,5 @@ def test_vm_audit(nodes, boots, conflicts, violations):
 )
 def test_task_audit(checked, code, violations):
     team = Mock()
-    team.read_report.return_value = {"data": {"checked": checked}, "findings": [{"code": code, "text": "a fault"}]}
+    team.read_report.return_value = {"data": {"checked": checked}, "findings": [{"code": code, "message": "a fault"}]}
     assert list(check_tasks(team)) == violations
