@@ -35,8 +35,17 @@ class StepExecutor(Protocol):
     def host(self, node: NodeName) -> Host:
         """Return the login and host key of a live connection to the node."""
 
+    def trusted_host(self, node: NodeName) -> Host:
+        """Return the login and the trusted host keys, without connecting."""
+
+    def probe(self, node: NodeName, argv: tuple[str, ...], fingerprint: str) -> CommandResult:
+        """Run a read-only command. Raise `NodeUnreachableError` without a result, or if the host key differs."""
+
     def boot_id(self, node: NodeName) -> str:
         """Return the node's current boot ID."""
+
+    def check_status(self, ticket: StepTicket) -> None:
+        """Raise `NodeUnreachableError` or `ParseError` if the step's status could not be read once it runs."""
 
     def start(self, ticket: StepTicket) -> str:
         """Start a step at most once, and return the node's error message or an empty string.
@@ -54,20 +63,6 @@ class StepExecutor(Protocol):
         Raises:
             NodeUnreachableError: The result is uncertain.
         """
-
-
-class Prober(Protocol):
-    """What a `StepExecutor` must also provide to run plans with waits."""
-
-    def probe(self, node: NodeName, argv: tuple[str, ...], fingerprint: str) -> CommandResult:
-        """Run a read-only command. Raise `NodeUnreachableError` without a result, or if the host key differs."""
-
-
-class HostKeyStore(Protocol):
-    """What a `StepExecutor` must also provide for plans that power a node on."""
-
-    def trusted_host(self, node: NodeName) -> Host:
-        """Return the login and the trusted host keys, without connecting."""
 
 
 class BmcClient(Protocol):

@@ -35,6 +35,10 @@ OPERATOR = make_user("alice", "operators")
 BOT_KEY = " ".join(root_public_key("bot").split()[:2])
 
 
+def _host(node):
+    return Host(f"root@{node}:22", "SHA256:key")
+
+
 class LoggedInNodes(SimulatedNodes):
     """Report the login key, as the SSH connector does."""
 
@@ -50,7 +54,7 @@ def ask(tmp_path):
         config = config_file.validate(tmp_path / "config.toml", template.render("pve-prod", nodes))
         reader = LoggedInNodes(SimulatedCluster(replace(state, busy_until=()), defects=NONE, pace=0))
         reader.cluster.bot_key = BOT_KEY
-        executor = SimpleNamespace(host=lambda node: Host(f"root@{node}:22", "SHA256:key"))
+        executor = SimpleNamespace(host=_host, trusted_host=_host)
         with base.open_clusters(config) as clusters:
             simulated = {name: replace(cluster, nodes=reader, executor=executor) for name, cluster in clusters.items()}
             return Result(base.build_processor(config, simulated, EmptyHistory()).process(line, OPERATOR))

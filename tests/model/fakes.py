@@ -71,6 +71,9 @@ class FakeNode:
     def boot_id(self, _node: NodeName) -> str:
         return f"boot-{self.boots}"
 
+    def check_status(self, _ticket: StepTicket) -> None:
+        pass
+
     def start(self, ticket: StepTicket) -> str:
         if ticket.id in self.tickets:
             return ""
@@ -113,6 +116,9 @@ class SteppedNodes:
 
     def boot_id(self, node: NodeName) -> str:
         return self.node.boot_id(node)
+
+    def check_status(self, _ticket: StepTicket) -> None:
+        pass
 
     def start(self, ticket: StepTicket) -> str:
         self.hand.wait("start")

@@ -42,6 +42,9 @@ class SlowNodes:
         self._reach(node)
         return f"boot-{self._boots[node]}"
 
+    def check_status(self, _ticket: StepTicket) -> None:
+        pass
+
     def start(self, ticket: StepTicket) -> str:
         unit = Unit.of(ticket)
         self.sent[unit] += 1

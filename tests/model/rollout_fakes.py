@@ -46,6 +46,9 @@ class RecordingNodes:
     def boot_id(self, node: str) -> str:
         return f"boot-{sum((one.node, one.verb) == (node, 'reboot') for one in self.log)}"
 
+    def check_status(self, _ticket: StepTicket) -> None:
+        pass
+
     def start(self, ticket: StepTicket) -> str:
         if ticket.id not in self._results:
             request_id, _, number = ticket.id.rpartition("-")

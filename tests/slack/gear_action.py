@@ -45,6 +45,12 @@ class GearNodes:
     def boot_id(self, node: NodeName) -> str:
         raise NotImplementedError(node)
 
+    def trusted_host(self, node: NodeName) -> Host:
+        return self.host(node)
+
+    def check_status(self, _ticket: StepTicket) -> None:
+        pass
+
     def start(self, ticket: StepTicket) -> str:
         raise NotImplementedError(ticket)
 

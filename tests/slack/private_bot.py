@@ -40,6 +40,10 @@ _LOOKUPS = ("auth.", "users.", "usergroups.", "conversations.")
 _REGISTRATIONS = ("action", "view", "view_closed", "options", "event", "command", "shortcut")
 
 
+def _host(node):
+    return Host(f"root@{node}:22", "SHA256:key")
+
+
 def init_config(slack, extra=""):
     """Return what `init` writes for one cluster, with its channel and operators. `extra` follows the cluster's keys."""
     nodes = "\n".join(f'{{ name = "{node}", host = "127.0.0.1", port = 9 }},' for node in ("pve01", "pve02", "pve03"))
@@ -136,7 +140,7 @@ async def open_bot(slack, folder, text):
 
     @contextmanager
     def simulated_clusters(*arguments):
-        executor = SimpleNamespace(host=lambda node: Host(f"root@{node}:22", "SHA256:key"))
+        executor = SimpleNamespace(host=_host, trusted_host=_host)
         with real_clusters(*arguments) as clusters:
             yield {
                 name: replace(cluster, nodes=SimulatedNodes(_simulate(name)), executor=executor, cache=None)

@@ -111,6 +111,9 @@ class Nodes:
     def boot_id(self, node: NodeName) -> str:
         return self._executor(node).boot_id()
 
+    def check_status(self, _ticket: StepTicket) -> None:
+        pass
+
     def start(self, ticket: StepTicket) -> str:
         self.before_step(ticket)
         self.started.append(ticket)

@@ -5,11 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
-from typing import cast
 
 from bot.approvals.requirements import ApprovalRequirements
 from bot.commands.cluster import Cluster
-from bot.commands.cluster_access import HostKeyStore
 from bot.commands.plans import broken_nodes, planner
 from bot.commands.plans.backup_overlap import with_backup_overlap
 from bot.commands.plans.clocks import check_clocks
@@ -79,7 +77,7 @@ class PlanBuilder:
         hosts = {}
         for node in _list_nodes(steps):
             if node in powered_on(steps):  # it is off, so no connection can show its key
-                hosts[node] = cast("HostKeyStore", executor).trusted_host(node)
+                hosts[node] = executor.trusted_host(node)
             elif node in awaited:
                 hosts[node] = awaited[node]
             else:

@@ -4,10 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass, replace
-from typing import cast
 
 from bot.approvals.request import Progress, Request, StepRun
-from bot.commands.cluster_access import BmcClient, Prober
+from bot.commands.cluster_access import BmcClient
 from bot.core.action import NodeUnreachableError, Step
 from bot.core.bmc import NODE_OFF, NOT_NEEDED, BmcCommand, BmcError, BmcUnconfirmedError, Power
 from bot.core.i18n import Text, UserError, join_texts
@@ -111,8 +110,8 @@ class BmcStep:
                 raise UserError(_CAME_BACK.format(node=node))
 
     def _run_guard(self, member: NodeName) -> None:
-        prober = cast("Prober", self.monitor.executors[ClusterName(self.request.cluster)])
-        result = prober.probe(member, ("sh", "-c", self._step.guard), self.request.plan.hosts[member].fingerprint)
+        executor = self.monitor.executors[ClusterName(self.request.cluster)]
+        result = executor.probe(member, ("sh", "-c", self._step.guard), self.request.plan.hosts[member].fingerprint)
         if result.exit:
             output = truncate(self.monitor.sanitize(self.request, result.stderr or result.stdout).strip(), 500)
             raise UserError(_GUARD_FAILED.format(member=member, output=output))

@@ -6,12 +6,12 @@ import re
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
 from functools import partial
-from typing import Protocol, TypeVar, cast, runtime_checkable
+from typing import TypeVar
 
 from bot.approvals.request import Progress, Request, StepRun
 from bot.approvals.step_output import last_message, tail, with_first_error_last
 from bot.cluster.operations.ha_waits import waits_for_ha
-from bot.commands.cluster_access import BmcClient, Prober, StepExecutor
+from bot.commands.cluster_access import BmcClient, StepExecutor
 from bot.core.action import NOT_YET, NodeUnreachableError, ParseError, Step
 from bot.core.backoff import backoff_s
 from bot.core.bmc import NODE_OFF
@@ -52,14 +52,6 @@ PROGRESS: Mapping[StepOutcome, Progress] = {
     StepOutcome.NEVER: Progress.NEVER,
     StepOutcome.UNKNOWN: Progress.UNKNOWN,
 }
-
-
-@runtime_checkable
-class _StatusChecker(Protocol):
-    """A `StepExecutor` that can tell in advance whether a step could be followed."""
-
-    def check_status(self, ticket: StepTicket) -> None:
-        """Raise `NodeUnreachableError` or `ParseError` if the step's status cannot be read."""
 
 
 class UnreadableStatusError(NodeUnreachableError):
@@ -125,11 +117,10 @@ class StepMonitor:
         self._secret(request, number)
         executor = self._executor(request)
         boot_id = executor.boot_id(request.plan.steps[number].on)
-        if isinstance(executor, _StatusChecker):
-            try:
-                executor.check_status(build_ticket(request, number))
-            except ParseError as error:
-                raise UnreadableStatusError(STATUS_UNREADABLE.format(error=error)) from error
+        try:
+            executor.check_status(build_ticket(request, number))
+        except ParseError as error:
+            raise UnreadableStatusError(STATUS_UNREADABLE.format(error=error)) from error
         return boot_id
 
     def can_execute(self, request: Request) -> bool:
@@ -246,9 +237,9 @@ class StepMonitor:
     def probe_task(self, request: Request, number: int, *arguments: str) -> tuple[int | None, str]:
         """Run a step's command as a probe, with further arguments. The exit code is None if the node gave no result."""
         ticket = build_ticket(request, number)
-        prober = cast("Prober", self._executor(request))
+        executor = self._executor(request)
         try:
-            result = prober.probe(ticket.node, (*ticket.argv, *arguments), ticket.fingerprint)
+            result = executor.probe(ticket.node, (*ticket.argv, *arguments), ticket.fingerprint)
         except NodeUnreachableError as reason:
             return None, AWAY.format(node=ticket.node, why=reason.text).render(self.language)
         output = self.sanitize(request, f"{result.stderr.rstrip()}\n{result.stdout}".strip())
@@ -292,7 +283,7 @@ class StepMonitor:
         """Return a probe's exit code and output. No result counts as `NOT_YET`."""
         result = None
         try:
-            result = cast("Prober", self._executor(request)).probe(ticket.node, ticket.argv, ticket.fingerprint)
+            result = self._executor(request).probe(ticket.node, ticket.argv, ticket.fingerprint)
         except NodeUnreachableError as reason:
             exit_, output = NOT_YET, self._with_last(AWAY.format(node=ticket.node, why=reason.text), last)
         else:
@@ -317,7 +308,7 @@ class StepMonitor:
 
     def _is_silent(self, request: Request, ticket: StepTicket) -> bool:
         try:
-            cast("Prober", self._executor(request)).probe(ticket.node, ("true",), ticket.fingerprint)
+            self._executor(request).probe(ticket.node, ("true",), ticket.fingerprint)
         except NodeUnreachableError as reason:
             return is_silence(reason.text)
         return False

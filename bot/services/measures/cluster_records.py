@@ -100,13 +100,12 @@ class ClusterRecords:
 
 
 def _identify_nodes(cluster: Cluster) -> set[str]:
-    trusted_host = getattr(cluster.executor, "trusted_host", None)
-    if trusted_host is None:
+    if cluster.executor is None:
         return set()
     hosts: set[str] = set()
     for node in cluster.nodes.names:
         with suppress(NodeUnreachableError):  # known_hosts is unreadable, which every read reports
-            hosts.update(_identify(trusted_host(node)))
+            hosts.update(_identify(cluster.executor.trusted_host(node)))
     return hosts
 
 

@@ -72,6 +72,12 @@ class RecordedCluster(ReplayedNodes):
     def boot_id(self, _node):
         return "boot"
 
+    def trusted_host(self, node):
+        return self.host(node)
+
+    def check_status(self, _ticket):
+        pass
+
     def start(self, ticket):
         if "finished successfully" in self.outputs[len(self.started)].stdout:
             self.moved[int(ticket.argv[2])] = {"node": ticket.argv[3]}

@@ -82,6 +82,12 @@ class FileNodes:
     def boot_id(self, _node: NodeName) -> str:
         return self._boot()[0]
 
+    def trusted_host(self, node: NodeName) -> Host:
+        return self.host(node)
+
+    def check_status(self, _ticket: StepTicket) -> None:
+        pass
+
     def start(self, ticket: StepTicket) -> str:
         behavior = self._habits()
         self._on_the_way(behavior)

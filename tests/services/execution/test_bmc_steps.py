@@ -50,6 +50,9 @@ class Executor:
             raise NodeUnreachableError(verbatim("no route"))
         return "a new boot"
 
+    def check_status(self, _ticket):
+        pass
+
     def probe(self, node, argv, _fingerprint):
         self.boot_id(node)
         if "wait-ready" in argv:

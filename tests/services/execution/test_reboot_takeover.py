@@ -81,6 +81,9 @@ class DeadlyNodes(SimulatedNodes):
     def boot_id(self, node):
         return self._call(node, "boot_id")
 
+    def check_status(self, _ticket):
+        pass
+
     def start(self, ticket):
         return self._call(ticket.node, "start", ticket)
 

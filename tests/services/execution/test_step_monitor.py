@@ -52,6 +52,9 @@ class FakeNode:
     def boot_id(self, _node: NodeName) -> str:
         return BOOT
 
+    def check_status(self, _ticket: StepTicket) -> None:
+        pass
+
     def start(self, ticket: StepTicket) -> str:
         self.tickets.append(ticket)
         if self.objection is None:

@@ -7,16 +7,11 @@ from tests.support.runner_harness import ScriptedNodes, runner_env
 __all__ = ["runner_env"]
 
 
-def add_status_check(nodes, check_status):
-    """Use a subclass: `isinstance` would remember a patched class as a status checker in later tests."""
-    object.__setattr__(nodes, "__class__", type("CheckingNodes", (ScriptedNodes,), {"check_status": check_status}))
-
-
-def test_no_step_starts_if_its_status_cannot_be_parsed(runner_env):
+def test_no_step_starts_if_its_status_cannot_be_parsed(runner_env, monkeypatch):
     def check_status(_nodes, _ticket):
         raise ParseError("exit 0: 'Welcome'")
 
-    add_status_check(runner_env.nodes, check_status)
+    monkeypatch.setattr(ScriptedNodes, "check_status", check_status)
     runner_env.runner().run(runner_env.approved())
     assert (runner_env.request().state, set(runner_env.progress())) == (State.ABORTED, {Progress.TODO})
     assert not runner_env.nodes.sent()
@@ -24,6 +19,5 @@ def test_no_step_starts_if_its_status_cannot_be_parsed(runner_env):
 
 
 def test_the_run_proceeds_if_its_status_can_be_parsed(runner_env):
-    add_status_check(runner_env.nodes, lambda _nodes, _ticket: None)
     runner_env.runner().run(runner_env.approved())
     assert runner_env.request().state is State.SUCCEEDED
