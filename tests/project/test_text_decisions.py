@@ -68,8 +68,6 @@ ALLOWED = {
     "translates, or reads an answer in the user's language": {
         "cli/init/prompts.py:confirm": 1,
         "cli/init/settings_stage.py:_parse_yes_or_no": 1,
-        "services/history/rows.py:_summary": 1,
-        "services/history/translation.py:_matches": 1,
     },
 }
 
