@@ -7,7 +7,7 @@ from typing import Any
 
 from bot.actions import load_actions
 from bot.actions.certs import backup
-from bot.cluster.certs.facts import CA, CUSTOM, NODE, CertificateTexts
+from bot.cluster.certs.facts import CA, CUSTOM, NODE, Certificates, CertificateTexts
 from bot.core.action import CodeBlock, CommandResult, NoArgs, PerNode, Severity
 from bot.core.i18n import verbatim
 from bot.core.names import NodeName
@@ -48,11 +48,10 @@ def test_file_without_certificate_is_not_exported() -> None:
     assert CertificateTexts.parse(CommandResult(A, 0, "==> /etc/pve/local/pve-ssl.pem <==\nnone\n")).by_file == {}
 
 
-def test_backup_reads_no_keys_and_writes_nothing() -> None:
-    asked = {CertificateTexts.ARGV}
-    assert {hint.ARGV for hint in (CertificateTexts,)} == asked
+def test_backup_fetches_no_keys_and_writes_nothing() -> None:
+    """test_certificates_script.py shows that this script prints no key."""
+    assert CertificateTexts.ARGV == Certificates.ARGV
     assert VERB.change is None
-    assert not any(".key" in word or "priv" in word for argv in asked for word in argv)
 
 
 def test_key_backup_is_shown_as_manual_commands() -> None:

@@ -43,5 +43,5 @@ def recheck(site, asked, **options):
 def attach(site, node, vmid, drive):
     """Add a drive to a VM, in what the bot reads of its node's configurations."""
     line = f"/etc/pve/nodes/{node}/qemu-server/{vmid}.conf:scsi5: {drive}\n"
-    earlier = site.answers.get((node, "hugepages"), str)
-    site.answers[node, "hugepages"] = lambda text: line + earlier(text)
+    earlier = site.answers.get((node, "memory|hugepages"), str)
+    site.answers[node, "memory|hugepages"] = lambda text: line + earlier(text)

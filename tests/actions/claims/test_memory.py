@@ -67,7 +67,7 @@ def test_unread_memory_holds_the_node(row):
     site = healthy_site()
     migration = claims_of(site, MIGRATION)
     publish(site, {row: {"maxmem": 0}})
-    site.answers[SECOND, "hugepages"] = lambda text: text.replace("121.conf:memory", "121.conf:name")
+    site.answers[SECOND, "memory|hugepages"] = lambda text: text.replace("121.conf:memory", "121.conf:name")
     start = claims_of(site, START)
     assert conflicts(migration, start)
     assert conflicts(start, migration)
@@ -76,7 +76,7 @@ def test_unread_memory_holds_the_node(row):
 def test_pending_changes_make_the_size_of_a_start_unknown():
     site = healthy_site()
     pending = f"/etc/pve/nodes/{SECOND}/qemu-server/121.conf:[PENDING]\n"
-    site.answers[SECOND, "hugepages"] = lambda text: text + pending
+    site.answers[SECOND, "memory|hugepages"] = lambda text: text + pending
     assert conflicts(claims_of(site, MIGRATION), claims_of(site, START))
 
 

@@ -164,7 +164,7 @@ def test_guests_with_similar_drives(drive, verdict):
 
 def test_unread_configurations_widen_claims_to_the_guests_of_the_node():
     site = healthy_site()
-    site.answers[SECOND, "hugepages"] = "garbage"
+    site.answers[SECOND, "memory|hugepages"] = "garbage"
     assert claims_of(site, "guest shutdown 120").guests == {"120", "121"}
 
 
