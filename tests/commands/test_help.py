@@ -82,7 +82,8 @@ def test_action_help_leads_with_examples_that_parse(name: str) -> None:
 
 @pytest.mark.parametrize("declared", [(), ("kernel pve01",)])
 def test_third_party_action_has_examples(declared) -> None:
-    action = replace(ACTIONS["nodes"], name="kernel", examples=declared)
+    subcommands = tuple(replace(subcommand, examples=()) for subcommand in ACTIONS["nodes"].subcommands)
+    action = replace(ACTIONS["nodes"], name="kernel", examples=declared, subcommands=subcommands)
     assert help_report({"kernel": action}, "kernel").data["examples"] == [*(declared or ["kernel nodes"])]
 
 

@@ -73,7 +73,8 @@ def watch(case, changes=None):
 
 
 def test_every_topic_has_a_check_facts_and_a_name():
-    assert {*registry.topics_of(registry.CHECKS)} == registry.reads_of(registry.CHECKS, FactsWithBackups()).keys()
+    facts = FactCollector(HealthyNodes()).gather(FactsWithBackups, quick_followups)
+    assert {*registry.topics_of(registry.CHECKS)} == registry.reads_of(registry.CHECKS, facts).keys()
     assert {*registry.topics_of(registry.CHECKS)} == TOPICS.keys()
     assert len({check.name for check in registry.CHECKS}) == len(registry.CHECKS)
 
