@@ -11,8 +11,6 @@ from dataclasses import dataclass, replace
 from functools import partial
 
 from bot.approvals.requirements import ApprovalRequirements
-from bot.cluster.health.headlines import lead_with_cause
-from bot.cluster.health.reads import blame_reader
 from bot.commands import policy
 from bot.commands.cluster import Cluster
 from bot.commands.cluster_choice import ClusterChooser
@@ -28,6 +26,7 @@ from bot.commands.replies.advisor import Advisor
 from bot.commands.replies.approval_summary import ClusterPolicy
 from bot.commands.replies.everyday_help import everyday_help
 from bot.commands.replies.help import help_report
+from bot.commands.replies.outdated_reader import blame_reader
 from bot.commands.replies.recent_evidence import with_evidence
 from bot.commands.replies.run_reporter import LocalExecutor, RunReporter
 from bot.commands.replies.suggestions import add_suggestions
@@ -37,13 +36,13 @@ from bot.commands.rollout.window import is_rollout, pin_window, pinned_line
 from bot.commands.syntax import link_owner, parser
 from bot.commands.syntax.parser import Command
 from bot.commands.syntax.resolver import UnresolvedNodeError, resolve
-from bot.core.action import Action, NodeUnreachableError, Report, Severity
+from bot.core.action import Action, NodeUnreachableError, Report
 from bot.core.enrollment import enroll_new_host
 from bot.core.i18n import Text, UserError, join_texts
 from bot.core.identity import MembershipStatus, User
 from bot.core.introspect import field_types
 from bot.core.menus import Menu, MenuSpec
-from bot.core.names import ClusterName, NodeName
+from bot.core.names import ClusterName
 from bot.core.plan import Plan
 from bot.core.secure_setup import SecureSetup
 from bot.core.supplied_facts import RequestOrigin
@@ -250,8 +249,7 @@ class CommandProcessor:
             response = self._respond(response, command, observation)
         except UserError as refused:
             response = _refuse(response, refused)
-        if response.report and collector.reader_errors:
-            response = replace(response, report=_with_reader_errors(response.report, collector.reader_errors))
+        response = blame_reader(response, collector.reader_errors)
         return replace(response, outputs=tuple(collector.seen))
 
     def _respond(self, response: Response, command: Command, observation: Observation) -> Response:
@@ -396,11 +394,3 @@ def _reads_facts(command: Command) -> bool:
 
 def _refuse(response: Response, refused: UserError) -> Response:
     return replace(response, refusal=refused.text, unknown=isinstance(refused, NodeUnreachableError))
-
-
-def _with_reader_errors(report: Report, errors: Mapping[NodeName, Text]) -> Report:
-    """Keep a report from being OK, whether or not its action shows the reads that failed."""
-    report = replace(report, findings=blame_reader(report.findings, errors))
-    if report.level in {Severity.GOOD, Severity.NOTE}:
-        return lead_with_cause(replace(report, level=Severity.UNKNOWN))
-    return report

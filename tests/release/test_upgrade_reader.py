@@ -1,23 +1,30 @@
 """The reader of 0.10.0 leaves checks open, says how to update it, and suggests no fault of the cluster."""
 
+import re
 from pathlib import Path
 
 import pytest
 
 from bot.actions import load_actions
+from bot.actions.tasks import dismiss
+from bot.actions.tasks.facts import Facts as TaskFacts
 from bot.app.factories.base import node_reader
 from bot.cli.check import check_reads
 from bot.commands.reads.gather import FactCollector
 from bot.commands.reads.node_reads import list_node_reads
 from bot.connectors.ssh.login import Login
 from bot.connectors.ssh.reader import sudoers_rule
-from bot.core.action import RemoteCommand, Severity
+from bot.core.action import NodeUnreachableError, RemoteCommand, Severity
+from bot.core.silence import is_reader_error
 from bot.demo.cluster.model.defects import NONE
-from bot.demo.cluster.model.state import ClusterState, Layout
-from bot.demo.cluster.simulated import SimulatedCluster
+from bot.demo.cluster.model.state import QNETD, ClusterState, Layout
+from bot.demo.cluster.simulated import SimulatedCluster, pve_prod
 from bot.services.monitoring import snapshot
 from tests.release.installed_reader import INSTALLED, NodesWithReader
+from tests.slack.demo_plans import SCENARIOS, demo_request, set_up
+from tests.support.help_examples import unlisted_examples
 from tests.support.in_process import run
+from tests.support.simulated_nodes import SimulatedNodes
 
 OUTDATED = "node.reader-outdated"
 FAULTS = {Severity.WARNING, Severity.BAD}
@@ -34,6 +41,10 @@ READS = [
     "corosync",
     "qdevice",
 ]
+EXAMPLE_READS = [line for line, command in unlisted_examples([]).items() if not command.verb.change]
+EVERY_READ = sorted({*READS, *(line for line in EXAMPLE_READS if "--cluster" not in line)})
+EVERY_CHANGE = [scenario for scenario in SCENARIOS if not scenario[0].startswith("32")]
+SILENCE = re.compile(r"respon[ds]|unreachable", re.IGNORECASE)
 
 
 @pytest.fixture
@@ -77,6 +88,65 @@ def test_dry_run_is_refused_only_for_the_reader_until_the_update(nodes, line):
     assert blockers(run(nodes, f"{line} --dry-run")) == [OUTDATED]
     update_reader(nodes)
     assert not run(nodes, f"{line} --dry-run").refused
+
+
+def assert_names_the_update(result):
+    assert "pve-cluster-bot init root@" in result.text
+
+
+@pytest.mark.parametrize("outdated", [None, "pve02"], ids=["all", "one"])
+@pytest.mark.parametrize("line", EVERY_READ)
+def test_read_gives_no_false_cause(line, outdated):
+    cluster = SimulatedCluster(pve_prod(ceph=True), defects=NONE)
+    cluster.power("pve04", "on")
+    nodes = NodesWithReader(cluster, only=outdated)
+    before, after = run(nodes, line), run(SimulatedNodes(cluster), line)
+
+    assert set(faults(before)) <= set(faults(after))
+    assert [shown for shown in before.text.splitlines() if SILENCE.search(shown) and shown not in after.text] == []
+    if nodes.has_refused and (before.report or before.text != after.text):
+        assert_names_the_update(before)
+    if before.report and before.report.level in FAULTS:
+        assert after.report.level in FAULTS
+
+
+@pytest.mark.parametrize("scenario", EVERY_CHANGE, ids=lambda scenario: f"{scenario[0]}: {scenario[-1][:40]}")
+def test_dry_run_gives_no_false_cause(scenario):
+    cluster, line, bmcs = set_up(scenario)
+    layout = cluster.situation.layout
+    nodes = NodesWithReader(cluster)
+    result = run(
+        nodes,
+        f"{line} --dry-run",
+        name=layout.cluster,
+        secrets=dict.fromkeys(("acme.cloudflare", "root_password"), "env:SECRET"),
+        beside=(QNETD,) if layout.has_qdevice else (),
+        bmcs=bmcs,
+    )
+
+    assert set(faults(result)) <= {OUTDATED, *faults(demo_request(scenario).plan)}
+    if nodes.has_refused:
+        assert_names_the_update(result)
+    if result.answer.blocked:
+        assert result.report.data == {"refused": [result.finding(OUTDATED).text.render("en")]}
+
+
+def test_real_fault_stays_beside_the_reader(nodes):
+    nodes.cluster.power("pve03", "off")
+    before = run(nodes, "status")
+    assert OUTDATED in before.codes
+
+    update_reader(nodes)
+    after = run(nodes, "status")
+    assert before.report.level in FAULTS
+    assert (before.report.level, faults(before)) == (after.report.level, faults(after))
+
+
+def test_dismissal_blames_the_reader(nodes):
+    facts = FactCollector(nodes).gather(TaskFacts)
+    with pytest.raises(NodeUnreachableError) as refused:
+        dismiss.select_failures(dismiss.Args(("all",)), facts)
+    assert is_reader_error(refused.value.text)
 
 
 def test_watch_alerts_only_on_the_reader(nodes):

@@ -169,6 +169,11 @@ SCENARIOS += [("prod", ON, line) for line in unlisted_changes(scenario[-1] for s
 
 @cache
 def demo_request(scenario: tuple[str, ...]) -> Request:
+    return _request(*set_up(scenario))
+
+
+def set_up(scenario: tuple[str, ...]) -> tuple[SimulatedCluster, str, FakeBmcs | None]:
+    """Return the cluster after the scenario's earlier events, the line to request, and the BMCs."""
     name, *earlier, line = scenario
     cluster = SimulatedCluster(STATES[name], defects=DEMO if name in {"prod", "ceph"} else NONE)
     cluster.bot_key, cluster.host_keys = KEY, dict.fromkeys(cluster.hosts, KEY)
@@ -178,7 +183,7 @@ def demo_request(scenario: tuple[str, ...]) -> Request:
         opened = _process(cluster, line).report.data
         edited = opened["text"].replace("totem {", "totem {\n  token: 5000")
         line = shlex.join(["corosync", "replace", PackedConf.pack(edited), "--since", opened["since"]])
-    return _request(cluster, line, FakeBmcs(BMCS[name]) if name in BMCS else None)
+    return cluster, line, FakeBmcs(BMCS[name]) if name in BMCS else None
 
 
 def _apply(cluster: SimulatedCluster, line: str) -> None:

@@ -10,6 +10,7 @@ from bot.cluster.parsing.results import no_answer_finding
 from bot.core.action import FollowupReads, NodeUnreachableError, Report
 from bot.core.i18n import Text, UserError
 from bot.core.names import truncate
+from bot.core.silence import is_reader_error
 
 _EVERYTHING = "all"
 _PERIOD = tasks.Args(days=tasks.Days("35"))  # as long as `backups` reports a failure
@@ -30,7 +31,8 @@ def followup_reads(_args: Args, facts: tasks.Facts) -> FollowupReads:
 def select_failures(args: Args, facts: tasks.Facts) -> list[Failure]:
     """Return the unresolved failures that the words name. Raise `UserError` if there is none."""
     if not facts.history.by_node:
-        raise NodeUnreachableError(no_answer_finding(*next(iter(facts.history.errors.items()))).text)
+        node, why = next(iter(facts.history.errors.items()))
+        raise NodeUnreachableError(why if is_reader_error(why) else no_answer_finding(node, why).text)
     words = {word.lower() for word in args.task} - {_EVERYTHING}
     guests = facts.guests.any.by_id if facts.guests.any else {}
     selected = []

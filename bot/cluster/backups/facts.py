@@ -173,5 +173,5 @@ def followup_facts(facts: BackupFacts) -> FollowupReads:
 
 
 INACTIVE = Text("the storage is not active")
-NO_NODE = Text("no node with this storage responds")
+NO_NODE = Text("no node with this storage could be read")
 NOT_LISTED = Text("the storage was not listed")

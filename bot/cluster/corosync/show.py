@@ -126,9 +126,9 @@ def _row(node: NodeName, facts: Facts) -> tuple[Cell, ...]:
     loaded = facts.loaded.by_node.get(node)
     return (
         node,
-        NO_ANSWER if shared is None else _copy_cell(shared.text),
-        NO_ANSWER if local is None else _copy_cell(local.text),
-        NO_ANSWER if loaded is None else NOT_RUNNING if loaded.version is None else str(loaded.version),
+        NOT_CHECKED if shared is None else _copy_cell(shared.text),
+        NOT_CHECKED if local is None else _copy_cell(local.text),
+        NOT_CHECKED if loaded is None else NOT_RUNNING if loaded.version is None else str(loaded.version),
     )
 
 
@@ -201,7 +201,7 @@ NODE = Text("Node")
 SHARED = verbatim("/etc/pve")
 LOCAL = verbatim("/etc/corosync")
 LOADED = Text("Loaded")
-NO_ANSWER = Text("no response")
+NOT_CHECKED = Text("not checked")
 NOT_RUNNING = Text("stopped")
 NONE = Text("none", context="feminine")
 FILE = Text("/etc/pve/corosync.conf on {nodes}")

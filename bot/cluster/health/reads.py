@@ -3,13 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import replace
 from typing import Any
 
 from bot.core.action import Finding, PerNode, Severity, Subject
 from bot.core.i18n import Text
 from bot.core.names import NodeName
-from bot.core.silence import is_reader_error
 
 Reads = Mapping[str, Sequence[PerNode[Any]]]
 """The facts that each topic needs, by its key."""
@@ -23,24 +21,6 @@ def reader_finding(errors: Mapping[NodeName, Text], checks: Text | None = None) 
     nodes = tuple(sorted(errors))
     text = NO_READER.format(nodes=", ".join(nodes), checks=checks or _SOME)
     return Finding(Severity.UNKNOWN, text, errors[nodes[0]], subject=Subject(nodes))
-
-
-def blame_reader(findings: Sequence[Finding], errors: Mapping[NodeName, Text]) -> tuple[Finding, ...]:
-    """Report the reader once, in place of the faults that only its refusals suggest, such as a silent node."""
-    symptoms = [finding for finding in findings if _is_symptom(finding)]
-    kept = [finding for finding in findings if finding not in symptoms]
-    cause = reader_finding(errors)
-    if any(symptom.blocks for symptom in symptoms):
-        return (replace(cause, level=Severity.BAD, blocks=True), *kept)
-    if any(finding.code == cause.code for finding in kept):
-        return tuple(kept)
-    return (*kept, cause)
-
-
-def _is_symptom(finding: Finding) -> bool:
-    is_fault = finding.level in {Severity.WARNING, Severity.BAD}
-    reasons = (value for value in finding.text.values.values() if isinstance(value, Text))
-    return is_fault and any(map(is_reader_error, reasons))
 
 
 NO_READER = Text(

@@ -162,9 +162,14 @@ def blocked_report(command: Command, found: tuple[Finding, ...]) -> Report:
     given = [getattr(command.args, word.name) for word in positionals(subcommand)]
     given += [flag.option for flag in options(subcommand) if flag.is_flag and getattr(command.args, flag.name)]
     what = " ".join([*named, *(word for value in given for word in argument_tokens(value))])
-    data: dict[str, Json] = {"refused": [f.text.render("en") for f in found if f.blocks]}
     kind = partial(DryRunReport, subject=what) if command.dry_run else Report
-    return kind(Severity.BAD, BLOCKED.format(action=what.removeprefix("run ")), findings=found, data=data)
+    return kind(
+        Severity.BAD, BLOCKED.format(action=what.removeprefix("run ")), findings=found, data=refusal_data(found)
+    )
+
+
+def refusal_data(found: tuple[Finding, ...]) -> dict[str, Json]:
+    return {"refused": [finding.text.render("en") for finding in found if finding.blocks]}
 
 
 def describe_policy_change(current: ApprovalRequirements | None) -> Text:
