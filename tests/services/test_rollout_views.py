@@ -107,7 +107,12 @@ def test_rest_keeps_the_deadline_and_leaves_out_a_node_finished_by_hand(site):
     report = report_of(site, id_)
     assert report.headline.values["done"] == 1
     assert site.run_to_end(site.approved("reboot pve02")).state is State.SUCCEEDED
-    rest, later = (site.get(site.submit(line)).plan.scope for line in report.commands)
+    scopes = []
+    for line in report.commands:
+        continuation = site.submit(line)
+        scopes.append(site.get(continuation).plan.scope)
+        site.act(InteractionType.DENY, continuation, reason="the next one would repeat it")
+    rest, later = scopes
     assert [work.node for work in rest.nodes] == [work.node for work in later.nodes] == ["pve03"]
     assert rest.until_us == site.get(id_).plan.scope.until_us < later.until_us
 

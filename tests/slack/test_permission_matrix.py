@@ -100,6 +100,9 @@ def _arrive(slack: SlackHarness, person: Person, channel: str) -> str:
 
 
 async def _again(slack: SlackHarness) -> None:
+    [approved] = slack.requests.find({State.APPROVED})
+    await slack.clicks(approved.requester.user, "cancel")  # otherwise the same command would only show it again
+    await slack.settle()
     await slack.asks(user="U0BOB")
 
 

@@ -287,7 +287,7 @@ class OutboxSender:
         if message.way == "message":
             answer = await self._post(message)
             posted: Json = {"channel": answer["channel"], "ts": answer["ts"]}
-            may_be_edited = "request" in message.names or REVISION_KEY in message.payload
+            may_be_edited = "request_id" in message.names or REVISION_KEY in message.payload
             return replace(message, payload={**message.payload, POSTED_KEY: posted}) if may_be_edited else message
         if message.way == "file":
             async with self._keep_leased(message):
