@@ -88,6 +88,7 @@ def _damaged_ha_copy(bed: Testbed) -> None:
 
     target = until(find_target, lambda: f"HA does not copy {writer}", _COPY_S)
     target.run(thin_pool.occupy_script(free_mib=4))
+    home.run(f"pvesm set {thin_pool.STORAGE} --delete bwlimit")  # HA relocates a container that does not start
     result = bed.team.await_result(line, card, "failed")
     assert not thin_pool.read_volumes(home, LOCAL_CT), "Proxmox VE has kept the original disk"
     assert f"guest {LOCAL_CT} may be damaged" in result.text, f"the result does not name the loss\n{result.text}"
@@ -95,7 +96,8 @@ def _damaged_ha_copy(bed: Testbed) -> None:
     target.run(thin_pool.FREE)
     _remove_container(bed, writer)
     home.run(f"ha-manager crm-command node-maintenance disable {home}")
-    target.run(f"systemctl reset-failed 'pve-container@{LOCAL_CT}*'")
+    for node in others:
+        node.run(f"systemctl reset-failed 'pve-container@{LOCAL_CT}*'")
 
 
 def _expect_halt(bed: Testbed, line: str) -> None:

@@ -95,6 +95,14 @@ def warn_of_damage(model: ClusterModel, vmid: int, node: NodeName) -> Iterator[F
             yield Finding(Severity.BAD, text, _RESTORE.format(vmid=vmid), subject=Subject((node,), (vmid,), id_))
 
 
+def warn_of_relocated_copy(model: ClusterModel, vmid: int, first: NodeName, node: NodeName) -> Iterator[Finding]:
+    """Warn of a guest that started on neither of two nodes. Leaving `first` has freed a pool that was full there."""
+    guest = model.guest(vmid)
+    if guest and transfer.unsafe_storages(model, guest):
+        text = _STARTS_NOWHERE.format(vmid=str(vmid), first=first, node=node).with_code(_MAY_BE_DAMAGED.code)
+        yield Finding(Severity.BAD, text, _FIND_CAUSE.format(vmid=vmid), subject=Subject((node,), (vmid,)))
+
+
 _IS_INTACT = Text("Check that the disks of {guests} did not fill a storage")
 _MAY_BE_DAMAGED = Text(
     "The disks of guest {vmid} may be damaged: {storage} on {node} is full, which an offline migration does not notice. "
@@ -104,3 +112,10 @@ _MAY_BE_DAMAGED = Text(
 _RESTORE = Text(
     "Free space in the pool. Then restore a backup, unless you can verify the guest's data: {suggestion}"
 ).suggest("backups {vmid}")
+_STARTS_NOWHERE = Text(
+    "The disks of guest {vmid} may be damaged: it did not start on {first} or on {node} after they were copied. "
+    "An offline migration does not notice a full thin pool, and Proxmox VE has deleted the originals"
+)
+_FIND_CAUSE = Text("Unless the log of its start shows another cause, restore a backup: {suggestion}").suggest(
+    "backups {vmid}"
+)

@@ -73,8 +73,13 @@ def _last_migration(histories: PerNode[TaskHistory], vmid: int) -> TaskEntry | N
 def _check_arrival(model: ClusterModel, histories: PerNode[TaskHistory], guest: Resource) -> Iterator[Finding]:
     migration = _last_migration(histories, guest.id)
     was_offline = guest.kind == LXC or not guest.is_running
-    if migration and migration.node != guest.node and was_offline:
-        yield from disk_copies.warn_of_damage(model, guest.id, guest.node)
+    if not migration or migration.node == guest.node or not was_offline:
+        return
+    damage = [*disk_copies.warn_of_damage(model, guest.id, guest.node)]
+    yield from damage
+    failed_on = _recent_failures(histories, guest.id, _STARTS)
+    if not damage and not guest.is_running and {migration.node, guest.node} <= failed_on.keys():
+        yield from disk_copies.warn_of_relocated_copy(model, guest.id, migration.node, guest.node)
 
 
 def _warn_of_leftovers(model: ClusterModel, histories: PerNode[TaskHistory], guest: Resource) -> Iterator[Finding]:
@@ -92,14 +97,20 @@ def failed_start(histories: PerNode[TaskHistory], vmid: int) -> Finding | None:
     return _recent_failure(histories, vmid, _STARTS)
 
 
-def _recent_failure(histories: PerNode[TaskHistory], vmid: int, types: Collection[str]) -> Finding | None:
-    """Quote the newest failure that no later attempt on the same node has made good."""
+def _recent_failures(histories: PerNode[TaskHistory], vmid: int, types: Collection[str]) -> dict[NodeName, TaskEntry]:
+    """Return each node's failure that no later attempt there has made good."""
     failures: dict[NodeName, TaskEntry] = {}
     for node, history in histories.by_node.items():
         attempts = (task for task in history.tasks if task.type in types and task.id == str(vmid))
         last = next((task for task in attempts if not task.is_running), None)
         if last and last.has_failed and history.asked_at_s - (last.ended_s or 0) <= _RECENT_S:
             failures[node] = last
+    return failures
+
+
+def _recent_failure(histories: PerNode[TaskHistory], vmid: int, types: Collection[str]) -> Finding | None:
+    """Quote the newest of `_recent_failures`."""
+    failures = _recent_failures(histories, vmid, types)
     if not failures:
         return None
     node = max(failures, key=lambda name: failures[name].started_s)
