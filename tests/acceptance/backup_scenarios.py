@@ -49,7 +49,9 @@ def _back_up_beside_another_change(bed: Testbed) -> None:
     with bed.team.running_change(f"guest backup {HA_VM} --storage {BACKUP_STORAGE}"):
         node.wait_for(is_locked)
         bed.team.change(f"guest snapshot {PLAIN_VM} beside-backup")
-        bed.team.expect_refusal(f"guest shutdown {HA_VM} --force", "backup")
+        findings = bed.team.read_report("guest", "shutdown", str(HA_VM), "--force", "--dry-run")["findings"]
+        codes = [finding["code"] for finding in findings]
+        assert "guest.force-awaits-backup" in codes, f"a forced stop would not wait for the backup: {codes}"
         assert node.run(f"! {is_locked} || echo locked"), "the backup ended before the other change"
 
 
