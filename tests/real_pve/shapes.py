@@ -13,9 +13,9 @@ from bot.cluster.ha.status import Ha, Lrms
 from bot.cluster.pve.guests.counts import Guests
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.migration import MoveConditions
-from bot.cluster.pve.resources import Resources
 from bot.core.action import CommandResult, RemoteCommand
 from bot.core.names import NodeName
+from tests.real_pve.old_commands import current_command
 from tests.real_pve.replay import STATES, records
 
 NODE = NodeName("pve01")
@@ -62,7 +62,8 @@ def _ha_status(text):
 READS = {
     "members": (Members.ARGV, _json),
     "guests": (Guests.ARGV, _vmlist_and_rrd),
-    "resources": (Resources.ARGV, _resources),
+    # The bot's script prints only some of these keys, and falls back to this call.
+    "resources": (("pvesh", "get", "/cluster/resources", "--output-format", "json"), _resources),
     "migrate": (MoveConditions.argv(NODE), _preconditions),
     "manager_status": (Ha.ARGV, _json),
     "lrm_status": (Lrms.ARGV, _embedded_json(r"lrm_status:(.*)")),
@@ -88,6 +89,7 @@ def _objects(value, path):
 @cache
 def _recorded(read):
     argv, decode = READS[read]
+    argv = current_command(argv)  # as in `records`
     by_path = defaultdict(list)
     for state in STATES:
         for record in records(state):
