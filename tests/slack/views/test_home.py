@@ -23,7 +23,7 @@ from bot.core.times.parsing import Calendar
 from bot.demo.slack.kit.lint import lint_blocks
 from bot.demo.slack.server import LocalSlack
 from bot.ledger.query import Scope
-from bot.services.monitoring.snapshot import STATUS, HealthSnapshot, Verdict
+from bot.services.monitoring.snapshot import STATUS, HealthSnapshot, Verdict, decode_snapshot, encode_snapshot
 from bot.slack.outbound.card_sync import RECHECK_US
 from bot.slack.views.home import render_home
 from bot.slack.views.home_data import ClusterOverview, HomeData
@@ -143,7 +143,8 @@ async def test_non_member_sees_only_refusal_reason(app_home: HomeHarness, user: 
     ],
 )
 def test_hosts_that_stand_alone_have_the_wizard(asks: set[str], buttons: int, verdict: Text, are_alone: int) -> None:
-    health = HealthSnapshot(1, {STATUS: Verdict(Severity.NOTE, verdict)})
+    stored = encode_snapshot(HealthSnapshot(1, {STATUS: Verdict(Severity.NOTE, verdict)}))
+    health = decode_snapshot(stored)
     load_home = HomeData(healths=(ClusterOverview(ClusterName("pve-new"), frozenset(asks), health, None),))
     drawn = str(render_home(load_home, Calendar.at(NOON_US, UTC), "en")["blocks"])
     assert drawn.count("'value': 'wizard --cluster pve-new'") == buttons * are_alone
