@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from enum import Enum
 
 from bot.cluster.pve.guests.index import GuestEntry
@@ -119,6 +119,17 @@ class Work:
         """The guest changes that hold their claims, beside which an emergency runs."""
         holding = (run for run in self.runs if not run.has_ended and not run.is_background)
         return [(run, run.claims) for run in holding if run.claims and run.claims.is_shared]
+
+    def after_end_of(self, request: str) -> Work:
+        """Return the work as it will be once that run is recorded as ended. It keeps no lock of an unfinished step."""
+        runs = []
+        for run in self.runs:
+            if run.request == request:
+                finished = tuple(guest for guest in run.guests if guest.ended_us is not None)
+                runs.append(replace(run, has_ended=True, guests=finished))
+            else:
+                runs.append(run)
+        return replace(self, runs=tuple(runs))
 
     def runs_on(self, node: str) -> list[Run]:
         """Return the unfinished runs that have begun on the node."""

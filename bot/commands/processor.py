@@ -24,6 +24,7 @@ from bot.commands.reads.collectors import CollectorFactory, Observation, gather_
 from bot.commands.reads.gather import FactCollector
 from bot.commands.replies.advisor import Advisor
 from bot.commands.replies.approval_summary import ClusterPolicy
+from bot.commands.replies.button_check import FOR_LATER
 from bot.commands.replies.everyday_help import everyday_help
 from bot.commands.replies.help import help_report
 from bot.commands.replies.outdated_reader import blame_reader
@@ -331,12 +332,21 @@ class CommandProcessor:
         facts = collector.gather(begun.verb.facts, partial(spec.followup_reads, begun.args))
         return spec.build(begun.args, facts)
 
-    def without_refused_buttons(self, report: Report, cluster_name: str, unchecked: Collection[str] = ()) -> Report:
-        """Check the report's buttons, except those of the `unchecked` actions. This is too slow for every `status`."""
+    def without_refused_buttons(self, report: Report, cluster_name: str) -> Report:
+        """Check the report's buttons. This is too slow for every `status`."""
         cluster = self.clusters.get(ClusterName(cluster_name))
         if cluster is None:
             return report
-        return self._advisor(cluster).without_refused_buttons(report, unchecked)
+        return self._advisor(cluster).without_refused_buttons(report, unchecked=())
+
+    def without_refused_result_buttons(self, report: Report, cluster_name: str, request_id: str) -> Report:
+        """Check the buttons of a run's result. They are pressed after its end, which may not be stored yet."""
+        cluster = self.clusters.get(ClusterName(cluster_name))
+        if cluster is None:
+            return report
+        load_work = cluster.load_work
+        afterwards = replace(cluster, load_work=lambda read_us: load_work(read_us).after_end_of(request_id))
+        return self._advisor(afterwards).without_refused_buttons(report, FOR_LATER)
 
     # The current policy for a stored plan
 

@@ -10,7 +10,6 @@ from bot.actions.guest.backup.scripts import START as START_BACKUP
 from bot.cluster.backups.running import TASKS_KEY, find_upid, follows_task
 from bot.cluster.pve.combined_reads import ask_combined
 from bot.commands.plans.planner import stale_reason
-from bot.commands.replies.button_check import FOR_LATER
 from bot.core.action import Severity
 from bot.demo.cluster import guard, probes
 from tests.actions.patch_day.harness import PatchDay
@@ -80,7 +79,7 @@ class _Run:
         self._phase = "result"
         report = processor.reporter.final_report(plan, rechecked.facts)
         assert report.level is Severity.GOOD, f"the runner would read the result of `{line}` again: {report}"
-        processor.without_refused_buttons(report, cluster.name, FOR_LATER)
+        processor.without_refused_result_buttons(report, cluster.name, request_id="")
         return self._rounds
 
     def _run_step(self, number, step):

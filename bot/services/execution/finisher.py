@@ -11,7 +11,6 @@ from bot.approvals import outcomes
 from bot.approvals.repository import RequestRepository
 from bot.approvals.request import NEVER_RAN, Progress, Request, State, Transition, Trigger
 from bot.commands.processor import CommandProcessor
-from bot.commands.replies.button_check import FOR_LATER
 from bot.core.action import Report, Severity
 from bot.core.i18n import Text, UserError
 from bot.core.plan import Plan
@@ -140,7 +139,7 @@ class Finisher:
             return report
 
     def _drop_refused_buttons(self, request: Request, report: Report) -> Report:
-        check = partial(self.processor.without_refused_buttons, report, request.cluster, FOR_LATER)
+        check = partial(self.processor.without_refused_result_buttons, report, request.cluster, request.id)
         return refine_or_keep(check, report)
 
     def _read(self, request: Request, read: Callable[[], T]) -> T:
