@@ -29,12 +29,16 @@ PLAIN = ClusterState(Layout(nodes=NODES, has_qdevice=False))
 PROBES_PER_WAIT = 2
 
 
+def _host(node):
+    return Host(f"root@{node}:22", "SHA256:key")
+
+
 class PatchDay:
     """A cluster whose commands take no time. `output` is that of the latest step."""
 
     def __init__(self, state=PLAIN):
         self.cluster = SimulatedCluster(state, defects=NONE, pace=0)
-        executor = SimpleNamespace(host=lambda node: Host(f"root@{node}:22", "SHA256:key"))
+        executor = SimpleNamespace(host=_host, trusted_host=_host)
         cluster = replace(SimulatedNodes(self.cluster).as_cluster(), executor=executor)
         self.processor = make_processor({cluster.name: cluster}, load_actions(), OPT_IN_RULES)
         self.output = ""

@@ -23,7 +23,7 @@ from bot.core.times.parsing import Calendar
 from bot.demo.slack.kit.lint import lint_blocks
 from bot.demo.slack.server import LocalSlack
 from bot.ledger.query import Scope
-from bot.services.monitoring.snapshot import STATUS, HealthSnapshot, Verdict, decode_snapshot, encode_snapshot
+from bot.services.monitoring.snapshot import STATUS, HealthSnapshot, Verdict, decode_snapshot
 from bot.slack.outbound.card_sync import RECHECK_US
 from bot.slack.views.home import render_home
 from bot.slack.views.home_data import ClusterOverview, HomeData
@@ -138,12 +138,12 @@ async def test_non_member_sees_only_refusal_reason(app_home: HomeHarness, user: 
     [
         (STANDALONE, 1),
         (verbatim("reworded").with_code("status.standalone"), 1),
-        (verbatim("Not in a cluster: the nodes that answered stand alone"), 1),
+        (Text("Not in a cluster: the nodes that answered stand alone"), 1),
         (verbatim("4 of 5 votes"), 0),
     ],
 )
 def test_hosts_that_stand_alone_have_the_wizard(asks: set[str], buttons: int, verdict: Text, are_alone: int) -> None:
-    stored = encode_snapshot(HealthSnapshot(1, {STATUS: Verdict(Severity.NOTE, verdict)}))
+    stored = HealthSnapshot(1, {STATUS: Verdict(Severity.NOTE, verdict)}).text
     health = decode_snapshot(stored)
     load_home = HomeData(healths=(ClusterOverview(ClusterName("pve-new"), frozenset(asks), health, None),))
     drawn = str(render_home(load_home, Calendar.at(NOON_US, UTC), "en")["blocks"])
