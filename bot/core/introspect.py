@@ -4,17 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from dataclasses import Field, fields
+from functools import cache
 from typing import Any, TypeVar, cast, get_type_hints
 
 _T = TypeVar("_T")
-_FIELD_TYPES: dict[type, Mapping[str, Any]] = {}
+_cached_hints = cache(get_type_hints)  # as a decorator, mypy rejects `type[Self]` as unhashable
 
 
 def field_types(kind: type) -> Mapping[str, Any]:
     """Return a class's type hints by field name. Cached, because string annotations are compiled on every lookup."""
-    if kind not in _FIELD_TYPES:
-        _FIELD_TYPES[kind] = get_type_hints(kind)
-    return _FIELD_TYPES[kind]
+    return _cached_hints(kind)
 
 
 def format_command(action: str, args: Any) -> str:
