@@ -4,6 +4,7 @@ import pytest
 
 from bot.approvals.request import State
 from bot.cluster.placement.risks import RUNS_DISABLED_JOB
+from bot.commands.replies.button_check import ButtonCheck
 from bot.core.action import Severity
 from tests.drills.drill import play
 from tests.drills.test_open_measures import go_on
@@ -428,10 +429,23 @@ def test_boot_is_unchecked_beside_a_hidden_side_with_lowered_votes():
     assert "power.boot-unchecked" in blockers(drill)
 
 
-def test_the_report_after_a_stop_has_no_button_that_would_be_refused():
+RECOVERY = "die pve02; type recover pve02 --disable-replication; approve; wait 180"
+
+
+def test_the_report_after_a_stop_leaves_its_guest_to_the_recovery():
     """The recovery stops the shutdown, and quorum is lost before the shutdown's report."""
     shutdown = "type guest shutdown 200 --timeout 1200; approve; hold"
-    recovery = "die pve02; type recover pve02 --disable-replication; approve; wait 180; run 2 unplug pve02 qnetd"
-    drill = play(f"3 qdevice replication; {shutdown}; {recovery}; wait 5")
-    assert "was running before the request and is now stopped" in drill.shown
-    assert "guest start 200" not in drill.fresh
+    drill = play(f"3 qdevice replication; {shutdown}; {RECOVERY}; run 2 unplug pve02 qnetd; wait 5")
+    assert "VM 200 guest200 is stopped on pve01" in drill.shown
+    assert "was then affected by request" in drill.shown
+    assert "guest start 200" not in drill.shown
+
+
+@pytest.mark.parametrize("is_refused", [False, True])
+def test_the_report_after_a_stop_has_no_button_that_would_be_refused(monkeypatch, is_refused):
+    rest = "guest shutdown 100"
+    monkeypatch.setattr(ButtonCheck, "passes", lambda _self, line, **_: not (is_refused and line.startswith(rest)))
+    shutdown = "type guest shutdown 200,100 --timeout 1200; approve; hold"
+    drill = play(f"3 qdevice replication; {shutdown}; {RECOVERY}; run; wait 5")
+    assert rest in drill.shown
+    assert (f'"value": "{rest}' not in drill.shown) == is_refused
