@@ -79,7 +79,7 @@ def _check_arrival(model: ClusterModel, histories: PerNode[TaskHistory], guest: 
     yield from damage
     failed_on = _recent_failures(histories, guest.id, _STARTS)
     if not damage and not guest.is_running and {migration.node, guest.node} <= failed_on.keys():
-        yield from disk_copies.warn_of_relocated_copy(model, guest.id, migration.node, guest.node)
+        yield from disk_copies.warn_of_relocated_copy(model, guest.id, NodeName(migration.node), guest.node)
 
 
 def _warn_of_leftovers(model: ClusterModel, histories: PerNode[TaskHistory], guest: Resource) -> Iterator[Finding]:
