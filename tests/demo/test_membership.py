@@ -160,7 +160,8 @@ def test_state_from_earlier_version_is_loaded(tmp_path: Path) -> None:
 
 
 def test_all_mutable_state_is_persisted() -> None:
-    assert {*SAVED_FIELDS, "layout"} == {one.name for one in fields(ClusterState)}
+    """A running task ends with the demo's process. If it were saved, it would be listed for ever."""
+    assert {*SAVED_FIELDS, "layout", "guest_tasks"} == {one.name for one in fields(ClusterState)}
 
 
 def test_a_step_that_only_checks_preconditions_succeeds(hosts: Hosts) -> None:
