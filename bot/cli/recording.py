@@ -21,9 +21,8 @@ from pathlib import Path
 from typing import TextIO
 
 from bot.actions import load_actions
-from bot.cli.config_filters import numbered_placeholders
-from bot.cli.recorded_reads import reduce_output
 from bot.cluster.corosync.conf_test import Candidate
+from bot.cluster.parsing.filters import numbered_placeholders, reduce_output
 from bot.cluster.pve.api_status import ApiStatus
 from bot.commands.cluster import Cluster
 from bot.commands.cluster_access import ApiReader, SlowReader

@@ -8,10 +8,9 @@ import pytest
 
 from bot.app.factories import base, database
 from bot.cli.check.bmcs import check_bmcs
-from bot.cli.config_filters import numbered_placeholders
 from bot.cli.init import config_file, files
-from bot.cli.recorded_reads import FILTERS
 from bot.cluster.host.dmi import Dmi
+from bot.cluster.parsing.filters import numbered_placeholders, reduce_output
 from bot.config.loader import ConfigError, load, resolve_secret, secret_references
 from bot.core.action import ParseError
 from bot.core.events import EventType
@@ -223,7 +222,7 @@ def test_recorded_identity_is_parsed_and_hidden_in_bug_reports():
     assert Dmi.parse(recorded(Dmi, "unset")).id.identities == ()
     with pytest.raises(ParseError, match="Permission denied"):
         Dmi.parse(recorded(Dmi, "unprivileged"))
-    assert FILTERS["Dmi"](output.stdout, numbered_placeholders()) == "uuid=hidden1\nserial=hidden2\n"
+    assert reduce_output(Dmi, output.stdout, numbered_placeholders()) == "uuid=hidden1\nserial=hidden2\n"
 
 
 def test_commands_share_the_pause_after_refused_logins_until_bmc_add(add, bmcs, tmp_path):

@@ -6,11 +6,10 @@ from dataclasses import replace
 
 import pytest
 
-from bot.cli.config_filters import numbered_placeholders
-from bot.cli.recorded_reads import FILTERS
-from bot.cluster.conf.files import SharedConf
+from bot.cluster.conf.files import LocalConf, SharedConf
 from bot.cluster.conf.packed import PackedConf
 from bot.cluster.host.temporary_login import BriefLogins
+from bot.cluster.parsing.filters import declared_filter, numbered_placeholders, reduce_output
 from bot.cluster.pve.guests.config import GuestFile
 from bot.cluster.pve.guests.needs import GuestConfigs
 from bot.cluster.pve.migration import MoveConditions
@@ -51,12 +50,13 @@ def test_every_read_declares_its_masks():
 
 
 def test_every_filter_is_tested_with_markers():
-    assert FILTERS.keys() == PLANTERS.keys()
+    filtered = {name for name, fact in all_facts().items() if declared_filter(fact)}
+    assert filtered == PLANTERS.keys() - {"Journal"}  # its masks suffice
 
 
 def test_facts_that_share_a_command_are_masked_alike():
     for read in list_node_reads(ACTIONS):
-        assert len({(declared_masks(fact), FILTERS.get(fact.__name__)) for fact in read.facts}) == 1, read.facts
+        assert len({(declared_masks(fact), declared_filter(fact)) for fact in read.facts}) == 1, read.facts
 
 
 @pytest.mark.parametrize("name", PLANTERS)
@@ -67,7 +67,7 @@ def test_no_marker_survives_and_the_fact_stays_the_same(cluster, name):
     output = CommandResult("new01", 0, cluster.run("new01", argv).stdout if fact is not MoveConditions else "")
     for seed in range(3):
         planted = plant(name, output, seed)
-        recorded = replace(planted, stdout=FILTERS[name](planted.stdout, numbered_placeholders()))
+        recorded = replace(planted, stdout=reduce_output(fact, planted.stdout, numbered_placeholders()))
         assert MARKER.search(planted.stdout)
         assert not MARKER.search(recorded.stdout), recorded.stdout
         used = USED_PART.get(name, lambda parsed: parsed)
@@ -78,7 +78,7 @@ def test_no_marker_survives_and_the_fact_stays_the_same(cluster, name):
 def test_real_output_gives_the_same_fact(name):
     fact, used = all_facts()[name], USED_PART.get(name, lambda parsed: parsed)
     output = EVIDENCE[name].output(fact)
-    recorded = replace(output, stdout=FILTERS[name](output.stdout, numbered_placeholders()))
+    recorded = replace(output, stdout=reduce_output(fact, output.stdout, numbered_placeholders()))
     assert used(fact.parse(recorded)) == used(fact.parse(output))
 
 
@@ -124,5 +124,5 @@ def test_file_given_as_an_argument_is_not_recorded(tmp_path, cluster):
 
 def test_copies_that_differ_only_in_a_hidden_value_still_differ():
     hide = numbered_placeholders()
-    first, second, third = (FILTERS["LocalConf"](f"totem {{\n key: {key}\n}}\n", hide) for key in "aba")
+    first, second, third = (reduce_output(LocalConf, f"totem {{\n key: {key}\n}}\n", hide) for key in "aba")
     assert first == third != second

@@ -5,7 +5,9 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
+from bot.cluster.parsing import filters
 from bot.cluster.pve.guests.needs import NODES_DIR, holds_data, is_excluded_from_backups, require_grep_output
+from bot.cluster.pve.guests.recorded import GUEST_FILES
 from bot.cluster.pve.vzdump_jobs import CRON_FILE, JOBS_FILE, USERS_FILE
 from bot.core.action import CommandResult, ParseError
 from bot.core.masks import NO_SECRETS, Masks
@@ -29,6 +31,7 @@ class BackupOptions:
     ARGV: ClassVar[tuple[str, ...]] = ("grep", "-rE", "--include=*.conf", _PATTERN, NODES_DIR)
     MAX_BYTES: ClassVar[int] = 16 << 20
     MASKS: ClassVar[Masks] = NO_SECRETS
+    RECORDED: ClassVar[filters.Filter] = GUEST_FILES
 
     excluded_disks: Mapping[int, tuple[str, ...]] = field(default_factory=dict)
     created_s: Mapping[int, int] = field(default_factory=dict)

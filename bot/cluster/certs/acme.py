@@ -6,6 +6,7 @@ from dataclasses import dataclass, field
 from hashlib import sha256
 from typing import ClassVar, Self
 
+from bot.cluster.parsing import filters
 from bot.cluster.parsing.masks import COMMENT_LINE, values_except
 from bot.cluster.parsing.property_string import parse_properties
 from bot.core.action import CommandResult, ParseError
@@ -62,6 +63,7 @@ class AcmePlugins:
     # Omit the `data` lines, which hold provider tokens. Matching the indent spares a plugin named "data".
     ARGV: ClassVar[tuple[str, ...]] = ("grep", "-v", "-E", "^[[:space:]]+data[[:space:]]", _PLUGINS_PATH)
     MASKS: ClassVar[Masks] = Masks(hidden=(COMMENT_LINE, values_except("api")))
+    RECORDED: ClassVar[filters.Filter] = filters.sections(filters.whole("api"))
 
     api_of: Mapping[str, str]
 
@@ -97,6 +99,9 @@ class NodeAcme:
 
     ARGV: ClassVar[tuple[str, ...]] = ("cat", CONFIG)
     MASKS: ClassVar[Masks] = Masks(hidden=(COMMENT_LINE, r"^(?!acme(?:domain\d+)?:)[\w-]+:[ \t]*+\K.+"))
+    RECORDED: ClassVar[filters.Filter] = filters.each_line(
+        filters.setting({"acme": ("", "account", "domains"), "acmedomain#": ("", "alias", "domain", "plugin")})
+    )
 
     account: str
     plugin_of: Mapping[str, str]

@@ -8,6 +8,8 @@ from typing import ClassVar, Self
 from bot.cluster.conf.diff import changed_keys
 from bot.cluster.conf.model import CorosyncConf, digest
 from bot.cluster.conf.parser import ConfSyntaxError, parse
+from bot.cluster.conf.recorded import filter_conf
+from bot.cluster.parsing import filters
 from bot.cluster.parsing.masks import COROSYNC_CONF
 from bot.cluster.parsing.results import absent_hosts
 from bot.core.action import CommandResult, Finding, ParseError, PerNode, Severity, Subject
@@ -35,6 +37,7 @@ class SharedConf(_ConfFile):
 
     ARGV: ClassVar[tuple[str, ...]] = ("cat", "/etc/pve/corosync.conf")
     MASKS: ClassVar[Masks] = COROSYNC_CONF
+    RECORDED: ClassVar[filters.Filter] = filter_conf
 
 
 @dataclass(frozen=True)
@@ -43,6 +46,7 @@ class LocalConf(_ConfFile):
 
     ARGV: ClassVar[tuple[str, ...]] = ("cat", "/etc/corosync/corosync.conf")
     MASKS: ClassVar[Masks] = COROSYNC_CONF
+    RECORDED: ClassVar[filters.Filter] = filter_conf
 
 
 @dataclass(frozen=True)

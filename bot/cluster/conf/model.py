@@ -9,6 +9,8 @@ from ipaddress import ip_address
 from typing import ClassVar, Self
 
 from bot.cluster.conf.parser import Section, parse
+from bot.cluster.conf.recorded import filter_conf
+from bot.cluster.parsing import filters
 from bot.cluster.parsing.masks import COROSYNC_CONF
 from bot.core.action import CommandResult, ParseError, PerNode
 from bot.core.i18n import UserError
@@ -63,6 +65,7 @@ class CorosyncConf:
 
     ARGV: ClassVar[tuple[str, ...]] = ("cat", "/etc/pve/corosync.conf")
     MASKS: ClassVar[Masks] = COROSYNC_CONF
+    RECORDED: ClassVar[filters.Filter] = filter_conf
 
     root: Section
     name: str

@@ -5,6 +5,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
+from bot.cluster.conf.recorded import filter_cmap_line
+from bot.cluster.parsing import filters
 from bot.cluster.parsing.masks import CMAP_KEYS
 from bot.core.action import CommandResult, ParseError
 from bot.core.masks import Masks
@@ -21,6 +23,7 @@ class RunningConfig:
 
     ARGV: ClassVar[tuple[str, ...]] = ("corosync-cmapctl", "runtime.config")
     MASKS: ClassVar[Masks] = CMAP_KEYS
+    RECORDED: ClassVar[filters.Filter] = filters.each_line(filter_cmap_line)
 
     totem: Mapping[str, int | str] | None
 
@@ -41,6 +44,7 @@ class LoadedTotem:
 
     ARGV: ClassVar[tuple[str, ...]] = ("corosync-cmapctl", "totem")
     MASKS: ClassVar[Masks] = CMAP_KEYS
+    RECORDED: ClassVar[filters.Filter] = filters.each_line(filter_cmap_line)
 
     version: int | None
     settings: Mapping[str, str] = field(default_factory=dict)

@@ -3,6 +3,7 @@
 from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
+from bot.cluster.parsing import filters
 from bot.cluster.parsing.property_string import parse_boolean, parse_properties
 from bot.cluster.pve.guests.needs import require_grep_output
 from bot.core.action import CommandResult, ParseError
@@ -14,6 +15,7 @@ class LoadBalancer:
     # Only this key: the file may hold a proxy password.
     ARGV: ClassVar[tuple[str, ...]] = ("grep", "^crs:", "/etc/pve/datacenter.cfg")
     MASKS: ClassVar[Masks] = NO_SECRETS
+    RECORDED: ClassVar[filters.Filter] = filters.each_line(filters.setting(filters.DATACENTER_KEYS))
 
     is_on: bool = False
     moves_on_start: bool = field(default=False, compare=False)

@@ -8,6 +8,7 @@ from itertools import pairwise
 from typing import ClassVar, Self
 from urllib.parse import unquote
 
+from bot.cluster.parsing import filters
 from bot.cluster.parsing.masks import CONFIG_NOTES
 from bot.cluster.parsing.section_config import (
     MAX_FILE_BYTES,
@@ -58,6 +59,9 @@ class HaResources:
     ARGV: ClassVar[tuple[str, ...]] = ("cat", "/etc/pve/ha/resources.cfg")
     CLUSTER_WIDE: ClassVar[bool] = True
     MASKS: ClassVar[Masks] = CONFIG_NOTES
+    RECORDED: ClassVar[filters.Filter] = filters.sections(
+        {**filters.whole("auto-rebalance failback group max_relocate max_restart state"), "comment": ()}
+    )
 
     by_sid: Mapping[str, HaResource] = field(default_factory=dict)
 
@@ -127,6 +131,9 @@ class Affinity:
     apart: bool
 
 
+_RECORDED_RULE_KEYS: filters.Keys = filters.whole("affinity disable nodes nofailback resources restricted strict")
+
+
 @dataclass(frozen=True)
 class HaRules:
     """The node rules and groups (`rules`) and the enabled resource affinity rules (`affinities`)."""
@@ -135,6 +142,9 @@ class HaRules:
     ARGV: ClassVar[tuple[str, ...]] = ("head", "-v", "-c", str(MAX_FILE_BYTES), *_PATHS)
     CLUSTER_WIDE: ClassVar[bool] = True
     MASKS: ClassVar[Masks] = CONFIG_NOTES
+    RECORDED: ClassVar[filters.Filter] = filters.files(
+        dict.fromkeys(("/etc/pve/ha/rules.cfg", "/etc/pve/ha/groups.cfg"), filters.sections(_RECORDED_RULE_KEYS))
+    )
 
     rules: tuple[HaRule, ...] = ()
     affinities: tuple[Affinity, ...] = ()

@@ -22,6 +22,7 @@ from typing import ClassVar, Self
 
 from bot.cluster.ha.status import INACTIVE_STATES, LRM_FILE, Ha
 from bot.cluster.host.shutdown_jobs import LIST_JOBS, WATCHDOG_MARKER
+from bot.cluster.parsing import filters
 from bot.cluster.parsing.property_string import parse_properties
 from bot.cluster.pve.guests.needs import NODES_DIR, require_grep_output
 from bot.core.action import CommandResult, Finding, ParseError, PerNode, blocker
@@ -45,6 +46,7 @@ class ShutdownPolicy:
     # Only this key: the file may hold a proxy password.
     ARGV: ClassVar[tuple[str, ...]] = ("grep", "^[[:space:]]*ha:", DATACENTER_CFG)
     MASKS: ClassVar[Masks] = NO_SECRETS
+    RECORDED: ClassVar[filters.Filter] = filters.each_line(filters.setting(filters.DATACENTER_KEYS))
 
     name: str = _DEFAULT
 

@@ -5,6 +5,7 @@ from dataclasses import dataclass
 from typing import ClassVar, Self
 
 from bot.cluster.host.ssh_keys import HostKeys, parse_key
+from bot.cluster.parsing import filters
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import CommandResult, Finding, ParseError, PerNode, Severity, Subject
 from bot.core.i18n import Text
@@ -17,6 +18,7 @@ class PinnedHostKeys:
 
     ARGV: ClassVar[tuple[str, ...]] = ("cat", "/etc/pve/local/ssh_known_hosts")
     MASKS: ClassVar[Masks] = NO_SECRETS
+    RECORDED: ClassVar[filters.Filter] = filters.each_line(filters.known_host)
 
     blobs: frozenset[str] = frozenset()
     exists: bool = True

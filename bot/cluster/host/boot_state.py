@@ -4,6 +4,7 @@ import re
 from dataclasses import dataclass
 from typing import ClassVar, Self
 
+from bot.cluster.parsing import filters
 from bot.core.action import CommandResult, ParseError
 from bot.core.masks import NO_SECRETS, Masks
 
@@ -25,6 +26,12 @@ class BootState:
 
     ARGV: ClassVar[tuple[str, ...]] = ("head", "-v", "-c", "40", *_FILES)
     MASKS: ClassVar[Masks] = NO_SECRETS
+    RECORDED: ClassVar[filters.Filter] = filters.files(
+        {
+            **dict.fromkeys((BOOT_ID, UPTIME, REBOOT_STATUS), filters.unchanged),
+            **dict.fromkeys((SCHEDULED_SHUTDOWN, NEW_INTERFACES), filters.nothing),
+        }
+    )
 
     boot_id: str
     is_rebooting: bool = False

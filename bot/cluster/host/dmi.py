@@ -3,6 +3,7 @@
 from dataclasses import dataclass
 from typing import ClassVar, Self
 
+from bot.cluster.parsing import filters
 from bot.core.action import CommandResult, ParseError
 from bot.core.hardware_id import HardwareId
 from bot.core.masks import NO_SECRETS, Masks
@@ -16,12 +17,19 @@ _SCRIPT = """for name in uuid serial; do
 done"""
 
 
+def _filter_line(line: str, hide: filters.Hide) -> str:
+    """Hide the UUID and serial number, with which anyone could look up the machine at its vendor."""
+    key, _, value = line.partition("=")
+    return f"{key}={value and hide(value)}" if key in {"uuid", "serial"} else hide(line)
+
+
 @dataclass(frozen=True)
 class Dmi:
     """The UUID and serial number in the machine's SMBIOS tables."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("sh", "-c", _SCRIPT, "hardware-identity")
     MASKS: ClassVar[Masks] = NO_SECRETS
+    RECORDED: ClassVar[filters.Filter] = filters.each_line(_filter_line)
 
     id: HardwareId
 

@@ -5,6 +5,8 @@ from dataclasses import dataclass
 from typing import ClassVar, Self
 
 from bot.cluster.conf.model import CorosyncConf
+from bot.cluster.conf.recorded import filter_conf
+from bot.cluster.parsing import filters
 from bot.cluster.parsing.masks import COROSYNC_CONF
 from bot.core.action import CommandResult, Json, ParseError
 from bot.core.masks import Masks
@@ -22,6 +24,9 @@ class Identity:
     # Unlike cat, `head -v` labels each file.
     ARGV: ClassVar[tuple[str, ...]] = ("head", "-v", "-c", str(_LIMIT), _HOST, CONF)
     MASKS: ClassVar[Masks] = COROSYNC_CONF
+    RECORDED: ClassVar[filters.Filter] = filters.files(
+        {"/proc/sys/kernel/hostname": filters.unchanged, CONF: filter_conf}
+    )
 
     host: str
     conf: CorosyncConf | None = None

@@ -11,6 +11,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import ClassVar, Self
 
+from bot.cluster.parsing import filters
 from bot.cluster.parsing.masks import TASK_STATUS
 from bot.cluster.parsing.sections import build_read, match_line, split_sections
 from bot.core.action import CommandResult, ParseError
@@ -60,6 +61,18 @@ class Repository:
         return folder in error or f"'{self.label} " in error
 
 
+def _filter_sources(text: str, hide: filters.Hide) -> str:
+    """Remove the logins from URLs. Vendors also put a token in the path, so only plain words and versions stay."""
+    text = re.sub(r"(?<=://)[^\s/|]*@", "", text)
+    parts = {part for path in re.findall(r"://[^\s/|]*/([^\s|]*)\|", text) for part in path.split("/")}
+    for part in sorted(parts, key=lambda part: (-len(part), part)):
+        if not re.fullmatch(r"(?=.{0,24}$)([A-Z]?[a-z]{0,15}[._-]?){1,3}[\d.]{0,6}", part):
+            # In the names of apt's list files (apt, strutl.cc: URItoFileName).
+            escaped = re.sub(r'[\\|{}\[\]<>"^~_=!@#$%&*]', lambda match: f"%{ord(match[0]):02x}", part)
+            text = text.replace(part, hide(part)).replace(escaped, hide(part))
+    return text
+
+
 @dataclass(frozen=True)
 class Repositories:
     """The enabled sources, as apt reads them. All times are by the node's clock.
@@ -83,6 +96,7 @@ class Repositories:
         task="grep -ahs :aptupdate: /var/log/pve/tasks/index.1 /var/log/pve/tasks/index | tail -n 1",
     )
     MASKS: ClassVar[Masks] = Masks(free_text=(rf"{TASK_STATUS}|^[EW]: \K.+",))
+    RECORDED: ClassVar[filters.Filter] = _filter_sources
 
     now_s: int
     codename: str
@@ -187,6 +201,7 @@ class SourceOrigins:
         "Created-By: Packages",
     )
     MASKS: ClassVar[Masks] = NO_SECRETS
+    RECORDED: ClassVar[filters.Filter] = _filter_sources
 
     by_label: Mapping[str, tuple[str, str]] = field(default_factory=dict)
 

@@ -4,9 +4,11 @@ import re
 from dataclasses import dataclass
 from typing import ClassVar, Self
 
+from bot.cluster.parsing import filters
 from bot.cluster.parsing.masks import KEY_OPTIONS
 from bot.core.action import CommandResult, ParseError
 from bot.core.masks import NO_SECRETS, Masks
+from bot.core.output.redact import MASK
 
 AUTHORIZED_KEYS = "/root/.ssh/authorized_keys"
 _MAX_LINE_LENGTH = 40_000
@@ -33,6 +35,17 @@ class LoginKey:
         return self.comment or f"{self.type} …{self.blob[-12:]}"
 
 
+def filter_authorized_key(line: str, hide: filters.Hide) -> str:
+    """Keep a public key and its comment, by which reports name it. `command=` and `environment=` may hold secrets."""
+    if line.startswith("#") or not (key := parse_key(line)):
+        return "#" if line.startswith("#") else MASK
+    options = re.findall(r'(?:"(?:\\"|[^"])*"|[^,"])+', key.options)
+    kept = (
+        option if re.fullmatch(r'[a-zA-Z1-]+|(from|expiry-time)=".*"', option) else hide(option) for option in options
+    )
+    return line.replace(key.options, ",".join(kept), 1)
+
+
 @dataclass(frozen=True)
 class LoginKeys:
     """Root's authorized_keys. On a cluster member it links into /etc/pve and disappears with that mount.
@@ -45,6 +58,7 @@ class LoginKeys:
 
     ARGV: ClassVar[tuple[str, ...]] = ("cat", AUTHORIZED_KEYS)
     MASKS: ClassVar[Masks] = KEY_OPTIONS
+    RECORDED: ClassVar[filters.Filter] = filters.each_line(filter_authorized_key)
 
     keys: tuple[LoginKey, ...] = ()
     has_bot: bool = False

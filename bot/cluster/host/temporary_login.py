@@ -10,7 +10,8 @@ from dataclasses import dataclass
 from typing import ClassVar, Self
 
 from bot.cluster.host.shell_retry import RETRY_FOR
-from bot.cluster.host.ssh_keys import AUTHORIZED_KEYS, LoginKey, parse_key
+from bot.cluster.host.ssh_keys import AUTHORIZED_KEYS, LoginKey, filter_authorized_key, parse_key
+from bot.cluster.parsing import filters
 from bot.cluster.parsing.masks import KEY_OPTIONS
 from bot.core.action import CommandResult, ParseError
 from bot.core.command_patterns import NODE_NAME, CommandPattern
@@ -68,6 +69,7 @@ class BriefLogins:
 
     COMMAND: ClassVar = ("grep", "-F", "-e")
     MASKS: ClassVar[Masks] = KEY_OPTIONS
+    RECORDED: ClassVar[filters.Filter] = filters.each_line(filter_authorized_key)
     ALLOWED_COMMANDS: ClassVar = (
         CommandPattern(COMMAND, once=(f"{QDEVICE_TAG} {NODE_NAME}", re.escape(AUTHORIZED_KEYS))),
     )

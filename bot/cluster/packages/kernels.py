@@ -6,6 +6,7 @@ from dataclasses import dataclass, replace
 from typing import ClassVar, Self
 
 from bot.cluster.packages.transaction import PackageChange
+from bot.cluster.parsing import filters
 from bot.cluster.parsing.masks import COMMENT
 from bot.cluster.parsing.sections import build_read, match_line, split_sections
 from bot.core.action import CommandResult
@@ -17,6 +18,10 @@ _IMAGE = re.compile(rf"^vmlinuz-(?!.*(?:\.dpkg-.*|\.sig|\.old)$)({_RELEASE.patte
 # Besides kernels, the packages whose old code stays in use until a reboot.
 NEEDS_REBOOT = re.compile(r"(intel|amd64)-microcode|pve-firmware|libc6|systemd|dbus|ceph-(mds|mgr|mon|osd)")
 _GRUB_DEFAULT = re.compile(r"""GRUB_DEFAULT=["']?([^"'\s#]*)""")
+
+
+def _filter_comment(text: str, _hide: filters.Hide) -> str:
+    return re.sub(r"(?m)^(GRUB_DEFAULT=[^#\n]*)#.*", r"\1", text)
 
 
 @dataclass(frozen=True)
@@ -38,6 +43,7 @@ class Kernels:
         flag="ls /run/reboot-required 2>/dev/null",
     )
     MASKS: ClassVar[Masks] = Masks(hidden=(COMMENT,))
+    RECORDED: ClassVar[filters.Filter] = _filter_comment
 
     running: str
     installed: frozenset[str] = frozenset()

@@ -4,8 +4,10 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
+from bot.cluster.parsing import filters
 from bot.cluster.parsing.masks import BACKUP_KEYS, COMMENT_LINE, values_except
 from bot.cluster.parsing.section_config import parse_config_output
+from bot.cluster.pve.vzdump_jobs import RECORDED_JOBS
 from bot.core.action import CommandResult
 from bot.core.masks import Masks
 
@@ -16,6 +18,7 @@ class BackupJobConfig:
 
     ARGV: ClassVar[tuple[str, ...]] = ("cat", "/etc/pve/jobs.cfg")
     MASKS: ClassVar[Masks] = Masks(hidden=(COMMENT_LINE, values_except(BACKUP_KEYS)))
+    RECORDED: ClassVar[filters.Filter] = RECORDED_JOBS
 
     nodes: Mapping[str, str] = field(default_factory=dict)
 

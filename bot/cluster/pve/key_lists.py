@@ -6,7 +6,8 @@ from dataclasses import dataclass
 from typing import ClassVar, Self
 
 from bot.cluster.conf.model import is_ip
-from bot.cluster.host.ssh_keys import parse_key
+from bot.cluster.host.ssh_keys import filter_authorized_key, parse_key
+from bot.cluster.parsing import filters
 from bot.cluster.parsing.masks import KEY_OPTIONS
 from bot.cluster.parsing.section_config import MAX_FILE_BYTES, split_head_output
 from bot.core.action import CommandResult
@@ -24,6 +25,9 @@ class KeyLists:
     # Unlike cat, `head -v` labels each file.
     ARGV: ClassVar[tuple[str, ...]] = ("head", "-v", "-c", str(MAX_FILE_BYTES), LOGINS, HOSTS)
     MASKS: ClassVar[Masks] = KEY_OPTIONS
+    RECORDED: ClassVar[filters.Filter] = filters.files(
+        {LOGINS: filters.each_line(filter_authorized_key), HOSTS: filters.each_line(filters.known_host)}
+    )
 
     logins: tuple[str, ...] = ()
     hosts: tuple[str, ...] = ()

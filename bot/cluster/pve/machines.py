@@ -6,7 +6,9 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import ClassVar, NamedTuple, Self
 
+from bot.cluster.parsing import filters
 from bot.cluster.pve.guests.needs import NODES_DIR, require_grep_output
+from bot.cluster.pve.guests.recorded import GUEST_FILES
 from bot.core.action import CommandResult, ParseError
 from bot.core.masks import NO_SECRETS, Masks
 
@@ -102,6 +104,7 @@ class MachinePins:
     )
     MAX_BYTES: ClassVar[int] = 8 << 20
     MASKS: ClassVar[Masks] = NO_SECRETS
+    RECORDED: ClassVar[filters.Filter] = GUEST_FILES
 
     by_id: Mapping[int, Machine] = field(default_factory=dict)
     windows: frozenset[int] = frozenset()

@@ -5,6 +5,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
+from bot.cluster.parsing import filters
 from bot.cluster.parsing.masks import CONFIG_NOTES
 from bot.cluster.parsing.section_config import MAX_FILE_BYTES, split_head_output
 from bot.core.action import CommandResult
@@ -17,12 +18,18 @@ _NODE = re.compile(r"^\s+map\s+(?:.*,)?node=([^,\s]+)", re.MULTILINE)
 _LIVE = re.compile(r"^\s+live-migration-capable(?:[ \t]+1)?[ \t]*$", re.MULTILINE)
 
 
+_RECORDED_FILE = filters.sections({"map": ("node",), "live-migration-capable": None}, header=re.compile(r"[\w.-]+\s*"))
+
+
 @dataclass(frozen=True)
 class Mappings:
     """The mappings by type and name. `live` are those that can migrate with a running VM."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("head", "-v", "-c", str(MAX_FILE_BYTES), *_PATHS.values())
     MASKS: ClassVar[Masks] = CONFIG_NOTES
+    RECORDED: ClassVar[filters.Filter] = filters.files(
+        {f"/etc/pve/mapping/{kind}.cfg": _RECORDED_FILE for kind in ("pci", "usb", "directory")}
+    )
 
     nodes: Mapping[tuple[str, str], frozenset[str]] = field(default_factory=dict)
     live: frozenset[tuple[str, str]] = frozenset()

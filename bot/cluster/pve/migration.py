@@ -6,8 +6,10 @@ from dataclasses import dataclass, field, replace
 from itertools import pairwise
 from typing import Any, ClassVar, Protocol, Self
 
+from bot.cluster.parsing import filters
 from bot.cluster.parsing.json_output import read_json
 from bot.cluster.pve.guests.needs import Disk, GuestConfigs, parse_needs
+from bot.cluster.pve.guests.recorded import GUEST_LINE
 from bot.cluster.pve.resources import LXC, QEMU, Resources
 from bot.core.action import READ_TIMEOUT_S, CommandResult, ParseError, PerNode, RemoteCommand
 from bot.core.command_patterns import NODE_NAME, NUMBER, CommandPattern
@@ -118,9 +120,29 @@ class _HasResources(Protocol):
     def resources(self) -> PerNode[Resources]: ...
 
 
+_RECORDED_DISK_KEYS = filters.whole("cdrom is_attached is_vmstate referenced_in_snapshot replicate size volid")
+_RECORDED_KEYS = {
+    spelling: shape
+    for key, shape in {
+        **filters.whole("allowed_nodes local_resources mapped_resources not_allowed_nodes running"),
+        "local_disks": _RECORDED_DISK_KEYS,
+        "mapped_resource_info": {"*": filters.whole("live-migration")},
+    }.items()
+    for spelling in (key, key.replace("_", "-"))
+}
+
+
+def _filter_preconditions(line: str, hide: filters.Hide) -> str:
+    """Filter the API's answer, which is one line of JSON or an error."""
+    return filters.document(_RECORDED_KEYS)(line, hide) if line.startswith("{") else line
+
+
 @dataclass(frozen=True)
 class MoveConditions(BatchedFact):
     MASKS: ClassVar[Masks] = Masks(free_text=(r"^\+(?!\{)\K.+",))
+    RECORDED: ClassVar[filters.Filter] = filters.after(
+        {r"(guest|all) ": filters.unchanged, r"\+": _filter_preconditions, r"\|": GUEST_LINE}
+    )
     ALLOWED_COMMANDS: ClassVar = (
         CommandPattern(("sh", "-c", SCRIPT, "move-conditions"), once=(NODE_NAME,)),
         CommandPattern(("sh", "-c", RANGE_SCRIPT, "move-conditions"), once=(NODE_NAME, NUMBER, NUMBER)),

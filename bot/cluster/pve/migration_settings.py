@@ -5,8 +5,10 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
+from bot.cluster.parsing import filters
 from bot.cluster.parsing.json_output import read_json
 from bot.cluster.parsing.masks import JSON_ERRORS
+from bot.cluster.pve.guests.recorded import GUEST_LINE
 from bot.cluster.pve.storage.storages import migration_limit
 from bot.core.action import CommandResult, ParseError
 from bot.core.command_patterns import NODE_NAME, CommandPattern
@@ -41,6 +43,13 @@ class MigrationSettings:
 
     COMMAND: ClassVar = ("sh", "-c", SCRIPT, NAME)
     MASKS: ClassVar[Masks] = JSON_ERRORS
+    RECORDED: ClassVar[filters.Filter] = filters.after(
+        {
+            r"/etc/pve/datacenter\.cfg ": filters.setting(filters.DATACENTER_KEYS),
+            r"(qemu-server|lxc)/\S+\.conf ": GUEST_LINE,
+            "replication ": filters.document({"*": {"*": filters.whole("last_sync")}}),
+        }
+    )
     ALLOWED_COMMANDS: ClassVar = (CommandPattern(COMMAND, once=(NODE_NAME,)),)
     bwlimit: int = 0
     speeds: Mapping[int, int] = field(default_factory=dict)

@@ -5,6 +5,7 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Any, ClassVar, Self
 
+from bot.cluster.parsing import filters
 from bot.cluster.parsing.json_output import read_json
 from bot.cluster.parsing.perl_read import perl_read
 from bot.cluster.pve.guests.processes import GuestProcesses
@@ -76,6 +77,9 @@ class Resources:
     ARGV: ClassVar[tuple[str, ...]] = _FROM_FILES
     MAX_BYTES: ClassVar[int] = 8 << 20
     MASKS: ClassVar[Masks] = NO_SECRETS
+    RECORDED: ClassVar[filters.Filter] = filters.document(
+        filters.whole("disk lock maxcpu maxdisk maxmem mem memhost name node shared status storage type vmid")
+    )
 
     guests: Mapping[int, Resource] = field(default_factory=dict)
     nodes: Mapping[NodeName, Capacity] = field(default_factory=dict)

@@ -2,11 +2,12 @@
 
 import re
 import shlex
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import ClassVar, Self
 
+from bot.cluster.parsing import filters
 from bot.cluster.parsing.masks import BACKUP_KEYS, VZDUMP_NOTES, values_except
 from bot.cluster.parsing.section_config import MAX_FILE_BYTES, ConfigSection, parse_sections, split_head_output
 from bot.cluster.pve import vzdump_cron
@@ -14,6 +15,7 @@ from bot.cluster.pve.guests.needs import require_grep_output
 from bot.cluster.pve.schedule import max_interval_s
 from bot.core.action import CommandResult, ParseError
 from bot.core.masks import Masks
+from bot.core.output.redact import MASK
 from bot.core.units import SECOND_US
 
 JOBS_FILE, CRON_FILE, USERS_FILE = "/etc/pve/jobs.cfg", "/etc/pve/vzdump.cron", "/etc/pve/user.cfg"
@@ -71,6 +73,35 @@ class VzdumpJob:
         return self.takes_all and vmid not in self.excluded
 
 
+_RECORDED_KEYS: filters.Keys = {**filters.whole(BACKUP_KEYS), "dumpdir": ()}
+RECORDED_JOBS = filters.sections(_RECORDED_KEYS, only_type="vzdump")
+
+
+def filter_arguments(words: Collection[str], hide: filters.Hide) -> str:
+    """Return what a recording keeps of vzdump's arguments."""
+    kept = []
+    for key, value in parse_arguments(words).items():
+        if key in {"vmid", "exclude"}:  # the bot takes any stray word for a list of VMIDs
+            kept += [f"--{key}", ",".join(re.findall(r"[0-9]{1,9}", value))]
+        elif key in _RECORDED_KEYS:
+            kept += [f"--{key}", filters.filter_value(value, _RECORDED_KEYS[key], hide)]
+    return shlex.join(kept)
+
+
+def _filter_cron_line(text: str, hide: filters.Hide) -> str:
+    """Filter a line of vzdump.cron by writing its job anew."""
+    line = next(vzdump_cron.parse_lines(text), None)
+    if line is None:
+        return "#"
+    arguments = "$hidden" if line.arguments is None else filter_arguments(line.arguments, hide)
+    command = f"{'' if line.is_enabled else '#'}vzdump {arguments}"
+    if not line.schedule:
+        return f"* * * * * {command}" if line.arguments is not None else "hidden"
+    is_schedule = re.fullmatch(r"@[a-z]+|[\d*/,-]+( [\d*/,-]+){2}( ([\d*/,-]|[A-Za-z]{3}\b)+){2}", line.schedule)
+    schedule = line.schedule if is_schedule else " ".join(map(hide, line.schedule.split()))
+    return f"{schedule} root {'hidden && ' * line.is_conditional}{command}"
+
+
 @dataclass(frozen=True)
 class VzdumpJobs:
     """All backup jobs, including disabled ones."""
@@ -85,6 +116,9 @@ class VzdumpJobs:
             VZDUMP_NOTES,
         ),
         free_text=(rf"{_CRON_HEADER}\K[\s\S]+",),
+    )
+    RECORDED: ClassVar[filters.Filter] = filters.files(
+        {JOBS_FILE: RECORDED_JOBS, CRON_FILE: filters.each_line(_filter_cron_line)}
     )
 
     jobs: tuple[VzdumpJob, ...] = ()
@@ -173,12 +207,19 @@ def parse_command(command: str) -> VzdumpJob:
     return _parse_job(ConfigSection("vzdump", "", keys=parse_arguments(words[1:])), "")
 
 
+def _filter_pool(line: str, _hide: filters.Hide) -> str:
+    """Filter a line of user.cfg."""
+    kind, name, _comment, members, *_ = *line.split(":"), "", "", ""
+    return f"pool:{name}::{members}::" if kind == "pool" else MASK
+
+
 @dataclass(frozen=True)
 class PoolMembers:
     """The pool of each guest that has one. A job for a pool does not include the pools nested in it."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("grep", "^pool:", USERS_FILE)
     MASKS: ClassVar[Masks] = Masks(hidden=(r"^pool:[^:\n]*:\K[^:\n]+",))
+    RECORDED: ClassVar[filters.Filter] = filters.each_line(_filter_pool)
 
     by_id: Mapping[int, str] = field(default_factory=dict)
 

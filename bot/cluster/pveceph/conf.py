@@ -10,8 +10,10 @@ from hashlib import sha256
 from ipaddress import ip_address
 from typing import ClassVar, Self
 
+from bot.cluster.parsing import filters
 from bot.core.action import CommandResult, ParseError
 from bot.core.masks import Masks
+from bot.core.output.redact import MASK
 
 PATH = "/etc/pve/ceph.conf"
 _COMMENT = re.compile(r"(?<!\\)[#;].*")
@@ -42,6 +44,25 @@ class Section:
         return self.options[key].value if key in self.options else ""
 
 
+def _filter_conf(text: str, hide: filters.Hide) -> str:
+    lines, is_kept, is_continued = [], False, False
+    for line in text.split("\n"):
+        content = re.sub(r"(?<!\\)[#;].*", "", line)
+        name, equals, value = content.partition("=")
+        is_continuation, is_continued = is_continued, content == line and line.endswith("\\")
+        end = " \\" * is_continued
+        if is_continuation:
+            lines.append(content if is_kept else hide(content) + end)
+        elif not content.strip():
+            lines.append("#" if line.strip() else line)
+        elif re.fullmatch(r"\s*\[[^\]]+\]\s*", content):
+            lines.append(content)
+        else:
+            is_kept = bool(equals) and "_".join(name.split()) in {"fsid", "host", "mon_addr", "mon_host", "public_addr"}
+            lines.append(content if is_kept else (f"\t{hide(name)} = {hide(value)}" if equals else MASK) + end)
+    return "\n".join(lines)
+
+
 @dataclass(frozen=True)
 class CephConf:
     """The sections of the file, and its SHA-256. Both are empty if it does not exist."""
@@ -49,6 +70,7 @@ class CephConf:
     ARGV: ClassVar[tuple[str, ...]] = ("cat", PATH)
     # Only Perl has \G, so recordings use a filter of their own.
     MASKS: ClassVar[Masks] = Masks(hidden=(r"[#;]\K.+", rf"(?:{_UNUSED_OPTION}|\G(?!\A)\\\n)\K.+?(?=\\?$)"))
+    RECORDED: ClassVar[filters.Filter] = _filter_conf
 
     sections: tuple[Section, ...] = ()
     digest: str = ""

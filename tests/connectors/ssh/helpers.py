@@ -4,9 +4,8 @@ import subprocess
 from pathlib import Path
 
 from bot.actions import load_actions
-from bot.cli.config_filters import numbered_placeholders
-from bot.cli.recorded_reads import reduce_output
 from bot.cli.recording import _redact_output
+from bot.cluster.parsing.filters import numbered_placeholders, reduce_output
 from bot.commands.reads.allowed_reads import AllowedRead, list_allowed_reads
 from bot.connectors.ssh.reader import Reader
 

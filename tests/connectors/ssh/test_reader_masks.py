@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 
-from bot.cli.recorded_reads import FILTERS
+from bot.cluster.parsing.filters import declared_filter
 from bot.cluster.parsing.journal import parse_journal
 from bot.core.action import CommandResult
 from bot.core.masks import NO_SECRETS, Masks, declared_masks
@@ -87,7 +87,7 @@ def test_no_secret_is_recorded(name):
     assert "hunter2" not in recorded(name, OUTPUTS[name].replace("§", "hunter2"))
 
 
-@pytest.mark.parametrize("name", [name for name in MASKED if name not in FILTERS])
+@pytest.mark.parametrize("name", [name for name in MASKED if not declared_filter(FACTS[name])])
 def test_masks_mean_the_same_in_perl_and_python(tmp_path, name):
     text = OUTPUTS.get(name, f"{TASK}{JOURNAL}").replace("§", "hunter2")
     assert declared_masks(FACTS[name]).apply(text) == through_reader(tmp_path, name, text)

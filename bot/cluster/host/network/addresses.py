@@ -6,6 +6,7 @@ from functools import lru_cache
 from ipaddress import IPv4Interface, IPv4Network, IPv6Interface, IPv6Network, ip_address, ip_interface
 from typing import Any, ClassVar, Self
 
+from bot.cluster.parsing import filters
 from bot.cluster.parsing.json_output import read_json
 from bot.core.action import CommandResult, ParseError
 from bot.core.masks import NO_SECRETS, Masks
@@ -44,6 +45,9 @@ class Addresses:
 
     ARGV: ClassVar[tuple[str, ...]] = ("ip", "-j", "addr")
     MASKS: ClassVar[Masks] = NO_SECRETS
+    RECORDED: ClassVar[filters.Filter] = filters.document(
+        {**filters.whole("ifname link master mtu operstate"), "addr_info": filters.whole("local prefixlen")}
+    )
 
     interfaces: tuple[Interface, ...]
 

@@ -2,13 +2,14 @@
 
 import json
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import ClassVar, Self
 
+from bot.cluster.parsing import filters
 from bot.cluster.parsing.masks import COMMENT_LINE
 from bot.cluster.parsing.section_config import MAX_FILE_BYTES, split_head_output
-from bot.core.action import CommandResult, Finding, ParseError, PerNode, Severity
+from bot.core.action import CommandResult, Finding, Json, ParseError, PerNode, Severity
 from bot.core.i18n import Text
 from bot.core.masks import JSON_STRING, Masks
 from bot.core.names import NodeName, abbreviate
@@ -25,6 +26,40 @@ _Section = dict[str, set[str]]
 _SECRET_KEY = r"[\w-]*(?:key|pass|psk|secret|token)[\w-]*"  # noqa: S105
 
 
+def _sdn_words(value: object, hide: filters.Hide) -> str:
+    """Hide each word on its own, because the bot compares them. 1 stays: a key without a value equals it."""
+    if isinstance(value, dict | list):
+        return " ".join(_sdn_words(item, hide) for item in value)
+    text = "" if value is None else str(int(value) if isinstance(value, bool) else value)
+    return " ".join(word if word == "1" else hide(word) for word in re.findall(r"[A-Za-z0-9.:/=_-]+", text))
+
+
+def _sdn_key(key: str, hide: filters.Hide) -> str:
+    return key if key in {"type", "id", "digest"} else hide(key)
+
+
+def _filter_sdn_line(line: str, hide: filters.Hide) -> str:
+    if re.fullmatch(r"[\w-]+:\s*\S+\s*", line):
+        return line
+    key, *value = line.split(maxsplit=1)
+    return "#" if key.startswith("#") else f"\t{_sdn_key(key, hide)} {_sdn_words(value or 1, hide)}"
+
+
+def _filter_sdn_running(text: str, hide: filters.Hide) -> str:
+    def reduce(ids: Mapping[str, Mapping[str, object]]) -> Json:
+        return {id_: {_sdn_key(k, hide): _sdn_words(v, hide) for k, v in keys.items()} for id_, keys in ids.items()}
+
+    try:
+        running = json.loads(text.strip() or "{}")
+        kinds = (kind for kind in ("zones", "vnets", "subnets", "controllers", "fabrics") if running.get(kind))
+        return json.dumps({kind: {"ids": reduce(running[kind].get("ids") or {})} for kind in kinds}) + "\n"
+    except ValueError, AttributeError, RecursionError:
+        return filters.nothing(text, hide)
+
+
+_RECORDED_FILES = tuple(f"/etc/pve/sdn/{kind}.cfg" for kind in ("zones", "vnets", "subnets", "controllers", "fabrics"))
+
+
 @dataclass(frozen=True)
 class PendingSdn:
     """The new, changed and deleted objects, such as "vnets/vnet1"."""
@@ -32,6 +67,12 @@ class PendingSdn:
     ARGV: ClassVar[tuple[str, ...]] = ("head", "-v", "-c", str(MAX_FILE_BYTES), *_PATHS)
     MASKS: ClassVar[Masks] = Masks(
         hidden=(COMMENT_LINE, rf"^[ \t]+{_SECRET_KEY}[ \t]+\K.+", rf'"{_SECRET_KEY}" ?: ?"\K{JSON_STRING}')
+    )
+    RECORDED: ClassVar[filters.Filter] = filters.files(
+        {
+            "/etc/pve/sdn/.running-config": _filter_sdn_running,
+            **dict.fromkeys(_RECORDED_FILES, filters.each_line(_filter_sdn_line)),
+        }
     )
 
     changed: tuple[str, ...] = ()

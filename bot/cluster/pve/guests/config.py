@@ -6,7 +6,9 @@ from dataclasses import dataclass, field
 from itertools import takewhile
 from typing import ClassVar, Self
 
+from bot.cluster.parsing import filters
 from bot.cluster.pve.guests.needs import HARDWARE_KEYS, NODES_DIR, GuestNeeds, parse_needs
+from bot.cluster.pve.guests.recorded import GUEST_LINE
 from bot.cluster.pve.resources import LXC, QEMU
 from bot.core.action import CommandResult, ParseError
 from bot.core.command_patterns import NUMBER, CommandPattern
@@ -78,6 +80,7 @@ class GuestFile:
 
     COMMAND: ClassVar[tuple[str, ...]] = ("sh", "-c", SCRIPT, "guest-file")
     MASKS: ClassVar[Masks] = NO_SECRETS
+    RECORDED: ClassVar[filters.Filter] = filters.after({r"file /etc/pve/nodes/\S+$": filters.unchanged, "": GUEST_LINE})
     ALLOWED_COMMANDS: ClassVar = (CommandPattern(COMMAND, once=(NUMBER,)),)
 
     exists: bool = False

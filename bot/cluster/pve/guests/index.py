@@ -6,7 +6,9 @@ from dataclasses import dataclass, field
 from functools import lru_cache
 from typing import ClassVar, Self
 
+from bot.cluster.parsing import filters
 from bot.cluster.pve.guests.needs import NODES_DIR, require_grep_output
+from bot.cluster.pve.guests.recorded import GUEST_FILES
 from bot.core.action import CommandResult, ParseError
 from bot.core.masks import Masks
 
@@ -38,6 +40,7 @@ class GuestIndex:
     MAX_BYTES: ClassVar[int] = 16 << 20
     # smbios1 can hold a cloud-init seed URL, in base64.
     MASKS: ClassVar[Masks] = Masks(hidden=(r"\.conf:smbios1:[ \t]*+\K.+",))
+    RECORDED: ClassVar[filters.Filter] = GUEST_FILES
 
     by_id: Mapping[int, GuestEntry] = field(default_factory=dict)
 

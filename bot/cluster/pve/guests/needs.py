@@ -7,7 +7,9 @@ from functools import cached_property, partial
 from typing import ClassVar, Self
 
 from bot.cluster.host.network.bridges import vlan_range
+from bot.cluster.parsing import filters
 from bot.cluster.parsing.property_string import parse_boolean, parse_properties
+from bot.cluster.pve.guests.recorded import GUEST_FILES
 from bot.cluster.pve.resources import LXC, QEMU
 from bot.core.action import CommandResult, ParseError
 from bot.core.command_patterns import NODE_FOLDER, CommandPattern
@@ -164,6 +166,7 @@ class GuestConfigs:
     COMMAND: ClassVar = ("grep", "-rE", "--include=*.conf", _PATTERN)
     MAX_BYTES: ClassVar[int] = 8 << 20
     MASKS: ClassVar[Masks] = NO_SECRETS
+    RECORDED: ClassVar[filters.Filter] = GUEST_FILES
     ALLOWED_COMMANDS: ClassVar = (CommandPattern(COMMAND, repeated=(NODE_FOLDER,)),)
 
     by_id: Mapping[int, GuestNeeds] = field(default_factory=dict)

@@ -5,7 +5,9 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
+from bot.cluster.parsing import filters
 from bot.cluster.pve.guests.needs import NODES_DIR
+from bot.cluster.pve.guests.recorded import GUEST_FILES
 from bot.core.action import CommandResult, ParseError
 from bot.core.masks import NO_SECRETS, Masks
 
@@ -20,6 +22,7 @@ class OnBoot:
 
     ARGV: ClassVar[tuple[str, ...]] = ("grep", "-rE", "--include=*.conf", r"^(\[|onboot:|template:)", NODES_DIR)
     MASKS: ClassVar[Masks] = NO_SECRETS
+    RECORDED: ClassVar[filters.Filter] = GUEST_FILES
 
     ids: frozenset[int] = frozenset()
 
@@ -49,6 +52,7 @@ class Startup:
 
     ARGV: ClassVar[tuple[str, ...]] = ("grep", "-rE", "--include=*.conf", r"^(\[|startup:)", NODES_DIR)
     MASKS: ClassVar[Masks] = NO_SECRETS
+    RECORDED: ClassVar[filters.Filter] = GUEST_FILES
 
     by_id: Mapping[int, StartupOption] = field(default_factory=dict)
 

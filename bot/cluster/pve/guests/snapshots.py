@@ -6,8 +6,10 @@ from dataclasses import dataclass, field
 from typing import ClassVar, Self
 from urllib.parse import unquote
 
+from bot.cluster.parsing import filters
 from bot.cluster.parsing.perl_read import perl_read
 from bot.cluster.pve.guests.needs import NODES_DIR, Disk, parse_needs, require_grep_output
+from bot.cluster.pve.guests.recorded import GUEST_FILES
 from bot.cluster.pve.resources import LXC, QEMU
 from bot.core.action import CommandResult, ParseError
 from bot.core.command_patterns import NUMBER, CommandPattern
@@ -34,6 +36,7 @@ class UnfinishedSnapshots:
     ARGV: ClassVar[tuple[str, ...]] = ("grep", "-rE", "--include=*.conf", r"^(\[|snapstate:)", NODES_DIR)
     MAX_BYTES: ClassVar[int] = 16 << 20
     MASKS: ClassVar[Masks] = NO_SECRETS
+    RECORDED: ClassVar[filters.Filter] = GUEST_FILES
 
     by_id: Mapping[int, str] = field(default_factory=dict)
 

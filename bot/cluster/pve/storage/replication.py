@@ -5,6 +5,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import ClassVar, Self
 
+from bot.cluster.parsing import filters
 from bot.cluster.parsing.json_output import read_json
 from bot.cluster.parsing.masks import CONFIG_NOTES, JSON_ERRORS
 from bot.cluster.parsing.section_config import ConfigSection, parse_config_output, parse_node_name
@@ -81,6 +82,7 @@ class Replication:
     ARGV: ClassVar[tuple[str, ...]] = ("cat", "/etc/pve/replication.cfg")
     CLUSTER_WIDE: ClassVar[bool] = True
     MASKS: ClassVar[Masks] = CONFIG_NOTES
+    RECORDED: ClassVar[filters.Filter] = filters.sections(filters.whole("disable remove_job schedule source target"))
 
     jobs: tuple[ReplicationJob, ...] = ()
 

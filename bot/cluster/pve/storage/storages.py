@@ -5,6 +5,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
+from bot.cluster.parsing import filters
 from bot.cluster.parsing.masks import COMMENT_LINE, STORAGE_KEYS, values_except
 from bot.cluster.parsing.section_config import ConfigSection, parse_config_output
 from bot.core.action import CommandResult
@@ -60,6 +61,7 @@ class Storages:
     ARGV: ClassVar[tuple[str, ...]] = ("cat", "/etc/pve/storage.cfg")
     CLUSTER_WIDE: ClassVar[bool] = True
     MASKS: ClassVar[Masks] = Masks(hidden=(COMMENT_LINE, values_except(STORAGE_KEYS)))
+    RECORDED: ClassVar[filters.Filter] = filters.sections(filters.whole(STORAGE_KEYS))
 
     by_id: Mapping[str, Storage] = field(default_factory=dict)
 

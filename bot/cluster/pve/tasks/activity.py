@@ -5,9 +5,10 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import ClassVar, Self
 
+from bot.cluster.parsing import filters
 from bot.cluster.parsing.masks import TASK_LIST, VZDUMP_NOTES
 from bot.cluster.pve.guests.needs import require_grep_output
-from bot.cluster.pve.tasks.history import DIRECTORY, TaskEntry, TaskHistory
+from bot.cluster.pve.tasks.history import DIRECTORY, TaskEntry, TaskHistory, filter_task_log
 from bot.core.action import CommandResult, ParseError
 from bot.core.command_patterns import TASK_LOG, CommandPattern
 from bot.core.masks import NO_SECRETS, Masks
@@ -62,6 +63,7 @@ class RunningBackups:
 
     COMMAND: ClassVar = ("grep", "-aHE", "^INFO: (starting new backup job:|Starting Backup of VM) ")
     MASKS: ClassVar[Masks] = Masks(hidden=(VZDUMP_NOTES,), free_text=(r"^[^:\n]*(?::[^:\n]*){7}:[:-]\K.+",))
+    RECORDED: ClassVar[filters.Filter] = filter_task_log
     ALLOWED_COMMANDS: ClassVar = (CommandPattern(COMMAND, repeated=(TASK_LOG,)),)
     by_upid: Mapping[str, RunningBackup] = field(default_factory=dict)
 

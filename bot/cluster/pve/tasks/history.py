@@ -4,14 +4,17 @@ The formats follow pve-common 9.2.1: UPID.pm, and `active_workers` in RESTEnviro
 """
 
 import re
+import shlex
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from itertools import takewhile
 from typing import ClassVar, Self
 
+from bot.cluster.parsing import filters
 from bot.cluster.parsing.masks import TASK_LIST
 from bot.cluster.parsing.perl_read import perl_read
 from bot.cluster.pve.guests.needs import require_grep_output
+from bot.cluster.pve.vzdump_jobs import filter_arguments
 from bot.core.action import CommandResult, ParseError
 from bot.core.command_patterns import TASK_LOG, CommandPattern
 from bot.core.i18n import Text
@@ -167,6 +170,18 @@ class TaskErrors:
         return cause if status in cause or is_consequence else f"{status}: {cause}"
 
 
+def filter_task_log(text: str, hide: filters.Hide) -> str:
+    """Filter the options of its job that a backup task logs."""
+
+    def reduce(match: re.Match[str]) -> str:
+        try:
+            return f"{match[1]}vzdump {filter_arguments(shlex.split(match[2]), hide)}"
+        except ValueError:
+            return match[1] + hide(match[2])
+
+    return TaskLogs.MASKS.apply(re.sub(r"(starting new backup job: )(.*)", reduce, text))
+
+
 @dataclass(frozen=True)
 class TaskLogs:
     """The errors in some tasks' logs, by UPID. A log that was deleted has no entry.
@@ -179,6 +194,7 @@ class TaskLogs:
     COMMAND: ClassVar[tuple[str, ...]] = perl_read("task-logs", _EXCERPT)
     MAX_BYTES: ClassVar[int] = 32 << 20
     MASKS: ClassVar[Masks] = Masks(hidden=_NOTE_LINES, free_text=(rf"^{_LOG_PATH}[:-]\K.+",))
+    RECORDED: ClassVar[filters.Filter] = filter_task_log
     ALLOWED_COMMANDS: ClassVar = (CommandPattern(COMMAND, repeated=(TASK_LOG,)),)
 
     by_upid: Mapping[str, TaskErrors] = field(default_factory=dict)

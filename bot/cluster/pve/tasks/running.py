@@ -4,6 +4,7 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any, ClassVar, Self
 
+from bot.cluster.parsing import filters
 from bot.cluster.parsing.json_output import read_json
 from bot.cluster.parsing.masks import JSON_ERRORS
 from bot.core.action import CommandResult, ParseError
@@ -79,6 +80,7 @@ class BackupJobs:
 
     ARGV: ClassVar[tuple[str, ...]] = ("pvesh", "get", "/cluster/backup", "--output-format", "json")
     MASKS: ClassVar[Masks] = Masks(hidden=(rf'"(?!(?:id|next-run|enabled|schedule)")[\w-]+" ?: ?"\K{JSON_STRING}',))
+    RECORDED: ClassVar[filters.Filter] = filters.document(filters.whole("enabled id next-run schedule"))
 
     jobs: tuple[BackupJob, ...] = ()
 
