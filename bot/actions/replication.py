@@ -228,7 +228,7 @@ ACTION = Action(
     group="guests",
     summary=SUMMARY,
     help=HELP,
-    traits=Trait.TRIES_BUTTONS_IF_ALL_RESPOND,
+    traits=Trait.TRIES_SUMMARY_BUTTONS,
     subcommands=(
         Subcommand(
             name="replication",

@@ -26,7 +26,7 @@ from bot.commands.reads.collectors import CollectorFactory, Observation, gather_
 from bot.commands.reads.gather import FactCollector
 from bot.commands.replies.advisor import Advisor
 from bot.commands.replies.approval_summary import ClusterPolicy
-from bot.commands.replies.button_check import FOR_LATER
+from bot.commands.replies.button_check import is_for_later, is_way_out
 from bot.commands.replies.everyday_help import everyday_help
 from bot.commands.replies.help import help_report
 from bot.commands.replies.outdated_reader import blame_reader
@@ -384,11 +384,19 @@ class CommandProcessor:
         return spec.build(begun.args, facts)
 
     def without_refused_buttons(self, report: Report, cluster_name: str) -> Report:
-        """Check the report's buttons. This is too slow for every `status`."""
+        """Check the report's buttons. This is too slow for every read."""
         cluster = self.clusters.get(ClusterName(cluster_name))
         if cluster is None:
             return report
-        return self._advisor(cluster).without_refused_buttons(report, unchecked=())
+        return self._advisor(cluster).without_refused_buttons(report, lambda _line: False)
+
+    def without_refused_summary_buttons(self, report: Report, cluster_name: str) -> Report:
+        """Check a summary's buttons, except the way out of an outage, whose slow checks would delay the news of it."""
+        cluster = self.clusters.get(ClusterName(cluster_name))
+        if cluster is None:
+            return report
+        is_trusted = partial(is_way_out, silent_nodes=report.verdicts.keys())
+        return self._advisor(cluster).without_refused_buttons(report, is_trusted)
 
     def without_refused_result_buttons(self, report: Report, cluster_name: str, request_id: str) -> Report:
         """Check the buttons of a run's result. They are pressed after its end, which may not be stored yet."""
@@ -397,7 +405,7 @@ class CommandProcessor:
             return report
         load_work = cluster.load_work
         afterwards = replace(cluster, load_work=lambda read_us: load_work(read_us).after_end_of(request_id))
-        return self._advisor(afterwards).without_refused_buttons(report, FOR_LATER)
+        return self._advisor(afterwards).without_refused_buttons(report, is_for_later)
 
     # The current policy for a stored plan
 

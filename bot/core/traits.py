@@ -21,7 +21,7 @@ class Trait(Flag):
         EXPLAINS_REINSTALLED_NODES: A read that says when a node has been reinstalled. Every refusal does.
         SHOWS_SNOOZES: Its findings say who snoozed or acknowledged them.
         TRIES_BUTTONS: In Slack, its report loses the buttons that would be refused, as every refusal does.
-        TRIES_BUTTONS_IF_ALL_RESPOND: The same, except while a node is silent, for which the trials would wait.
+        TRIES_SUMMARY_BUTTONS: The same, except for the buttons about a silent node, whose trials would delay it.
         USES_READER_ZONE: Its argument `zone` defaults to the user's time zone.
         BUTTONS_NAME_CLUSTER: The buttons of its report get `--cluster`.
         CONCERNS_ONE_CLUSTER: It is answered from the bot's own data, but without `--cluster` it concerns only the
@@ -41,7 +41,7 @@ class Trait(Flag):
     EXPLAINS_REINSTALLED_NODES = auto()
     SHOWS_SNOOZES = auto()
     TRIES_BUTTONS = auto()
-    TRIES_BUTTONS_IF_ALL_RESPOND = auto()
+    TRIES_SUMMARY_BUTTONS = auto()
     USES_READER_ZONE = auto()
     BUTTONS_NAME_CLUSTER = auto()
     CONCERNS_ONE_CLUSTER = auto()

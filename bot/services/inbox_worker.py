@@ -273,9 +273,7 @@ class CommandHandler:
                 answer = answer_script_line(self.workflow, command.line, who, command.channel, track)
             else:
                 answer = self._answer_line(command, who, track)
-                if answer.report and answer.cluster and self._tries_buttons(answer):
-                    check = partial(self.workflow.without_refused_buttons, answer.report, answer.cluster)
-                    answer = replace(answer, report=refine_or_keep(check, answer.report))
+                answer = self._without_refused_buttons(answer)
         except Exception:
             log.exception("command failed", **command.names)
             return _internal_error(command), who, EventType.COMMAND_FAILED
@@ -287,12 +285,18 @@ class CommandHandler:
         clusters = self.find_thread_clusters(command.channel or "", command.thread) if command.thread else ()
         return answer_message(self.workflow, command, who, clusters, track)
 
-    def _tries_buttons(self, answer: Response) -> bool:
+    def _without_refused_buttons(self, answer: Response) -> Response:
+        if answer.report is None or not answer.cluster:
+            return answer
         action = self.workflow.actions.get(answer.action or "")
         traits = action.traits if action else Trait.NONE
-        if Trait.TRIES_BUTTONS_IF_ALL_RESPOND in traits:
-            return answer.report is not None and not answer.report.verdicts
-        return answer.blocked or Trait.TRIES_BUTTONS in traits
+        if Trait.TRIES_SUMMARY_BUTTONS in traits:
+            check = self.workflow.without_refused_summary_buttons
+        elif answer.blocked or Trait.TRIES_BUTTONS in traits:
+            check = self.workflow.without_refused_buttons
+        else:
+            return answer
+        return replace(answer, report=refine_or_keep(partial(check, answer.report, answer.cluster), answer.report))
 
     def _handle_interaction(self, command: InboundCommand) -> Response:
         try:

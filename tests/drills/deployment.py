@@ -78,7 +78,7 @@ class Deployment(RolloutHarness):
             watched={self.cluster_name: WatchSettings(CHANNEL, every_s=1)},
             notify=self._post_alert,
             heartbeats={},  # a drill chooses the times of the polls
-            without_refused=processor.without_refused_buttons,
+            without_refused=processor.without_refused_summary_buttons,
         )
         hourly_facts = SqlHourlyFacts(self.engine, self.clock)
         self._overview = OverviewService(processor, self._monitor, hourly_facts, {self.cluster_name: MINUTE_US})

@@ -161,13 +161,19 @@ def test_replication_offers_no_return_to_a_node_in_maintenance():
     assert "return.none-can-return" in blockers(drill, "return pve02")
 
 
-def test_status_tries_no_button_while_a_node_is_silent(monkeypatch):
+def test_status_neither_waits_again_for_a_silent_node_nor_tries_its_buttons(monkeypatch):
     drill = play("3; kill 200; unplug pve03; wait 60")
-    trials = []
-    monkeypatch.setattr(ButtonCheck, "passes", lambda _check, line, **_: trials.append(line) or True)
+    trials = {}
+
+    def note_trial(check, line, **_):
+        trials[line] = set(check.silent_nodes)
+        return True
+
+    monkeypatch.setattr(ButtonCheck, "passes", note_trial)
     drill.play("type status")
-    assert "guest start 200" in drill.fresh
-    assert trials == []
+    assert {"guest start 200", "impact pve03"} <= drill.fresh.keys()
+    assert trials["guest start 200"] == {"pve03"}
+    assert [line for line in trials if "pve03" in line] == []
 
 
 @pytest.mark.parametrize(
@@ -195,3 +201,18 @@ def test_power_off_of_a_cluster_with_a_dead_node_is_no_power_failure():
     drill = play(f"2 qdevice bmcs; unplug pve02; wait 180; type poweroff --all; {RUN}; wait 300; review; type status")
     assert drill.site.state.has_power("pve01") is False
     assert "cluster.no-power" not in {finding.code for finding in drill.answer.report.findings}
+
+
+def test_details_offer_no_change_of_a_guest_that_may_run_on_a_silent_node():
+    recovered = f"unstartable 200 pve01 pve03 pve04; unplug pve02; type recover pve02; {RUN}; boot pve02"
+    drill = play(f"4 replication bmcs snapshots; {recovered}; hide pve02; wait 60; type guests 200")
+    assert "guests dismiss 200" in drill.fresh
+    assert {"guest start 200", "guest snapshot 200"}.isdisjoint(drill.fresh)
+
+
+def test_alert_drops_a_refused_button_while_another_node_is_silent():
+    recovered = "unplug pve02; wait 180; unstartable 201 pve01 pve02 pve03; wait 180; freeze pve01; wait 180"
+    drill = play(f"3 qdevice ha replication bmcs; {recovered}; type return pve02; {RUN}; wait 480; watch")
+    assert "recover pve01 --fence" in drill.fresh
+    assert "return pve02" not in drill.fresh
+    assert "return.none-can-return" in blockers(drill, "return pve02")

@@ -41,7 +41,7 @@ def build_overview(
         watched={},
         notify=lambda *_alert: "",
         heartbeats={},
-        without_refused=processor.without_refused_buttons,
+        without_refused=processor.without_refused_summary_buttons,
     )
     return OverviewService(processor, monitor, SqlHourlyFacts(engine, clock), watched)
 

@@ -1,6 +1,6 @@
 """Complete a reply about a silent or reinstalled node with its cause and with commands that will work."""
 
-from collections.abc import Collection
+from collections.abc import Callable
 from dataclasses import dataclass, replace
 from functools import partial
 
@@ -17,7 +17,7 @@ from bot.commands.replies.way_out import add_way_out, find_silent_subject, point
 from bot.commands.result import Response
 from bot.commands.syntax import parser
 from bot.commands.syntax.parser import Command
-from bot.core.action import Report
+from bot.core.action import NodeUnreachableError, Report
 from bot.core.i18n import UserError
 from bot.core.identity import User
 from bot.core.traits import Trait
@@ -48,9 +48,13 @@ class Advisor:
             response = replace(response, report=restate_reply(response.report, collector))
         return response
 
-    def without_refused_buttons(self, report: Report, unchecked: Collection[str]) -> Report:
-        """Drop the buttons that would be refused, except those of the `unchecked` actions."""
-        return self._button_check(self.cluster.passive_collector(), None).drop_refused(report, unchecked)
+    def without_refused_buttons(self, report: Report, is_trusted: Callable[[str], bool]) -> Report:
+        """Drop the untrusted buttons that would be refused. A node that the report found silent is not asked again."""
+        collector = self.cluster.passive_collector()
+        for node, verdict in report.verdicts.items():
+            if verdict.ssh_error:
+                collector.read_errors[node] = NodeUnreachableError(verdict.ssh_error)
+        return self._button_check(collector, None).drop_refused(report, is_trusted)
 
     def _with_way_out(
         self, response: Response, report: Report, command: Command, user: User, collector: FactCollector

@@ -13,7 +13,7 @@ from bot.commands.cluster_access import NodeReader
 from bot.commands.plans.broken_nodes import check_steps
 from bot.commands.plans.planner import change_of, run_checks
 from bot.commands.reads.gather import FactCollector
-from bot.commands.replies.suggestions import keep_buttons
+from bot.commands.replies.suggestions import changes_guest, keep_buttons
 from bot.commands.syntax.parser import Command
 from bot.core.action import CommandResult, NodeUnreachableError, RemoteCommand, Report
 from bot.core.bmc import powered_on
@@ -79,13 +79,13 @@ class ButtonCheck:
             return if_unknown
         return not self._is_refused[line]
 
-    def drop_refused(self, report: Report, unchecked: Collection[str]) -> Report:
-        """Remove the buttons that are known to be refused. The advice around them stays."""
+    def drop_refused(self, report: Report, is_trusted: Callable[[str], bool]) -> Report:
+        """Remove the buttons that are known to be refused, but try no trusted one. The advice around them stays."""
         refused = set()
-        for line in (*(finding.command for finding in report.findings), *report.commands):
+        for line in _list_buttons(report):
             if len(self._is_refused) >= _MAX_CHECKED:
                 break
-            if line and line.partition(" ")[0] not in unchecked and not self.passes(line, if_unknown=True):
+            if not is_trusted(line) and not self.passes(line, if_unknown=True):
                 refused.add(line)
         findings = tuple(
             replace(without_start(finding), command=replace_refused(finding)) if finding.command in refused else finding
@@ -116,6 +116,28 @@ class ButtonCheck:
             if any(finding.blocks for finding in check_steps(command, steps, findings, collector.fitness)):
                 return True
         return _needs_silent_node(command, facts, collector.silent_nodes())
+
+
+def is_for_later(line: str) -> bool:
+    return line.partition(" ")[0] in FOR_LATER
+
+
+def is_way_out(line: str, silent_nodes: Collection[NodeName]) -> bool:
+    """Return whether the line deals with a silent node or its missing vote. The node's verdict has chosen those."""
+    action, *arguments = line.split()
+    if action == "expected":
+        return bool(silent_nodes)
+    return any(node in arguments for node in silent_nodes)
+
+
+def _list_buttons(report: Report) -> list[str]:
+    """Return the lines to try, the most prominent first."""
+    lines = [finding.command for finding in report.findings if finding.command]
+    lines += report.commands
+    if report.verdicts:
+        # The buttons in a guest's details follow from its state, which says nothing of a copy on a silent node.
+        lines += [button.line for button in report.buttons if changes_guest(button) and not button.has_form]
+    return lines
 
 
 def _needs_silent_node(command: Command, facts: object, silent_nodes: Collection[NodeName]) -> bool:

@@ -1,12 +1,14 @@
 """Withdraw the commands of a snapshot that would be refused, so that no alert, overview or Home tab offers them."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
 from functools import partial
 
+from bot.cluster.node_verdict import NodeVerdict
 from bot.core.action import Report, Severity
 from bot.core.down_guests import replace_refused
 from bot.core.i18n import verbatim
+from bot.core.names import NodeName
 from bot.core.units import MINUTE_US
 from bot.services.execution.stopping import refine_or_keep
 from bot.services.monitoring.snapshot import HealthIssue, HealthSnapshot
@@ -33,17 +35,21 @@ class ButtonTrials:
     without_refused: ButtonFilter = lambda report, _cluster: report
     _trials: dict[str, _Trial] = field(default_factory=dict, init=False)
 
-    def apply(self, cluster: str, snapshot: HealthSnapshot, *, is_changing: bool) -> HealthSnapshot:
-        """While a run is changing the cluster, the last trial stands, because the faults change from step to step."""
-        if snapshot.mute:  # a trial would wait for the silent node, and so delay its alert
-            return snapshot
+    def apply(
+        self, cluster: str, snapshot: HealthSnapshot, verdicts: Mapping[NodeName, NodeVerdict], *, is_changing: bool
+    ) -> HealthSnapshot:
+        """Return the snapshot without its refused commands. No trial waits for a node that `verdicts` has as silent.
+
+        While a run is changing the cluster, the last trial stands, because the faults change from step to step.
+        """
         faults: list[HealthIssue | StoredFinding] = [*snapshot.troubles, *snapshot.quiet_faults, *snapshot.slow_faults]
         lines = tuple(dict.fromkeys(fault.command for fault in faults if fault.command))
         situation = frozenset((fault.code, fault.command) for fault in faults)
         trial = self._trials.get(cluster, _Trial())
         is_current = trial.situation == situation and 0 <= snapshot.at_us - trial.at_us < _VALID_US
         if not (is_current or is_changing):
-            trial = _Trial(snapshot.at_us, situation, self._find_refused(cluster, lines))
+            offer = Report(Severity.NOTE, verbatim(cluster), commands=lines, verdicts=verdicts)
+            trial = _Trial(snapshot.at_us, situation, self._find_refused(cluster, offer))
             self._trials[cluster] = trial
         return replace(
             snapshot,
@@ -52,12 +58,11 @@ class ButtonTrials:
             slow_faults=_withdraw(snapshot.slow_faults, trial.refused),
         )
 
-    def _find_refused(self, cluster: str, lines: tuple[str, ...]) -> frozenset[str]:
-        if not lines:
+    def _find_refused(self, cluster: str, offer: Report) -> frozenset[str]:
+        if not offer.commands:
             return frozenset()
-        offer = Report(Severity.NOTE, verbatim(cluster), commands=lines)
         checked = refine_or_keep(partial(self.without_refused, offer, cluster), offer, _TIMEOUT_S)
-        return frozenset(lines).difference(checked.commands)
+        return frozenset(offer.commands).difference(checked.commands)
 
 
 def _withdraw[Fault: (HealthIssue, StoredFinding)](

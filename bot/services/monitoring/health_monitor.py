@@ -417,7 +417,8 @@ class HealthMonitor:
         if built.observed and (conf := facts.views.file):
             self._schedule(name).membership_timeout_us = early_polls.membership_timeout_us(conf.timeouts)
         built = replace(built, troubles=tuple(self._without_disabled_fix(issue, name) for issue in built.troubles))
-        return self.buttons.apply(name, built, is_changing=any(run.state is State.RUNNING for run in runs))
+        is_changing = any(run.state is State.RUNNING for run in runs)
+        return self.buttons.apply(name, built, collector.verdicts(facts), is_changing=is_changing)
 
     def _apply_outage(self, lease: MonitorLease, now: HealthSnapshot) -> tuple[HealthSnapshot, bool, tuple[str, ...]]:
         """Return the snapshot, whether a planned outage is in effect, and the keys of the nodes that have been back."""
