@@ -216,3 +216,18 @@ def test_alert_drops_a_refused_button_while_another_node_is_silent():
     assert "recover pve01 --fence" in drill.fresh
     assert "return pve02" not in drill.fresh
     assert "return.none-can-return" in blockers(drill, "return pve02")
+
+
+@pytest.mark.parametrize(
+    ("cluster", "events"),
+    [
+        ("3", "boot pve01"),
+        ("3 bmcs", "boot pve01 pve03"),
+        ("3 bmcs", f"split pve02; type return --all; {RUN}"),
+        ("3 ha bmcs", f"die pve02; type return --all; {RUN}"),
+    ],
+)
+def test_half_returned_cluster_is_a_problem_in_every_summary_without_an_alert(cluster, events):
+    drill = play(f"{cluster}; type poweroff --all; {RUN}; wait 600; {events}; wait 300; review")
+    assert drill.deployment.watch_level() is Severity.BAD
+    assert drill.deployment.open_incidents == []

@@ -459,7 +459,10 @@ def with_reader_errors(snapshot: HealthSnapshot, errors: Mapping[NodeName, Text]
 
 
 def with_outage(snapshot: HealthSnapshot, outage: Finding, *, is_in_effect: bool) -> HealthSnapshot:
-    """Headline a planned outage of the cluster. While it is in effect, the issues that it causes are planned."""
+    """Headline a planned outage of the cluster. While it is in effect, the issues that it causes are planned.
+
+    They raise no alert. But once a node responds, the reports show its Problems, so the verdict has to count them.
+    """
     planned = tuple(issue for issue in snapshot.troubles if is_in_effect and follows_from_outage(issue))
     issues = tuple(
         replace(issue, fix=freeze_text(outage.fix), command="")
@@ -468,16 +471,24 @@ def with_outage(snapshot: HealthSnapshot, outage: Finding, *, is_in_effect: bool
         for issue in snapshot.troubles
         if issue not in planned
     )
+    is_all_off = is_in_effect and not snapshot.figures.responding
     verdict = snapshot.verdicts[STATUS]
-    is_milder = verdict.level in {Severity.GOOD, Severity.NOTE} or (is_in_effect and verdict.level is Severity.BAD)
+    is_milder = verdict.level in {Severity.GOOD, Severity.NOTE} or (is_all_off and verdict.level is Severity.BAD)
     text = freeze_text(join_texts(filter(None, (outage.text, outage.fix)), ". "))
     led = Verdict(Severity.WARNING if is_milder else verdict.level, text, summary=verdict.state)
     verdicts = {**snapshot.verdicts, STATUS: led}
-    if is_in_effect and LINKS in verdicts and verdicts[LINKS].level is Severity.BAD:
+    if is_all_off and LINKS in verdicts and verdicts[LINKS].level is Severity.BAD:
         verdicts[LINKS] = Verdict(Severity.WARNING, text)  # the Home tab omits a verdict that repeats its headline
     quiet = tuple(fault for fault in snapshot.quiet_faults if not (is_in_effect and is_planned_state(fault.code)))
+    if not is_all_off:
+        quiet += tuple(_without_remedy(issue) for issue in planned if issue.level is Severity.BAD)
     planned = (*snapshot.planned, *planned)
     return replace(snapshot, verdicts=verdicts, troubles=issues, planned=planned, quiet_faults=quiet)
+
+
+def _without_remedy(issue: HealthIssue) -> StoredFinding:
+    """Leave out the usual remedy, which would undo the planned state out of order."""
+    return StoredFinding(issue.level, issue.text, subject=issue.subject or Subject(), source=issue.by)
 
 
 def follows_from_outage(issue: HealthIssue) -> bool:

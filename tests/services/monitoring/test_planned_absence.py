@@ -98,7 +98,8 @@ def test_outage_alerts_again_once_every_node_has_been_back(engine):
         assert run.alerts() == set()
         verdicts = SqlSnapshotRepository(engine, run.tower.now_us).last()[PROD].verdicts
         assert verdicts[snapshot.STATUS].text.render("en").startswith("Request r1 powered off")
-        assert Severity.BAD not in {verdict.level for verdict in verdicts.values()}
+        is_all_off = node == NODES[0]
+        assert (Severity.BAD not in {verdict.level for verdict in verdicts.values()}) is is_all_off
         day.cluster.power(node, "on")
     assert run.alerts() <= {"ceph OSDMAP_FLAGS"}
     day.cluster.power("pve03", "off")
