@@ -1,4 +1,4 @@
-"""No query of an idle `serve` reads more rows as the database ages.
+"""No query of an idle `serve`, or of a change, reads more rows as the database ages.
 
 The test records the statements of a running bot and has the database execute each plan again, counting its work.
 The text of a plan would not do: SQLite calls it a search when it walks the whole primary key of the one chain.
@@ -18,12 +18,14 @@ from sqlalchemy import Engine, Pool, event
 
 from bot import store
 from bot.app import server
+from bot.approvals.request import State
 from bot.config.loader import load
 from bot.services.monitoring.post_run import Reminders
 from bot.services.periodic import PeriodicTask
 from bot.store.ledger.chain import last_event_seq
 from tests.app.schema_change_helpers import request
 from tests.cli.server import local_environment
+from tests.drills.drill import play
 from tests.store.conftest import empty_url, postgres_server  # noqa: F401 - fixtures
 from tests.support.aged_database import CHECKPOINTS_FILE, FEED, KEY, create_aged_database
 from tests.support.deadlines import scaled
@@ -234,3 +236,17 @@ def test_scans_are_noticed_and_a_receipt_needs_none(tmp_path, empty_url):  # noq
     engine.dispose()
     assert find_scans(empty_url, receipt) == []
     assert len(find_scans(empty_url, scan)) == 1
+
+
+@pytest.mark.parametrize("empty_url", ["sqlite"], indirect=True)  # the drills' database
+def test_change_scans_no_table_that_grows(tmp_path, empty_url):  # noqa: F811
+    create_aged_database(empty_url, tmp_path, DAYS, reads_per_day=5)
+    drill = play("3")
+    with recorded_statements() as statements:
+        for step in ("type guest shutdown 200", "approve", "run"):
+            drill.play(step)
+    assert drill.request.state is State.SUCCEEDED
+    # A position in the drill's short log would mean nearly all of the aged one.
+    unbounded = {text: runs for text, runs in statements.items() if "audit_event.seq > ?" not in text}
+    assert any("WHERE audit_event.request_id = ?" in text for text in unbounded)
+    assert find_scans(empty_url, unbounded) == []

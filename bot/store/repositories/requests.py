@@ -302,7 +302,8 @@ class SqlRequestRepository:
 
     def events(self, id_: str) -> list[RequestEvent]:
         """Return the request's ledger events in order."""
-        condition = (audit_event.c.request_id == id_) & (audit_event.c.chain == CHAIN)
+        # Without `+ 0`, SQLite walks the whole log by its primary key, because that is already in order.
+        condition = (audit_event.c.request_id == id_) & (audit_event.c.chain + 0 == CHAIN)
         query = select(audit_event.c.body).where(condition).order_by(audit_event.c.seq)
         with read_tx(self.engine) as connection:
             bodies = [json.loads(body) for body in connection.execute(query).scalars()]
