@@ -55,8 +55,11 @@ def _first_event(connection: Connection, what: str) -> int:
     """Return an event's number or a request's first event, or 0. A child begins with the rollout that approved it."""
     column = audit_event.c
     parent_id = select(request.c.parent_id).where(request.c.id == what).scalar_subquery()
-    condition = column.seq == int(what) if what.isdecimal() else column.request_id.in_([what, parent_id])
-    query = select(func.min(column.seq)).where(column.chain == CHAIN, condition)
+    if what.isdecimal():
+        condition = (column.chain == CHAIN) & (column.seq == int(what))
+    else:  # `+ 0` keeps SQLite from walking the log by its primary key
+        condition = (column.chain + 0 == CHAIN) & column.request_id.in_([what, parent_id])
+    query = select(func.min(column.seq)).where(condition)
     return int(connection.execute(query).scalar_one() or 0)
 
 
