@@ -13,7 +13,7 @@ ACTION = Action(
     name="expected",
     group="membership",
     summary=Text("Show or lower the expected votes"),
-    traits=Trait.WORKS_WITHOUT_PMXCFS,
+    traits=Trait.WORKS_WITHOUT_PMXCFS | Trait.TRIES_BUTTONS,
     subcommands=(
         Subcommand(
             name="expected",

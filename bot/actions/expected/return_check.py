@@ -6,6 +6,7 @@ from dataclasses import dataclass, field
 from bot.cluster.changes.ha_overwrites import FailbackFacts
 from bot.cluster.changes.return_offers import check_return_buttons
 from bot.cluster.pve.storage.replication import Replication
+from bot.cluster.quorum.checks import check_forced_quorum
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, PerNode
 
@@ -20,7 +21,8 @@ class ReturnCheckFacts:
 
 
 def return_check_reads(views: ClusterViews) -> FollowupReads:
-    if not (views.forced and views.bmc_reads()):
+    is_lowered = views.forced or (views.best and check_forced_quorum(views, views.best))  # even with a real majority
+    if not (is_lowered and views.bmc_reads()):
         return {}
     reader = views.lowest_node
     return {**FailbackFacts.followup_reads([reader]), "replication": {reader: Replication.ARGV}}
