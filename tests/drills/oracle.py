@@ -136,6 +136,8 @@ class Oracle:
             self._rejoining |= self._protected - protected
         if plan.action == "recover" and not accepts(plan, "replication"):
             self._protect(self._recovered_guests())
+        elif plan.action == "recover":  # the bot no longer answers for an earlier boot of that node
+            self._protected -= {(vmid, plan.preconditions["node"]) for vmid in self._recovered_guests()}
         enabled_jobs = [step.argv[2] for step in plan.steps if step.argv[:2] == ("pvesr", "enable")]
         self._protect({int(job.partition("-")[0]) for job in enabled_jobs})
         self._note_consent(plan)

@@ -231,3 +231,26 @@ def test_half_returned_cluster_is_a_problem_in_every_summary_without_an_alert(cl
     drill = play(f"{cluster}; type poweroff --all; {RUN}; wait 600; {events}; wait 300; review")
     assert drill.deployment.watch_level() is Severity.BAD
     assert drill.deployment.open_incidents == []
+
+
+def test_expected_checks_the_next_return_after_a_real_majority_is_back():
+    recovered = f"unplug pve02; wait 180; type recover pve02 --fence --accept replication; {RUN}"
+    forced = f"unplug pve04; wait 60; type expected 2; {RUN}; type return pve04; {RUN}"
+    drill = play(f"4 ha replication bmcs balancer; {recovered}; {forced}; wait 300; type expected")
+    assert "power status pve02" in drill.fresh
+    assert "return pve02" not in drill.fresh
+
+
+def test_expected_offers_no_qdevice_restore_that_would_lose_quorum():
+    forced = f"unplug pve02 qnetd; type expected 2; {RUN}; boot qnetd"
+    restored = "type qdevice restore; approve; run 0 qdevice-loses-certificates pve03; wait 180"
+    drill = play(f"3 qdevice bmcs; {forced}; {restored}; type expected")
+    assert "qdevice restore" not in drill.fresh
+    assert "qdevice.restore-loses-quorum" in blockers(drill, "qdevice restore")
+
+
+def test_accepted_recovery_ends_the_protection_by_an_earlier_return():
+    failed_return = f"unplug pve02; split pve02; wait 180; type return pve02; {RUN}"
+    recovered = f"type recover pve02 --fence --accept replication; {RUN}"
+    with pytest.raises(LimitReachedError, match=Limit.REPLICATION):
+        play(f"3 ha replication bmcs; {failed_return}; {recovered}; reconnect; boot pve02; wait 180")
