@@ -219,7 +219,7 @@ class RecordDamage:
 
 @dataclass(frozen=True)
 class OpenMeasures:
-    """The open entries, oldest first. All but `unread` and `last_guests` are stored by name.
+    """The open entries, oldest first. All but `unread`, `last_guests` and `outage_request` are stored by name.
 
     Attributes:
         last_recovery_us: The time of the latest recovery that was added, so that HA's log reopens no entry.
@@ -229,6 +229,7 @@ class OpenMeasures:
             stays until `return`.
         last_guests: The guests that each absent or removed node may have had when it went silent, or None if the bot
             did not see them shortly before.
+        outage_request: The last `poweroff --all` that no `return --all` has undone, or "".
     """
 
     forced: tuple[ForcedQuorum, ...] = ()
@@ -247,6 +248,7 @@ class OpenMeasures:
     last_guests: Mapping[str, tuple[int, ...] | None] = field(default_factory=dict, compare=False)
     ha_states: tuple[TemporaryHaState, ...] = field(default=(), kw_only=True)
     guest_goals: tuple[GuestGoal, ...] = field(default=(), kw_only=True)
+    outage_request: str = field(default="", kw_only=True, compare=False)
 
     def goal_of(self, vmid: int, nodes: Collection[str]) -> GuestGoal | None:
         return next((goal for goal in self.guest_goals if goal.guest == vmid and goal.node in nodes), None)
@@ -254,6 +256,11 @@ class OpenMeasures:
     def ha_state_of(self, vmid: int) -> TemporaryHaState | None:
         """Return the guest's entry, if it was seen in a state that a step has left."""
         return next((entry for entry in self.ha_states if entry.guest == vmid and entry.state), None)
+
+    def is_off_with_cluster(self, node: str) -> bool:
+        """Return whether `poweroff --all` has shut the node down, which only `return --all` undoes."""
+        requests = [entry.origin.request for entry in self.power_offs if entry.node == node]
+        return bool(self.outage_request) and self.outage_request in requests
 
     def without_power_off(self, node: str) -> Self:
         """End the node's planned power-off, so that its next absence counts as a failure."""

@@ -254,3 +254,12 @@ def test_accepted_recovery_ends_the_protection_by_an_earlier_return():
     recovered = f"type recover pve02 --fence --accept replication; {RUN}"
     with pytest.raises(LimitReachedError, match=Limit.REPLICATION):
         play(f"3 ha replication bmcs; {failed_return}; {recovered}; reconnect; boot pve02; wait 180")
+
+
+def test_no_single_return_is_offered_until_the_whole_cluster_is_back():
+    forced = f"boot pve01; type expected 1 --fence; {RUN}"
+    drill = play(f"2 replication bmcs; type poweroff --all; {RUN}; wait 300; {forced}; wait 300; review")
+    for line in ("status", "power status pve02"):
+        drill.play(f"type {line}")
+    assert "return pve02" not in drill.fresh
+    assert "return.cluster-off" in blockers(drill, "return pve02")

@@ -22,6 +22,8 @@ def can_return(node: NodeName, views: ClusterViews) -> bool:
     """
     if not (views.best and views.best.quorate and node in views.ids and views.verdict(node).is_off):
         return False
+    if views.measures.is_off_with_cluster(node):
+        return False
     if not (views.measures.awaits_return(node) or _has_missed_forcing(node, views)):
         return False
     refusals = [finding for finding in check_boot(node, views) if finding.blocks]

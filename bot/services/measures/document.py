@@ -44,6 +44,7 @@ class Document:
 def encode(document: Document) -> str:
     values = asdict(replace(document, measures=replace(document.measures, unread=None)))
     del values["measures"]["last_guests"]  # the baseline has them
+    del values["measures"]["outage_request"]  # the document has it
     values["measures"].update(values.pop("unknown_entries"))
     values.update(values.pop("unknown_keys"))
     return json.dumps(values)

@@ -76,6 +76,7 @@ class MeasureRecord:
         return apply_to_outage(stored, self.running) if self.running else stored
 
     def with_running_step(self, measures: OpenMeasures) -> OpenMeasures:
+        measures = replace(measures, outage_request=self.outage_request)
         run = self.running.current_step if self.running else None
         if self.running and run and run.progress in IN_DOUBT:
             return apply_step(measures, self.running, run)
