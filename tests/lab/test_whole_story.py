@@ -12,6 +12,7 @@ from tests.lab import story
 from tests.lab.bot_server import serve_bot
 from tests.lab.helpers import assert_approved_and_run
 from tests.lab.lab import Lab
+from tests.lab.mirror import serve_mirror
 from tests.lab.story import GOOD, STATEMENT, CompletedRequest, Story
 
 pytestmark = pytest.mark.parametrize("booted", [story.NODES], indirect=True)
@@ -37,10 +38,11 @@ TOLD = (
 async def test_four_empty_hosts_become_a_cluster_that_loses_a_node_and_its_quorum_and_gets_both_back(
     booted: Lab, tmp_path: Path
 ) -> None:
-    async with serve_bot(booted, tmp_path, root_password=True) as site:
-        story = Story(booted, site)
-        await asyncio.to_thread(story.tell)
-        await asyncio.to_thread(is_healthy, site)
+    with serve_mirror(booted):  # `status` warns of a node without a repository
+        async with serve_bot(booted, tmp_path, root_password=True) as site:
+            story = Story(booted, site)
+            await asyncio.to_thread(story.tell)
+            await asyncio.to_thread(is_healthy, site)
     assert_in_ledger(site, story.chapters)
 
 
