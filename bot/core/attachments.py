@@ -17,11 +17,13 @@ class NavButton:
     Attributes:
         line: The command, without the leading /pve-cluster.
         has_form: Whether to open a form for editing the arguments first.
+        is_doubtful: Whether the report cannot tell if the command would be refused, so that it has to be tried.
     """
 
     label: Text
     line: str
     has_form: bool = field(default=False, kw_only=True)
+    is_doubtful: bool = field(default=False, kw_only=True)
 
 
 @dataclass(frozen=True, kw_only=True)

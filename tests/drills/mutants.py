@@ -71,7 +71,7 @@ def _without_doubt_about_copies():
 
     def find_recovery(guest, verdict):
         doubt = find_doubt(guest, verdict)
-        return doubt if doubt is copies._WAS_THERE else None
+        return doubt if doubt is copies.WAS_THERE else None
 
     yield patch.object(copies, "_find_doubt", find_recovery)
 

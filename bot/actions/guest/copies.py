@@ -5,6 +5,13 @@ from dataclasses import replace
 
 from bot.actions.guest.facts import Selected
 from bot.cluster.node_verdict import NodeState, NodeVerdict
+from bot.cluster.quorum.second_copy import (
+    MAY_BE_SPLIT,
+    MAY_HAVE_BEEN_THERE,
+    WAS_THERE,
+    find_sign_of_copy,
+    was_taken_from,
+)
 from bot.core.action import Finding, PerNode, Severity, blocker
 from bot.core.bmc import BmcState
 from bot.core.i18n import Text
@@ -29,7 +36,9 @@ def check_unread_nodes(guest: Selected, power_states: PerNode[BmcState]) -> Iter
         yield Finding(Severity.WARNING, NOT_CHECKED.format(nodes=", ".join(unchecked)), CONFIRM_OFF)
     for verdict in unread:
         node = verdict.node
-        if (verdict.is_running or verdict.is_on_but_silent) and (sign := _find_sign(guest, node)):
+        if (verdict.is_running or verdict.is_on_but_silent) and (
+            sign := find_sign_of_copy(guest.views, guest.id, node)
+        ):
             text = _MAY_RUN_ELSEWHERE.format(guest=guest.label, node=node, why=sign)
             yield blocker(text, _STOP_THERE.format(node=node), override=UNCHECKED)
         elif doubt := doubts[node]:
@@ -41,7 +50,7 @@ def check_before_resume(guest: Selected, power_states: PerNode[BmcState]) -> Ite
     """Refuse if there is a sign of a copy. Without one, only warn: the VM has had its process here all along."""
     for verdict in _list_unread(guest, power_states):
         values = {"guest": guest.label, "node": verdict.node}
-        if sign := _find_sign(guest, verdict.node):
+        if sign := find_sign_of_copy(guest.views, guest.id, verdict.node):
             yield blocker(_MAY_RUN_ELSEWHERE.format(**values, why=sign), override=UNCHECKED)
         elif doubt := _find_doubt(guest, verdict):
             yield Finding(Severity.WARNING, _NOT_RULED_OUT.format(**values, why=doubt))
@@ -75,40 +84,22 @@ def _find_doubt(guest: Selected, verdict: NodeVerdict) -> Text | None:
     """Return why the node may run the guest, or None if it is known not to have had it."""
     measures = guest.views.measures
     node = verdict.node
-    if _was_taken_from(guest, node):
-        return _WAS_THERE
+    if was_taken_from(measures, guest.id, node):
+        return WAS_THERE
     if verdict.is_on_but_silent:
         return verdict.describe(with_time=False)
     if verdict.state is not NodeState.UNKNOWN:
         return _RUNS_UNREAD
     if measures.forced or guest.views.verdict(node).may_be_quorate:
-        return _MAY_BE_SPLIT
+        return MAY_BE_SPLIT
     return measures.unread or _check_last_guests(guest, node)
-
-
-def _find_sign(guest: Selected, node: NodeName) -> Text | None:
-    """Return the evidence that the node may run the guest, as opposed to a mere lack of knowledge."""
-    measures = guest.views.measures
-    if _was_taken_from(guest, node):
-        return _WAS_THERE
-    if node not in guest.views.ring and (measures.forced or guest.views.verdict(node).may_be_quorate):
-        return _MAY_BE_SPLIT
-    return _MAY_HAVE_BEEN_THERE if guest.id in (measures.last_guests.get(node) or ()) else None
-
-
-def _was_taken_from(guest: Selected, node: NodeName) -> bool:
-    measures = guest.views.measures
-    taken = {entry.guest for entry in measures.recovered_from(node)}
-    taken.update(disk.guest for disk in measures.disks_on(node))
-    taken.update(vmid for change in measures.missed if change.source == node for vmid in change.guests)
-    return guest.id in taken
 
 
 def _check_last_guests(guest: Selected, node: NodeName) -> Text | None:
     last_guests = guest.views.measures.last_guests.get(node)
     if last_guests is None:
         return _NOT_OBSERVED
-    return _MAY_HAVE_BEEN_THERE if guest.id in last_guests else None
+    return MAY_HAVE_BEEN_THERE if guest.id in last_guests else None
 
 
 NOT_CHECKED = Text("Not checked: whether the guest is running on {nodes}", code="guest.copy-not-checked")
@@ -118,11 +109,8 @@ _MAY_RUN_ELSEWHERE = Text(
 )
 _STOP_THERE = Text("{node} is on. Power it off, or check at its console that the guest does not run there")
 _NOT_RULED_OUT = Text("Not checked: whether {guest} also runs on {node}. {why}", code="guest.copy-not-ruled-out")
-_WAS_THERE = Text("Its configuration was moved away from that node")
 _RUNS_UNREAD = Text("That node is running, but the bot cannot read its processes")
-_MAY_BE_SPLIT = Text("That node may belong to another partition with quorum")
 _NOT_OBSERVED = Text("The bot did not see which guests that node had when it went silent")
-_MAY_HAVE_BEEN_THERE = Text("The guest was on that node when it went silent, or moved at about that time")
 _STILL_CONFIGURED = Text(
     "Removing {node} from the cluster did not stop its guests. Once it is reset, reinstalled or scrapped, delete it from config.toml"
 )

@@ -1,6 +1,7 @@
 """The buttons in a guest's details. They follow from its state; the command's own checks run when one is pressed."""
 
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 
 from bot.actions.guests.facts import Facts, ListedGuest
 from bot.cluster.backups.facts import BackupFacts
@@ -13,6 +14,7 @@ from bot.cluster.pve.guests.volumes import CURRENT, GuestVolumes, VolumeKind, Vo
 from bot.cluster.pve.storage.snapshot_support import find_unsupported_volumes, has_tpm_in_chain
 from bot.cluster.pve.tasks.history import BACKUP
 from bot.cluster.pve.usage import FAILED_STATES, RESUMABLE_STATES
+from bot.cluster.quorum.second_copy import find_sign_of_copy
 from bot.cluster.room import Pools, Verdict, Write
 from bot.cluster.task_failures.rollbacks import find_failed_rollbacks, may_be_only_copy
 from bot.core.action import Finding
@@ -67,7 +69,14 @@ def change_buttons(
         buttons = [button for button in buttons if button.line.startswith("guest rollback")]
     elif not _START_OBSTACLES.isdisjoint(codes):
         buttons = [button for button in buttons if not button.line.startswith("guest start")]
+    if _may_have_copy(guest, facts):  # whether that refuses a change depends on reads that the details do not make
+        buttons = [replace(button, is_doubtful=not button.has_form) for button in buttons]
     return tuple(button for button in buttons if button.line not in offered)
+
+
+def _may_have_copy(guest: ListedGuest, facts: Facts) -> bool:
+    views = facts.base.views
+    return any(find_sign_of_copy(views, guest.id, node) for node in views.quorum.errors)
 
 
 def _can_change(guest: ListedGuest, facts: Facts) -> bool:

@@ -13,7 +13,7 @@ from bot.commands.cluster_access import NodeReader
 from bot.commands.plans.broken_nodes import check_steps
 from bot.commands.plans.planner import change_of, run_checks
 from bot.commands.reads.gather import FactCollector
-from bot.commands.replies.suggestions import changes_guest, keep_buttons
+from bot.commands.replies.suggestions import keep_buttons
 from bot.commands.syntax.parser import Command
 from bot.core.action import CommandResult, NodeUnreachableError, RemoteCommand, Report
 from bot.core.bmc import powered_on
@@ -134,9 +134,7 @@ def _list_buttons(report: Report) -> list[str]:
     """Return the lines to try, the most prominent first."""
     lines = [finding.command for finding in report.findings if finding.command]
     lines += report.commands
-    if report.verdicts:
-        # The buttons in a guest's details follow from its state, which says nothing of a copy on a silent node.
-        lines += [button.line for button in report.buttons if changes_guest(button) and not button.has_form]
+    lines += [button.line for button in report.buttons if button.is_doubtful]
     return lines
 
 

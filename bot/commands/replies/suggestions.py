@@ -61,19 +61,19 @@ def keep_buttons(report: Report, is_wanted: Callable[[str], bool]) -> Report:
     for finding in report.findings:
         is_unwanted = bool(finding.command) and not is_wanted(finding.command)
         findings.append(replace(finding, command="") if is_unwanted else finding)
-    buttons = tuple(button for button in report.buttons if not changes_guest(button) or is_wanted(button.line))
+    buttons = tuple(button for button in report.buttons if not _changes_guest(button) or is_wanted(button.line))
     return replace(
         report, findings=tuple(findings), commands=tuple(filter(is_wanted, report.commands)), buttons=buttons
     )
 
 
-def changes_guest(button: NavButton) -> bool:
+def _changes_guest(button: NavButton) -> bool:
     """Tell the buttons in a guest's details, which are suggestions too, from those for paging."""
     return button.line.startswith("guest ")
 
 
 def _with_cluster(button: NavButton, cluster: ClusterName | None) -> NavButton:
-    if cluster and changes_guest(button) and "--cluster" not in button.line.split():
+    if cluster and _changes_guest(button) and "--cluster" not in button.line.split():
         return replace(button, line=f"{button.line} --cluster {cluster}")
     return button
 
