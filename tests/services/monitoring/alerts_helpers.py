@@ -48,6 +48,9 @@ class NoReads:
     def gather(self, *_):
         return None
 
+    def verdicts(self, _facts):
+        return {}
+
 
 @dataclass
 class Channel:
