@@ -5,8 +5,10 @@ from contextlib import ExitStack, contextmanager
 from importlib.util import find_spec
 from pathlib import Path
 from sqlite3 import Connection as SqliteConnection
+from sqlite3 import Cursor
 from threading import Lock
 from typing import Any
+from weakref import WeakSet
 
 from sqlalchemy import URL, Connection, Engine, RootTransaction, create_engine, event, make_url
 from sqlalchemy.exc import ArgumentError
@@ -157,6 +159,8 @@ def _open_sqlite(url: URL) -> Engine:
     )
     event.listen(engine, "connect", _configure_sqlite)
     event.listen(engine, "begin", _begin_sqlite)
+    event.listen(engine, "after_cursor_execute", _remember_cursor)
+    event.listen(engine, "checkin", _close_cursors)
     return engine
 
 
@@ -170,7 +174,8 @@ def _create_private_file(url: URL) -> None:
         raise StorageError(CANNOT_OPEN.format(database=display_url(url), reason=error.strerror)) from None
 
 
-def _configure_sqlite(connection: SqliteConnection, _entry: ConnectionPoolEntry) -> None:
+def _configure_sqlite(connection: SqliteConnection, entry: ConnectionPoolEntry) -> None:
+    entry.info["cursors"] = WeakSet()
     connection.isolation_level = None  # transactions are started by _begin_sqlite, not by the driver
     connection.execute(f"PRAGMA busy_timeout={BUSY_MS}")
     for pragma in _PRAGMAS:
@@ -182,6 +187,21 @@ def _begin_sqlite(connection: Connection) -> None:
     connection.exec_driver_sql(f"PRAGMA busy_timeout={options.get('busy_ms', BUSY_MS)}")
     # IMMEDIATE: a transaction that reads the head and then writes must hold the write lock from the start.
     connection.exec_driver_sql("BEGIN" if options.get("reads") else "BEGIN IMMEDIATE")
+
+
+def _remember_cursor(connection: Connection, cursor: Cursor, *_statement: object) -> None:
+    connection.info["cursors"].add(cursor)
+
+
+def _close_cursors(connection: SqliteConnection | None, entry: ConnectionPoolEntry) -> None:
+    """Release the snapshot that a half-read result keeps beyond its transaction.
+
+    The connection's next user would read old data, and fail to write with "database is locked".
+    """
+    if connection is None:  # invalidated, and already closed
+        return
+    for cursor in entry.info["cursors"]:
+        cursor.close()
 
 
 NOT_A_URL = Text(

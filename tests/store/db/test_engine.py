@@ -50,3 +50,23 @@ def test_a_server_that_vanished_is_given_up_within_half_a_minute(postgres_server
     engine.dispose()
     assert idle_s + every_s * times <= 30
     assert 0 < unanswered_ms <= 30_000
+
+
+def test_half_read_result_neither_hides_later_writes_nor_locks_sqlite(tmp_path: Path) -> None:
+    """A traceback, or a reference cycle as in SQLAlchemy 2.1.0, can keep a result alive after its transaction."""
+    url = f"sqlite:///{tmp_path}/numbers.db"
+    bot, shell = open_engine(url), open_engine(url)
+    with write_tx(bot) as connection:
+        connection.exec_driver_sql("CREATE TABLE numbers AS VALUES (1), (2), (3)")
+    with read_tx(bot) as connection:
+        half_read = connection.exec_driver_sql("SELECT * FROM numbers")
+        assert half_read.fetchone() == (1,)
+    with write_tx(shell) as connection:
+        connection.exec_driver_sql("INSERT INTO numbers VALUES (4)")
+
+    with read_tx(bot) as connection:
+        assert connection.exec_driver_sql("SELECT count(*) FROM numbers").scalar_one() == 4
+    with write_tx(bot) as connection:
+        assert connection.exec_driver_sql("DELETE FROM numbers").rowcount == 4
+    bot.dispose()
+    shell.dispose()
