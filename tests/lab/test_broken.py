@@ -109,7 +109,7 @@ def test_reachable_nodes_answer_every_command(broken: tuple[Broken, LabReader], 
     case, lab_reader = broken
     reply = lab_reader.ask(line).lower()
     assert "cannot parse the output" not in reply
-    assert [words for words in (*case.everywhere, case.says.get(line, "")) if words.lower() not in reply] == []
+    assert [words for words in (*case.everywhere, case.says.get(line, "")) if words.lower() not in reply] == [], reply
 
 
 @pytest.mark.parametrize("line", ["nodes pve03", "corosync log pve03"])
