@@ -8,6 +8,7 @@ from bot.slack.outbound.replies import render_report
 from tests.drills.deployment import find_buttons
 from tests.drills.drill import play
 from tests.drills.helpers import blockers
+from tests.drills.open_measures_helpers import go_on
 from tests.drills.oracle import Limit, LimitReachedError
 from tests.drills.review import SUMMARIES
 from tests.drills.search import run_drills
@@ -263,3 +264,13 @@ def test_no_single_return_is_offered_until_the_whole_cluster_is_back():
         drill.play(f"type {line}")
     assert "return pve02" not in drill.fresh
     assert "return.cluster-off" in blockers(drill, "return pve02")
+
+
+def test_boot_check_does_not_lead_back_to_the_cluster_return_that_refers_to_it():
+    forced = f"boot pve01; type expected 1 --fence; {RUN}"
+    drill = play(f"2 replication bmcs; type poweroff --all; {RUN}; wait 300; {forced}; wait 300; type return --all")
+    assert "power status pve02" in drill.fresh
+    drill.play("type power status pve02")
+    assert "return --all" not in drill.fresh
+    go_on(drill, f"type power on pve02 --accept quorum; {RUN}; wait 300")
+    assert not blockers(drill, "return --all")

@@ -53,15 +53,22 @@ def warn_of_boot(node: NodeName, facts: Facts) -> Iterator[Finding]:
     outage = Outage.of(facts.outage)
     has_failed = node in facts.views.measures.back_from_power_off
     is_planned = outage is not None and node in outage.boot_ids and not has_failed
-    yield from check_boot(
-        node, facts.views, endangering_jobs(node, facts), facts.scheduler, is_planned=is_planned, unread=facts.unread
-    )
+    jobs = endangering_jobs(node, facts)
+    harms = list(check_boot(node, facts.views, jobs, facts.scheduler, is_planned=is_planned, unread=facts.unread))
+    yield from harms
     if node in facts.nodes and not is_deferred(facts.scheduler, node):
         yield from describe_arrivals(facts.model, node, facts.online, facts.protected)
     record = facts.record_of(node)
     if not has_failed and (facts.outage or (record and record.powers_off)):
-        command = "return --all" if facts.outage else f"return {node}"
-        yield Finding(Severity.NOTE, _PLANNED.format(node=node), _RETURN.format(command=command))
+        yield Finding(Severity.NOTE, _PLANNED.format(node=node), _advise_return(node, facts, harms))
+
+
+def _advise_return(node: NodeName, facts: Facts, harms: list[Finding]) -> Text:
+    if not facts.outage:
+        return _RETURN.format(command=f"return {node}")
+    if any(harm.blocks for harm in harms):  # `return --all` refuses a harmful boot, and refers to `power on`
+        return _RETURN_AFTER_BOOT.format(node=node)
+    return _RETURN.format(command="return --all")
 
 
 def offer_return_beside(findings: list[Finding], node: NodeName, facts: Facts) -> list[Finding]:
@@ -124,5 +131,8 @@ _WAKES = Text(
 )
 _PLANNED = Text("The bot powered {node} off, and booting it does not undo the rest of that", code="power.planned-off")
 _RETURN = Text("To put it back in service: {suggestion}").suggest("{command:words}")
+_RETURN_AFTER_BOOT = Text("Once {node} runs, put the cluster back in service: {suggestion}").suggest(
+    "return --all", has_button=False
+)
 _WAKE = Text("Send a Wake-on-LAN packet to {node}")
 _WAIT_SSH = Text("Wait until {node} responds")
