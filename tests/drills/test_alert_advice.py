@@ -171,3 +171,15 @@ def test_alert_withdraws_return_while_no_member_responds(script, members, comman
     assert [line for line in drill.fresh if line.startswith("return")] == []
     go_on(drill, "reconnect; watch")
     assert command in drill.fresh
+
+
+def test_alert_withdraws_the_overwrite_while_the_guests_node_cannot_run_it():
+    run, overwrite = "approve; run", "return pve02 --accept replication"
+    drill = play(f"3 replication bmcs; unplug pve02; watch; type recover pve02; wait 180; {run}; watch")
+    go_on(drill, f"type return pve02; {run}; wait 180; watch")
+    assert overwrite in drill.fresh
+    go_on(drill, "pmxcfs-exits pve01; wait 180; watch")
+    assert "daemon start --node pve01" in drill.fresh
+    assert overwrite not in drill.fresh
+    go_on(drill, f"type daemon start --node pve01; {run}; wait 180; watch")
+    assert overwrite in drill.fresh

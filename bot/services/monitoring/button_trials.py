@@ -4,6 +4,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
 from functools import partial
 
+from bot.cluster.changes.return_offers import overwrite_command
 from bot.cluster.node_verdict import NodeVerdict
 from bot.core.action import Report, Severity
 from bot.core.down_guests import replace_refused
@@ -43,7 +44,9 @@ class ButtonTrials:
         While a run is changing the cluster, the last trial stands, because the faults change from step to step.
         """
         faults: list[HealthIssue | StoredFinding] = [*snapshot.troubles, *snapshot.quiet_faults, *snapshot.slow_faults]
-        lines = tuple(dict.fromkeys(fault.command for fault in faults if fault.command))
+        commands = [fault.command for fault in faults if fault.command]
+        overwrites = {node: overwrite_command(node) for node in snapshot.newer_disks}  # only alerts offer these
+        lines = tuple(dict.fromkeys([*commands, *overwrites.values()]))
         situation = frozenset((fault.code, fault.command) for fault in faults)
         trial = self._trials.get(cluster, _Trial())
         is_current = trial.situation == situation and 0 <= snapshot.at_us - trial.at_us < _VALID_US
@@ -56,6 +59,7 @@ class ButtonTrials:
             troubles=_withdraw(snapshot.troubles, trial.refused),
             quiet_faults=_withdraw(snapshot.quiet_faults, trial.refused),
             slow_faults=_withdraw(snapshot.slow_faults, trial.refused),
+            refused_overwrites=tuple(node for node, line in overwrites.items() if line in trial.refused),
         )
 
     def _find_refused(self, cluster: str, offer: Report) -> frozenset[str]:

@@ -115,6 +115,7 @@ class Incident:
         retired: Those of `earlier` that point to this one, or cannot be edited.
         replaced_by: The current message's timestamp, in the copy that is sent to retire the message `ts`.
         newer_disks: The nodes that hold newer disks of recovered guests.
+        refused_overwrites: Those of them whose `return --accept replication` would be refused.
         recurrences: How often its problems have occurred, if more than once.
     """
 
@@ -130,6 +131,7 @@ class Incident:
     retired: tuple[str, ...] = field(default=(), kw_only=True)
     replaced_by: str = field(default="", kw_only=True)
     newer_disks: tuple[str, ...] = field(default=(), kw_only=True)
+    refused_overwrites: tuple[str, ...] = field(default=(), kw_only=True)
     recurrences: Text | None = field(default=None, kw_only=True)
 
     @property
@@ -581,7 +583,8 @@ def _decode_incident(document: dict[str, Any]) -> Incident:
     if recurrences := document.get("recurrences"):
         document = {**document, "recurrences": Text(**recurrences)}
     lines = tuple(map(_decode_entry, document["lines"]))
-    ids = {name: tuple(document.get(name, ())) for name in ("mentions", "earlier", "retired", "newer_disks")}
+    lists = ("mentions", "earlier", "retired", "newer_disks", "refused_overwrites")
+    ids = {name: tuple(document.get(name, ())) for name in lists}
     impacts = tuple(
         NodeImpact(**{**upgrade_impact(impact), "text": impact["text"] and Text(**impact["text"])})
         for impact in document.get("impacts", ())

@@ -115,7 +115,8 @@ def _restate(incident: Incident, current: HealthSnapshot) -> Incident:
     lines = tuple(_restate_entry(line, current, is_edited=is_edited) for line in incident.lines)
     nodes = {name for line in lines for name in line.trouble.subjects}
     newer_disks = tuple(node for node in current.newer_disks if node in nodes)
-    restated = replace(incident, lines=lines, verdict=verdict, newer_disks=newer_disks)
+    refused = tuple(node for node in current.refused_overwrites if node in nodes)
+    restated = replace(incident, lines=lines, verdict=verdict, newer_disks=newer_disks, refused_overwrites=refused)
     return replace(restated, is_told=incident.is_told and restated == incident)
 
 

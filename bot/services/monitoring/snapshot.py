@@ -177,6 +177,7 @@ class HealthSnapshot:
         power: What the BMCs of the silent nodes report. Not stored.
         can_power_on: Whether nodes are silent, all with a BMC that responds. Not stored.
         newer_disks: The nodes that hold newer disks which a plain `return` can keep. Not stored.
+        refused_overwrites: Those of `newer_disks` whose `return --accept replication` would be refused. Not stored.
         protections: By node, the command that keeps replication from overwriting its newer disks. Not stored.
         near_limit: The keys whose value is too close to its limit for an alert to end. Not stored.
     """
@@ -198,6 +199,7 @@ class HealthSnapshot:
     power: Mapping[str, PowerReading] = field(default_factory=dict, kw_only=True, compare=False)
     can_power_on: bool = field(default=False, kw_only=True, compare=False)
     newer_disks: tuple[str, ...] = field(default=(), kw_only=True, compare=False)
+    refused_overwrites: tuple[str, ...] = field(default=(), kw_only=True, compare=False)
     protections: Mapping[str, str] = field(default_factory=dict, kw_only=True, compare=False)
     near_limit: tuple[str, ...] = field(default=(), kw_only=True, compare=False)
 
@@ -284,6 +286,7 @@ class HealthSnapshot:
             document["power"],
             document["can_power_on"],
             document["newer_disks"],
+            document["refused_overwrites"],
             document["protections"],
             document["near_limit"],
         )

@@ -410,7 +410,8 @@ def _label_overwrites(incident: Incident, offered: Collection[str]) -> dict[str,
     """Offer to give up the newer disks of a node that can return, or that is back with nothing else left to do."""
     issues = [line.trouble for line in incident.lines if line.over_us is None]
     waiting = {issue.subjects[0] for issue in issues if issue.kind == RECOVERY and issue.command == "replication"}
-    nodes = [node for node in incident.newer_disks if node in waiting or f"return {node}" in offered]
+    holders = [node for node in incident.newer_disks if node not in incident.refused_overwrites]
+    nodes = [node for node in holders if node in waiting or f"return {node}" in offered]
     return {overwrite_command(node): _OVERWRITE.format(node=node) for node in nodes[:1]}
 
 
