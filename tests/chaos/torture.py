@@ -28,7 +28,7 @@ HABITS = NodeBehavior(lasts_s=(0.03, 0.1, 0.3), delay_s=0.03)
 SHORT = replace(ONE_OTHER, clusters=frozenset({"short"}), approve_within_s=1, execute_within_s=2)
 CAROL = Account("T1", "carol")
 DRAIN_S = 120
-MAX_BACKLOG = 10  # of overlapping requests, which all go to one cluster
+MAX_BACKLOG = 10  # per cluster. Users are faster than bots that keep dying, and the backlog must drain in time
 
 
 @dataclass(frozen=True)
@@ -99,13 +99,14 @@ class Torture:
 
     def _simulate_users(self) -> None:
         """Submit a request and approve it, sometimes repeatedly or too late."""
-        if not self.plan.has_claims:
-            cluster, action = self.chance.choice(CLUSTERS), "work"
-        elif len(self.harness.requests.line()) + self.harness.waiting() < MAX_BACKLOG:
-            cluster, action = "a", f"do-{self.chance.choice(sorted(CHANGES))}"
-        else:
+        clusters = ("a",) if self.plan.has_claims else CLUSTERS
+        if len(self.harness.requests.line()) + self.harness.waiting() >= MAX_BACKLOG * len(clusters):
             self.settle()
             return
+        if self.plan.has_claims:
+            cluster, action = "a", f"do-{self.chance.choice(sorted(CHANGES))}"
+        else:
+            cluster, action = self.chance.choice(CLUSTERS), "work"
         id_ = self._submit(cluster, action)
         if cluster == "short" and self.chance.random() < 0.5:
             self.late.append((time.monotonic() + 1.2, id_))
