@@ -167,7 +167,7 @@ class TemporaryHaState:
         snapshot: That of a rollback which has not succeeded yet.
         is_half_rolled_back: Whether that rollback may have changed only some disks. It outlasts the guest's lock.
         held_by: The running or unresolved request that may still change the state.
-        state: The one of `states` that was last observed, or "".
+        state: The one of `states` that was last observed, or "", also while the guest does not exist.
         status: The guest's status, or "" unless the last observation has read both that and `lock`.
     """
 

@@ -183,3 +183,21 @@ def test_alert_withdraws_the_overwrite_while_the_guests_node_cannot_run_it():
     assert overwrite not in drill.fresh
     go_on(drill, f"type daemon start --node pve01; {run}; wait 180; watch")
     assert overwrite in drill.fresh
+
+
+def test_no_return_is_offered_while_no_member_has_pmxcfs():
+    drill = play("3 bmcs; unplug pve02 pve03; type expected 1; approve; run; watch")
+    assert "return pve02" in drill.fresh
+    go_on(drill, "pmxcfs-exits pve01; wait 180; watch; type status")
+    assert "power status pve02" in drill.fresh
+    assert not [line for line in drill.fresh if line.startswith("return ")]
+
+
+def test_alert_withdraws_the_command_of_a_fault_that_the_poll_cannot_see():
+    ignore = "ha set vm:202 --state ignored"
+    drill = play("3 qdevice ha replication bmcs node-rule; watch; unplug pve02; wait 240; watch")
+    assert ignore in drill.fresh
+    go_on(drill, "type return pve02 --accept replication; approve; run")
+    go_on(drill, "unplug pve03; split pve01 qnetd; wait 180; watch")
+    assert "diagnose" in drill.fresh
+    assert ignore not in drill.fresh

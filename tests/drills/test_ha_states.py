@@ -147,6 +147,13 @@ def test_the_measure_outlasts_its_node_and_quorum_without_offering_a_change():
     assert offers(go_on(drill, "boot pve03; wait 60; boot pve02; wait 300")) == [START]
 
 
+def test_the_state_of_an_abandoned_guest_raises_nothing():
+    drill = go_on(interrupt(FORCE), f"resolve; unplug pve02; wait 240; type recover pve02 --abandon 202; {RUN}")
+    assert drill.request.state is State.SUCCEEDED
+    assert offers(drill) == []
+    assert "ha.guest-missing" in {finding.code for finding in drill.answer.report.findings}
+
+
 def test_a_failed_rollback_leads_to_the_start_only_after_it_was_repeated():
     drill = fail_rollback()
     assert offers(drill) == ["guests 202"]

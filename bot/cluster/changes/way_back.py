@@ -22,12 +22,17 @@ def can_return(node: NodeName, views: ClusterViews) -> bool:
     """
     if not (views.best and views.best.quorate and node in views.ids and views.verdict(node).is_off):
         return False
-    if views.measures.is_off_with_cluster(node):
+    if views.measures.is_off_with_cluster(node) or not _has_pmxcfs(views):
         return False
     if not (views.measures.awaits_return(node) or _has_missed_forcing(node, views)):
         return False
     refusals = [finding for finding in check_boot(node, views) if finding.blocks]
     return all(_is_left_to_return(refusal, node) for refusal in refusals)
+
+
+def _has_pmxcfs(views: ClusterViews) -> bool:
+    """Return whether a member serves /etc/pve."""
+    return any(members.mounted for node, members in views.members.by_node.items() if node in views.ring)
 
 
 def _is_left_to_return(refusal: Finding, node: NodeName) -> bool:
@@ -65,7 +70,7 @@ def _offer_corosync_start(views: ClusterViews) -> Iterator[Finding]:
     """Offer it for a recovered node whose corosync was kept stopped, once a member serves the current /etc/pve."""
     if views.best is None or views.measures.missed_by(views.best.member_ids):
         return
-    if not any(members.mounted for node, members in views.members.by_node.items() if node in views.ring):
+    if not _has_pmxcfs(views):
         return
     for node in views.missing():
         is_stopped = node in views.quorum.by_node and node not in views.by_node

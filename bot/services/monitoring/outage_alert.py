@@ -148,8 +148,7 @@ def _restate_entry(line: IncidentEntry, current: HealthSnapshot, *, is_edited: b
     if latest is None:
         is_over = _seems_over(issue, current)
         resolution = describe_resolution(issue, current, since_us=line.since_us) if is_over else None
-        if issue.command.startswith((*_REPAIRS, "return ")):  # these need a node that shows the fault now
-            issue = replace(issue, command="")
+        issue = replace(issue, command="")  # only the commands of this poll have been tried
         return replace(line, trouble=issue, resolution=resolution, is_outdated=_is_overtaken(issue, current))
     is_kept_by_node_power = issue.kind in SILENT_KINDS and (line.power or issue.subjects[0] in current.power)
     if not is_kept_by_node_power and (is_edited or issue.kind in OUTAGE_KINDS or issue.command != latest.command):

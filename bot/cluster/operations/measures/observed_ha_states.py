@@ -48,9 +48,12 @@ def _follow(entry: TemporaryHaState, measures: OpenMeasures, seen: Observation) 
     if not entry.held_by:  # from now on, only a person changes it
         entry = replace(entry, states=(resource.state,))
 
-    guest = seen.read(GuestIndex).by_node.get(reader, GuestIndex()).by_id.get(entry.guest)
-    if guest is None:
+    index = seen.read(GuestIndex).by_node.get(reader)
+    if index is None:
         return entry
+    guest = index.by_id.get(entry.guest)
+    if guest is None:  # the state matters again if the guest is restored from a backup
+        return replace(entry, state="")
     if _may_be_half_rolled_back(entry, guest, seen.read(Replication).by_node.get(reader)):
         entry = replace(entry, is_half_rolled_back=True)
     usage = seen.usage(reader)
