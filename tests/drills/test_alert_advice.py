@@ -201,3 +201,12 @@ def test_alert_withdraws_the_command_of_a_fault_that_the_poll_cannot_see():
     go_on(drill, "unplug pve03; split pve01 qnetd; wait 180; watch")
     assert "diagnose" in drill.fresh
     assert ignore not in drill.fresh
+
+
+def test_impact_offers_no_return_that_would_let_a_hung_member_get_the_others_reset():
+    drill = play("4 ha replication bmcs; watch; unplug pve02; watch; watch; type impact pve02")
+    assert "return pve02" in drill.fresh
+    go_on(drill, "lrm-exits pve01; wait 5; type recover pve02; wait 10; approve; run 0 lose-step; watch; resolve")
+    go_on(drill, "wait 300; type impact pve02")
+    assert "return pve02" not in drill.fresh
+    assert "node.sync-resets-peers" in codes(drill, "return pve02")

@@ -89,9 +89,9 @@ def _advise(verdict: NodeVerdict, facts: Facts) -> list[Finding]:
         return [Finding(Severity.NOTE, _MAY_RUN_GUESTS.format(node=node), command=f"impact {node}")]
     # The harms also apply to a node that someone has to power on by hand.
     checks = [*on.warn_of_boot(node, facts), *on.check_on(node, facts)]
-    hang_risks = [*facts.views.fitness.check_membership_change(node)] if node in facts.views.ids else []
-    checks += hang_risks
-    offers = [] if any(risk.blocks for risk in hang_risks) else on.offer_return_beside(checks, node, facts)
+    if node in facts.views.ids:
+        checks += facts.views.fitness.check_membership_change(node)
+    offers = on.offer_return_beside(checks, node, facts)
     if offers:
         offered = {offer.command for offer in offers if offer.command}
         findings = [finding for finding in checks if finding.command not in offered] + offers

@@ -26,6 +26,8 @@ def can_return(node: NodeName, views: ClusterViews) -> bool:
         return False
     if not (views.measures.awaits_return(node) or _has_missed_forcing(node, views)):
         return False
+    if any(risk.blocks for risk in views.fitness.check_membership_change(node)):
+        return False
     refusals = [finding for finding in check_boot(node, views) if finding.blocks]
     return all(_is_left_to_return(refusal, node) for refusal in refusals)
 
