@@ -91,17 +91,20 @@ def reminder_rounds(monkeypatch):
 
 @pytest.fixture(autouse=True)
 def _close_connections():
-    """A poll that is under way when the bot is cancelled leaves its connection open."""
-    connections = []
+    """A poll that is under way when the bot is cancelled leaves its connection open.
 
-    def remember(connection, _entry):
-        connections.append(connection)
+    Close each through its pool, because the drills' pool outlives the test.
+    """
+    entries = []
+
+    def remember(_connection, entry):
+        entries.append(entry)
 
     event.listen(Pool, "connect", remember)
     yield
     event.remove(Pool, "connect", remember)
-    for connection in connections:
-        connection.close()
+    for entry in entries:
+        entry.close()
 
 
 def configure(folder, site, url, webhook_url):
