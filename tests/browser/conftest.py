@@ -42,14 +42,14 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
                 item.add_marker(pytest.mark.skip(reason="Chromium is not installed (Debian package: chromium)"))
 
 
-@pytest.fixture(scope="package")
+@pytest.fixture(scope="module")
 def demo(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Demo]:
-    """Run a shared demo. Tests must undo the faults they inject."""
+    """Run one demo for a file, whose tests must undo their faults. Even an open form would block the next file."""
     with running_demo(tmp_path_factory.mktemp("demo")) as running:
         yield running
 
 
-@pytest.fixture(scope="package")
+@pytest.fixture(scope="module")
 def disposable_demo(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Demo]:
     """Run a separate demo for irreversible changes."""
     with running_demo(tmp_path_factory.mktemp("demo")) as running:
