@@ -1,7 +1,4 @@
-"""A bot with its real dispatcher, on simulated nodes with 30 ms round trips.
-
-This file is also run as a `turns.worker` in 87566e28, so it imports only what that release has.
-"""
+"""A bot with its real dispatcher, on simulated nodes with 30 ms round trips. As a program, a `turns.worker`."""
 
 import gc
 import sys

@@ -34,7 +34,7 @@ CASES = (
 def run() -> Iterator[Figure]:
     with exported() as release:
         env = {**os.environ, "PYTHONPATH": str(release)}
-        output = subprocess.check_output([sys.executable, "-P", __file__], cwd=release, env=env)
+        output = subprocess.check_output([sys.executable, "-m", __name__], cwd=release, env=env)
     for (count, line, limit_kb), released_kb in zip(CASES, json.loads(output.splitlines()[-1]), strict=True):
         note = f"{_measure_kb(count, line):.0f} with an entry per read"
         size_kb = _measure_kb(count, line, digest_reads=True)

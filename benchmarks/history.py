@@ -15,6 +15,7 @@ from benchmarks.figure import Figure
 from benchmarks.million import DATABASES, EVENTS, MEAN_US, START_US, Log, million_event_log
 from benchmarks.release import RELEASE, exported
 from benchmarks.stored import released_row
+from benchmarks.turns import own_script
 from bot.store.db.tables import request, request_vote
 
 CHANGES, ROUNDS = 10_000, 21
@@ -22,7 +23,7 @@ CHANGES, ROUNDS = 10_000, 21
 SLOW_LINES = ("history pve02", "history 301", 'history text:"nobody ever said this"')
 SLOW_LIMIT = 1.25  # against the release, with a margin for noise
 _PERSON_LINE = "history who:007 until:2024-03-01"  # its estimated cost is above PostgreSQL's threshold for JIT
-# The release lacks these filters. Each change is approved by the user after its requester.
+# Each change is approved by the user after its requester.
 _ROLE_LINES = (
     "history requester:007",
     "history approver:007",
@@ -41,26 +42,18 @@ LINES = (
     "history 999",
     "history what:incident pve99",
 )
-_IMPORTS = """
-from bot.commands.syntax.parser import parse
-from bot.services.history import action as history_action
-from bot.services.history.service import HistoryService
-from tests.support.processors import make_processor
-"""
-_RELEASE_IMPORTS = """
-from bot.commands.parser import parse
-from bot.commands.processor import CommandProcessor as make_processor
-from bot.services.audit import history_action
-from bot.services.audit.history_service import HistoryService
-"""
-# Follows either tree's imports. Times each command up to its report, including its own audit event but not Slack.
+# Times each command up to its report, including its own audit event but not Slack.
 _WORKER = """
 import gc, json, sys, time
 from bot import store
+from bot.commands.syntax.parser import parse
 from bot.core.identity import Account, MembershipStatus, User
 from bot.services.audit import action
 from bot.services.audit.service import AuditService, AuditSettings
 from bot.services.clock import now_us
+from bot.services.history import action as history_action
+from bot.services.history.service import HistoryService
+from tests.support.processors import make_processor
 gc.freeze()  # as `serve` does after its imports
 class Records(store.SqlRecords):
     def history(self, *args, **options):
@@ -95,8 +88,8 @@ def measure(log: Log) -> Iterator[Figure]:
         _add_changes(connection)
     with (
         exported() as release,
-        _bot(Path(__file__).parents[1], _IMPORTS, log.url) as current,
-        _bot(release, _RELEASE_IMPORTS, log.url) as released,
+        _bot(Path(__file__).parents[1], log.url) as current,
+        _bot(release, log.url) as released,
     ):
         for search in (current, released):
             search("history outcome:denied")  # connects and loads the locale, but reads no plan
@@ -129,8 +122,8 @@ def _compare(database: str, line: str, current: _Search, released: _Search) -> I
 
 
 @contextmanager
-def _bot(tree: Path, imports: str, url: str) -> Iterator[_Search]:
-    argv = [sys.executable, "-c", imports + _WORKER, url]
+def _bot(tree: Path, url: str) -> Iterator[_Search]:
+    argv = [sys.executable, *own_script("history"), url]
     env = {**os.environ, "PYTHONPATH": str(tree)}
     with subprocess.Popen(argv, cwd=tree, env=env, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as worker:
 

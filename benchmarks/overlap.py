@@ -1,4 +1,4 @@
-"""How much a held change on an unrelated guest delays a start or a recovery, and what claims cost a lone start."""
+"""How much a held change on an unrelated guest delays a start or a recovery, and a lone start against a release."""
 
 from collections.abc import Callable, Iterator
 from contextlib import nullcontext
@@ -7,12 +7,11 @@ from statistics import median
 
 from benchmarks.dispatching_bot import dispatching_bot
 from benchmarks.figure import Figure
-from benchmarks.release import LIMIT_RATIO, exported
+from benchmarks.release import LIMIT_RATIO, RELEASE, exported
 from benchmarks.turns import ROOT, take_turns, worker
 from bot.app.logs import log_to_stderr
 from tests.store.postgres import running_postgres
 
-_SERIAL_RELEASE = "87566e28"  # the last that ran one change per cluster
 _HELD, _START, _RECOVER = "guest shutdown 100", "guest start 300", "recover pve02"
 _ROUNDS = 9
 _LONE_ROUNDS = 20
@@ -60,13 +59,13 @@ def _time_changes(url: str, *, is_busy: bool) -> dict[str, float]:
 
 
 def _compare_with_release(database: str, new_url: Callable[[], str]) -> Figure:
-    script = (ROOT / "benchmarks/dispatching_bot.py").read_text()
+    program = ("-m", "benchmarks.dispatching_bot")
     with (
-        exported(_SERIAL_RELEASE) as export,
-        worker(ROOT, script, new_url()) as current,
-        worker(export, script, new_url()) as released,
+        exported() as export,
+        worker(ROOT, *program, new_url()) as current,
+        worker(export, *program, new_url()) as released,
     ):
         new, old = take_turns(current, released, _START, _LONE_ROUNDS)
     note = f"{new.wall_s * 1000:.0f} ms against {old.wall_s * 1000:.0f} ms; CPU time {new.cpu_s / old.cpu_s:.2f}x"
-    name = f"overlap: a lone start against {_SERIAL_RELEASE}, {database}"
+    name = f"overlap: a lone start against {RELEASE}, {database}"
     return Figure(name, new.wall_s / old.wall_s, "x", LIMIT_RATIO, note)

@@ -9,7 +9,7 @@ from benchmarks.figure import Figure
 from benchmarks.release import LIMIT_RATIO, exported
 from benchmarks.scale import ROUND_TRIP_S
 from benchmarks.stored import create_database
-from benchmarks.turns import ROOT, cpu_ratio, take_turns, worker
+from benchmarks.turns import ROOT, cpu_ratio, own_script, take_turns, worker
 
 ROUNDS = 12
 LIMIT_MB = 3
@@ -55,8 +55,8 @@ with simulated(LARGEST, float(sys.argv[1])) as cluster, cluster.processor() as p
 
 def run() -> Iterator[Figure]:
     with exported() as export:
-        arguments = (str(ROUND_TRIP_S), str(create_database(export)))
-        with worker(ROOT, _WORKER, *arguments) as current, worker(export, _WORKER, *arguments) as released:
+        arguments = (*own_script("plans"), str(ROUND_TRIP_S), str(create_database(export)))
+        with worker(ROOT, *arguments) as current, worker(export, *arguments) as released:
             for line in ("status", "first status", *_PLANS):
                 new, old = take_turns(current, released, line, ROUNDS)
                 yield cpu_ratio(line, new, old, LIMIT_RATIO)

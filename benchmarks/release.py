@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-RELEASE = "87566e28"  # 0.9.0
+RELEASE = "47b300ed"  # 0.10.0
 LIMIT_RATIO = 1.1  # no regression, with a margin for noise
 _ROOT = Path(__file__).parents[1]
 

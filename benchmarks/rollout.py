@@ -9,7 +9,7 @@ from benchmarks.guests import ROUND_TRIP_S, SMALL
 from benchmarks.impact import warm_up, with_ha
 from benchmarks.release import LIMIT_RATIO, exported
 from benchmarks.timing import measure
-from benchmarks.turns import ROOT, cpu_ratio, take_turns, worker
+from benchmarks.turns import ROOT, cpu_ratio, own_script, take_turns, worker
 from bot.cluster.operations.reboot.leftovers import NOT_RUNNING
 from bot.commands.processor import CommandProcessor
 from bot.commands.result import Proposal
@@ -37,7 +37,8 @@ with simulated(with_ha(with_guests(SMALL)), ROUND_TRIP_S) as cluster, cluster.co
 
 
 def run() -> Iterator[Figure]:
-    with exported() as export, worker(ROOT, _WORKER) as current, worker(export, _WORKER) as released:
+    script = own_script("rollout")
+    with exported() as export, worker(ROOT, *script) as current, worker(export, *script) as released:
         new, old = take_turns(current, released, LINE, ROUNDS)
     yield cpu_ratio("rollout's plan", new, old, LIMIT_RATIO)
     yield Figure("rollout: plan 32 nodes, 1,000 guests, 30 ms round trips", new.wall_s, "s", 4)

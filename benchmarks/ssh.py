@@ -11,7 +11,7 @@ from statistics import median
 from benchmarks.baseline import connect, execute
 from benchmarks.figure import Figure
 from benchmarks.release import RELEASE, exported
-from benchmarks.turns import ROOT, Cost, Worker, worker
+from benchmarks.turns import ROOT, Cost, Worker, own_script, worker
 from bot.connectors.ssh.command_line import build_command_line
 from bot.connectors.ssh.login import Login
 from bot.connectors.ssh.nodes import SshNodes
@@ -22,7 +22,7 @@ from tests.connectors.ssh.sshd import running_sshd
 QUICK, HALF_A_SECOND = ("true",), ("sleep", "0.5")
 ROUNDS = {1: 101, 8: 51, 32: 31}
 _LIMIT_RATIO = 1.2  # a query takes milliseconds, so it is noisier than the other comparisons with the release
-# Runs in either tree. For each number that it reads, it queries that many nodes on kept connections.
+# For each number that it reads, it queries that many nodes on kept connections.
 _WORKER = """
 import sys, time
 from contextlib import ExitStack
@@ -46,7 +46,8 @@ def run() -> Iterator[Figure]:
     with tempfile.TemporaryDirectory() as folder, running_sshd(Path(folder)) as sshd, exported() as export:
         login = sshd.login()
         arguments = [str(value) for value in (login.host, login.port, login.user, login.key, login.known_hosts)]
-        with worker(ROOT, _WORKER, *arguments) as current, worker(export, _WORKER, *arguments) as released:
+        script = own_script("ssh")
+        with worker(ROOT, *script, *arguments) as current, worker(export, *script, *arguments) as released:
             for count in ROUNDS:
                 yield from _compare(login, count, current, released)
         yield _many_against_one(login)

@@ -2,7 +2,6 @@
 
 import json
 import os
-import shutil
 import sqlite3
 import subprocess
 import sys
@@ -27,8 +26,7 @@ _FIXTURES = Path(__file__).parents[1] / "tests/release/upgrade_fixture"
 
 
 def create_database(release: Path) -> Path:
-    """Run this module in the export of a release, and return the SQLite file that it filled."""
-    shutil.copy(__file__, release / "benchmarks")
+    """Run the release's version of this module, and return the SQLite file that it filled."""
     database, env = release / "stored.db", {**os.environ, "PYTHONPATH": str(release)}
     subprocess.run([sys.executable, "-m", "benchmarks.stored", database], cwd=release, env=env, check=True)
     return database

@@ -24,10 +24,15 @@ class Cost(NamedTuple):
 Worker = Callable[[str], Cost]
 
 
+def own_script(benchmark: str) -> tuple[str, str]:
+    """Return Python's arguments for the benchmark's `_WORKER`. Each tree runs its own, which knows that tree's API."""
+    return "-c", f"from benchmarks.{benchmark} import _WORKER; exec(_WORKER)"
+
+
 @contextmanager
-def worker(tree: Path, script: str, *arguments: str) -> Iterator[Worker]:
-    """Start `script` in `tree`. For each command that it reads, it prints the fields of `Cost` on one line."""
-    argv = [sys.executable, "-c", script, *arguments]
+def worker(tree: Path, *arguments: str) -> Iterator[Worker]:
+    """Start Python in `tree`. For each command that it reads, it prints the fields of `Cost` on one line."""
+    argv = [sys.executable, *arguments]
     env = {**os.environ, "PYTHONPATH": str(tree)}
     with subprocess.Popen(argv, cwd=tree, env=env, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as process:
 

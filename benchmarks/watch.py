@@ -14,6 +14,7 @@ import pytest
 
 from benchmarks.figure import Figure
 from benchmarks.release import RELEASE, exported
+from benchmarks.turns import own_script
 from bot.connectors.ssh.reader import READER_PATH
 from tests.lab.lab import Lab, lab_up
 from tests.lab.requirements import unavailable_reason
@@ -21,7 +22,7 @@ from tests.support.fake_guests import START_GUESTS
 
 NODE, ROUNDS = "pve01", 7
 _ROOT = Path(__file__).parents[1]
-# Runs in either tree. Prints its reader and sudo rule, then runs a round for each user name that it is sent.
+# Prints its reader and sudo rule, then runs a round for each user name that it is sent.
 _WORKER = """
 import json, sys
 from contextlib import ExitStack
@@ -136,7 +137,7 @@ def _shell(lab: Lab, script: str, *arguments: str, stdin: str = "") -> str:
 @contextmanager
 def _start_bot(lab: Lab, tree: Path) -> Iterator[_Bot]:
     login = (NODE, lab.address(NODE), lab.key, lab.known_hosts_file())
-    argv = ["nsenter", f"--net={lab.network}", sys.executable, "-c", _WORKER, *login]
+    argv = ["nsenter", f"--net={lab.network}", sys.executable, *own_script("watch"), *login]
     env = {**os.environ, "PYTHONPATH": str(tree)}
     with subprocess.Popen(argv, cwd=tree, env=env, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as worker:
 
