@@ -33,7 +33,7 @@ with simulated(LARGEST, float(sys.argv[1])) as cluster, cluster.processor() as p
     requests = approvals.RequestsHandler(store.SqlRequestRepository(engine, now_us), None, None)
     history = StoredRequestHistory(requests.requests)
     processor = replace(processor, clusters=history.attach(processor.clusters), history=history)
-    processor = approvals.with_snoozes(approvals.with_local_handlers(processor, requests, None), engine, now_us)
+    processor = approvals.with_snoozes(approvals.with_local_handlers(processor, requests, None), engine, now_us, None)
     for line in sys.stdin:
         command = line.strip().removeprefix("first ")
         for _attempt in range(10):  # on a busy machine, reads time out until the nodes have cached their answers
