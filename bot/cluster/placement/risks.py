@@ -25,13 +25,9 @@ def find_risks(
     model: ClusterModel, guest: Guest, source: NodeName, target: NodeName
 ) -> Iterator[tuple[Text, str | Text]]:
     """Yield (warning, detail) for each risk of moving the guest from `source` to `target`."""
-    yield from _network_risks(model, guest, target)
+    yield from _outage_risks(model, guest, target)
     if too_old := machine_gap(model, guest, target, is_live=guest.migrates_live):
         yield OLDER_QEMU, too_old
-    if missing := missing_snippets(model, guest, target):
-        yield _NO_SNIPPET, f"{target}: {', '.join(missing)}"
-    if inactive := _inactive_storages(model, guest, target):
-        yield _INACTIVE_STORAGE, f"{target}: {', '.join(inactive)}"
     if doubt := _unmet_need(model, guest, target):
         yield _UNMET_NEED, doubt
     if shuts_down(model, target):
@@ -60,15 +56,20 @@ def outage_override(model: ClusterModel, guest: Guest, target: NodeName, risk: T
 
 
 def find_outage_overrides(model: ClusterModel, guest: Guest, target: NodeName) -> set[str]:
-    risks = find_risks(model, guest, NodeName(guest.node), target)
+    risks = _outage_risks(model, guest, target)
     return {outage_override(model, guest, target, risk) for risk, _ in risks} - {""}
 
 
-def _network_risks(model: ClusterModel, guest: Guest, target: NodeName) -> Iterator[tuple[Text, str | Text]]:
+def _outage_risks(model: ClusterModel, guest: Guest, target: NodeName) -> Iterator[tuple[Text, str | Text]]:
+    """Yield the risks that `OUTAGE_CODES` lists."""
     if missing := missing_bridges(model, guest, target):
         yield NO_BRIDGE, f"{target}: {', '.join(missing)}"
     for gap in network_gaps(model, guest, target):
         yield NO_VLAN, gap
+    if missing := missing_snippets(model, guest, target):
+        yield _NO_SNIPPET, f"{target}: {', '.join(missing)}"
+    if inactive := _inactive_storages(model, guest, target):
+        yield _INACTIVE_STORAGE, f"{target}: {', '.join(inactive)}"
 
 
 def _inactive_storages(model: ClusterModel, guest: Guest, target: NodeName) -> list[str]:

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
+from itertools import chain
 
 from bot.cluster.placement import transfer
 from bot.cluster.placement.guest import Guest
@@ -164,10 +165,10 @@ def warn_of_space(model: ClusterModel, arrivals: Arrivals) -> Iterator[Finding]:
     yield from warn_of_destruction(model, arrivals)
 
 
-def warn_of_destruction(model: ClusterModel, arrivals: Arrivals) -> Iterator[Finding]:
+def warn_of_destruction(model: ClusterModel, *cases: Arrivals) -> Iterator[Finding]:
     """Name the guests that lose their disks if a refusal is overridden and the pool does fill up."""
     endangered = {}
-    for node, guests in arrivals.items():
+    for node, guests in chain.from_iterable(arrivals.items() for arrivals in cases):
         for room in judge_arrivals(model, node, guests, worst_case=False):
             exposed = _vmids(room) if room.verdict is Verdict.NO_ROOM else ()
             for guest in guests:

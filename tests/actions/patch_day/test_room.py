@@ -126,6 +126,15 @@ def test_a_full_home_refuses_a_reboot_but_not_the_maintenance_that_may_enlarge_i
     assert "maintenance.no-room-to-return" in codes(day.plan("maintenance enter pve01"))
 
 
+def test_refused_drain_names_the_endangered_guests_in_and_outside_ha():
+    day = cluster(PROXY, CACHE, by_ha=False)
+    day.run("ha add 100")
+    leave_free(day, pve02=1, pve03=1)
+    findings = day.ask("reboot pve01").report.findings
+    [warning] = [finding for finding in findings if finding.code == "placement.copy-may-destroy"]
+    assert sorted(warning.subject.guests) == [100, 101]
+
+
 @pytest.mark.parametrize("line", [*DRAINS[:2], "evacuate pve01", "guest migrate 100"])
 def test_an_accepted_copy_that_fills_the_pool_fails_the_run(line):
     day = cluster(PROXY, pve02=1, pve03=1)

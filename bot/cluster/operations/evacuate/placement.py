@@ -128,8 +128,9 @@ class Placement:
 
     @property
     def ha_arrivals(self) -> space.Arrivals:
-        """The guests that each node may receive if HA chooses their targets."""
-        chosen_by_ha = (guest for guest, _ in self.moves if self._ha_chooses(guest))
+        """The guests with local disks that each node may receive if HA chooses their targets."""
+        model = self.evac.model
+        chosen_by_ha = (guest for guest, _ in self.moves if self._ha_chooses(guest) and model.local_disks(guest))
         return space.by_target((guest, self.destinations[guest.id]) for guest in chosen_by_ha)
 
     def _may_get_tight(self, group: GuestGroup, target: NodeName) -> bool:

@@ -253,9 +253,7 @@ class Drain:
         by_ha = [*self._check_ha_targets(self.moved)]
         yield from by_ha
         if self._blocks([*refused, *by_ha]):  # otherwise, it is part of the impact
-            yield from space.warn_of_destruction(
-                evac.model, {**self._placement.arrivals, **self._placement.ha_arrivals}
-            )
+            yield from space.warn_of_destruction(evac.model, self._placement.arrivals, self._placement.ha_arrivals)
         way_back = self.check_way_back()
         yield from (finding for finding in way_back if finding.blocks or not self._blocks(refused))
         if not any(text.code in _PREVENT_SHUTDOWN for text, _, _ in stuck):
