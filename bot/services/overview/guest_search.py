@@ -37,16 +37,8 @@ def search_guests(
         here: The cluster whose guests win a tie.
         limit: The number of matches to return.
     """
-    words = _DECORATION.sub(" ", query.lower()).split()
-    readings = [words]
-    if words and (prefixed := _PREFIXED_VMID.fullmatch(words[0])):
-        readings.append([prefixed[1], *words[1:]])
-    hits: list[_Hit] = []
-    for cluster, lines in lists.items():
-        for reading in readings:
-            hits += _search(cluster, lines, reading, here)
     matches = {}
-    for hit in nsmallest(limit, hits):
+    for hit in nsmallest(limit, _find_hits(lists, query, here)):
         is_id_shared = f"\n{lists[hit.cluster]}".count(f"\n{hit.vmid} ") > 1  # on standalone hosts
         needs_name = is_id_shared and _is_selector(given_name(hit.vmid, hit.name))
         line = f"guests {hit.name if needs_name else hit.vmid} --cluster {hit.cluster}"
@@ -54,13 +46,24 @@ def search_guests(
     return [*matches.values()]
 
 
+def _find_hits(lists: Mapping[ClusterName, str], query: str, here: ClusterName | None) -> Iterator[_Hit]:
+    """Yield them one by one: a list of all guests would set off full garbage collections."""
+    words = _DECORATION.sub(" ", query.lower()).split()
+    readings = [words]
+    if words and (prefixed := _PREFIXED_VMID.fullmatch(words[0])):
+        readings.append([prefixed[1], *words[1:]])
+    for cluster, lines in lists.items():
+        for reading in readings:
+            yield from _search(cluster, lines, reading, here)
+
+
 def _search(cluster: ClusterName, lines: str, words: list[str], here: ClusterName | None) -> Iterator[_Hit]:
     # A single word is about the guest, or "prod" would bury `prod-db` among all guests of pve-prod.
     wanted = [word for word in words if len(words) == 1 or word not in cluster.lower()] or words
-    first = wanted[0] if wanted else ""
+    first, *others = wanted or [""]
     for line in lines.splitlines():
         lowercase = line.lower()
-        if first not in lowercase or not all(word in lowercase for word in wanted[1:]):
+        if first not in lowercase or (others and not all(word in lowercase for word in others)):
             continue
         vmid, _, name = line.partition(" ")
         yield _Hit(_distance(first, vmid, name.lower()), cluster != here, name.lower(), cluster, int(vmid), name)
