@@ -38,7 +38,7 @@ import json, sys
 from pathlib import Path
 from unittest.mock import Mock
 from bot import store
-from bot.app.factories import base, monitoring
+from bot.app.factories import base, database, monitoring
 from bot.config.loader import database_url, parse
 from bot.services.clock import now_us
 def notify(_channel, cluster, incident):
@@ -47,7 +47,7 @@ def notify(_channel, cluster, incident):
     return incident.ts or str(now_us())
 slack = {"bot_token": "env:TOKEN", "app_token": "env:TOKEN"}
 config = parse({"slack": slack, "clusters": json.loads(sys.argv[2])}, Path(sys.argv[1]))
-base.upgrade(config)
+database.upgrade(config)
 engine = store.open_engine(database_url(config))
 with base.open_clusters(config) as clusters:
     requests = store.SqlRequestRepository(engine, now_us)
