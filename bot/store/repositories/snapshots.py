@@ -4,8 +4,9 @@ from collections.abc import Callable, Collection
 from contextlib import suppress
 from dataclasses import dataclass
 from functools import lru_cache
+from itertools import batched
 
-from sqlalchemy import ColumnElement, Connection, Engine, insert, select, update
+from sqlalchemy import ColumnElement, Connection, Engine, func, insert, select, update
 
 from bot.core.events import Event, EventType
 from bot.services.monitoring import incidents, snapshot
@@ -30,9 +31,12 @@ class SqlSnapshotRepository:
     now_us: Callable[[], int]
 
     def last(self) -> dict[str, HealthSnapshot]:
+        # One row, since sqlite3 waits for the interpreter lock after each. Names and this JSON have no line breaks.
+        lines = func.aggregate_strings(table.c.cluster + "\n" + table.c.seen, "\n")
         with read_tx(self.engine) as connection:
-            rows = connection.execute(select(table.c.cluster, table.c.seen).where(table.c.seen != "")).all()
-        return {row.cluster: _decode_snapshot(row.seen) for row in rows}
+            text = connection.execute(select(lines).where(table.c.seen != "")).scalar()
+        pairs = batched(text.split("\n") if text else (), 2, strict=True)
+        return {cluster: _decode_snapshot(seen) for cluster, seen in pairs}
 
     def states(self) -> dict[str, incidents.MonitorState]:
         query = select(table.c.cluster, table.c.memory).where(~table.c.cluster.startswith(ROW_PREFIX))
