@@ -25,7 +25,7 @@ def run() -> Iterator[Figure]:
 def sqlite() -> Iterator[Figure]:
     log_to_stderr()
     yield from _compare_with_idle("SQLite", lambda: "")
-    yield _compare_with_release("SQLite", lambda: "")
+    yield _compare_with_release()
 
 
 def postgres() -> Iterator[Figure]:
@@ -33,7 +33,6 @@ def postgres() -> Iterator[Figure]:
     with running_postgres() as server:
         urls = (server.new(f"overlap{number}") for number in count())
         yield from _compare_with_idle("PostgreSQL", lambda: next(urls))
-        yield _compare_with_release("PostgreSQL", lambda: next(urls))
 
 
 def _compare_with_idle(database: str, new_url: Callable[[], str]) -> Iterator[Figure]:
@@ -58,14 +57,15 @@ def _time_changes(url: str, *, is_busy: bool) -> dict[str, float]:
             return {"start": start_s, "recover": bot.time_to_begin(_RECOVER)}
 
 
-def _compare_with_release(database: str, new_url: Callable[[], str]) -> Figure:
-    program = ("-m", "benchmarks.dispatching_bot")
+def _compare_with_release() -> Figure:
+    """Use SQLite: on PostgreSQL, a release creates its tables only with its own locked version of procrastinate."""
+    program = ("-m", "benchmarks.dispatching_bot", "")
     with (
         exported() as export,
-        worker(ROOT, *program, new_url()) as current,
-        worker(export, *program, new_url()) as released,
+        worker(ROOT, *program) as current,
+        worker(export, *program) as released,
     ):
         new, old = take_turns(current, released, _START, _LONE_ROUNDS)
     note = f"{new.wall_s * 1000:.0f} ms against {old.wall_s * 1000:.0f} ms; CPU time {new.cpu_s / old.cpu_s:.2f}x"
-    name = f"overlap: a lone start against {RELEASE}, {database}"
+    name = f"overlap: a lone start against {RELEASE}"
     return Figure(name, new.wall_s / old.wall_s, "x", LIMIT_RATIO, note)

@@ -92,7 +92,7 @@ def _find(docket: store.SqlRequestRepository) -> None:
 
 
 def _mine(docket: store.SqlRequestRepository) -> None:
-    docket.find(list(State), person="p1", limit=1)
+    docket.find(list(State), person="p19", limit=1)  # whose newest request has ended in both
 
 
 def _newest(docket: store.SqlRequestRepository) -> None:

@@ -21,6 +21,7 @@ from bot.app.factories import database
 from bot.config.loader import Config, parse
 from bot.demo.cluster.model.state import ClusterState, Layout
 from bot.demo.cluster.simulated import SimulatedCluster
+from bot.demo.cluster.workloads import with_shared_disks
 from bot.demo.nodes import SimulatedNodes
 from bot.demo.slack.people import BOT_USER, Channel, Group, Person
 from bot.demo.slack.server import LocalSlack
@@ -31,14 +32,16 @@ STAFF = tuple(f"U0STAFF{number:03}" for number in range(120))
 APPROVERS, PENDING, GROUPS = 10, 20, 8
 LATENCY_S, QUIET_S, LIMIT_S, TIMEOUT_S = 0.3, 61, 3, 180
 READING_S = 2  # the card confirms a vote, and changes at most this often
-SMALL, LARGE = "certs update", "corosync reload"
+SMALL, LARGE = "guest snapshot 100 load{}", "certs update"  # the bot would merge equal requests
 
 
 def run() -> list[Figure]:
     structlog.configure(wrapper_class=structlog.make_filtering_bound_logger(logging.WARNING))
     with (
         tempfile.TemporaryDirectory() as folder,
-        closing(SimulatedNodes.start(Path(folder), SimulatedCluster(ClusterState(Layout())))) as nodes,
+        closing(
+            SimulatedNodes.start(Path(folder), SimulatedCluster(ClusterState(with_shared_disks(Layout()))))
+        ) as nodes,
         LocalSlack(tiers=False) as slack,
     ):
         _populate(slack)
@@ -68,8 +71,8 @@ def _config(slack: LocalSlack, nodes: SimulatedNodes, folder: Path) -> Config:
         "clusters": {"pve-prod": {"nodes": listed, "channels": [CHANNEL]}},
         "groups": {f"g{number}": {"usergroups": [f"S0GROUP{number}"]} for number in range(GROUPS)},
         "policy": [  # two approvals, so that the measured vote starts no run
-            {"actions": ["certs"], "approvals": [{"group": "g0", "count": 2}]},
-            {"actions": ["corosync"], "approvals": [{"group": "g1", "count": 2}]},
+            {"actions": ["guest"], "approvals": [{"group": "g0", "count": 2}]},
+            {"actions": ["certs"], "approvals": [{"group": "g1", "count": 2}]},
             {"risks": ["change", "destructive"], "groups": ["g1"]},
             {"actions": ["remove"], "groups": [f"g{number}" for number in range(2, GROUPS)]},
         ],
@@ -89,12 +92,12 @@ async def _serve_and_measure(config: Config, slack: LocalSlack) -> list[Figure]:
 
 
 def _measure(slack: LocalSlack) -> list[Figure]:
-    for user in STAFF[APPROVERS : APPROVERS + PENDING]:
-        _file(slack, user, SMALL)
+    for number, user in enumerate(STAFF[APPROVERS : APPROVERS + PENDING]):
+        _file(slack, user, SMALL.format(number))
     _wait(slack, lambda: len(_cards(slack)) >= PENDING * (APPROVERS + 1))
     slack.web_api.tiers, slack.web_api.latency_s = True, LATENCY_S
     figures = []
-    for line, size, voter in ((SMALL, APPROVERS, STAFF[0]), (LARGE, len(STAFF), STAFF[60])):
+    for line, size, voter in ((SMALL.format(PENDING), APPROVERS, STAFF[0]), (LARGE, len(STAFF), STAFF[60])):
         time.sleep(QUIET_S)
         times = {"command to card": _file(slack, STAFF[-1], line), "click to vote confirmed": _vote(slack, voter)}
         note = f"{len(slack.web_api.throttled)} calls throttled"
