@@ -79,6 +79,7 @@ def test_each_guest_of_a_backup_job_has_its_own_cause(tmp_path):
         ),
         ("400 not enough arguments\nqm migrate <vmid> <target> [OPTIONS]\n", "400 not enough arguments"),
         ("no command\nUSAGE: pvecm <COMMAND> [ARGS] [OPTIONS]\n\n       pvecm qdevice remove \n", "no command"),
+        ("QEMU: kvm: -m 1: too little\nstart failed: QEMU exited with code 1\n", "QEMU: kvm: -m 1: too little"),
         ("kvm: cannot set up guest memory\nstart failed: QEMU exited with code 1\n", "kvm: cannot set up guest memory"),
         ("", ""),
     ],

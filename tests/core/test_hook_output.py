@@ -18,6 +18,10 @@ SECRET = "hunter2"
 HOOK_FAILED = "hookscript error for 100 on pre-start: command '/snippets/h 100 pre-start' failed: exit code 1"
 QEMU = "kvm: -object nope: Parameter 'qom-type' does not accept value 'nope'"
 QEMU_FAILED = "start failed: QEMU exited with code 1"
+INCOMING = (
+    "QEMU: kvm: -chardev file,id=acceptance,path=/run/acceptance-vm/log: "
+    "Could not open '/run/acceptance-vm/log': No such file or directory"
+)
 DENIED = "tar: ./srv: Cannot open: Permission denied"
 PRINTED = [
     f"logging in with {SECRET}",
@@ -30,6 +34,7 @@ PRINTED = [
 LOGS = {
     "failed hook": (f"{{}}\nTASK ERROR: {HOOK_FAILED}", HOOK_FAILED),
     "QEMU fails after it": (f"{{}}\n{QEMU}\nTASK ERROR: {QEMU_FAILED}", QEMU),
+    "an incoming QEMU fails after it": (f"{{}}\n{INCOMING}\nTASK ERROR: {QEMU_FAILED}", INCOMING),
     "Proxmox fails after it": ("{}\nTASK ERROR: storage 'nas' is not online: timeout", "storage 'nas' is not online"),
     "on the target": (f"{STARTING}\n2026-12-26 08:00:02 [pve03] {{}}\n[pve03] {HOOK_FAILED}\n{REMOTE}", HOOK_FAILED),
     "vzdump's hook fails": (

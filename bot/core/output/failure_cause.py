@@ -85,7 +85,7 @@ _COMPLAINT = re.compile(
     r"|not (?:exist|found|online|available|permitted|allowed|enough)|denied|refused|rejected|unreachable"
     r"|timed out|timeout(?! in |:? \d)|invalid|unknown|busy|exceed(?:ed|s)|insufficient|corrupt(?:ed)?|is full"
     r"|out of (?:\w+ )?(?:memory|space)|too (?:many|large|long|small)|broken pipe|reset by peer|killed)"
-    r"(?![\w/=-]|\.\w|: +0\b)|(?:^|\] )kvm: ",
+    r"(?![\w/=-]|\.\w|: +0\b)|(?:^|\] )(?:QEMU: )?kvm: ",
     re.IGNORECASE,
 )
 _COMMAND = re.compile(

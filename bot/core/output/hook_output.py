@@ -28,10 +28,11 @@ _FINAL_ERROR = "TASK ERROR: "
 _START_ERROR = r"(?:TASK ERROR: |ERROR: guest \d+ did not start: )?"
 _HOOK_STOPPED_START = re.compile(_START_ERROR + r"hookscript error for \d+ on pre-start: ")
 _START_FAILED = re.compile(_START_ERROR + r"(?:start failed: |startup for container '\d+' failed)")
-# What QEMU, LXC, LVM and Proxmox print while a guest starts or stops.
+# What QEMU, LXC, LVM and Proxmox print while a guest starts or stops. On a migration's target, QEMU's lines have a
+# prefix (qemu-server 9.2.5, QemuServer.pm: vm_start_nolock).
 _OF_PROXMOX = re.compile(
     r"(?:ERROR: )?(?:hookscript error for \d+ on |start failed: |startup for container '\d+' failed)"
-    r"|(?:kvm|swtpm(?:_setup)?|qemu-system-\w+): |Could not access KVM kernel module"
+    r"|(?:QEMU|kvm|swtpm(?:_setup)?|qemu-system-\w+): |Could not access KVM kernel module"
     r"|(?:bridge|storage|volume) '[^']+' (?:does not exist|is not online)$|no physical interface on bridge "
     r"|(?:\w*_\w+: |ERROR +\w+ - \S+\.c:\w+:)\d+ (?!.*Script exec )|.* Script exec /usr/share/lxc/hooks/lxc-pve-"
     r"|  (?:WARNING: Thin pool|Insufficient free|Volume group|Cannot create new thin|Failed to find logical)"
