@@ -1,6 +1,7 @@
 """Scenarios in which Proxmox's tasks fail behind the bot's back, and later succeed."""
 
 import re
+from datetime import UTC, datetime
 
 from tests.acceptance.audits import check_tasks, check_vm
 from tests.acceptance.cleanup import FAULTY_STORAGE, SHARED_STORAGE, remove_storage
@@ -98,6 +99,7 @@ def _failed_drain(bed: Testbed) -> None:
     bed.team.wait_until_allowed(line)
     result = bed.team.await_result(line, bed.team.begin_change(line), "failed")
     assert f"HA keeps trying to migrate guest {_VM}" in result.text, f"the result lacks the loop\n{result.text}"
+    assert f"the first on {datetime.now(UTC).year}-" in result.text, f"the loop is misdated\n{result.text}"
 
     home.run(f"ha-manager crm-command node-maintenance disable {home}; ha-manager remove vm:{_VM}")
     home.wait_for(

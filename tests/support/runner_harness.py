@@ -22,7 +22,7 @@ from bot.core.identity import Account, MembershipStatus, User
 from bot.core.names import ClusterName, NodeName, Secret
 from bot.core.step_ticket import StepTicket
 from bot.ledger.mac import NO_MAC, RowMac
-from bot.services.clock import now_us
+from bot.services.clock import monotonic_us, now_us
 from bot.services.execution.runner import Runner
 from bot.services.execution.step_monitor import StepMonitor
 from bot.store import SqlRequestRepository, open_engine
@@ -136,7 +136,7 @@ class RunnerHarness:
         return self.runner_of(make_processor({}, {WORK.name: WORK}, (self.rule,)), {})
 
     def runner_of(self, processor: CommandProcessor, executors: Mapping[ClusterName, StepExecutor]) -> Runner:
-        step_monitor = StepMonitor(executors, now_us, lambda _s: None, Secret)
+        step_monitor = StepMonitor(executors, monotonic_us, lambda _s: None, Secret)
         parts = (self.requests, processor, self.people, self.tell, step_monitor)
         return Runner(*parts, self.sleep, "me", self.glass_group)
 

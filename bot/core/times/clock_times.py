@@ -1,5 +1,8 @@
 """Turn ages into clock times, for a message that is read long after it was written."""
 
+from dataclasses import replace
+
+from bot.core.action import Finding
 from bot.core.i18n import Text
 from bot.core.times.parsing import format_timestamp
 from bot.core.units import SECOND_US
@@ -19,6 +22,11 @@ def with_clock_times(text: Text, now_us: int) -> Text:
         return _ON.format(timestamp=format_timestamp(now_us - age_s * SECOND_US))
     parts = {name: with_clock_times(part, now_us) for name, part in text.values.items() if isinstance(part, Text)}
     return text.format(**parts) if parts else text
+
+
+def date_finding(finding: Finding, now_us: int) -> Finding:
+    fix = finding.fix and with_clock_times(finding.fix, now_us)
+    return replace(finding, text=with_clock_times(finding.text, now_us), fix=fix)
 
 
 _ON = Text("on {timestamp}")

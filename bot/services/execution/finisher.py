@@ -15,7 +15,7 @@ from bot.core.action import Json, Report, Severity
 from bot.core.i18n import Text, UserError
 from bot.core.plan import Plan
 from bot.core.run_result import NEVER_RAN_KEY, UNREPEATABLE_KEY, UNSENT_KEY
-from bot.core.times.clock_times import with_clock_times
+from bot.core.times.clock_times import date_finding, with_clock_times
 from bot.services.execution.background import with_task_results
 from bot.services.execution.later_emergencies import with_later_emergencies
 from bot.services.execution.polling import Sleep, poll_until_good, poll_until_stable
@@ -100,7 +100,7 @@ class Finisher:
             report = query()
             if report is None:
                 return
-            checked = self._drop_refused_buttons(ended, _without_ages(report, self.step_monitor.now_us()))
+            checked = self._drop_refused_buttons(ended, _without_ages(report, self.processor.now_us()))
             self.step_monitor.retry_write(lambda: self.store.post(ended, checked))
 
         self.after_run(ended, post)
@@ -129,7 +129,7 @@ class Finisher:
 
     def _prepare(self, request: Request, report: Report) -> Report:
         """Drop the ages, and the buttons that would be refused. The cluster is still locked, so that has a time limit."""
-        report = _without_ages(report, self.step_monitor.now_us())
+        report = _without_ages(report, self.processor.now_us())
         if not _has_buttons(report) and not _offers_repeat(request, report):
             return report
         try:
@@ -166,7 +166,7 @@ class Finisher:
 
 def _without_ages(report: Report, now_us: int) -> Report:
     """Replace "2 min ago" with a clock time: a result is read long after it was written."""
-    findings = tuple(replace(finding, text=with_clock_times(finding.text, now_us)) for finding in report.findings)
+    findings = tuple(date_finding(finding, now_us) for finding in report.findings)
     return replace(report, headline=with_clock_times(report.headline, now_us), findings=findings)
 
 

@@ -49,7 +49,7 @@ from bot.core.action import NOT_QUERIED, Finding, FollowupReads, NoArgs, PerNode
 from bot.core.i18n import Text, join_texts
 from bot.core.legacy.monitoring import upgrade_verdict
 from bot.core.names import NodeName
-from bot.core.times.clock_times import with_clock_times
+from bot.core.times.clock_times import date_finding, with_clock_times
 from bot.core.units import SECOND_US
 from bot.services.monitoring import open_runs
 from bot.services.monitoring.figures import Figures, build_figures
@@ -360,7 +360,9 @@ def build_snapshot(facts: Facts, at_us: int, runs: Sequence[Request] = ()) -> He
         problems = [finding for finding in findings[LINKS] if finding.level is Severity.BAD]
         if absences and problems and all(planned.intersection(issue_keys(finding)) for finding in problems):
             verdicts[LINKS] = Verdict(Severity.WARNING, freeze_text(without_evidence(absences[0].text)))
-    findings = {line: tuple(_dated(finding, at_us) for finding in reported) for line, reported in findings.items()}
+    findings = {
+        line: tuple(date_finding(finding, at_us) for finding in reported) for line, reported in findings.items()
+    }
     issues = [_with_power(issue, findings[STATUS]) for issue in _distinct_issues(findings, cluster)]
     unchecked = tuple(dict.fromkeys(_unchecked(facts, findings[STATUS])))
     return HealthSnapshot(
@@ -400,7 +402,7 @@ def _has_issue(cause: Finding, faults: Sequence[Finding], cluster: ClusterViews)
 
 
 def _store(faults: Sequence[Finding], at_us: int) -> tuple[StoredFinding, ...]:
-    return tuple(StoredFinding.of(_dated(fault, at_us), health_verdict.find_source(fault)) for fault in faults)
+    return tuple(StoredFinding.of(date_finding(fault, at_us), health_verdict.find_source(fault)) for fault in faults)
 
 
 def _keys_near_limit(facts: Facts) -> Iterator[str]:
@@ -422,11 +424,6 @@ def _keepable_disks(facts: Facts) -> tuple[str, ...]:
     return tuple(
         node for node in holders if not explain_unkept(node, facts.views, facts.scheduler, facts.replication.any)
     )
-
-
-def _dated(finding: Finding, at_us: int) -> Finding:
-    fix = finding.fix and with_clock_times(finding.fix, at_us)
-    return replace(finding, text=with_clock_times(finding.text, at_us), fix=fix)
 
 
 def _with_power(issue: HealthIssue, findings: Sequence[Finding]) -> HealthIssue:

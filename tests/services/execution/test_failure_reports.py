@@ -2,6 +2,7 @@
 
 from collections.abc import Callable
 from dataclasses import replace
+from datetime import UTC, datetime, timedelta
 
 import pytest
 
@@ -12,7 +13,8 @@ from bot.core.action import NoArgs, Report, Severity
 from bot.core.events import EventType
 from bot.core.i18n import verbatim
 from bot.core.names import NodeName
-from bot.core.units import SECOND_US
+from bot.core.times.ages import format_age
+from bot.core.units import HOUR_S, SECOND_US
 from bot.services.clock import now_us
 from bot.services.monitoring.post_run import DriftCheck
 from bot.services.periodic import InterruptibleSleep, ShutdownRequestedError
@@ -41,6 +43,17 @@ def test_refused_step_reports_remaining_state(runner_env: RunnerHarness) -> None
     assert runner_env.runner(number=NUMBER + 1, then=NUMBER + 2).run("a1")
     assert runner_env.request().state is State.ABORTED
     assert headlines(runner_env) == ["step 0 left 9, was 8"]
+
+
+@pytest.mark.parametrize("is_stopped", [False, True])
+def test_result_dates_an_age_by_the_wall_clock(runner_env, is_stopped):
+    runner_env.action = with_change(failure_report=lambda *_: Report(Severity.BAD, format_age(HOUR_S)))
+    nodes = {"meanwhile": lambda: runner_env.sets(stop_by="carol")} if is_stopped else {"then": NUMBER + 2}
+    number = NUMBER if is_stopped else NUMBER + 1  # which the first step refuses
+    runner_env.approved(number=number)
+    assert runner_env.runner(number=number, **nodes).run("a1")
+    dated = datetime.strptime(headlines(runner_env)[0], "on %Y-%m-%d %H:%M:%S UTC").replace(tzinfo=UTC)
+    assert abs(datetime.now(UTC) - timedelta(hours=1) - dated) < timedelta(minutes=10)
 
 
 def test_unreadable_remaining_state_is_reported_as_unknown(runner_env: RunnerHarness) -> None:
