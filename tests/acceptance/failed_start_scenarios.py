@@ -91,11 +91,14 @@ def _full_log_disk(bed: Testbed) -> None:
     vm = _create_stopped_vm(bed, node)
     with _full_var_log(node):
         _let_ha_fail(node)
-        details = _find_reason(bed.team, "No space left on device", _HA_START)
+        details = _open_details(bed.team, _HA_START)
+        assert "No space left on device" in details.text, f"the details lack the reason\n{details.text}"
+        assert _HA_START not in details.commands, f"the details offer a refused start\n{details.text}"
+        bed.team.expect_refusal(_HA_START, "/var/log")
         errors = bed.team.read_errors("guests", str(_VM))
         assert any(error.startswith("pve-ha-lrm: ") for error in errors), f"the journal is not quoted: {errors}"
         bed.team.expect_reply("status", f"/var/log on {node} is full")
-    bed.team.change_from(details, _HA_START)
+    bed.team.change_from(bed.team.open_report(_DETAILS), _HA_START)
     _expect_recovery(bed.team, node, vm)
     _destroy_vm(bed, node, vm)
 
@@ -121,11 +124,17 @@ def _let_ha_fail(node: Node) -> None:
     node.wait_for(f"ha-manager status | grep -qF '{_SID} ({node}, error)'", 300)
 
 
-def _find_reason(team: Team, reason: str, retry: str) -> Reply:
-    """Press one button of `overview`, and return the guest's details. They must show the reason above the retry."""
+def _open_details(team: Team, retry: str) -> Reply:
+    """Press the guest's first button in `overview`, which quotes no error and so must not lead with the retry."""
     overview = _await_overview(team, is_troubled=True)
-    assert retry not in overview.commands, f"`overview` offers a blind retry\n{overview.text}"
-    details = team.follow(overview, _DETAILS)
+    first = next((command for command in overview.commands if command in {_DETAILS, retry}), None)
+    assert first == _DETAILS, f"`overview` does not lead with the guest's details\n{overview.text}"
+    return team.follow(overview, _DETAILS)
+
+
+def _find_reason(team: Team, reason: str, retry: str) -> Reply:
+    """Return the guest's details. They must show the reason above the retry."""
+    details = _open_details(team, retry)
     assert reason in details.text_above(retry), f"“{reason}” is not above `{retry}`\n{details.text}"
     return details
 
