@@ -206,7 +206,10 @@ class RolloutHarness:
         record = SqlLedger(self.engine, clock).record
         approvals = ApprovalService(requests, people, record, notices.alarm, "ops", rules=flow, channels=people)
         approvals = replace(approvals, lost_steps=LostSteps(requests, flow))
-        monitor = StepMonitor({self.cluster_name: self.nodes}, clock, clock.advance, lambda _name: None)
+        # As in production, its monotonic clock tells no date.
+        monitor = StepMonitor(
+            {self.cluster_name: self.nodes}, lambda: clock() - NOON_US, clock.advance, lambda _name: None
+        )
         monitor = replace(monitor, bmcs={self.cluster_name: self.bmcs} if self.bmcs else {})
         return Bot(
             requests,
