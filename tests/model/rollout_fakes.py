@@ -15,6 +15,7 @@ from bot.core.names import NodeName
 from bot.core.plan import Host, Plan, hash_plan
 from bot.core.rollout import ChildLink, ClusterShape, Effects, HostIdentity, NodeScope, Scope
 from bot.core.step_ticket import StepStatus, StepTicket
+from tests.support.builders import NOON_US
 
 REQUIREMENTS = ApprovalRequirements((ApproverQuota("g1"),))
 SOAK_S, LATER_SOAK_S, WINDOW_US = 100, 50, 3_600_000_000
@@ -130,6 +131,10 @@ class WillingPlanner:
 
     def replan(self, approved: Plan, _requirements: object) -> ReplanResult:
         return ReplanResult(None, approved)
+
+    def now_us(self) -> int:
+        """Any time will do, because its reports state no age."""
+        return NOON_US
 
     def final_report(self, _approved: Plan, _before: object) -> Report:
         return Report(Severity.GOOD, verbatim("back"))
