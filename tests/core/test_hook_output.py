@@ -12,6 +12,7 @@ from bot.core.action import Step
 from bot.core.i18n import verbatim
 from bot.core.names import NodeName
 from bot.core.output.failure_cause import find_cause
+from bot.core.output.redact import redact_log
 from tests.core.failure_cause_helpers import DATA, RECORDED, REMOTE, STARTING, TASK, backup, read_logs
 
 SECRET = "hunter2"
@@ -131,3 +132,13 @@ def test_only_a_command_that_runs_hooks_loses_lines():
     steps = [Step(verbatim("Run"), NodeName("pve01"), ("qm", verb, "100")) for verb in ("unlock", "start")]
     quotes = [last_message(quotable_output(step, failed(output))) for step in steps]
     assert quotes == [find_cause(output), "command 'x' failed: exit code 1"]
+
+
+@pytest.mark.parametrize("line", [f"cannot use {SECRET}", f"kvm: -fw_cfg name=opt/key,string={SECRET}: invalid"])
+def test_the_prefix_of_an_incoming_qemu_reveals_nothing_more(tmp_path, line):
+    plain, incoming = (
+        read_logs(tmp_path, redact_log(f"{prefix}{line}\nTASK ERROR: {QEMU_FAILED}")).by_upid[TASK.upid]
+        for prefix in ("", "QEMU: ")
+    )
+    assert SECRET not in repr(plain)
+    assert SECRET not in repr(incoming)

@@ -32,7 +32,7 @@ _START_FAILED = re.compile(_START_ERROR + r"(?:start failed: |startup for contai
 # prefix (qemu-server 9.2.5, QemuServer.pm: vm_start_nolock).
 _OF_PROXMOX = re.compile(
     r"(?:ERROR: )?(?:hookscript error for \d+ on |start failed: |startup for container '\d+' failed)"
-    r"|(?:QEMU|kvm|swtpm(?:_setup)?|qemu-system-\w+): |Could not access KVM kernel module"
+    r"|(?:QEMU: )?(?:(?:kvm|swtpm(?:_setup)?|qemu-system-\w+): |Could not access KVM kernel module)"
     r"|(?:bridge|storage|volume) '[^']+' (?:does not exist|is not online)$|no physical interface on bridge "
     r"|(?:\w*_\w+: |ERROR +\w+ - \S+\.c:\w+:)\d+ (?!.*Script exec )|.* Script exec /usr/share/lxc/hooks/lxc-pve-"
     r"|  (?:WARNING: Thin pool|Insufficient free|Volume group|Cannot create new thin|Failed to find logical)"
