@@ -113,7 +113,9 @@ def _check_node(args: Args, facts: Facts) -> Iterator[Finding]:
         yield blocker(DISARMED.format(state=state.disarm), messages.ARM if facts.accepts_commands else None)
     known = state.nodes.get(node, ONLINE) if state else ONLINE
     if facts.is_requested(node):
-        yield blocker(ALREADY_IN_MAINTENANCE.format(node=node), LEAVE, command=messages.leave_command(node))
+        yield blocker(
+            ALREADY_IN_MAINTENANCE.format(node=node), LEAVE.format(node=node), command=messages.leave_command(node)
+        )
     elif facts.is_in_maintenance(node):
         yield blocker(ALREADY_IN_MAINTENANCE.format(node=node))
     elif facts.views.online(node) and known not in {ONLINE, MAINTENANCE}:
@@ -253,7 +255,10 @@ def failure_report(args: Args, before: Facts, after: Facts) -> Report:
     if after.is_requested(args.node) or after.is_in_maintenance(args.node):
         findings = (
             Finding(
-                Severity.NOTE, HA_CONTINUES.format(node=args.node), BACK_OUT, command=messages.leave_command(args.node)
+                Severity.NOTE,
+                HA_CONTINUES.format(node=args.node),
+                BACK_OUT.format(node=args.node),
+                command=messages.leave_command(args.node),
             ),
             *findings,
         )
@@ -277,7 +282,7 @@ FENCED = Text(
 ALREADY_IN_MAINTENANCE = Text("{node} is already in maintenance or entering it", code="maintenance.already-enabled")
 NO_TARGETS = Text("No other node can take the HA resources: {others}", code="maintenance.no-target")
 
-LEAVE = Text("To end maintenance:")
+LEAVE = Text("To end maintenance: {suggestion}").suggest("maintenance leave {node}")
 POWER_ON = Text("Check the node's power and network, then {suggestion}").suggest("status")
 WAIT = Text("Wait a few minutes for HA recovery: {suggestion}").suggest("ha status")
 BRING_BACK = Text("Bring another node online or out of maintenance: {suggestion}").suggest("maintenance")
@@ -304,7 +309,7 @@ SEE_TASKS = Text("HA retries automatically. Check the task log or {log_command} 
 HA_CONTINUES = Text(
     "HA continues in the background. {node} stays in maintenance until you end it", code="maintenance.continues"
 )
-BACK_OUT = Text("To undo:")
+BACK_OUT = Text("To undo: {suggestion}").suggest("maintenance leave {node}")
 ENTER_NOT_REQUESTED = Text(
     "HA did not receive the command for {node}, and nothing migrated. You can try again",
     code="maintenance.not-requested",

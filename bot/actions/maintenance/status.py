@@ -66,7 +66,7 @@ def _node_finding(node: NodeName, facts: Facts) -> Finding:
     return Finding(
         Severity.WARNING,
         text.format(node=node, since=since, services=format_list(away)),
-        TO_END,
+        TO_END.format(node=node),
         command=messages.leave_command(node),
     )
 
@@ -97,5 +97,5 @@ SHUTDOWN_POLICY = Text(
 )
 SINCE = Text("since {moment}")
 SINCE_UNKNOWN = Text("for an unknown time")
-TO_END = Text("To end maintenance:")
+TO_END = Text("To end maintenance: {suggestion}").suggest("maintenance leave {node}")
 DISARMED = Text("HA is {state} and migrates no guests", code="maintenance.ha-disarmed")

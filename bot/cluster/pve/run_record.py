@@ -122,10 +122,12 @@ def unfinished_runs(records: PerNode[RunRecords], nodes: Iterable[NodeName]) -> 
 
 def _warn_unfinished(node: NodeName, record: RunRecord) -> Finding:
     text, fix = (_OUT_OF_SERVICE, _ONCE_ON) if record.powers_off else (UNFINISHED, IF_ENDED)
-    return Finding(Severity.WARNING, text.format(node=node), fix, command=f"return {node}")
+    return Finding(Severity.WARNING, text.format(node=node), fix.format(node=node), command=f"return {node}")
 
 
 UNFINISHED = Text("An update or reboot of {node} is running or unfinished", code="reboot.unfinished")
-IF_ENDED = Text("If that request has ended, repeat it or return the node to service:")
+IF_ENDED = Text("If that request has ended, repeat it or return the node to service: {suggestion}").suggest(
+    "return {node}"
+)
 _OUT_OF_SERVICE = Text("{node} is out of service for a power-off", code="poweroff.unfinished")
-_ONCE_ON = Text("Once that request has ended and the node is powered on:")
+_ONCE_ON = Text("Once that request has ended and the node is powered on: {suggestion}").suggest("return {node}")

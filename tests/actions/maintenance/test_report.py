@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 
 from bot.actions.maintenance import enter, leave, status
+from bot.approvals.next_steps import choose_next_steps
 from bot.cluster.ha.config import HaRule, HaRules
 from bot.cluster.ha.log import HaLog, NodeStateChange
 from bot.cluster.operations.maintenance import impact, steps
@@ -147,6 +148,13 @@ def test_failure_report_gives_request_state_and_undo_command() -> None:
     begun = enter.failure_report(ARGS, facts(), in_maintenance("vm:300"))
     assert (begun.level, finding(begun, enter.HA_CONTINUES).command) == (Severity.WARNING, "maintenance leave pve03")
     assert enter.failure_report(ARGS, facts(), in_maintenance("vm:300", "ct:302")).level is Severity.WARNING
+
+
+def test_undo_advice_names_its_command() -> None:
+    """A result lists all advice above its buttons, where a bare "To undo:" would introduce the next line."""
+    report = enter.failure_report(ARGS, facts(), in_maintenance("vm:300"))
+    undo = choose_next_steps(report, has_succeeded=False)[0]
+    assert undo.advice.render("en") == "To undo: /pve-cluster maintenance leave pve03"
 
 
 def test_leave_is_ok_only_when_all_services_are_back() -> None:

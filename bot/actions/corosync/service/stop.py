@@ -8,7 +8,6 @@ authorized_keys, and so end key logins, including the bot's.
 """
 
 from collections.abc import Iterator
-from dataclasses import replace
 
 from bot.actions.corosync.service import start
 from bot.actions.corosync.service.table import node_table, report_data
@@ -125,10 +124,10 @@ def _check_ha(args: Args, facts: Facts) -> Iterator[Finding]:
     yield from checks.require_fact(args.node, facts.lrm, messages.FACT_WATCHDOG)
     if services := ha_services(args, facts):
         text = SERVICES.format(node=args.node, services=", ".join(services), seconds=Ha.WATCHDOG_S)
-        yield replace(blocker(text, MOVE_AWAY), command=f"maintenance enter {args.node}")
+        yield blocker(text, MOVE_AWAY.format(node=args.node), f"maintenance enter {args.node}")
     elif args.node in facts.watchdogs.armed:
         text = WATCHDOG.format(node=args.node, seconds=Ha.WATCHDOG_S)
-        yield replace(blocker(text, RELEASE_WATCHDOG), command=f"maintenance enter {args.node}")
+        yield blocker(text, RELEASE_WATCHDOG.format(node=args.node), f"maintenance enter {args.node}")
 
 
 def _notes(args: Args, facts: Facts) -> Iterator[Finding]:
@@ -210,11 +209,11 @@ STOP = Text("Stop corosync on {node}")
 UNDO = Text("Start it again: {suggestion}").suggest("corosync start --node {node}")
 
 BRING_BACK = Text("Bring the offline nodes back first: {suggestion}").suggest("status")
-MOVE_AWAY = Text("Migrate them first by entering maintenance mode:")
+MOVE_AWAY = Text("Migrate them first by entering maintenance mode: {suggestion}").suggest("maintenance enter {node}")
 RELEASE_WATCHDOG = Text(
     "HA releases the watchdog ten minutes after the last resource (running or stopped) leaves the node, or "
-    "immediately in maintenance mode:"
-)
+    "immediately in maintenance mode: {suggestion}"
+).suggest("maintenance enter {node}")
 KEEPS_QUORUM = Text(
     "The other nodes keep quorum: {left} {left:vote|votes} left, {needed} needed", code="corosync.stop-keeps-quorum"
 )

@@ -22,7 +22,9 @@ def check(facts: Facts) -> Iterator[Finding]:
         if record and (changes := [*_describe_changes(facts, node, record)]):
             text, advice = (_DRAINED_FOR_POWEROFF, _RETURN) if record.powers_off else (DRAINED, IF_ENDED)
             text = text.format(node=node, changes=join_texts(changes, "; ")).with_code(DRAINED.code)
-            fix, command = (advice, f"return {node}") if _can_return(facts, node, record) else (None, "")
+            fix, command = (
+                (advice.format(node=node), f"return {node}") if _can_return(facts, node, record) else (None, "")
+            )
             if command and record.moved and (storage := _find_full_storage(facts, node)):
                 fix, command = _FREE_SPACE.format(storage=storage, node=node), "storage"
             yield Finding(Severity.WARNING, text, fix, command=command, subject=Subject((node,)))
@@ -84,7 +86,9 @@ def _can_return(facts: Facts, node: NodeName, record: RunRecord) -> bool:
 
 DRAINED = Text("{node} is still drained for an update or reboot: {changes}", code="node.left-drained")
 _DRAINED_FOR_POWEROFF = Text("{node} is still drained for a power-off: {changes}")
-_RETURN = Text("If that request has ended and the node is to stay on, return it to service:")
+_RETURN = Text("If that request has ended and the node is to stay on, return it to service: {suggestion}").suggest(
+    "return {node}"
+)
 _FREE_SPACE = Text("{storage} is full. Free some space before you return {node} to service")
 _MAINTENANCE = Text("HA maintenance mode is on")
 _AWAY = Text("guests on other nodes: {guests}")

@@ -218,7 +218,8 @@ def check_other_nodes(node: NodeName, facts: Facts) -> Iterator[Finding]:
     for other in facts.views.ids if node in facts.views.ids else ():
         record = facts.record_of(other)
         if other != node and record and (left := Leftovers(other, facts, record)).is_drained:
-            fix, ask = (ONE_AT_A_TIME, f"return {other}") if left.is_online else (left.describe_offline()[1], "")
+            fix = ONE_AT_A_TIME.format(node=other) if left.is_online else left.describe_offline()[1]
+            ask = f"return {other}" if left.is_online else ""
             yield blocker((_OTHER_OFF if record.powers_off else OTHER_UNFINISHED).format(node=other), fix, ask)
 
 
@@ -232,7 +233,9 @@ OFFLINE = Text("{node} is unreachable or has dropped out of the cluster", code="
 CHECK_CONSOLE = Text("Check its console, then run {suggestion}").suggest("diagnose")
 NO_QUORUM = Text("Guests cannot migrate or start without quorum", code="return.no-quorum")
 OTHER_UNFINISHED = Text("{node} is still drained for an update or reboot", code="reboot.other-unfinished")
-ONE_AT_A_TIME = Text("Wait for that request, or return the node to service if it has ended:")
+ONE_AT_A_TIME = Text("Wait for that request, or return the node to service if it has ended: {suggestion}").suggest(
+    "return {node}"
+)
 IN_MAINTENANCE = Text("{node} is still in HA maintenance mode", code="reboot.left-maintenance")
 NOOUT = Text("noout is still set on {osds}", code="reboot.left-noout")
 NOOUT_UNKNOWN = Text("Cannot check whether noout is still set on {osds}", code="reboot.left-noout-unknown")
