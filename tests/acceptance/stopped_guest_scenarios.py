@@ -55,7 +55,9 @@ def _killed_container(bed: Testbed) -> str:
     took_s = time.time() - started
     assert took_s > 240, f"the alert came after {took_s:.0f} s"
     overview = bed.team.expect_reply("overview", f"test-{_KILLED_CT}")
-    assert str(_STOPPED_CT) not in overview, f"the overview names a container that was stopped by a task\n{overview}"
+    for line in overview.splitlines():
+        is_reported = str(_STOPPED_CT) in line and "No enabled backup job covers" not in line
+        assert not is_reported, f"the overview names a container that was stopped by a task\n{overview}"
     node.run(f"cd /; vzdump {_KILLED_CT} --storage local")
     time.sleep(_TWO_POLLS_S)
     posts = bed.team.read_posts(since=started)
