@@ -12,6 +12,7 @@ from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.output.failure_cause import without_label
 from bot.core.run_result import STOPPED_KEY, RunResult, summarize_failure, summarize_report
 from bot.core.step_ticket import NODE_STATE_DIR, TOO_LATE, ticket_id
+from bot.core.timed_force import can_cancel_force, was_force_cancelled
 
 _ERROR_START = 60  # characters that identify an error; either quote of it may be cut short
 
@@ -28,6 +29,10 @@ def transition_for_step(request: Request, ended: StepRun) -> Transition | None:
     if ended.progress is Progress.UNKNOWN and request.stop_by and plan.absence_s(ended.number):
         # The node is away as planned, which is the same situation as a Stop during the wait that follows.
         return Transition(Trigger.ABORT, WAIT_STOPPED.format(name=request.stop_by, number=ended.number + 1))
+    is_stopped_force = bool(request.stop_by) and can_cancel_force(step.argv)
+    if is_stopped_force and ended.progress is Progress.FAILED and was_force_cancelled(ended.said):
+        why = _FORCE_CANCELLED.format(name=request.stop_by)
+        return Transition(Trigger.ABORT, _mention_later_steps(why, request, ended))
     values = {"number": ended.number + 1, "node": step.on, "exit": ended.exit, "title": step.title}
     moves = {
         Progress.FAILED: (Trigger.FAIL, _failure_message(ended)),
@@ -37,6 +42,9 @@ def transition_for_step(request: Request, ended: StepRun) -> Transition | None:
     }
     if step.wait and ended.exit == NOT_YET:
         moves[Progress.FAILED] = (Trigger.FAIL, _WAIT_POWERED_OFF)
+    if is_stopped_force:
+        doubts = (_MAY_STILL_FORCE.format(**values), STEP_UNKNOWN.format(**values))
+        moves[Progress.UNKNOWN] = (Trigger.LOSE, join_texts(doubts, " "))
     if step.on_bmc:
         moves |= {Progress.FAILED: (Trigger.FAIL, _BMC_UNCONFIRMED), Progress.REFUSED: (Trigger.ABORT, _BMC_REFUSED)}
     if ended.progress not in moves:
@@ -80,7 +88,7 @@ def _describe_end(request: Request) -> Text | None:
     if request.plan.steps[run.number].on_bmc and run.said:
         return join_texts((request.why, verbatim(run.said)), "\n")
     is_command = run.progress is Progress.FAILED and not request.plan.steps[run.number].wait
-    if is_command and request.was_stopped:  # the error is that of the handover
+    if is_command and request.was_stopped:  # the error is that of the handover, or of the cancelled force
         return request.why
     output = quotable_output(request.plan.steps[run.number], run)
     if is_command and (error := first_error(output)):
@@ -235,6 +243,8 @@ _WAIT_POWERED_OFF = Text("{title}: the BMC reports that {node} is off, so the wa
 _OVERRULED = Text(
     "{title}: stopped for `{line}` by {name} ({id}). If that request does not run, the guest may still shut down."
 )
+_FORCE_CANCELLED = Text("Stopped by {name} before the power cut. The guest may still shut down.")
+_MAY_STILL_FORCE = Text("Unless {node} has confirmed the Stop in the thread, the guest may still be forced off.")
 _NO_LATER_STEP = Text("No later step was started.")
 _TASKS_FINISHED = Text("vzdump finished the backup")
 _TASKS_STOPPED = Text("Stopped by {name}. {what}")

@@ -2,6 +2,15 @@
 
 from bot.approvals.request import Progress, Request
 from bot.core.i18n import Text, join_texts
+from bot.core.timed_force import can_cancel_force
+
+
+def is_at_timed_force(request: Request) -> bool:
+    """Return whether the current step may be waiting to force a guest off, which a Stop cancels."""
+    run = request.current_step
+    if run is None or run.progress is not Progress.STARTED:
+        return False
+    return can_cancel_force(request.plan.steps[run.number].argv)
 
 
 def describe_stop(request: Request, before_next_step: Text) -> Text:
@@ -13,6 +22,8 @@ def describe_stop(request: Request, before_next_step: Text) -> Text:
         return before_next_step
     effect = _LAST_STEP if run.number == len(request.steps) - 1 else before_next_step
     step = request.plan.steps[run.number]
+    if is_at_timed_force(request):
+        return _AT_TIMED_FORCE.format(node=step.on)
     if step.on_bmc:
         return _AT_BMC
     if step.until_silent:
@@ -23,6 +34,10 @@ def describe_stop(request: Request, before_next_step: Text) -> Text:
 
 _CHECKING = Text("All steps have run. The bot still checks the result, unless the node is silent.")
 _LAST_STEP = Text("The last step cannot be interrupted. If it finishes, its result stands.")
+_AT_TIMED_FORCE = Text(
+    "The bot asks {node} to cancel the power cut, and confirms that in the request's thread. If the timeout is over "
+    "before {node} gets this, the guest is forced off all the same. The clean shutdown goes on, and no later step starts."
+)
 _AT_BMC = Text("The bot sends nothing more to the BMC. What the BMC has already accepted still happens.")
 _IF_SILENT = Text("If {node} is silent, the bot stops waiting in about 2 minutes at most, and the outcome is unknown.")
 _IF_AWAY = Text("If {node} is silent, the bot stops waiting now.")

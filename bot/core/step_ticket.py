@@ -12,6 +12,8 @@ from enum import StrEnum
 from bot.core.names import NodeName, Secret
 
 NODE_STATE_DIR = "/var/lib/pve-cluster-bot"  # see docs/approvals.md
+NODE_RUNTIME_DIR = "/run/pve-cluster-bot"
+TICKET_VARIABLE = "BOT_TICKET"  # the environment variable that tells a step its ticket's ID
 START_WITHIN_S = 60  # well below the step monitor's grace period for declaring an outcome unknown
 TOO_LATE = "it is too late by the clock of this node"  # the output of a step that has missed that deadline
 PROBE_PREFIX = ("sh", "-c", 'exec "$@"', "pve-cluster-bot-probe")  # identifies probes in the sudo log

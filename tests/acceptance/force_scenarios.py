@@ -12,6 +12,7 @@ _VMS = (PLAIN_VM, HA_VM)
 _CTS = (PLAIN_CT, HA_CT)
 _SHUTDOWN_TIMEOUT_S = 1800  # so that Proxmox VE does not stop the VMs itself
 _FORCE_AFTER_S = 20
+_TIME_TO_STOP_S = 40
 _HA_ROUNDS_S = 35  # time for three of HA's rounds, or for qmeventd, to start a guest again
 
 
@@ -78,6 +79,42 @@ def _expect_timed_force(bed: Testbed, subcommand: str, forced: tuple[int, ...], 
         assert "stop" not in _read_task_starts(node, vmid, started), f"guest {vmid} was forced off"
     counts = (result.count("its power was cut"), result.count("was not forced off"))
     assert counts == (len(forced), len(clean)), f"the result does not say how each guest went down\n{result}"
+
+
+def _stopped_timed_force(bed: Testbed) -> None:
+    """No guest shuts down, so only the Stop saves it. A later request must cut the power again."""
+    node = bed.nodes[2]
+    with without_ha_failure(bed):
+        for vmid in _CTS:
+            node.run(f"kill -STOP $(lxc-info -Hp -n {vmid})")  # its init then ignores the shutdown
+        _stop_timed_force(bed, "shutdown", PLAIN_VM, HA_VM)
+        _stop_timed_force(bed, "reboot", HA_VM)
+        _stop_timed_force(bed, "reboot", PLAIN_CT)
+        _stop_timed_force(bed, "shutdown", HA_CT)
+        for sid in (f"vm:{HA_VM}", f"ct:{HA_CT}"):
+            expect_ha_state(node, sid, "started")
+        for vmid in _VMS:
+            expect_boots(bed.vms[vmid], node, bed.vms[vmid].planned_boots)
+
+        _expect_timed_force(bed, "reboot", forced=_CTS, clean=())
+        bed.wait_for_ha(node)
+
+
+def _stop_timed_force(bed: Testbed, subcommand: str, vmid: int, *later: int) -> None:
+    node = bed.nodes[2]
+    started = node.run("date +%s")
+    line = f"guest {subcommand} {','.join(map(str, (vmid, *later)))} --force --timeout {_TIME_TO_STOP_S}"
+    card = bed.team.begin_change(line)
+    node.wait_for(_has_pending_shutdown(vmid))
+    bed.team.stop_from(card)
+    card.tells("has cancelled the power cut")
+    bed.team.await_result(line, card, "stopped")
+    card.tells("was not forced off, because the request was stopped")
+    assert set(_read_task_starts(node, vmid, started)) == {"shutdown"}, f"guest {vmid} got more than a shutdown"
+    for other in later:
+        assert not _read_task_starts(node, other, started), f"guest {other} was changed after the Stop"
+    is_running = bed.vms[vmid].running_on(bed.nodes) if vmid in _VMS else bed.nodes_running(vmid)
+    assert is_running, f"guest {vmid} no longer runs"
 
 
 def _read_task_starts(node: Node, vmid: int, since: str) -> dict[str, int]:
@@ -217,6 +254,12 @@ SCENARIOS = (
         _timed_force,
         Stage.MIXED,
         "`--force --timeout` cuts the power only of guests that have not shut down, in and outside HA",
+        needs=("vms",),
+    ),
+    Scenario(
+        _stopped_timed_force,
+        Stage.MIXED,
+        "Stop cancels the power cut of `--force --timeout`, for VMs, containers and a list, in and outside HA",
         needs=("vms",),
     ),
     Scenario(

@@ -28,3 +28,29 @@ def test_card_and_result_say_that_the_power_is_cut(windows, picture, tmp_path):
         picture(page, "timed-force-result")
         assert page.evaluate("document.documentElement.scrollWidth") <= PHONE["width"]
         page.close()
+
+
+def test_stop_cancels_the_power_cut(windows, picture, tmp_path):
+    with running_demo(tmp_path) as demo:
+        page = windows(demo.about["page"], viewport=PHONE)
+        messages = page.locator("#messages")
+        page.locator("#guests summary").click()
+        page.get_by_label("Faults of").select_option("200")
+        for fault in ("hung", "slow"):
+            page.locator(f'#guest-faults [data-action="{fault}"]').check()
+            expect(page.locator("#status")).to_contain_text(f"200 {fault}: ")
+        page.locator("#guests summary").click()
+
+        card = submit_request(demo, "guest shutdown 200 --force --timeout 20")
+        card.approve("U0CAROL")
+        stop = page.get_by_role("button", name="Stop before the power cut").first
+        expect(stop).to_be_visible(timeout=RUN_MS)
+        picture(page, "timed-force-running")
+        stop.click()
+        card.tells("has cancelled the power cut")
+        picture(page, "timed-force-stopping")
+        card.becomes("stopped")
+        expect(messages).to_contain_text("was not forced off, because the request was stopped", timeout=RUN_MS)
+        picture(page, "timed-force-stopped")
+        assert page.evaluate("document.documentElement.scrollWidth") <= PHONE["width"]
+        page.close()

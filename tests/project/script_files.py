@@ -47,7 +47,7 @@ PINS = (
     Pin("cluster/operations/rollback.sh", "rollback:_SCRIPT", "b91779d1d550"),
     Pin("cluster/operations/guests/force_functions.sh", "force:_FORCE_FUNCTIONS", "a9b1f7d565b3"),
     Pin("cluster/operations/guests/reset_vm.sh", "force:RESET", "052338ac184c"),
-    Pin("cluster/operations/guests/timed_force.sh", "force:TIMED", "7c0deb2ac2bf"),
+    Pin("cluster/operations/guests/timed_force.sh", "force:TIMED", "21ec3a77c9e1"),
     Pin("cluster/operations/sync_job.sh", "sync_job:_SYNC", "e4e3636f86c2"),
     Pin("cluster/backups/newest_backups.pl", "listing:_REDUCE", "aad1fd5d7a4e"),
     Pin("cluster/certs/certificates.pl", "facts:_PERL", "302b7a6f6619"),

@@ -20,6 +20,7 @@ from bot.core.action import NOT_QUERIED, Finding, FollowupReads, Json, Report, S
 from bot.core.attachments import WebTarget
 from bot.core.i18n import Text, suggest
 from bot.core.run_result import NEVER_RAN_KEY
+from bot.core.timed_force import was_force_cancelled
 from bot.core.wording.evidence_links import guest_report, link_evidence
 
 _TIMEOUT_S = 600  # two waits for HA, and the SIGTERM and SIGKILL after a `quit` that QEMU ignores
@@ -67,7 +68,7 @@ def offer_force(result: Report, guest: Selected, subcommand: str) -> Report:
     has_moved = guest.facts.approved_guest.node not in {"", guest.node}
     if guest.status != RUNNING or guest.entry.lock or has_moved or guest.facts.approved.get(NEVER_RAN_KEY):
         return result
-    if guest.facts.approved_guest.emergencies:
+    if guest.facts.approved_guest.emergencies or was_force_cancelled(guest.facts.approved_guest.step_output):
         return result
     offer = steps.offer_force(guest.label, _command(guest, subcommand))
     target = WebTarget(

@@ -115,8 +115,9 @@ def summarize(args: ShutdownArgs, facts: Facts) -> Text:
 def report(args: ShutdownArgs, before: Facts, after: Facts) -> Report:
     guest = select(args, after)
     if _has_same_process(args, before, after):
-        return _offer_force(outcome.conclude(guest, DONE, is_done=False, failure=NOT_RESTARTED), guest)
-    result = outcome.conclude(guest, DONE, is_done=guest.status == RUNNING)
+        result = _offer_force(outcome.conclude(guest, DONE, is_done=False, failure=NOT_RESTARTED), guest)
+    else:
+        result = outcome.conclude(guest, DONE, is_done=guest.status == RUNNING)
     return timed_force.with_outcome(result, args, guest, timed_force.RESTARTED)
 
 
@@ -124,7 +125,7 @@ def _failure_report(args: ShutdownArgs, before: Facts, after: Facts, number: int
     guest = select(args, after)
     result = outcome.failure_report(args, before, after, number)
     if _has_same_process(args, before, after):
-        return _offer_force(result, guest)
+        result = _offer_force(result, guest)
     return timed_force.with_outcome(result, args, guest, timed_force.RESTARTED)
 
 

@@ -10,6 +10,7 @@ from math import ceil
 from bot.actions.guest import binding, outcome
 from bot.actions.guest.facts import Selected, ShutdownArgs
 from bot.actions.guest.force import ForceArgs
+from bot.actions.guest.reads import STOPPED
 from bot.actions.guest.side_effects import is_done, with_side_effects
 from bot.cluster.operations.guests import force as scripts
 from bot.cluster.operations.guests.scripts import SHUTDOWN_COMMAND, START_COMMAND
@@ -17,6 +18,7 @@ from bot.cluster.operations.guests.steps import startup_of
 from bot.cluster.pve.resources import LXC
 from bot.core.action import Finding, Report, Severity, Step
 from bot.core.i18n import Text
+from bot.core.timed_force import was_force_cancelled
 
 _MARGIN_S = 600  # for HA's release, the stop and the start
 
@@ -66,23 +68,36 @@ def with_outcome(result: Report, args: ShutdownArgs, guest: Selected, forced_hea
     if not is_timed(args):
         return result
     values = {"guest": guest.label, "node": guest.node, "seconds": args.timeout_s}
-    lines = guest.facts.approved_guest.step_output.splitlines()
+    approved = guest.facts.approved_guest
+    lines = approved.step_output.splitlines()
     was_forced: bool | None
     if scripts.FORCED_MARK in lines:
         was_forced = True
-        finding = Finding(Severity.WARNING, _WAS_FORCED.format(**values))
+        findings = [Finding(Severity.WARNING, _WAS_FORCED.format(**values))]
+        if approved.is_run_stopped:
+            findings.append(Finding(Severity.NOTE, _STOPPED_TOO_LATE.format(**values)))
+    elif was_force_cancelled(approved.step_output):
+        was_forced = False
+        findings = [_describe_cancelled(guest)]
     elif scripts.CLEAN_MARK in lines:
         was_forced = False
-        finding = Finding(Severity.NOTE, _WAS_CLEAN.format(**values))
+        findings = [Finding(Severity.NOTE, _WAS_CLEAN.format(**values))]
     elif is_done(result):
         was_forced = None
-        finding = Finding(Severity.WARNING, _NOT_KNOWN.format(**values))
+        findings = [Finding(Severity.WARNING, _NOT_KNOWN.format(**values))]
     else:
         return result
     if was_forced and is_done(result):
         result = outcome.offer_start(replace(result, headline=forced_headline.format(**values)), guest)
     result = replace(result, data={**result.data, "forced": was_forced}, is_final=is_done(result))
-    return with_side_effects(result, [finding])
+    return with_side_effects(result, findings)
+
+
+def _describe_cancelled(guest: Selected) -> Finding:
+    if guest.status == STOPPED:
+        return Finding(Severity.NOTE, _SPARED.format(guest=guest.label))
+    text = _SPARED_HA_MAY_START if guest.is_ha else _SPARED_MAY_STOP
+    return Finding(Severity.WARNING, text.format(guest=guest.label))
 
 
 SHUTDOWN_SUMMARY = Text("Shut down {guest} on {node}, by force after {seconds} s")
@@ -106,4 +121,14 @@ _WAS_FORCED = Text(
     code="guest.was-forced",
 )
 _WAS_CLEAN = Text("{guest} shut down in time, and was not forced off", code="guest.was-not-forced")
+_STOPPED_TOO_LATE = Text("The Stop did not reach {node} in time to spare {guest}", code="guest.force-stopped-too-late")
+_SPARED = Text("{guest} was not forced off, because the request was stopped", code="guest.force-cancelled")
+_SPARED_MAY_STOP = Text(
+    "{guest} was not forced off, because the request was stopped. It may still shut down, and then stays off",
+    code="guest.force-cancelled-may-stop",
+)
+_SPARED_HA_MAY_START = Text(
+    "{guest} was not forced off, because the request was stopped. If it still shuts down, HA may start it again",
+    code="guest.force-cancelled-ha",
+)
 _NOT_KNOWN = Text("Cannot tell whether {guest} shut down cleanly or was forced off", code="guest.force-unknown")

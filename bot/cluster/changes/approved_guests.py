@@ -17,7 +17,7 @@ from bot.core.run_result import UNSENT_KEY
 
 LIST_KEY = "guest_list"  # the precondition that holds each guest's own, in the order of the steps
 BACKUP_WRITES_KEY = "backup_writes"
-STEP_OUTPUT_KEY = "step_output"  # only for a report
+STEP_OUTPUT_KEY, RUN_STOPPED_KEY = "step_output", "is_run_stopped"  # only for a report
 EMERGENCIES_KEY, FINISHED_KEY = "later_emergencies", "is_finished"  # only for a report
 
 
@@ -48,6 +48,7 @@ class ApprovedGuest:
         step_count: How many steps of a list are this guest's.
         partners: Whether each guest ran that HA migrates along, by VMID.
         step_output: The output of the step of a snapshot or a timed force. Only a report has it.
+        is_run_stopped: Whether someone has stopped the run. Only set together with `step_output`.
         requested_state: HA's requested state before a rollback, or "" outside HA.
         rollback_step: The index of the step that rolls back.
         start_repairs: What the guest needs before it can start after a rollback, or None if it can start.
@@ -72,6 +73,7 @@ class ApprovedGuest:
     snapshot: str = ""
     snapshot_description: str = ""
     step_output: str = ""
+    is_run_stopped: bool = False
     requested_state: str = ""
     rollback_step: int = 0
     start_repairs: tuple[str, ...] | None = None
@@ -104,6 +106,7 @@ class ApprovedGuest:
             snapshot=stored.get("snapshot", ""),
             snapshot_description=stored.get("description", ""),
             step_output=stored.get(STEP_OUTPUT_KEY, ""),
+            is_run_stopped=stored.get(RUN_STOPPED_KEY, False),
             requested_state=stored.get("told", ""),
             rollback_step=stored.get("rollback_step", 0),
             start_repairs=tuple(stored["start_repairs"]) if "start_repairs" in stored else None,

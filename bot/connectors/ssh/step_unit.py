@@ -9,9 +9,17 @@ import shlex
 
 from bot.core.action import CommandResult, ParseError
 from bot.core.script_files import load_script
-from bot.core.step_ticket import NODE_STATE_DIR, TOO_LATE, StepStatus, StepTicket, unit_name
+from bot.core.step_ticket import (
+    NODE_RUNTIME_DIR,
+    NODE_STATE_DIR,
+    TICKET_VARIABLE,
+    TOO_LATE,
+    StepStatus,
+    StepTicket,
+    unit_name,
+)
 
-SECRETS_DIR = "/run/pve-cluster-bot"
+SECRETS_DIR = NODE_RUNTIME_DIR
 LIVE_OUTPUT_BYTES, FINAL_OUTPUT_BYTES = 32_768, 262_144  # per stream
 _REVOKED = "the step was revoked, or the node has rebooted"
 _GUARD_TIMEOUT_S = 120
@@ -128,7 +136,7 @@ def _properties(ticket: StepTicket) -> tuple[str, ...]:
         f"StandardInput=file:{secret}" if ticket.secret else "StandardInput=null",
         f"StandardOutput=append:{base}.out",
         f"StandardError=append:{base}.err",
-        "Environment=HOME=/root LC_ALL=C",
+        f"Environment=HOME=/root LC_ALL=C {TICKET_VARIABLE}={ticket.id}",
         *limits,
         # Atomic: a second start can never run. As a condition, its failure is told apart from a guard's refusal.
         f"ExecCondition=/usr/bin/mkdir {base}.spent",

@@ -11,6 +11,7 @@ from bot.core.step_ticket import BACKGROUND_WAIT_NAME
 from bot.demo.cluster.handlers.guests import backup as guest_backup
 from bot.demo.cluster.handlers.guests.power import check_running, shutdown_result
 from bot.demo.cluster.handlers.guests.shutdown_tasks import answer_handover
+from bot.demo.cluster.handlers.guests.timed_force import answer_cancel
 from bot.demo.cluster.host import HostContext
 from bot.demo.cluster.program import ProcessOutput
 
@@ -20,6 +21,7 @@ PROBES: Mapping[str, Probe] = {
     BACKGROUND_WAIT_NAME: guest_backup.follow,
     force.STOP_NAME: answer_handover,
     force.RESET_NAME: answer_handover,
+    force.TIMED_NAME: answer_cancel,
     RUNNING_NAME: check_running,
     SHUTDOWN_DONE_NAME: shutdown_result,
 }

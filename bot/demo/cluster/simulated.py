@@ -19,6 +19,7 @@ from bot.demo.cluster.handlers.corosync import tools as corosync_tools
 from bot.demo.cluster.handlers.guests import backup as guest_backup
 from bot.demo.cluster.handlers.guests import power as guest_power
 from bot.demo.cluster.handlers.guests.shutdown_tasks import end_if_asked
+from bot.demo.cluster.handlers.guests.timed_force import cancel_if_asked
 from bot.demo.cluster.handlers.ha_rounds import HaRounds
 from bot.demo.cluster.handlers.reboot import DOWNTIME_S
 from bot.demo.cluster.host import HostContext
@@ -149,6 +150,8 @@ class SimulatedCluster:
                 self._change_if_different(lambda state: guest_backup.stop_if_asked(state, probe))
             if self._now.shutdown_tasks:
                 self._change_if_different(lambda state: end_if_asked(state, probe))
+            if self._now.pending_forces:
+                self._change_if_different(lambda state: cancel_if_asked(state, probe))
             return probes.answer(host, probe, partial(self._run_guard, node))
         if argv[: len(combined_reads.COMMAND)] == combined_reads.COMMAND:
             return self._read_api_paths(node, argv[len(combined_reads.COMMAND) :])

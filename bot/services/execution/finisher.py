@@ -1,6 +1,6 @@
 """Read the cluster after a run, and end the run with a report on what it has done or left."""
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any
@@ -8,7 +8,7 @@ from typing import Any
 from bot.approvals import outcomes
 from bot.approvals.repository import RequestRepository
 from bot.approvals.request import NEVER_RAN, Progress, Request, State, Transition, Trigger
-from bot.cluster.changes.approved_guests import LIST_KEY, STEP_OUTPUT_KEY, split_preconditions
+from bot.cluster.changes.approved_guests import LIST_KEY, RUN_STOPPED_KEY, STEP_OUTPUT_KEY, split_preconditions
 from bot.cluster.operations.guests.force import TIMED_NAME
 from bot.commands.processor import CommandProcessor
 from bot.core.action import Json, Report, Severity
@@ -119,7 +119,7 @@ class Finisher:
 
     def _plan_for_report(self, request: Request) -> Plan:
         """Add what has happened during the run to the preconditions, because an action sees only the plan."""
-        plan = _with_step_outputs(request.plan, [run.said for run in request.steps])
+        plan = _with_step_outputs(request)
         plan = with_later_emergencies(plan, request, self.requests)
         step = request.current_step
         if step is None or step.progress not in NEVER_RAN:
@@ -180,18 +180,22 @@ def _has_buttons(report: Report) -> bool:
     return bool(report.commands) or any(finding.command for finding in report.findings)
 
 
-def _with_step_outputs(plan: Plan, outputs: Sequence[str]) -> Plan:
+def _with_step_outputs(request: Request) -> Plan:
     """Hand a report what only the steps' output tells: whether a guest was frozen and thawed, or was forced off.
 
-    `outputs` has the output of each step, and each guest has one step. Checks of the pools may follow.
+    Each guest has one step. Checks of the pools may follow.
     """
+    plan = request.plan
     is_timed_force = any(TIMED_NAME in step.argv for step in plan.steps)
     if plan.action != "guest" or not (plan.verb == "snapshot" or is_timed_force):
         return plan
+    outputs: list[dict[str, Json]] = [
+        {STEP_OUTPUT_KEY: run.said, RUN_STOPPED_KEY: bool(request.stop_by)} for run in request.steps
+    ]
     if LIST_KEY not in plan.preconditions:
-        return replace(plan, preconditions={**plan.preconditions, STEP_OUTPUT_KEY: outputs[0]})
+        return replace(plan, preconditions={**plan.preconditions, **outputs[0]})
     listed = split_preconditions(plan.preconditions)
-    guests: list[Json] = [{**guest, STEP_OUTPUT_KEY: output} for guest, output in zip(listed, outputs, strict=False)]
+    guests: list[Json] = [{**guest, **output} for guest, output in zip(listed, outputs, strict=False)]
     return replace(plan, preconditions={**plan.preconditions, LIST_KEY: guests})
 
 

@@ -22,6 +22,7 @@ from bot.core.units import SECOND_US
 from bot.services.execution.background import find_tasks
 from bot.services.execution.bmc_steps import BmcStep
 from bot.services.execution.finisher import Finisher
+from bot.services.execution.force_cancel import ForceCancel
 from bot.services.execution.handover import Handover
 from bot.services.execution.polling import poll
 from bot.services.execution.resumption import NOT_CONTINUED, was_resumed
@@ -228,7 +229,13 @@ class StepRunner:
         age_s = 0.0
         if request.steps[number].fence != request.fence:  # an earlier worker has started it
             age_s = request.plan.steps[number].timeout_s - self._seconds_left(request, number)
-        return self.step_monitor.follow(request, number, on_output, check_stop, age_s, handover.end_task)
+        force_cancel = ForceCancel(self.store, self.step_monitor, request, number)
+
+        def on_active() -> None:
+            force_cancel.deliver()
+            handover.end_task()
+
+        return self.step_monitor.follow(request, number, on_output, check_stop, age_s, on_active)
 
     def _wait_out_absence(self, request: Request, number: int) -> StepRun | None:
         """Wait for a node that its own step has taken away. Return None once it is back, or else the step's end."""

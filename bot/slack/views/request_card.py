@@ -12,6 +12,7 @@ from bot.approvals.outcomes import describe_outcome, find_worst_finding, has_tas
 from bot.approvals.repository import QueueEntry
 from bot.approvals.request import REVIEW_WAIVED, UNREVIEWED_MARKS, Progress, Request, State, StepRun, Verdict
 from bot.approvals.requirements import describe_approvers, missing_approvals
+from bot.approvals.stop_reply import is_at_timed_force
 from bot.approvals.timers import last_deadline_us
 from bot.approvals.waiting import awaits_confirmation, waits_for_requester
 from bot.cluster.changes.approved_guests import LIST_KEY
@@ -229,6 +230,8 @@ def _stop_rows(request: Request) -> list[tuple[Text, Cell]]:
         return []
     if request.is_background:
         return [(_STOPPING, _STOPPING_TASKS.format(name=request.stop_by))]
+    if is_at_timed_force(request):
+        return [(_STOPPING, _STOPPING_FORCE.format(name=request.stop_by))]
     effect = _STOPPING_WAIT if request.stops_at_once else _STOPPING_STEPS
     return [(_STOPPING, effect.format(name=request.stop_by))]
 
@@ -298,6 +301,7 @@ _CLUSTER_FREE = Text("other changes can run, except on these guests")
 _STOPPING = Text("Stopping")
 _STOPPING_TASKS = Text("{name} has asked to stop the task")
 _STOPPING_WAIT = Text("{name} has asked to stop waiting")
+_STOPPING_FORCE = Text("{name} has asked to cancel the power cut")
 _STOPPING_STEPS = Text("{name} has asked to stop after this step")
 WAITS_UNTIL = Text("Wait times out")
 OVERDUE_SINCE = Text("Overdue since")
@@ -578,6 +582,12 @@ def _label_stop(request: Request) -> Text | None:
         return STOP_NOW if has_more else _STOP_WAITING
     if run is None:
         return None
+    return _label_stop_at_command(request, run)
+
+
+def _label_stop_at_command(request: Request, run: StepRun) -> Text | None:
+    if is_at_timed_force(request) and not reports_silence(run.said):
+        return _STOP_BEFORE_FORCE
     if request.is_unstarted or _has_further_change(request, run.number):
         return _STOP_BEFORE_NEXT
     if request.plan.steps[run.number].on_bmc:  # the bot may still be trying to reach it
@@ -628,6 +638,7 @@ _STOP_THIS = Text("Stop this request")
 STOP_NOW = Text("Stop now")
 _STOP_WAITING = Text("Stop waiting")
 _STOP_BEFORE_NEXT = Text("Stop before the next step")
+_STOP_BEFORE_FORCE = Text("Stop before the power cut")
 STOP_ROLLOUT = Text("Stop the rollout")
 _CONFIRM_STOP = Text("Stop rollout {id}?")
 _STOP_IS_FINAL = Text(

@@ -14,6 +14,8 @@ from bot.actions.guest.reads import GuestState
 from bot.cluster.operations.guests import force
 from bot.cluster.operations.guests.scripts import HA_SHUTDOWN
 from bot.core.action import NOT_YET
+from bot.core.step_ticket import NODE_RUNTIME_DIR, TICKET_VARIABLE
+from bot.core.timed_force import CANCEL_FORCE, CANCELLED_MARK
 from tests.connectors.ssh.sshd import until
 from tests.support.guest_files import add_container, add_vm
 from tests.support.script_sandbox import Sandbox
@@ -91,6 +93,7 @@ def write_index(node, label):
 TIMED_OUT = "echo 'VM quit/powerdown failed - got timeout' >&2; exit 255"
 POWER_OFF = "rm run/qemu-server/120.pid"
 ASK, STOP, START = "qm shutdown 120 --timeout 60 --forceStop 0", "qm stop 120", "qm start 120"
+MARKS = {force.CLEAN_MARK, force.FORCED_MARK, CANCELLED_MARK}
 
 
 def run_timed(node, shutdown, goal="stopped", pid="120", sleep=""):
@@ -101,8 +104,10 @@ def run_timed(node, shutdown, goal="stopped", pid="120", sleep=""):
     node.stand_in("sleep", f"echo $(($(cat clock) + 10)) >clock\n{CRM}\n{sleep}")
     cases = f"shutdown) {shutdown} ;; start) cp pid run/qemu-server/120.pid ;; stop) cp clock forced-at ;;"
     node.stand_in("qm", f"case $1 in {cases} esac\n{QM}")
-    result = node.run(("sh", "-c", force.TIMED, "test", "qm", "120", "60", "60", pid, goal, "vm:120"))
-    marks = [line for line in result.stdout.splitlines() if line in {force.CLEAN_MARK, force.FORCED_MARK}]
+    node.path(NODE_RUNTIME_DIR).mkdir(exist_ok=True)
+    script = f"{TICKET_VARIABLE}=a1-0\n{force.TIMED}"
+    result = node.run(("sh", "-c", script, "test", "qm", "120", "60", "60", pid, goal, "vm:120"))
+    marks = [line for line in result.stdout.splitlines() if line in MARKS]
     return result.exit, [call for call in changes(node) if not call.startswith("date")], marks
 
 
@@ -170,6 +175,44 @@ def test_timed_force_leaves_a_new_process_alone(node):
     assert run_timed(node, TIMED_OUT, pid="119") == (1, [], [])
     restart = "cp -r proc/120 proc/121; echo 121 >run/qemu-server/120.pid"
     assert run_timed(node, f"{restart}; {TIMED_OUT}") == (1, [ASK], [])
+
+
+def cancel_force(node, ticket="a1-0"):
+    node.path(NODE_RUNTIME_DIR).mkdir(exist_ok=True)
+    words = ("qm", "120", "60", "60", "120", "stopped", "vm:120", CANCEL_FORCE, ticket)
+    return node.run(("sh", "-c", force.TIMED, "test", *words)).exit
+
+
+@pytest.mark.parametrize("goal", ["stopped", "started"])
+@pytest.mark.parametrize("is_ha", [False, True])
+def test_a_cancelled_force_leaves_the_guest_running(node, goal, is_ha):
+    if is_ha:
+        manage(node, "started", "started")
+    assert (cancel_force(node), cancel_force(node), node.calls) == (0, 0, [])
+    calls = ["ignored", ASK, "started"] if is_ha else [ASK]
+    assert run_timed(node, TIMED_OUT, goal) == (1, calls, [CANCELLED_MARK])
+
+
+def test_a_cancelled_force_leaves_another_shutdown_task_alone(node):
+    node.write(ACTIVE, PENDING)
+    cancel_force(node)
+    assert run_timed(node, replay("stop, shutdown pending")) == (1, [ASK], [CANCELLED_MARK])
+
+
+def test_a_cancelled_force_still_starts_a_guest_that_has_shut_down(node):
+    cancel_force(node)
+    assert run_timed(node, POWER_OFF, "started") == (0, [ASK, START], [force.CLEAN_MARK])
+
+
+def test_only_the_steps_own_cancel_counts_and_only_before_the_cut(node):
+    assert cancel_force(node, "a0-0") == 0
+    assert run_timed(node, TIMED_OUT) == (0, [ASK, STOP], [force.FORCED_MARK])
+    assert cancel_force(node) == 1
+
+
+def test_a_cancel_that_cannot_be_stored_is_not_confirmed(node):
+    node.stand_in("ln", "exit 1")
+    assert cancel_force(node) == 1
 
 
 def test_a_plain_stop_runs_one_tool(node):

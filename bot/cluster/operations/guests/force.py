@@ -8,6 +8,8 @@ from bot.cluster.operations.evacuate.scripts import SERVICE_STATE, START_TIMEOUT
 from bot.cluster.operations.guests.scripts import OWN_SCOPE, REPORT_NOT_SHUT_DOWN, SHUTDOWN_COMMAND, START_COMMAND
 from bot.cluster.pve.guests.state import GUEST_PID, GUEST_STATUS, IS_STOPPED, QUICK_POLL_S
 from bot.core.script_files import load_script
+from bot.core.step_ticket import NODE_RUNTIME_DIR, TICKET_VARIABLE
+from bot.core.timed_force import CANCEL_FORCE, CANCELLED_MARK, TIMED_FORCE_NAME
 
 STOP_NAME, RESET_NAME = "force-guest-off", "reset-vm"
 STOP_COMMAND, RESET_COMMAND = '"$tool" stop "$id"', 'qm reset "$id"'
@@ -68,7 +70,7 @@ RESET = load_script(
     RESET=RESET_COMMAND,
 )
 
-TIMED_NAME = "shut-down-or-force"
+TIMED_NAME = TIMED_FORCE_NAME
 CLEAN_MARK, FORCED_MARK = "the guest shut down in time", "the guest was forced off"
 """The lines by which `TIMED` tells how the guest went down."""
 TIMED = load_script(
@@ -81,6 +83,10 @@ TIMED = load_script(
     POLL_S=QUICK_POLL_S,
     CLEAN_MARK=CLEAN_MARK,
     FORCED_MARK=FORCED_MARK,
+    CANCELLED_MARK=CANCELLED_MARK,
+    CANCEL_FORCE=CANCEL_FORCE,
+    RUNTIME_DIR=NODE_RUNTIME_DIR,
+    TICKET_VARIABLE=TICKET_VARIABLE,
     SHUTDOWN=SHUTDOWN_COMMAND,
     REPORT_NOT_SHUT_DOWN=REPORT_NOT_SHUT_DOWN,
     STOP=STOP_COMMAND,

@@ -4,12 +4,22 @@
 ## HA's own shutdown always passes it (qemu-server 9.2.6, QemuServer.pm: _do_vm_stop; pve-ha-manager 5.2.0, PVEVM.pm).
 ## So HA ignores the guest meanwhile, and the stop is a command of its own.
 ##
-## Arguments: TOOL VMID WAIT_S FORCE_S PID GOAL SID. WAIT_S is the tool's --timeout.
+## Arguments: TOOL VMID WAIT_S FORCE_S PID GOAL SID [cancel-force TICKET_ID]. WAIT_S is the tool's --timeout.
 ## Exit codes: 0 the guest is as GOAL says; 1 it changed after the request, or did not stop or start;
 ## otherwise the shutdown failed or was cancelled, and nothing was forced.
+## With cancel-force: 0 the step with that ticket will not force the guest; 1 it may.
 ##
 set -eu
 tool=$1 id=$2 wait_s=$3 force_s=$4 planned_pid=$5 goal=$6 sid=$7
+## The step and a Stop race to create one link, so they agree on which came first. Prints the winner's choice.
+decide() {
+  ln -sT "$2" "@RUNTIME_DIR@/$1.force" 2>/dev/null || :
+  readlink "@RUNTIME_DIR@/$1.force"
+}
+if [ "${8-}" = @CANCEL_FORCE@ ]; then
+  [ "$(decide "$9" cancel)" = cancel ] || exit 1
+  exit 0
+fi
 @GUEST_STATUS@
 @GUEST_PID@
 @FORCE_FUNCTIONS@
@@ -30,6 +40,11 @@ force_when_due() {
   until is_stopped "$id" || [ "$(date +%s)" -gt "$force_at" ]; do sleep @POLL_S@; done
   if is_stopped "$id"; then echo "@CLEAN_MARK@"; return; fi
   require_same_process
+  if [ "$(decide "${@TICKET_VARIABLE@-}" force)" = cancel ]; then
+    echo "@CANCELLED_MARK@"
+    echo "ERROR: guest $id has not shut down. It was not forced off and may still stop" >&2
+    exit 1
+  fi
   if overruling @STOP@ && is_stopped "$id"; then echo "@FORCED_MARK@"; fi
 }
 { [ "$goal" = stopped ] && is_stopped "$id"; } || require_same_process

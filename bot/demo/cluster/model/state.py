@@ -110,6 +110,7 @@ class ClusterState:
         stalled_guests: A fault: guests whose shutdown or reboot task waits until it is ended.
         slow_guests: A fault: guests whose start, shutdown, reboot, migration, snapshot tasks and backup wait.
         shutdown_tasks: The guests that have such a task.
+        pending_forces: The guests that a running step will force off unless they shut down.
         frozen: Nodes that have power, but count as off in `power` because nothing runs on them.
         freezes: The node and Unix time in seconds of each freeze, for the BMC's event log.
         unstartable: A fault: the (VMID, node) pairs where a guest cannot start.
@@ -165,6 +166,7 @@ class ClusterState:
     stalled_guests: frozenset[int] = field(default=frozenset(), kw_only=True)
     slow_guests: frozenset[int] = field(default=frozenset(), kw_only=True)
     shutdown_tasks: frozenset[int] = field(default=frozenset(), kw_only=True)
+    pending_forces: frozenset[int] = field(default=frozenset(), kw_only=True)
     frozen: frozenset[str] = frozenset()
     freezes: tuple[tuple[str, float], ...] = ()
     unstartable: frozenset[tuple[int, str]] = frozenset()

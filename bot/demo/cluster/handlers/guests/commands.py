@@ -8,6 +8,7 @@ from bot.cluster.operations.guests.scripts import HA_RESTART_NAME, RESTART_NAME
 from bot.demo.cluster.handlers import ha, ha_manager
 from bot.demo.cluster.handlers.guests.power import POWER_S, not_shut_down
 from bot.demo.cluster.handlers.guests.shutdown_tasks import with_task
+from bot.demo.cluster.handlers.guests.timed_force import with_cancel
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.guest_starts import start_guest, stop_guests, unpause
@@ -150,7 +151,7 @@ SCRIPTS: Scripts = {
     scripts.UNLOCK_NAME: _unlock,
     resume.SCRIPT_NAME: _resume,
     force.STOP_NAME: _force_off,
-    force.TIMED_NAME: with_task(_shut_down_or_force, releases_ha=True),
+    force.TIMED_NAME: with_cancel(with_task(_shut_down_or_force, releases_ha=True)),
     force.RESET_NAME: _reset,
 }
 HANDLER = ReadHandler(_answer, guarded=lambda _host: [("cat", scripts.ACTIVE_TASKS)])

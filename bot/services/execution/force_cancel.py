@@ -1,0 +1,49 @@
+"""Deliver a Stop to a running timed force, so that it does not cut the guest's power.
+
+The clean shutdown goes on until its timeout: the guest has been asked already, and a reboot still has to start it.
+"""
+
+from contextlib import suppress
+from dataclasses import dataclass
+
+from bot.approvals.request import Request
+from bot.core.action import Report, Severity
+from bot.core.i18n import Text, UserError
+from bot.core.step_ticket import ticket_id
+from bot.core.timed_force import CANCEL_FORCE, can_cancel_force
+from bot.services.execution.run_store import RunStore
+from bot.services.execution.step_monitor import StepMonitor
+
+
+@dataclass
+class ForceCancel:
+    """One started step. The command that cancels is that approved step itself, with further arguments."""
+
+    store: RunStore
+    monitor: StepMonitor
+    request: Request
+    number: int
+    _is_confirmed: bool = False
+
+    def deliver(self) -> None:
+        """Try once. Call this on every poll: it is safe to repeat, and only the node's confirmation is announced."""
+        step = self.request.plan.steps[self.number]
+        if self._is_confirmed or not can_cancel_force(step.argv):
+            return
+        current = self.store.reload(self.request)
+        if not current.stop_by:
+            return
+        ticket = ticket_id(self.request.id, self.number)
+        exit_, _output = self.monitor.probe_task(self.request, self.number, CANCEL_FORCE, ticket)
+        if exit_ != 0:
+            return
+        with suppress(UserError):  # database outage
+            self.store.post(current, Report(Severity.NOTE, _CANCELLED.format(node=step.on)))
+            self._is_confirmed = True
+
+
+_CANCELLED = Text(
+    "{node} has cancelled the power cut. The clean shutdown cannot be taken back, so the request waits for it until "
+    "the timeout",
+    code="request.force-cancelled",
+)
