@@ -4,6 +4,7 @@ import re
 from collections.abc import Mapping
 from dataclasses import dataclass
 from http import HTTPStatus
+from typing import Any
 
 import aiohttp
 from slack_sdk.errors import SlackApiError, SlackClientError
@@ -42,6 +43,15 @@ def parse_failure(error: Exception) -> CallFailure:
         status,
         parse_retry_after(headers.get("Retry-After")),
     )
+
+
+def is_socket_mode_off(metadata: Mapping[str, Any] | None) -> bool:
+    """Read the `response_metadata` of apps.connections.open, which succeeds although no command would arrive.
+
+    Slack's reference omits this warning. Users of Bolt quote it from their logs.
+    """
+    messages = (metadata or {}).get("messages") or ()
+    return any("Socket Mode is not turned on" in str(message) for message in messages)
 
 
 def parse_retry_after(header: object) -> float | None:
@@ -116,7 +126,7 @@ TOKEN_ERRORS = frozenset(
 )
 # These failures do not depend on the message. Status 0 means that there was no response.
 OUTAGE_ERRORS = TOKEN_ERRORS | {"ratelimited", "rate_limited", "service_unavailable", "org_login_required"}
-SERVER_ERRORS = frozenset({"internal_error", "fatal_error", "service_unavailable", "request_timeout"})
+SERVER_ERRORS = frozenset({"internal_error", "fatal_error", "service_unavailable", "request_timeout", "update_failed"})
 # Temporary failures, and those of the views.* methods, that simpler blocks would not avoid.
 _NOT_ABOUT_BLOCKS = CHANNEL_ERRORS | {
     "missing_scope",

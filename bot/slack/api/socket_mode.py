@@ -4,15 +4,19 @@ import asyncio
 import time
 from collections.abc import Callable
 from dataclasses import dataclass, field
+from typing import Any
 
 import structlog
 from slack_bolt.adapter.socket_mode.aiohttp import AsyncSocketModeHandler
 from slack_bolt.async_app import AsyncApp
 from slack_sdk.socket_mode.aiohttp import SocketModeClient
 from slack_sdk.socket_mode.request import SocketModeRequest
+from slack_sdk.web.async_client import AsyncWebClient
+from slack_sdk.web.async_slack_response import AsyncSlackResponse
 
+from bot.core.errors import BotError
 from bot.core.names import Secret
-from bot.slack.api.errors import parse_failure
+from bot.slack.api.errors import is_socket_mode_off, parse_failure
 
 log = structlog.get_logger()
 WATCH_S = 5.0
@@ -21,6 +25,11 @@ PING_S = 10.0
 CONNECT_S = 10.0
 DRAIN_S = 5.0
 DRAIN_GRACE_S = 0.01
+_SWITCHED_OFF = "Socket Mode is switched off in the Slack app's settings"
+
+
+class SocketModeOffError(BotError):
+    """Slack would accept the connection, but send nothing over it."""
 
 
 @dataclass
@@ -78,6 +87,10 @@ class SocketConnection:
         if self._handler is None:
             await self._open()
             return
+        if self._handler.urls.is_switched_off:  # Slack has closed the socket, and the SDK has asked for another
+            self._why = _SWITCHED_OFF
+            await self._close()
+            return
         client = self._handler.client
         self._is_alive = await client.is_connected() and not await client.is_ping_pong_failing()
         if self._is_alive:
@@ -101,7 +114,7 @@ class SocketConnection:
             if not isinstance(error, Exception):
                 raise
             # Slack may be down in any way; the next round tries again.
-            self._why = parse_failure(error).reason
+            self._why = _SWITCHED_OFF if isinstance(error, SocketModeOffError) else parse_failure(error).reason
             log.warning("Slack cannot be reached", reason=self._why)
             return
         self._use(handler)
@@ -120,11 +133,26 @@ class SocketConnection:
             self._handler = None  # cleared last, so that `run` still closes it after a cancellation
 
 
+class _UrlClient(AsyncWebClient):
+    """The client from which the SDK gets the URL of each connection, also when it reconnects by itself."""
+
+    is_switched_off = False
+
+    async def apps_connections_open(self, *, app_token: str, **kwargs: Any) -> AsyncSlackResponse:
+        response = await super().apps_connections_open(app_token=app_token, **kwargs)
+        self.is_switched_off = is_socket_mode_off(response.get("response_metadata"))
+        if self.is_switched_off:
+            raise SocketModeOffError(_SWITCHED_OFF)
+        return response
+
+
 class _Handler(AsyncSocketModeHandler):
     """A Socket Mode handler that tracks unacknowledged envelopes."""
 
     def __init__(self, app: AsyncApp, app_token: str, ping_s: float) -> None:
-        super().__init__(app, app_token, ping_interval=ping_s)
+        self.urls = _UrlClient(base_url=app.client.base_url, timeout=app.client.timeout, retry_handlers=[])
+        self.urls.proxy = app.client.proxy
+        super().__init__(app, app_token, web_client=self.urls, ping_interval=ping_s)
         self.client.proxy = app.client.proxy
         self._under_way: set[asyncio.Task[None]] = set()
 

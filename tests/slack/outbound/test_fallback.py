@@ -93,6 +93,7 @@ def test_view_that_is_cut_cannot_be_submitted():
         (PermanentError("channel_not_found"), False, False),
         (RetryableError("a_new_code", set_aside_after=3), True, True),
         (RetryableError("internal_error", set_aside_after=3), False, True),
+        (RetryableError("update_failed", set_aside_after=3), False, True),
         (RetryableError("expired_trigger_id", set_aside_after=3), False, False),
         (RetryableError("TimeoutError"), False, False),
         (classify_status("response_url", 400, None, "invalid_payload"), True, True),
