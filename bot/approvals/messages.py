@@ -78,6 +78,8 @@ class InboundCommand:
         shares: The ID of the report to share, if this is a press of its Share button.
         thread: The ts of the thread in which the button was pressed or the message was written, if any.
         view_id: The modal that shows the reply, for a button outside a conversation.
+        left_out: The quoted, struck-through and further text of a typed message, which is no part of `line`.
+        has_further_lines: Whether some of that is neither quoted nor struck through.
     """
 
     key: str
@@ -93,6 +95,8 @@ class InboundCommand:
     shares: str = ""
     thread: str = ""
     view_id: str = ""
+    left_out: str = ""
+    has_further_lines: bool = False
 
     @property
     def is_message(self) -> bool:

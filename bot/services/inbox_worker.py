@@ -23,7 +23,7 @@ from bot.approvals.requirements import (
     missing_approvals,
 )
 from bot.commands.duplicates import DuplicateRequestError
-from bot.commands.phrases.answer import answer_line, answer_script_line
+from bot.commands.phrases.answer import answer_script_line
 from bot.commands.plans.formatting import package_changes
 from bot.commands.plans.submission import Submission, build_request
 from bot.commands.processor import CollectorHook, CommandProcessor
@@ -48,7 +48,7 @@ from bot.services.execution.stopping import refine_or_keep
 from bot.services.interim_messages import InterimMessages
 from bot.services.missing_approvers import list_ways_out
 from bot.services.requests_command import PERSON
-from bot.services.typed_messages import answer_message
+from bot.services.typed_messages import answer_message, answer_typed
 from bot.services.waits.status import load_status_for
 from bot.services.waits.wording import queue_lines
 
@@ -281,7 +281,7 @@ class CommandHandler:
 
     def _answer_line(self, command: InboundCommand, who: User, track: CollectorHook | None) -> Response:
         if not command.is_message:
-            return answer_line(self.workflow, command.line, who, command.channel, track)
+            return answer_typed(self.workflow, command, who, track)
         clusters = self.find_thread_clusters(command.channel or "", command.thread) if command.thread else ()
         return answer_message(self.workflow, command, who, clusters, track)
 

@@ -5,7 +5,7 @@ import pytest
 from bot.commands.syntax.tokenizer import tokenize
 from bot.core.i18n import UserError
 
-MARKS = ["`{}`", "*{}*", "_{}_", "~{}~", "```{}```", "```\n{}\n```", "*_`{}`_*"]
+MARKS = ["`{}`", "*{}*", "_{}_", "```{}```", "```\n{}\n```", "*_`{}`_*"]
 
 
 @pytest.mark.parametrize("marks", MARKS)
@@ -38,7 +38,9 @@ def test_values(line, expected):
     assert tokenize(line) == expected
 
 
-@pytest.mark.parametrize("line", ["`status", "*status`", "log pve*", "a`id`", "`a; b`", "x ~--force~", "*" * 2000])
+@pytest.mark.parametrize(
+    "line", ["`status", "*status`", "log pve*", "a`id`", "`a; b`", "x ~--force~", "~x~", "1,~2~", "*" * 2000]
+)
 def test_other_marks_are_still_refused(line):
     with pytest.raises(UserError):
         tokenize(line)

@@ -14,14 +14,24 @@ from bot.core.events import EventType
 from bot.core.i18n import verbatim
 from bot.core.identity import Account
 from bot.core.progress import WORKING
-from bot.demo.slack.people import PARTNER, SLACKBOT
+from bot.demo.slack.people import BOT, PARTNER, SLACKBOT
 from bot.demo.slack.workspace import Message
 from bot.services.interim_messages import InterimMessages
 from bot.services.monitoring.incidents import Incident
 from bot.store import SqlLedger, SqlSnapshotRepository
 from bot.store.db.tables import inbox
 from tests.slack.message_events import MENTION, message_event
-from tests.slack.private_bot import CHANNEL, ELSEWHERE, EXTERNAL, GUEST, OPERATOR, OUTSIDER, init_config, open_bot
+from tests.slack.private_bot import (
+    CHANNEL,
+    ELSEWHERE,
+    EXTERNAL,
+    GUEST,
+    OPERATOR,
+    OUTSIDER,
+    READER,
+    init_config,
+    open_bot,
+)
 
 DIRECT, SHARED, ALERTS = "D0ALICE", "C0PARTNER", "C0OPS"
 TWO_CLUSTERS = f"""
@@ -244,6 +254,88 @@ async def test_description_creates_no_request(bot):
     for line in descriptions:
         assert await mention(bot, line)
         assert requests(bot) == [], line
+
+
+async def say(bot, how, text):
+    """Return the bot's private replies to a slash command, a direct message or a mention."""
+    before = len(bot.slack.workspace.messages)
+    if how == "slash":
+        await bot.type(OPERATOR, text)
+    elif how == "direct":
+        await bot.send(message_event(OPERATOR, DIRECT, text))
+    else:
+        await mention(bot, text)
+    return [one for one in bot.slack.workspace.messages[before:] if one.ephemeral_to or one.channel == DIRECT]
+
+
+@pytest.mark.parametrize("how", ["slash", "direct", "mention"])
+@pytest.mark.parametrize(
+    ("text", "line", "named"),
+    [
+        ("guest reboot 100 --reason it hangs\n&gt; try --force", "guest reboot 100 --reason 'it hangs'", "try --force"),
+        ("guest shutdown 100,~101~", "guest shutdown 100", "“101”"),
+    ],
+)
+async def test_quoted_and_struck_text_gives_no_arguments_and_is_named(bot, how, text, line, named):
+    replies = await say(bot, how, text)
+    assert [request.plan.line for request in requests(bot)] == [line]
+    assert any(named in reply.text for reply in replies)
+
+
+@pytest.mark.parametrize("how", ["slash", "direct", "mention"])
+async def test_struck_command_runs_nothing(bot, how):
+    (reply,) = await say(bot, how, "~guest shutdown 100~")
+    assert "“guest shutdown 100”" in reply.text
+    assert (requests(bot), events(bot, EventType.COMMAND_ANSWERED)) == ([], [])
+
+
+@pytest.mark.parametrize("how", ["slash", "direct"])
+@pytest.mark.parametrize(
+    ("first", "offer"),
+    [
+        ("guest reboot 100", "guest reboot 100"),
+        ("reboot vm 100", "guest reboot 100"),
+        ("snooze pve01 --duration 1h --reason disk", "snooze pve01 --duration 1h --reason disk"),
+    ],
+)
+async def test_change_with_further_lines_is_only_offered(bot, how, first, offer):
+    (reply,) = await say(bot, how, f"{first}\n--dry-run")
+    assert "“--dry-run”" in reply.text
+    assert button_lines(reply) == {"ask": offer}
+    assert (requests(bot), events(bot, EventType.COMMAND_ANSWERED)) == ([], [])
+
+
+async def test_change_with_further_lines_is_not_offered_to_a_reader(bot):
+    (reply,) = await mention(bot, "guest reboot 100\nit hangs", READER)
+    assert button_lines(reply) == {}
+
+
+async def test_read_with_further_lines_is_answered_without_them(bot):
+    (reply,) = await say(bot, "direct", "nodes\n--cluster pve-new")
+    assert "“--cluster pve-new”" in reply.text
+    assert events(bot, EventType.COMMAND_ANSWERED)[-1]["cluster"] == "pve-prod"
+
+
+@pytest.mark.parametrize(
+    ("text", "reason"),
+    [
+        ("`guest reboot 100 --reason hung`\nthanks!", "hung"),
+        ("```guest reboot 100\n  --reason hung```", "hung"),
+        ('guest reboot 100 --reason "it hangs\nsince ~9~ or so"', "it hangs since ~9~ or so"),
+        ("guest reboot 100 --reason load &gt; 9 for ~5 min of ~10", "load > 9 for ~5 min of ~10"),
+    ],
+)
+async def test_code_and_reasons_lose_nothing(bot, text, reason):
+    replies = await say(bot, "direct", text)
+    assert [request.reason for request in requests(bot)] == [reason]
+    assert not any("Left out" in reply.text for reply in replies)
+
+
+async def test_mention_by_the_bot_id_addresses_the_bot(bot):
+    for text in (f"<@{BOT}> help", "<@B0OTHER> help", f"&gt; earlier\n{MENTION} help"):
+        await bot.send(message_event(OPERATOR, DIRECT, text))
+    await bot.send(message_event(OPERATOR, CHANNEL, f"<@{BOT}> help"))
+    assert received_lines(bot) == ["help", "@B0OTHER help", "help", "help"]
 
 
 async def test_one_message_is_answered_once(bot):

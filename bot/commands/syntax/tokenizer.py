@@ -41,12 +41,12 @@ _ASCII_PUNCTUATION = str.maketrans(
     }
 )
 _ALLOWED = re.compile(r"[A-Za-z0-9_.:/,=@+\[\]'\" -]")
-# A struck-through option may mean "not this one", so it keeps its marks and is refused.
-_MARK = r"(?P<mark>```|[`*_]|~(?![-\u2010-\u2015]))"
+# Strikethrough means "not this". Any that `message_text` has not taken out keeps its marks, and is refused.
+_MARK = r"(?P<mark>```|[`*_])"
 _MARKED_LINE = re.compile(rf"\s*{_MARK}(?P<inner>.+)(?P=mark)\s*")
-_QUOTED = r""""[^"]*"|'[^']*'|“[^”]*”|«[^»]*»|‘[^’]*’"""
-_MARKED_SPAN = re.compile(rf"(?<![^\s=,:])(?:{_QUOTED}|{_MARK}(?P<inner>.+?)(?P=mark)(?![^\s,]))")
-_NESTING_MAX = 4  # bold, italic, strikethrough and code
+QUOTED_VALUE = r""""[^"]*"|'[^']*'|“[^”]*”|«[^»]*»|‘[^’]*’"""
+_MARKED_SPAN = re.compile(rf"(?<![^\s=,:])(?:{QUOTED_VALUE}|{_MARK}(?P<inner>.+?)(?P=mark)(?![^\s,]))")
+_NESTING_MAX = 3  # bold, italic and code
 _LOGS_COMMAND = re.compile(r"\s*(?:/[\w-]+\s+)?(?:(?:--cluster[ =])?\w\S*\s+)?logs\s", re.IGNORECASE)
 _LOG_WORD = (
     rf"(?!{free_text.DASH}|{free_text.DOUBLE_QUOTE}|{free_text.SINGLE_QUOTE})[^\s;|&$`]+"  # shell syntax needs quotes
@@ -187,7 +187,7 @@ def _strip_formatting(line: str) -> str:
 
 def _is_one_span(whole: re.Match[str]) -> bool:
     """Tell `*a b*` from `*a* *b*`."""
-    unquoted = re.sub(_QUOTED, "''", whole["inner"])
+    unquoted = re.sub(QUOTED_VALUE, "''", whole["inner"])
     return not any(whole["mark"] + separator in unquoted for separator in " ,")
 
 

@@ -4,7 +4,7 @@ import asyncio
 import re
 import time
 from collections.abc import Awaitable, Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 import structlog
@@ -13,13 +13,14 @@ from slack_bolt.async_app import AsyncAck, AsyncApp
 from slack_bolt.error import BoltUnhandledRequestError
 
 from bot.approvals.messages import SLASH_COMMAND, InboundCommand
-from bot.commands.syntax.tokenizer import truncate_line
+from bot.commands.syntax.message_text import MessageText, split_message
+from bot.commands.syntax.tokenizer import remove_markup, truncate_line
 from bot.core.i18n import Language, Text, UserError
 from bot.core.identity import Account
 from bot.core.wording.slash_command import slash_command
 from bot.slack.handlers.recorder import InboxRecorder
 from bot.slack.views.block_kit import escape
-from bot.slack.views.modals import render_error_modal, replace_modal
+from bot.slack.views.modals import MAY_STILL_RUN, render_error_modal, replace_modal
 
 log = structlog.get_logger()
 ANYTHING = re.compile(".*", re.DOTALL)
@@ -58,7 +59,7 @@ class CommandReceiver:
                 await asyncio.shield(recorded)
         except TimeoutError:
             recorded.add_done_callback(_log_late_failure)
-            return TOO_SLOW
+            return MAY_STILL_RUN
         except UserError as error:
             return error.text
         return None
@@ -76,20 +77,23 @@ class CommandReceiver:
     async def handle_error(
         self, error: Exception, body: dict[str, Any], response: BoltResponse | None
     ) -> BoltResponse | None:
-        """Handle a listener's unexpected exception. The body is not logged, because it may contain user input."""
+        """Handle a listener that failed or is late. The body is not logged, because it may contain user input."""
         if isinstance(error, BoltUnhandledRequestError):
-            log.info("unhandled Slack payload", kind=str(body.get("type")))
+            # Every command and form has a listener. Bolt has stopped waiting for it, but it keeps running.
+            log.warning("Slack payload not acknowledged in time, or unhandled", kind=str(body.get("type")))
+            problem = MAY_STILL_RUN
         else:
+            problem = NOT_RECORDED
             log.error("listener failed", error=type(error).__name__, exc_info=error)
         if response is None:  # acknowledged before it failed
             return None
         # A bare ack would let the user believe that the command or form was recorded.
         if "command" in body:
             language = await self.user_language(str(body.get("user_id")), LANGUAGE_TIMEOUT_S)
-            return BoltResponse(status=200, body=_render_escaped(NOT_RECORDED, language))
+            return BoltResponse(status=200, body=_render_escaped(problem, language))
         if body.get("type") == "view_submission":
             language = await self.user_language(body["user"]["id"], LANGUAGE_TIMEOUT_S)
-            return BoltResponse(status=200, body=replace_modal(render_error_modal(NOT_RECORDED, language)))
+            return BoltResponse(status=200, body=replace_modal(render_error_modal(problem, language)))
         return BoltResponse(status=200, body="")
 
 
@@ -102,14 +106,15 @@ def register_command_handlers(app: AsyncApp, receiver: CommandReceiver, *then: A
 
     @app.command(ANYTHING)
     async def on_command(ack: AsyncAck, body: dict[str, Any]) -> None:
+        command = parse_command(body, receiver.now_us())
         if body["command"] == slash_command():
-            problem = await receiver.receive(parse_command(body, receiver.now_us()))
+            problem = await receiver.receive(command)
         else:
             problem = OTHER_COMMAND.format(typed=body["command"])
         if problem is None:
             await ack()
             for callback in then:
-                await callback(body)
+                await callback({**body, "text": command.line})
         else:
             await ack(
                 _render_escaped(problem, await receiver.user_language(str(body.get("user_id")), LANGUAGE_TIMEOUT_S))
@@ -123,15 +128,23 @@ def register_command_handlers(app: AsyncApp, receiver: CommandReceiver, *then: A
 
 
 def parse_command(body: dict[str, Any], now_us: int) -> InboundCommand:
-    return InboundCommand(
+    text = split_message(truncate_line(body.get("text") or ""))
+    command = InboundCommand(
         key=f"{SLASH_COMMAND}{body['trigger_id']}",
-        line=truncate_line(body.get("text") or ""),
+        line=text.line,
         account=Account(body["team_id"], body["user_id"], body.get("enterprise_id") or ""),
         via="slack",
         at_us=now_us,
         channel=body["channel_id"],
         reply_url=body["response_url"],
     )
+    return with_left_out(command, text)
+
+
+def with_left_out(command: InboundCommand, text: MessageText) -> InboundCommand:
+    """Add the parts of a message that give no arguments, for the reply to name."""
+    left_out = " … ".join(remove_markup(part) for part in (*text.further_lines, *text.set_aside))
+    return replace(command, left_out=left_out, has_further_lines=bool(text.further_lines))
 
 
 async def _ignore(ack: AsyncAck) -> None:
@@ -150,7 +163,6 @@ def _render_escaped(text: Text, language: Language) -> str:
     return escape(text.render(language))
 
 
-TOO_SLOW = Text("Not recorded in time, so nothing was done yet. If there is no reply within a minute, try again.")
 NOT_RECORDED = Text("Not recorded because of an internal error, so nothing was done. See the bot's log.")
 OTHER_COMMAND = Text(
     "Nothing was done: this Slack app has the command {typed}, but the bot's `slack.command` is /pve-cluster. "

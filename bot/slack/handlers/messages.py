@@ -2,25 +2,28 @@
 
 import asyncio
 import re
-from collections.abc import Awaitable, Callable
-from dataclasses import dataclass
+from collections.abc import Awaitable, Callable, Sequence
+from dataclasses import dataclass, replace
 from http import HTTPStatus
 from typing import Any
 
 import structlog
 from slack_bolt import BoltResponse
 from slack_bolt.async_app import AsyncApp, AsyncBoltContext
+from slack_bolt.request.async_request import AsyncBoltRequest
 
 from bot.approvals.messages import MESSAGE, InboundCommand
-from bot.commands.syntax.tokenizer import remove_markup, truncate_line
+from bot.commands.syntax.message_text import MessageText, split_message
+from bot.commands.syntax.tokenizer import MAX_LINE_LENGTH, remove_markup, truncate_line
 from bot.core.i18n import Text, UserError
 from bot.core.identity import Account, MembershipStatus, User
 from bot.core.units import MINUTE_US, SECOND_US
 from bot.core.wording.slash_command import strip_command_name
 from bot.slack.api.directory import SLACKBOT
 from bot.slack.api.errors import CALL_ERRORS
-from bot.slack.handlers.commands import AFTER_ACK_TIMEOUT_S, CommandReceiver
+from bot.slack.handlers.commands import AFTER_ACK_TIMEOUT_S, CommandReceiver, with_left_out
 from bot.slack.views.block_kit import escape
+from bot.slack.views.modals import MAY_STILL_RUN
 
 log = structlog.get_logger()
 Body = dict[str, Any]
@@ -40,7 +43,7 @@ class _Message:
     """A new message from a person.
 
     Attributes:
-        line: What it asks the bot, or None if it only talks about the bot.
+        text: What it asks the bot, or None if it only talks about the bot.
         may_be_external: Whether its author may belong to another organization.
     """
 
@@ -48,17 +51,28 @@ class _Message:
     channel: str
     ts: str
     thread: str
-    line: str | None
+    text: MessageText | None
     may_be_external: bool
 
 
-@dataclass(frozen=True)
+@dataclass
 class MessageHandler:
     """Records direct messages and mentions. `who` may call Slack and raise `UserError`."""
 
     app: AsyncApp
     receiver: CommandReceiver
     who: Callable[[Account], User]
+    _bot_id: str = ""
+
+    async def find_bot_id(self, event: Body) -> str:
+        """Return the app's B… ID if the message may use it: Slack's mobile apps can insert that into a mention.
+
+        No event names it. Raise `TimeoutError` or the SDK's error if the lookup fails.
+        """
+        if not self._bot_id and _is_typed_by_person(event) and "<@B" in (event.get("text") or ""):
+            async with asyncio.timeout(_LOOKUP_TIMEOUT_S):
+                self._bot_id = (await self.app.client.auth_test()).get("bot_id", "")
+        return self._bot_id
 
     async def is_external(self, message: _Message) -> bool:
         """Return whether the author is from another organization. Raise `UserError` or `TimeoutError` if unknown."""
@@ -68,9 +82,9 @@ class MessageHandler:
             author = await asyncio.to_thread(self.who, message.account)
         return author.standing is MembershipStatus.EXTERNAL
 
-    async def record(self, message: _Message) -> Text | None:
-        """Record the message as a command, or return why it was not."""
-        if message.line is None:
+    async def record(self, message: _Message, *, is_retry: bool) -> Text | None:
+        """Record the message as a command, or return why it may not run."""
+        if message.text is None:
             return _NOT_ADDRESSED
         now_us = self.receiver.now_us()
         # This also covers a repeated delivery whose key the inbox has forgotten.
@@ -78,9 +92,11 @@ class MessageHandler:
             return _TOO_LATE.format(minutes=_MAX_AGE_MIN)
         key = f"{MESSAGE}{message.channel}/{message.ts}"  # not the event's ID: one message can cause two events
         command = InboundCommand(
-            key, message.line, message.account, "slack", now_us, message.channel, thread=message.thread
+            key, message.text.line, message.account, "slack", now_us, message.channel, thread=message.thread
         )
-        return await self.receiver.receive(command)
+        problem = await self.receiver.receive(with_left_out(command, message.text))
+        # Slack also repeats a delivery that was recorded, but acknowledged too late.
+        return MAY_STILL_RUN if problem and is_retry else problem
 
     async def notify(self, message: _Message, notice: Text) -> None:
         """Answer the author privately, where they wrote."""
@@ -99,17 +115,18 @@ def register_message_handlers(handler: MessageHandler) -> None:
 
     # Bolt acknowledges an event before its listener runs, but after the listener's middleware.
     async def record(
-        body: Body, context: AsyncBoltContext, next_: Callable[[], Awaitable[None]]
+        body: Body, request: AsyncBoltRequest, context: AsyncBoltContext, next_: Callable[[], Awaitable[None]]
     ) -> BoltResponse | None:
-        message = _parse_message(body)
         try:
+            message = _parse_message(body, await handler.find_bot_id(body["event"]))
             # Slack gives people of other organizations no slash command, so they get no answer or audit entry here.
             if message is None or await handler.is_external(message):
                 return BoltResponse(status=HTTPStatus.OK)
-        except (UserError, TimeoutError) as error:
-            log.warning("cannot look up the author of a message", error=type(error).__name__)
+        except (UserError, TimeoutError, *CALL_ERRORS) as error:
+            log.warning("cannot look up the author or the mention of a message", error=type(error).__name__)
             return BoltResponse(status=HTTPStatus.SERVICE_UNAVAILABLE)  # Slack delivers it again
-        if notice := await handler.record(message):
+        is_retry = request.headers.get("x-slack-retry-num", ["0"])[0] != "0"
+        if notice := await handler.record(message, is_retry=is_retry):
             context[_NOTICE_KEY] = (message, notice)
         await next_()
         return None
@@ -121,7 +138,7 @@ def register_message_handlers(handler: MessageHandler) -> None:
             await handler.notify(*context[_NOTICE_KEY])
 
 
-def _parse_message(body: Body) -> _Message | None:
+def _parse_message(body: Body, bot_id: str) -> _Message | None:
     """Return the event's message, or None for one that the bot must ignore."""
     event = body["event"]
     if not _is_typed_by_person(event) or not body.get("authorizations"):
@@ -131,8 +148,9 @@ def _parse_message(body: Body) -> _Message | None:
         return None
 
     installation = body["authorizations"][0]  # in a shared channel, the body's own team may be the other side's
-    line = _read_line(event.get("text") or "", installation["user_id"], is_direct=is_direct)
-    if line and _THANKS.fullmatch(line):
+    own_ids = [id_ for id_ in (installation["user_id"], bot_id) if id_]
+    text = _read_text(event.get("text") or "", own_ids, is_direct=is_direct)
+    if text and _THANKS.fullmatch(text.line) and not text.further_lines:
         return None
 
     account = _find_account(event, installation)
@@ -142,7 +160,7 @@ def _parse_message(body: Body) -> _Message | None:
         channel=event["channel"],
         ts=event["ts"],
         thread="" if thread == event["ts"] else thread,
-        line=line,
+        text=text,
         may_be_external=bool(body.get("is_ext_shared_channel")) or _team_of(event) not in {"", installation["team_id"]},
     )
 
@@ -167,14 +185,17 @@ def _find_account(event: Body, installation: Body) -> Account:
     return Account((here or home) if enterprise else (home or here), event["user"], enterprise)
 
 
-def _read_line(text: str, bot_user: str, *, is_direct: bool) -> str | None:
-    """Return what follows the bot's mention, as plain text. In a channel, that mention must open the message."""
-    mention = rf"<@{re.escape(bot_user)}(?:\|[^<>]*)?>"
-    text = _GREETING.sub("", text)
-    opening = re.match(rf"\s*{mention}(?:\s*[:,]|\s|\Z)", text)
-    if opening:
-        text = _GREETING.sub("", text[opening.end() :])
-    elif not is_direct:
+def _read_text(text: str, own_ids: Sequence[str], *, is_direct: bool) -> MessageText | None:
+    """Return what follows the bot's mention, with a plain command line. In a channel, that mention must come first."""
+    ids = "|".join(map(re.escape, own_ids))
+    mention = re.compile(rf"\A\s*<@(?:{ids})(?:\|[^<>]*)?>(?:\s*[:,]|\s|\Z)")
+    text, mentions = mention.subn("", _GREETING.sub("", text))
+    if not (mentions or is_direct):
         return None
 
-    return strip_command_name(remove_markup(truncate_line(text.strip())).strip())
+    text = _GREETING.sub("", text).strip()
+    if len(text) > MAX_LINE_LENGTH:
+        return MessageText(truncate_line(text))
+    parts = split_message(text)
+    line = mention.sub("", parts.line)  # in a direct message, it may follow a quote
+    return replace(parts, line=strip_command_name(remove_markup(line).strip()))

@@ -22,6 +22,7 @@ from bot.core.attachments import Attachment
 from bot.core.i18n import Language, Text
 from bot.core.identity import User
 from bot.core.names import truncate
+from bot.core.output.redact import redact
 from bot.core.overrides import CAN_ACCEPT, end_with_safe_way
 from bot.core.times.parsing import format_timestamp
 from bot.core.wording.slash_command import slash_command
@@ -46,11 +47,13 @@ lazy from bot.slack.outbound.uploads import build_file_message
 BLOCKS_MAX = 45  # Slack: 50
 CHARACTERS_MAX = 11_000
 MESSAGES_MAX = 4  # a response_url takes five
+_LEFT_OUT_MAX = 300
 
 
 def build_replies(answer: Response, asked: InboundCommand, who: User) -> list[OutboundMessage]:
     """Build the reply, which is private unless the user asked otherwise. An attachment is a separate message."""
-    if answer.is_on_card or (answer.report and starts_selftest(asked)):  # the test sends its own result
+    is_on_card = answer.is_on_card and not asked.left_out
+    if is_on_card or (answer.report and starts_selftest(asked)):  # the test sends its own result
         return _refresh_modal(answer, asked, who.language)
     if answer.is_interim:
         return [_build_interim(answer, asked, who.language)]
@@ -71,12 +74,14 @@ def build_replies(answer: Response, asked: InboundCommand, who: User) -> list[Ou
     body = block_kit.with_web_links(body, answer.links, who.language)
     if answer.unused:  # the reader must learn this before trusting the report
         body, understood = [*understood, *body], []
+    left_out = _render_left_out(asked, who.language)
     can_share = is_shareable(answer) and bool(asked.channel) and not str(asked.channel).startswith(DM_PREFIXES)
     share = [_share_button(answer, asked, who.language)] if can_share else []
     offers = [block for line in answer.offers for block in block_kit.command_button(line, "", who.language)]
     search = [render_search_menu(who.language)] if needs_search_menu(answer) else []
     form = block_kit.command_button(answer.line, "", who.language, _OPEN_FORM) if answer.offers_form else []
-    blocks = [*body, *form, *clarify_buttons(offers, who.language), *search, *follows, *share, *understood, footer]
+    buttons = [*form, *clarify_buttons(offers, who.language)]
+    blocks = [*left_out, *body, *buttons, *search, *follows, *share, *understood, footer]
     deferred = answer.report.deferred if answer.report else ""
     is_public = answer.report is not None and answer.report.is_public
     if deferred and not is_public:
@@ -95,6 +100,13 @@ def build_replies(answer: Response, asked: InboundCommand, who: User) -> list[Ou
         messages.append(_build_deferred(deferred, _footer_text(answer, asked), asked, who.language))
         messages = [_in_own_queue(message, asked) for message in messages]
     return [*messages, _build_file(attachment, asked, who.language)] if attachment else messages
+
+
+def _render_left_out(command: InboundCommand, language: Language) -> list[Block]:
+    if not command.left_out:
+        return []
+    words = truncate(redact(command.left_out), _LEFT_OUT_MAX)
+    return [block_kit.context(_NOT_READ.format(words=words).render(language))]
 
 
 def _build_file(attachment: Attachment, command: InboundCommand, language: Language) -> OutboundMessage:
@@ -366,6 +378,7 @@ def _footer_text(answer: Response, command: InboundCommand) -> str:
 
 
 INCOMPLETE = Text("“{line}” needs more arguments. Enter them in the form.")
+_NOT_READ = Text("Left out as quoted, struck through or on a further line: “{words}”")
 SHARE = Text("Share in channel")
 _NOT_SHARED = Text(
     "The report was not shared: Slack did not accept it. Run the command again, then share the new report."

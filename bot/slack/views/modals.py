@@ -126,12 +126,11 @@ def render_request_modal(
 
 
 def render_error_modal(problem: Text, language: Language) -> Object:
-    """Render a modal that shows only an error."""
-    blocks: list[Json] = [
-        part.block
-        for part in block_kit.finding(Finding(Severity.BAD, problem.with_code("request.form-error")), language)
-    ]
-    title, close = plain(NOT_DONE.render(language)), plain(CLOSE.render(language))
+    """Render a modal that shows only an error, or that a command may still run."""
+    level, heading = (Severity.WARNING, _NOT_CONFIRMED) if problem.is_from(MAY_STILL_RUN) else (Severity.BAD, NOT_DONE)
+    finding = Finding(level, problem.with_code("request.form-error"))
+    blocks: list[Json] = [part.block for part in block_kit.finding(finding, language)]
+    title, close = plain(heading.render(language)), plain(CLOSE.render(language))
     return {"type": "modal", "title": title, "close": close, "blocks": blocks}
 
 
@@ -305,6 +304,10 @@ MISTYPED = Text("Type exactly: {word}")
 EMPTY = Text("This field is required")
 WHY = Text("Reason")
 NOT_DONE = Text("Nothing was done")
+_NOT_CONFIRMED = Text("Not confirmed yet")
+MAY_STILL_RUN = Text(
+    "The bot could not confirm this in time, but it may still run. Wait a minute for a reply before you try again."
+)
 ANSWER = Text("Your answer")
 EXECUTE = Text("Time to start after approval")
 REQUEST = Text("Request")

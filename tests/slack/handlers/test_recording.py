@@ -134,7 +134,7 @@ async def test_a_command_recorded_too_late_says_so_and_is_answered(
         held = BlockingInbox(inbox_worker.inbox)
         receiver = make_receiver(held, threads, wake=inbox_worker.wake, record_s=0.05)
         async with receiving(local_slack, receiver, transport):
-            assert "Not recorded in time" in await send_command(local_slack)
+            assert "may still run" in await send_command(local_slack)
             assert answered == []
             held.gate.set()
             await until(lambda: len(answered) == 1)
