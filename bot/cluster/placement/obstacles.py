@@ -15,6 +15,9 @@ from bot.core.names import NodeName
 # Storage types whose snapshots survive an offline migration (QemuMigrate.pm, LXC/Migrate.pm).
 _WITH_SNAPSHOTS = frozenset({ZFS, "btrfs"})
 
+# The first pve-manager after pve-container 6.1.27. Until then, no container could move to a node without unique IDs.
+_CONTAINERS_WITHOUT_ID_SINCE = (9, 2, 40)
+
 
 def departure_obstacles(
     model: ClusterModel, guest: Guest, base_volumes: Collection[str] = ()
@@ -106,13 +109,17 @@ def too_few_cpus(model: ClusterModel, guest: Guest, node: NodeName) -> Text | No
 def identity_obstacle(model: ClusterModel, guest: Guest, source: str, target: NodeName) -> Text | None:
     """Return an obstacle if `source` refuses to migrate the guest to `target`, which would drop its unique ID.
 
-    That applies to every container, and to a VM that has an ID (pve-ha-manager, PVECT.pm and PVEVM.pm:
-    assert_migration_target). A VM gets one on its way to `source`, since a migration changes its configuration there.
+    That applies to a guest that has an ID, or gets one because its configuration is written: on its way to `source`,
+    or when a container's stop applies pending changes (pve-container 6.1.30, LXC/Config.pm:
+    migration_needs_identity_support).
     """
-    has_identity = guest.kind == LXC or guest.needs.has_identity or guest.node != source
-    if has_identity and model.drops_identities(source, target):
-        return _DROPS_IDENTITY.format(target=target, source=source)
-    return None
+    if not model.drops_identities(source, target):
+        return None
+    is_refused = guest.needs.has_identity or guest.node != source
+    if guest.kind == LXC and not is_refused:
+        refuses_all = not model.versions.by_node[NodeName(source)].is_at_least(*_CONTAINERS_WITHOUT_ID_SINCE)
+        is_refused = refuses_all or (guest.runs and guest.needs.has_pending)
+    return _DROPS_IDENTITY.format(target=target, source=source) if is_refused else None
 
 
 def migration_obstacle(model: ClusterModel, guest: Guest, target: NodeName) -> Text | None:

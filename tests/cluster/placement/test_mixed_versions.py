@@ -27,6 +27,12 @@ def cluster(**versions):
     ("source", "target", "vmid", "meta", "is_refused"),
     [
         ("9.2.33", "9.2.32", CONTAINER, "", True),
+        ("9.2.39", "9.2.32", CONTAINER, "", True),
+        ("9.2.40", "9.2.32", CONTAINER, "", False),
+        ("9.3.1", "9.2.11", CONTAINER, "", False),
+        ("9.3.1", "9.2.11", CONTAINER, IDENTITY, True),
+        ("9.3.1", "9.2.11", CONTAINER, "[pve:pending]", True),
+        ("9.3.1", "9.2.11", VM, "[PENDING]", False),
         ("9.2.41", "8.4.21", VM, IDENTITY, True),
         ("9.3.0", "9.2.4", VM, IDENTITY, True),
         ("9.2.41", "9.2.32", VM, "", False),
@@ -44,8 +50,12 @@ def test_target_that_would_drop_the_identity_is_refused(source, target, vmid, me
 
 def test_evacuation_uses_the_upgraded_node_or_is_refused():
     site = cluster(new03="9.2.41", new02="9.2.41", new01="9.2.11")
+    site.configure(CONTAINER, IDENTITY)
     assert run(site, f"guest migrate {CONTAINER}").plan.preconditions["target"] == "new02"
-    assert run(cluster(new03="9.2.41", new02="9.2.11", new01="9.2.11"), "evacuate new03").refused
+    site = cluster(new03="9.3.1", new02="9.2.11", new01="9.2.11")
+    assert not run(site, "evacuate new03").refused
+    site.configure(CONTAINER, IDENTITY)
+    assert run(site, "evacuate new03").refused
 
 
 @pytest.mark.parametrize(("source", "is_checked"), [("9.2.30", False), ("9.2.31", True)])
@@ -68,12 +78,15 @@ def test_vm_cannot_come_back_from_a_node_that_gives_it_an_identity(is_updated_fi
 @pytest.mark.parametrize(("old", "line"), [("new03", "reboot new03"), ("new01", f"return new01 --guests {CONTAINER}")])
 def test_way_back_to_an_old_node_is_a_warning(old, line):
     site = cluster(**{node: "9.2.11" if node == old else "9.2.41" for node in ("new01", "new02", "new03")})
+    if old == "new01":  # otherwise the container gets its ID while it is away
+        site.configure(CONTAINER, IDENTITY)
     assert "placement.cannot-return" in run(site, line).alarms
 
 
 @pytest.mark.parametrize(("offered", "is_refused"), [("9.2.41", False), ("9.2.30", True)])
 def test_rollout_counts_on_the_update_of_the_older_nodes(offered, is_refused):
     site = cluster(new03="9.2.40", new01="9.2.11", new02="9.2.11")
+    site.configure(CONTAINER, IDENTITY)
     site.edit(PendingUpgrade.ARGV, lambda text: re.sub(r"(Inst pve-manager \S+ \()\S+", rf"\g<1>{offered}", text))
     result = run(site, "update --all")
     assert (result.refused, "needs pve-manager 9.2.33" in result.text) == (is_refused, is_refused)
