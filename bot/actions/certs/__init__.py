@@ -70,7 +70,8 @@ BACKUP = Subcommand(
 HELP = Text(
     "pveproxy serves pveproxy-ssl.pem (custom or ACME) if it exists, otherwise pve-ssl.pem. A join needs the "
     "served certificate's fingerprint, not the CA or SSH one. It changes with every renewal.\n"
-    "`update` runs `pvecm updatecerts` on each node and keeps existing certificates, even expired ones. "
+    "`update` runs `pvecm updatecerts` on each node and keeps the certificates of the current CA, even expired "
+    "ones. "
     "`renew` adds --force and reloads pveproxy; it keeps a usable pveproxy-ssl.pem. Proxmox VE renews "
     "pve-ssl.pem 14 days before it expires.\n"
     "`renew-ca` archives and replaces the CA, which updatecerts keeps even if it is invalid. All nodes must "

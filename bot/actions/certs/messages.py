@@ -34,3 +34,8 @@ FACT_FILES = Text("the file timestamps")
 FACT_RING = Text("the corosync status")
 FACT_WRITES = Text("the state of /etc/pve")
 NODE_COUNT = Text("{n} {n:node|nodes}")
+MAY_RENEW_CA = Text(
+    "Since pve-cluster 9.1.8, this also renews a cluster CA that expires within two years or lacks keyUsage. Its key "
+    "stays, so node certificates remain valid",
+    code="cert.may-renew-ca",
+)

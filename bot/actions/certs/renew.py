@@ -6,6 +6,7 @@ from dataclasses import dataclass, field, replace
 from bot.actions.certs import archive, checks, messages, steps
 from bot.actions.certs.facts import Facts, current_votes
 from bot.actions.certs.status import format_date
+from bot.actions.certs.update import describe_renewed_ca
 from bot.cluster.certs import faults
 from bot.cluster.certs.facts import CUSTOM, NODE
 from bot.core.action import Cell, Finding, Json, Report, Severity, Step, Table, Votes
@@ -53,6 +54,7 @@ def _notes(node: NodeName, facts: Facts) -> Iterator[Finding]:
         yield Finding(Severity.WARNING, FINGERPRINT_CHANGES.format(node=node), SEE_FINGERPRINT)
     yield Finding(Severity.NOTE, SESSIONS_INTERRUPTED.format(node=node))
     yield Finding(Severity.NOTE, LIFETIME)
+    yield Finding(Severity.NOTE, messages.MAY_RENEW_CA)
     if facts.fingerprint(node) and not facts.serves_current_certificate(node):
         yield Finding(Severity.NOTE, STALE_SERVED.format(node=node))
 
@@ -124,7 +126,7 @@ def _build_report(node: NodeName, before: Facts, after: Facts, level: Severity, 
     return Report(
         level,
         text.format(node=node),
-        findings=findings,
+        findings=(*findings, *describe_renewed_ca((node,), before, after)),
         tables=tables,
         next=(suggest("certs"),),
         data=data,

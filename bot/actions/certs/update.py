@@ -7,7 +7,7 @@ from bot.actions.certs import checks, messages, steps
 from bot.actions.certs.facts import Facts, current_votes
 from bot.cluster.certs import faults
 from bot.cluster.certs.checks import check_expiry
-from bot.cluster.certs.facts import CUSTOM, NODE
+from bot.cluster.certs.facts import CA, CUSTOM, NODE
 from bot.core.action import Finding, Json, Report, Severity, Step, Votes, blocker
 from bot.core.i18n import Text, suggest
 from bot.core.names import NodeName
@@ -31,17 +31,19 @@ def targets(args: Args, facts: Facts) -> tuple[NodeName, ...]:
 def check(args: Args, facts: Facts) -> list[Finding]:
     nodes = targets(args, facts)
     bare = [node for node in nodes if _lacks_certificate(node, facts)]
+    reissued = [node for node in nodes if _is_from_replaced_ca(node, facts)]
     refusals = [
         *(() if args.node else checks.check_cluster(facts)),
         *checks.check_nodes(nodes, facts, messages.ONE_BY_ONE if len(nodes) > 1 else messages.FIX_CONNECTION),
         *checks.check_ca_intact(facts),
         *(checks.check_ca_expiry(facts) if bare else ()),
-        *(checks.check_ca_key(facts) if bare else ()),
+        *(checks.check_ca_key(facts) if bare or reissued else ()),
         *(refusal for node in bare for refusal in _check_creation(node, facts)),
     ]
     return refusals or [
         *_notes(nodes, facts),
         *(Finding(Severity.NOTE, CREATES_CERTIFICATE.format(node=node)) for node in bare),
+        *(finding for node in reissued for finding in _describe_reissue(node, facts)),
     ]
 
 
@@ -50,6 +52,12 @@ def _check_creation(node: NodeName, facts: Facts) -> Iterator[Finding]:
     files = faults.files_to_archive(facts.certificates.by_node[node])
     if files:
         yield blocker(_NEEDS_RENEWAL.format(node=node, files=", ".join(files)), RENEW.format(node=node))
+
+
+def _describe_reissue(node: NodeName, facts: Facts) -> Iterator[Finding]:
+    is_served = not facts.certificate(node, CUSTOM)
+    fix = _UPDATE_PINS if is_served else None
+    yield Finding(Severity.WARNING if is_served else Severity.NOTE, _REISSUES.format(node=node), fix)
 
 
 def _warn_unrepaired(node: NodeName, facts: Facts) -> Iterator[Finding]:
@@ -61,6 +69,7 @@ def _warn_unrepaired(node: NodeName, facts: Facts) -> Iterator[Finding]:
 def _notes(nodes: tuple[NodeName, ...], facts: Facts) -> Iterator[Finding]:
     yield Finding(Severity.NOTE, RUNS_PER_NODE.format(nodes=", ".join(nodes)))
     yield Finding(Severity.NOTE, KEEPS_CERTIFICATES, RENEW.format(node=nodes[0] if len(nodes) == 1 else "NODE"))
+    yield Finding(Severity.NOTE, messages.MAY_RENEW_CA)
     for node in nodes:
         yield from _warn_unrepaired(node, facts)
         certificate = facts.certificate(node)
@@ -79,12 +88,25 @@ def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
 
 def _steps(node: NodeName, facts: Facts) -> Iterator[Step]:
     yield steps.update(node, facts)
-    if _lacks_certificate(node, facts):
+    if _needs_reload(node, facts):
         yield steps.reload(node)
 
 
+def _needs_reload(node: NodeName, facts: Facts) -> bool:
+    """Return whether the node may get a new certificate. With an unusable file, a reload would end pveproxy."""
+    if _is_from_replaced_ca(node, facts):
+        return not (facts.fault(node, CUSTOM) or facts.fault(node))
+    return _lacks_certificate(node, facts)
+
+
+def _is_from_replaced_ca(node: NodeName, facts: Facts) -> bool:
+    """Return whether pve-cluster 9.1.8 and later reissue the node's certificate (Setup.pm, updatecerts_and_ssh)."""
+    certificates = facts.certificates.by_node.get(node)
+    return certificates is not None and certificates.signed is False and not certificates.is_external
+
+
 def _lacks_certificate(node: NodeName, facts: Facts) -> bool:
-    """Return whether `pvecm updatecerts` will create a certificate, which requires a pveproxy reload."""
+    """Return whether `pvecm updatecerts` will create a missing certificate."""
     certificates = facts.certificates.by_node.get(node)
     return certificates is not None and NODE not in certificates.by_file and NODE not in certificates.unusable
 
@@ -120,6 +142,7 @@ def report(args: Args, before: Facts, after: Facts) -> Report:
     else:
         level, text = Severity.GOOD, DONE.format(nodes=", ".join(nodes))
     findings = tuple(_certificate_note(node, before, after) for node in nodes if node not in silent)
+    findings += tuple(describe_renewed_ca(nodes, before, after))
     data: dict[str, Json] = {"written": [node for node in nodes if node not in {*silent, *undone}]}
     return Report(level, text, findings=findings, next=(suggest("certs"),), data=data)
 
@@ -163,14 +186,25 @@ def _is_written(node: NodeName, before: Facts, after: Facts, succeeded: Collecti
 
 def _is_served(node: NodeName, before: Facts, after: Facts) -> bool:
     """Return whether a new certificate is served on port 8006, or an existing one is still present."""
-    if _lacks_certificate(node, before):
+    has_changed = before.fingerprint(node) != after.fingerprint(node)
+    if _lacks_certificate(node, before) or (has_changed and _needs_reload(node, before)):
         return after.serves_current_certificate(node)
     return bool(after.fingerprint(node)) or not before.fingerprint(node)
+
+
+def describe_renewed_ca(nodes: Collection[NodeName], before: Facts, after: Facts) -> Iterator[Finding]:
+    for node in nodes:
+        old = before.fingerprint(node, CA)
+        if old and after.fingerprint(node, CA) not in {"", old}:
+            yield Finding(Severity.NOTE, _CA_RENEWED)
+            return
 
 
 def _certificate_note(node: NodeName, before: Facts, after: Facts) -> Finding:
     if warning := next(_warn_unrepaired(node, after), None):
         return warning
+    if _is_from_replaced_ca(node, after):
+        return Finding(Severity.WARNING, _NOT_REISSUED.format(node=node), RENEW.format(node=node))
     if before.fingerprint(node) == after.fingerprint(node):
         return Finding(Severity.NOTE, UNCHANGED.format(node=node))
     return Finding(Severity.NOTE, CHANGED.format(node=node, fingerprint=after.fingerprint(node)))
@@ -181,18 +215,30 @@ RUNS_PER_NODE = Text(
     "`pvecm updatecerts` only affects the local node, so it runs on {nodes}", code="cert.update-per-node"
 )
 KEEPS_CERTIFICATES = Text(
-    "Without --force, existing certificates are kept, even expired ones", code="cert.update-keeps-existing"
+    "Without --force, node certificates from the current CA are kept, even expired ones",
+    code="cert.update-keeps-existing",
 )
 RENEW = Text("To renew one: {suggestion}").suggest("certs renew --node {node}")
 CREATES_CERTIFICATE = Text(
     "{node} has no pve-ssl.pem. This creates one and reloads pveproxy", code="cert.update-creates-missing"
+)
+_REISSUES = Text(
+    "The pve-ssl.pem of {node} is from a replaced CA. Since pve-cluster 9.1.8, this issues a new one",
+    code="cert.update-reissues",
+)
+_UPDATE_PINS = Text("Afterwards, update the clients that pin its fingerprint")
+_NOT_REISSUED = Text("{node} keeps its certificate from a replaced CA", code="cert.update-not-reissued")
+_CA_RENEWED = Text(
+    "Proxmox VE has renewed the cluster CA, with the same key. Clients that trust it need the new "
+    "/etc/pve/pve-root-ca.pem before the old one expires",
+    code="cert.ca-renewed",
 )
 _NOT_REPAIRED = Text("{node}: {fault}. An update does not repair that", code="cert.update-keeps-unusable")
 _NEEDS_RENEWAL = Text(
     "{node} has no pve-ssl.pem, and an update would keep these unusable files: {files}",
     code="cert.update-needs-renewal",
 )
-UNDO = Text("Nothing to undo: this only adds missing files and keys")
+UNDO = Text("Added files and keys need no undo. A certificate that Proxmox VE replaces is not kept")
 DONE = Text("Node files were refreshed on {nodes}")
 NOT_DONE = Text("Node files were not refreshed on {nodes}")
 NOT_SERVED = Text(

@@ -189,6 +189,35 @@ def test_new_certificate_must_be_served() -> None:
     assert left.data["left"] == [B]
 
 
+def from_replaced_ca(**other: Any) -> Facts:
+    return facts(certificates=on(B, replace(NOW.certificates.by_node[B], signed=False, **other), NOW.certificates))
+
+
+def test_update_announces_and_serves_a_reissued_certificate() -> None:
+    before = from_replaced_ca()
+    assert "cert.update-reissues" in [found.code for found in update.check(ONE, before)]
+    assert [step.argv[0] for step in update.plan(ONE, before)] == ["pvecm", "systemctl"]
+    assert update.report(ONE, before, written(B, seen=renewed())).level is Severity.GOOD
+    assert update.report(ONE, before, written(B, seen=renewed(shown="0F:0F"))).level is Severity.BAD
+    kept = update.report(ONE, before, written(B, seen=before))
+    assert [found.code for found in kept.findings] == ["cert.update-not-reissued"]
+
+
+@pytest.mark.parametrize("other", [{"is_external": True}, {"unusable": {CUSTOM: "empty"}}])
+def test_update_reloads_neither_for_an_external_certificate_nor_beside_an_unusable_one(other: dict[str, Any]) -> None:
+    assert [step.argv[0] for step in update.plan(ONE, from_replaced_ca(**other))] == ["pvecm"]
+
+
+def test_a_renewed_ca_is_announced_and_reported() -> None:
+    found = NOW.certificates.by_node[B]
+    files = {**found.by_file, CA: replace(found.by_file[CA], fingerprint="CA:CA")}
+    after = written(B, certificates=on(B, replace(found, by_file=files), NOW.certificates))
+    for module, args in ((update, ONE), (renew, RENEW)):
+        assert messages.MAY_RENEW_CA.code in [finding.code for finding in module.check(args, NOW)]
+        assert "cert.ca-renewed" in [finding.code for finding in module.report(args, NOW, after).findings]
+        assert "cert.ca-renewed" not in [finding.code for finding in module.report(args, NOW, written(B)).findings]
+
+
 def renewed(fingerprint: str = "EE:EE", shown: str = "EE:EE") -> Facts:
     found = NOW.certificates.by_node[B]
     new = replace(found.by_file[NODE], fingerprint=fingerprint)
