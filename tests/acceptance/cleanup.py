@@ -41,7 +41,7 @@ systemctl stop pve-cluster corosync
 trap 'pkill -x pmxcfs || true; while pgrep -x pmxcfs; do sleep 0.2; done; systemctl start pve-cluster' EXIT
 rm -rf /etc/corosync/authkey /etc/corosync/qdevice/net/nssdb /var/lib/corosync/*
 pmxcfs -l
-rm -f /etc/pve/corosync.conf* /etc/corosync/corosync.conf /etc/pve/ha/* /etc/pve/replication.cfg
+rm -f /etc/pve/cluster-id /etc/pve/corosync.conf* /etc/corosync/corosync.conf /etc/pve/ha/* /etc/pve/replication.cfg
 rm -rf /etc/pve/local/pve-cluster-bot* /etc/pve/local/lrm_status /etc/pve/priv/lock/*
 find /etc/pve/nodes -mindepth 1 -maxdepth 1 ! -name "$(uname -n | cut -d. -f1)" -exec rm -r {} +"""
 _REMOVE_GUESTS = f"""# remove the suite's guests

@@ -11,8 +11,11 @@ from tests.acceptance.scenario import Scenario
 from tests.acceptance.testbed import Stage, Testbed
 
 _NOTES_VM = 99904
+_CLUSTER_ID = "/etc/pve/cluster-id"
 _CA = "/etc/pve/pve-root-ca.pem"
 CERTIFICATE = "/etc/pve/local/pve-ssl.pem"
+_SERVES_CERTIFICATE = f"openssl s_client -connect localhost:8006 | openssl x509 | cmp - {CERTIFICATE}"
+_PVE_CLUSTER_VERSION = "$(dpkg-query --show --showformat '${Version}' pve-cluster)"
 
 
 def _join(bed: Testbed) -> None:
@@ -102,15 +105,31 @@ def _certs(bed: Testbed) -> None:
     assert node.run(f"cat {CERTIFICATE}") != certificate, "`certs renew` kept the certificate"
     expect_certificate_served(node)
 
+    certificate = node.run(f"cat {CERTIFICATE}")
     authority = node.run(f"cat {_CA}")
     bed.team.change("certs renew-ca")
     assert node.run(f"cat {_CA}") != authority, "`certs renew-ca` kept the CA"
     on_each(bed.nodes, expect_certificate_served)
 
+    if node.run(f"dpkg --compare-versions {_PVE_CLUSTER_VERSION} lt 9.1.8 || echo renews"):
+        _expect_update_to_renew(bed, node, certificate)
+
+
+def _expect_update_to_renew(bed: Testbed, node: Node, old_certificate: str) -> None:
+    """The node serves a certificate from the replaced CA, and the current CA is valid for only another year."""
+    node.run(f"cat >{CERTIFICATE} <<'END'\n{old_certificate}\nEND\nsystemctl reload pveproxy")
+    node.wait_for(_SERVES_CERTIFICATE, 60)
+    node.run(f'ca=$(openssl x509 -in {_CA} -signkey /etc/pve/priv/pve-root-ca.key -days 365); echo "$ca" >{_CA}')
+    bed.team.change(f"certs update --node {node}", "from a replaced CA")
+    for quote in (f"{node} has a new certificate", "renewed the cluster CA"):
+        assert quote in bed.team.last_result, f"the result lacks “{quote}”\n{bed.team.last_result}"
+    node.run(f"openssl x509 -in {_CA} -noout -checkend {3 * 365 * 86400}")
+    on_each(bed.nodes, expect_certificate_served)
+
 
 def expect_certificate_served(node: Node) -> None:
     node.run(f"openssl verify -CAfile {_CA} {CERTIFICATE}")
-    node.wait_for(f"openssl s_client -connect localhost:8006 | openssl x509 | cmp - {CERTIFICATE}", 60)
+    node.wait_for(_SERVES_CERTIFICATE, 60)
 
 
 def _acme(bed: Testbed) -> None:
@@ -195,6 +214,7 @@ def _forced_quorum(bed: Testbed) -> None:
 
 def _rejoin(bed: Testbed) -> None:
     first, _, node = bed.nodes
+    cluster_id = node.run(f"test ! -e {_CLUSTER_ID} || cat {_CLUSTER_ID}")  # since Proxmox VE 9.3
     node.cut_power()
     first.wait_for_members(2)
     bed.team.wait_until_allowed(f"remove {node}")
@@ -207,6 +227,8 @@ def _rejoin(bed: Testbed) -> None:
     bed.team.wait_until_allowed(f"reset {node}")
     bed.team.change(f"reset {node}")
     node.run("test ! -e /etc/pve/corosync.conf; test ! -e /etc/corosync/authkey")
+    if cluster_id:
+        assert node.run(f"cat {_CLUSTER_ID}") != cluster_id, f"{node} has kept the cluster's ID"
     bed.team.change(f"remove {node} --cleanup")
     first.run(f"test ! -e /etc/pve/nodes/{node}")
     bed.team.change(f"join {first} --node {node} {_link_options(node)} --use-ssh")

@@ -80,7 +80,7 @@ cp -a /var/lib/pve-cluster "$backup/var-lib-pve-cluster"
 sync -f "$backup"
 
 at="removing what makes it a member"
-todo="put the backup back, or finish by hand on its console: systemctl stop pve-cluster; pmxcfs -l; rm -f $ha; rm -f /etc/pve/corosync.conf /etc/corosync/corosync.conf /etc/corosync/authkey; pkill -x pmxcfs; systemctl start pve-cluster; rm -rf /var/lib/corosync/*"
+todo="put the backup back, or finish by hand on its console: systemctl stop pve-cluster; pmxcfs -l; rm -f $ha /etc/pve/cluster-id; rm -f /etc/pve/corosync.conf /etc/corosync/corosync.conf /etc/corosync/authkey; pkill -x pmxcfs; systemctl start pve-cluster; rm -rf /var/lib/corosync/*"
 [ -z "$guests$storages" ] || todo="put the backup back and run reset again"
 ## The key goes first. After a failure pve-cluster pulls in corosync, and the copy of /etc/pve with the most writes
 ## would replace the cluster's (pve-cluster 9.1.6: pve-cluster.service; dcdb.c, dcdb_select_leader).
@@ -97,6 +97,9 @@ for id in $guests; do
 done
 for id in $storages; do pvesm set "$id" --disable 1; done
 rm -f $ha
+## Only local mode may remove the cluster's ID. Without corosync.conf, the next start generates one for this node
+## (pve-cluster 9.1.17: cfs-plug-memdb.c; cluster-id.c, cluster_id_ensure_standalone).
+rm -f /etc/pve/cluster-id
 rm -f /etc/pve/corosync.conf
 ## The other nodes' guests would be recovered by this node's HA, and would block a new join.
 for other in /etc/pve/nodes/*; do

@@ -10,6 +10,7 @@ KEYS = "/root/.ssh/authorized_keys"
 FILES = {
     KEYS: "ssh-rsa ADMIN\n",
     "/etc/pve/.members": '{"cluster": {}}',
+    "/etc/pve/cluster-id": "gaytemzugu3doobzmfrg",
     "/etc/pve/corosync.conf": "totem {}",
     "/etc/pve/ha/resources.cfg": "vm: 200",
     "/etc/pve/nodes/pve01/pve-ssl.pem": "certificate",
