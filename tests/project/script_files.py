@@ -40,7 +40,7 @@ PINS = (
     Pin("actions/recover/start.sh", "scripts:START", "63ec3e36beb4"),
     Pin("actions/remove/delnode_and_lower_votes.sh", "quorum:_SCRIPT", "0ef2141ba6b2"),
     Pin("actions/remove/archive_node.sh", "scripts:_ARCHIVE", "ce132e1534ef"),
-    Pin("actions/reset/separate.sh", "plan:SCRIPT", "258beed7a306"),
+    Pin("actions/reset/separate.sh", "plan:SCRIPT", "7b7595f42308"),
     Pin("cli/init/read_copy_first.sh", "copy_first:_SCRIPT", "dbd7ca4067cc"),
     Pin("cli/init/login_prelude.sh", "node_login:_PRELUDE", "a85b459265b1"),
     Pin("cli/init/inspect_login.sh", "node_login:_INSPECT", "7b09ae93ed34"),
@@ -101,5 +101,5 @@ PINS = (
     Pin("cluster/pveceph/data_survives.sh", "scripts:DATA_SURVIVES", "4a311ac7a253"),
     Pin("connectors/ssh/list_key_files.sh", "key_copy:_LIST", "d02be14b5778"),
     Pin("connectors/ssh/supervisor.pl", "supervisor:SUPERVISOR", "de5a146f6169"),
-    Pin("connectors/ssh/start_step.sh", "step_unit:_START_SCRIPT", "2ffdd7c5ba3e"),
+    Pin("connectors/ssh/start_step.sh", "step_unit:_START_SCRIPT", "d42c12961c23"),
 )

@@ -1,4 +1,5 @@
 ## Store a step's guard, command and secret, which arrive in that order on stdin, then start its systemd unit.
+## Also delete the expired output of earlier steps.
 ##
 ## Arguments: TICKET_ID GUARD_BYTES COMMAND_BYTES SECRET_BYTES systemd-run ARGUMENT...
 ## Exit codes: 1 a part is incomplete or differs from its existing file, and nothing was started; otherwise
@@ -29,5 +30,18 @@ rm -f "$result.$$"
 sync "$result" @NODE_STATE_DIR@
 END
 mv -f "@NODE_STATE_DIR@/$1.$$" @NODE_STATE_DIR@/ended
+## Output is not redacted, so it expires. Tickets and results stay, and a failure here must not cost the step.
+list_expired_output() {
+  find @NODE_STATE_DIR@ -maxdepth 1 -type f -mmin +@OUTPUT_KEPT_MIN@ -regex '.*/[a-z0-9-]+\.\(out\|err\)' |
+    while read -r file; do
+      step=${file%.*}
+      ## A step that its node's crash has ended has no result.
+      [ -s "$step.result" ] ||
+        [ "$(systemctl show --property=ActiveState "pve-cluster-bot-${step##*/}.service")" = ActiveState=inactive ] ||
+        continue
+      echo "$file"
+    done
+}
+{ list_expired_output | xargs -r rm -f; } 2>/dev/null || :
 shift 4
 exec "$@"

@@ -1,7 +1,7 @@
 """Commands that run a step at most once, as a transient systemd unit that first spends its ticket.
 
 The node's state directory holds `ID.guard` (precondition script), `ID.run` (command), `ID.spent` (ticket marker),
-`ID.out` and `ID.err` (output) and `ID.result` (exit status). The bot never removes them (docs/approvals.md).
+`ID.out` and `ID.err` (output) and `ID.result` (exit status). The bot removes only old output (docs/approvals.md).
 """
 
 import re
@@ -21,12 +21,19 @@ from bot.core.step_ticket import (
 
 SECRETS_DIR = NODE_RUNTIME_DIR
 LIVE_OUTPUT_BYTES, FINAL_OUTPUT_BYTES = 32_768, 262_144  # per stream
+_OUTPUT_KEPT_DAYS = 90
 _REVOKED = "the step was revoked, or the node has rebooted"
 _GUARD_TIMEOUT_S = 120
 _ACTIVE = frozenset({"active", "activating", "deactivating", "reloading"})
 _ENOENT, _EEXIST = "No such file or directory", "File exists"
 
-_START_SCRIPT = load_script(__name__, "start_step.sh", NODE_STATE_DIR=NODE_STATE_DIR, SECRETS_DIR=SECRETS_DIR)
+_START_SCRIPT = load_script(
+    __name__,
+    "start_step.sh",
+    NODE_STATE_DIR=NODE_STATE_DIR,
+    SECRETS_DIR=SECRETS_DIR,
+    OUTPUT_KEPT_MIN=_OUTPUT_KEPT_DAYS * 24 * 60,
+)
 # Query the unit first: if it has ended, its result is already written. Stdout is indented so it cannot forge a marker.
 # An empty result file, left by a power cut or being written by an older bot's unit, counts as no result.
 # While the step runs, the script waits up to $2 seconds for its result, so that the bot learns of it at once.
