@@ -10,7 +10,7 @@ from slack_sdk.errors import SlackApiError, SlackClientError
 from bot.core.action import Finding, Severity
 from bot.core.i18n import Text
 from bot.core.wording.slash_command import DEFAULT_COMMAND, slash_command
-from bot.slack.api.errors import ERROR_CODE, UnreadableResponseError, parse_failure
+from bot.slack.api.errors import ERROR_CODE, UnreadableResponseError, is_socket_mode_off, parse_failure
 from bot.slack.api.manifest import MESSAGE_EVENTS, REQUIRED_SCOPES
 from bot.slack.api.settings import SlackSettings
 
@@ -77,10 +77,14 @@ def _check_socket_mode(client: WebClient, settings: SlackSettings) -> Iterator[F
     if settings.app_token is None:
         return
     try:
-        client.apps_connections_open(app_token=settings.app_token.reveal())
-        yield Finding(Severity.GOOD, SOCKET_FINE)
+        answer = client.apps_connections_open(app_token=settings.app_token.reveal())
     except FAILURES as error:
         yield _failure_finding(error, NO_SOCKET, NO_SOCKET_FIX, client)
+        return
+    if is_socket_mode_off(answer.get("response_metadata")):
+        yield _bad(_SOCKET_OFF, _SOCKET_OFF_FIX)
+    else:
+        yield Finding(Severity.GOOD, SOCKET_FINE)
 
 
 def _check_options_url(settings: SlackSettings) -> Iterator[Finding]:
@@ -156,6 +160,10 @@ NO_SOCKET = Text("Cannot connect in Socket Mode: {reason}", code="slack.socket-m
 NO_SOCKET_FIX = Text(
     "Generate an app-level token (xapp-…) with connections:write, and enable Socket Mode in the app's settings"
 )
+_SOCKET_OFF = Text(
+    "Socket Mode is switched off in the Slack app's settings, so no command would arrive", code="slack.socket-mode-off"
+)
+_SOCKET_OFF_FIX = Text("Open the app's settings, and turn on Socket Mode > Enable Socket Mode")
 CHANNEL_FINE = Text("The bot is a member of {channel}", code="slack.channel-joined")
 NO_CHANNEL = Text("Channel {channel}: {reason}", code="slack.channel-unavailable")
 NO_CHANNEL_FIX = Text("Use the ID from the channel's details (C…), and invite the bot if the channel is private")
