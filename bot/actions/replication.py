@@ -11,6 +11,7 @@ from bot.cluster.health import facts as health
 from bot.cluster.health import open_measures, registry
 from bot.cluster.health.listing import ListingFacts, with_problems, with_table
 from bot.cluster.health.reads import NO_ANSWERS
+from bot.cluster.health.storage import outdated
 from bot.cluster.health.storage.replication import NEVER, OVERDUE
 from bot.cluster.host.versions import Booted
 from bot.cluster.operations import replication_jobs
@@ -37,7 +38,7 @@ from bot.core.traits import Trait
 from bot.core.wording.guest_label import given_name
 
 _HEALTHY = frozenset({"ok", "syncing"})
-_CHECKS = registry.select("replication", "recovery", "leftovers")
+_CHECKS = registry.select("replication", "recovery", "outdated-disks", "leftovers")
 
 
 @dataclass(frozen=True)
@@ -150,6 +151,9 @@ def _select_problems(facts: Facts, rows: Sequence[_Row], findings: Sequence[Find
             is_about_jobs = finding.level is Severity.WARNING or finding.code == OVERWRITES.code
             if is_about_jobs and any(row.job.guest in subject.guests for row in rows):
                 yield _with_next_step(finding, facts)
+        elif outdated.CHECK.declares(finding.code):
+            if any(row.job.guest in subject.guests for row in rows):
+                yield finding
         elif any((vmid, subject.nodes[-1]) in jobs for vmid in subject.guests) if subject.guests else has_orphans:
             yield finding
     yield from facts.check_sources({*sources, *targets}, uses_status=False)

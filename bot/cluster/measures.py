@@ -6,6 +6,7 @@ administrator did (`operations/measures/observed_measures.py`). Checks read it a
 
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field, replace
+from enum import StrEnum
 from typing import Self
 
 from bot.core.i18n import Text
@@ -55,8 +56,22 @@ class MissedChange:
 
 
 @dataclass(frozen=True)
+class OutdatedDisks:
+    """The `volumes` that a recovered guest uses, although they were no current replica of its disks.
+
+    Attributes:
+        since_s: When the guest came to its present node. A volume that is created later has other data.
+        source: The failed node, which has the guest's newest data.
+    """
+
+    volumes: tuple[str, ...]
+    since_s: int
+    source: NodeName
+
+
+@dataclass(frozen=True)
 class NewerDisk:
-    """A guest's disks on `node`, with writes that the replica on `home`, from which it was recovered, lacks.
+    """A guest's disks on `node`, with writes that its disks on `home`, from which it was recovered, lack.
 
     Attributes:
         jobs: The replication jobs from `home` to `node`. Empty until replication.cfg has been read.
@@ -65,6 +80,8 @@ class NewerDisk:
         synced_s: The time of the replica. None until the snapshots on `home` have been read, and 0 if they do not tell.
         last_seen_s: When `node` last wrote to /etc/pve before the recovery, or 0 if that is unknown.
         is_given_up: Whether an approved request has accepted their loss.
+        outdated: Set if the guest lacks more than the writes since its last sync. The entry then needs no job, `node`
+            can also be one with a current replica, and `home` equals `node` if a migration put a copy beside the disks.
     """
 
     origin: Origin
@@ -77,6 +94,15 @@ class NewerDisk:
     synced_s: int | None = None
     last_seen_s: int = 0
     is_given_up: bool = False
+    outdated: OutdatedDisks | None = None
+
+
+class DiskCheck(StrEnum):
+    """Whether the disks that a recovered guest found on its new node have been compared with those that it left."""
+
+    PENDING = "pending"
+    UNKNOWN = "unknown"  # it has local disks, which could not be listed
+    DONE = "done"
 
 
 @dataclass(frozen=True)
@@ -96,6 +122,7 @@ class RecoveredGuest:
     name: str = ""
     last_host: str = ""
     lacks_disks: bool = False
+    disk_check: DiskCheck = DiskCheck.PENDING
 
     @property
     def disk_holder(self) -> NodeName:
@@ -296,6 +323,14 @@ class OpenMeasures:
 
     def disks_on(self, node: str) -> list[NewerDisk]:
         return [disk for disk in self.newer_disks if disk.node == node]
+
+    def outdated_guests(self) -> dict[int, list[NewerDisk]]:
+        """Return the newer disks of each guest that uses outdated ones, by VMID."""
+        by_guest: dict[int, list[NewerDisk]] = {}
+        for disk in self.newer_disks:
+            if disk.outdated:
+                by_guest.setdefault(disk.guest, []).append(disk)
+        return by_guest
 
     def jobs_protecting(self, node: str) -> list[str]:
         return [job.id for job in self.disabled_jobs if job.protects == node]

@@ -23,10 +23,15 @@ def describe_overwrite(disks: Sequence[NewerDisk], names: Mapping[int, str]) -> 
 def with_loss(finding: Finding, disks: Iterable[NewerDisk]) -> Finding:
     """Add which guest loses which period, and the question that makes the approver decide."""
     labels_by_period: dict[tuple[NodeName, int, int], dict[int, str]] = {}
+    losses = []
     for disk in disks:
-        period = (disk.node, disk.synced_s or 0, disk.last_seen_s)
-        labels_by_period.setdefault(period, {})[disk.guest] = guest_label(disk.guest, disk.name)
-    losses = [_describe_loss([*labels.values()], *period) for period, labels in labels_by_period.items()]
+        label = guest_label(disk.guest, disk.name)
+        if disk.outdated:
+            losses.append(_STAYS_OUTDATED.format(guest=label, node=disk.node))
+        else:
+            period = (disk.node, disk.synced_s or 0, disk.last_seen_s)
+            labels_by_period.setdefault(period, {})[disk.guest] = label
+    losses.extend(_describe_loss([*labels.values()], *period) for period, labels in labels_by_period.items())
     return replace(finding, text=join_texts((finding.text, *losses), ". ").with_code(finding.code), question=_IS_SAVED)
 
 
@@ -55,6 +60,7 @@ _LOSS = Text(
 _UNKNOWN_LOSS = Text(
     "{n:Guest|Guests} {guests} {n:loses|lose} any writes that only {node} has. Their period is unknown"
 )
+_STAYS_OUTDATED = Text("Guest {guest} loses its newer data on {node}, and keeps its outdated disks")
 _LAST_SEEN = Text("last seen {at}")
 _TIME_UNKNOWN = Text("time unknown")
 _IS_SAVED = Text("Where is the newer data saved, or why is it not needed?")

@@ -1,6 +1,6 @@
 """What must be true of the cluster when the result of a change says OK."""
 
-from bot.actions.return_node.failback import JOBS_KEY, MOVING_KEY
+from bot.actions.return_node.failback import GIVEN_UP_KEY, JOBS_KEY, MOVING_KEY
 from bot.demo.cluster.handlers import ha
 from bot.demo.cluster.handlers.processes import running_guests
 from bot.demo.cluster.handlers.replication import replication_jobs
@@ -90,7 +90,8 @@ class Goals:
         synced = {(sync.job, sync.source, sync.target) for sync in self.state.disks.syncs}
         for job in replication_jobs(self.state, self.node):
             is_away = homes.get(job.guest, self.node) != self.node
-            if is_away and self.state.disks.has_unique_writes(job.guest, self.node):
+            is_given_up = job.guest in self.plan.preconditions.get(GIVEN_UP_KEY, ())
+            if is_away and not is_given_up and self.state.disks.has_unique_writes(job.guest, self.node):
                 return False
             has_synced = job.is_enabled and (job.id, homes.get(job.guest), job.target) in synced
             if job.id in self.plan.preconditions[JOBS_KEY] and not has_synced:

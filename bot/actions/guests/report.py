@@ -32,7 +32,7 @@ from bot.core.names import NodeName, abbreviate, truncate
 from bot.core.wording.evidence_links import resolve_links
 from bot.core.wording.guest_label import guest_label
 
-_CHECKS = registry.select("ha", "guest-copies")
+_CHECKS = registry.select("ha", "guest-copies", "outdated-disks")
 _ABOUT_ALL_RESOURCES = ("ha.master-", "diagnose.ha-disarmed")
 
 

@@ -1,6 +1,6 @@
 """Keep `ha add`, `ha set` and `ha arm` from letting HA migrate a recovered guest onto its newer disks.
 
-Nor do `add` and `set` hand a guest to a broken node, or to one without KVM or the host paths that it needs.
+Nor do `add` and `set` hand a guest to a broken node, or to one without KVM or the disks and host paths that it needs.
 """
 
 from collections.abc import Iterable, Iterator
@@ -14,6 +14,7 @@ from bot.cluster.host.guest_support import GuestSupport
 from bot.cluster.host.hardware import Processor
 from bot.cluster.operations.start_check import check_own_start
 from bot.cluster.placement.checks import check_balancer
+from bot.cluster.placement.ha_disks import PROVIDE_DISKS, find_nodes_without_disks
 from bot.cluster.placement.ha_moves import check_ha_moves
 from bot.cluster.placement.ha_reactions import may_react
 from bot.cluster.pve.guests.needs import GuestConfigs
@@ -22,7 +23,9 @@ from bot.cluster.pve.resources import Resources
 from bot.cluster.pve.storage.space import StorageSpace
 from bot.cluster.pve.storage.storages import Storages
 from bot.cluster.pve.tasks.history import TaskHistory
-from bot.core.action import Finding, FollowupReads
+from bot.core.action import Finding, FollowupReads, blocker, inconclusive_blocker
+from bot.core.i18n import Text
+from bot.core.overrides import REPLICATION
 
 
 def followup_reads(args: object, facts: Facts) -> FollowupReads:
@@ -67,6 +70,7 @@ def start_reads(args: AddArgs | SetArgs, facts: Facts) -> FollowupReads:
     ring = facts.views.ring
     owner = (facts.owners or {}).get(args.sid.id)
     return {
+        "storages": {facts.views.lowest_node: Storages.ARGV} if ring else {},
         "support": dict.fromkeys(ring, GuestSupport.ARGV),
         "processors": dict.fromkeys(ring, Processor.ARGV),
         "volumes": {node: GuestVolumes.argv(args.sid.id) for node in ring if node == owner},
@@ -77,11 +81,34 @@ def check_resource(args: AddArgs | SetArgs, facts: Facts) -> Iterator[Finding]:
     """HA migrates only started resources by itself."""
     if args.state != "ignored":
         yield from _check_owner(args, facts)
+        yield from _check_disks(args, facts)
     if args.state in {None, "started"}:
         yield from _check_start(args, facts)
         yield from _check(facts, [args.sid.id])
     if args.state != "ignored" and isinstance(facts, MoveFacts):
         yield from check_balancer(facts.model, without=[facts.full_sid(args.sid)])
+
+
+def _check_disks(args: AddArgs | SetArgs, facts: Facts) -> Iterator[Finding]:
+    """Refuse to hand a guest to HA that it may recover to a node without its disks."""
+    guest = facts.guest(args.sid)
+    file = facts.file.any
+    if guest is None or file is None or not isinstance(facts, MoveFacts):
+        return
+    sid = service_id(guest)
+    # A step that was interrupted has left the resource ignored. That was nobody's decision.
+    if facts.scheduler.config.manages(sid) or facts.views.measures.ha_state_of(guest.id):
+        return
+    storages = facts.storages.any
+    if storages is None:
+        why = next(iter(facts.storages.errors.values()), "")
+        yield inconclusive_blocker(_STORAGES_UNREAD.format(sid=sid, why=why), command="status")
+        return
+    replicas = facts.disk_evidence.replica_nodes(facts.views, guest.id, guest.node)
+    nodes = find_nodes_without_disks(facts.scheduler, sid, guest.node, file.needs, storages, replicas)
+    if nodes:
+        fix = _ADD_IGNORED.format(advice=PROVIDE_DISKS) if isinstance(args, AddArgs) else PROVIDE_DISKS
+        yield blocker(_WITHOUT_DISKS.format(sid=sid, nodes=", ".join(nodes)), fix, override=REPLICATION)
 
 
 def _check_start(args: AddArgs | SetArgs, facts: Facts) -> Iterator[Finding]:
@@ -117,3 +144,14 @@ def check_all(facts: Facts) -> Iterator[Finding]:
 def _check(facts: Facts, vmids: Iterable[int]) -> Iterator[Finding]:
     if isinstance(facts, MoveFacts):
         yield from check_ha_moves(facts.model, vmids, [node for node in facts.nodes if facts.views.online(node)])
+
+
+_WITHOUT_DISKS = Text(
+    "HA may recover {sid} to a node without its disks: {nodes}. It then stays down, or starts on an old volume of the "
+    "same name",
+    code="ha.target-without-disks",
+)
+_ADD_IGNORED = Text("{advice}. For a rule, first add the resource with `--state ignored`")
+_STORAGES_UNREAD = Text(
+    "Cannot read the storages, which show where {sid} has its disks: {why}", code="ha.storages-unread"
+)

@@ -11,6 +11,7 @@ from bot.cluster.ha.left_disks import advise_config_move
 from bot.cluster.ha.recovery import expects_master
 from bot.cluster.ha.status import ERROR
 from bot.cluster.health.long_absence import advise_removal
+from bot.cluster.health.storage.outdated import find_outdated_guests
 from bot.cluster.impact.absent_nodes import AbsentNodeFacts
 from bot.cluster.impact.old_volumes import report_old_volumes, warn_of_old_volumes
 from bot.cluster.impact.outage import Outage, RecoveredGuest
@@ -83,7 +84,8 @@ def report_node(
     hidden = len(outage.guests) - len(shown)
     is_cut = not show_all and (hidden > 0 or len(explained) > _MAX_GROUPS)
     title = FIRST_GUESTS.format(n=len(shown), total=len(outage.guests)) if hidden else None
-    level = severity(outage)
+    outdated = tuple(_recorded_old_volumes(outage, facts))
+    level = Severity.BAD if any(problem.level is Severity.BAD for problem in outdated) else severity(outage)
     returns = offer_return(outage.node, replace(facts.views, bmc=bmc), facts.scheduler, facts.replication.any)
     return Report(
         Severity.NOTE if level is Severity.GOOD and not outage.is_member else level,
@@ -98,6 +100,7 @@ def report_node(
             *_cluster_findings(outage, facts),
             *check_rivals(facts.views, outage.node),
             *report_old_volumes(facts, outage.node, {guest.id: guest.old_volumes for guest in outage.recovered}),
+            *outdated,
             *_recovery_findings(outage),
             *warn_of_old_volumes(outage.node, [(impact.guest, impact.old_volumes) for impact in outage.guests]),
             *_offer_recover(outage, facts, bmc),
@@ -111,6 +114,13 @@ def report_node(
         data=data,
         next=(suggest(f"impact {outage.node} --all"),) if is_cut else (),
     )
+
+
+def _recorded_old_volumes(outage: Outage, facts: AbsentNodeFacts) -> Iterator[Finding]:
+    """Name the guests on outdated disks whose newer data is on the node. HA's log shows them only during its absence."""
+    vmids = {disk.guest for disk in facts.views.measures.disks_on(outage.node)}
+    vmids.difference_update(guest.id for guest in outage.on_old_volumes)
+    return (problem for problem in find_outdated_guests(facts.views) if vmids.issuperset(problem.subject.guests))
 
 
 def _summarize(outage: Outage, facts: AbsentNodeFacts) -> Text:

@@ -87,6 +87,7 @@ def _check(failback: Failback) -> list[Finding]:
 
 def _with_remaining(report: Report, after: Failback) -> Report:
     remaining = tuple(failback_report.describe_remaining(after))
-    if report.level is Severity.GOOD and any(finding.level is Severity.WARNING for finding in remaining):
+    is_unfinished = any(finding.level in failback_report.UNFINISHED_LEVELS for finding in remaining)
+    if report.level is Severity.GOOD and is_unfinished:
         report = replace(report, level=Severity.WARNING)
     return replace(report, findings=(*report.findings, *remaining))

@@ -34,6 +34,8 @@ LEFT_KEY = "guests_left"
 MOVING_KEY = "guests_to_return"
 RUNNING_KEY = "guests_running"
 JOBS_KEY = "replication"
+GIVEN_UP_KEY = "outdated_guests"
+"""The precondition that lists the guests on outdated disks whose newer data on the node is given up, if there are any."""
 
 
 def is_failback(args: Args, facts: ReturnFacts) -> bool:
@@ -137,6 +139,37 @@ class Failback:
         return [job for job, guest in self._jobs.items() if guest.sid in leaving]
 
     @cached_property
+    def outdated(self) -> list[NewerDisk]:
+        """The node's newer disks whose guests use outdated ones. They need not have a job."""
+        return [disk for disk in self.facts.views.measures.disks_on(self.node) if disk.outdated]
+
+    @property
+    def given_up(self) -> list[NewerDisk]:
+        if not (self.args.gives_up_disks and self.is_quorate):
+            return []
+        return [disk for disk in self.outdated if disk.guest not in self.skipped]
+
+    @property
+    def deleted_replicas(self) -> list[NewerDisk]:
+        """The newer replicas on other nodes that their jobs delete, once a migration has renamed the guests' disks."""
+        renamed = {guest.id for guest in self.moving} & {disk.guest for disk in self.given_up if not disk.jobs}
+        recorded = self.facts.views.measures.newer_disks
+        return [disk for disk in recorded if disk.guest in renamed and disk.due_jobs]
+
+    @cached_property
+    def unsyncable_jobs(self) -> list[ReplicationJob]:
+        """The jobs of outdated guests that fail while the node has its disks, since the two sides share no snapshot."""
+        vmids = {disk.guest for disk in self.outdated}
+        jobs = []
+        for job in self.reversed_jobs:
+            guest = self._jobs[job]
+            has_snapshots = any(disk.in_snapshot for disk in guest.conditions.disks)  # a job can start from those too
+            is_unrelated = self.model.disk_evidence.lacks_common_snapshot(guest.id, NodeName(guest.node), self.node)
+            if guest.id in vmids and is_unrelated and not has_snapshots:
+                jobs.append(job)
+        return jobs
+
+    @cached_property
     def resumed_jobs(self) -> list[ReplicationJob]:
         """The jobs to enable and sync. They include that of a guest which is back already, or never left."""
         disabled = self.facts.views.measures.jobs_protecting(self.node)
@@ -144,7 +177,7 @@ class Failback:
         for job, guest in self._jobs.items() if self.is_quorate else ():
             target = NodeName(job.target_from(guest.node))
             if job in self.reversed_jobs:
-                is_wanted = self.args.gives_up_disks
+                is_wanted = self.args.gives_up_disks and job not in self.unsyncable_jobs
             else:
                 is_wanted = job.id in disabled and not self.model.describe_newer_disks(guest, target)
             can_sync = self._is_available(guest.node) and self._is_available(target) and not job.is_being_removed
@@ -199,6 +232,7 @@ class Failback:
         if self.args.no_migrate or not self.is_quorate:
             return []
         excluded = {*self.skipped, *(job.guest for job in self.held_jobs)}
+        excluded.update(disk.guest for disk in self.outdated if disk not in self.given_up)
         return [guest for guest in self.recovered if guest.id not in excluded and self._is_available(guest.node)]
 
     @cached_property

@@ -14,7 +14,7 @@ from bot.cluster.operations.boot_check import check_boot
 from bot.cluster.operations.evacuate.checks import DOWNTIME
 from bot.cluster.operations.reboot import gates
 from bot.cluster.operations.reboot.leftovers import NO_QUORUM, OFFLINE, check_node, format_ids
-from bot.cluster.overwrites import describe_overwrite
+from bot.cluster.overwrites import SAVE_FIRST, describe_overwrite, with_loss
 from bot.cluster.placement.arrival_notes import describe_arrivals, describe_downtime
 from bot.cluster.placement.messages import format_guests
 from bot.cluster.pve.storage.replication import ReplicationJob, format_job_ids
@@ -32,15 +32,17 @@ def check(failback: Failback) -> list[Finding]:
     harms = [*(_check_boot(failback) if failback.boots else _check_member(failback))]
     findings = [
         *_describe_disks(failback),
+        *_describe_outdated(failback),
         *harms,
         *_describe_kept_disks(failback, harms),
         *_describe_guests(failback),
         *(explain_stalled(failback.node, failback.facts.views) if failback.is_quorate else ()),
     ]
     stops_jobs = any(job.will_run for job in failback.held_jobs)
-    if not (failback.boots or stops_jobs or failback.resumed_jobs or failback.moving or failback.left):
+    changes_guests = failback.resumed_jobs or failback.moving or failback.left or failback.given_up
+    if not (failback.boots or stops_jobs or changes_guests):
         findings.insert(0, _refuse_empty_plan(failback))
-        if failback.held_jobs and not failback.args.gives_up_disks:
+        if (failback.held_jobs or failback.outdated) and not failback.args.gives_up_disks:
             findings.extend(offer_overwrite(failback.node, failback.facts.views))
     return findings
 
@@ -159,6 +161,22 @@ def _describe_disks(failback: Failback) -> Iterator[Finding]:
         yield Finding(Severity.WARNING, text, _WAIT_FOR_HA)
 
 
+def _describe_outdated(failback: Failback) -> Iterator[Finding]:
+    """Describe the newer data of guests on outdated disks, unless a sync overwrites it."""
+    node = failback.node
+    if given_up := [disk for disk in failback.given_up if disk not in failback.overwritten]:
+        subject = Subject((node,), tuple(disk.guest for disk in given_up))
+        warning = Finding(Severity.WARNING, _GIVES_UP.format(node=node), SAVE_FIRST, subject=subject)
+        yield with_loss(replace(warning, override=overrides.REPLICATION), given_up)
+        if jobs := failback.unsyncable_jobs:
+            yield Finding(Severity.WARNING, _CANNOT_SYNC.format(node=node, jobs=format_job_ids(jobs)))
+    if replicas := failback.deleted_replicas:
+        yield replace(describe_overwrite(replicas, {}), override=overrides.REPLICATION)
+    if kept := tuple(disk.guest for disk in failback.outdated if disk not in failback.given_up):
+        text = _KEEPS_NEWER_DATA.format(node=node, guests=format_ids([*kept]))
+        yield Finding(Severity.WARNING, text, SAVE_FIRST, subject=Subject((node,), kept))
+
+
 def _advise_keeping(failback: Failback) -> Text:
     node = failback.node
     ha_moves = explain_unkept(node, failback.facts.views, failback.model.ha, failback.model.replication)
@@ -170,6 +188,7 @@ def _advise_keeping(failback: Failback) -> Text:
 def _describe_kept_disks(failback: Failback, harms: Iterable[Finding]) -> Iterator[Finding]:
     node = failback.node
     at_risk = {vmid for harm in harms if harm.question for vmid in harm.subject.guests}
+    at_risk.update(disk.guest for disk in failback.outdated)
     if jobs := [job for job in failback.held_jobs if job in failback.reversed_jobs and job.guest not in at_risk]:
         guests = format_guests(filter(None, (failback.model.guest(job.guest) for job in jobs)))
         text = _KEEPS_DISKS.format(node=node, guests=guests, jobs=format_job_ids(jobs))
@@ -263,6 +282,15 @@ _KEEPS_DISKS = Text(
     "{node} keeps the newer disks of these guests, which stay where they are and are not replicated to it: {guests}. "
     "Disabled jobs: {jobs}",
     code="return.keeps-disks",
+)
+_KEEPS_NEWER_DATA = Text(
+    "These guests stay on their outdated disks, and {node} keeps their newer data: {guests}",
+    code="return.keeps-newer-data",
+)
+_GIVES_UP = Text("This gives up the newer disks on {node}. They are not deleted yet", code="return.gives-up-newer-data")
+_CANNOT_SYNC = Text(
+    "These jobs share no snapshot with the disks on {node}, and cannot sync until you delete those: {jobs}",
+    code="return.no-common-snapshot",
 )
 _TO_FINISH = Text("Once that data is saved or not needed, `return {node} --accept replication` overwrites it")
 _CANNOT_MIGRATE = Text("These guests stay where they are for now: {guests}. {why}", code="return.guests-stay")

@@ -5,7 +5,7 @@ from dataclasses import replace
 
 from bot.actions.return_node import messages, power
 from bot.actions.return_node.after_boot import boot_wait
-from bot.actions.return_node.failback import JOBS_KEY, LEFT_KEY, MOVING_KEY, RUNNING_KEY, Failback
+from bot.actions.return_node.failback import GIVEN_UP_KEY, JOBS_KEY, LEFT_KEY, MOVING_KEY, RUNNING_KEY, Failback
 from bot.cluster.operations.evacuate.plan import require_unlocked
 from bot.cluster.operations.guests import steps as guest_steps
 from bot.cluster.operations.outage.steps import ceph_active_step, is_hyperconverged
@@ -128,6 +128,7 @@ def preconditions(failback: Failback) -> dict[str, Json]:
     views = failback.facts.views
     omitted = [guest.sid for guest in failback.recovered if guest not in failback.moving]
     moved_by_ha: list[Json] = [sid for sid in omitted if sid in failback.arrivals]
+    given_up: list[Json] = [disk.guest for disk in failback.given_up]
     return {
         "cluster": views.name,
         "config_version": views.file.version if views.file else None,
@@ -138,6 +139,7 @@ def preconditions(failback: Failback) -> dict[str, Json]:
         RUNNING_KEY: [guest.id for guest in failback.moving if guest.runs],
         LEFT_KEY: [guest.id for guest in failback.left],
         **({"back": moved_by_ha} if moved_by_ha else {}),
+        **({GIVEN_UP_KEY: given_up} if given_up else {}),
         **power.preconditions([node] if failback.boots else []),
     }
 

@@ -4,7 +4,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Any
 
-from bot.actions.return_node.failback import JOBS_KEY, MOVING_KEY, RUNNING_KEY, Failback
+from bot.actions.return_node.failback import GIVEN_UP_KEY, JOBS_KEY, MOVING_KEY, RUNNING_KEY, Failback
 from bot.cluster.changes.return_offers import (
     CHECK_LOCKS,
     check_return_buttons,
@@ -16,6 +16,7 @@ from bot.cluster.changes.return_offers import (
 from bot.cluster.changes.way_back import offer_next_node
 from bot.cluster.ha.checks import advise_for_running, check_service_errors
 from bot.cluster.ha.left_disks import with_left_disks
+from bot.cluster.health.storage.outdated import find_outdated_guests
 from bot.cluster.operations import failed_moves
 from bot.cluster.operations.reboot.leftovers import Leftovers, format_ids
 from bot.cluster.operations.reboot.report import (
@@ -39,6 +40,8 @@ from bot.core.introspect import format_line
 from bot.core.names import NodeName
 from bot.core.wording.evidence_links import advise_after_evidence, guest_report
 
+UNFINISHED_LEVELS = frozenset({Severity.UNKNOWN, Severity.WARNING, Severity.BAD})
+
 
 def result(after: Failback, before: Failback) -> Report:
     node = after.node
@@ -57,7 +60,7 @@ def result(after: Failback, before: Failback) -> Report:
         level, headline = Severity.UNKNOWN, UNCONFIRMED
     elif problems or daemons:
         level, headline = Severity.WARNING, NEEDS_ATTENTION
-    elif any(finding.level is Severity.WARNING for finding in remaining):
+    elif any(finding.level in UNFINISHED_LEVELS for finding in remaining):
         level, headline = Severity.WARNING, _PARTLY_BACK
     elif ha_errors:
         level, headline = Severity.WARNING, _HA_ERRORS
@@ -149,9 +152,13 @@ def describe_remaining(after: Failback) -> Iterator[Finding]:
     has_work = leads_to_return(node, views) and not only_overwrite_remains(node, views, after.model.ha)
     command = f"return {node}" if has_work else ""
     yield from explain_stalled(node, views)
+    outdated = {*(disk.guest for disk in after.outdated), *_approved(after, GIVEN_UP_KEY)}
+    for problem in find_outdated_guests(views):
+        if not outdated.isdisjoint(problem.subject.guests):
+            yield problem
     kept = {disk.guest for disk in measures.disks_on(node)}
-    if kept:
-        text = _DISKS_KEPT.format(node=node, guests=format_ids([*kept]))
+    if replicated := kept - outdated:
+        text = _DISKS_KEPT.format(node=node, guests=format_ids([*replicated]))
         yield Finding(Severity.WARNING, text, SAVE_FIRST, command="replication")
         yield from offer_overwrite(node, views)
     elif jobs := measures.jobs_protecting(node):

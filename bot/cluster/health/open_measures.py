@@ -79,8 +79,11 @@ def _describe_end(parts: Mapping[str, str], _guests: Sequence[int], observed: Ob
 def _check_replication(facts: Facts, node: NodeName) -> Finding | None:
     """Warn of the jobs that a recovery has interrupted. A disabled job that keeps no newer disks is in neither list."""
     views = facts.views
-    disabled = views.measures.jobs_protecting(node)
-    unsynced = [job for disk in views.measures.disks_on(node) for job in disk.due_jobs]
+    disks = views.measures.disks_on(node)
+    # The Problem about a guest on outdated disks has its jobs and its next step.
+    stated = {job for disk in disks if disk.outdated for job in disk.jobs}
+    disabled = [job for job in views.measures.jobs_protecting(node) if job not in stated]
+    unsynced = [job for disk in disks for job in disk.due_jobs if job not in stated]
     jobs = disabled or unsynced
     if not jobs:
         return None
@@ -117,7 +120,8 @@ def _note_guests(facts: Facts, node: NodeName, *, has_warning: bool) -> Iterator
     views = facts.views
     guests = sorted(entry.guest for entry in views.measures.recovered_from(node))
     fix = _MOVE_OR_LEAVE
-    if has_warning and views.measures.disks_on(node):
+    disks = views.measures.disks_on(node)
+    if (has_warning and disks) or any(disk.outdated for disk in disks):
         guests = guests_without_newer_disks(node, views, facts.scheduler)
         fix = _MOVE_ONLY_THESE
     if guests:

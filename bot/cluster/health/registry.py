@@ -13,6 +13,7 @@ from bot.cluster.health.corosync import service as corosync
 from bot.cluster.health.declaration import Alert, Check, InRollout, Topic
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.guests import backups, copies, down, frozen, interrupted, locks, needs, paused, stuck_tasks
+from bot.cluster.health.ha import disks as ha_disks
 from bot.cluster.health.ha import fencing
 from bot.cluster.health.ha import migrations as ha_migrations
 from bot.cluster.health.ha import services as ha_services
@@ -29,7 +30,7 @@ from bot.cluster.health.nodes import (
 )
 from bot.cluster.health.reads import Reads
 from bot.cluster.health.repairs import offer_repairs
-from bot.cluster.health.storage import container_disks, replication
+from bot.cluster.health.storage import container_disks, outdated, replication
 from bot.cluster.health.storage import status as storage
 from bot.core.action import Finding
 
@@ -75,6 +76,8 @@ CHECKS = (
     migration_leftovers.CHECK,
     locks.CHECK,
     ha_migrations.CHECK,
+    ha_disks.CHECK,
+    outdated.CHECK,
     replication.CHECK,
     open_measures.CHECK,
     backups.CHECK,

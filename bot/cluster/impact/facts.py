@@ -13,6 +13,7 @@ from bot.cluster.host.file_systems import FileSystems
 from bot.cluster.host.network.addresses import Addresses
 from bot.cluster.host.root_disk import RootDisk, RootInodes
 from bot.cluster.host.services import Daemons
+from bot.cluster.impact.found_disks import DiskListings
 from bot.cluster.node_verdict import NodeVerdict
 from bot.cluster.placement import facts as placement
 from bot.cluster.placement.facts import PlacementFacts
@@ -104,6 +105,17 @@ class ImpactFacts(HaFacts):
         homes = {id_: guest.node for id_, guest in model.resources.guests.items()}
         evidence = ReplicaEvidence(self.pools, self.datasets, homes, (self.tasks.any or Tasks()).replaced_s)
         return find_replicas(model.needs, model.replication, model.storages, self.snapshots, evidence)
+
+    @cached_property
+    def disk_listings(self) -> DiskListings:
+        return DiskListings(
+            storages=self.model.storages,
+            replication=self.model.replication,
+            states=self.replication_states,
+            snapshots=self.snapshots,
+            volumes=self.volumes,
+            replaced_s=(self.tasks.any or Tasks()).replaced_s,
+        )
 
     @property
     def unread(self) -> Text | None:

@@ -9,7 +9,7 @@ from bot.cluster.backups.facts import BackupFacts
 from bot.cluster.ha.left_disks import describe_left_disks
 from bot.cluster.ha.watchdog import armed_nodes
 from bot.cluster.impact.facts import ImpactFacts
-from bot.cluster.impact.old_volumes import HaMove, OldVolumes
+from bot.cluster.impact.found_disks import FoundDisks, OldVolumes, needed_disks
 from bot.cluster.impact.reversal import find_reversed_jobs
 from bot.cluster.impact.storage import CephImpact, StorageLoss
 from bot.cluster.impact.targets import TargetFinder
@@ -214,8 +214,17 @@ def find_recovered(facts: ImpactFacts, node: NodeName) -> Iterator[RecoveredGues
     for vmid, moved_s in _recovery_times(facts, node, since_us).items():
         guest = facts.model.guest(vmid)
         if guest and guest.node != node:
-            last_seen_s = lrm.at_s if lrm else moved_s
-            yield _assess_move(HaMove(facts, guest, node, moved_s, last_seen_s))
+            found = FoundDisks(
+                facts.disk_listings,
+                vmid=vmid,
+                created_s=guest.needs.created_s,
+                disks=needed_disks(facts.model.local_disks(guest)),
+                node=NodeName(guest.node),
+                lost=node,
+                moved_s=moved_s,
+                last_seen_s=lrm.at_s if lrm else moved_s,
+            )
+            yield _assess_move(facts, guest, found)
 
 
 def _recovery_times(facts: ImpactFacts, node: NodeName, since_us: int) -> dict[int, int]:
@@ -229,21 +238,20 @@ def _recovery_times(facts: ImpactFacts, node: NodeName, since_us: int) -> dict[i
     return dict(sorted(times))
 
 
-def _assess_move(move: HaMove) -> RecoveredGuest:
-    guest = move.guest
-    state = move.facts.scheduler.status.display_state(guest.sid)
+def _assess_move(facts: ImpactFacts, guest: Guest, found: FoundDisks) -> RecoveredGuest:
+    state = facts.scheduler.status.display_state(guest.sid)
     if not state:
         state = "started" if guest.runs else "stopped"
     status = guest.resource.status if guest.resource else ""
     recovered = RecoveredGuest(
-        guest.id, guest.label, guest.node, state, guest.sid, status, old_volumes=move.old_volumes()
+        guest.id, guest.label, guest.node, state, guest.sid, status, old_volumes=found.old_volumes()
     )
     if recovered.is_on_old_volumes:
-        return replace(recovered, replica_nodes=move.replica_nodes())
+        return replace(recovered, replica_nodes=found.replica_nodes(facts.online))
     if recovered.is_running:
         return recovered
-    left_disks = describe_left_disks(move.facts.views, guest.sid)
-    return replace(recovered, replica_nodes=_replicas_elsewhere(move.facts, guest), left_disks=left_disks)
+    left_disks = describe_left_disks(facts.views, guest.sid)
+    return replace(recovered, replica_nodes=_replicas_elsewhere(facts, guest), left_disks=left_disks)
 
 
 def _replicas_elsewhere(facts: ImpactFacts, guest: Guest) -> tuple[NodeName, ...]:

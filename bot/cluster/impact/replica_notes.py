@@ -3,15 +3,12 @@
 from collections.abc import Iterator
 
 from bot.cluster.impact.facts import ImpactFacts
+from bot.cluster.impact.found_disks import OVERDUE_AFTER_S
 from bot.cluster.placement.guest import Guest
 from bot.cluster.pve.storage.replicas import Replica, dataset_of
 from bot.cluster.pve.storage.replication import ReplicationJob
 from bot.core.i18n import Text
 from bot.core.names import NodeName
-from bot.core.units import HOUR_S
-
-OVERDUE_AFTER_S = HOUR_S
-"""How long after its next scheduled run a job counts as having stopped."""
 
 
 def describe_obstacle(node: NodeName, replica: Replica) -> Text | None:

@@ -249,11 +249,25 @@ class ClusterModel:
         evidence = self.disk_evidence
         if not evidence.has_synced(job, home) and evidence.shows_newer_disks(job, home, target):
             return verbatim(f"{target}: {job.id}")
-        return describe_recorded(self.newer_disks, job, target)
+        return describe_recorded(self.newer_disks, job, self._endangered_node(guest, target))
+
+    def _endangered_node(self, guest: Guest, target: NodeName) -> NodeName:
+        """Return `target`, or the guest's own node if its newer disks lie unused there.
+
+        The reversed job deletes those (pve-manager 9.3.1, pvesr.pm: prepare_local_job).
+        """
+        home = NodeName(guest.node)
+        holders = {disk.node for disk in self.newer_disks if disk.guest == guest.id and disk.outdated}
+        return home if home in holders and target not in holders else target
+
+    def leaves_newer_disks(self, guest: Guest, target: NodeName) -> bool:
+        """Return whether `target` has newer data that a migration would replace by a copy of the guest's outdated disks."""
+        return find_disk(self.newer_disks, guest.id, target).outdated is not None
 
     def disk_at_risk(self, guest: Guest, target: NodeName) -> NewerDisk:
         """Return what is known of the disks that a migration to `target` overwrites."""
-        disk = find_disk(self.newer_disks, guest.id, target, guest.resource.name if guest.resource else "")
+        name = guest.resource.name if guest.resource else ""
+        disk = find_disk(self.newer_disks, guest.id, self._endangered_node(guest, target), name)
         if disk.synced_s or not self.describe_newer_disks(guest, target):
             return disk
         return replace(disk, synced_s=self.disk_evidence.replica_time_s(guest.id, NodeName(guest.node), target))

@@ -48,6 +48,18 @@ class DiskEvidence(FactGroup):
     def has_synced(self, job: ReplicationJob, home: NodeName) -> bool:
         return job.has_synced_from(home, self.states.by_node.get(home))
 
+    def replica_nodes(self, views: ClusterViews, vmid: int, home: NodeName) -> set[NodeName]:
+        """Return the targets of the guest's jobs, except those that are known to have no replica yet."""
+        nodes = set()
+        for job in self.config(views).jobs:
+            if job.guest != vmid or job.is_being_removed:
+                continue
+            target = NodeName(job.target_from(home) or home)
+            is_empty = target in self.snapshots.by_node and not self._last_snapshots(target, vmid)
+            if self.has_synced(job, home) or not is_empty:
+                nodes.add(target)
+        return nodes
+
     def shows_newer_disks(self, job: ReplicationJob, home: NodeName, target: NodeName) -> bool:
         """Judge a job that is not known to have synced from `home`, the guest's node."""
         if target in self.snapshots.by_node:
@@ -60,6 +72,22 @@ class DiskEvidence(FactGroup):
         # A job that has left snapshots but no state ran on another node. A new job has left neither.
         may_have_run = home in self.snapshots.errors or bool(self._last_snapshots(home, job.guest))
         return may_have_run and home in self.states.by_node
+
+    def lacks_common_snapshot(self, vmid: int, home: NodeName, target: NodeName) -> bool:
+        """Return whether the guest's disks on `target` are known to share no replication snapshot with those on `home`.
+
+        A job then fails, and overwrites nothing (pve-guest-common 6.0.16, Replication.pm: find_common_replication_snapshot).
+        """
+        listings = self.snapshots.by_node
+        if home not in listings:
+            return False
+        own = listings[home].by_dataset
+        if target not in listings:
+            return not self._last_snapshots(home, vmid)
+        held = listings[target].by_dataset
+        return any(
+            set(held[dataset]).isdisjoint(own.get(dataset, ())) for dataset in self._last_snapshots(target, vmid)
+        )
 
     def is_unread(self, home: NodeName, target: NodeName) -> bool:
         """Return whether neither the jobs' state nor the target's disks could be read."""

@@ -38,6 +38,8 @@ def find_risks(
         yield RUNS_DISABLED_JOB, f"{target}: {job.id}"
     elif newer := model.describe_newer_disks(guest, target):
         yield _OVERWRITES_NEWER_DISKS, newer
+    elif model.leaves_newer_disks(guest, target):
+        yield _LEAVES_NEWER_DISKS, target
     yield from _host_risks(model, guest, source, target)
 
 
@@ -220,7 +222,14 @@ _OVERWRITES_NEWER_DISKS = Text(
     "a recovery: {guests}",
     code="placement.overwrites-newer-disks",
 )
-DATA_LOSS_CODES = frozenset({RUNS_DISABLED_JOB.code, _OVERWRITES_NEWER_DISKS.code})
+# Without a job, the copy gets an unused name (pve-storage 9.1.26, ZFSPoolPlugin.pm: volume_import). A job deletes the
+# replicas whose names the configuration lacks (pve-manager 9.3.1, pvesr.pm: prepare_local_job).
+_LEAVES_NEWER_DISKS = Text(
+    "These guests use outdated disks. A migration copies those beside the newer disks on the target, and replication "
+    "then deletes the newer replicas: {guests}",
+    code="placement.leaves-newer-disks",
+)
+DATA_LOSS_CODES = frozenset({RUNS_DISABLED_JOB.code, _OVERWRITES_NEWER_DISKS.code, _LEAVES_NEWER_DISKS.code})
 OUTAGE_CODES = frozenset({NO_BRIDGE.code, NO_VLAN.code, _NO_SNIPPET.code, _INACTIVE_STORAGE.code})
 FIXES = {
     _INACTIVE_STORAGE.code: Text("Make the storage available on the target first"),
@@ -232,6 +241,7 @@ FIXES = {
     _UNMET_NEED.code: Text("Check that on the target first, or choose another one"),
     _SHUTS_DOWN.code: Text("Choose another target, or cancel a scheduled shutdown there with shutdown -c"),
     RUNS_DISABLED_JOB.code: SAVE_FIRST,
+    _LEAVES_NEWER_DISKS.code: SAVE_FIRST,
     NO_BRIDGE.code: Text("Create the bridge on the target first, or apply the SDN configuration there"),
     NO_VLAN.code: Text("Correct the bridge on the target first, under System > Network, or choose another target"),
     OLDER_QEMU.code: Text("Update the target first, or choose another one"),

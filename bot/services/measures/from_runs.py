@@ -6,8 +6,9 @@ from operator import attrgetter
 from typing import Any
 
 from bot.actions.recover.scripts import ABANDON_NAME, DETACH_NAME, MOVE_NAME
-from bot.actions.return_node.failback import JOBS_KEY, LEFT_KEY, MOVING_KEY
+from bot.actions.return_node.failback import GIVEN_UP_KEY, JOBS_KEY, LEFT_KEY, MOVING_KEY
 from bot.approvals.request import NEVER_RAN, Progress, Request, State, StepRun
+from bot.cluster.changes.approved_guests import ApprovedGuests
 from bot.cluster.measures import (
     DisabledJob,
     Fence,
@@ -137,12 +138,21 @@ def _with_accepted_losses(measures: OpenMeasures, request: Request) -> OpenMeasu
     disks = []
     for disk in measures.newer_disks:
         is_accepted = _gives_up(request, disk) and not _was_overtaken(request, disk.origin.at_us)
-        disks.append(replace(disk, is_given_up=True) if is_accepted else disk)
+        if _dismisses(request.plan, disk):
+            disks.append(replace(disk, is_given_up=True, outdated=None))
+        else:
+            disks.append(replace(disk, is_given_up=True) if is_accepted else disk)
     measures = replace(measures, newer_disks=tuple(disks))
     if _was_overtaken(request, measures.last_recovery_us):  # an overwritten disk does not say which recovery left it
         return measures
     news = (disk for disk in measures.overwritten if not (_gives_up(request, disk) or _follows_loss(request, disk)))
     return replace(measures, overwritten=tuple(news))
+
+
+def _dismisses(plan: Plan, disk: NewerDisk) -> bool:
+    """Return whether the approvers of a `return` have left the guest on its outdated disks for good."""
+    vmids: Any = plan.preconditions.get(GIVEN_UP_KEY, ())
+    return disk.guest in vmids and plan.preconditions.get("node") == disk.node
 
 
 def _follows_loss(request: Request, disk: NewerDisk) -> bool:
@@ -158,6 +168,10 @@ def _was_overtaken(request: Request, recovery_us: int) -> bool:
 
 def _gives_up(request: Request, disk: NewerDisk) -> bool:
     plan = request.plan
+    if disk.outdated and not disk.jobs:  # only a migration to the node replaces it, and needs `--accept replication`
+        is_accepted = any(finding.override == overrides.REPLICATION for finding in plan.findings)
+        moves = {(guest.vmid, guest.target) for guest in ApprovedGuests.from_stored(plan.preconditions).guests}
+        return is_accepted and (disk.guest, disk.node) in moves
     if plan.action == "return" and plan.preconditions.get("node") == disk.node:
         return _return_gives_up(plan, disk)
     if any(step.argv == ("pvesr", "enable", job) for step in plan.steps for job in disk.jobs):

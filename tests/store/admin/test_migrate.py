@@ -77,7 +77,7 @@ def test_a_second_revision_makes_the_schema_unknown(url: str, engine: Engine) ->
 def test_an_empty_database_is_brought_to_head_with_its_guards(empty_url: str) -> None:
     assert inspect_schema(empty_url) == EmptySchema()
     upgrade(empty_url, now_us)
-    assert inspect_schema(empty_url) == CurrentSchema("0021")
+    assert inspect_schema(empty_url) == CurrentSchema("0022")
 
 
 def test_a_database_of_the_first_version_keeps_its_rows_and_guards(empty_url: str) -> None:
@@ -90,7 +90,7 @@ def test_a_database_of_the_first_version_keeps_its_rows_and_guards(empty_url: st
     assert inspect_schema(empty_url) == OutdatedSchema("0001")
     assert "db upgrade" in fail_to_start(empty_url)
     upgrade(empty_url, now_us)
-    assert inspect_schema(empty_url) == CurrentSchema("0021")
+    assert inspect_schema(empty_url) == CurrentSchema("0022")
     with read_tx(engine) as connection:
         assert connection.exec_driver_sql("SELECT dedupe_key, claimed_by FROM inbox").all() == [("k", None)]
         assert differences(connection) == []
@@ -98,7 +98,7 @@ def test_a_database_of_the_first_version_keeps_its_rows_and_guards(empty_url: st
     upgraded = ledger.page()[-1]
     assert (upgraded.kind, upgraded.parsed_body and upgraded.parsed_body["detail"]) == (
         "ledger.upgraded",
-        {"from": "0001", "to": "0021"},
+        {"from": "0001", "to": "0022"},
     )
     assert ledger.verify() == VerificationResult(2)
     engine.dispose()

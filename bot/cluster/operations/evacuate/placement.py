@@ -97,7 +97,10 @@ class Placement:
 
     def _may_overwrite(self, guest: Guest) -> bool:
         model = self.evac.model
-        targets = model.replication_targets(guest).intersection(self.destinations[guest.id])
+        destinations = self.destinations[guest.id]
+        if any(model.leaves_newer_disks(guest, node) for node in destinations):
+            return True
+        targets = model.replication_targets(guest).intersection(destinations)
         return any(model.disabled_job(guest, node) or model.describe_newer_disks(guest, node) for node in targets)
 
     def arriving(self, target: NodeName) -> tuple[Guest, ...]:

@@ -10,6 +10,7 @@ from bot.cluster.ha.status import Lrms
 from bot.cluster.measures import (
     OpenMeasures,
 )
+from bot.cluster.pve.guests.needs import GuestConfigs
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.cluster.pve.resources import Resources
@@ -51,10 +52,15 @@ class Baseline:
 
 @dataclass(frozen=True)
 class Observation:
-    """The reads of one command or poll, by the type of their fact."""
+    """The reads of one command or poll, by the type of their fact.
+
+    Attributes:
+        configs: The configurations of the guests of each node that was asked for them, or None if that failed.
+    """
 
     reads: Mapping[type, PerNode[Any]]
     at_us: int
+    configs: Mapping[NodeName, GuestConfigs | None] = field(default_factory=dict)
 
     def read[T](self, fact: type[T]) -> PerNode[T]:
         return self.reads.get(fact, NOT_QUERIED)

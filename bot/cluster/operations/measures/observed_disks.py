@@ -14,6 +14,7 @@ from bot.cluster.pve.storage.datasets import ZfsDatasets
 from bot.cluster.pve.storage.replicas import ReplicaSnapshots
 from bot.cluster.pve.storage.replication import JobState, Replication, ReplicationJob, ReplicationStates
 from bot.core.names import NodeName
+from bot.core.units import SECOND_US
 
 
 @dataclass(frozen=True)
@@ -172,6 +173,12 @@ def _with_disk(measures: OpenMeasures, suspect: _Suspect, seen: Observation) -> 
     if seen.views.ids[disk.node] not in member_ids:
         missed = measures.with_recovery(disk, tuple(sorted(member_ids))).missed
     return replace(measures, missed=missed, newer_disks=(*measures.newer_disks, disk), recovered=recovered)
+
+
+def has_synced(disk: NewerDisk, seen: Observation) -> bool:
+    states = seen.read(ReplicationStates).by_node.get(disk.home, ReplicationStates())
+    state = states.by_job.get((disk.guest, disk.node))
+    return state is not None and state.last_sync_s * SECOND_US > disk.origin.at_us
 
 
 def is_erased(disk: NewerDisk, seen: Observation) -> bool:

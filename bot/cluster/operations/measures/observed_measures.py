@@ -10,6 +10,7 @@ from bot.cluster.host.logs.previous_boot import PreviousBoot
 from bot.cluster.measures import (
     NO_MEASURES,
     DisabledJob,
+    DiskCheck,
     Fence,
     ForcedQuorum,
     HardwareFault,
@@ -22,10 +23,16 @@ from bot.cluster.measures import (
 )
 from bot.cluster.operations.measures.departures import Departures, wanted_departure_reads
 from bot.cluster.operations.measures.observation import CLOCK_MARGIN_S, Baseline, Observation, WantedRead
-from bot.cluster.operations.measures.observed_disks import is_erased, wanted_disk_reads, with_unrecorded_disks
+from bot.cluster.operations.measures.observed_disks import (
+    has_synced,
+    is_erased,
+    wanted_disk_reads,
+    with_unrecorded_disks,
+)
 from bot.cluster.operations.measures.observed_goals import wanted_goal_reads, with_guest_goals
 from bot.cluster.operations.measures.observed_ha_states import wanted_ha_reads, with_ha_states
 from bot.cluster.operations.measures.observed_left_disks import may_be_given_up, wanted_left_disk_reads
+from bot.cluster.operations.measures.observed_outdated import wanted_outdated_reads, with_outdated_disks
 from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.cluster.pve.storage.replicas import ReplicaSnapshots
 from bot.cluster.pve.storage.replication import Replication, ReplicationStates
@@ -51,6 +58,7 @@ def find_missing_reads(measures: OpenMeasures, baseline: Baseline, seen: Observa
     wanted.extend(wanted_ha_reads(measures, seen))
     wanted.extend(wanted_goal_reads(measures, seen))
     wanted.extend(wanted_left_disk_reads(measures, seen))
+    wanted.extend(wanted_outdated_reads(measures, seen))
     missing = []
     for fact, node in dict.fromkeys(wanted):
         if node not in seen.read(fact).by_node and node not in seen.read(fact).errors:
@@ -90,13 +98,13 @@ def apply_observation(measures: OpenMeasures, baseline: Baseline, seen: Observat
         measures = _with_reverted_recoveries(measures, seen)
         measures, baseline = with_unrecorded_disks(measures, baseline, seen)
         measures = _with_overwritten_disks(measures, seen)
+        guests = (_follow_guest(entry, measures, seen) for entry in measures.recovered)
+        measures = replace(measures, recovered=tuple(filter(None, guests)))
+        measures = with_outdated_disks(measures, seen)
         disks = (_follow_disk(disk, measures, seen) for disk in measures.newer_disks)
         measures = replace(measures, newer_disks=tuple(_with_period(disk, seen) for disk in disks if disk))
         measures = _with_guarding_jobs(measures, seen)
-        guests = (_follow_guest(entry, measures, seen) for entry in measures.recovered)
-        measures = replace(
-            measures, recovered=tuple(filter(None, guests)), disabled_jobs=tuple(_follow_jobs(measures, seen))
-        )
+        measures = replace(measures, disabled_jobs=tuple(_follow_jobs(measures, seen)))
     elif _is_dissolved(views):
         measures = replace(
             measures, forced=(), missed=(), newer_disks=(), recovered=(), disabled_jobs=(), overwritten=()
@@ -214,13 +222,7 @@ def _with_unseen_recoveries(measures: OpenMeasures, seen: Observation) -> OpenMe
 def _is_kept(disk: NewerDisk, config: Replication, seen: Observation) -> bool:
     jobs = [job for job in config.jobs if job.guest == disk.guest and job.target_from(disk.home) == disk.node]
     is_disabled = bool(jobs) and not any(job.is_enabled for job in jobs)
-    return is_disabled and disk.home in seen.read(ReplicationStates).by_node and not _has_synced(disk, seen)
-
-
-def _has_synced(disk: NewerDisk, seen: Observation) -> bool:
-    states = seen.read(ReplicationStates).by_node.get(disk.home, ReplicationStates())
-    state = states.by_job.get((disk.guest, disk.node))
-    return state is not None and state.last_sync_s * SECOND_US > disk.origin.at_us
+    return is_disabled and disk.home in seen.read(ReplicationStates).by_node and not has_synced(disk, seen)
 
 
 def _inform(change: MissedChange, seen: Observation) -> MissedChange | None:
@@ -292,7 +294,7 @@ def _with_reverted_recoveries(measures: OpenMeasures, seen: Observation) -> Open
         if reader not in seen.readers or not seen.is_quorate(reader) or not seen.status_times(reader):
             continue
         for disk in measures.newer_disks:
-            if disk.guest in usage.guests and usage.guests[disk.guest].node == disk.node:
+            if disk.guest in usage.guests and usage.guests[disk.guest].node == disk.node != disk.home:
                 others = tuple(change for change in measures.missed if disk.guest not in change.guests)
                 reverted = NewerDisk(Origin(seen.at_us), disk.guest, node=disk.home, home=disk.node)
                 member_ids = tuple(sorted(seen.in_sync_with(reader)))
@@ -310,22 +312,26 @@ def _with_overwritten_disks(measures: OpenMeasures, seen: Observation) -> OpenMe
         current = replace(disk, home=NodeName(guest.node), name=guest.name or disk.name) if guest else disk
         # A migration back syncs first, and then reverses the job and its state.
         job_ends = replace(current, node=disk.home) if current.home == disk.node else current
-        if not disk.is_given_up and _has_synced(job_ends, seen):
+        if not disk.is_given_up and has_synced(job_ends, seen):
             overwritten[disk.guest, disk.node] = replace(current, origin=Origin(seen.at_us))
     return replace(measures, overwritten=tuple(overwritten.values()))
 
 
 def _follow_disk(disk: NewerDisk, measures: OpenMeasures, seen: Observation) -> NewerDisk | None:
-    """Follow the guest and its jobs. Return None once the disk is overwritten, erased, in use again or no job's target."""
+    """Follow the guest and its jobs. Return None once the disk is overwritten, erased, in use again or no job's target.
+
+    `with_outdated_disks` has followed a guest on outdated disks, whose entries need no job.
+    """
     if disk.node not in seen.views.ids:
         return None
-    if usage := seen.current_copy(ClusterUsage, measures):
+    usage = seen.current_copy(ClusterUsage, measures)
+    if usage and not disk.outdated:
         guest = usage.guests.get(disk.guest)
         if guest is None or guest.node == disk.node:
             return None
         disk = replace(disk, home=NodeName(guest.node), name=guest.name or disk.name)
 
-    if _has_synced(disk, seen) or is_erased(disk, seen):
+    if has_synced(disk, seen) or is_erased(disk, seen):
         return None
 
     config = seen.current_copy(Replication, measures)
@@ -337,7 +343,7 @@ def _follow_disk(disk: NewerDisk, measures: OpenMeasures, seen: Observation) -> 
         return disk
     jobs = [job for job in config.jobs if job.guest == disk.guest and job.target_from(disk.home) == disk.node]
     due_jobs = tuple(job.id for job in jobs if job.will_run and job.id not in disabled)
-    return replace(disk, jobs=tuple(job.id for job in jobs), due_jobs=due_jobs) if jobs else None
+    return replace(disk, jobs=tuple(job.id for job in jobs), due_jobs=due_jobs) if jobs or disk.outdated else None
 
 
 def _with_period(disk: NewerDisk, seen: Observation) -> NewerDisk:
@@ -373,7 +379,8 @@ def _follow_guest(entry: RecoveredGuest, measures: OpenMeasures, seen: Observati
     if guest.node != entry.target:
         if not may_be_given_up(entry, measures, seen):
             return None
-        entry = replace(entry, target=NodeName(guest.node))  # after a failed start, HA tries other nodes
+        # After a failed start, HA tries other nodes.
+        entry = replace(entry, target=NodeName(guest.node), disk_check=DiskCheck.PENDING)
     may_be_another_guest = entry.name and guest.name and guest.name != entry.name  # VMIDs are reused
     return None if may_be_another_guest else replace(entry, name=guest.name or entry.name)
 
