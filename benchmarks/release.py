@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-RELEASE = "47b300ed"  # 0.10.0
+RELEASE = "b70fae05"  # 0.11.0
 LIMIT_RATIO = 1.1  # no regression, with a margin for noise
 _ROOT = Path(__file__).parents[1]
 

@@ -1,6 +1,6 @@
 """The public surface of the last release, and collectors that read the same surface from the current code.
 
-The files in data/ describe 47b300ed (0.10.0), which has everything that earlier releases offered. Remove an entry only
+The files in data/ describe b70fae05 (0.11.0), which has everything that earlier releases offered. Remove an entry only
 where users gain, and give the upgrade step in the changelog. The collectors may change with the code. To freeze a
 release, run `python -m tests.release.surface freeze --to FOLDER` in an export of its commit, and replace data/.
 """

@@ -29,8 +29,8 @@ from bot.config.loader import database_url
 from bot.demo.slack.server import LocalSlack
 from bot.services.clock import now_us
 from bot.slack.handlers import buttons as handlers_buttons
-from bot.slack.handlers import conf_editor
-from bot.slack.views import answer_modal, block_kit, checkpoints, command_form, dry_run
+from bot.slack.handlers import conf_editor, selftest
+from bot.slack.views import answer_modal, block_kit, checkpoints, command_form, dry_run, guest_search
 from bot.slack.views import modals as views_modals
 from bot.slack.views.wizard import inputs, pages
 from bot.slack.views.wizard.draft import Page
@@ -51,7 +51,7 @@ READS = (
     *("power status", "logs pve01", "run list", "run restart-unit pve01 chrony --dry-run"),
     *("daemon start --node pve01 --dry-run", "daemon restart pve-cluster --node pve01 --dry-run"),
     "corosync restore --node pve01 --dry-run",
-    *("overview", "overview --cluster pve-prod", "help all"),
+    *("overview", "overview --cluster pve-prod", "help all", "help guest reboot"),
 )
 WORKLOAD_READS = (
     "guests",
@@ -69,6 +69,8 @@ WORKLOAD_READS = (
     "guest backup 131 --dry-run",
     "guest shutdown 131 --force --dry-run",
     "guest reboot 131 --force --dry-run",
+    "guest reboot 131 --force --timeout 60 --dry-run",
+    "guest shutdown 131 --force --timeout 60 --dry-run",
 )
 # Keys that are data rather than field names: hosts, guests, link numbers and addresses.
 DATA_KEY = re.compile(r"(pve|new)\d+|(vm|ct):\d+|[\d./]+")
@@ -271,6 +273,7 @@ def _slack_ids(listeners: dict[str, list]) -> Entries:
         block_kit.FORM_ACTION_ID,
         block_kit.SHARE_ACTION_ID,
         dry_run.DETAILS_ACTION_ID,
+        guest_search.ACTION_ID,
         checkpoints.RECEIPT_ACTION_ID,
         views_modals.SEND_PLAN,
         views_modals.SEND_DIAGRAM,
@@ -278,11 +281,12 @@ def _slack_ids(listeners: dict[str, list]) -> Entries:
     ]
     buttons += [f"{pages.BACK}/{page}" for page in (Page.HOSTS, Page.NETWORKS)]
     buttons += [inputs.ACTION_PREFIX + name for name in (pages.HOSTS, pages.FIRST, pages.LINK0, pages.LINK1)]
+    forms = [conf_editor.CALLBACK_ID, command_form.CALLBACK_ID, command_form.GUEST_CALLBACK_ID, selftest.CALLBACK_ID]
     candidates = {
         "action": buttons,
-        "view": [*modals, *wizard, conf_editor.CALLBACK_ID, command_form.CALLBACK_ID],
+        "view": [*modals, *wizard, *forms],
         "view_closed": [*wizard, answer_modal.CALLBACK_ID],
-        "event": ["app_home_opened"],
+        "event": ["app_home_opened", "app_mention", "message"],
     }
     for kind, ids in candidates.items():
         specific = [pattern for pattern in listeners[kind] if not _matches(pattern, "no-such-id")]
