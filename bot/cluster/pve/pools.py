@@ -14,6 +14,8 @@ from bot.core.script_files import load_script
 _KSTAT = "/proc/spl/kstat/zfs"
 _STATE = re.compile(rf"{_KSTAT}/([^/]+)/state:(\w+)")
 _THIN = re.compile(r"\s*([^:\s]+):([^:\s]+):(\S{10}):([\d.]*):([\d.]*)\s*")
+# A row of the table of `zpool status`: NAME STATE READ WRITE CKSUM. Large counts are abbreviated, as in 1.20K.
+_DEVICE = re.compile(r"^\t *(\S+) +[A-Z]+((?: +\d[\d.]*[KMGTPE]?){3})(?!\S)", re.MULTILINE)
 _NOT_INSTALLED = 127
 _TIMED_OUT = 124
 _ZPOOL_TIMEOUT_S = 5
@@ -53,9 +55,11 @@ class ZfsPools:
 
 @dataclass(frozen=True)
 class ZfsErrors:
-    """The pools with permanent data errors, which leave a pool ONLINE. Errors that ZFS has repaired do not count.
+    """The errors that leave a pool ONLINE.
 
     Attributes:
+        pools: The pools with permanent data errors.
+        devices: By pool, the devices whose READ, WRITE or CKSUM counter is not 0, even if ZFS has repaired the data.
         is_hung: Whether `zpool` did not answer in time, so that the errors are unknown.
     """
 
@@ -64,6 +68,7 @@ class ZfsErrors:
 
     pools: tuple[str, ...] = ()
     is_hung: bool = False
+    devices: Mapping[str, tuple[str, ...]] = field(default_factory=dict, kw_only=True)
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
@@ -74,8 +79,19 @@ class ZfsErrors:
         start, *sections = re.split(r"(?m)^ *pool: (.+)\n", output.stdout)
         if not sections and start.strip() not in _NO_POOL_LISTED:
             raise ParseError(f"line 1: {start[:200]!r}")
-        pools = zip(sections[::2], sections[1::2], strict=True)
-        return cls(tuple(pool for pool, status in pools if _has_data_errors(pool, status)))
+        damaged = []
+        devices = {}
+        for pool, status in zip(sections[::2], sections[1::2], strict=True):
+            if _has_data_errors(pool, status):
+                damaged.append(pool)
+            if with_errors := _find_devices_with_errors(status):
+                devices[pool] = with_errors
+        return cls(tuple(damaged), devices=devices)
+
+
+def _find_devices_with_errors(status: str) -> tuple[str, ...]:
+    """Return the rows with errors, which can also be those of a mirror, a RAIDZ group or the pool itself."""
+    return tuple(name for name, counters in _DEVICE.findall(status) if counters.split() != ["0", "0", "0"])
 
 
 def _has_data_errors(pool: str, status: str) -> bool:

@@ -19,13 +19,20 @@ def recorded(state):
 @pytest.mark.parametrize(
     ("state", "expected"),
     [
-        *((state, ZfsErrors()) for state in ("old-features", "resilver", "repaired")),
-        ("data-errors", ZfsErrors(("bad",))),
+        *((state, ZfsErrors()) for state in ("old-features", "resilver")),
+        ("repaired", ZfsErrors(devices={"old": ("/tmp/b.img",)})),
+        ("data-errors", ZfsErrors(("bad",), devices={"bad": ("/tmp/c.img",)})),
         ("hung", ZfsErrors(is_hung=True)),
     ],
 )
-def test_only_permanent_errors_count(state, expected):
+def test_permanent_errors_are_told_from_repaired_ones(state, expected):
     assert ZfsErrors.parse(recorded(state)) == expected
+
+
+@pytest.mark.parametrize("counters", ["3     0     0", "0     1     0", "0     0 1.20K", "0     0    12  (repairing)"])
+def test_each_counter_counts(counters):
+    stdout = recorded("repaired").stdout.replace("0     0   104", counters)
+    assert ZfsErrors.parse(CommandResult("pve01", 0, stdout)).devices == {"old": ("/tmp/b.img",)}
 
 
 def test_errors_belong_to_their_own_pool():
