@@ -7,6 +7,7 @@ from tests.acceptance.guest_checks import expect_boots, expect_ha_state, read_ta
 from tests.acceptance.hosts import Node
 from tests.acceptance.scenario import Scenario
 from tests.acceptance.testbed import HA_CT, HA_VM, PLAIN_CT, PLAIN_VM, Stage, Testbed
+from tests.demo.request_cards import until
 
 _VMS = (PLAIN_VM, HA_VM)
 _CTS = (PLAIN_CT, HA_CT)
@@ -106,6 +107,7 @@ def _stop_timed_force(bed: Testbed, subcommand: str, vmid: int, *later: int) -> 
     line = f"guest {subcommand} {','.join(map(str, (vmid, *later)))} --force --timeout {_TIME_TO_STOP_S}"
     card = bed.team.begin_change(line)
     node.wait_for(_has_pending_shutdown(vmid))
+    until(lambda: "Stop before the power cut" in card.text or None, lambda: card.text)
     bed.team.stop_from(card)
     card.tells("has cancelled the power cut")
     bed.team.await_result(line, card, "stopped")
