@@ -175,6 +175,7 @@ def _find_problems(gathered: Facts, statuses: Sequence[GuestBackups]) -> list[Fi
 
     problems = list(with_task_context(failed, gathered.failures))
     problems.extend(_stale_locks(facts, statuses))
+    problems.extend(findings.check_namespaces(facts, statuses))
     problems.extend(findings.check_unknown(statuses, facts))
     return problems
 

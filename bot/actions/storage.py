@@ -18,14 +18,22 @@ from bot.cluster.health.listing import ListingFacts, with_problems, with_table
 from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.health.snapshot_list import explain_snapshots, with_snapshots
 from bot.cluster.health.storage.snapshots import ListedSnapshot, SnapshotFacts
-from bot.cluster.health.storage.status import ZFS_HUNG, find_shortages, storages_sharing_space
+from bot.cluster.health.storage.status import (
+    ZFS_HUNG,
+    find_shortages,
+    server_reads,
+    storages_sharing_space,
+    usable_space,
+)
 from bot.cluster.pve.pools import StorageLog, ThinPool, ThinPools, ZfsErrors, ZfsPools
+from bot.cluster.pve.storage.backup_server import ServerSpace
 from bot.cluster.pve.storage.storages import Storage, Storages
 from bot.cluster.pve.usage import StorageUsage
 from bot.cluster.recent_evidence.subjects import StorageEvidence, cluster_tasks
 from bot.cluster.task_failures.findings import describe_failures
 from bot.cluster.task_failures.tasks import FailureFacts
 from bot.core.action import (
+    NOT_QUERIED,
     Action,
     Cell,
     Finding,
@@ -82,6 +90,7 @@ class Facts(ListingFacts):
     pmxcfs: PerNode[PmxcfsLog] = NO_ANSWERS
     zfs_errors: PerNode[ZfsErrors] = field(default=NO_ANSWERS, kw_only=True)
     multipath: PerNode[MultipathMaps] = field(default=NO_ANSWERS, kw_only=True)
+    servers: PerNode[ServerSpace] = field(default=NOT_QUERIED, kw_only=True)
     ceph: CephStorageFacts = field(default_factory=CephStorageFacts, kw_only=True)
     failures: FailureFacts = field(default_factory=FailureFacts, kw_only=True)
     space: SnapshotFacts = field(default_factory=SnapshotFacts, kw_only=True)
@@ -91,6 +100,7 @@ class Facts(ListingFacts):
         base = {fact.name: getattr(self.base, fact.name) for fact in fields(self.base)}
         base[health.field_of(ZfsErrors)] = self.zfs_errors
         base[health.field_of(MultipathMaps)] = self.multipath
+        base[health.field_of(ServerSpace)] = self.servers
         return replace(
             _HealthFacts(**base),
             storages=self.storages,
@@ -132,7 +142,13 @@ def followup_reads(_args: StorageArgs, facts: Facts) -> FollowupReads:
         if any(map(is_on_local_ceph, config.by_id.values())):
             reads |= followups_in("ceph", facts.ceph.followups())
             break
-    return StagedReads(reads, then=partial(_snapshot_reads, _args)) if _args.storage else reads  # a released name
+    return StagedReads(reads, then=partial(_space_reads, _args))  # a released name
+
+
+def _space_reads(args: StorageArgs, facts: Facts) -> FollowupReads:
+    """Request what depends on the published usage."""
+    snapshots = _snapshot_reads(args, facts) if args.storage else {}
+    return {"servers": server_reads(facts.health), **snapshots}
 
 
 def _snapshot_reads(args: StorageArgs, facts: Facts) -> FollowupReads:
@@ -248,7 +264,7 @@ def _build_row(facts: Facts, id_: str, storage: Storage, nodes: Sequence[NodeNam
     published, pool = facts.health.active_storages, storage.pool_name
     if storage.is_disabled:
         return _Row(id_, storage, dict.fromkeys(nodes, _DISABLED), None, None, None)
-    usages = {node: published[node][id_] for node in nodes if id_ in published.get(node, ())}
+    usages = {node: usable_space(facts.health, node)[id_] for node in nodes if id_ in published.get(node, ())}
     states = {node: _ACTIVE if node in usages else _INACTIVE if node in published else _UNKNOWN for node in nodes}
     zfs = (pools.states.get(pool) for node in nodes if (pools := facts.zfs_pools.by_node.get(node)))
     thin = (lvm.by_name.get(pool) for node in nodes if (lvm := facts.thin_pools.by_node.get(node)))

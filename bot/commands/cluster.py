@@ -3,9 +3,11 @@
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 
+from bot.cluster.backups.record import BackupRecord
 from bot.cluster.pve.web_interface import WebInterface
 from bot.cluster.work import NO_WORK, Work
 from bot.commands.cluster_access import ApiReader, BmcClient, LoadedMeasures, NodeReader, SlowReader, StepExecutor
+from bot.commands.reads.backup_neighbors import Neighbor
 from bot.commands.reads.followups import BACKGROUND
 from bot.commands.reads.gather import FactCollector
 from bot.core.guest_profile import GuestProfile
@@ -35,6 +37,8 @@ class Cluster:
         load_dismissals: Loads who dismissed which failed tasks and stopped guests.
         load_work: Loads the bot's own runs in it.
         load_profiles: Loads its guests by VMID, as the health watch has last seen them.
+        load_backup_record: Loads what the last poll has recorded of its backups.
+        neighbors: The other configured clusters, which may use the same Proxmox Backup Server.
         web_url: The address of its web interface, if one is configured.
     """
 
@@ -55,6 +59,8 @@ class Cluster:
     load_dismissals: Callable[[], Mapping[str, Text]] = field(default=dict, kw_only=True)
     load_work: Callable[[int | None], Work] = field(default=lambda _read_us: NO_WORK, kw_only=True)
     load_profiles: Callable[[], Mapping[int, GuestProfile]] = field(default=dict, kw_only=True)
+    load_backup_record: Callable[[], BackupRecord] = field(default=BackupRecord, kw_only=True)
+    neighbors: tuple[Neighbor, ...] = field(default=(), kw_only=True)
     web_url: str = field(default="", kw_only=True)
 
     @property
@@ -79,6 +85,8 @@ class Cluster:
             load_measures=self.load_measures,
             load_dismissals=self.load_dismissals,
             load_work=self.load_work,
+            load_backup_record=self.load_backup_record,
+            neighbors=self.neighbors,
         )
 
     def require_executor(self) -> StepExecutor:

@@ -195,6 +195,7 @@ EVIDENCE = {
     "GuestProcesses": SCRIPTS,
     "GuestSnapshots": SCRIPTS,
     "GuestVolumes": Source("pve-storage", "9.1.7", ("src/PVE/Storage/LvmThinPlugin.pm", "src/PVE/Storage/Plugin.pm")),
+    "ServerSpace": Source("pve-storage", "9.1.26", ("src/PVE/Storage/PBSPlugin.pm",)),
     "StorageSpace": Source("pve-storage", "9.1.7", ("src/PVE/Storage/LvmThinPlugin.pm", "src/PVE/Storage/Plugin.pm")),
     "VolumeSnapshots": Source("pve-storage", "9.1.7", ("src/PVE/Storage/ZFSPoolPlugin.pm",)),
     "ZfsSnapshots": Source("pve-storage", "9.1.7", ("src/PVE/Storage/ZFSPoolPlugin.pm",)),

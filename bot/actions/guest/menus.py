@@ -11,6 +11,7 @@ from bot.actions.guest.snapshots.facts import GuestWithSnapshots, check_snapshot
 from bot.actions.guest.snapshots.rollback import is_incomplete
 from bot.cluster.pve.guests.selector import GuestList
 from bot.cluster.pve.guests.snapshots import GuestSnapshots, Snapshot
+from bot.cluster.pve.storage.backup_server import ServerSpace
 from bot.cluster.pve.storage.snapshot_support import find_newer_blockers
 from bot.cluster.pve.storage.space import StorageSpace
 from bot.cluster.room import Verdict, Write
@@ -110,7 +111,13 @@ def _first_refusal(findings: Iterable[Finding]) -> Text | None:
 
 def _storage_reads(typed: TypedArguments, facts: backup.Facts) -> FollowupReads:
     tasks = backup.plan_backups(backup.Args(typed["guest"]), facts)
-    return {"space": {task.node: StorageSpace.ARGV for task in tasks if task.guests[0].is_reachable}}
+    reachable = [task for task in tasks if task.guests[0].is_reachable]
+    servers = {}
+    for task in reachable:
+        active = task.active_storages or {}
+        if ids := [id_ for id_, storage in task.usable_storages.items() if storage.type == "pbs" and id_ in active]:
+            servers[task.node] = ServerSpace.argv(ids)
+    return {"space": {task.node: StorageSpace.ARGV for task in reachable}, "servers": servers}
 
 
 def _list_storages(typed: TypedArguments, facts: backup.Facts) -> Menu:

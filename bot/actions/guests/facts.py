@@ -8,6 +8,7 @@ from typing import Self
 from bot.cluster.backups.facts import BackupFacts
 from bot.cluster.backups.guest_files import BackupOptions, ChangeTimes
 from bot.cluster.backups.listing import BackupListings
+from bot.cluster.backups.neighbors import BackupNeighbors
 from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
 from bot.cluster.ha.config import HaResources, HaRules
 from bot.cluster.ha.status import Ha, Lrms
@@ -32,6 +33,7 @@ from bot.cluster.pve.guests.snapshots import GuestSnapshots, UnfinishedSnapshots
 from bot.cluster.pve.guests.volumes import GuestVolumes
 from bot.cluster.pve.pools import ThinPools, ZfsPools
 from bot.cluster.pve.rrd_history import RrdHistory
+from bot.cluster.pve.storage.backup_server import ServerSpace, with_datastores
 from bot.cluster.pve.storage.replication import Replication
 from bot.cluster.pve.storage.space import StorageSpace
 from bot.cluster.pve.storage.storages import Storages
@@ -165,6 +167,7 @@ class Facts(ListingFacts):
     job_files: PerNode[VzdumpJobs] = field(default=NOT_QUERIED, kw_only=True)
     backup_options: PerNode[BackupOptions] = field(default=NOT_QUERIED, kw_only=True)
     listings: PerNode[BackupListings] = field(default=NOT_QUERIED, kw_only=True)
+    neighbors: BackupNeighbors = field(default_factory=BackupNeighbors, kw_only=True)
     addresses: PerNode[GuestAddresses] = field(default=NOT_QUERIED, kw_only=True)
     guest_volumes: PerNode[GuestVolumes] = field(default=NOT_QUERIED, kw_only=True)
     guest_snapshots: PerNode[GuestSnapshots] = field(default=NOT_QUERIED, kw_only=True)
@@ -177,6 +180,7 @@ class Facts(ListingFacts):
     file_systems: PerNode[GuestFileSystems] = field(default=NOT_QUERIED, kw_only=True)
     thin_pools: PerNode[ThinPools] = field(default=NOT_QUERIED, kw_only=True)
     storage_space: PerNode[StorageSpace] = field(default=NOT_QUERIED, kw_only=True)
+    servers: PerNode[ServerSpace] = field(default=NOT_QUERIED, kw_only=True)
     zfs_pools: PerNode[ZfsPools] = field(default=NOT_QUERIED, kw_only=True)
     load: LoadFacts = field(default_factory=LoadFacts, kw_only=True)
     space: SnapshotFacts = field(default_factory=SnapshotFacts, kw_only=True)
@@ -204,7 +208,8 @@ class Facts(ListingFacts):
 
     def pools_of(self, source: NodeName) -> Pools:
         storages = self.storages.by_node.get(source) or Storages()
-        return Pools.of_usage(storages, self.storage_space.by_node, self.health.active_storages)
+        measured = with_datastores(self.storage_space, self.servers)
+        return Pools.of_usage(storages, measured, self.health.active_storages)
 
     def backups_of(self, source: NodeName) -> BackupFacts:
         """Return the shared backup facts for the guests of `source`. A standalone host has storages of its own."""
@@ -223,6 +228,7 @@ class Facts(ListingFacts):
             index=select_nodes(self.index, [source]),
             options=select_nodes(self.backup_options, [source]),
             listings=self.listings,
+            neighbors=self.neighbors,
         )
 
     def has_list(self, source: NodeName) -> bool:

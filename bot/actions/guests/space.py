@@ -6,12 +6,13 @@ from dataclasses import replace
 from bot.actions.guests.care import Detail, describe_gap, explain_error
 from bot.actions.guests.facts import Facts, ListedGuest
 from bot.cluster.health.storage.container_disks import check_root_disks
-from bot.cluster.health.storage.status import FULL_PERCENT, find_shortages
+from bot.cluster.health.storage.status import FULL_PERCENT, find_crowded_servers, find_shortages
 from bot.cluster.pve.guests.addresses import AddressGap
 from bot.cluster.pve.guests.file_systems import GuestFileSystem, GuestFileSystems
 from bot.cluster.pve.guests.needs import GuestConfigs, GuestNeeds
 from bot.cluster.pve.pools import ThinPools
 from bot.cluster.pve.resources import LXC
+from bot.cluster.pve.storage.backup_server import ServerSpace
 from bot.cluster.pve.storage.space import StorageSpace
 from bot.core.action import Finding, FollowupReads, Json, Severity, Subject
 from bot.core.i18n import Text, join_texts, verbatim
@@ -29,7 +30,9 @@ def pool_reads(guest: ListedGuest, facts: Facts) -> FollowupReads:
     if node not in facts.members.by_node:
         return {}
     thin_pools = {node: ThinPools.ARGV} if _thin_storages_of(guest, facts) else {}
-    return {"thin_pools": thin_pools, "storage_space": {node: StorageSpace.ARGV}}
+    crowded = find_crowded_servers(facts.health, node)
+    servers = {node: ServerSpace.argv(crowded)} if crowded else {}
+    return {"thin_pools": thin_pools, "storage_space": {node: StorageSpace.ARGV}, "servers": servers}
 
 
 def file_system_reads(guest: ListedGuest, facts: Facts) -> FollowupReads:

@@ -40,6 +40,7 @@ from bot.services import requests_command, rollouts
 from bot.services.approval_service import ApprovalService, UserLookup
 from bot.services.audit.action import NAME as AUDIT
 from bot.services.audit.service import AuditService
+from bot.services.backup_records import with_backup_records
 from bot.services.clock import monotonic_us, now_us
 from bot.services.delegates.history import DelegateHistory
 from bot.services.execution import resumption
@@ -487,7 +488,7 @@ def with_local_handlers(workflow: CommandProcessor, requests: RequestsHandler, a
 
 
 def with_polled_guests(workflow: CommandProcessor, engine: Engine, clock: Clock) -> CommandProcessor:
-    """Give new plans what the health watch has last seen of their guests."""
+    """Give commands what the health watch has last seen of the guests and their backups."""
     snapshots = store.SqlSnapshotRepository(engine, clock)
 
     def load(name: str) -> dict[int, GuestProfile]:
@@ -497,7 +498,7 @@ def with_polled_guests(workflow: CommandProcessor, engine: Engine, clock: Clock)
         return guest_profiles.decode_profiles(snapshot.guest_profiles)
 
     clusters = {name: replace(each, load_profiles=partial(load, name)) for name, each in workflow.clusters.items()}
-    return replace(workflow, clusters=clusters)
+    return replace(workflow, clusters=with_backup_records(clusters, snapshots))
 
 
 def with_snoozes(workflow: CommandProcessor, engine: Engine, clock: Clock, config: Config | None) -> CommandProcessor:

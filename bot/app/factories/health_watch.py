@@ -8,6 +8,7 @@ from bot.approvals.repository import RequestRepository
 from bot.commands.cluster import Cluster
 from bot.commands.policy import Rule
 from bot.core.names import ClusterName, NodeName
+from bot.services.backup_records import with_backup_records
 from bot.services.measures.cluster_records import ClusterRecords
 from bot.services.monitoring.button_trials import ButtonFilter, ButtonTrials
 from bot.services.monitoring.health_monitor import HealthMonitor, IncidentNotifier, WatchSettings
@@ -30,7 +31,7 @@ def build_monitor(
     snoozes = store.SqlSnoozeRepository(snapshots.engine, snapshots.now_us)
     with_history = StoredRequestHistory(requests).attach(clusters)
     return HealthMonitor(
-        with_dismissals(with_history, snoozes),
+        with_dismissals(with_backup_records(with_history, snapshots), snoozes),
         watched,
         snapshots,
         requests,

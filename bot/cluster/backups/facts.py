@@ -1,12 +1,13 @@
 """The reads behind backup coverage and age. Only the listings start a Proxmox VE program, once per storage."""
 
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Any
 
 from bot.cluster.backups.guest_files import BackupOptions
 from bot.cluster.backups.listing import BackupListings, Listing
+from bot.cluster.backups.neighbors import BackupNeighbors, GuestKey, SharedNamespace
 from bot.cluster.pve.guests.index import GuestEntry, GuestIndex
 from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.cluster.pve.storage.storages import Storage, Storages
@@ -46,6 +47,7 @@ class BackupFacts(Membership):
     index: PerNode[GuestIndex] = NOT_QUERIED
     options: PerNode[BackupOptions] = NOT_QUERIED
     listings: PerNode[BackupListings] = NOT_QUERIED
+    neighbors: BackupNeighbors = field(default_factory=BackupNeighbors, kw_only=True)
 
     @cached_property
     def views(self) -> ClusterViews:
@@ -111,8 +113,46 @@ class BackupFacts(Membership):
             yield Location(id_), nodes
 
     @cached_property
+    def shared_namespaces(self) -> dict[str, SharedNamespace]:
+        """By storage ID, those that another configured cluster uses too."""
+        config = self.from_member(self.storages) or Storages()
+        sharing = {id_: self.neighbors.sharing(config.by_id[id_]) for id_ in sorted(self.storage_ids)}
+        return {id_: shared for id_, shared in sharing.items() if shared}
+
+    @cached_property
     def contents(self) -> dict[Location, Listing | Text]:
-        """The listing of each place, or the reason why there is none."""
+        """The listing of each place, or the reason why there is none. No other cluster's backups are among them."""
+        contents = dict(self._complete_contents)
+        for id_, shared in self.shared_namespaces.items():
+            listing = contents[Location(id_)]
+            if isinstance(listing, Listing):
+                own = {key for key in self._guest_keys if not shared.is_ambiguous(key)}
+                contents[Location(id_)] = replace(
+                    listing,
+                    by_guest={key: newest for key, newest in listing.by_guest.items() if key in own},
+                    protected_s={key: times_s for key, times_s in listing.protected_s.items() if key in own},
+                )
+        return contents
+
+    @cached_property
+    def ambiguous_s(self) -> dict[int, dict[str, int]]:
+        """By VMID and storage ID, when the newest backup started that may be of another cluster's guest instead."""
+        by_guest: dict[int, dict[str, int]] = {}
+        for id_, shared in self.shared_namespaces.items():
+            listing = self._complete_contents[Location(id_)]
+            if not isinstance(listing, Listing):
+                continue
+            for key in filter(shared.is_ambiguous, self._guest_keys & listing.by_guest.keys()):
+                newest = listing.by_guest[key]
+                by_guest.setdefault(key[0], {})[id_] = max(newest.good_s, newest.corrupt_s)
+        return by_guest
+
+    @cached_property
+    def _guest_keys(self) -> set[GuestKey]:
+        return {(guest.id, guest.kind) for guest in self.guests.values()}
+
+    @cached_property
+    def _complete_contents(self) -> dict[Location, Listing | Text]:
         return {
             location: lister if isinstance(lister, Text) else self._listing(lister, location.storage)
             for location, lister in self.listers.items()

@@ -3,7 +3,8 @@
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 
-from bot.cluster.backups.latest import UNLISTED, Backup
+from bot.cluster.backups.latest import AMBIGUOUS, UNLISTED, Backup
+from bot.cluster.backups.neighbors import SEPARATE
 from bot.cluster.backups.status import BackupState, BackupStatusFacts, Failure, GuestBackups, StorageVerdict
 from bot.cluster.pve.remedies import Remedy, storage_remedy
 from bot.cluster.pve.tasks.names import short_name, suggest_log
@@ -47,17 +48,31 @@ def _check_backups(facts: BackupStatusFacts, statuses: Sequence[GuestBackups]) -
         causes = [(TIED if job.is_enabled else DISABLED).format(job=job.id, node=job.node) for job in idle]
         text, fix = UNCOVERED.format(guests=name_guests(uncovered)), join_texts((*causes[:2], ADD_JOB), ". ")
         yield Finding(Severity.WARNING, text, fix, subject=_subject(uncovered))
-    if empty := [status for status in statuses if status.state is BackupState.EMPTY]:
+    if empty := [status for status in statuses if status.lacks_data]:
         yield Finding(
             Severity.WARNING, EMPTY.format(guests=name_guests(empty)), _INCLUDE_DISKS, subject=_subject(empty)
         )
+
+
+def check_namespaces(facts: BackupStatusFacts, statuses: Sequence[GuestBackups]) -> Iterator[Finding]:
+    """Report each namespace that another cluster uses too. That does no harm until both use a VMID."""
+    checked = [status for status in statuses if status.state is not BackupState.EXEMPT]
+    for storage, shared in facts.shared_namespaces.items():
+        if not shared.is_certain:  # `check_unknown` reports the guests concerned
+            continue
+        if ambiguous := [status for status in checked if storage in facts.ambiguous_s.get(status.guest.id, ())]:
+            text = SHARED_VMIDS.format(storage=storage, guests=name_guests(ambiguous), n=len(ambiguous))
+            yield Finding(Severity.WARNING, text, SEPARATE, subject=_subject(ambiguous, storage))
+        else:
+            text = SHARED_NAMESPACE.format(storage=storage)
+            yield Finding(Severity.NOTE, text, SEPARATE, subject=Subject(storage=storage))
 
 
 def check_unknown(statuses: Sequence[GuestBackups], facts: BackupStatusFacts | None) -> Iterator[Finding]:
     """Yield the first few reasons why a state is unknown. A restricted sudoers list is a choice, so only a note."""
     groups: dict[str, tuple[Text, list[GuestBackups]]] = {}
     for status in statuses:
-        if status.why:
+        if status.why and status.why.code != AMBIGUOUS.code:  # `check_namespaces` reports that
             groups.setdefault(status.why.render("en"), (status.why, []))[1].append(status)
     for why, group in [*groups.values()][:3]:
         is_refused = getattr(why.values.get("why"), "code", "") == _SUDO_REFUSED
@@ -190,6 +205,14 @@ EMPTY = Text("The backups of {guests} hold no data, because every disk has backu
 _INCLUDE_DISKS = Text(
     "Select “Backup” for the disks under Hardware. Guests that need no backup belong in backup_exempt in the "
     "bot's configuration"
+)
+SHARED_VMIDS = Text(
+    "The backups of {guests} on {storage} are not checked: another cluster uses the same namespace and {n:VMID|VMIDs}",
+    code="backup.shared-vmids",
+)
+SHARED_NAMESPACE = Text(
+    "Another cluster uses the same namespace as {storage}. Guests with the same VMID would share their backups",
+    code="backup.shared-namespace",
 )
 DISABLED = Text("Job {job} is disabled")
 TIED = Text("Job {job} only backs up guests on {node}")

@@ -26,7 +26,7 @@ class LatestBackup:
 
     Attributes:
         backup: The newest one that is complete and has not failed verification.
-        unknown: Why a storage could not be searched. It may hold a newer backup, or the only one.
+        unknown: Why a storage could not be searched, or its backups attributed. It may hold a newer backup, or the only one.
         excluded_disks: The disks that backups leave out under the guest's current configuration.
         corrupt: A newer backup that failed verification.
     """
@@ -58,12 +58,18 @@ def latest_backup(
         ((location, newest.corrupt_s) for location, newest in candidates), good.at_s + 1 if good else created_s
     )
     # Another node's local storage has a backup only from before a migration, so its absence casts no doubt.
-    missing = (
+    doubts = [
         UNLISTED.format(storage=str(location), why=why)
         for location, why in facts.unlisted.items()
         if location.node in {"", guest.node} and location.node != lost and location.storage not in without
-    )
-    return LatestBackup(good, next(missing, None), options.excluded_disks.get(vmid, ()) if options else (), corrupt)
+    ]
+    doubts += (explain_ambiguity(facts, id_) for id_ in facts.ambiguous_s.get(vmid, ()) if id_ not in without)
+    excluded_disks = options.excluded_disks.get(vmid, ()) if options else ()
+    return LatestBackup(good, next(iter(doubts), None), excluded_disks, corrupt)
+
+
+def explain_ambiguity(facts: BackupFacts, storage: str) -> Text:
+    return (AMBIGUOUS if facts.shared_namespaces[storage].is_certain else MAY_BE_AMBIGUOUS).format(storage=storage)
 
 
 def latest_backup_on(facts: BackupFacts, vmid: int, storage: str) -> LatestBackup:
@@ -101,4 +107,13 @@ def listing_age_note(facts: BackupFacts) -> Text | None:
 
 NO_GUESTS = Text("the guest's configuration could not be read")
 UNLISTED = Text("Cannot list the backups on {storage}: {why}", code="backup.not-listed")
+AMBIGUOUS = Text(
+    "The backups on {storage} may be another cluster's, which uses the same namespace and VMID",
+    code="backup.ambiguous",
+)
+MAY_BE_AMBIGUOUS = Text(
+    "The backups on {storage} may be another cluster's, which uses the same server and VMID. Update the reader of "
+    "every cluster, so that the bot can compare their namespaces",
+    code="backup.namespace-masked",
+)
 CACHED = Text("Backups were listed {n} min ago", code="backup.cached-listing")

@@ -1,7 +1,7 @@
 """Judge each guest's backups against the jobs that cover it and the backup tasks that failed."""
 
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from enum import StrEnum
 from functools import cached_property
 from itertools import chain
@@ -10,8 +10,9 @@ from typing import Any, ClassVar
 from bot.cluster.backups import facts as base
 from bot.cluster.backups.facts import FIELD, INACTIVE, NOT_LISTED, BackupFacts, Location
 from bot.cluster.backups.guest_files import ChangeTimes
-from bot.cluster.backups.latest import UNLISTED, LatestBackup, latest_backup, latest_backup_on
+from bot.cluster.backups.latest import UNLISTED, LatestBackup, explain_ambiguity, latest_backup, latest_backup_on
 from bot.cluster.backups.listing import Listing
+from bot.cluster.backups.record import BackupRecord, job_key
 from bot.cluster.parsing.masks import TASK_LIST
 from bot.cluster.parsing.results import select_nodes
 from bot.cluster.pve.guests.index import GuestEntry
@@ -95,6 +96,7 @@ class GuestBackups:
         why: The reason for `UNKNOWN`.
         is_listed: Whether the storages of all its jobs were listed.
         verdicts: Worst first. The first gives `state`.
+        lacks_data: Whether its jobs leave out every disk, even if a worse verdict gives it its state.
     """
 
     guest: GuestEntry
@@ -106,6 +108,7 @@ class GuestBackups:
     why: Text | None = None
     is_listed: bool = True
     verdicts: tuple[StorageVerdict, ...] = ()
+    lacks_data: bool = False
 
     @property
     def is_overdue(self) -> bool:
@@ -129,6 +132,7 @@ class BackupStatusFacts(BackupFacts):
     pools: PerNode[PoolMembers] = NOT_QUERIED
     logs: PerNode[TaskLogs] = NOT_QUERIED
     change_times: PerNode[ChangeTimes] = NOT_QUERIED
+    record: BackupRecord = field(default_factory=BackupRecord, kw_only=True)
 
     @cached_property
     def statuses(self) -> tuple[GuestBackups, ...]:
@@ -215,10 +219,16 @@ class BackupStatusFacts(BackupFacts):
             for task in history.tasks
         )
 
-    def changed_s(self, vmid: int, *files: str) -> int:
-        """Return when the guest's configuration or one of `files` last changed; now if that is unknown."""
+    def changed_s(self, vmid: int) -> int:
+        """Return when the guest's configuration last changed; now if that is unknown."""
+        return (self.change_times.any or ChangeTimes()).guests_s.get(vmid, self.now_s)
+
+    def covered_s(self, job: VzdumpJob, vmid: int) -> int:
+        """Return since when the job has covered the guest. Unless a poll has seen that, any edit may have begun it."""
         times = self.change_times.any or ChangeTimes()
-        return max([times.guests_s.get(vmid, self.now_s), *(times.files_s.get(file, 0) for file in files)])
+        files = (job.file, USERS_FILE) if job.pool else (job.file,)
+        edited_s = max(times.files_s.get(file, 0) for file in files)
+        return min(edited_s, self.record.covered_s.get(job_key(job), {}).get(vmid, edited_s))
 
 
 def followup_facts(facts: BackupStatusFacts) -> FollowupReads:
@@ -275,10 +285,10 @@ def _judge(facts: BackupStatusFacts, guest: GuestEntry) -> GuestBackups:
     )
     worst, is_listed = verdicts[0], not any(verdict.why for verdict in ages)
     options = facts.options.any
-    if options and guest.id in options.without_data and worst.state in {BackupState.OK, BackupState.PENDING}:
-        return GuestBackups(guest, BackupState.EMPTY, latest, jobs, idle, None, None, is_listed, tuple(verdicts))
-    why = worst.why if worst.state is BackupState.UNKNOWN else None
-    return GuestBackups(guest, worst.state, latest, jobs, idle, worst.failure, why, is_listed, tuple(verdicts))
+    lacks_data = options is not None and guest.id in options.without_data
+    state = BackupState.EMPTY if lacks_data and worst.state in {BackupState.OK, BackupState.PENDING} else worst.state
+    why = worst.why if state is BackupState.UNKNOWN else None
+    return GuestBackups(guest, state, latest, jobs, idle, worst.failure, why, is_listed, tuple(verdicts), lacks_data)
 
 
 def _is_exempt(facts: BackupFacts, guest: GuestEntry, pool: str) -> bool:
@@ -309,7 +319,7 @@ def _judge_age(facts: BackupStatusFacts, guest: GuestEntry, job: VzdumpJob, *, i
     listed_s = min((target.listed_s for target in targets if isinstance(target, Listing)), default=facts.now_s)
     if on_storage.backup and (facts.now_s if why else listed_s) <= _due_s(job, on_storage.backup.at_s):
         return StorageVerdict(BackupState.OK, job.storage, on_storage, job, why=why)
-    if why := why or _left_behind(facts, guest, job):
+    if why := why or _left_behind(facts, guest, job) or _find_ambiguity(facts, guest, job, listed_s):
         return StorageVerdict(BackupState.UNKNOWN, job.storage, on_storage, job, why=why)
     late_s = listed_s - _due_s(job, _awaited_since_s(facts, guest, job, on_storage, is_protected=is_protected))
     is_overdue = late_s > (DAY_S if guest.node in facts.busy_nodes else 0)
@@ -321,13 +331,16 @@ def _awaited_since_s(
     facts: BackupStatusFacts, guest: GuestEntry, job: VzdumpJob, on_storage: LatestBackup, *, is_protected: bool
 ) -> int:
     """Return since when a job has owed the guest a backup. Edits are no excuse while all its backups are old."""
-    files = (job.file, USERS_FILE) if job.pool else (job.file,)
+    covered_s = facts.covered_s(job, guest.id)
     times = facts.change_times.any
+    if ambiguous_s := facts.ambiguous_s.get(guest.id, {}).get(job.storage):
+        return max(ambiguous_s, covered_s)
     if not (is_protected and times):
         last = on_storage.backup if is_protected else on_storage.backup or latest_backup(facts, guest.id).backup
-        return last.at_s if last else facts.changed_s(guest.id, *files)
+        return last.at_s if last else max(facts.changed_s(guest.id), covered_s)
     created_s = facts.options.any.created_s.get(guest.id, 0) if facts.options.any else 0
-    since_s = max(on_storage.backup.at_s if on_storage.backup else created_s, times.files_s.get(job.file, 0))
+    job_edited_s = min(covered_s, times.files_s.get(job.file, 0))
+    since_s = max(on_storage.backup.at_s if on_storage.backup else created_s, job_edited_s)
     # Snapshots and other jobs keep changing the guest's file, and any permission changes user.cfg. That must not
     # excuse a job that backs up nothing.
     if facts.now_s > _due_s(job, facts.last_written_s.get(job.storage, 0)):
@@ -335,7 +348,7 @@ def _awaited_since_s(
         may_have_arrived = job.node and (on_storage.backup is None or takes_turns) and facts.is_edited(guest)
         return max(since_s, facts.changed_s(guest.id)) if may_have_arrived else since_s
     may_be_new = job.node or _storage(facts, job).nodes or not (on_storage.backup or job.pool or job.vmids)
-    return max(since_s, facts.changed_s(guest.id) if may_be_new else 0, *(times.files_s.get(file, 0) for file in files))
+    return max(since_s, facts.changed_s(guest.id) if may_be_new else 0, covered_s)
 
 
 def _left_behind(facts: BackupStatusFacts, guest: GuestEntry, job: VzdumpJob) -> Text | None:
@@ -343,6 +356,14 @@ def _left_behind(facts: BackupStatusFacts, guest: GuestEntry, job: VzdumpJob) ->
     unlisted = [(location, why) for location, why in facts.unlisted.items() if location.storage == job.storage]
     if unlisted and facts.now_s <= _due_s(job, facts.changed_s(guest.id)) and facts.is_edited(guest):
         return UNLISTED.format(storage=str(unlisted[0][0]), why=unlisted[0][1])
+    return None
+
+
+def _find_ambiguity(facts: BackupFacts, guest: GuestEntry, job: VzdumpJob, listed_s: int) -> Text | None:
+    """Return why the job's backup may be another cluster's. One that is too old is overdue, whoever made it."""
+    for storage, at_s in facts.ambiguous_s.get(guest.id, {}).items():
+        if job.storage in {"", storage} and listed_s <= _due_s(job, at_s):
+            return explain_ambiguity(facts, storage)
     return None
 
 

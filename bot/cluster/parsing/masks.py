@@ -15,8 +15,8 @@ VZDUMP_NOTES = rf"[ \t]--?(?:comment|mailto|notes-template)(?:=|[ \t]++)\K{_SHEL
 
 # The keys whose values the bot uses; recordings keep the same. Third-party plugins keep credentials under other keys.
 STORAGE_KEYS = (
-    "base bwlimit content data-pool disable export monhost nodes path pool portal portals server server2 shared "
-    "snapshot-as-volume-chain sparse target thinpool username vgname"
+    "base bwlimit content data-pool datastore disable export monhost namespace nodes path pool port portal portals "
+    "server server2 shared snapshot-as-volume-chain sparse target thinpool username vgname"
 )
 BACKUP_KEYS = "all enabled exclude node pool schedule storage vmid"
 

@@ -116,6 +116,7 @@ LABELS: Mapping[str, Text] = {
     "folder": Text("the node's files in /etc/pve"),
     "backup_duration_s": Text("the backup's estimated duration in seconds"),
     "backup_storage": Text("the backup's storage"),
+    "skipped_hooks": Text("the hook scripts that the backup skips"),
     "backup_writes": Text("the room that the backup needs"),
     "guest": Text("the guest's node and type"),
     "guest_list": Text("the guests to change"),

@@ -53,6 +53,8 @@ class CollectorFactory:
             load_dismissals=cluster.load_dismissals,
             load_work=cluster.load_work,
             is_for_change=is_for_change,
+            load_backup_record=cluster.load_backup_record,
+            neighbors=cluster.neighbors,
         )
 
     def _load_outage(self, cluster: Cluster, command: Command) -> dict[str, Json]:

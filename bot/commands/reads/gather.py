@@ -14,6 +14,8 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
+from bot.cluster.backups.neighbors import BackupNeighbors
+from bot.cluster.backups.record import BackupRecord
 from bot.cluster.conf.files import LocalConf
 from bot.cluster.conf.model import CorosyncConf
 from bot.cluster.fitness import Fitness
@@ -29,6 +31,7 @@ from bot.cluster.quorum.quorumtool import Quorum
 from bot.cluster.work import NO_WORK, Work
 from bot.commands.cluster_access import ApiReader, BmcClient, LoadedMeasures, NodeReader, SlowReader
 from bot.commands.reads import measure_record
+from bot.commands.reads.backup_neighbors import Neighbor, with_neighbors
 from bot.commands.reads.fact_fields import (
     build_facts,
     fact_of,
@@ -101,6 +104,8 @@ class FactCollector:
         measures: The open measures as of the latest read of the quorum.
         shows_hook_output: Whether `TaskLogs` may quote hook scripts. Only a private reply to a reader of `logs` may.
         quoted_hooks: The UPIDs of the tasks for which that has made a difference.
+        load_backup_record: Loads the value of a `BackupRecord` field.
+        neighbors: The other configured clusters, for a `BackupNeighbors` field.
     """
 
     nodes: NodeReader
@@ -135,6 +140,8 @@ class FactCollector:
     visible_guests: VisibleGuests = field(default_factory=VisibleGuests, kw_only=True)
     shows_hook_output: bool = field(default=False, kw_only=True)
     quoted_hooks: set[str] = field(default_factory=set, kw_only=True)
+    load_backup_record: Callable[[], BackupRecord] = field(default=BackupRecord, kw_only=True)
+    neighbors: Sequence[Neighbor] = field(default=(), kw_only=True)
 
     def gather(self, facts: type[Any], followup_reads: FollowupSelector = lambda _facts: {}) -> Any:
         """Read `PerNode` fields from all nodes, other fields from one node, then the follow-ups from `followup_reads`.
@@ -201,6 +208,7 @@ class FactCollector:
             awaits_bmcs=self.awaits_bmcs or self.cache is None,
         )
         facts = self._with_reread_followups(facts, reader.read(facts, followup_reads))
+        facts = with_neighbors(facts, self.neighbors, may_wait=self.cache_policy.wait_s > 0)
         if self.shows_hook_output:
             facts = with_hook_output(facts, self.quoted_hooks)
         return with_dismissals(facts, self.load_dismissals)
@@ -284,6 +292,8 @@ class FactCollector:
         for kind in kinds:
             if kind is OpenOutage:  # it costs a query, so it is loaded only if a field asks for it
                 values[kind] = OpenOutage(self.outage())
+            elif kind is BackupRecord:
+                values[kind] = self.load_backup_record()
             elif kind not in values:
                 values[kind] = first_round.read_from_any(kind, results.values())
         for kind in first_round_fields(facts).values():
@@ -319,6 +329,7 @@ class FactCollector:
             OpenMeasures: self.measures,
             Fitness: self.fitness,
             Work: NO_WORK,  # until the reads have ended
+            BackupNeighbors: BackupNeighbors(),  # until the follow-ups have
         }
 
     def _assess_fitness(self, evidence: FaultEvidence) -> Fitness:

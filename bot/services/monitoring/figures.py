@@ -11,7 +11,13 @@ from bot.cluster.pve.node_usage import NodeUsage, parse_node_usage
 from bot.cluster.pve.usage import ClusterUsage
 from bot.core.names import NodeName
 
-_BACKUP_FAULTS = (BackupState.FAILED, BackupState.OVERDUE, BackupState.UNCOVERED, BackupState.UNKNOWN)
+_BACKUP_FAULTS = (
+    BackupState.FAILED,
+    BackupState.OVERDUE,
+    BackupState.UNCOVERED,
+    BackupState.EMPTY,
+    BackupState.UNKNOWN,
+)
 
 
 @dataclass(frozen=True)

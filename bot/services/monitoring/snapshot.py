@@ -52,6 +52,7 @@ from bot.core.names import NodeName
 from bot.core.times.clock_times import date_finding, with_clock_times
 from bot.core.units import SECOND_US
 from bot.services.monitoring import open_runs
+from bot.services.monitoring.backup_record import encode_record
 from bot.services.monitoring.figures import Figures, build_figures
 from bot.services.monitoring.guest_faults import Fault, Faults, faults_of
 from bot.services.monitoring.guest_profiles import encode_profiles
@@ -171,6 +172,7 @@ class HealthSnapshot:
         quiet_faults: The faults that raise no alert, for `overview`.
         slow_faults: The faults of the checks that `status` does not run, for `status`.
         guest_profiles: The result of `encode_profiles`, for the cards of new requests.
+        backup_record: The result of `encode_record`, for the next poll and for commands.
         observed: The state that resolutions describe. Not stored.
         affected_guests: By key, the guests of all its findings. Not stored.
         planned: The issues that a planned power-off explains. They neither alert nor count as gone. Not stored.
@@ -193,6 +195,7 @@ class HealthSnapshot:
     quiet_faults: tuple[StoredFinding, ...] = field(default=(), kw_only=True, compare=False)
     slow_faults: tuple[StoredFinding, ...] = field(default=(), kw_only=True, compare=False)
     guest_profiles: str = field(default="", kw_only=True, compare=False)
+    backup_record: str = field(default="", kw_only=True, compare=False)
     observed: Observed | None = field(default=None, kw_only=True, compare=False)
     affected_guests: Mapping[str, set[int]] = field(default_factory=dict, kw_only=True, compare=False)
     planned: tuple[HealthIssue, ...] = field(default=(), kw_only=True, compare=False)
@@ -309,6 +312,7 @@ def decode_snapshot(text: str) -> HealthSnapshot:
         quiet_faults=tuple(map(StoredFinding.decode, document.get("quiet_faults", ()))),
         slow_faults=tuple(map(StoredFinding.decode, document.get("slow_faults", ()))),
         guest_profiles=document.get("guest_profiles", ""),
+        backup_record=document.get("backup_record", ""),
     )
 
 
@@ -375,6 +379,7 @@ def build_snapshot(facts: Facts, at_us: int, runs: Sequence[Request] = ()) -> He
         unchecked_guests=tuple(backups.unchecked_guests(facts)),
         figures=build_figures(facts),
         guest_profiles=encode_profiles(facts),
+        backup_record=encode_record(facts.backups),
         quiet_faults=_store(_without_alerts((*quick_faults, *slow_faults), cluster), at_us),
         slow_faults=_store(health_verdict.select_new(quick_faults, slow_faults), at_us),
         observed=_observe(facts),

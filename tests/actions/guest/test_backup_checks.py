@@ -13,6 +13,7 @@ from bot.cluster.backups.guest_files import BackupOptions
 from bot.cluster.host.mounts import Mounts
 from bot.cluster.pve.guests.exits import GuestExits
 from bot.cluster.pve.guests.snapshots import GuestSnapshots
+from bot.cluster.pve.storage import backup_server
 from bot.cluster.pve.storage.space import StorageSpace
 from bot.cluster.pve.tasks.activity import RunningBackups
 from bot.cluster.pve.tasks.running import BackupJobs
@@ -119,7 +120,43 @@ def test_safeguards_survive_another_storage_and_another_job(site, words):
     assert options_of(plan).items() >= kept.items()
     assert "/root/hook" in text_of(plan, "no-hook")
     assert not text_of(plan, "differs-from-job")
-    assert_objections(plan)
+    assert_objections(plan, "no-hook")
+
+
+HOOK = "script /root/quiesce"
+
+
+@pytest.mark.parametrize(
+    ("jobs", "default", "skipped"),
+    [
+        (job("all 1", ON_NFS, HOOK), "", "/root/quiesce"),
+        (job("all 1", ON_NFS), "/root/default", "/root/default"),
+        (job("all 1", ON_NFS, HOOK), "/root/default", "/root/quiesce"),
+        ("", "/root/default", "/root/default"),
+        (job("all 1", "storage local", HOOK), "", "/root/quiesce"),
+        (job("all 1", ON_NFS) + job("all 1", "storage local", HOOK, name="usb"), "", ""),
+        (job("vmid 100", ON_NFS) + job("vmid 101", ON_NFS, HOOK, name="db"), "", ""),
+        (job("all 1", ON_NFS) + job("all 1", ON_NFS, HOOK, "enabled 0", name="old"), "", ""),
+    ],
+    ids=["job", "default", "both", "no job", "--storage", "other storage", "other guest", "disabled job"],
+)
+def test_skipped_hook_script_needs_approval(site, jobs, default, skipped):
+    site.write("jobs.cfg", jobs)
+    site.answers[VZDUMP_CONF] = (0, f"script: {default}\n" if default else "")
+    plan = site.plan(f"guest backup 100 --{ON_NFS}")
+    assert_objections(plan, *["no-hook"] * bool(skipped))
+    assert skipped in text_of(plan, "no-hook")
+
+
+def test_result_repeats_the_skipped_hook_script_of_the_plan(site):
+    site.write("jobs.cfg", job("vmid 100", ON_NFS, HOOK) + job("vmid 101", ON_NFS, name="db"))
+    id_ = site.start("guest backup 100,101")
+    site.write("jobs.cfg", job("all 1", ON_NFS))
+    site.run_to_end(id_)
+    request = site.get(id_)
+    assert request.state is State.SUCCEEDED
+    shown = blocks_text(render_card(request, site.clock(), "en").blocks)
+    assert "/root/quiesce did not run for this backup, so the copy of VM 100 web may be inconsistent" in shown
 
 
 def test_settings_that_give_way_are_named(site):
@@ -336,6 +373,88 @@ def test_only_the_first_backup_to_a_server_needs_the_whole_disk(site, configs, m
     site.write("jobs.cfg", "")
     site.answers[scripts.ARCHIVES_NAME] = (0, f"offset 0\n{listing}")
     assert_room(site, "guest backup 100 --storage pbs", verdict)
+
+
+@pytest.mark.parametrize(
+    ("total_gib", "used_gib", "answer", "verdict", "may_be_s3"),
+    [
+        (4000, 3800, (0, f"pbs {3800 * GIB} 0 filesystem\n"), "none", False),
+        (4000, 3800, (0, f"pbs {3800 * GIB} {200 * GIB} filesystem\n"), "tight", False),
+        (4000, 1000, (0, f"pbs {1000 * GIB} {2800 * GIB} filesystem\n"), "fits", False),
+        (64, 63, (0, f"pbs {63 * GIB} {GIB} s3\n"), "fits", False),
+        (64, 10, (0, f"pbs {10 * GIB} {54 * GIB} -\n"), "none", True),
+        (64, 10, (2, "timeout"), "none", True),
+    ],
+    ids=["full ext4", "ZFS", "room", "S3", "backend not reported", "no answer"],
+)
+def test_server_tells_its_room(site, configs, monkeypatch, total_gib, used_gib, answer, verdict, may_be_s3):
+    add_storage(site, "pbs: pbs\n\tserver backup\n\tdatastore main")
+    edit_usage(monkeypatch, "pbs", total_gib, used_gib)
+    configs[100] = [f"scsi0: {NFS}:100/vm-100-disk-0.raw,size=100G"]
+    site.write("jobs.cfg", "")
+    site.answers[backup_server.NAME] = answer
+    line = "guest backup 100 --storage pbs"
+    assert_room(site, line, verdict)
+    if verdict == "none":
+        assert ("S3" in site.ask(line).report.findings[0].fix.render("en")) is may_be_s3
+    else:
+        id_ = site.start(line)  # the node's guard agrees
+        site.run_to_end(id_)
+        assert site.get(id_).state is State.SUCCEEDED
+
+
+@pytest.mark.parametrize(
+    ("answer", "codes"),
+    [
+        ((0, f"pbs {3800 * GIB} 0 filesystem\n"), ["storage.full"]),
+        ((0, f"pbs {3800 * GIB} {200 * GIB} filesystem\n"), ["storage.nearly-full"]),
+        ((0, f"pbs {3800 * GIB} {200 * GIB} s3\n"), []),
+        ((2, "timeout"), ["storage.nearly-full"]),
+    ],
+    ids=["full ext4", "ZFS", "S3", "no answer"],
+)
+def test_reports_and_buttons_take_the_room_from_the_server(site, monkeypatch, answer, codes):
+    site.write("storage.cfg", "pbs: pbs\n\tserver backup\n\tdatastore main\n\ndir: local\n\tcontent iso\n")
+    site.write("jobs.cfg", job("all 1", "storage pbs"))
+    edit_usage(monkeypatch, "pbs", 4000, 3800)
+    site.answers[backup_server.NAME] = answer
+    for line in ("storage pbs", "status", "diagnose"):
+        findings = site.ask(line).report.findings
+        assert [finding.code for finding in findings if finding.code.startswith("storage.")] == codes
+    assert bool(backup_offers(site)) is (codes != ["storage.full"])
+
+
+@pytest.mark.parametrize(
+    ("vmid", "target", "is_reset"),
+    [
+        (100, "datastore second", True),
+        (100, "datastore main\n\tnamespace manual", True),
+        (100, "datastore main", False),
+        (102, "datastore second", False),
+        (103, "datastore second", False),
+    ],
+)
+def test_backup_to_another_datastore_resets_the_bitmap_of_a_running_vm(site, vmid, target, is_reset):
+    add_storage(site, f"pbs: pbs\n\tserver backup\n\tdatastore main\n\npbs: other\n\tserver backup\n\t{target}")
+    site.write("jobs.cfg", job("all 1", "storage pbs"))
+    assert bool(text_of(site.plan(f"guest backup {vmid} --storage other"), "resets-bitmap")) is is_reset
+    assert not text_of(site.plan(f"guest backup {vmid}"), "resets-bitmap")
+
+
+def test_protected_backup_on_a_server_is_removed_there(site):
+    add_storage(site, "pbs: pbs\n\tserver backup\n\tdatastore main\n\tcontent backup\n\tmax-protected-backups 1")
+    site.write("jobs.cfg", job("all 1", "storage pbs"))
+    id_ = site.start("guest backup 100")
+    site.run_to_end(id_)
+    findings = (
+        *site.get(id_).plan.findings,
+        *site.ask("backups 100").report.findings,
+        *site.ask("guest backup 100").report.findings,
+    )
+    advice = {finding.code: finding.fix.render("en") for finding in findings if finding.fix}
+    for code in ("guest.backup-protected", "backup.protected", "guest.backup-displaces"):
+        assert "Proxmox Backup Server's own interface" in advice[code]
+        assert "Proxmox VE" not in advice[code]
 
 
 def test_running_backups_reserve_their_space(site):

@@ -75,6 +75,34 @@ def test_saved_ram_counts():
     assert day.blockers("guest snapshot web --ram") == [NO_ROOM]
 
 
+def restrict_content(monkeypatch, **contents):
+    parse = Storages.parse
+
+    def parse_restricted(output):
+        storages = dict(parse(output).by_id)
+        for id_, content in contents.items():
+            storages[id_] = replace(storages[id_], options={**storages[id_].options, "content": content})
+        return Storages(storages)
+
+    monkeypatch.setattr(Storages, "parse", parse_restricted)
+
+
+@pytest.mark.parametrize(
+    ("content", "goes_to_local"), [("vm-vol,ct-vol", True), ("vm-vol,vm-state", False), ("images,vm-vol", False)]
+)
+def test_ram_is_saved_on_local_if_the_disks_storage_takes_no_state(monkeypatch, content, goes_to_local):
+    restrict_content(monkeypatch, **{"local-lvm": content})
+    edit_answers(monkeypatch, StorageSpace.ARGV, "end\n", f"pool local /dev/root {96 * GIB} {3 * GIB}\nend\n")
+    day = cluster()
+    assert day.ask("guest snapshot web --ram").blocked is goes_to_local
+    assert day.plan("guest snapshot web")
+
+
+def test_ram_needs_a_storage_that_takes_it(monkeypatch):
+    restrict_content(monkeypatch, **{"local-lvm": "vm-vol", "local": "iso,vm-vol"})
+    assert cluster().blockers("guest snapshot web --ram") == ["guest.snapshot-no-state-storage"]
+
+
 def test_list_adds_up_its_space(monkeypatch):
     edit_answers(monkeypatch, GuestSnapshots.argv(105), "tank:", "local-lvm:")
     day = cluster()

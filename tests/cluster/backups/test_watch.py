@@ -5,6 +5,7 @@ from dataclasses import replace
 
 import pytest
 
+from bot.cluster.backups.guest_files import BackupOptions
 from bot.cluster.backups.status import BackupTasks
 from bot.cluster.pve.vzdump_jobs import VzdumpJobs
 from bot.commands.cluster import Cluster
@@ -12,11 +13,13 @@ from bot.commands.syntax.parser import parse
 from bot.connectors.ssh.cache import ReadCache
 from bot.core.supplied_facts import BackupExemptions
 from tests.cluster.backups.watch_helpers import REFUSED, issues, poll
-from tests.support.backup_site import DAY, HOUR, Site, job
+from tests.support.backup_site import DAY, HOUR, Site, job, task
 from tests.support.in_process import ACTIONS, run
 from tests.support.processors import make_processor
 
 OLD = {"pbs": [(100, "qemu", 3 * DAY)]}
+NO_DISKS = {100: ("pve01", "qemu-server", ["name: web", "scsi0: a:x,backup=0"])}
+LOCKED_BY_BACKUP = {"tasks": [task("pbs", 5 * HOUR, finished=[100])], "edited": {100: 5 * HOUR - 30}}
 
 
 class Background:
@@ -45,6 +48,12 @@ class Background:
         ({"jobs": job(enabled=0)}, ["backup-coverage pve01"]),
         ({"jobs": job(vmid=101), "edited": {100: HOUR}}, []),
         ({"backups": {"pbs": "timeout"}}, []),
+        ({"guests": NO_DISKS}, ["backup-data pve01"]),
+        ({"guests": NO_DISKS, "edited": {100: HOUR}}, []),
+        ({"guests": NO_DISKS, **LOCKED_BY_BACKUP}, ["backup-data pve01"]),
+        ({"guests": NO_DISKS, "backups": {"pbs": "timeout"}}, ["backup-data pve01"]),
+        ({"guests": NO_DISKS, "jobs": job(vmid=101)}, ["backup-coverage pve01"]),
+        ({"guests": {100: ("pve01", "qemu-server", ["scsi0: a:x,backup=0", "scsi1: a:y"])}}, []),
         ({"guests": {100: ("pve04", "qemu-server", ["name: web"])}, "backups": OLD}, []),
     ],
 )
@@ -74,6 +83,26 @@ def test_cluster_without_a_job_alerts_unless_its_guests_are_exempt():
 )
 def test_only_evidence_resolves_an_issue(changes, persists):
     assert poll(Site(**changes)).may_still_have("backups pve01") == persists
+
+
+@pytest.mark.parametrize(
+    ("changes", "persists"),
+    [
+        ({"guests": {100: ("pve01", "qemu-server", ["name: web", "scsi0: a:x"])}}, False),
+        ({"guests": {}}, False),
+        ({"edited": {100: HOUR}}, True),
+        ({"guests": {100: ("pve04", *NO_DISKS[100][1:])}}, True),
+        ({"errors": {BackupOptions.ARGV: REFUSED}}, True),
+        ({"errors": {VzdumpJobs.ARGV: REFUSED}}, True),
+    ],
+)
+def test_only_an_included_disk_resolves_backups_without_data(changes, persists):
+    (issue,) = (each for each in poll(Site(guests=NO_DISKS)).troubles if each.kind == "backup-data")
+    assert poll(Site(**{"guests": NO_DISKS, **changes})).may_still_have_fault(issue, issue.faults[0]) == persists
+
+
+def test_exempt_vm_needs_no_data_in_its_backups():
+    assert issues(Site(guests=NO_DISKS), backup_exemptions=BackupExemptions(guests=frozenset({100}))) == []
 
 
 def test_change_never_uses_the_cache():

@@ -5,12 +5,14 @@ from dataclasses import replace
 
 from bot.actions.guest import checks
 from bot.actions.guest.backup.facts import Args, Facts, NodeBackup, guest_settings, plan_backups
+from bot.actions.guest.backup.hooks import check_hooks
 from bot.actions.guest.backup.job_settings import describe_differences
 from bot.actions.guest.backup.protection import check_protection
 from bot.actions.guest.backup.room import check_room
 from bot.actions.guest.facts import Selected
 from bot.actions.guest.freezing import STOP_FIRST, allows_fuse
 from bot.actions.guest.reads import STOPPED
+from bot.cluster.backups.neighbors import SEPARATE
 from bot.cluster.operations.evacuate import refusals
 from bot.cluster.placement.start_volumes import check_volumes
 from bot.cluster.pve.guests.volumes import GuestVolumes
@@ -29,9 +31,11 @@ def check(args: Args, facts: Facts) -> list[Finding]:
     if not findings:
         findings = [
             *_check_effects(backups),
+            *check_hooks(backups),
             *check_room(backups),
             *describe_differences(backups),
             *check_protection(backups),
+            *_check_dirty_bitmaps(backups),
         ]
         findings += (finding for backup in backups for finding in _check_task(backup))
     distinct = {finding.text.render("en"): finding for finding in findings}
@@ -86,6 +90,8 @@ def _check_task(backup: NodeBackup) -> Iterator[Finding]:
     if backup.archives is None:
         why = backup.facts.archives.errors.get(backup.node, "")
         yield Finding(Severity.WARNING, _NOT_LISTED.format(storage=backup.storage_id, why=why))
+    if labels := [guest.label for guest in backup.guests if backup.is_ambiguous(guest)]:
+        yield Finding(Severity.WARNING, _MIXES.format(guests=", ".join(labels), storage=backup.storage_id), SEPARATE)
     yield from _check_frozen(backup)
     yield from _check_schedule(backup)
 
@@ -112,6 +118,25 @@ def _check_schedule(backup: NodeBackup) -> Iterator[Finding]:
             yield Finding(Severity.WARNING, _SCHEDULE_UNKNOWN.format(job=job.id, schedule=job.schedule))
         elif starts_in_s is not None and starts_in_s <= backup.duration_s:
             yield Finding(Severity.WARNING, _OVERLAPS.format(job=job.id, n=max(1, starts_in_s // 60), node=backup.node))
+
+
+def _check_dirty_bitmaps(backups: Sequence[NodeBackup]) -> Iterator[Finding]:
+    """Note that a running VM tracks changes since one backup only (proxmox-backup-qemu: check_last_incremental_csum)."""
+    labels = []
+    for backup in backups:
+        for guest in backup.guests:
+            is_tracked = guest.entry.kind != LXC and guest.status != STOPPED
+            if is_tracked and backup.is_on_server and _has_job_on_other_namespace(backup, guest):
+                labels.append(guest.label)
+    if labels:
+        yield Finding(Severity.NOTE, _RESETS_BITMAP.format(guests=", ".join(labels)))
+
+
+def _has_job_on_other_namespace(backup: NodeBackup, guest: Selected) -> bool:
+    jobs = (job for job in backup.jobs_of(guest.entry) if job.is_enabled)
+    storages = (backup.storages.by_id.get(backup.storage_of(job)) for job in jobs)
+    namespaces = {storage.backup_namespace for storage in storages if storage} - {None}
+    return bool(namespaces) and backup.storage.backup_namespace not in namespaces
 
 
 def _check_effects(backups: Sequence[NodeBackup]) -> Iterator[Finding]:
@@ -197,6 +222,10 @@ _NOT_LISTED = Text(
     "Cannot list the backups on {storage}, so the result may be impossible to verify: {why}",
     code="guest.backup-not-listed",
 )
+_MIXES = Text(
+    "The backup of {guests} on {storage} can be mistaken for another cluster's, which uses the same namespace and VMID",
+    code="guest.backup-shared-vmid",
+)
 _SCHEDULE_UNKNOWN = Text(
     "Cannot tell when job {job} ({schedule}) runs next. It would wait for this backup",
     code="guest.backup-schedule-unknown",
@@ -232,6 +261,11 @@ _CLAIMS_PCI = Text(
 )
 _EXCLUDED = Text("The backup of {guests} leaves out {disks}", code="guest.backup-excludes-disks")
 _NO_DISKS = Text("The backup of {guests} holds no data: it leaves out {disks}", code="guest.backup-without-disks")
+_RESETS_BITMAP = Text(
+    "The next scheduled backup of {guests} reads the whole disks, because this one goes to another datastore or "
+    "namespace and resets the dirty bitmap",
+    code="guest.backup-resets-bitmap",
+)
 _THAWS_UNKNOWN = Text(
     "Whether an earlier task has left a guest on {node} frozen was not checked: {why}",
     code="guest.backup-thaws-unknown",

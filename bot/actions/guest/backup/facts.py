@@ -13,6 +13,7 @@ from bot.actions.guest.facts import Selected
 from bot.actions.guest.lists import parts
 from bot.actions.guest.reads import STOPPED
 from bot.cluster.backups.guest_files import BackupOptions
+from bot.cluster.backups.neighbors import BackupNeighbors
 from bot.cluster.host.file_systems import FileSystems
 from bot.cluster.host.mounts import Mounts
 from bot.cluster.pve.guests.exits import GuestExits
@@ -23,6 +24,7 @@ from bot.cluster.pve.guests.snapshots import GuestSnapshots
 from bot.cluster.pve.guests.volumes import GuestVolumes
 from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.cluster.pve.resources import LXC
+from bot.cluster.pve.storage.backup_server import Datastore, ServerSpace, with_datastores
 from bot.cluster.pve.storage.snapshot_support import SnapshotMethod, snapshot_method
 from bot.cluster.pve.storage.space import StorageSpace
 from bot.cluster.pve.storage.storages import Storage, Storages
@@ -67,6 +69,7 @@ class Facts(guest_facts.Facts):
     pools: PerNode[PoolMembers] = field()  # in the first round, because they select the jobs
     defaults: PerNode[VzdumpDefaults]
     metrics: PerNode[NodeMetrics]
+    neighbors: BackupNeighbors = field(default_factory=BackupNeighbors)
     configs: PerNode[GuestConfigs] = NOT_QUERIED
     options: PerNode[BackupOptions] = NOT_QUERIED
     activity: PerNode[RecentTasks] = NOT_QUERIED
@@ -75,6 +78,7 @@ class Facts(guest_facts.Facts):
     archives: PerNode[GuestArchives] = NOT_QUERIED
     snapshots: PerNode[GuestSnapshots] = NOT_QUERIED  # for its current settings
     space: PerNode[StorageSpace] = NOT_QUERIED
+    servers: PerNode[ServerSpace] = NOT_QUERIED
     mounts: PerNode[Mounts] = NOT_QUERIED
     file_systems: PerNode[FileSystems] = NOT_QUERIED
     # The backups that other nodes are writing, and what gives their size.
@@ -168,6 +172,18 @@ class NodeBackup:
         return self.storage.type == "pbs"
 
     @property
+    def datastore(self) -> Datastore | None:
+        """What the storage's Proxmox Backup Server has answered."""
+        return self.facts.servers.by_node.get(self.node, ServerSpace()).by_storage.get(self.storage_id)
+
+    @property
+    def is_on_s3(self) -> bool | None:
+        """None if the storage is a Proxmox Backup Server that has not said so."""
+        if not self.is_on_server:
+            return False
+        return self.datastore.is_on_s3 if self.datastore else None
+
+    @property
     def is_shared(self) -> bool:
         return self.storage.is_shared
 
@@ -186,12 +202,17 @@ class NodeBackup:
         active = {}
         for node, metrics in self.facts.metrics.by_node.items():
             active[node] = (metrics.usage.active_storages(node) if metrics.usage else None) or {}
-        return Pools.of_usage(self.storages, self.facts.space.by_node, active)
+        return Pools.of_usage(self.storages, with_datastores(self.facts.space, self.facts.servers), active)
 
     @property
     def is_by_bot(self) -> bool:
         """Whether a running request of the bot backs up these guests."""
         return any(guest.views.work.is_backing_up(self.node, guest.id) for guest in self.guests)
+
+    def is_ambiguous(self, guest: Selected) -> bool:
+        """Return whether the guest's backups on the storage mix with those of another cluster's guest."""
+        shared = self.facts.neighbors.sharing(self.storage)
+        return shared is not None and shared.is_ambiguous((guest.id, guest.entry.kind))
 
     def excluded_disks(self, guest: Selected) -> tuple[str, ...]:
         options = self.facts.options.by_node.get(self.node) or self.facts.options.any or BackupOptions()
@@ -298,19 +319,31 @@ def followup_reads(args: Args, facts: Facts) -> FollowupReads:
         if backup.storage_id in backup.usable_storages:
             wanted["archives"] = GuestArchives.argv(node, backup.storage_id, (guest.id for guest in backup.guests))
         if not facts.approved:
-            wanted["space"] = StorageSpace.ARGV
-            wanted |= {"configs": GuestConfigs.argv(node), "options": BackupOptions.ARGV, "activity": RecentTasks.ARGV}
-            if any(guest.status != STOPPED for guest in backup.guests):
-                wanted["exits"] = GuestExits.ARGV
-            if any(job.is_enabled for job in backup.jobs):
-                wanted["schedule"] = BackupJobs.ARGV
-            if any(guest.entry.kind == LXC for guest in backup.guests):
-                wanted |= {"mounts": Mounts.ARGV, "file_systems": FileSystems.ARGV}
+            wanted |= _check_reads(backup)
             if backup.is_shared:
                 reads.setdefault("activity", {}).update(dict.fromkeys(backup.guests[0].views.ring, RecentTasks.ARGV))
         for name, argv in wanted.items():
             reads.setdefault(name, {})[node] = argv
     return StagedReads(reads, partial(_running_task_reads, args))
+
+
+def _check_reads(backup: NodeBackup) -> dict[str, tuple[str, ...]]:
+    """Return what the checks need from the task's node, by field."""
+    wanted = {
+        "space": StorageSpace.ARGV,
+        "configs": GuestConfigs.argv(backup.node),
+        "options": BackupOptions.ARGV,
+        "activity": RecentTasks.ARGV,
+    }
+    if backup.is_on_server:
+        wanted["servers"] = ServerSpace.argv([backup.storage_id])
+    if any(guest.status != STOPPED for guest in backup.guests):
+        wanted["exits"] = GuestExits.ARGV
+    if any(job.is_enabled for job in backup.jobs):
+        wanted["schedule"] = BackupJobs.ARGV
+    if any(guest.entry.kind == LXC for guest in backup.guests):
+        wanted |= {"mounts": Mounts.ARGV, "file_systems": FileSystems.ARGV}
+    return wanted
 
 
 def _running_task_reads(args: Args, facts: Facts) -> FollowupReads:

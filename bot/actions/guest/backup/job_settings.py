@@ -47,7 +47,7 @@ _CAUTION: Mapping[str, Callable[[str], float]] = {
 }
 
 
-def _source_jobs(backup: NodeBackup, guest: Selected) -> list[VzdumpJob]:
+def source_jobs(backup: NodeBackup, guest: Selected) -> list[VzdumpJob]:
     """Return the guest's jobs on the chosen storage or, if it has none there, its other jobs."""
     return backup.jobs_on_storage(guest) or backup.current_jobs(guest)
 
@@ -63,7 +63,7 @@ def _with_default(backup: NodeBackup, key: str, value: str | None) -> str:
 def _job_values(backup: NodeBackup, key: str) -> list[str]:
     """Return the jobs' distinct values, with "" last if a job sets none."""
     guests = [guest for guest in backup.guests if _applies(key, guest)] or backup.guests
-    values = {job.options.get(key, "") for guest in guests for job in _source_jobs(backup, guest)}
+    values = {job.options.get(key, "") for guest in guests for job in source_jobs(backup, guest)}
     return sorted(values, reverse=True) or [""]
 
 
@@ -96,14 +96,14 @@ def choose_excluded_paths(backup: NodeBackup) -> list[str]:
     exclusions: list[tuple[str, ...]] = []
     for guest in backup.guests:
         if guest.entry.kind == LXC:
-            exclusions += [job.excluded_paths for job in _source_jobs(backup, guest)] or [()]
+            exclusions += [job.excluded_paths for job in source_jobs(backup, guest)] or [()]
     first, *others = exclusions or [()]
     return [path for path in first if all(path in paths for paths in others)]
 
 
 def includes_excluded_paths(backup: NodeBackup, guest: Selected) -> bool:
     """Return whether the container's archive gets files that its job leaves out."""
-    return any(_lost_exclusions(backup, guest, job) for job in _source_jobs(backup, guest))
+    return any(_lost_exclusions(backup, guest, job) for job in source_jobs(backup, guest))
 
 
 def _lost_exclusions(backup: NodeBackup, guest: Selected, job: VzdumpJob) -> list[str]:
@@ -115,10 +115,7 @@ def describe_differences(backups: Sequence[NodeBackup]) -> Iterator[Finding]:
     nodes_by_difference: dict[tuple[str, str], list[str]] = {}
     nodes_by_paths: dict[str, list[str]] = {}
     for backup in backups:
-        jobs = [job for guest in backup.guests for job in _source_jobs(backup, guest)]
-        for options in (backup.defaults, *(job.options for job in jobs)):
-            if script := options.get("script"):
-                yield Finding(Severity.NOTE, _NO_HOOK.format(script=script))
+        jobs = [job for guest in backup.guests for job in source_jobs(backup, guest)]
         yield from (Finding(Severity.NOTE, _HIDDEN.format(job=job.id)) for job in jobs if MASK in job.options.values())
         for difference in _differences_by_job(backup).items():
             nodes_by_difference.setdefault(difference, []).append(backup.node)
@@ -134,7 +131,7 @@ def _differences_by_job(backup: NodeBackup) -> dict[str, str]:
     options = choose_options(backup)
     by_job: dict[str, list[str]] = {}
     for guest in backup.guests:
-        for job in _source_jobs(backup, guest):
+        for job in source_jobs(backup, guest):
             by_job.setdefault(job.id, []).extend(_find_differences(backup, guest, job, options))
     return {id_: ", ".join(dict.fromkeys(settings)) for id_, settings in by_job.items() if settings}
 
@@ -152,7 +149,6 @@ def _find_differences(backup: NodeBackup, guest: Selected, job: VzdumpJob, optio
         yield "mode suspend"
 
 
-_NO_HOOK = Text("The hook script {script} does not run for this backup", code="guest.backup-no-hook")
 _DIFFERS = Text(
     "Unlike job {job}, the backup on {nodes} does not use: {settings}", code="guest.backup-differs-from-job"
 )

@@ -10,6 +10,7 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from bot.actions.guest.backup.facts import NodeBackup
 from bot.actions.guest.facts import Selected
+from bot.cluster.backups.protected import REMOVE_ON_SERVER
 from bot.cluster.parsing.property_string import parse_boolean
 from bot.cluster.pve.vzdump_jobs import VzdumpJob, VzdumpJobs
 from bot.core.action import Finding, Severity, blocker
@@ -40,8 +41,10 @@ def check_protection(backups: Sequence[NodeBackup]) -> Iterator[Finding]:
             yield blocker(_DISPLACES.format(guests=labels, storage=backup.storage_id, why=why), fix, override=RETENTION)
         else:
             protected.setdefault(backup.storage_id, []).append(backup.labels)
+    on_server = {backup.storage_id for backup in backups if backup.is_on_server}
     for id_, guests in protected.items():
-        yield Finding(Severity.NOTE, _PROTECTED.format(guests=", ".join(guests)), _REMOVE.format(storage=id_))
+        advice = REMOVE_ON_SERVER if id_ in on_server else _REMOVE
+        yield Finding(Severity.NOTE, _PROTECTED.format(guests=", ".join(guests)), advice.format(storage=id_))
     for id_, guests in unprotected.items():
         yield Finding(Severity.NOTE, _UNPROTECTED.format(guests=", ".join(guests), storage=id_))
 
@@ -93,8 +96,10 @@ def _find_obstacle(backup: NodeBackup) -> tuple[Text, Text] | None:
     at_limit = [guest.label for guest in backup.guests if _count_protected(backup, guest) >= int(limit)]
     if not at_limit:
         return None
-    fix = _MAKE_WAY if int(limit) else _RAISE_LIMIT
-    return _AT_LIMIT.format(guests=", ".join(at_limit), limit=limit), fix.format(storage=backup.storage_id)
+    why = _AT_LIMIT.format(guests=", ".join(at_limit), limit=limit)
+    if not int(limit):
+        return why, _RAISE_LIMIT.format(storage=backup.storage_id)
+    return why, (_MAKE_WAY_ON_SERVER if backup.is_on_server else _MAKE_WAY).format(storage=backup.storage_id)
 
 
 def _count_protected(backup: NodeBackup, guest: Selected) -> int:
@@ -125,4 +130,8 @@ _MAKE_WAY = Text(
     "Remove a protected backup in Proxmox VE: storage {storage}, Backups, Change Protection, then Remove. "
     "Or choose another storage with --storage"
 ).with_web_link()
+_MAKE_WAY_ON_SERVER = Text(
+    "Remove a protected backup from {storage} in Proxmox Backup Server's own interface, under the datastore's Content. "
+    "Or choose another storage with --storage"
+)
 _RAISE_LIMIT = Text("Raise max-protected-backups of {storage}, or choose another storage with --storage")

@@ -5,6 +5,7 @@ from dataclasses import replace
 
 from bot.actions.guest import checks
 from bot.actions.guest.backup.facts import Args, Facts, NodeBackup, plan_backups
+from bot.actions.guest.backup.hooks import describe_skipped
 from bot.actions.guest.backup.reads import BackupArchive
 from bot.actions.guest.emergencies import name_emergencies
 from bot.actions.guest.facts import Selected
@@ -25,6 +26,7 @@ from bot.core.wording.sizes import format_bytes
 def report(args: Args, _before: Facts, after: Facts) -> Report:
     approved = ApprovedGuests.from_stored(after.approved)
     done, freezes, unconfirmed, stopped = [], [], [], []
+    backed_up: list[Selected] = []
     findings: list[Finding] = []
     rows: list[dict[str, Json]] = []
     for backup in plan_backups(args, after):
@@ -38,9 +40,11 @@ def report(args: Args, _before: Facts, after: Facts) -> Report:
                 template = _PROTECTED_ARCHIVE if archive.is_protected else _ARCHIVE
                 size = format_bytes(archive.size)
                 done.append(template.format(guest=guest.label, storage=backup.storage_id, size=size))
+                backed_up.append(guest)
             elif is_unlisted:
                 done.append(_UNLISTED_ARCHIVE.format(guest=guest.label, storage=backup.storage_id))
                 unconfirmed.append(_warn_of_unlisted(backup, guest))
+                backed_up.append(guest)
             elif backup.node in approved.stopped_nodes and (task is None or task.was_interrupted(guest.id)):
                 stopped.append(guest.label)
                 findings += _check_leftovers(guest, task)
@@ -58,7 +62,12 @@ def report(args: Args, _before: Facts, after: Facts) -> Report:
         findings.append(Finding(Severity.BAD, _GONE.format(n=len(gone))))
     elif gone:
         unconfirmed.append(Finding(Severity.WARNING, _GONE.format(n=len(gone))))
-    side_effects = [*freezes, *unconfirmed, *name_emergencies(approved.guests)]
+    side_effects = [
+        *freezes,
+        *unconfirmed,
+        *describe_skipped(after.approved, backed_up),
+        *name_emergencies(approved.guests),
+    ]
     if not stopped:
         return replace(with_side_effects(_conclude(done, total, findings), side_effects), data={"guests": [*rows]})
     return replace(

@@ -32,7 +32,7 @@ def check_room(backups: Sequence[NodeBackup]) -> Iterator[Finding]:
     own: list[Write] = []
     others: list[Write] = []
     for backup in {backup.storage_id: backup for backup in backups}.values():
-        for running in backup.find_running():
+        for running in () if backup.is_on_s3 else backup.find_running():
             archives = Write(backup.node, backup.storage_id, _estimate_archives(running))
             (own if running.is_by_bot else others).append(archives)
     rooms = zip(pools.judge([*writes, *own]), pools.judge([*writes, *own, *others]), strict=True)
@@ -52,7 +52,8 @@ def _check_pool(backups: Sequence[NodeBackup], room: Room, at_most: Room) -> Ite
     if room.verdict is Verdict.NO_ROOM:
         fix = _SET_TMPDIR.format(node=room.node) if is_copy else room.advise()
         if is_target:
-            fix = join_texts((fix, _CHOOSE_ANOTHER), ". ")
+            doubts = [_MAY_BE_S3] if backup.is_on_s3 is None else []
+            fix = join_texts((*doubts, fix, _CHOOSE_ANOTHER), ". ")
         yield blocker(_NO_ROOM.format(what=what, why=room.describe()), fix, override=SPACE)
     elif room.verdict is Verdict.UNKNOWN:
         # The server reports no size to a token that is limited to a namespace (proxmox-backup 3.2.4, datastore.rs).
@@ -95,7 +96,8 @@ def with_claimed_space(claims: Claims, backup: NodeBackup) -> Claims:
 
 
 def _list_writes(backup: NodeBackup) -> Iterator[Write]:
-    yield Write(backup.node, backup.storage_id, _estimate_archives(backup))
+    if not backup.is_on_s3:  # a bucket has no size, and the server's cache makes room by itself
+        yield Write(backup.node, backup.storage_id, _estimate_archives(backup))
     if any(map(backup.suspends, backup.guests)):
         yield Write(backup.node, _copy_place(backup), _copy_size(backup))
     # Each disk gets an image of its own size, for one VM at a time (qemu-server 9.2.6, VZDump/QemuServer.pm).
@@ -112,7 +114,7 @@ def _estimate_archives(backup: NodeBackup) -> int:
 
 def _estimate_archive(backup: NodeBackup, guest: Selected) -> int:
     archives = backup.archives.of(guest.entry) if backup.archives else []
-    if not archives or includes_excluded_paths(backup, guest):
+    if not archives or backup.is_ambiguous(guest) or includes_excluded_paths(backup, guest):
         return backup.data_size(guest)
     return int(archives[0].size * (_CHANGED_SHARE if backup.is_on_server else _GROWTH))
 
@@ -190,6 +192,7 @@ _NO_ROOM = Text("There is no room for {what}: {why}", code="guest.backup-no-spac
 _TIGHT = Text("There is little room for {what}: {why}", code="guest.backup-crowds-storage")
 _UNKNOWN = Text("Not checked: the room for the backup. {why}", code="guest.backup-space-unknown")
 _CHOOSE_ANOTHER = Text("--storage chooses another storage")
+_MAY_BE_S3 = Text("If the datastore is on S3, these figures are only those of its local cache")
 _GRANT_AUDIT = Text("On Proxmox Backup Server, give the storage's user or token Datastore.Audit on the datastore")
 _RUNNING_UNKNOWN = Text(
     "Not checked: the space that the backups running on {nodes} need on {storage}", code="guest.backup-running-unknown"

@@ -1,7 +1,7 @@
 """The plan of `guest backup`: first a step that starts each node's task, then a wait that follows each."""
 
 from bot.actions.guest import binding, claims, outcome
-from bot.actions.guest.backup import checks, report, scripts
+from bot.actions.guest.backup import checks, hooks, report, scripts
 from bot.actions.guest.backup.facts import STORAGE_KEY, Args, Facts, NodeBackup, followup_reads, plan_backups
 from bot.actions.guest.backup.job_settings import choose_excluded_paths, choose_options
 from bot.actions.guest.backup.protection import is_protected
@@ -73,6 +73,7 @@ def _preconditions(args: Args, facts: Facts) -> dict[str, Json]:
         "config_version": guests[0]["config_version"],
         "backup_duration_s": max(backup.duration_s for backup in backups),
         **({BACKUP_WRITES_KEY: writes} if writes else {}),
+        **hooks.preconditions(backups),
         LIST_KEY: [*guests],
     }
 
@@ -105,7 +106,7 @@ _SUMMARY = Text("Back up {targets}")
 _TARGET = Text("{guests} to {storage}")
 _START = Text("Start the backup of {guests} to {storage}")
 _FOLLOW = Text("Follow the task on {node}")
-_UNDO = Text("A finished backup can be removed in Proxmox VE")
+_UNDO = Text("A finished backup can be removed in Proxmox VE, or on Proxmox Backup Server")
 
 SUBCOMMAND: Subcommand[Args, Facts] = Subcommand(
     name="backup",

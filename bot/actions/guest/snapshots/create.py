@@ -147,6 +147,8 @@ def _check_ram(subject: GuestWithSnapshots) -> Iterator[Finding]:
         yield blocker(_CONTAINER_RAM.format(guest=guest.label), _WITHOUT_RAM)
     elif devices and subject.runs:
         yield blocker(_DEVICE_RAM.format(guest=guest.label, devices=", ".join(devices)), _WITHOUT_RAM)
+    elif subject.runs:
+        yield from room.check_state_storage(subject)
 
 
 def _plan(args: _Args, facts: Facts) -> tuple[Step, ...]:

@@ -5,7 +5,7 @@ from dataclasses import asdict
 
 from bot.cluster.backups import facts as backups
 from bot.cluster.backups.facts import BackupFacts, Location
-from bot.cluster.backups.latest import Backup, latest_backup, latest_backup_on
+from bot.cluster.backups.latest import Backup, explain_ambiguity, latest_backup, latest_backup_on
 from bot.cluster.backups.listing import BackupListings
 from bot.cluster.changes.approved_guests import ApprovedGuests
 from bot.core.action import Finding, FollowupReads, Json, blocker, followups_in
@@ -44,7 +44,8 @@ def check(facts: BackupFacts, vmid: int, rechecked: ApprovedGuests) -> Iterator[
     if latest and latest.at_s >= approved.at_s:
         return
     location = Location(approved.storage, approved.node)
-    why = facts.unlisted.get(location, _GONE)
+    is_ambiguous = approved.storage in facts.ambiguous_s.get(vmid, ())
+    why = explain_ambiguity(facts, approved.storage) if is_ambiguous else facts.unlisted.get(location, _GONE)
     yield blocker(_VANISHED.format(time=format_timestamp(approved.at_s * SECOND_US), storage=str(location), why=why))
 
 

@@ -49,14 +49,23 @@ def _storage(subject: GuestWithSnapshots, id_: str) -> Storage:
 
 
 def _state_storage(subject: GuestWithSnapshots) -> str:
-    """Choose as qemu-server 9.2.6 does (QemuConfig.pm: find_vmstate_storage): shared first, and then with files."""
+    """Choose as qemu-server 9.2.26 does (QemuConfig.pm: find_vmstate_storage): shared first, and then with files."""
     current = subject.listed.current
     chosen: dict[bool, str] = {}
     for id_ in sorted({disk.storage for disk in current.disks}):
         storage = _storage(subject, id_)
+        if storage.excludes_vm_state:
+            continue
         if storage.is_shared not in chosen or "path" in storage.options:
             chosen[storage.is_shared] = id_
     return current.options.get("vmstatestorage") or chosen.get(True) or chosen.get(False) or "local"
+
+
+def check_state_storage(subject: GuestWithSnapshots) -> Iterator[Finding]:
+    """Refuse what Proxmox VE would: `vmstatestorage` and the fallback to `local` are not chosen by their content."""
+    id_ = _state_storage(subject)
+    if _storage(subject, id_).excludes_vm_state:
+        yield blocker(_NO_STATE_VOLUMES.format(guest=subject.guest.label, storage=id_), _CHOOSE_STATE_STORAGE)
 
 
 def find_filled_storages(subject: GuestWithSnapshots, *, with_ram: bool) -> set[str]:
@@ -101,6 +110,11 @@ def check_filled_pools(subject: GuestWithSnapshots, snapshot: Snapshot | None) -
 
 
 _NO_ROOM = Text("There is no room for the snapshot: {why}", code="guest.snapshot-no-space")
+_NO_STATE_VOLUMES = Text(
+    "The RAM of {guest} would be saved on {storage}, which does not allow VM state volumes",
+    code="guest.snapshot-no-state-storage",
+)
+_CHOOSE_STATE_STORAGE = Text("Leave out --ram, or choose another VM State storage in the VM's options")
 _UNKNOWN = Text("Not checked: the room for the snapshot. {why}", code="guest.space-not-checked")
 _TIGHT = Text(
     "There is little room for the snapshot, which grows with every write: {why}",

@@ -6,7 +6,7 @@ from typing import Any
 
 from bot.cluster.backups import findings, status
 from bot.cluster.backups.facts import FIELD
-from bot.cluster.backups.findings import check_backups, check_unknown
+from bot.cluster.backups.findings import check_backups, check_namespaces, check_unknown
 from bot.cluster.backups.status import BackupState, BackupStatusFacts, GuestBackups, StorageVerdict
 from bot.cluster.health.declaration import NODE, Alert, InRollout, InStatus, Topic, Unknown, declare
 from bot.cluster.health.facts import Facts
@@ -14,8 +14,8 @@ from bot.core.action import Finding, FollowupReads, PerNode
 from bot.core.i18n import Text
 from bot.core.units import DAY_S
 
-AGE, COVERAGE, LOCK = "backups", "backup-coverage", "backup-lock"
-FOLLOW_GUESTS = frozenset({AGE, COVERAGE})
+AGE, COVERAGE, DATA, LOCK = "backups", "backup-coverage", "backup-data", "backup-lock"
+FOLLOW_GUESTS = frozenset({AGE, COVERAGE, DATA})
 """The kinds whose incidents follow their guests. A locked guest cannot migrate."""
 
 
@@ -53,7 +53,7 @@ def check(facts: Facts) -> Iterator[Finding]:
     for backup in backups.statuses:
         if backup.guest.node not in by_node:
             continue
-        if _is_new_and_uncovered(backups, backup):
+        if _is_new_and_uncovered(backups, backup) or _is_new_and_empty(backups, backup):
             new_guests.append(backup)
         else:
             by_node[backup.guest.node].append(backup)
@@ -62,6 +62,7 @@ def check(facts: Facts) -> Iterator[Finding]:
     )
     for finding in check_backups(backups, new_guests):
         yield replace(finding, text=finding.text.format(is_new=True))
+    yield from check_namespaces(backups, backups.statuses)
     yield from check_unknown([backup for statuses in by_node.values() for backup in statuses], backups)
 
 
@@ -70,16 +71,24 @@ def _is_new_and_uncovered(backups: BackupStatusFacts, backup: GuestBackups) -> b
     return backup.state is BackupState.UNCOVERED and backups.now_s - backups.changed_s(backup.guest.id) < DAY_S
 
 
+def _is_new_and_empty(backups: BackupStatusFacts, backup: GuestBackups) -> bool:
+    """Give people the same day to include a disk. Every backup's lock changes the file too, which does not count."""
+    is_recent = backups.now_s - backups.changed_s(backup.guest.id) < DAY_S
+    return backup.state is BackupState.EMPTY and is_recent and backups.is_edited(backup.guest)
+
+
 def unchecked(facts: FactsWithBackups) -> Iterator[str]:
     """Yield `TOPIC` or `TOPIC NODE` wherever the absence of a finding is no evidence that backups work."""
     backups = facts.backups
     if backups.jobs is not None and not _is_checked(facts):
         if not (backups.exemptions.all or facts.metrics.by_node):  # there may be guests
-            yield COVERAGE
+            yield from (COVERAGE, DATA)
         return
     if backups.unreadable:
-        yield from (AGE, COVERAGE)
+        yield from (AGE, COVERAGE, DATA)
         return
+    if backups.options.any is None:
+        yield DATA
     for node in sorted({*backups.views.ids, *facts.nodes} - {*backups.readers}):
         yield from (f"{AGE} {node}", f"{COVERAGE} {node}")
     unread = {*backups.tasks.errors, *backups.logs.errors}
@@ -97,9 +106,12 @@ def unchecked_guests(facts: FactsWithBackups) -> Iterator[str]:
         return
     read = backups.finished_tasks.keys() - backups.logs.errors.keys()
     yield from (f"{AGE} {node}" for node in sorted({*(backups.views.ids or facts.nodes)} - read))
+    without_data = backups.options.any.without_data if backups.options.any else frozenset()
     for backup in backups.statuses:
         if backup.state is BackupState.EXEMPT:
             continue
+        if backup.guest.id in without_data and backup.state is not BackupState.TEMPLATE:
+            yield f"{DATA} {backup.guest.id}"
         vmid, is_unseen = backup.guest.id, backup.guest.node not in backups.readers or (backup.why and not backup.jobs)
         if is_unseen or _is_new_and_uncovered(backups, backup):
             yield from (f"{AGE} {vmid}", f"{COVERAGE} {vmid}")
@@ -177,10 +189,20 @@ CHECK = declare(
                 Text("The reported guests of {node} no longer lack a backup job"),
             ),
         ),
+        Alert(
+            DATA,
+            {NODE: (findings.EMPTY,)},
+            unknown=_unknown(DATA),
+            only_if=lambda finding: "is_new" not in finding.text.values,
+            resolved=(
+                Text("The reported backup problem no longer affects {n:guest|guests} {guests}"),
+                Text("The reported backup problem no longer affects {node}"),
+            ),
+        ),
     ),
     without_alert=(
         *("backup.cached-listing", "backup.dumpdir", "backup.jobs-unreadable", "backup.not-listed"),
-        findings.EMPTY.code,
+        *(findings.SHARED_NAMESPACE.code, findings.SHARED_VMIDS.code, "backup.ambiguous", "backup.namespace-masked"),
         *("backup.unknown-guests", "backup.unknown-schedule"),
     ),
 )

@@ -24,6 +24,7 @@ from bot.cluster.health.node_health import LOW_KIB, LOW_PERCENT, STARTUP_S
 from bot.cluster.host.file_systems import FileSystems
 from bot.cluster.pve.pools import ThinPool, ZfsErrors, ZfsPools
 from bot.cluster.pve.remedies import Remedy, space_remedy, storage_remedy
+from bot.cluster.pve.storage.backup_server import Datastore, ServerSpace
 from bot.cluster.pve.storage.storages import Storage
 from bot.cluster.pve.usage import StorageUsage
 from bot.cluster.room import METADATA_FULL_PERCENT
@@ -36,6 +37,8 @@ from bot.core.wording.sizes import format_bytes
 _LOCAL_PATH = "/var/lib/vz"
 FULL_PERCENT = 99
 METADATA_LOW_PERCENT = 80
+_RESERVED_PERCENT = 5  # of ext4, by default. Proxmox Backup Server counts it as free, but cannot write to it
+_CROWDED_PERCENT = LOW_PERCENT - 2 * _RESERVED_PERCENT
 _MAX_ERRORS = 3
 # The errors that pvestatd logs without the storage's ID, by storage type.
 _UNNAMED_ERRORS = {
@@ -211,9 +214,48 @@ def _has_inactive_thin_pool(facts: Facts, node: NodeName, storage: Storage) -> b
     return pool is not None and not pool.is_active
 
 
+def find_crowded_servers(facts: Facts, node: NodeName) -> list[str]:
+    """Return the node's storages on Proxmox Backup Server that may be short of space. Only the server can tell."""
+    active = facts.active_storages.get(node, {})
+    servers = (id_ for id_, storage in facts.enabled_storages(node).items() if storage.type == "pbs")
+    return [id_ for id_ in servers if id_ in active and active[id_].percent >= _CROWDED_PERCENT]
+
+
+def server_reads(facts: Facts) -> dict[NodeName, tuple[str, ...]]:
+    """Ask one member about each storage, and every standalone host about its own."""
+    reads = {}
+    asked: set[str] = set()
+    for node in dict.fromkeys((*facts.readers, *facts.standalone_hosts)):
+        ids = find_crowded_servers(facts, node)
+        if node not in facts.standalone_hosts:
+            ids = [id_ for id_ in ids if id_ not in asked]
+            asked.update(ids)
+        if ids:
+            reads[node] = ServerSpace.argv(ids)
+    return reads
+
+
+def _find_datastore(facts: Facts, node: NodeName, id_: str) -> Datastore | None:
+    for asked, answer in facts.read(ServerSpace).by_node.items():
+        is_same_storage = asked == node or {asked, node}.isdisjoint(facts.standalone_hosts)
+        if is_same_storage and id_ in answer.by_storage:
+            return answer.by_storage[id_]
+    return None
+
+
+def usable_space(facts: Facts, node: NodeName) -> dict[str, StorageUsage]:
+    """Return the node's active storages, with a backup server's own figures in place of pvestatd's."""
+    active = dict(facts.active_storages[node])
+    for id_ in find_crowded_servers(facts, node):
+        if datastore := _find_datastore(facts, node, id_):
+            active[id_] = replace(active[id_], total=datastore.size, used=datastore.used)
+    return active
+
+
 def _check_space(facts: Facts) -> Iterator[Finding]:
     pools: dict[tuple[str, object], _Pool] = {}
-    for node, active in facts.active_storages.items():
+    for node in facts.active_storages:
+        active = usable_space(facts, node)
         for id_, storage in facts.enabled_storages(node).items():
             usage = active.get(id_)
             if usage and usage.percent >= LOW_PERCENT and not _is_on_low_disk(facts, node, storage, usage):
@@ -277,9 +319,14 @@ def _check_thin_pool(name: str, pool: ThinPool, subject: Subject) -> Iterator[Fi
 
 
 def _storages_near(facts: Facts, limit_percent: int) -> Iterator[tuple[str, str]]:
-    for node, active in facts.active_storages.items():
+    for node in facts.active_storages:
+        active = usable_space(facts, node)
+        # Without the server's answer, an alert that rests on it must not end.
+        unanswered = [id_ for id_ in find_crowded_servers(facts, node) if not _find_datastore(facts, node, id_)]
         for id_ in facts.enabled_storages(node):
-            if id_ in active and is_near(active[id_].percent, limit_percent):
+            if id_ not in active:
+                continue
+            if is_near(active[id_].percent + (_RESERVED_PERCENT if id_ in unanswered else 0), limit_percent):
                 yield node, id_
 
 
@@ -407,7 +454,7 @@ CHECK = declare(
         unknown=_unknown_pools,
     ),
     Topic("zfs-errors", Text("ZFS data errors"), _zfs_error_reads),
-    reads=(Read(ZfsErrors),),
+    reads=(Read(ZfsErrors), Read(ServerSpace, server_reads)),
     status=InStatus.ALL,
     advice=(ALLOCATED.code,),
     rollout=InRollout.HALT,

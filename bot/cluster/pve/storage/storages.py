@@ -2,7 +2,7 @@
 
 import re
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import astuple, dataclass, field
 from typing import ClassVar, Self
 
 from bot.cluster.parsing import filters
@@ -11,6 +11,7 @@ from bot.cluster.parsing.section_config import ConfigSection, parse_config_outpu
 from bot.core.action import CommandResult
 from bot.core.masks import Masks
 from bot.core.names import NodeName
+from bot.core.output.redact import MASK
 
 # Shared without the option (pve-storage, Storage/Plugin.pm: @SHARED_STORAGE; glusterfs in older versions).
 # NVMe over Fabrics, new with pve-manager 9.2.38, has no such option (NVMeOFPlugin.pm).
@@ -20,6 +21,28 @@ _SHARED_TYPES = frozenset(
 # Every other content type may be a guest's: images and rootdir, and since pve-storage 9.1.17 vm-vol, vm-state and ct-vol.
 _FILE_CONTENT = frozenset({"backup", "import", "iso", "none", "snippets", "vztmpl"})
 _DEFAULT_CONTENT = {"cephfs": "backup", "esxi": "import", "pbs": "backup"}  # each plugin's plugindata
+
+
+@dataclass(frozen=True)
+class BackupNamespace:
+    """A namespace of Proxmox Backup Server, in which a guest's type and VMID alone name its backups."""
+
+    server: str
+    port: str
+    datastore: str
+    name: str
+
+    def may_equal(self, other: BackupNamespace) -> bool:
+        """Return whether no known part differs. The reader of 0.11.0 masks all but the server."""
+        for ours, theirs in zip(astuple(self), astuple(other), strict=True):
+            is_unknown = MASK in {ours, theirs} and "" not in {ours, theirs}  # an unset option is never masked
+            if ours != theirs and not is_unknown:
+                return False
+        return True
+
+    @property
+    def is_masked(self) -> bool:
+        return MASK in astuple(self)
 
 
 @dataclass(frozen=True)
@@ -50,10 +73,28 @@ class Storage:
         return self.options.get("pool", "").partition("/")[0] if self.type == "zfspool" else ""
 
     @property
+    def backup_namespace(self) -> BackupNamespace | None:
+        """Where a storage of Proxmox Backup Server keeps its backups."""
+        if self.type != "pbs":
+            return None
+        server = self.options.get("server", "").lower().strip("[]").removesuffix(".")
+        port = self.options.get("port", "8007")
+        return BackupNamespace(server, port, self.options.get("datastore", ""), self.options.get("namespace", ""))
+
+    @property
     def can_hold_guests(self) -> bool:
         """Whether guests can have volumes there. A content type that the bot does not know counts as such."""
+        return not _FILE_CONTENT.issuperset(self._content_types)
+
+    @property
+    def excludes_vm_state(self) -> bool:
+        """Whether it takes a VM's disks, but not its RAM (qemu-server 9.2.26, QemuConfig.pm: storage_excludes_vmstate)."""
+        return "vm-vol" in self._content_types and self._content_types.isdisjoint({"images", "vm-state"})
+
+    @property
+    def _content_types(self) -> set[str]:
         content = self.options.get("content") or _DEFAULT_CONTENT.get(self.type, "images")
-        return not _FILE_CONTENT.issuperset(re.findall(r"[^\s,;]+", content))
+        return set(re.findall(r"[^\s,;]+", content))
 
 
 @dataclass(frozen=True)

@@ -3,11 +3,12 @@
 import re
 from collections.abc import Iterator
 
+from bot.cluster.pve.storage.backup_server import ServerSpace
 from bot.cluster.pve.storage.space import ON_NODES, StorageSpace
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.model import thin_pools
 from bot.demo.cluster.model.state import ClusterState
-from bot.demo.cluster.output.files import guests
+from bot.demo.cluster.output import files
 from bot.demo.cluster.program import ProcessOutput
 
 _SIZE, _FREE = 2048 << 30, 1536 << 30
@@ -19,13 +20,23 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
         return ProcessOutput("".join(f"{line}\n" for line in _measure(host.now, host.node)))
     if argv == ON_NODES:
         return ProcessOutput("".join(f"{line}\n" for line in _measure_all(host.now, host.node)))
+    if argv[: len(ServerSpace.COMMAND)] == ServerSpace.COMMAND:
+        return ProcessOutput("".join(_ask_servers(host, argv[len(ServerSpace.COMMAND) :])))
     return None
+
+
+def _ask_servers(host: HostContext, storages: Argv) -> Iterator[str]:
+    """Answer as a server that names no backend, and whose ext4 reserves 5% for root."""
+    published = files.node_metrics(host.now, host.node, host.clock, host.defects.clock_off_s)
+    for id_, total, used in re.findall(rf"/{re.escape(host.node)}/([^:]+):\d+:(\d+):(\d+)$", published, re.MULTILINE):
+        if id_ in storages:
+            yield f"{id_} {used} {max(0, int(total) * 95 // 100 - int(used))} -\n"
 
 
 def _measure(state: ClusterState, node: str) -> Iterator[str]:
     """List the pools that hold local disks. The bot takes pvestatd's figures for the others."""
     config = dict(state.pve_of(node).files).get("storage.cfg", "")
-    local = [state.layout.guest(vmid) for vmid, owner, _, _ in guests(state, node) if owner == node]
+    local = [state.layout.guest(vmid) for vmid, owner, _, _ in files.guests(state, node) if owner == node]
     for kind, id_ in re.findall(r"^(lvmthin|zfspool): (\S+)$", config, re.MULTILINE):
         if kind == "zfspool":
             yield f"pool {id_} {id_} {_SIZE} {_FREE}"
@@ -43,7 +54,7 @@ def _measure(state: ClusterState, node: str) -> Iterator[str]:
 
 def _measure_all(state: ClusterState, node: str) -> Iterator[str]:
     """List all nodes and guests: a stub does not see which ones the guard asks for."""
-    for vmid, owner, _, _ in guests(state, node):
+    for vmid, owner, _, _ in files.guests(state, node):
         yield f"{owner} holds {vmid}"
     online = {node, *state.members(node)}
     for name in sorted({node, *state.pve_of(node).nodes}):
