@@ -30,7 +30,7 @@ from bot.cluster.pve.usage import StorageUsage
 from bot.cluster.room import METADATA_FULL_PERCENT
 from bot.core.action import Finding, PerNode, Severity, Subject
 from bot.core.i18n import Text, join_texts
-from bot.core.names import NodeName
+from bot.core.names import NodeName, abbreviate
 from bot.core.wording.evidence_links import link_evidence
 from bot.core.wording.sizes import format_bytes
 
@@ -40,6 +40,7 @@ METADATA_LOW_PERCENT = 80
 _RESERVED_PERCENT = 5  # of ext4, by default. Proxmox Backup Server counts it as free, but cannot write to it
 _CROWDED_PERCENT = LOW_PERCENT - 2 * _RESERVED_PERCENT
 _MAX_ERRORS = 3
+_HEALTHY_POOL_STATES = frozenset({"ONLINE", "TRANSITIONING"})
 # The errors that pvestatd logs without the storage's ID, by storage type.
 _UNNAMED_ERRORS = {
     "cifs": r"^(session setup|tree connect) failed: NT_STATUS_",
@@ -60,6 +61,7 @@ class _Pool:
 def check(facts: Facts) -> Iterator[Finding]:
     yield from _check_zfs(facts)
     yield from _check_zfs_errors(facts)
+    yield from _check_zfs_devices(facts)
     yield from _check_inactive(facts)
     yield from _check_space(facts)
     yield from _check_thin_pools(facts)
@@ -104,7 +106,7 @@ def _first_on_pool(facts: Facts, node: NodeName, pool: str) -> str:
 def _check_zfs(facts: Facts) -> Iterator[Finding]:
     for node, pools in facts.zfs_pools.by_node.items():
         for pool, state in pools.states.items():
-            if state not in {"ONLINE", "TRANSITIONING"}:
+            if state not in _HEALTHY_POOL_STATES:
                 values = {"node": node, "pool": pool, "state": state}
                 yield Finding(
                     Severity.BAD,
@@ -132,6 +134,26 @@ def _check_zfs_errors(facts: Facts) -> Iterator[Finding]:
                     _RESTORE.format(node=node, pool=pool),
                     subject=Subject((node,), storage=_first_on_pool(facts, node, pool)),
                 )
+
+
+def _check_zfs_devices(facts: Facts) -> Iterator[Finding]:
+    """Warn of error counters, unless the pool has a Problem, whose advice leads to the same devices."""
+    for node, errors in facts.read(ZfsErrors).by_node.items():
+        states = facts.zfs_pools.by_node.get(node, ZfsPools()).states
+        for pool, devices in errors.devices.items():
+            if pool not in errors.pools and states.get(pool, "ONLINE") in _HEALTHY_POOL_STATES:
+                yield Finding(
+                    Severity.WARNING,
+                    ZFS_DEVICE_ERRORS.format(node=node, pool=pool, devices=abbreviate([*devices], _MAX_ERRORS)),
+                    _CHECK_DEVICES.format(node=node, pool=pool),
+                    subject=Subject((node,), storage=_first_on_pool(facts, node, pool)),
+                )
+
+
+def _pools_with_device_errors(facts: Facts) -> Iterator[tuple[str, str]]:
+    for node, errors in facts.read(ZfsErrors).by_node.items():
+        for pool in errors.devices:
+            yield node, pool
 
 
 def _check_inactive(facts: Facts) -> Iterator[Finding]:
@@ -433,6 +455,15 @@ _RESTORE = Text(
     "On {node}, zpool status -v {pool} names the damaged volumes and files. Check the disks, and restore that data "
     "from a backup. Once no damaged data is left, zpool scrub {pool} clears the errors"
 )
+ZFS_DEVICE_ERRORS = Text(
+    "ZFS pool {pool} on {node} has read, write or checksum errors on {devices}. No data is known to be lost, but a "
+    "disk may be failing",
+    code="storage.zfs-device-errors",
+)
+_CHECK_DEVICES = Text(
+    "On {node}, zpool status {pool} shows the counts. Check the disks with smartctl, and their cables. Then replace "
+    "the disk, or reset the counts with zpool clear {pool}"
+)
 ZFS_HUNG = Text("ZFS does not respond on {node}: a disk or pool may hang", code="storage.zfs-unresponsive")
 _SEE_KERNEL_LOG = Text("On {node}, {log_command} shows disk errors and blocked tasks").suggest_log("journalctl -k")
 _NO_RESPONSE = Text("zpool status does not respond")
@@ -531,6 +562,15 @@ CHECK = declare(
             unknown=_unknown_zfs_errors,
             worse="zfs-failed",
             resolved=Text("{node} no longer reports data errors in ZFS pool {pool}"),
+        ),
+        Alert(
+            "zfs-devices",
+            {_POOL: (ZFS_DEVICE_ERRORS,)},
+            topic="zfs-errors",
+            unknown=_unknown_zfs_errors,
+            worse="zfs",
+            near_limit=_pools_with_device_errors,
+            resolved=Text("{node} no longer reports device errors in ZFS pool {pool}"),
         ),
         Alert("zfs-hung", {NODE: (ZFS_HUNG,)}, topic="zfs-errors", resolved=Text("ZFS no longer hangs on {node}")),
     ),

@@ -12,6 +12,7 @@ from tests.field.states import advice
 from tests.support.in_process import run, ssh_failure
 
 KEY = "zfs-errors pve02 tank"
+DEVICES_KEY = "zfs-devices pve02 tank"
 LINES = ("status", "diagnose", "storage", "storage more", "storage --node pve02")
 LISTED = """  pool: tank
  state: ONLINE
@@ -44,7 +45,7 @@ def test_data_errors_alert_and_mark_each_storage_on_the_pool():
     assert play("0-control", "storage local", changes).alarms == []
 
 
-@pytest.mark.parametrize("answer", [[0, "all pools are healthy\n", ""], recorded("resilver"), recorded("repaired")])
+@pytest.mark.parametrize("answer", [[0, "all pools are healthy\n", ""], recorded("resilver")])
 def test_untidy_pool_raises_no_alarm(answer):
     seen = watch("0-control", tank(answer))
     assert (alarms(tank(answer)), seen.troubles, seen.may_still_have(KEY)) == ([], (), False)
@@ -75,6 +76,26 @@ def test_hung_zpool_alerts_and_counts_as_not_checked():
 )
 def test_alert_stays_open_while_the_errors_are_unknown(changes):
     assert watch("0-control", changes).may_still_have(KEY)
+
+
+@pytest.mark.parametrize("line", LINES)
+def test_repaired_errors_are_a_warning(line):
+    result = play("0-control", line, tank(recorded("repaired")))
+    finding = result.finding("storage.zfs-device-errors")
+    assert (result.report.level, finding.subject.nodes, finding.subject.storage) == (WARNING, ("pve02",), "data")
+    assert "/tmp/b.img" in finding.text.render("en")
+
+
+def test_repaired_errors_alert():
+    assert [issue.about for issue in watch("0-control", tank(recorded("repaired"))).troubles] == [DEVICES_KEY]
+
+
+@pytest.mark.parametrize(
+    ("answer", "state", "code"),
+    [("repaired", "DEGRADED", "storage.zfs-degraded"), ("data-errors", "ONLINE", "storage.zfs-data-errors")],
+)
+def test_a_problem_hides_the_counters_of_its_pool(answer, state, code):
+    assert alarms(tank(recorded(answer), state)) == [(code, BAD, ("pve02",))]
 
 
 def test_suspended_pool_is_reported_once():
