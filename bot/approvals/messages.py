@@ -26,6 +26,9 @@ FOLLOW_KEY = "follow"  # the request and version that a modal or direct message 
 POSTED_KEY = "posted"  # the channel and ts that Slack gave a message that a later one may amend or replace
 REVISION_KEY = "revision"  # names a subject; the message replaces a recent one just before it with the same subject
 THREAD_KEY = "thread"  # the ts of the thread that a reply belongs in
+CLUSTER_KEY = "cluster"  # the cluster that the message concerns, and so what a reply in its thread means
+ROOT_KEY = "root"  # CHANNEL/TS of the message as posted, which may start a thread
+ANSWERS_KEY = "answers"  # CHANNEL/TS of the user's message that it answers, if that is in no thread
 
 
 class InteractionType(StrEnum):
@@ -104,6 +107,11 @@ class InboundCommand:
         return self.key.startswith(MESSAGE)
 
     @property
+    def is_direct(self) -> bool:
+        """Whether it is a message in the user's direct conversation with the bot."""
+        return self.is_message and str(self.channel).startswith("D")
+
+    @property
     def is_typed(self) -> bool:
         """Whether the user typed `line` in Slack, instead of pressing a button or submitting a form."""
         return self.key.startswith((SLASH_COMMAND, MESSAGE))
@@ -150,6 +158,11 @@ class OutboundMessage:
 def as_follower(message: OutboundMessage, request_id: str, version: int) -> OutboundMessage:
     """Have the request's card replace a message for one user, once the request is newer than `version`."""
     return replace(message, payload={**message.payload, FOLLOW_KEY: {"request": request_id, "version": version}})
+
+
+def about_cluster(message: OutboundMessage, cluster: str | None) -> OutboundMessage:
+    """Note the one cluster that a message concerns, if it has one."""
+    return replace(message, payload={**message.payload, CLUSTER_KEY: cluster}) if cluster else message
 
 
 def merge_results(notices: Sequence[OutboundMessage], report: Sequence[OutboundMessage]) -> list[OutboundMessage]:

@@ -12,7 +12,7 @@ import structlog
 
 from bot.approvals import decisions
 from bot.approvals.limits import require_approvable_in_time, require_pending_capacity
-from bot.approvals.messages import InboundCommand, OutboundMessage
+from bot.approvals.messages import InboundCommand, OutboundMessage, about_cluster
 from bot.approvals.other_guests import is_delegated, screen_plan
 from bot.approvals.request import Request, State
 from bot.approvals.requirements import (
@@ -455,7 +455,8 @@ class InboxWorker:
             self.answered(handled.event)
 
     def _finish(self, command: InboundCommand, interim: InterimMessages, handled: HandledCommand) -> None:
-        messages = self.write(handled.answer, interim.reply_target(handled.answer), handled.who)
+        replies = self.write(handled.answer, interim.reply_target(handled.answer), handled.who)
+        messages = [about_cluster(reply, handled.event.cluster) for reply in replies]
         self.inbox.finish(command, handled.event, messages, handled.filing)
 
 

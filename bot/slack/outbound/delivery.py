@@ -15,13 +15,16 @@ from slack_sdk.web.async_slack_response import AsyncSlackResponse
 
 from bot.approvals.messages import (
     AMENDMENT_KEY,
+    ANSWERS_KEY,
     CARD_LINK_KEY,
+    CLUSTER_KEY,
     DEADLINE_KEY,
     DEFERRED_KEY,
     DRY_RUN_KEY,
     FOLLOW_KEY,
     POSTED_KEY,
     REVISION_KEY,
+    ROOT_KEY,
     SET_ASIDE,
     SHARE_KEY,
     THREAD_KEY,
@@ -71,13 +74,16 @@ _STORED_KEYS = frozenset(
     {
         ALARM_KEY,
         AMENDMENT_KEY,
+        ANSWERS_KEY,
         CARD_LINK_KEY,
+        CLUSTER_KEY,
         DEADLINE_KEY,
         DRY_RUN_KEY,
         FOLLOW_KEY,
         IF_PRIVATE_KEY,
         POSTED_KEY,
         REVISION_KEY,
+        ROOT_KEY,
         DEFERRED_KEY,
         SHARE_KEY,
         THREAD_KEY,
@@ -281,6 +287,7 @@ class OutboxSender:
             answer = await self._post(message)
             await self._follow(message, f"{message.to}/{answer['ts']}", answer["channel"], answer["ts"])
             posted: Json = {"channel": answer["channel"], "ts": answer["ts"]}
+            message = _with_root(message, answer)
             may_be_edited = "request_id" in message.names or REVISION_KEY in message.payload
             return replace(message, payload={**message.payload, POSTED_KEY: posted}) if may_be_edited else message
         if message.way == "file":
@@ -289,7 +296,7 @@ class OutboxSender:
         elif message.way == "view":
             await self._fill_modal(message, web)
         else:
-            await self._reply(message, web)
+            return _with_root(message, await self._reply(message, web))
         return message
 
     async def _fill_modal(self, message: OutboundMessage, web: aiohttp.ClientSession) -> None:
@@ -321,19 +328,20 @@ class OutboxSender:
         with self._limits.calling("views.update"):
             return await self.client.api_call("views.update", json={"view_id": view_id, "view": view})
 
-    async def _reply(self, message: OutboundMessage, web: aiohttp.ClientSession) -> None:
-        """Send a reply by the first route that works. The last resort is always private."""
+    async def _reply(self, message: OutboundMessage, web: aiohttp.ClientSession) -> AsyncSlackResponse | None:
+        """Send a reply by the first route that works, and return the Web API's answer. The last resort is private."""
         url, _, place = message.to.rpartition(" ")
         channel, _, user = place.partition("/")
         notice = message.payload.get(IF_PRIVATE_KEY)
+        has_url = message.way == "response"
+        is_for_web_api = _prefers_web_api(message) if has_url else _is_public(message)
         try:
-            if message.way == "response":
-                is_posted = _prefers_web_api(message) and await self._try_web_api(channel, user, message)
-                if not is_posted:
-                    await self._respond(url, message, web)
-                return
-            if _is_public(message) and await self._try_web_api(channel, user, message):
-                return
+            answer = await self._try_web_api(channel, user, message) if is_for_web_api else None
+            if answer is not None:
+                return answer
+            if has_url:
+                await self._respond(url, message, web)
+                return None
         except ResponseUrlExpiredError:
             log.info("response_url expired", **message.names)
         except RetryableError:
@@ -343,26 +351,23 @@ class OutboxSender:
             if notice is None and str(error) not in CHANNEL_ERRORS | BAD_BLOCKS | {SHARED}:
                 raise
         private = replace(message, payload=notice) if isinstance(notice, dict) else message
-        await self._post_ephemeral(channel, user, private, _reply_thread(message))
+        return await self._post_ephemeral(channel, user, private, _reply_thread(message))
 
-    async def _try_web_api(self, channel: str, user: str, message: OutboundMessage) -> bool:
-        """Post a reply as a member of the channel. Return False if another route must take over."""
+    async def _try_web_api(self, channel: str, user: str, message: OutboundMessage) -> AsyncSlackResponse | None:
+        """Post a reply as a member of the channel. Return None if another route must take over."""
         thread = _reply_thread(message)
         try:
             if _is_public(message):
                 await self._sharing.require_internal(channel)
-                await self._call("chat.postMessage", channel=channel, message=message, **thread)
-            else:
-                await self._call("chat.postEphemeral", channel=channel, user=user, message=message, **thread)
+                return await self._call("chat.postMessage", channel=channel, message=message, **thread)
+            return await self._call("chat.postEphemeral", channel=channel, user=user, message=message, **thread)
         except PermanentError as error:
             if str(error) not in CHANNEL_ERRORS:
                 raise
-            return False
         except RetryableError:
             if message.attempts < RESPONSE_ATTEMPTS:
                 raise
-            return False
-        return True
+        return None
 
     @asynccontextmanager
     async def _keep_leased(self, message: OutboundMessage) -> AsyncIterator[None]:
@@ -415,17 +420,18 @@ class OutboxSender:
         send = partial(send_response, self.client, web, url)
         await send_first_accepted(message_forms(payload, is_update=False), send, is_repeated=_keeps_failing(message))
 
-    async def _post_ephemeral(self, channel: str, user: str, message: OutboundMessage, thread: dict[str, str]) -> None:
+    async def _post_ephemeral(
+        self, channel: str, user: str, message: OutboundMessage, thread: dict[str, str]
+    ) -> AsyncSlackResponse:
         """Post an ephemeral message, or a direct message if the user or the bot is not in the channel."""
         if channel == user:  # there is no conversation, which chat.postEphemeral requires
-            await self._call("chat.postMessage", channel=user, message=message)
-            return
+            return await self._call("chat.postMessage", channel=user, message=message)
         try:
-            await self._call("chat.postEphemeral", channel=channel, user=user, message=message, **thread)
+            return await self._call("chat.postEphemeral", channel=channel, user=user, message=message, **thread)
         except PermanentError as error:
             if str(error) not in CHANNEL_ERRORS:
                 raise
-            await self._call("chat.postMessage", channel=user, message=message)
+            return await self._call("chat.postMessage", channel=user, message=message)
 
     async def _call(self, method: str, *, message: OutboundMessage, **where: str) -> AsyncSlackResponse:
         async def send(payload: Mapping[str, Json]) -> AsyncSlackResponse:
@@ -499,12 +505,20 @@ def with_link(payload: Mapping[str, Json], url: str, label: str) -> Mapping[str,
 def _prefers_web_api(reply: OutboundMessage) -> bool:
     """Return whether the response_url could misplace a reply.
 
-    It answers outside the thread, and the shared copy of a private message may stay private.
-    But nothing else can replace a private message.
+    It answers outside the thread, and the shared copy of a private message may stay private. Nor does it return the
+    ts of a public report, by which a reply finds its cluster. But nothing else can replace a private message.
     """
     if reply.payload.get("replace_original"):
         return False
-    return THREAD_KEY in reply.payload or IF_PRIVATE_KEY in reply.payload
+    may_start_thread = _is_public(reply) and CLUSTER_KEY in reply.payload
+    return THREAD_KEY in reply.payload or IF_PRIVATE_KEY in reply.payload or may_start_thread
+
+
+def _with_root(message: OutboundMessage, answer: AsyncSlackResponse | None) -> OutboundMessage:
+    """Note where a message about a cluster was posted. An ephemeral one has no ts, and starts no thread."""
+    if answer is None or not answer.get("ts") or CLUSTER_KEY not in message.payload:
+        return message
+    return replace(message, payload={**message.payload, ROOT_KEY: f"{answer['channel']}/{answer['ts']}"})
 
 
 def _is_public(reply: OutboundMessage) -> bool:

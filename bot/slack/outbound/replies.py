@@ -6,8 +6,10 @@ from hashlib import sha256
 from itertools import chain, zip_longest
 
 from bot.approvals.messages import (
+    ANSWERS_KEY,
     DEFERRED_KEY,
     DRY_RUN_KEY,
+    MESSAGE,
     SHARE_KEY,
     THREAD_KEY,
     InboundCommand,
@@ -351,8 +353,7 @@ def _choose_route(command: InboundCommand, number: int, *, is_public: bool) -> _
     """Choose the flags of one message. Only the first may replace the message whose button was clicked."""
     flags: dict[str, Json] = {"replace_original": True} if command.replaces and not number else {}
     # Nobody else reads a direct conversation, where an ephemeral answer would vanish and leave the question.
-    is_direct = command.is_message and str(command.channel).startswith("D")
-    return _ReplyRoute(command, flags | ({"response_type": "in_channel"} if is_public or is_direct else {}))
+    return _ReplyRoute(command, flags | ({"response_type": "in_channel"} if is_public or command.is_direct else {}))
 
 
 def _build_message(message: list[Block], route: _ReplyRoute) -> OutboundMessage:
@@ -364,6 +365,8 @@ def _address(payload: dict[str, Json], route: _ReplyRoute) -> OutboundMessage:
     here = f"{command.channel or command.account.user}/{command.account.user}"
     if command.thread:
         payload = {**payload, THREAD_KEY: command.thread}
+    elif command.is_message:
+        payload = {**payload, ANSWERS_KEY: command.key.removeprefix(MESSAGE)}
     if command.reply_url:
         return OutboundMessage("response", f"{command.reply_url} {here}", payload | route.flags, command.at_us)
     return OutboundMessage("ephemeral", here, payload | route.flags if command.is_message else payload, command.at_us)

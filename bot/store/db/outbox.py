@@ -7,7 +7,17 @@ from typing import Any
 
 from sqlalchemy import ColumnElement, Engine, Row, delete, exists, insert, or_, select, update
 
-from bot.approvals.messages import DRY_RUN_KEY, POSTED_KEY, SET_ASIDE, SHARE_KEY, OutboundMessage
+from bot.approvals.messages import (
+    ANSWERS_KEY,
+    CLUSTER_KEY,
+    DRY_RUN_KEY,
+    POSTED_KEY,
+    ROOT_KEY,
+    SET_ASIDE,
+    SHARE_KEY,
+    THREAD_KEY,
+    OutboundMessage,
+)
 from bot.core.units import DAY_US
 from bot.store.db.engine import read_tx, write_tx
 from bot.store.db.tables import outbox
@@ -47,7 +57,8 @@ class SqlOutbox:
         self._update(letter, lent_us=now_us)
 
     def sent(self, letter: OutboundMessage, *, now_us: int) -> None:
-        posted = {"payload": json.dumps(letter.payload)} if POSTED_KEY in letter.payload else {}
+        has_place = POSTED_KEY in letter.payload or ROOT_KEY in letter.payload
+        posted = {"payload": json.dumps(letter.payload)} if has_place else {}
         self._update(letter, done_us=now_us, why=None, **posted)
 
     def previous(self, letter: OutboundMessage) -> tuple[OutboundMessage, bool] | None:
@@ -74,6 +85,22 @@ class SqlOutbox:
             payload = connection.execute(query.order_by(outbox.c.id.desc()).limit(1)).scalar()
         return dict(json.loads(payload)[key]) if payload else None
 
+    def find_cluster(self, channel: str, ts: str) -> str:
+        """Return the cluster of the bot's message there, or of its answer to the user's message there, or ""."""
+        place = f"{channel}/{ts}"
+        return next(iter(self._find_clusters(_has_value(ROOT_KEY, place) | _has_value(ANSWERS_KEY, place))), "")
+
+    def list_answered(self, channel: str, thread: str, user: str) -> list[str]:
+        """Return the clusters of the answers that the user got in a thread."""
+        is_to_user = outbox.c.to.endswith(f"{channel}/{user}", autoescape=True)
+        return self._find_clusters(is_to_user & _has_value(THREAD_KEY, thread))
+
+    def _find_clusters(self, condition: ColumnElement[bool]) -> list[str]:
+        with read_tx(self.engine) as connection:
+            payloads = connection.execute(select(outbox.c.payload).where(condition)).scalars().all()
+        clusters = {json.loads(payload).get(CLUSTER_KEY) for payload in payloads}
+        return sorted(filter(None, clusters))
+
     def later(self, letter: OutboundMessage, *, due_us: int, why: str) -> None:
         self._update(letter, due_us=due_us, attempts=letter.attempts + 1, lent_us=None, why=why)
 
@@ -95,6 +122,11 @@ class SqlOutbox:
         still_open = (outbox.c.id == message.id) & outbox.c.done_us.is_(None)
         with write_tx(self.engine) as connection:
             connection.execute(update(outbox).where(still_open).values(values))
+
+
+def _has_value(key: str, value: str) -> ColumnElement[bool]:
+    """Match a key of the payload. A user's text cannot match, because its quotation marks are escaped."""
+    return outbox.c.payload.contains(json.dumps({key: value})[1:-1], autoescape=True)
 
 
 def _has_older_pending() -> ColumnElement[bool]:

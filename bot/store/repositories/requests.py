@@ -26,7 +26,7 @@ from sqlalchemy.exc import IntegrityError
 
 from bot.approvals import family, offers, requirements, timers
 from bot.approvals.integrity import RequestEvent
-from bot.approvals.messages import OutboundMessage, merge_results
+from bot.approvals.messages import OutboundMessage, about_cluster, merge_results
 from bot.approvals.next_steps import decode_next_steps, encode_next_steps
 from bot.approvals.queue import check_claim
 from bot.approvals.repository import (
@@ -418,7 +418,7 @@ class SqlRequestRepository:
             if move is Trigger.APPROVE:
                 self.approved(connection, request)
             notices = self.build_notices(request, places)
-        _enqueue_messages(connection, merge_results(notices, report))
+        _enqueue_messages(connection, request.cluster, merge_results(notices, report))
 
     def _apply_update(self, connection: Connection, request: Request, change: RequestUpdate, at_us: int) -> Request:
         family.require_active_parent(request, change)
@@ -442,7 +442,7 @@ class SqlRequestRepository:
         if is_first_claim:
             _require_no_conflict(connection, request, change.checked_seq)
         if change.moved is None:  # otherwise they go with the notices of the transition
-            _enqueue_messages(connection, change.messages)
+            _enqueue_messages(connection, request.cluster, change.messages)
         # Card updates are scheduled by the local clock, even if it is behind.
         add_missing_cards(connection, request.id, change.places, self.now_us())
         mark_cards_stale(connection, request.id, self.now_us())
@@ -487,9 +487,9 @@ def _select_offering(later: Request, at_us: int) -> Select[Any]:
     )
 
 
-def _enqueue_messages(connection: Connection, messages: Sequence[OutboundMessage]) -> None:
+def _enqueue_messages(connection: Connection, cluster: str, messages: Sequence[OutboundMessage]) -> None:
     if messages:
-        connection.execute(insert(outbox), [encode_message(message) for message in messages])
+        connection.execute(insert(outbox), [encode_message(about_cluster(message, cluster)) for message in messages])
 
 
 def insert_submission(connection: Connection, submission: Submission, at_us: int, stamp: RowMac) -> None:

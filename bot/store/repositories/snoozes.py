@@ -5,7 +5,7 @@ from dataclasses import asdict, dataclass
 
 from sqlalchemy import Connection, Engine, delete, insert, select
 
-from bot.approvals.messages import OutboundMessage
+from bot.approvals.messages import OutboundMessage, about_cluster
 from bot.core.action import Severity
 from bot.core.events import Event
 from bot.services.monitoring.snoozes import ACK, Snooze
@@ -37,7 +37,7 @@ class SqlSnoozeRepository:
                 _delete(connection, snooze.cluster, snooze.kind, snooze.about)
                 connection.execute(insert(table).values({**asdict(snooze), "level": snooze.level.value}))
             for message in messages:
-                connection.execute(insert(outbox), encode_message(message))
+                connection.execute(insert(outbox), encode_message(about_cluster(message, event.cluster)))
 
     def end(self, snoozes: Sequence[Snooze], event: Event) -> None:
         with write_tx(self.engine) as connection:
