@@ -16,7 +16,7 @@ def print_dry_run(report: Report, plan: Plan, language: Language) -> None:
     """Print every finding and script of `report`. Findings that the outline merges or omits follow it."""
     plan = replace(plan, findings=report.findings)
     leading = lead_findings(plan, language)
-    quorum = ((_EFFECT, describe_quorum(plan.before, plan.after)),) if plan.before and plan.after else ()
+    quorum = ((_EFFECT, describe_quorum(plan.before, plan.after, plan.findings)),) if plan.before and plan.after else ()
     pairs = (*quorum, *report.pairs)
     outline = (*_changed_lines(plan, language), *format_outline(plan))
     print_report(replace(report, findings=leading, findings_first=True, pairs=pairs, code=outline), language)

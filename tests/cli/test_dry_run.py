@@ -40,7 +40,7 @@ def test_outline_is_short_and_nothing_is_left_out_below_it(capsys, scenario):
     assert "sh -c" not in outline
     assert "set -eu" not in outline
     expected = [plan.summary, describe_preconditions(plan.steps), verbatim("two of ops"), plan.undo]
-    expected += [describe_quorum(plan.before, plan.after)] if plan.before and plan.after else []
+    expected += [describe_quorum(plan.before, plan.after, plan.findings)] if plan.before and plan.after else []
     for group in group_steps(plan):
         expected += [group.steps[0].title, *(verbatim(command) for command in group.commands if command != "true")]
     assert [text for text in expected if text and normalize(text.render("en")) not in normalize(outline)] == []

@@ -73,7 +73,7 @@ def test_folding_keeps_a_different_command():
 
 def test_loss_of_quorum_is_stated():
     before, after = Votes(2, 3, 2, quorate=True, survives=0), Votes(1, 3, 2, quorate=False, survives=0)
-    assert "Quorum is lost: 2 of 3 votes → 1 of 3" in describe_quorum(before, after).render("en")
+    assert "Quorum is lost: 2 of 3 votes → 1 of 3" in describe_quorum(before, after, ()).render("en")
 
 
 @pytest.mark.parametrize(

@@ -6,7 +6,7 @@ from bot.demo.slack.people import BOT_USER, TEAM
 from bot.services.clock import now_us
 
 MENTION = f"<@{BOT_USER}>"
-_numbers = count(1)
+_numbers = count(500_000)  # the local Slack numbers its own messages from 1
 
 
 def message_event(user, channel, text, **fields):

@@ -10,12 +10,12 @@ from bot.cluster.operations.create import checks as create_checks
 from bot.cluster.operations.join import checks as join_checks
 from bot.cluster.operations.join import impact
 from bot.cluster.operations.join.checks import check_new_node, check_new_node_answers
-from bot.cluster.operations.join.state import JoinState, votes_after_join
-from bot.cluster.quorum.votes import as_votes, count_tolerated_failures, votes_needed
+from bot.cluster.operations.join.state import JoinState, voters_after_join, votes_after_join
+from bot.cluster.quorum.votes import as_votes, tally, tally_with_qdevice, voters
 from bot.core.action import Finding, Severity, Votes, blocker
 from bot.core.i18n import Text
 
-_SINGLE_NODE = Votes(1, 1, 1, quorate=True, survives=0)
+_SINGLE_NODE = tally((1,), 1)
 
 
 def current_votes(building: BuildState) -> Votes:
@@ -30,6 +30,13 @@ def final_votes(building: BuildState) -> Votes:
     return joined or (current_votes(building) if building.existing else _SINGLE_NODE)
 
 
+def _final_voters(building: BuildState) -> tuple[int, ...]:
+    if building.joins and votes_after_join(building.joins[-1]):
+        return voters_after_join(building.joins[-1])
+    view = building.views.best
+    return voters(view) if view else ()
+
+
 def parity_findings(building: BuildState) -> Iterator[Finding]:
     """Describe the final vote count, with a warning if it is even."""
     votes = final_votes(building)
@@ -37,12 +44,13 @@ def parity_findings(building: BuildState) -> Iterator[Finding]:
     if votes.expected % 2:
         yield Finding(Severity.NOTE, ODD.format(**values))
     else:
-        yield even_votes_warning(votes)
+        yield even_votes_warning(building)
 
 
-def even_votes_warning(votes: Votes) -> Finding:
+def even_votes_warning(building: BuildState) -> Finding:
     """Recommend a QDevice, which adds one vote to an even number of nodes."""
-    with_device = count_tolerated_failures([1] * (votes.expected + 1), votes_needed(votes.expected + 1))
+    votes = final_votes(building)
+    with_device = tally_with_qdevice(_final_voters(building), votes.expected).survives
     values = {"votes": votes.expected, "needed": votes.needed, "survives": votes.survives}
     return Finding(Severity.WARNING, EVEN.format(**values, more=with_device), QDEVICE)
 

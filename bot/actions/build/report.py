@@ -39,7 +39,7 @@ def report(args: Args, _before: Facts, after: Facts) -> Report:
     )
     text = BUILT if level is Severity.GOOD else INCOMPLETE
     headline = text.format(**values, present=votes.present, expected=votes.expected, survives=votes.survives)
-    device = (even_votes_warning(votes),) if level is Severity.GOOD and votes.expected % 2 == 0 else ()
+    device = (even_votes_warning(now),) if level is Severity.GOOD and votes.expected % 2 == 0 else ()
     return Report(level, headline, findings=(*missing, *device), next=_next_commands(bool(device)), data=data)
 
 

@@ -20,7 +20,7 @@ from bot.cluster.quorum.qdevice_args import Cidr, DeviceAddress
 from bot.cluster.quorum.qnetd import Qnetd, QnetdCertificates
 from bot.cluster.quorum.quorumtool import QuorumView
 from bot.cluster.quorum.views import ClusterViews
-from bot.cluster.quorum.votes import as_votes, count_tolerated_failures, votes_needed
+from bot.cluster.quorum.votes import as_votes, tally
 from bot.core.action import NOT_QUERIED, Json, PerNode, Votes
 from bot.core.names import NodeName
 from bot.core.supplied_facts import ExternalHosts
@@ -221,11 +221,4 @@ class QdeviceState:
         listed = self.conf.nodes if self.conf else {}
         expected = sum(node.votes for node in listed.values()) + worth
         member_votes = [member.votes for member in self.view.members]
-        needed, present = votes_needed(expected), sum(member_votes) + worth
-        return Votes(
-            present,
-            expected,
-            needed,
-            present >= needed,
-            count_tolerated_failures((*member_votes, *([worth] if worth else [])), needed),
-        )
+        return tally((*member_votes, worth), expected)

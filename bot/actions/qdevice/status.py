@@ -2,13 +2,14 @@
 
 from dataclasses import dataclass, field
 
-from bot.cluster.conf.model import Device
+from bot.cluster.conf.model import CorosyncConf, Device
 from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.quorum import qdevice_checks
 from bot.cluster.quorum.membership import Membership
 from bot.cluster.quorum.qdevice import QdeviceDaemon, QdeviceLog, describe_qdevice_flags, qdevice_log_queries
 from bot.cluster.quorum.qdevice_checks import format_device_votes
 from bot.cluster.quorum.views import ClusterViews, check_views
+from bot.cluster.quorum.votes import tally, tally_with_qdevice
 from bot.core.action import NOT_QUERIED, Cell, Finding, FollowupReads, Json, NoArgs, PerNode, Report, Severity, Table
 from bot.core.i18n import Text, suggest
 from bot.core.names import NodeName
@@ -33,7 +34,7 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
         return Report(level, headline, findings=check_views(views), data={"configured": False if standalone else None})
     device = views.file.device
     if device is None:
-        return _not_configured(len(views.ids), check_views(views))
+        return _not_configured(views.file, check_views(views))
     findings = (*qdevice_checks.check_qdevice(views, facts.daemon, device, facts.logs), *check_views(views))
     cast = _votes_cast(views)
     result = Report(
@@ -50,11 +51,19 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
     return lead_with_cause(result) if cast else result
 
 
-def _not_configured(nodes: int, findings: tuple[Finding, ...]) -> Report:
+def _not_configured(conf: CorosyncConf, findings: tuple[Finding, ...]) -> Report:
+    nodes = len(conf.nodes)
     advice = TWO_NODES if nodes == 2 else EVEN if nodes % 2 == 0 else ODD
-    note = Finding(Severity.WARNING if nodes == 2 else Severity.NOTE, advice.format(nodes=nodes))
     level = Severity.WARNING if nodes == 2 else Severity.NOTE
-    return Report(level, NOT_CONFIGURED, findings=(note, *findings), data={"configured": False, "nodes": nodes})
+    if advice is not EVEN or _gains_margin(conf):
+        findings = (Finding(level, advice.format(nodes=nodes)), *findings)
+    return Report(level, NOT_CONFIGURED, findings=findings, data={"configured": False, "nodes": nodes})
+
+
+def _gains_margin(conf: CorosyncConf) -> bool:
+    """Return whether a QDevice would help. With unequal votes, it may not."""
+    votes = [node.votes for node in conf.nodes.values()]
+    return tally_with_qdevice(votes, conf.votes).survives > tally(votes, conf.votes).survives
 
 
 def _votes_cast(views: ClusterViews) -> int | None:

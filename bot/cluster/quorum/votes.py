@@ -1,6 +1,6 @@
 """Vote arithmetic that follows corosync's votequorum."""
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 
 from bot.cluster.conf.model import CorosyncConf
@@ -55,6 +55,24 @@ def count_tolerated_failures(votes: Iterable[int], needed: int) -> int:
 
 def failure_tolerance(view: QuorumView) -> int:
     return count_tolerated_failures(voters(view), view.needed)
+
+
+def tally(votes: Sequence[int], expected: int) -> Votes:
+    """Return the figures of a cluster in which these voters are present, and `expected` includes the absent ones."""
+    present = sum(votes)
+    needed = votes_needed(expected)
+    return Votes(present, expected, needed, present >= needed, count_tolerated_failures(votes, needed))
+
+
+def tally_with_qdevice(votes: Sequence[int], expected: int) -> Votes:
+    """Add the one vote that a QDevice has in a cluster with an even number of nodes."""
+    return tally((*votes, 1), expected + 1)
+
+
+def votes_on_every_member(view: QuorumView) -> int:
+    """Return the votes present, without a QDevice vote that some member lacks."""
+    is_partial = any(member.lacks_qdevice_vote for member in view.members)
+    return view.total - view.qdevice.cast if view.qdevice and is_partial else view.total
 
 
 def min_expected_votes(view: QuorumView) -> int:
@@ -112,7 +130,10 @@ def suggest_expected(view: QuorumView) -> int | None:
 
 
 def as_votes(view: QuorumView) -> Votes:
-    return Votes(view.total, view.expected, view.needed, view.quorate, failure_tolerance(view))
+    """Give the votes on which the tolerated failures rest, unless the quorum itself rests on more."""
+    common = votes_on_every_member(view)
+    present = common if common >= view.needed else view.total
+    return Votes(present, view.expected, view.needed, view.quorate, failure_tolerance(view))
 
 
 def _without_qdevice(view: QuorumView) -> QuorumView:
@@ -212,9 +233,7 @@ def votes_with_qdevice(views: ClusterViews, node: NodeName) -> Votes | None:
     if not is_large_enough(views, len(votes)) or rivals_with(views, node):
         return None
     votes.append(file.device.votes)
-    expected = max(initial_expected_votes(file), best.expected if best else 0, sum(votes))
-    needed = votes_needed(expected)
-    return Votes(sum(votes), expected, needed, sum(votes) >= needed, count_tolerated_failures(votes, needed))
+    return tally(votes, max(initial_expected_votes(file), best.expected if best else 0, sum(votes)))
 
 
 def likely_votes_with(views: ClusterViews, node: NodeName) -> Votes | None:

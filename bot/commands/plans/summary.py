@@ -17,6 +17,7 @@ UNFOLDED_MAX = 300  # characters of titles and commands; beyond that, repeated s
 COMMAND_MAX = 240
 LISTED_MAX = 4
 SHORT_FINDING = 100  # characters
+_QUORUM_GAPS = frozenset({"join.temporary-quorum-loss", "remove.quorum-interrupted"})
 _NEVER_MERGED = frozenset({"expected.kills-guests", "power.evidence"})  # merging would mix up the nodes' lists
 _WORD = re.compile(r"[\w-]+")
 _VALUE = re.compile(r"([\w-]+(?:[.,:]\d+)*)")
@@ -197,8 +198,8 @@ def describe_preconditions(steps: Sequence[Step]) -> Text | None:
     return join_texts(clauses, ", ") if clauses else None
 
 
-def describe_quorum(before: Votes, after: Votes) -> Text:
-    """Say whether quorum is kept, with the votes and the remaining margin."""
+def describe_quorum(before: Votes, after: Votes, findings: Sequence[Finding]) -> Text:
+    """Say whether quorum is kept, with the votes and the remaining margin. The plan's `findings` may announce a gap."""
     votes = VOTES.format(present=before.present, expected=before.expected)
     if not before.expected:  # no cluster yet
         votes = VOTES.format(present=after.present, expected=after.expected)
@@ -207,13 +208,17 @@ def describe_quorum(before: Votes, after: Votes) -> Text:
     if not after.quorate:
         return (LOST if before.quorate else STILL_LOST).format(votes=votes, needed=after.needed)
     margin = MARGIN.format(n=after.survives) if after.survives else NO_MARGIN
-    return (KEPT if before.quorate else GAINED).format(votes=votes, margin=margin)
+    if not before.quorate:
+        return GAINED.format(votes=votes, margin=margin)
+    has_gap = any(finding.code in _QUORUM_GAPS for finding in findings)
+    return (_REGAINED if has_gap else KEPT).format(votes=votes, margin=margin)
 
 
 SIMILAR = Text("+ {n} similar {n:step|steps} on {nodes}")
 VOTES = Text("{present} of {expected} {expected:vote|votes}")
 VOTES_CHANGE = Text("{before} → {present} of {expected}")
 KEPT = Text("Quorum is kept: {votes}. {margin}")
+_REGAINED = Text("Quorum returns afterwards: {votes}. {margin}")
 GAINED = Text("The cluster becomes quorate: {votes}. {margin}")
 LOST = Text("⛔ Quorum is lost: {votes}, {needed} needed.")
 STILL_LOST = Text("Still no quorum: {votes}, {needed} needed.")

@@ -235,7 +235,7 @@ def render_effects(plan: Plan, language: Language, *, with_undo: bool = True) ->
     undo = render_undo(plan, language) if with_undo else []
     if not (plan.before and plan.after and _shows_quorum(plan)):
         return undo
-    return [*_line(describe_quorum(plan.before, plan.after), language), *undo]
+    return [*_line(describe_quorum(plan.before, plan.after, plan.findings), language), *undo]
 
 
 def render_undo(plan: Plan, language: Language) -> list[Block]:

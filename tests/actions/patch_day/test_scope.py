@@ -164,7 +164,7 @@ def test_a_stopped_run_with_ha_is_finished_or_undone_while_a_member_is_off():
     day.run("ha add 100")
     day.cluster.power("pve05", "off")
     initial, plan = day.service_state(), day.plan("reboot pve01")
-    assert "Tolerates no more failures" in describe_quorum(plan.before, plan.after).render("en")
+    assert "Tolerates no more failures" in describe_quorum(plan.before, plan.after, plan.findings).render("en")
     report = day.run("reboot pve01", stop_at(phases.RECOVER))
     assert report.commands == ("reboot pve01", "return pve01")
     for ask in report.commands:

@@ -10,7 +10,7 @@ import bot
 from bot.app.factories.base import all_actions
 from bot.approvals.request import Progress, State
 from bot.commands.plans.step_commands import changed_files, main_commands, missing_commands
-from bot.commands.plans.summary import describe_preconditions, fold_findings, group_steps
+from bot.commands.plans.summary import describe_preconditions, describe_quorum, fold_findings, group_steps
 from bot.core.preconditions import UNDESCRIBED, describe
 from bot.slack.views.finding_order import _DOWNTIME, _HARMLESS, LOSSES
 from bot.slack.views.modals import fits_in_modal, render_request_modal
@@ -188,7 +188,9 @@ def test_ids_harmless_notes_and_unchanged_quorum_are_only_in_the_full_plan(scena
         assert normalize(detail) in full
         assert normalize(detail) not in shown
     if plan.before and plan.after and plan.before.quorate and plan.after.quorate:
-        assert (normalize("Quorum is kept") in shown) is (plan.before != plan.after)
+        effect = describe_quorum(plan.before, plan.after, plan.findings).render("en")
+        assert (normalize(effect) in shown) is (plan.before != plan.after)
+        assert not (normalize("Quorum is kept") in shown and normalize("Quorum is lost") in shown)
 
 
 @pytest.mark.parametrize("render", [card_text, form_text])

@@ -11,7 +11,7 @@ from bot.cluster.links.planned import PlannedLinks
 from bot.cluster.operations.join.facts import Args, Facts
 from bot.cluster.quorum.quorumtool import QuorumView
 from bot.cluster.quorum.views import ClusterViews
-from bot.cluster.quorum.votes import count_tolerated_failures, voters, votes_needed
+from bot.cluster.quorum.votes import tally
 from bot.core.action import ROOT_PASSWORD, Votes
 from bot.core.names import NodeName
 
@@ -180,8 +180,10 @@ def votes_after_join(joining: JoinState) -> Votes | None:
         return None
     if joining.new_node in joining.views.ids:  # the join is refused, and its votes would count twice
         return None
-    present, expected = view.total + joined, conf.votes + joined
-    needed = votes_needed(expected)
-    return Votes(
-        present, expected, needed, present >= needed, count_tolerated_failures((*voters(view), joined), needed)
-    )
+    return tally(voters_after_join(joining), conf.votes + joined)
+
+
+def voters_after_join(joining: JoinState) -> tuple[int, ...]:
+    """Return the votes of each member and of the new node. A QDevice has to be removed before a join."""
+    members = joining.view.members if joining.view else ()
+    return (*(member.votes for member in members), joining.votes)
