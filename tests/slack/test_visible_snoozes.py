@@ -24,6 +24,8 @@ async def test_wide_snooze_is_announced_once_in_the_watch_channel(slack, target,
     assert f"paris: alice snoozed {named} until" in post["text"]
     assert "<!channel>" not in post["text"]
     assert (LIMIT in str(post["blocks"]), LIMIT in str(slack.messages(GENERAL)[-1])) == (target != "all",) * 2
+    for message in (post, slack.messages(GENERAL)[-1]):
+        assert ("a dead node with guests alerts" in str(message)) is (target == "all")
     assert public(slack, GENERAL) == []
 
 

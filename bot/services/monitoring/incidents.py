@@ -204,6 +204,7 @@ class MonitorState:
         closed_alerts: The resolved alerts of `failures`, which a recurrence reopens.
         away_us: By node, when it was last seen offline or shutting down, or booted.
         running_guests: The guests with `onboot` that were seen running, and whose stop nothing has explained since.
+        snoozed_since_us: Since when the whole cluster has been snoozed without a break, or 0.
     """
 
     judged_us: int = 0
@@ -218,6 +219,7 @@ class MonitorState:
     closed_alerts: tuple[Incident, ...] = field(default=(), kw_only=True)
     away_us: Mapping[str, int] = field(default_factory=dict, kw_only=True)
     running_guests: tuple[str, ...] = field(default=(), kw_only=True)
+    snoozed_since_us: int = field(default=0, kw_only=True)
 
     @property
     def text(self) -> str:
@@ -295,6 +297,7 @@ def update_incidents(
         closed_alerts=memory.closed_alerts,
         away_us=memory.away_us,
         running_guests=memory.running_guests,
+        snoozed_since_us=memory.snoozed_since_us,
     )
 
 

@@ -245,7 +245,7 @@ def _is_repeat(snooze: Snooze, active: Sequence[Snooze]) -> bool:
 def _describe_limits(snoozes: Sequence[Snooze]) -> tuple[Text, ...]:
     if node_count := sum(bool(snooze.node) for snooze in snoozes):
         return _COVERS_OUTAGE.format(n=node_count), _STILL_ALERTS
-    return (_STILL_ALERTS if snoozes[0].is_for_cluster else STILL_REPORTED,)
+    return (_STILL_ALERTS, _DEAD_NODE_ALERTS) if snoozes[0].is_for_cluster else (STILL_REPORTED,)
 
 
 def _with_snoozes_in_advance(report: Report, snoozes: Sequence[Snooze]) -> Report:
@@ -414,6 +414,10 @@ SNOOZE_ENDED = Text("No longer snoozed: {problems}")
 ACK_ENDED = Text("No longer acknowledged: {problems}")
 STILL_REPORTED = Text("A snoozed problem stays in reports, alerts again if it worsens, and still blocks changes")
 _STILL_ALERTS = Text("A loss of quorum or a new risk to data still alerts, and so does whatever is left at the end")
+_DEAD_NODE_ALERTS = Text(
+    "Once the cluster has been snoozed for a day, renewals included, a dead node with guests alerts too. "
+    "For a longer outage, snooze that node"
+)
 _COVERS_OUTAGE = Text(
     "The snooze covers the {n:node's|nodes'} outage and the guests that go down with {n:it|them}, "
     "but not a Problem that begins after the {n:node is|nodes are} back"

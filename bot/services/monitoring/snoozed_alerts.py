@@ -9,7 +9,7 @@ from bot.cluster.health.ceph.status import CEPH
 from bot.cluster.health.corosync.membership import QUORUM
 from bot.cluster.health.declaration import OFF
 from bot.core.action import Finding, Severity
-from bot.core.units import SECOND_US
+from bot.core.units import DAY_US, SECOND_US
 from bot.services.monitoring.absence_effects import (
     SETTLE_US,
     follows_from_absence,
@@ -26,7 +26,7 @@ from bot.services.monitoring.stored_findings import freeze_text
 
 def apply_snoozes(memory: MonitorState, snoozes: Sequence[Snooze], current: HealthSnapshot) -> MonitorState:
     """Mark each open issue. One that is no longer snoozed becomes due."""
-    memory = note_absences(memory, current)
+    memory = _note_cluster_snooze(note_absences(memory, current), snoozes, current)
     marker = _Marker(memory, snoozes, current)
     incidents = []
     for incident in memory.incidents:
@@ -34,12 +34,35 @@ def apply_snoozes(memory: MonitorState, snoozes: Sequence[Snooze], current: Heal
         incidents.append(replace(incident, lines=lines, is_told=incident.is_told and lines == incident.lines))
     memory = replace(memory, incidents=tuple(incidents))
     # Forget that a snoozed problem has flapped, so that whatever outlasts the snooze notifies at once.
-    return forget_failures(memory, lambda series: _is_series_snoozed(series, memory, snoozes))
+    return forget_failures(memory, lambda series: _is_series_snoozed(series, memory, snoozes, current))
 
 
-def _is_series_snoozed(series: FailureSeries, memory: MonitorState, snoozes: Sequence[Snooze]) -> bool:
-    if series.node and any(snooze.is_for_cluster or snooze.node == series.node for snooze in snoozes):
+def _note_cluster_snooze(memory: MonitorState, snoozes: Sequence[Snooze], current: HealthSnapshot) -> MonitorState:
+    """Update `snoozed_since_us`. A renewal replaces the stored snooze, and must not start the first day again."""
+    of_cluster = next((snooze for snooze in snoozes if snooze.is_for_cluster), None)
+    if of_cluster is None:
+        return replace(memory, snoozed_since_us=0)
+    since_us = memory.snoozed_since_us or of_cluster.since_us
+    return replace(memory, snoozed_since_us=min(since_us, current.at_us))  # the clock may be reset
+
+
+def _cluster_snooze_covers_death(node: str, memory: MonitorState, current: HealthSnapshot) -> bool:
+    """After its first day, a cluster's snooze covers the death of a node only if that is known to have no guests."""
+    if not memory.snoozed_since_us:
+        return False
+    if current.at_us - memory.snoozed_since_us < DAY_US:
         return True
+    guests = next((figures.guests for figures in current.figures.nodes if figures.name == node), None)
+    return guests is not None and guests["total"] == 0
+
+
+def _is_series_snoozed(
+    series: FailureSeries, memory: MonitorState, snoozes: Sequence[Snooze], current: HealthSnapshot
+) -> bool:
+    if series.node:
+        has_own_snooze = any(snooze.node == series.node for snooze in snoozes)
+        if has_own_snooze or _cluster_snooze_covers_death(series.node, memory, current):
+            return True
     return any(line.is_snoozed and is_occurrence(line, series) for line in open_entries(memory))
 
 
@@ -94,12 +117,22 @@ class _Marker:
         issue = line.trouble
         if of_cluster is None or issue.kind == QUORUM:
             return None
+        if self._is_death(issue) and not _cluster_snooze_covers_death(issue.subjects[0], self.memory, self.current):
+            return None
         text = issue.text.format(check=issue.subjects[0]) if issue.kind == CEPH else issue.text
         if not is_data_risk(Finding(issue.level, text.with_code(issue.code or "watch.ongoing"))):
             return of_cluster
         members = self.current.observed.online if self.current.observed else ()
         nodes = {node for node in (*members, *self._away, *issue.subjects) if self._is_at_work(node, of_cluster, line)}
         return of_cluster if self._follows_from(line, nodes) else None
+
+    def _is_death(self, issue: HealthIssue) -> bool:
+        """Return whether the issue is about a node that neither the bot nor the other members hear from."""
+        if issue.kind not in SILENT_KINDS:
+            return False
+        node = issue.subjects[0]
+        online = self.current.observed.online if self.current.observed else {}
+        return node not in self.current.figures.responding and not online.get(node)
 
     def _is_at_work(self, node: str, snooze: Snooze, line: IncidentEntry) -> bool:
         """Return whether the work on a snoozed node can explain an issue, given when that began."""

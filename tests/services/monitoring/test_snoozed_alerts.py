@@ -1,8 +1,13 @@
 """What the snooze of a node or a cluster silences, and what it leaves."""
 
+from dataclasses import replace
+
 import pytest
 
-from bot.core.units import MINUTE_US
+from bot.core.units import DAY_US, HOUR_US, MINUTE_US
+from bot.demo.cluster.model.state import ClusterState, Layout
+from bot.demo.cluster.simulated import SimulatedCluster
+from bot.services.monitoring.snapshot import SILENT_KINDS
 from bot.services.monitoring.snoozes import SNOOZE
 from bot.store import SqlSnoozeRepository
 from tests.services.monitoring import alerts_helpers
@@ -162,3 +167,95 @@ def test_cluster_that_does_not_answer_alerts_until_it_is_snoozed_again(engine, t
     watch.looks()
     (incident,) = watch.bot().snapshots.take("pve-prod", 0).memory.incidents
     assert all(line.is_snoozed for line in incident.lines)
+
+
+def snooze_cluster(watch, target="all", duration="30d"):
+    Site(watch.engine, watch.cluster, at_us=watch.at_us).report(f"snooze {target} --duration {duration} --reason noisy")
+
+
+def alerted_nodes(watch):
+    """Return the nodes whose outage has been posted and is not snoozed."""
+    incidents = watch.bot().snapshots.states()["pve-prod"].incidents
+    lines = [line for incident in incidents if incident.ts for line in incident.lines]
+    return {line.trouble.subjects[0] for line in lines if line.trouble.kind in SILENT_KINDS and not line.is_snoozed}
+
+
+@pytest.fixture
+def watch(engine):
+    """The demo's cluster, in which pve04 is dead and has no guests."""
+    watch = SnoozedWatch(engine)
+    snooze_cluster(watch)
+    watch.looks()
+    return watch
+
+
+@pytest.mark.integration
+@pytest.mark.parametrize("is_renewed", [False, True])
+@pytest.mark.parametrize("dies_on_first_day", [False, True])
+def test_dead_node_with_guests_alerts_once_after_the_first_day(watch, dies_on_first_day, is_renewed):
+    watch.at_us += 23 * HOUR_US
+    if is_renewed:
+        snooze_cluster(watch)
+    if dies_on_first_day:
+        watch.cluster.power("pve03", "off")
+    watch.looks(3)
+    assert watch.told == {}
+    watch.at_us += HOUR_US
+    watch.cluster.power("pve03", "off")
+    watch.looks(3)
+    assert alerted_nodes(watch) == {"pve03"}
+    snooze_cluster(watch)
+    watch.looks()
+    assert alerted_nodes(watch) == {"pve03"}
+    assert len(watch.told) == 1
+
+
+@pytest.mark.integration
+def test_first_day_of_a_snooze_from_an_earlier_release_counts_from_its_start(engine):
+    """The watch has no record of such a snooze."""
+    watch = SnoozedWatch(engine)
+    snooze_cluster(watch)
+    watch.at_us += DAY_US
+    watch.cluster.power("pve03", "off")
+    watch.looks(3)
+    assert alerted_nodes(watch) == {"pve03"}
+
+
+@pytest.mark.integration
+def test_snooze_of_the_node_outlasts_the_first_day(watch):
+    snooze_cluster(watch, "pve03")
+    watch.at_us += 2 * DAY_US
+    watch.cluster.power("pve03", "off")
+    watch.looks(3)
+    assert watch.told == {}
+
+
+@pytest.mark.integration
+def test_new_snooze_after_a_break_has_its_own_first_day(watch):
+    watch.at_us += 31 * DAY_US
+    watch.looks()
+    snooze_cluster(watch, duration="2h")
+    watch.cluster.power("pve03", "off")
+    watch.looks(3)
+    assert alerted_nodes(watch) == set()
+
+
+@pytest.mark.integration
+def test_single_host_alerts_after_the_first_day(engine):
+    watch = SnoozedWatch(engine, SimulatedCluster(ClusterState(Layout(nodes=("pve01",), standalone=True))))
+    snooze_cluster(watch)
+    watch.looks()
+    (host,) = watch.cluster.hosts
+    watch.cluster.power(host, "off")
+    watch.looks(5)
+    assert watch.told == {}
+    watch.at_us += DAY_US
+    watch.looks()
+    assert alerted_nodes(watch) == {host}
+
+
+def test_flapping_node_is_damped_after_the_first_day(channel):
+    channel.set(SNOOZE, CLUSTER)
+    channel.snoozes[:] = [replace(snooze, until_us=snooze.since_us + 30 * DAY_US) for snooze in channel.snoozes]
+    channel.at_us += DAY_US
+    assert 0 < flap(channel, 6) < 6
