@@ -8,6 +8,7 @@ from bot.cluster.conf.model import CorosyncConf
 from bot.cluster.host.versions import PveVersion
 from bot.cluster.pve.ceph import is_ceph_absent
 from bot.cluster.pve.members import Members
+from bot.cluster.pve.tag_access import TagAccess
 from bot.cluster.quorum.quorumtool import Quorum
 from bot.commands.reads.fact_fields import declared_fields
 from bot.core.action import Action, CommandResult, Fact, ParseError, PerNode
@@ -60,6 +61,7 @@ def _declared_facts(actions: Mapping[str, Action]) -> Iterator[tuple[str, type[F
                 fact = get_args(kind)[0] if get_origin(kind) is PerNode else kind
                 if fixed_command(fact):  # the others are API or follow-up reads
                     yield name, fact
+    yield "check", TagAccess  # no action reads it
 
 
 def _deduplicate(pairs: list[tuple[Any, str]]) -> tuple[tuple[type[Fact], ...], tuple[str, ...]]:

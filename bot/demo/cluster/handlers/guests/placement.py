@@ -9,6 +9,7 @@ from bot.cluster.pve.firewall import FirewalledGuests
 from bot.cluster.pve.machines import QemuPackages
 from bot.cluster.pve.raw_options import RawOptions
 from bot.cluster.pve.resources import QEMU
+from bot.cluster.pve.tag_access import TagAccess
 from bot.demo.cluster.handlers.disk import FOLDERS, NODES
 from bot.demo.cluster.handlers.packages import installed_versions
 from bot.demo.cluster.host import Argv, Files, HostContext, ReadHandler
@@ -45,7 +46,7 @@ def _grep_settings(files: dict[str, str], argv: Argv) -> ProcessOutput:
     if argv == FirewalledGuests.ARGV:
         lines = [f"/etc/pve/{name}\n" for name, text in files.items() if name.endswith(".fw") and "enable: 1" in text]
     elif options := files.get("datacenter.cfg"):
-        lines = re.findall(r"(?m)^crs:.*\n", options)
+        lines = [line for line in options.splitlines(keepends=True) if re.match(argv[-2], line)]
     else:
         return ProcessOutput("", f"grep: {argv[-1]}: No such file or directory\n", 2)
     return ProcessOutput("".join(lines), "", int(not lines))
@@ -69,7 +70,7 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
             return _grep_configs(host, pattern, folders)
         case Processor.ARGV:
             return ProcessOutput(dict(host.now.layout.processors).get(host.node, _CPUINFO))
-        case LoadBalancer.ARGV | FirewalledGuests.ARGV:
+        case LoadBalancer.ARGV | TagAccess.ARGV | FirewalledGuests.ARGV:
             return _grep_settings(dict(host.now.pve_of(host.node).files), argv)
         case QemuPackages.ARGV:
             versions = installed_versions(host)
