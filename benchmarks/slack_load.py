@@ -53,7 +53,7 @@ def run() -> list[Figure]:
 def _populate(slack: LocalSlack) -> None:
     workspace = slack.workspace
     workspace.people.update({user: Person(user, user, user) for user in STAFF})
-    workspace.channels[CHANNEL] = Channel(CHANNEL, "ops", frozenset({*STAFF, BOT_USER}))
+    workspace.channels[CHANNEL] = Channel(CHANNEL, "ops", frozenset({*STAFF, BOT_USER}), is_private=True)
     for number in range(GROUPS):
         id_ = f"S0GROUP{number}"
         workspace.groups[id_] = Group(id_, id_, id_, STAFF if number == 1 else STAFF[:APPROVERS])

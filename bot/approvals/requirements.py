@@ -262,7 +262,7 @@ CONTAINS_SECRET = Text(
 REASON_REQUIRED = Text('The policy requires a reason: add --reason "…"', code="policy.reason-required")
 TICKET_REQUIRED = Text("The policy requires a ticket matching {pattern}: add --ticket …", code="policy.ticket-required")
 NO_ACCESS = Text(
-    "You have no access to this cluster. It is private to its operators and the members of its channel. "
-    "Ask an operator to add you to the channel, and try again a minute later.",
+    "You have no access to this cluster. Access comes from a policy rule or from its private channel, never from a "
+    "public channel. Ask an operator for access.",
     code="policy.private",
 )

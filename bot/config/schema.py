@@ -345,7 +345,7 @@ class ClusterTable(Table):
         acme: Credentials of ACME DNS plugins, by plugin ID and variable name.
         protected_guests: The VMIDs of guests that no command may stop or restart, such as the VM that runs the bot.
         web_url: Where people open its web interface. By default, links lead to port 8006 of an online node.
-        workspace_reads: Whether every full member has access, not only its operators and the members of its channels.
+        workspace_reads: Whether every full member has access, not only its operators and its private channels.
     """
 
     nodes: tuple[NodeTable, ...]
@@ -365,7 +365,7 @@ class ClusterTable(Table):
 
     @property
     def own_channels(self) -> frozenset[str]:
-        """The channels whose members have access: those of its requests and of its alerts."""
+        """The channels of its requests and of its alerts. The members of a private one have access."""
         return self.channels | {self.watch.channel} if self.watch and self.watch.channel else self.channels
 
     @property

@@ -6,6 +6,8 @@ from enum import StrEnum
 
 from bot.core.i18n import Language, Text, UserError
 
+_CHANNEL_MARK = "#"
+
 
 class MembershipStatus(StrEnum):
     """An account's status in the workspace. In Slack, only full members may use the bot."""
@@ -58,8 +60,8 @@ class User:
 
 
 def channel_group(channel: str) -> str:
-    """Return the name under which a channel's members count as a group."""
-    return f"#{channel}"
+    """Return the name under which a channel's members count as a group, as long as the channel is private."""
+    return f"{_CHANNEL_MARK}{channel}"
 
 
 def assume_unknown_groups(who: User) -> User:
@@ -73,9 +75,18 @@ def check_membership(holds: Callable[..., bool], *people: User) -> bool:
         return True
     if holds(*map(assume_unknown_groups, people)):
         unknown = {group: why for who in people for group, why in who.unknown_groups.items()}
-        groups, reason = ", ".join(sorted(unknown)), unknown[min(unknown)]
-        raise UserError(permanent_group_error(groups, reason) or GROUP_UNKNOWN.format(groups=groups, reason=reason))
+        raise UserError(_explain_unknown(unknown))
     return False
+
+
+def _explain_unknown(reasons: Mapping[str, str]) -> Text:
+    first = min(reasons)  # a channel, if there is one
+    reason = reasons[first]
+    if first.startswith(_CHANNEL_MARK):
+        fix = _CHANNEL_REMEDIES.get(reason, _TRY_AGAIN)
+        return CHANNEL_UNKNOWN.format(channel=first.removeprefix(_CHANNEL_MARK), reason=reason, fix=fix)
+    groups = ", ".join(sorted(reasons))
+    return permanent_group_error(groups, reason) or GROUP_UNKNOWN.format(groups=groups, reason=reason)
 
 
 def permanent_group_error(groups: str, reason: str) -> Text | None:
@@ -91,6 +102,14 @@ GROUP_REMEDIES: Mapping[str, Text] = {
     "no_such_subteam": Text("Correct the user group's ID (S…) in [groups] of the configuration"),
     "missing_scope": Text("Add the usergroups:read scope to the Slack app and reinstall it"),
 }
+CHANNEL_UNKNOWN = Text(
+    "Cannot check access: Slack did not say whether channel {channel} is private and who is in it ({reason}). {fix}"
+)
+_CHANNEL_REMEDIES: Mapping[str, Text] = {
+    "channel_not_found": Text("Add the bot to the channel with /invite, or correct its ID in the configuration"),
+    "missing_scope": Text("Add the scopes channels:read and groups:read to the Slack app and reinstall it"),
+}
+_TRY_AGAIN = Text("Try again in a minute")
 GROUP_UNKNOWN = Text(
     "This is for members of {groups}, but the Slack group lookup failed ({reason}). Try again in a minute."
 )

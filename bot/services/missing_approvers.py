@@ -26,7 +26,9 @@ def _describe_addition(request: Request, group: str) -> Text:
     if group == REQUESTER:
         return _LINK_LOGIN
     if not request.requirements.seen_by:
-        return _INVITE if group == ANYONE else _ADD_TO_GROUP.format(group=group)
+        if group != ANYONE:
+            return _ADD_TO_GROUP.format(group=group)
+        return _INVITE if ANYONE in request.requirements.readers else _GIVE_ACCESS
     viewers = describe_viewers(request.requirements)
     if group == ANYONE:
         return _ADD_VIEWER.format(viewers=viewers)
@@ -35,6 +37,10 @@ def _describe_addition(request: Request, group: str) -> Text:
 
 _LINK_LOGIN = Text("You confirm in Slack. Type the command there, or link your login with `init --shell-user`.")
 _INVITE = Text("Invite a colleague to the cluster's channel, then request it again.")
+_GIVE_ACCESS = Text(
+    "Have the bot's administrator add a colleague to the operators. "
+    "If the cluster's channel is private, an invitation to it is enough."
+)
 _ADD_TO_GROUP = Text("Have the bot's administrator add a colleague to [groups.{group}] in the config.")
 _ADD_VIEWER = Text("Have the bot's administrator add a colleague to these groups in the config: {viewers}.")
 _ADD_TO_RESTRICTED_GROUP = Text(

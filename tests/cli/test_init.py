@@ -116,6 +116,15 @@ def test_interactive_setup_gives_a_bot_that_only_operators_can_use_for_changes(i
         assert "operators" in str(slack.run(slack.acts.slash("U0CAROL", "C0OPS", "remove pve04")))
 
 
+@pytest.mark.parametrize(("channel", "is_public"), [("general", True), ("ops", False)])
+def test_public_channel_is_reported_when_chosen_and_by_the_final_check(init, slack, channel, is_public):
+    result = init(answers=["y", "y", slack.bot_token, slack.app_token, channel, "alice, bob"])
+    assert result.code == 0, result
+    assert ("is public, so it gives its members no access" in result.stderr) is is_public
+    assert ("is public, so it gives its members no access" in result.stdout) is is_public
+    assert ("the members of channel" in result.stdout) is not is_public
+
+
 def test_command_option_reaches_the_config_the_manifest_and_the_hints(init, slack, shell):
     result = init("--command", "/pve-test", answers=["y", "y", slack.bot_token, slack.app_token, "#ops", "alice, bob"])
     assert result.code == 0, result

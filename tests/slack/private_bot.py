@@ -112,6 +112,10 @@ class PrivateBot:
         update = RequestUpdate(moved=Transition(trigger, verbatim("because")) if trigger else None, **changes)
         return self.parts.services.requests.change(request.id, lambda _request, _at_us: update)
 
+    def make_public(self, channel):
+        channels = self.slack.workspace.channels
+        channels[channel] = replace(channels[channel], is_private=False)
+
     def lookups(self, method):
         return [arguments for name, arguments in self.slack.web_api.calls if name == method]
 
@@ -122,7 +126,9 @@ def _add_people(workspace):
     members = frozenset({OPERATOR, READER, GUEST, EXTERNAL, DEACTIVATED, BOT_USER})
     workspace.channels[CHANNEL] = Channel(CHANNEL, "prod", members, is_private=True)
     general = workspace.channels[ELSEWHERE]
-    workspace.channels[ELSEWHERE] = replace(general, members=general.members | {OUTSIDER, OTHER_OPERATOR})
+    # Private too, so that it gives access to a second cluster whose channel it is.
+    others = general.members | {OUTSIDER, OTHER_OPERATOR}
+    workspace.channels[ELSEWHERE] = replace(general, members=others, is_private=True)
 
 
 @asynccontextmanager

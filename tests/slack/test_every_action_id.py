@@ -20,6 +20,7 @@ from tests.slack.private_bot import (
     GUEST,
     OTHER_OPERATOR,
     OUTSIDER,
+    READER,
     init_config,
     open_bot,
 )
@@ -44,13 +45,16 @@ async def bot(local_slack, tmp_path, monkeypatch):
         yield opened
 
 
-@pytest.mark.parametrize("user", [OUTSIDER, GUEST, EXTERNAL, DEACTIVATED])
+@pytest.mark.parametrize("user", [OUTSIDER, READER, GUEST, EXTERNAL, DEACTIVATED])
 async def test_no_id_shows_or_changes_anything_without_access(bot, user):
+    if user == READER:
+        bot.make_public(CHANNEL)
     request = await bot.request("remove pve04")
     requests = bot.parts.services.requests
     faults = []
     for probe in PROBES:
-        if (probe.id, user) == ("receipt", OUTSIDER):  # for the audit channel too, and it repeats only its message
+        # A receipt is for the audit channel too, and repeats only its message.
+        if probe.id == "receipt" and user in {OUTSIDER, READER}:
             continue
         sent = await run_probe(bot, probe, user, request)
         is_refused = not re.search(probe.proof, sent) if probe.is_silent else REFUSED.search(sent)

@@ -87,7 +87,7 @@ async def test_report_in_a_thread_is_shared_in_that_thread(slack, is_member):
         button = await post_thread_button(slack.server, COMMAND_ACTION_ID, "gear show")
         await slack.told("U0ALICE", COMMAND_ACTION_ID, button)
         if not is_member:
-            slack.channel(OPS, members=frozenset({"U0ALICE"}))
+            slack.channel(OPS, members=frozenset({"U0ALICE"}), is_private=False)
         await slack.told("U0ALICE", "share", slack.messages()[-1])
     shared = public(slack)[-1]
     assert shared["text"].startswith("Shared by alice")
@@ -171,7 +171,7 @@ async def test_share_that_slack_refuses_is_reported_and_not_shown_as_shared(slac
 
     async with slack.open():
         reply = await read(slack)
-        slack.channel(OPS, members=frozenset({"U0ALICE"}))
+        slack.channel(OPS, members=frozenset({"U0ALICE"}), is_private=False)
         monkeypatch.setattr(delivery.OutboxSender, "_respond", refuse)
         await slack.told("U0ALICE", "share", reply)
     answer = slack.messages("D0ALICE")[-1]["text"]

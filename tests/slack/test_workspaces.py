@@ -187,7 +187,7 @@ async def test_no_request_is_filed_until_the_bot_can_post_in_the_channel(slack: 
     async with slack.open():
         slack.channel(OPS, is_archived=True)
         assert "#ops is archived" in await slack.send_command("gear turn", channel="C0GENERAL")
-        slack.channel(OPS, is_archived=False, members=members - {BOT_USER})
+        slack.channel(OPS, is_archived=False, members=members - {BOT_USER}, is_private=False)
         assert "/invite @pve-cluster-bot" in await slack.send_command("gear turn")
         assert slack.requests.find(frozenset(State)) == []
         slack.channel(OPS, members=members)

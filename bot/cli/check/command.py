@@ -14,8 +14,9 @@ from bot.app.factories.paced_reads import is_timeout
 from bot.approvals.repository import CorruptRequestError
 from bot.approvals.request import OPEN, State
 from bot.cli import next_steps
-from bot.cli.check.access import check_mentions, check_open_snoozes, check_readers
+from bot.cli.check.access import check_mentions, check_open_snoozes, check_readers, look_up_channels
 from bot.cli.check.bmcs import check_bmcs
+from bot.cli.check.delegations import check_delegated_tags
 from bot.cli.check.key_copy import check_key_copy, report_unlisted_files
 from bot.cli.check.privileges import check_privileges
 from bot.cli.check.rights import check_rights
@@ -43,6 +44,7 @@ from bot.store import VerificationResult, clock_lag_us, find_corrupt_requests
 lazy from bot.app.factories import feeds
 lazy from bot.app.health import CLOCK_BEHIND, MAX_CLOCK_LAG_US
 lazy from bot.cli.check.samples import check_samples
+lazy from bot.slack.api.check import TOKEN
 
 EXIT_NOT_FOUND = 127  # env(1): the program was not found
 
@@ -114,14 +116,16 @@ def _collect(config: Path, *, slack: bool, ssh: bool) -> list[Section]:
         lines += _check_empty_groups(read)
         lines += [("policy", finding) for finding in check_disabled_changes(read, RISKS, OPT_INS)]
         rules = base.build_rules(read)
-        lines += [("policy", finding) for finding in check_readers(read, rules)]
+        slack_lines = [*_check_slack(read)] if slack or not ssh else []
+        channels = look_up_channels(read) if any(finding.code == TOKEN.code for _, finding in slack_lines) else {}
+        lines += [("policy", finding) for finding in check_readers(read, rules, channels)]
         lines += [("policy", finding) for finding in check_mentions(read, rules)]
         lines += [("policy", finding) for finding in check_open_snoozes(read, rules)]
         if not read.read_only:
             lines += [("policy", finding) for finding in check_rights(read, rules)]
             lines += [("policy", finding) for finding in check_routine(rules, read.clusters)]
         lines += [*_check_secrets(read), *_check_database(read, config)]
-        lines += _check_slack(read) if slack or not ssh else ()
+        lines += slack_lines
         lines += _check_nodes(read, config) if ssh or not slack else ()
         lines += _check_sinks(read) if not ssh and not slack else ()
     except ConfigError as bad:
@@ -228,7 +232,9 @@ def _check_slack(config: Config) -> Iterator[Section]:
 
 def _check_nodes(config: Config, path: Path) -> Iterator[Section]:
     reached: dict[str, set[str]] = {name: set() for name in config.clusters}
+    reads: dict[str, list[base.ReadResults]] = {name: [] for name in config.clusters}
     for name, probe, answers in base.probe_clusters(config):
+        reads[name].append(answers)
         reached[name] |= {probe.node} if probe.problem is None else set()
         table = config.clusters[name]
         login = {**base.node_logins(config, table), **base.external_logins(config, table)}[probe.node]
@@ -247,7 +253,9 @@ def _check_nodes(config: Config, path: Path) -> Iterator[Section]:
             init = next_steps.command(path, "init")
             for finding in check_key_copy(probe.node, probe.root_keys, init, wants_copy=not config.read_only):
                 yield name, finding
+    delegations = base.build_delegations(config)
     for name, nodes in reached.items():
+        yield from ((name, finding) for finding in check_delegated_tags(name, delegations, reads[name]))
         yield from ((name, finding) for finding in check_bmcs(config, name, nodes))
 
 

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from bot.app.factories import configuration
+from bot.cli.check.access import report_public_channel
 from bot.cli.init import config_file, files
 from bot.cli.init.audit_trail import record_setup_change
 from bot.cli.init.operators import add_operators
@@ -15,9 +16,9 @@ from bot.cli.init.settings_toml import is_from_init, set_value
 from bot.cli.slack_setup import PROXY_FILE, find_token_mistake, unsaved_proxy
 from bot.config.loader import Config, ConfigError, resolve_token, slack_proxy
 from bot.config.proxy import has_credentials
-from bot.config.schema import GroupTable
+from bot.config.schema import ClusterTable, GroupTable
 from bot.config.user_files import read_text
-from bot.core.i18n import Text, UserError
+from bot.core.i18n import Text, UserError, join_texts
 from bot.core.names import Secret
 from bot.slack.api.check import NO_ANSWER, check_tokens
 from bot.slack.api.client import sync_client
@@ -147,6 +148,12 @@ class SlackStage:
         if channel.id not in table.channels:
             config_file.fill_list(self.path, f"clusters.{self.cluster}", "channels", {channel.id: channel.label})
             self._changed.append(f"clusters.{self.cluster}.channels")
+        self._advise_on_channel(channel, search, table)
+
+    def _advise_on_channel(self, channel: Match, search: NameSearch, table: ClusterTable) -> None:
+        if channel.is_public and not table.workspace_reads:
+            finding = report_public_channel(channel.label, self.cluster)
+            warn(join_texts(filter(None, (finding.text, finding.fix)), ".\n"))
         if channel.needs_invite:  # `check` reports it if the bot is still not invited
             self.prompts.read(INVITE.format(bot=search.identity["user"], channel=channel.label))
 

@@ -49,6 +49,7 @@ groups = ["operators"]
 
 [clusters.{cluster}]
 # Only the operators and the members of these channels can read the cluster, unless you add workspace_reads = true.
+# A public channel gives no access, and the cards and alerts in it are public.
 channels = []
 nodes = [
 {nodes}

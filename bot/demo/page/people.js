@@ -21,6 +21,7 @@ function drawPeople() {
 
 const ABOUT = {
   "reads French": "lit le français",
+  "not in #ops": "hors de #ops",
   guest: "invité",
   "single-channel guest": "invité d'un seul canal",
   "another organisation": "autre organisation",

@@ -118,6 +118,7 @@ PEOPLE = (
     Person("U0ALICE", "alice", "Alice Martin", is_admin=True),
     Person("U0BOB", "bob", "Bob Dupont", about="reads French", locale="fr-FR", tz="Europe/Paris", tz_offset=3600),
     Person("U0CAROL", "carol", "Carol Weber", locale="en-GB", tz="Europe/Berlin", tz_offset=3600),
+    Person("U0GRACE", "grace", "Grace Okafor", about="not in #ops"),
     Person("U0DAVE", "dave", "Dave Guest", about="guest", is_restricted=True),
     Person("U0SAM", "sam", "Sam Single", about="single-channel guest", is_restricted=True, is_ultra_restricted=True),
     Person("U0ERIN", "erin", "Erin Partner", about="another organisation", team_id=PARTNER),
@@ -132,9 +133,9 @@ GROUPS = (
 )
 _STAFF = frozenset({"U0ALICE", "U0BOB", "U0CAROL"})
 CHANNELS = (
-    Channel("C0OPS", "ops", _STAFF | {BOT_USER, "U0DAVE", "U0SAM", "U0CIBOT"}),
-    Channel("C0NEW", "pve-new", _STAFF | {BOT_USER}),
-    Channel("C0GENERAL", "general", _STAFF | {BOT_USER}),
+    Channel("C0OPS", "ops", _STAFF | {BOT_USER, "U0DAVE", "U0SAM", "U0CIBOT"}, is_private=True),
+    Channel("C0NEW", "pve-new", _STAFF | {BOT_USER}, is_private=True),
+    Channel("C0GENERAL", "general", _STAFF | {BOT_USER, "U0GRACE"}),
     Channel("C0RANDOM", "random", _STAFF),  # the bot was not invited
     Channel("C0PARTNER", "with-partner", _STAFF | {BOT_USER, "U0ERIN"}, is_ext_shared=True),
     Channel("C0SECRET", "secret", frozenset({"U0ALICE", "U0BOB", BOT_USER}), is_private=True),

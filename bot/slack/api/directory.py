@@ -1,7 +1,7 @@
 """Lookup of Slack users: membership status, language, groups, and who can approve a request."""
 
 import time
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator
 from concurrent.futures import Future
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
@@ -216,6 +216,10 @@ class DirectorySnapshot:
     def channel(self, id_: str) -> Object:
         return dict(self._read("conversations.info", channel=id_)["channel"])
 
+    def is_private(self, channel: str) -> bool:
+        """Return whether only invited people can enter the channel. Its ID does not tell, and its admins can change it."""
+        return bool(self.channel(channel).get("is_private"))
+
     def posting_problem(self, id_: str) -> Text | None:
         """Return why an approval card must not or cannot be posted in the channel."""
         if id_.startswith(DM_PREFIXES):
@@ -261,14 +265,30 @@ class DirectorySnapshot:
         if slot.group == REQUESTER:  # includes requesters who used the CLI
             return [_account(name, team) for name in sorted(self.directory.settings.people)]
         if slot.group == ANYONE and not requirements.seen_by:
-            pages = self._pages("conversations.members", channel=channel)
-            return (Account(team, user) for page in pages for user in page)
+            return self._possible_readers(requirements.readers, channel)
         accounts = self._accounts_in(requirements.seen_by[0] if slot.group == ANYONE else slot.groups)
         for groups in requirements.seen_by:
             with suppress(SlackLookupError):  # this only saves lookups: `sees` decides
                 viewers = {account.user for account in self._accounts_in(groups)}
                 accounts = [account for account in accounts if account.user in viewers]
         return accounts
+
+    def _possible_readers(self, readers: Collection[str], channel: str) -> Iterator[Account]:
+        """Yield the members of the card's channel or, if it gives them no access, the accounts that have access."""
+        team = self.own_team()
+        if ANYONE in readers or channel.startswith(DM_PREFIXES) or self.is_private(channel):
+            for page in self._pages("conversations.members", channel=channel):
+                yield from (Account(team, user) for user in page)
+            return
+        yield from self._accounts_in(readers)
+        for name in readers:
+            for page in self._admitted_by(self._group(name)):
+                yield from (Account(team, user) for user in page)
+
+    def _admitted_by(self, group: Group) -> Iterator[list[str]]:
+        """Yield the members of a group's channel, page by page. A public one admits nobody, since anyone can join it."""
+        if group.channel and self.is_private(group.channel):
+            yield from self._pages("conversations.members", channel=group.channel)
 
     def _accounts_in(self, names: Iterable[str]) -> list[Account]:
         groups = [self._group(name) for name in names]
@@ -290,11 +310,9 @@ class DirectorySnapshot:
                     unknown[name] = error.reason
         for name in self.groups:
             group = self._group(name)
-            if group.channel and group.outranked_by.isdisjoint(memberships):
+            if group.outranked_by.isdisjoint(memberships):
                 try:
-                    if any(
-                        ids.intersection(page) for page in self._pages("conversations.members", channel=group.channel)
-                    ):
+                    if any(ids.intersection(page) for page in self._admitted_by(group)):
                         memberships.add(name)
                 except SlackLookupError as error:
                     unknown[name] = error.reason

@@ -31,6 +31,7 @@ class Match:
     label: str
     needs_invite: bool = False
     username: str = ""
+    is_public: bool = False
 
 
 @dataclass
@@ -56,7 +57,8 @@ class NameSearch:
                 label = f"#{channel['name']}"
                 if any(channel.get(flag) for flag in SHARED_FLAGS):
                     raise UserError(SHARED.format(channel=label))
-                return Match(channel["id"], label, needs_invite=not channel.get("is_member"))
+                is_public = not channel.get("is_private")
+                return Match(channel["id"], label, needs_invite=not channel.get("is_member"), is_public=is_public)
             names.append(channel["name"])
         raise UserError(_with_similar(NO_CHANNEL.format(name=name, bot=self.identity["user"]), name, names))
 

@@ -41,7 +41,7 @@ def test_a_label_cannot_break_out_of_a_config_comment(search):
 
 def test_channel(search):
     assert search.channel("#Secret") == Match("C0SECRET", "#secret")
-    assert search.channel("C0RANDOM") == Match("C0RANDOM", "#random", needs_invite=True)
+    assert search.channel("C0RANDOM") == Match("C0RANDOM", "#random", needs_invite=True, is_public=True)
 
 
 @pytest.mark.parametrize(("typed", "message"), [("with-partner", "is shared"), ("old", "No active channel")])

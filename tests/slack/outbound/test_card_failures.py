@@ -75,7 +75,7 @@ async def test_transient_error_is_reported_and_retried(slack, error):
 async def test_requester_is_told_once_and_the_card_follows_the_invitation(slack):
     await file_without_cards(slack)
     members = slack.server.workspace.channels[OPS].members
-    slack.channel(OPS, members=frozenset({"U0ALICE"}))
+    slack.channel(OPS, members=frozenset({"U0ALICE"}), is_private=False)
     await wait(slack, times=2)
     slack.card_sync = slack.new_card_sync()
     await wait(slack)
