@@ -284,6 +284,7 @@ EVIDENCE = {
     "StorageLog": pve_manager("PVE/Service/pvestatd.pm"),
     "Storages": HEALTHY,
     "Subscription": pve_manager("PVE/API2/Subscription.pm"),
+    "TagAccess": Source("pve-guest-common", "6.0.16", ("src/PVE/GuestHelpers.pm",)),
     "TaskHistory": TASK_FILES,
     "TaskLogs": SCRIPTS,
     "MigrationTargets": TASK_FILES,
