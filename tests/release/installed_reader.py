@@ -1,4 +1,4 @@
-"""The reader that 0.10.0 installed, and simulated nodes that have it."""
+"""The readers that the releases installed, and simulated nodes that have one."""
 
 import gzip
 import json
@@ -12,8 +12,14 @@ from bot.connectors.ssh.reader import READER_PATH
 from bot.demo.cluster.model.state import Power
 from tests.support.simulated_nodes import SimulatedNodes
 
-_FILE = Path(__file__).with_name("upgrade_fixture") / "47b300ed/reader.json.gz"
-INSTALLED = json.loads(gzip.decompress(_FILE.read_bytes()))
+
+def _load_reader(commit: str) -> dict[str, str]:
+    file = Path(__file__).with_name("upgrade_fixture") / commit / "reader.json.gz"
+    return json.loads(gzip.decompress(file.read_bytes()))
+
+
+READERS = {"0.10.0": _load_reader("47b300ed"), "0.11.0": _load_reader("b70fae05")}
+INSTALLED = READERS["0.10.0"]  # it refuses a read of every report
 
 
 @dataclass

@@ -1,4 +1,4 @@
-"""The action modules in the development guides of 0.10.0 run unchanged."""
+"""The action modules in the development guides of the releases run unchanged."""
 
 from dataclasses import replace
 from pathlib import Path
@@ -13,7 +13,7 @@ from tests.support import in_process, reader_coverage
 from tests.support.extra_action import load_with
 from tests.support.simulated_nodes import SimulatedNodes
 
-EXAMPLES = Path(__file__).with_name("upgrade_fixture") / "47b300ed/guides"
+GUIDES = sorted(Path(__file__).with_name("upgrade_fixture").glob("*/guides"))
 
 
 class ExampleNodes(SimulatedNodes):
@@ -36,10 +36,15 @@ def nodes(monkeypatch):
     return ExampleNodes(SimulatedCluster(pve_prod()))
 
 
+@pytest.fixture(params=GUIDES, ids=lambda folder: folder.parent.name)
+def examples(request):
+    return request.param
+
+
 @pytest.fixture
-def install(tmp_path, monkeypatch):
+def install(examples, tmp_path, monkeypatch):
     def install_action(name):
-        source = (EXAMPLES / f"{name}.py.txt").read_text(encoding="utf-8")
+        source = (examples / f"{name}.py.txt").read_text(encoding="utf-8")
         monkeypatch.setattr(in_process, "ACTIONS", load_with(tmp_path, name, source))
 
     return install_action
@@ -59,8 +64,8 @@ def test_the_change(nodes, install):
     assert plan.risk is Risk.DESTRUCTIVE
 
 
-def test_the_subcommand(nodes, tmp_path, monkeypatch):
-    source = (EXAMPLES / "setting.py.txt").read_text(encoding="utf-8")
+def test_the_subcommand(nodes, examples, tmp_path, monkeypatch):
+    source = (examples / "setting.py.txt").read_text(encoding="utf-8")
     export = "\nfrom bot.core.action import Action\nACTION = Action(name='setting', summary=SUBCOMMAND.summary, subcommands=(SUBCOMMAND,))\n"
     monkeypatch.setattr(in_process, "ACTIONS", load_with(tmp_path, "setting", source + export))
     monkeypatch.setitem(RISKS, ("setting", "setting"), Risk.READ)

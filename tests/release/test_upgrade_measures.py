@@ -12,7 +12,7 @@ from bot.services.measures.record import find_power_requests, load_record
 from tests.cli import key_copy_helpers as keys
 from tests.cli.key_copy_helpers import node
 from tests.release import upgrade_helpers as upgrade
-from tests.release.helpers import expected
+from tests.release.helpers import expected, without_new_fields
 from tests.release.upgrade_fixture.outage_drill import drill_on
 from tests.release.upgrade_helpers import server
 from tests.support.rollout_harness import CLUSTER
@@ -30,14 +30,6 @@ def drill(request, tmp_path):
         drill.site.cluster.change(lambda state: persistence.read(tmp_path / "nodes.json", state).situation)
         drill.deployment._numbers = count(1000)  # past the IDs in the database
         yield drill
-
-
-def without_new_fields(current, released):
-    if isinstance(released, dict):
-        return {key: without_new_fields(current[key], released[key]) for key in released}
-    if isinstance(released, list):
-        return [without_new_fields(*pair) for pair in zip(current, released, strict=True)]
-    return current
 
 
 def findings(drill, line):

@@ -1,4 +1,4 @@
-"""The reader of 0.10.0 leaves checks open, says how to update it, and suggests no fault of the cluster."""
+"""The reader of an earlier release leaves checks open, says how to update it, and suggests no fault of the cluster."""
 
 import re
 from pathlib import Path
@@ -20,7 +20,7 @@ from bot.demo.cluster.model.defects import NONE
 from bot.demo.cluster.model.state import QNETD, ClusterState, Layout
 from bot.demo.cluster.simulated import SimulatedCluster, pve_prod
 from bot.services.monitoring import snapshot
-from tests.release.installed_reader import INSTALLED, NodesWithReader
+from tests.release.installed_reader import READERS, NodesWithReader
 from tests.slack.demo_plans import SCENARIOS, demo_request, set_up
 from tests.support.help_examples import unlisted_examples
 from tests.support.in_process import NO_BACKUPS_NEEDED, run
@@ -50,6 +50,11 @@ SILENCE = re.compile(r"respon[ds]|unreachable", re.IGNORECASE)
 @pytest.fixture
 def nodes():
     return NodesWithReader(SimulatedCluster(ClusterState(Layout(has_qdevice=False)), defects=NONE))
+
+
+@pytest.fixture(params=READERS)
+def released(request):
+    return READERS[request.param]
 
 
 def update_reader(nodes):
@@ -111,10 +116,10 @@ def assert_names_the_update(result):
 
 @pytest.mark.parametrize("outdated", [None, "pve02"], ids=["all", "one"])
 @pytest.mark.parametrize("line", EVERY_READ)
-def test_read_gives_no_false_cause(line, outdated):
+def test_read_gives_no_false_cause(released, line, outdated):
     cluster = SimulatedCluster(pve_prod(ceph=True), defects=NONE)
     cluster.power("pve04", "on")
-    nodes = NodesWithReader(cluster, only=outdated)
+    nodes = NodesWithReader(cluster, program=released["program"], only=outdated)
     before, after = run(nodes, line), run(SimulatedNodes(cluster), line)
 
     assert set(faults(before)) <= set(faults(after))
@@ -126,10 +131,10 @@ def test_read_gives_no_false_cause(line, outdated):
 
 
 @pytest.mark.parametrize("scenario", EVERY_CHANGE, ids=lambda scenario: f"{scenario[0]}: {scenario[-1][:40]}")
-def test_dry_run_gives_no_false_cause(scenario):
+def test_dry_run_gives_no_false_cause(released, scenario):
     cluster, line, bmcs = set_up(scenario)
     layout = cluster.situation.layout
-    nodes = NodesWithReader(cluster)
+    nodes = NodesWithReader(cluster, program=released["program"])
     result = run(
         nodes,
         f"{line} --dry-run",
@@ -179,5 +184,5 @@ def test_check_warns_once_and_does_not_fail(nodes):
     assert "pve-cluster-bot init root@" in finding.text.render("en")
 
 
-def test_installed_sudo_rule_is_current():
-    assert sudoers_rule("pvebot") == INSTALLED["sudoers"]
+def test_installed_sudo_rule_is_current(released):
+    assert sudoers_rule("pvebot") == released["sudoers"]

@@ -16,7 +16,7 @@ from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption,
 
 from bot.app.factories.people import shell_account
 from bot.demo.bmcs import SimulatedBmcs
-from bot.demo.cluster.simulated import SimulatedCluster, pve_new
+from bot.demo.cluster.simulated import SimulatedCluster, pve_new, pve_prod
 from bot.demo.cluster.workloads import sample_cluster
 from bot.demo.nodes import SimulatedNodes
 from bot.demo.run import DemoEnvironment, DemoOptions
@@ -90,15 +90,18 @@ def deploy(
     updating: bool = False,
     recovering: bool = False,
     fencing: bool = False,
+    pooled: bool = False,
 ) -> Iterator[Deployment]:
     """Start the clusters and a Slack, and write a configuration for the database at *url*. The bot is not started.
 
     The clusters are fresh, except that with *updating*, pve-prod keeps its state in `nodes.json`. With
     *recovering*, pve-new runs the sample guests and has lost new03. With *fencing*, the nodes have BMCs.
+    With *pooled*, the guests of pve-prod have pools, tags and shared disks.
     """
     ports = (UPDATE_PORTS if updating else PORTS) | (RECOVERY_PORTS if recovering else {})
     spare = _cluster_with_dead_node() if recovering else SimulatedCluster(pve_new())
-    production = SimulatedCluster(file=folder / "nodes.json", pace=0.05) if updating else SimulatedCluster()
+    state = pve_prod(disks=pooled)
+    production = SimulatedCluster(state, file=folder / "nodes.json", pace=0.05) if updating else SimulatedCluster(state)
     for name, secret in {"audit.key": _seed("audit").hex(), "database_url": url, "bmc_password": BMC_PASSWORD}.items():
         (folder / name).touch(mode=0o600)
         (folder / name).write_text(secret)

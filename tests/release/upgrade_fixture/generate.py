@@ -8,6 +8,7 @@ import subprocess
 import sys
 from collections.abc import Callable
 from contextlib import closing
+from dataclasses import asdict
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
@@ -16,18 +17,30 @@ from bot.app.factories.base import node_reader
 from bot.approvals.request import State
 from bot.connectors.ssh.reader import sudoers_rule
 from bot.demo.cluster import persistence
+from bot.services.measures.record import load_record
 from tests.demo.request_cards import Card, messages, submit_request, until
 from tests.drills.drill import Drill
 from tests.release.upgrade_fixture.deployment import Deployment, deploy
 from tests.release.upgrade_fixture.outage_drill import drill_on
 from tests.store.postgres import Server, running_postgres
 from tests.support.builders import NOON_US
+from tests.support.rollout_harness import CLUSTER
 
 START_US = 4_102_488_000_000_000  # 2100-01-01 12:00 UTC
-OUTBOX_EMPTY = "NOT EXISTS (SELECT 1 FROM outbox WHERE done_us IS NULL)"
+OUTBOX_EMPTY = "SELECT 1 WHERE NOT EXISTS (SELECT 1 FROM outbox WHERE done_us IS NULL)"
 POLICY = """
 [groups.operators]
 people = ["T0LOCAL/U0ALICE", "T0LOCAL/U0BOB"]
+
+[groups.devs]
+people = ["T0LOCAL/U0CAROL"]
+
+[[delegation]]
+groups = ["devs"]
+pools = ["production"]
+tags = ["test"]
+actions = ["guest start", "guest reboot", "guest shutdown"]
+confirm_alone = ["guest start", "guest reboot"]
 
 [[policy]]
 risks = ["change", "destructive"]
@@ -37,19 +50,20 @@ self_confirm_routine = true
 """
 
 
-def wait_for(site: Deployment, condition: str) -> None:
-    until(lambda: site.query(f"SELECT 1 WHERE {condition}") or None, lambda: condition, 30)
+def wait_for_success(site: Deployment, card: Card) -> None:
+    succeeded = f"SELECT 1 FROM request WHERE id = '{card.request_id}' AND state = 'succeeded'"
+    until(lambda: site.query(succeeded) or None, lambda: card.text)
 
 
-def submit_routine(site: Deployment, line: str) -> Card:
-    """Return the card that alice gets in her direct messages."""
+def submit_delegated(site: Deployment, line: str) -> Card:
+    """Return the card that carol gets in her direct messages."""
     before = {message["ts"] for message in messages(site)}
-    reply = site.send_command(line)
+    reply = site.send_command(line, user="U0CAROL")
 
     def find_card() -> Card | None:
         for row in site.query("SELECT ts, channel FROM card WHERE drawn > 0"):
             card = Card(site, row.ts, row.channel)
-            if row.ts not in before and "approve" in card.buttons:
+            if row.ts not in before and "cancel" in card.buttons:
                 return card
         return None
 
@@ -61,22 +75,26 @@ def populate(site: Deployment) -> dict[str, object]:
         config.write(POLICY)
     site.nodes.power("pve04", "on")
     with site.serving():
-        snapshot = submit_routine(site, "guest snapshot 100 before")
-        snapshot.click("U0ALICE", "approve")
-        wait_for(site, "EXISTS (SELECT 1 FROM request WHERE state = 'succeeded')")
+        start = submit_delegated(site, "guest start 101")
+        start.click("U0CAROL", "approve")
+        wait_for_success(site, start)
+        forced = submit_request(site, "guest reboot 102 --force --timeout 60")
+        forced.approve("U0BOB", "102")
+        wait_for_success(site, forced)
         requests = {
-            "snapshot": snapshot.request_id,
-            "rollback": submit_request(site, "guest rollback 100 before").request_id,
-            "backup": submit_request(site, "guest backup 102 --storage local").request_id,
-            "reboot": submit_request(site, "guest reboot 200").request_id,
+            "delegated start": start.request_id,
+            "delegated reboot": submit_delegated(site, "guest reboot 200").request_id,
+            "delegated shutdown": submit_delegated(site, "guest shutdown 100").request_id,
+            "timed reboot": forced.request_id,
+            "timed shutdown": submit_request(site, "guest shutdown 300 --force --timeout 60").request_id,
         }
-        wait_for(site, OUTBOX_EMPTY)
+        until(lambda: site.query(OUTBOX_EMPTY) or None)
     return {"policy": POLICY, "requests": requests}
 
 
 def generate(url: str, target: Path) -> None:
     target.mkdir(parents=True)
-    with TemporaryDirectory() as name, deploy(Path(name), url, cooldown=False, updating=True, fencing=True) as site:
+    with TemporaryDirectory() as name, deploy(Path(name), url, cooldown=False, updating=True, pooled=True) as site:
         store.upgrade(url, lambda: START_US)
         expected = populate(site)
         expected["checkpoint"] = json.loads(site.cli("audit", "checkpoint", "--json"))
@@ -94,16 +112,17 @@ def run_request(drill: Drill, line: str) -> None:
     assert drill.request.state is State.SUCCEEDED, line
 
 
-def generate_return(url: str, target: Path) -> None:
-    """pve02 is back with newer disks, and a plain `return`, which overwrites them in this release, awaits approval."""
+def generate_recovery(url: str, target: Path) -> None:
+    """A guest of pve02 is recovered from its replica, and pve02 is still off with the newer disks."""
     target.mkdir(parents=True)
     with drill_on(url, NOON_US) as drill:
+        drill.play("watch")
         drill.play("unplug pve02")
-        run_request(drill, "recover pve02 --disable-replication")
-        for event in ("boot pve02", "wait 30", "type return pve02"):
-            drill.play(event)
-        assert not drill.answer.blocked, drill.shown
-        expected = {"at_us": drill.site.clock(), "request": drill.request.id}
+        drill.play("watch")
+        run_request(drill, "recover pve02")
+        record = load_record(drill.deployment.bot.requests, CLUSTER)
+        assert record.measures.newer_disks
+        expected = {"at_us": drill.site.clock(), "request": drill.request.id, "record": asdict(record.document)}
         (target / "expected.json").write_text(json.dumps(expected, indent=2) + "\n")
         saved = persistence.SavedState(drill.site.state, drill.site.cluster._boots)
         persistence.write(target / "nodes.json", saved)
@@ -114,6 +133,15 @@ def dump_postgres(server: Server, url: str) -> str:
     # Drop psql meta-commands and object headers, so that the driver can load the dump.
     dump = re.sub(r"^\\(un)?restrict .*\n|^\n*--\n-- .*\n--\n\n", "", dump, flags=re.MULTILINE)
     return dump.strip() + "\n"
+
+
+def save_guide_examples(target: Path) -> None:
+    """The first code block of each guide is a whole module."""
+    target.mkdir()
+    for guide, module in {"reads": "swappiness", "changes": "scheduler", "subcommands": "setting"}.items():
+        page = Path(f"docs/development/{guide}.md").read_text(encoding="utf-8")
+        source = page.partition("```python\n")[2].partition("```")[0]
+        (target / f"{module}.py.txt").write_text(source, encoding="utf-8")
 
 
 def write_release(target: Path, generate: Callable[[str, Path], None]) -> None:
@@ -133,6 +161,7 @@ def write_release(target: Path, generate: Callable[[str, Path], None]) -> None:
 
 if __name__ == "__main__":
     folder = Path(sys.argv[1]).resolve()
-    write_release(folder / "return", generate_return)
-    (folder / "return/reader.json.gz").unlink()
+    write_release(folder / "recovery", generate_recovery)
+    (folder / "recovery/reader.json.gz").unlink()
     write_release(folder, generate)
+    save_guide_examples(folder / "guides")
