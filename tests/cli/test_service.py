@@ -415,6 +415,18 @@ def test_a_refusal_moves_nothing(home, system, prepare, message):
     assert not layout.is_in_use()
 
 
+@pytest.mark.parametrize("is_installed", [False, True])
+def test_advice_for_a_python_in_a_home_replaces_that_python(home, system, monkeypatch, is_installed):
+    monkeypatch.setattr(sys, "executable", f"{home}/.pyenv/versions/3.15.1/bin/python")
+    if is_installed:
+        (layout.ROOT / "opt/pipx/venvs/pve-cluster-bot").mkdir(parents=True)
+    with pytest.raises(UserError) as refused:
+        installer.install(None, system)
+    advice = [line.strip() for line in refused.value.text.render("en").splitlines()[1:-1]]
+    uninstall = [installer.UNINSTALL_PACKAGE] if is_installed else []
+    assert advice == [installer.INSTALL_PYTHON, *uninstall, installer.INSTALL_PACKAGE]
+
+
 def test_without_root_the_command_names_a_program_that_sudo_finds(home, system):
     system.is_root = lambda: False
     with pytest.raises(UserError, match=f"sudo {layout.ROOT}/opt/pve-cluster-bot service install"):

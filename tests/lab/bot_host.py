@@ -47,6 +47,7 @@ _PIPX = f"""#!/bin/sh -e
 venv=${{PIPX_HOME:-$HOME/.local/pipx}}/venvs/{UNIT} bin=${{PIPX_BIN_DIR:-$HOME/.local/bin}}
 wheel=$(dirname "$(readlink -f "$0")")
 case "$1 $2" in
+"run deploy/install_python.py") exit 0 ;;
 "install --force") rm -rf "$venv" ;;
 "install "*) test ! -e "$venv" || exit 0 ;;
 "uninstall {UNIT}") exec rm -r "$venv" "$bin/{UNIT}" ;;

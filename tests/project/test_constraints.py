@@ -5,7 +5,7 @@ import subprocess
 
 import pytest
 
-from bot.cli.service.installer import INSTALL_PACKAGE
+from bot.cli.service.installer import INSTALL_PACKAGE, INSTALL_PYTHON
 from tests.support.wheel import ROOT, UV
 
 
@@ -19,6 +19,7 @@ def test_constraints_equal_the_lock_file() -> None:
 @pytest.mark.parametrize("page", ["README.md", "docs/quick-start.md", "docs/operating.md"])
 def test_install_commands_use_the_constraints(page: str) -> None:
     text = re.sub(r"\\\n +", "", (ROOT / page).read_text(encoding="utf-8"))
-    assert INSTALL_PACKAGE in text
+    assert f"{INSTALL_PYTHON}\n{INSTALL_PACKAGE}" in text
     for command in re.findall(r"pipx install .*", text):
-        assert "-c '$PWD/constraints.txt'" in command
+        assert r'-c \"$PWD/constraints.txt\""' in command
+        assert "--python /opt/python3.15/bin/python3.15 " in command

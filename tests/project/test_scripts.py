@@ -140,9 +140,10 @@ def test_a_python_that_is_too_old_is_named(tmp_path: Path) -> None:
     old = 'case "$1" in -c) exit 1;; esac; echo "Python 3.9.2"'
     ran = run("make-venv", tools(tmp_path / "bin", old=old), cwd=tmp_path, PYTHON="old")
     assert ran.returncode == 1
-    assert (
-        ran.stderr == "Python 3.15 or later is needed; old is Python 3.9.2. Name another with: make PYTHON=python3.15\n"
-    )
+    assert ran.stderr.splitlines() == [
+        "Python 3.15 or later is needed; old is Python 3.9.2. Name another with: make PYTHON=/opt/python3.15/bin/python3.15",
+        "To install it there, run: sudo pipx run deploy/install_python.py",
+    ]
 
 
 def test_nothing_is_installed_outside_the_virtual_environment() -> None:

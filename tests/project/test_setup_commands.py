@@ -40,8 +40,9 @@ def test_each_tested_section_exists(tested: set[tuple[str, str]]) -> None:
 
 
 def test_readme_starts_with_the_trial_that_the_lab_runs() -> None:
-    trial = commands("docs/operating.md", "Install the package") + commands("docs/quick-start.md", "Start the trial")
-    assert commands("README.md", "Start with a read-only trial") == trial
+    install = commands("docs/operating.md", "Install Python") + commands("docs/operating.md", "Install the package")
+    trial = commands("docs/quick-start.md", "Start the trial")
+    assert commands("README.md", "Start with a read-only trial") == install + trial
 
 
 def test_documented_wheel_has_the_current_version() -> None:

@@ -28,10 +28,14 @@ from bot.store.admin.backup import copy_verified
 from bot.store.admin.migrate import require_upgradable
 from bot.store.db.engine import sqlite_path
 
+_PIPX = "sudo env PIPX_HOME=/opt/pipx PIPX_BIN_DIR=/usr/local/bin pipx"
+INSTALL_PYTHON = "sudo pipx run deploy/install_python.py"
+# The path has double quotes, because Debian 13's pipx strips a single quote from the end of --pip-args.
 INSTALL_PACKAGE = (
-    "sudo env PIPX_HOME=/opt/pipx PIPX_BIN_DIR=/usr/local/bin pipx install --force "
-    """--pip-args="-c '$PWD/constraints.txt'" '.[bmc,postgres,pictures]'"""
+    f"{_PIPX} install --force --python /opt/python3.15/bin/python3.15 "
+    r"""--pip-args="-c \"$PWD/constraints.txt\"" '.[bmc,postgres,pictures]'"""
 )
+UNINSTALL_PACKAGE = f"{_PIPX} uninstall {NAME}"
 
 
 def install(named: Path | None, system: System, *, backup: bool = True) -> None:
@@ -92,7 +96,10 @@ def _program_files() -> tuple[Path, ...]:
 
 def _require_visible_program() -> None:
     if hidden := next(filter(layout.is_hidden, _program_files()), None):
-        raise UserError(HIDDEN.format(path=hidden.resolve(), command=INSTALL_PACKAGE))
+        commands = [INSTALL_PYTHON, INSTALL_PACKAGE]
+        if (layout.ROOT / "opt/pipx/venvs" / NAME).exists():  # pipx would keep that installation's Python
+            commands.insert(1, UNINSTALL_PACKAGE)
+        raise UserError(HIDDEN.format(path=hidden.resolve(), command="\n  ".join(commands)))
 
 
 def _find_source(named: Path | None) -> Path:
