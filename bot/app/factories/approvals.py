@@ -196,7 +196,7 @@ def build_approval_services(
     cards, pause = store.SqlCards(engine), InterruptibleSleep()
     glass_group, record = glass.group if glass else "", store.SqlLedger(engine, clock).record
     look_up = partial(people.look_up, workflow)
-    awaited = AwaitedApprovers(slack, cards.places)
+    awaited = AwaitedApprovers(slack, cards.places, workflow)
     approval_service = dependencies.approvals(
         repository,
         people,

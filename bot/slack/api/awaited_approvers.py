@@ -1,13 +1,14 @@
 """Look up the people whose approval a request is waiting for, to name or remind them."""
 
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from bot.approvals.request import Request
 from bot.approvals.requirements import REQUESTER, SPECIAL_GROUP_LABELS
 from bot.approvals.waiting import is_awaited, waits_for_others
 from bot.core.i18n import Text, UserError, join_texts, verbatim
 from bot.core.names import truncate
+from bot.services.approval_service import PolicySource
 from bot.services.inbox_worker import MAX_DIRECT_MESSAGES
 from bot.services.request_timers import CardLocator, GroupMembers
 from bot.slack.api.directory import ENOUGH_APPROVERS, DirectorySnapshot, SlackDirectory
@@ -22,6 +23,7 @@ class AwaitedApprovers:
 
     directory: SlackDirectory
     card_places: CardLocator
+    rules: PolicySource
 
     def describe(self, request: Request) -> Text | None:
         """Return their names, which unlike mentions notify nobody. None if there are none, or Slack cannot tell."""
@@ -47,9 +49,10 @@ class AwaitedApprovers:
         return tuple(sorted(users)) if len(users) <= MAX_DIRECT_MESSAGES else ()
 
     def _by_group(self, request: Request) -> Iterator[tuple[str, GroupMembers]]:
-        if not waits_for_others(request):
+        current = self.rules.current_requirements(request.plan) if waits_for_others(request) else None
+        if current is None:
             return
-        requirements = request.requirements
+        requirements = replace(request.requirements, readers=current.readers)  # a stored request has none
         snapshot = DirectorySnapshot(self.directory, requirements.groups)
         for slot in requirements.slots:
             if slot.group == REQUESTER:
