@@ -7,6 +7,7 @@ import pytest
 
 from bot.cluster.pve.guests.needs import GuestConfigs
 from bot.cluster.pve.storage.local_volumes import LocalVolumes
+from bot.cluster.pve.storage.storages import Storages
 from bot.core.action import CommandResult, Severity
 from bot.core.units import SECOND_US
 from bot.demo.cluster.model import pmxcfs
@@ -194,6 +195,12 @@ def test_guest_with_its_disks_everywhere_is_handed_to_ha(release, handover, vmid
     drill = play(f"3 ha replication; wait 60; type {release.replace('202', vmid)}; {RUN}")
     assert blockers(drill, handover.replace("202", vmid)) == []
     assert "ha.disks-not-everywhere" not in findings(drill, "diagnose")
+
+
+def test_guest_is_not_handed_to_ha_while_the_storages_are_unread(monkeypatch):
+    drill = play(f"3 ha replication; type ha remove 202; {RUN}")
+    edit_read(drill, monkeypatch, Storages.ARGV, lambda _: "\tcontent images\n")
+    assert "ha.storages-unread" in blockers(drill, "ha add 202")
 
 
 def test_advised_way_through_a_strict_rule_needs_no_override():

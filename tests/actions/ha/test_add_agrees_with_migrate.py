@@ -36,7 +36,12 @@ VM, CT = 100, 102
 def test_both_commands_agree(vmid, config, warning):
     nodes = ExtendedNodes(STATE, {vmid: config})
     added = run(nodes, f"ha add {vmid}")
+    lacks_disks = warning in {"ha.local-disks", "ha.storage-on-one-node"}
+    assert added.refused == lacks_disks, added.text
+    if lacks_disks:
+        added = run(nodes, f"ha add {vmid} --accept replication")
+        assert "ha.target-without-disks" in added.codes
     assert not added.refused, added.text
-    assert set(added.codes) - {"ha.arms-first-watchdog"} == ({warning} if warning else set())
+    assert set(added.codes) - {"ha.arms-first-watchdog", "ha.target-without-disks"} == ({warning} if warning else set())
     migrated = run(nodes, f"guest migrate {vmid}")
     assert migrated.refused == bool(warning), migrated.text

@@ -139,6 +139,8 @@ def test_each_refusal_has_a_case() -> None:
         "guest.half-rolled-back",
         "ha.guest-node-answers",
         "ha.locked-by-rollback",
+        "ha.storages-unread",
+        "ha.target-without-disks",
         "placement.ha-overwrites-newer-disks",
     )
     in_guest_tests = ("guest.cannot-start", "guest.volume-missing", "placement.cannot-run")

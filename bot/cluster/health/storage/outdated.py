@@ -68,7 +68,7 @@ CHECK = declare(
     Topic(
         "outdated-disks",
         Text("disks of recovered guests"),
-        lambda _facts: (),
+        lambda facts: (facts.metrics,),  # the record follows the guests by their list
         # A failed read on a node never ends an entry of the record.
         unknown=lambda facts: [EVERYWHERE] if facts.views.measures.unread else [],
     ),
