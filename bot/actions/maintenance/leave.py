@@ -148,7 +148,8 @@ def _not_returned(args: Args, before: Facts, after: Facts) -> list[str]:
 
 def _failback_findings(args: Args, before: Facts, after: Facts) -> Iterator[Finding]:
     missing = _not_returned(args, before, after)
-    if back := [sid for sid in before.returning_services(args.node) if after.node_of(sid) == args.node]:
+    were_away = (sid for sid in before.returning_services(args.node) if before.node_of(sid) != args.node)
+    if back := [sid for sid in were_away if after.node_of(sid) == args.node]:
         yield Finding(Severity.GOOD, RETURNED.format(services=format_list(back)))
     yield from no_failback_note(
         {sid: reason for sid, reason in after.staying_away(args.node).items() if sid not in missing}, args.node

@@ -192,3 +192,11 @@ def test_failing_migration_does_not_end_the_wait_for_other_services(host: Host) 
 def test_earlier_failures_do_not_end_the_wait(host: Host, statuses: list[str | None], age_s: int) -> None:
     publish_attempts(host, *statuses, age_s=age_s)
     assert host.wait(IN, STUCK).exit == NOT_YET
+
+
+@pytest.mark.parametrize("way", [OUT, SETTLED])
+@pytest.mark.parametrize("state", ["migrate", "relocate"])
+def test_failed_drain_does_not_fail_the_end_of_maintenance(host: Host, way: str, state: str) -> None:
+    publish_attempts(host, *[FAILED] * 9)
+    done = host.wait(way, ACTIVE + service("vm:300", "pve03", state), ACTIVE + service("vm:300", "pve03"))
+    assert (done.exit, done.lines) == (0, [f"still to move: vm:300 (pve03, {state})", scripts.DONE_MARKER])

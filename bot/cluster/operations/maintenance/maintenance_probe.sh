@@ -25,8 +25,13 @@ for sid; do
     *) continue ;;
   esac
   moves="$moves, $sid ($now)"
-  ## HA does not touch a service in the error state.
-  case $now in *", error") ;; *) pending="$pending ${now%%,*}/$sid" ;; esac
+  case $way:$now in
+    ## HA does not touch a service in the error state.
+    *", error") ;;
+    ## The failed migrations away from the node end with its maintenance, once the current attempt is over.
+    @OUT@:"$node, "*|@SETTLED@:"$node, "*) hope=yes ;;
+    *) pending="$pending ${now%%,*}/$sid" ;;
+  esac
 done
 ## $hope says whether waiting can help.
 if [ -n "$pending" ]; then
