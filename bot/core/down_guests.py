@@ -12,7 +12,9 @@ DIED = "guest.died"
 START_FAILED = "guest.start-failed"
 LEFT_DOWN = "guest.left-down"
 STOPPED = "guest.stopped-without-task"
-DOWN_CODES = frozenset({DIED, START_FAILED, LEFT_DOWN, STOPPED})
+PAUSED = "guest.paused-without-task"
+DOWN_CODES = frozenset({DIED, START_FAILED, LEFT_DOWN, STOPPED, PAUSED})
+_START_LINE, _RESUME_LINE = "guest start ", "guest resume "
 
 
 class Shown(Protocol):
@@ -33,7 +35,7 @@ def is_down_guest(finding: Shown) -> bool:
 
 def replace_refused(finding: Shown) -> str:
     """Return the command that takes the place of a refused one: a down guest's details, which say what it lacks."""
-    is_start = is_down_guest(finding) and finding.command.startswith("guest start ")
+    is_start = is_down_guest(finding) and finding.command.startswith((_START_LINE, _RESUME_LINE))
     return guest_report(finding.command.split()[2]) if is_start else ""
 
 
@@ -46,10 +48,11 @@ def list_guest_buttons(findings: Iterable[Shown], *, is_error_quoted: bool) -> l
         argument = str(vmid)
         if finding.command.startswith("guests "):
             buttons.append(NavButton(_DETAILS.format(vmid=argument), finding.command))
-        elif finding.code != STOPPED and not is_error_quoted:
+        elif finding.code not in {STOPPED, PAUSED} and not is_error_quoted:
             buttons.append(NavButton(_DETAILS.format(vmid=argument), guest_report(vmid)))
-        if finding.command.startswith("guest start "):
-            buttons.append(NavButton(_START.format(vmid=argument), finding.command))
+        if finding.command.startswith((_START_LINE, _RESUME_LINE)):
+            verb = _RESUME if finding.code == PAUSED else _START
+            buttons.append(NavButton(verb.format(vmid=argument), finding.command))
             argument = finding.command.split()[2]  # its name, if standalone hosts share the VMID
         label = _MEANT_TO_BE_OFF if len(down) == 1 else _GUEST_MEANT_TO_BE_OFF.format(vmid=str(vmid))
         rows.append((*buttons, NavButton(label, f"guests dismiss {argument}")))
@@ -58,5 +61,6 @@ def list_guest_buttons(findings: Iterable[Shown], *, is_error_quoted: bool) -> l
 
 _DETAILS = Text("Guest {vmid}")
 _START = Text("Start {vmid}")
+_RESUME = Text("Resume {vmid}")
 _MEANT_TO_BE_OFF = Text("Meant to be off")
 _GUEST_MEANT_TO_BE_OFF = Text("Meant to be off: {vmid}")

@@ -1,11 +1,12 @@
-"""`guests dismiss`: say that stopped guests are meant to be off. `bot.services.task_dismissals` stores that."""
+"""`guests dismiss`: say that stopped or paused guests are meant to be off. `bot.services.task_dismissals` stores that."""
 
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 
 from bot.actions.guests import facts as listing
 from bot.actions.guests.details import describe_state, name_guest
-from bot.cluster.health.guests.should_run import StoppedGuest, list_candidates
+from bot.cluster.health.guests.should_resume import list_paused
+from bot.cluster.health.guests.should_run import IdleGuest, list_candidates
 from bot.cluster.pve.guests.selector import GuestList, resolve_guest
 from bot.core.action import Finding, FollowupReads, NodeUnreachableError, Report, Severity, Subcommand
 from bot.core.i18n import Text, UserError, join_texts
@@ -22,14 +23,17 @@ def followup_reads(_args: _Args, facts: listing.Facts) -> FollowupReads:
     return listing.followup_reads(listing.GuestsArgs(), facts)
 
 
-def select_guests(args: _Args, facts: listing.Facts) -> tuple[list[StoppedGuest], list[Text]]:
+def select_guests(args: _Args, facts: listing.Facts) -> tuple[list[IdleGuest], list[Text]]:
     """Return the guests that can be dismissed, and why the others cannot. Raise `UserError` if there is none."""
     sources = [source for source in facts.sources if facts.has_list(source)]
     if not sources:
         errors = (*facts.members.errors.values(), *facts.base.metrics.errors.values())
         raise NodeUnreachableError(_NO_LIST.format(why=next(iter(errors), "")))
     everyone = [guest for source in sources for guest in facts.guests_of(source)]
-    candidates = list_candidates(facts.health, facts.exits, facts.kernel_logs)
+    candidates: list[IdleGuest] = [
+        *list_candidates(facts.health, facts.exits, facts.kernel_logs),
+        *list_paused(facts.health, facts.exits, facts.index, facts.failures.history),
+    ]
     down = {(guest.node, guest.vmid): guest for guest in candidates if guest.should_run}
     # Standalone hosts can share a VMID, so look among the guests with a warning first.
     warned = {place for place, guest in down.items() if not guest.dismissal}
@@ -52,7 +56,7 @@ def select_guests(args: _Args, facts: listing.Facts) -> tuple[list[StoppedGuest]
     return selected, skipped
 
 
-def report_dismissal(guests: Sequence[StoppedGuest], skipped: Sequence[Text], note: Text) -> Report:
+def report_dismissal(guests: Sequence[IdleGuest], skipped: Sequence[Text], note: Text) -> Report:
     labels = ", ".join(guest.label for guest in guests)
     return Report(
         Severity.NOTE,

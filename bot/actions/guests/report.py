@@ -14,11 +14,13 @@ from bot.actions.guests.snapshots import report_snapshots
 from bot.actions.guests.usage import SORT_COLUMNS, format_usage, rank_by_usage
 from bot.cluster.health import failed_tasks, registry
 from bot.cluster.health.coverage import REFUSED
-from bot.cluster.health.guests.down import find_down_guests
+from bot.cluster.health.guests.down import describe_paused, find_down_guests
 from bot.cluster.health.guests.frozen import find_frozen_guests
 from bot.cluster.health.guests.locks import describe_own_locks, find_stale_locks
 from bot.cluster.health.guests.paused import find_halted_vms
 from bot.cluster.health.guests.quorum_effects import without_refused_changes
+from bot.cluster.health.guests.should_resume import list_paused
+from bot.cluster.health.ha.migrations import find_guests_kept_down
 from bot.cluster.health.host.container_volumes import find_damaged_containers
 from bot.cluster.health.listing import MAX_ROWS, with_problems, with_table
 from bot.cluster.pve.guests.index import GuestIndex
@@ -121,7 +123,8 @@ def _find_problems(args: GuestsArgs, facts: Facts, guests: Sequence[ListedGuest]
     others = set(facts.base.standalone_hosts if in_cluster else facts.members.by_node) - nodes
     uses_ha = any(guest.ha_state for guest in guests)
     checked = registry.run(_CHECKS, with_damage_reads(facts))
-    for finding in (*checked, *find_halted_vms(facts.health, _configs_by_node(facts))):
+    kept_down = find_guests_kept_down(facts.health, facts.tasks, facts.failures.logs)
+    for finding in (*checked, *kept_down, *find_halted_vms(facts.health, _configs_by_node(facts))):
         # A standalone host has VMIDs of its own.
         is_elsewhere = not others.isdisjoint(finding.subject.nodes)
         is_listed = not is_elsewhere and not vmids.isdisjoint(finding.subject.guests)
@@ -129,6 +132,7 @@ def _find_problems(args: GuestsArgs, facts: Facts, guests: Sequence[ListedGuest]
             yield finding
     runnable = [guest for guest in guests if not guest.is_template]
     yield from _check_exits(args, facts, runnable)
+    yield from _check_pauses(facts, runnable)
     yield from _check_log_reads(args, facts, runnable)
     yield from _check_volumes(facts, [guest for guest in guests if guest.kind == "lxc"])
     yield from _check_locks(facts, [guest for guest in guests if guest.lock])
@@ -184,6 +188,12 @@ def _check_exits(args: GuestsArgs, facts: Facts, guests: Sequence[ListedGuest]) 
         yield from find_down_guests(facts.health, _only_on(nodes, facts.exits), facts.kernel_logs, vmids)
         if args.guest is None or len(guests) > 1:  # the details ask the agent themselves
             yield from find_frozen_guests(facts.health, _only_on(nodes, facts.exits), vmids)
+
+
+def _check_pauses(facts: Facts, guests: Sequence[ListedGuest]) -> Iterator[Finding]:
+    listed = {(guest.node, guest.id) for guest in guests}
+    paused = list_paused(facts.health, facts.exits, facts.index, facts.failures.history)
+    return describe_paused(guest for guest in paused if (guest.node, guest.vmid) in listed)
 
 
 def _check_log_reads(args: GuestsArgs, facts: Facts, guests: Sequence[ListedGuest]) -> Iterator[Finding]:

@@ -17,6 +17,7 @@ from bot.cluster.health.ha.unrestored import check_unrestored
 from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.parsing.results import no_answer_finding
 from bot.cluster.pve.power_failures import explain_failures
+from bot.cluster.pve.resources import Resources
 from bot.cluster.quorum.standalone import NO_HA, report_cluster_only
 from bot.core.action import Finding, NoArgs, Report, Severity
 from bot.core.i18n import Text
@@ -97,7 +98,8 @@ def _check_quorum(facts: Facts) -> Iterator[Finding]:
 
 def _check_tasks(facts: Facts) -> Iterator[Finding]:
     yield from explain_failures(facts.tasks, facts.task_logs, facts.failed_guests)
-    yield from find_loops(facts.tasks.by_node, facts.resource_config, facts.task_logs)
+    statuses = (facts.resources.any or Resources()).statuses
+    yield from find_loops(facts.tasks.by_node, facts.resource_config, facts.state or Ha(), statuses, facts.task_logs)
     yield from not_checked({"ha-migrations": (facts.tasks,)}, facts.quorum.errors.keys(), Severity.UNKNOWN)
 
 

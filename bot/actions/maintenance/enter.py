@@ -8,6 +8,7 @@ from bot.actions.maintenance.reporting import STATE_UNKNOWN, build_report
 from bot.cluster.fitness import Part
 from bot.cluster.health import changes
 from bot.cluster.health.changes import CardFacts
+from bot.cluster.health.ha.migrations import keeps_guest_down
 from bot.cluster.operations.disk_copies import plan_copies
 from bot.cluster.operations.maintenance import checks, impact, messages, steps
 from bot.cluster.operations.maintenance.checks import (
@@ -252,7 +253,9 @@ def failure_report(args: Args, before: Facts, after: Facts) -> Report:
     moved = (sid for sid in after.approved_services("services") if after.node_of(sid) != args.node)
     causes = after.explain_moves((*before.movable_services(args.node), *moved))
     findings = (*causes, *_moved_findings(args, before, after), *_remaining_findings(args, after))
-    if after.is_requested(args.node) or after.is_in_maintenance(args.node):
+    if any(map(keeps_guest_down, causes)):  # that finding has the way back
+        level = Severity.BAD
+    elif after.is_requested(args.node) or after.is_in_maintenance(args.node):
         findings = (
             Finding(
                 Severity.NOTE,

@@ -5,7 +5,8 @@ from dataclasses import replace
 
 from bot.cluster.ha.checks import advise_for_running, check_service_errors
 from bot.cluster.ha.facts import service_id
-from bot.cluster.health.ha.migrations import find_loop_after_run
+from bot.cluster.health.ha.migrations import FAILURES_IN_RUN, find_loops, keeps_guest_down
+from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.operations import disk_copies
 from bot.cluster.placement import facts as placement
 from bot.cluster.placement.damaged_disks import MIGRATIONS, STARTS, find_failures
@@ -16,7 +17,7 @@ from bot.cluster.pve.resources import LXC, Resource
 from bot.cluster.pve.tasks.history import TaskEntry, TaskHistory, TaskLogs
 from bot.cluster.pve.tasks.names import short_name
 from bot.cluster.quorum.views import ClusterViews
-from bot.core.action import Finding, FollowupReads, PerNode, Severity, followups_in
+from bot.core.action import NOT_QUERIED, Finding, FollowupReads, PerNode, Report, Severity, followups_in
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.units import HOUR_S
@@ -36,6 +37,7 @@ def followup_reads(views: ClusterViews) -> FollowupReads:
 
 def explain(model: ClusterModel, histories: PerNode[TaskHistory], vmids: Collection[int]) -> Iterator[Finding]:
     """Quote the task that failed for each guest, and say how to start those that are down. All of them should run."""
+    loops = _find_loops(model, histories)
     for vmid in sorted(set(vmids) & model.resources.guests.keys()):
         guest = model.resources.guests[vmid]
         is_ha = service_id(guest) in model.ha.status.services
@@ -43,8 +45,8 @@ def explain(model: ClusterModel, histories: PerNode[TaskHistory], vmids: Collect
         yield from damage
         yield from _warn_of_leftovers(model, histories, guest)
         failure = failed_start(histories, vmid)
-        if is_ha and (loop := find_loop_after_run(histories.by_node, model.ha.config, vmid)):
-            yield loop  # each attempt may also have left a failed start on its target
+        if is_ha and vmid in loops:
+            yield loops[vmid]  # each attempt may also have left a failed start on its target
         elif failure is None and is_ha:  # any other migration prints its error in the step's output
             failure = _recent_failure(histories, vmid, MIGRATIONS)
         if failure is None:
@@ -55,6 +57,20 @@ def explain(model: ClusterModel, histories: PerNode[TaskHistory], vmids: Collect
     for error in check_service_errors(model.ha.status):
         if not set(error.subject.guests).isdisjoint(vmids):
             yield without_unsafe_advice(model, histories, advise_for_running(error, model.resources.running_vmids))
+
+
+def _find_loops(model: ClusterModel, histories: PerNode[TaskHistory]) -> dict[int, Finding]:
+    """Return the migrations that HA retries, by VMID. The wait's output has the error from the log."""
+    statuses = model.resources.statuses
+    loops = find_loops(histories.by_node, model.ha.config, model.ha.status, statuses, NOT_QUERIED, FAILURES_IN_RUN)
+    return {loop.subject.guests[0]: loop for loop in loops}
+
+
+def lead_with_outage(result: Report) -> Report:
+    """Make any result a Problem if `explain` has found a guest that HA keeps down."""
+    if not any(map(keeps_guest_down, result.findings)):
+        return result
+    return lead_with_cause(replace(result, level=Severity.BAD))
 
 
 def without_unsafe_advice(model: ClusterModel, histories: PerNode[TaskHistory], error: Finding) -> Finding:

@@ -89,6 +89,10 @@ class Resources:
     def running_vmids(self) -> set[int]:
         return {guest.id for guest in self.guests.values() if guest.is_running}
 
+    @property
+    def statuses(self) -> dict[int, str]:
+        return {guest.id: guest.status for guest in self.guests.values()}
+
     @cached_property
     def unknown_guests(self) -> tuple[Resource, ...]:
         return tuple(guest for guest in self.guests.values() if guest.status == "unknown")

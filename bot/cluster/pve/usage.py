@@ -18,6 +18,10 @@ from bot.core.masks import NO_SECRETS, Masks
 FAILED_STATES = frozenset({"io-error", "internal-error", "guest-panicked", "watchdog"})
 # Those from which `qm resume` continues. A VM is `suspended` if its own system has put it to sleep.
 RESUMABLE_STATES = frozenset({"paused", "io-error", "suspended"})
+# Those in which a VM waits without a fault: for a resume, for its boot, or for a migration or snapshot to end.
+_PAUSED_STATES = frozenset(
+    {"paused", "suspended", "prelaunch", "inmigrate", "finish-migrate", "postmigrate", "save-vm", "restore-vm"}
+)
 STALE_S = 60  # pvestatd publishes every 10 s
 _ROUNDS_S = 30
 FILES = ("/etc/pve/.vmlist", "/etc/pve/.rrd")
@@ -64,6 +68,10 @@ class GuestStatus:
     @property
     def has_failed(self) -> bool:
         return self.state in FAILED_STATES
+
+    @property
+    def is_paused(self) -> bool:
+        return self.state in _PAUSED_STATES
 
 
 @dataclass(frozen=True)

@@ -26,6 +26,7 @@ _HARMLESS_WARNINGS = frozenset(
         "guest.died-earlier",
         "guest.down",
         "guest.left-down",
+        "guest.paused-without-task",
         "guest.restarted-by-ha",
         "guest.start-failed",
         "guest.stopped-without-task",

@@ -6,6 +6,7 @@ from functools import partial
 from typing import Any
 
 from bot.actions.run import report_result
+from bot.cluster.operations.failed_moves import lead_with_outage
 from bot.cluster.operations.rollout.child import ChildFacts
 from bot.commands.plans import planner
 from bot.commands.plans.stored_commands import StoredCommands
@@ -53,7 +54,7 @@ class RunReporter:
         facts_type = ChildFacts if approved.parent else command.verb.facts
         after = collector.gather(facts_type, partial(command.verb.followup_reads, command.args))
 
-        report = command.verb.report(command.args, after if before is None else before, after)
+        report = lead_with_outage(command.verb.report(command.args, after if before is None else before, after))
         if approved.parent:
             report = with_newer_packages(report, approved, after)
         report = PoweredOff.read(collector, collector.verdicts(after)).explain_result(report, approved, before)
@@ -70,7 +71,7 @@ class RunReporter:
 
         collector = self.collectors.build(cluster, command, approved)
         after = gather_facts(collector, command)
-        report = build_report(command.args, after if before is None else before, after, number)
+        report = lead_with_outage(build_report(command.args, after if before is None else before, after, number))
         report = PoweredOff.read(collector, collector.verdicts(after)).explain_failure(report, approved, before)
         report = cluster.web_interface.link_result(report, approved)
         report = planner.with_last_step(report, approved, number)

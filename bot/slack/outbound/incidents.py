@@ -54,7 +54,9 @@ _GUESTS_MAX = 30  # of one request
 _GUEST_ROWS_MAX = 5
 _HEIGHT_MAX_PX = 680  # 700, less a line that the estimate may miss
 _URGENT_FIXES = frozenset({*OUTAGE_KINDS, "qdevice", "replication-reconnect", "twice"})
-_GUESTS_DOWN = frozenset({"ha-start", "ha-error", "ha-recovery", "guest-died", "start-failed", "guest-stopped"})
+_GUESTS_DOWN = frozenset(
+    {"ha-start", "ha-error", "ha-recovery", "guest-died", "start-failed", "guest-stopped", "guest-paused"}
+)
 
 
 class _Priority(IntEnum):

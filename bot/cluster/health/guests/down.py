@@ -1,7 +1,8 @@
-"""Check for guests that are down although they should run, and say why."""
+"""Check for guests that are stopped or paused although they should run, and say why."""
 
-from collections.abc import Container, Iterator, Mapping, Sequence
+from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
+from typing import Any
 
 from bot.cluster.health.declaration import (
     NODE,
@@ -17,17 +18,20 @@ from bot.cluster.health.declaration import (
 )
 from bot.cluster.health.evidence import log_evidence, with_evidence
 from bot.cluster.health.facts import Facts
+from bot.cluster.health.guests import should_resume
 from bot.cluster.health.guests.arguments import guest_argument
 from bot.cluster.health.guests.quorum_effects import without_refused_changes
 from bot.cluster.health.guests.restarted import DIED_EARLIER, RESTARTED_BY_HA, find_restarted_guests
-from bot.cluster.health.guests.should_run import Death, StoppedGuest, list_candidates
+from bot.cluster.health.guests.should_resume import PausedGuest, list_paused
+from bot.cluster.health.guests.should_run import Death, IdleGuest, StoppedGuest, list_candidates
 from bot.cluster.health.guests.sightings import list_undecided
 from bot.cluster.health.guests.start_offer import can_offer_start
 from bot.cluster.health.node_health import STARTUP_S
 from bot.cluster.host.logs.kernel_log import KernelLog
 from bot.cluster.pve.guests.exits import GuestExits
+from bot.cluster.pve.guests.index import GuestIndex
 from bot.cluster.pve.guests.sightings import guest_name
-from bot.cluster.pve.tasks.history import TaskEntry, TaskLogs
+from bot.cluster.pve.tasks.history import TaskEntry, TaskHistory, TaskLogs
 from bot.core.action import Finding, PerNode, Severity, Subject
 from bot.core.i18n import Text
 from bot.core.names import NodeName
@@ -52,9 +56,33 @@ def find_down_guests(
         yield from find_restarted_guests(facts, node, evidence, logs.by_node.get(node, KernelLog()).oom_kills, only)
 
 
+def describe_paused(guests: Iterable[PausedGuest]) -> Iterator[Finding]:
+    """Yield one finding for each of these VMs that should run."""
+    for guest in guests:
+        if guest.should_run:
+            yield from without_refused_changes([_describe_pause(guest)], guest.facts.members)
+
+
+def _describe_pause(guest: PausedGuest) -> Finding:
+    if note := guest.dismissal:
+        return _describe_dismissal(guest, note)
+    state = guest.status.state
+    text = _name(guest, _PAUSED_BY_STATE.get(state, _LEFT_PAUSED).format(state=state))
+    argument = guest_argument(guest.facts, guest.node, guest.vmid)
+    if guest.can_resume:
+        fix = _RESUME_OR_DISMISS.format(first=_NO_PAUSE_TASK, vmid=argument)
+        return Finding(Severity.BAD, text, fix, command=f"guest resume {argument}", subject=_subject(guest))
+    fix = _DISMISS.format(first=_SEE_LAST_TASK, vmid=argument)
+    return _link_details(guest, Finding(Severity.BAD, text, fix, subject=_subject(guest)))
+
+
+def _describe_dismissal(guest: IdleGuest, note: Text) -> Finding:
+    return Finding(Severity.NOTE, _name(guest, MEANT_TO_BE_OFF.format(note=note)), subject=_subject(guest))
+
+
 def _describe(guest: StoppedGuest) -> Finding:
     if note := guest.dismissal:
-        return Finding(Severity.NOTE, _name(guest, MEANT_TO_BE_OFF.format(note=note)), subject=_subject(guest))
+        return _describe_dismissal(guest, note)
     if task := guest.failed_start:
         return _describe_failed_start(guest, task)
     if death := guest.death:
@@ -92,25 +120,40 @@ def _offer_ways_on(guest: StoppedGuest, level: Severity, text: Text, advice: Tex
         fix = _START_OR_DISMISS.format(first=advice, vmid=argument)
         return Finding(level, _name(guest, text), fix, command=f"guest start {argument}", subject=_subject(guest))
     finding = Finding(level, _name(guest, text), _DISMISS.format(first=advice, vmid=argument), subject=_subject(guest))
+    return _link_details(guest, finding)
+
+
+def _link_details(guest: IdleGuest, finding: Finding) -> Finding:
     host = guest.node if guest.node in guest.facts.standalone_hosts else ""
     return link_evidence(finding, guest_report(guest.vmid, host))
 
 
 def without_start(finding: Finding) -> Finding:
-    """Withdraw the offer of a start that a closer look has ruled out."""
-    if finding.fix is None or not finding.fix.is_from(_START_OR_DISMISS):
+    """Withdraw the offer of a start or a resume that a closer look has ruled out."""
+    if finding.fix is None or not any(map(finding.fix.is_from, (_START_OR_DISMISS, _RESUME_OR_DISMISS))):
         return finding
     fix = _DISMISS.format(first=finding.fix.values["first"], vmid=finding.fix.values["vmid"])
     return replace(finding, fix=fix, command="")
 
 
-def _name(guest: StoppedGuest, text: Text) -> Text:
+def _name(guest: IdleGuest, text: Text) -> Text:
     """`vmid` is a part of the alert's key, even where the text shows it only within `guest`."""
     return text.format(guest=guest.label, kind=guest.kind, vmid=guest.vmid, node=guest.node)
 
 
-def _subject(guest: StoppedGuest) -> Subject:
+def _subject(guest: IdleGuest) -> Subject:
     return Subject((guest.node,), (guest.vmid,))
+
+
+def _check(facts: Facts) -> Iterator[Finding]:
+    exits = facts.read(GuestExits)
+    yield from find_down_guests(facts, exits, facts.read(KernelLog))
+    yield from describe_paused(list_paused(facts, exits, facts.read(GuestIndex), facts.read(TaskHistory)))
+
+
+def _list_reads(facts: Facts) -> tuple[PerNode[Any], ...]:
+    for_pauses = (facts.read(GuestIndex), facts.read(TaskHistory)) if any(should_resume.list_unread(facts)) else ()
+    return facts.metrics, facts.read(GuestExits), *for_pauses
 
 
 def _query(facts: Facts) -> dict[NodeName, tuple[str, ...]]:
@@ -123,7 +166,8 @@ def _query(facts: Facts) -> dict[NodeName, tuple[str, ...]]:
 def _unknown(facts: Facts) -> set[str]:
     starting = (node for node in facts.nodes if facts.started_within(node, STARTUP_S))
     unread = (node for node in facts.nodes if facts.from_member(facts.resources, node) is None)
-    return {*without_status(facts), *facts.read(GuestExits).errors, *facts.read(KernelLog).errors, *starting, *unread}
+    failed = (*facts.read(GuestExits).errors, *facts.read(KernelLog).errors, *should_resume.list_unread(facts))
+    return {*without_status(facts), *failed, *starting, *unread}
 
 
 def _describe_end(parts: Mapping[str, str], _guests: Sequence[int], observed: Observed) -> Resolution:
@@ -172,6 +216,10 @@ _NO_RECORDED_START = Text(
     "{guest} is down on {node}, although it is set to start at boot. It may have been shut down from inside, or never started"
 ).with_code(_STOPPED.code)
 _NOT_STARTED = Text("{guest} is set to start at boot, but has not run since {node} booted").with_code(_STOPPED.code)
+_PAUSED = Text("{guest} is paused on {node}, although it should run", code="guest.paused-without-task").format(vmid=0)
+_ASLEEP = Text("{guest} on {node} has put itself to sleep, although it should run").with_code(_PAUSED.code)
+_LEFT_PAUSED = Text("{guest} is paused on {node} ({state}), although it should run").with_code(_PAUSED.code)
+_PAUSED_BY_STATE = {"paused": _PAUSED, "suspended": _ASLEEP}
 MEANT_TO_BE_OFF = Text("{guest} on {node} is meant to be off until it next runs. {note}", code="guest.meant-to-be-off")
 
 _FREE_MEMORY = Text("Free memory on {node} or move a guest to another node")
@@ -179,10 +227,17 @@ _RAISE_LIMIT = Text("Raise its memory limit")
 _FIX_CAUSE = Text("Fix the cause")
 _SEE_REQUEST = Text("Read the result of request {id}")
 _NO_TASK = Text("No recorded task was meant to stop it")
+_NO_PAUSE_TASK = Text("No recorded task was meant to pause it")
+_SEE_LAST_TASK = Text("A backup, migration or snapshot may have left it that way. Read the log of its last task")
 _DISMISS_COMMAND = Suggestion("guests dismiss {vmid}", has_button=False)  # `down_guests` adds the button
 _START_OR_DISMISS = (
     Text("{first}. To start it: {suggestion}. If it is meant to be off: {dismiss_command}")
     .suggest("guest start {vmid}")
+    .format(dismiss_command=_DISMISS_COMMAND)
+)
+_RESUME_OR_DISMISS = (
+    Text("{first}. To resume it: {suggestion}. If it is meant to be off: {dismiss_command}")
+    .suggest("guest resume {vmid}")
     .format(dismiss_command=_DISMISS_COMMAND)
 )
 _DISMISS = Text("{first}. If it is meant to be off: {dismiss_command}").format(dismiss_command=_DISMISS_COMMAND)
@@ -195,11 +250,9 @@ STOPPED_ALERT = _declare_alert("guest-stopped", _STOPPED, _LEFT_DOWN, delay_s=_A
 EXITS_READ = Read(GuestExits, _query)
 CHECK = declare(
     "down-guests",
-    lambda facts: find_down_guests(facts, facts.read(GuestExits), facts.read(KernelLog)),
-    Topic(
-        "down-guests", Text("stopped guests"), lambda facts: (facts.metrics, facts.read(GuestExits)), unknown=_unknown
-    ),
-    reads=(EXITS_READ, Read(KernelLog)),
+    _check,
+    Topic("down-guests", Text("stopped guests"), _list_reads, unknown=_unknown),
+    reads=(EXITS_READ, Read(KernelLog), *should_resume.READS),
     status=InStatus.ALL,
     rollout=InRollout.HALT,
     # A reboot also tries the guests that were already unable to start, and checks by itself that the others are back.
@@ -212,6 +265,7 @@ CHECK = declare(
     alerts=(
         STOPPED_ALERT,
         _declare_alert("guest-died", _CRASHED),
+        _declare_alert("guest-paused", _PAUSED),
         _declare_alert("start-failed", _START_FAILED),
         Alert(
             "guest-restarted",

@@ -4,6 +4,7 @@ It should if it is set to start at boot, if it crashed, or if one of the bot's c
 evidence that someone meant to stop this guest excuses it. HA decides about its own resources, and its checks report them.
 """
 
+from abc import ABC, abstractmethod
 from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import cached_property
@@ -38,18 +39,68 @@ class Death:
 
 
 @dataclass(frozen=True)
-class StoppedGuest:
-    """A stopped guest that is no template, and that HA does not manage. Times are by the nodes' clocks."""
+class IdleGuest(ABC):
+    """A guest that does not execute. Times are by the nodes' clocks."""
 
     facts: Facts
     exits: PerNode[GuestExits]
-    log: KernelLog
     node: NodeName
     vmid: int
 
     @property
+    @abstractmethod
     def should_run(self) -> bool:
         """Whether it is down, or would be without its `dismissal`."""
+
+    @property
+    @abstractmethod
+    def last_ran_s(self) -> int:
+        """When it was last known to run or to be tried, or 0."""
+
+    @property
+    def dismissal(self) -> Text | None:
+        """Who said that it is meant to be off, unless it has been started since."""
+        names = {guest_name(node, self.vmid) for node in self._possible_nodes}
+        for key, note in self.evidence.dismissals.items():
+            if dismissed_guest(key) in names and self.last_ran_s <= int(key.rpartition(" ")[2]):
+                return note
+        return None
+
+    @property
+    def dismissal_key(self) -> str:
+        return f"{_DISMISSAL_PREFIX}{guest_name(self.node, self.vmid)} {self.now_s}"
+
+    @property
+    def now_s(self) -> int:
+        usage = self.facts.usage_by_node[self.node]
+        return usage.asked_at_s + usage.offsets_s.get(self.node, 0)
+
+    @property
+    def evidence(self) -> GuestExits:
+        return self.exits.by_node[self.node]
+
+    @property
+    def kind(self) -> str:
+        return guest_type(self.facts.usage_by_node[self.node].guests[self.vmid].kind)
+
+    @property
+    def label(self) -> str:
+        name = self.facts.usage_by_node[self.node].guests[self.vmid].name
+        return f"{self.kind} {guest_label(self.vmid, truncate(name))}"
+
+    @cached_property
+    def _possible_nodes(self) -> set[NodeName]:
+        return list_possible_nodes(self.facts, self.node)
+
+
+@dataclass(frozen=True)
+class StoppedGuest(IdleGuest):
+    """A stopped guest that is no template, and that HA does not manage."""
+
+    log: KernelLog
+
+    @property
+    def should_run(self) -> bool:
         if self.is_busy:
             return False
         if self.death or self.unmet_goal:
@@ -108,21 +159,7 @@ class StoppedGuest:
         return None if is_overruled else goal
 
     @property
-    def dismissal(self) -> Text | None:
-        """Who said that it is meant to be off, unless it has been started since."""
-        names = {guest_name(node, self.vmid) for node in self._possible_nodes}
-        for key, note in self.evidence.dismissals.items():
-            if dismissed_guest(key) in names and self.last_ran_s <= int(key.rpartition(" ")[2]):
-                return note
-        return None
-
-    @property
-    def dismissal_key(self) -> str:
-        return f"{_DISMISSAL_PREFIX}{guest_name(self.node, self.vmid)} {self.now_s}"
-
-    @property
     def last_ran_s(self) -> int:
-        """When it was last known to run or to be tried, or 0."""
         tried_s = self.failed_start.started_s if self.failed_start else 0
         return max(self._started_s, self._exited_s, tried_s)
 
@@ -131,24 +168,6 @@ class StoppedGuest:
         """Whether it has not run since its node booted, although the node should have started it."""
         was_due = self.vmid in self.evidence.starts_s or self.evidence.has_startall_failed
         return was_due and self.last_ran_s < self.evidence.booted_s
-
-    @property
-    def now_s(self) -> int:
-        usage = self.facts.usage_by_node[self.node]
-        return usage.asked_at_s + usage.offsets_s.get(self.node, 0)
-
-    @property
-    def evidence(self) -> GuestExits:
-        return self.exits.by_node[self.node]
-
-    @property
-    def kind(self) -> str:
-        return guest_type(self.facts.usage_by_node[self.node].guests[self.vmid].kind)
-
-    @property
-    def label(self) -> str:
-        name = self.facts.usage_by_node[self.node].guests[self.vmid].name
-        return f"{self.kind} {guest_label(self.vmid, truncate(name))}"
 
     @property
     def _is_stopped_on_purpose(self) -> bool:
@@ -208,11 +227,6 @@ class StoppedGuest:
     def _histories(self) -> list[GuestExits]:
         return [self.exits.by_node[node] for node in self._possible_nodes if node in self.exits.by_node]
 
-    @cached_property
-    def _possible_nodes(self) -> set[NodeName]:
-        """A standalone host has VMIDs of its own."""
-        return {self.node} if self.node in self.facts.standalone_hosts else {self.node, *self.facts.views.ids}
-
     def _node_time_s(self, bot_time_us: int) -> int:
         return self.facts.node_time_s(self.node, bot_time_us)
 
@@ -225,6 +239,11 @@ class StoppedGuest:
         return None
 
 
+def list_possible_nodes(facts: Facts, node: NodeName) -> set[NodeName]:
+    """Return where a guest of this node may have been. A standalone host has VMIDs of its own."""
+    return {node} if node in facts.standalone_hosts else {node, *facts.views.ids}
+
+
 def list_candidates(facts: Facts, exits: PerNode[GuestExits], logs: PerNode[KernelLog]) -> Iterator[StoppedGuest]:
     """Yield the stopped guests that have a reason to run. `should_run` tells whether something excuses them."""
     with_goal = {goal.guest for goal in facts.views.measures.guest_goals}
@@ -233,7 +252,7 @@ def list_candidates(facts: Facts, exits: PerNode[GuestExits], logs: PerNode[Kern
         killed = {kill.vmid for kill in log.oom_kills if kill.vmid}
         for vmid in sorted({*evidence.onboot, *evidence.crashes, *killed, *with_goal}):
             if _is_stopped_outside_ha(facts, node, vmid):
-                yield StoppedGuest(facts, exits, log, node, vmid)
+                yield StoppedGuest(facts, exits, node, vmid, log)
 
 
 def _is_stopped_outside_ha(facts: Facts, node: NodeName, vmid: int) -> bool:

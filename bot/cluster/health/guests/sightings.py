@@ -3,11 +3,13 @@
 from collections.abc import Iterator
 
 from bot.cluster.health.facts import Facts
+from bot.cluster.health.guests.should_resume import PausedGuest, list_paused
 from bot.cluster.health.guests.should_run import list_candidates
 from bot.cluster.host.logs.kernel_log import KernelLog
 from bot.cluster.pve.guests.exits import GuestExits
 from bot.cluster.pve.guests.index import GuestIndex
 from bot.cluster.pve.guests.sightings import GuestSightings, guest_name
+from bot.cluster.pve.tasks.history import TaskHistory
 from bot.core.names import NodeName
 
 
@@ -23,6 +25,9 @@ def sight_guests(facts: Facts, unchecked_nodes: set[str]) -> GuestSightings:
             dismissed[name] = note
         if guest.unmet_goal:
             interrupted.add(name)
+    for paused in _list_paused(facts):
+        if note := paused.dismissal:
+            dismissed[guest_name(paused.node, paused.vmid)] = note
     return GuestSightings(
         checked_nodes=frozenset(node for node in exits.by_node if node not in unchecked_nodes),
         running=frozenset(guest_name(node, vmid) for node, vmid, state in _list_states(facts) if state == "running"),
@@ -34,13 +39,18 @@ def sight_guests(facts: Facts, unchecked_nodes: set[str]) -> GuestSightings:
 
 
 def list_undecided(facts: Facts) -> Iterator[tuple[str, str]]:
-    """Yield the node and VMID of each guest that is neither running nor plainly stopped."""
+    """Yield the node and VMID of each guest that is neither running nor plainly stopped or paused."""
+    plainly_paused = {(guest.node, guest.vmid) for guest in _list_paused(facts) if not guest.is_busy}
     for node, vmid, state in _list_states(facts):
-        if state not in {"running", "stopped"}:
+        if state not in {"running", "stopped"} and (node, vmid) not in plainly_paused:
             yield node, str(vmid)
     for guest in list_candidates(facts, facts.read(GuestExits), facts.read(KernelLog)):
         if guest.is_busy:
             yield guest.node, str(guest.vmid)
+
+
+def _list_paused(facts: Facts) -> Iterator[PausedGuest]:
+    return list_paused(facts, facts.read(GuestExits), facts.read(GuestIndex), facts.read(TaskHistory))
 
 
 def _list_states(facts: Facts) -> Iterator[tuple[NodeName, int, str]]:
