@@ -7,7 +7,7 @@ from bot.demo.cluster.handlers import ha
 from bot.demo.cluster.handlers.processes import running_guests
 from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.backup_task import VzdumpTask
-from bot.demo.cluster.model.guest_starts import start_guest
+from bot.demo.cluster.model.guest_starts import start_guest, unpause
 from bot.demo.cluster.model.guests import NFS
 from bot.demo.cluster.model.state import ClusterState, Power
 from bot.demo.cluster.output.files import guests
@@ -22,6 +22,7 @@ def _faults_of(state: ClusterState, vmid: int) -> dict[str, bool]:
     }
     if state.layout.guest(vmid).kind == "qemu":
         faults["frozen"] = vmid in state.unthawed_guests
+        faults["paused"] = vmid in dict(state.paused_guests)
     return faults
 
 
@@ -48,6 +49,8 @@ def with_fault(state: ClusterState, vmid: int, name: str, clock: float, *, is_on
             everywhere = {(vmid, node) for node in state.layout.nodes}
             pairs = state.unstartable | everywhere if is_on else state.unstartable - everywhere
             return replace(state, unstartable=pairs)
+        case "paused":
+            return pause_guest(state, vmid, clock) if is_on else unpause(state, {vmid})
         case "down":
             return kill_guest(state, vmid, clock) if is_on else _start_by_hand(state, vmid, clock)
     return fail_thaw(state, vmid, clock) if is_on else replace(state, unthawed_guests=state.unthawed_guests - {vmid})
@@ -59,10 +62,17 @@ def kill_guest(state: ClusterState, vmid: int, clock: float) -> ClusterState:
     if node is None:
         return state
     state = pmxcfs.write(state, node, power=state.pve_of(node).power_with({vmid: False}))
-    state = replace(state, unthawed_guests=state.unthawed_guests - {vmid})
+    state = replace(unpause(state, {vmid}), unthawed_guests=state.unthawed_guests - {vmid})
     if not state.is_quorate(node) or state.pve_of(node).ha.disarm:
         return state
     return ha.start_service(state, node, f"{ha.KINDS[state.layout.guest(vmid).kind]}:{vmid}", clock)
+
+
+def pause_guest(state: ClusterState, vmid: int, _clock: float) -> ClusterState:
+    """Pause a VM without a task, as `stop` in its monitor does. Raise `ValueError` if the VM does not run."""
+    if _find_host(state, vmid) is None:
+        raise ValueError(f"guest {vmid} does not run")
+    return replace(state, paused_guests=(*unpause(state, {vmid}).paused_guests, (vmid, "paused")))
 
 
 def fail_thaw(state: ClusterState, vmid: int, clock: float) -> ClusterState:

@@ -73,6 +73,13 @@ def test_freeze_lasts_as_long_as_the_operating_system(nodes, day, line, stays_fr
     assert (120 in day.cluster.situation.unthawed_guests) is stays_frozen
 
 
+def test_paused_vm_is_down_until_it_is_resumed(nodes, day):
+    nodes.guest_fault(120, "paused", is_on=True)
+    assert "guest.paused-without-task" in codes(day, "status")
+    day.run("guest resume 120")
+    assert "guest.paused-without-task" not in codes(day, "status")
+
+
 @pytest.mark.parametrize("name", ["local-lvm", "nfs"])
 def test_storage_fills_and_is_freed(nodes, day, name):
     before = day.ask("storage").report

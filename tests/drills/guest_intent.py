@@ -16,7 +16,12 @@ class GuestIntent:
         self._seen_starts = 0
 
     def _find_serving(self):
-        return set(filter(self._site.is_serving, self._site.state.layout.all_guests))
+        return set(filter(self._site.is_serving, self._site.state.layout.all_guests)) - self._find_paused()
+
+    def _find_paused(self):
+        """Without a fault, a paused VM counts like a stopped one."""
+        paused = (vmid for vmid, run_state in self._site.state.paused_guests if run_state == "paused")
+        return set(filter(self._site.is_serving, paused))
 
     def follow(self, plan):
         """Note what has started or stopped. `plan` is that of the run that has caused it, if any."""
@@ -63,7 +68,8 @@ class GuestIntent:
             if vmid in self._serving:
                 is_down = vmid in state.unthawed_guests or vmid in dict(state.paused_guests)
             elif vmid in ha_states:
-                is_down = ha_states[vmid] not in _STOPPED_BY_HA
+                is_dismissed = vmid in self._meant_off & self._find_paused()
+                is_down = ha_states[vmid] not in _STOPPED_BY_HA and not is_dismissed
             else:
                 is_wanted = state.layout.guest(vmid).onboot or vmid in self._left_down
                 is_down = is_wanted and vmid not in self._meant_off

@@ -352,6 +352,21 @@ def _freeze_guest(site, random):
         yield f"type guest migrate {guest.id} {random.choice([node for node in site.nodes if node != guest.node])}"
 
 
+def _stop_in_monitor(site, random):
+    guest = random.choice([guest for guest in site.state.layout.guests if guest.runs and guest.kind == "qemu"])
+    yield random.choice(["watch", "wait 60"])
+    yield f"monitor-stop {guest.id}"
+    yield random.choice(["watch", "wait 60", f"type guest resume {guest.id}", f"type guests dismiss {guest.id}"])
+
+
+def _fail_drain(_site, random):
+    """HA shuts a container down, and keeps failing to move it."""
+    yield "undrainable 201"
+    line, undo = random.choice([("maintenance enter", "maintenance leave"), ("reboot", "return"), ("update", "return")])
+    yield f"type {line} pve02"
+    yield random.choice(["watch", "wait 60", f"type {undo} pve02"])
+
+
 OPENINGS = {
     "healthy": Opening(22, _do_nothing, (0.9, 0.25, 0.25, 0.25)),
     "broken node": Opening(8, _break_node, (0.4, 0.4), sizes="23334", feature_odds={"ha": 0.7}),
@@ -441,5 +456,7 @@ QUIET_OPENINGS = {
     "failed start": Opening(6, _fail_start, **_QUIET),
     "killed guest": Opening(1.5, _kill_guest, **_QUIET),
     "frozen guest": Opening(2, _freeze_guest, **_QUIET),
+    "VM paused without a task": Opening(1.5, _stop_in_monitor, **_QUIET),
+    "failing drain": Opening(1.5, _fail_drain, (0.1,), interruption_odds=0.1, sizes="334", feature_odds={"ha": 1}),
     "single lost link": Opening(1.5, _cut_link, **_QUIET),
 }

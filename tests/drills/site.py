@@ -16,7 +16,7 @@ from bot.demo.cluster.handlers.processes import running_guests
 from bot.demo.cluster.model import pmxcfs, thin_pools
 from bot.demo.cluster.model.state import Power, Service
 from bot.demo.cluster.units import TIMED_OUT
-from bot.demo.guest_faults import fail_thaw, kill_guest
+from bot.demo.guest_faults import fail_thaw, kill_guest, pause_guest
 from tests.drills.cached_cluster import CachedCluster
 from tests.drills.clusters import build_cluster
 from tests.drills.history import homes_seen_from
@@ -26,7 +26,8 @@ from tests.support.in_process import ssh_failure
 from tests.support.rollout_harness import FakeClock, Nodes
 
 _BOT_KEY = root_public_key("bot").rpartition(" ")[0]
-_GUEST_EVENTS = {"unstartable", "hang", "pause", "kill", "fail-thaw", "unlock", "lose-volume"}
+_STRIKES = {"kill": kill_guest, "fail-thaw": fail_thaw, "monitor-stop": pause_guest}
+_GUEST_EVENTS = {"unstartable", "undrainable", "hang", "pause", "unlock", "lose-volume", *_STRIKES}
 
 
 class Site:
@@ -152,8 +153,12 @@ class Site:
     def _change_guest(self, kind, vmid, nodes):
         if kind == "hang":
             self.cluster.change(lambda state: replace(state, hung_guests=frozenset({vmid})))
-        elif kind in {"kill", "fail-thaw"}:
-            self._strike_guest(kill_guest if kind == "kill" else fail_thaw, vmid)
+        elif kind in _STRIKES:
+            self._strike_guest(_STRIKES[kind], vmid)
+        elif kind == "undrainable":
+            for node, *_ in self.quorate_partitions():
+                manager = replace(self.state.pve_of(node).ha, undrainable=(f"ct:{vmid}",))
+                self.cluster.change(partial(pmxcfs.write, node=node, ha=manager))
         elif kind == "lose-volume":
             volume = self.state.layout.guest(vmid).volume
             self.cluster.change(lambda state: replace(state, missing_volumes=frozenset({volume})))

@@ -6,7 +6,8 @@ import pytest
 
 from bot.approvals.labels import STATE_ICONS
 from bot.approvals.request import State
-from bot.core.down_guests import DOWN_CODES
+from bot.core.action import Severity
+from bot.core.down_guests import DOWN_CODES, PAUSED
 from bot.slack.outbound.replies import render_report
 from bot.slack.views.phases import render_phase_progress
 from tests.drills.drill import play
@@ -86,3 +87,28 @@ def test_failed_change_is_forgotten_once_its_guest_is_seen_running():
 def test_failed_start_of_a_guest_that_was_off_is_no_outage():
     script = f"type guest shutdown 200; {RUN}; {UNSTARTABLE}; type {START}; {RUN}"
     assert down(go_on(with_onboot("3", onboot=False), script)) == []
+
+
+@pytest.mark.parametrize(("cluster", "vmid"), [("3", 200), ("3 ha", 202)])
+def test_paused_vm_is_down_until_it_is_resumed(cluster, vmid):
+    drill = play(f"{cluster}; watch; monitor-stop {vmid}; watch")
+    assert {f"guest resume {vmid}", f"guests dismiss {vmid}"} <= {*drill.fresh}
+    assert down(drill) == [PAUSED]
+    assert down(go_on(drill, f"press guest resume {vmid}; {RUN}; wait 60")) == []
+
+
+def test_paused_vm_can_be_meant_to_be_off():
+    drill = play("3; monitor-stop 200; review")  # which presses every button
+    assert drill.statistics["reviews by status", "bad"] == 1
+    assert down(drill) == []
+
+
+@pytest.mark.parametrize(("line", "undo"), [("maintenance enter", "maintenance leave"), ("reboot", "return")])
+def test_container_that_a_drain_keeps_down_is_a_problem_until_the_undo(line, undo):
+    drill = play(f"3 ha; undrainable 201; type {line} pve02 --minutes 2; {RUN}; review")
+    assert (drill.request.state, drill.oracle.find_down_guests()) == (State.FAILED, [201])
+    assert drill.request.result.level is Severity.BAD
+    assert drill.statistics["reviews by status", "bad"] == 1
+    go_on(drill, f"type {undo} pve02; {RUN}")
+    assert (drill.request.state, drill.oracle.find_down_guests()) == (State.SUCCEEDED, [])
+    assert go_on(drill, "wait 60; review").statistics["reviews by status", "good"] == 1

@@ -92,6 +92,8 @@ def test_details_offer_no_ha_start_without_the_volume():
         ("kill 202", []),  # HA starts it again
         ("fail-thaw 200", [200]),
         ("pause 202", [202]),
+        ("monitor-stop 200", [200]),
+        ("monitor-stop 202; wait 60; type guests dismiss 202", []),
         (f"type guest shutdown 200; {RUN}", []),
         (f"type guest shutdown 200; {RUN}; type guest start 200; {RUN}; kill 200", [200]),
         (f"type guest shutdown 200; {RUN}; unstartable 200 pve02; type guest start 200; {RUN}", [200]),

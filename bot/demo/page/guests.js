@@ -11,6 +11,7 @@ const FAULTS = {
   slow: () => say("Slow: changes wait until unticked", "Lent : les modifications attendent tant que la case est cochée"),
   down: () => say("Down: tick to kill its process", "Arrêté : cochez pour tuer son processus"),
   frozen: () => say("Left frozen by a backup", "Laissé gelé par une sauvegarde"),
+  paused: () => say("Paused without a task", "En pause sans tâche"),
 };
 
 function drawGuests() {

@@ -17,7 +17,7 @@ from bot.demo.cluster.handlers.etc_pve import ROOT
 from bot.demo.cluster.handlers.replication import migrate_disk
 from bot.demo.cluster.host import Argv, Files, HostContext, ReadHandler
 from bot.demo.cluster.model import pmxcfs, thin_pools
-from bot.demo.cluster.model.guest_starts import run_start_task
+from bot.demo.cluster.model.guest_starts import run_start_task, stop_guests
 from bot.demo.cluster.model.ha_rules import HaPlacement
 from bot.demo.cluster.model.pve import HaManagerState
 from bot.demo.cluster.model.state import ClusterState, Service
@@ -52,6 +52,25 @@ def services(now: ClusterState, node: str) -> dict[str, tuple[str, str]]:
     wanted |= {sid: "error" for sid in now.pve_of(node).ha.errors if sid in wanted}
     places = {f"{KINDS[kind]}:{id_}": place for id_, place, kind, _ in guests(now, node)}
     return {sid: (places[sid], state) for sid, state in wanted.items() if sid in places and state != "ignored"}
+
+
+def find_retries(now: ClusterState, node: str) -> dict[str, float]:
+    """Return since when HA has been keeping each container down, while it tries to move it off a node in maintenance."""
+    manager = now.pve_of(node).ha
+    if not manager.undrainable or manager.disarm:
+        return {}
+    since_s = {name: at_s for at_s, name, _, new in manager.turns if new == MAINTENANCE and name in manager.asked}
+    stopped = {f"{KINDS[kind]}:{id_}" for id_, _, kind, runs in guests(now, node) if not runs}
+    retries = {}
+    for sid, (place, wanted) in services(now, node).items():
+        if sid in manager.undrainable and sid in stopped and wanted == "started" and place in since_s:
+            retries[sid] = since_s[place]
+    return retries
+
+
+def _current_states(now: ClusterState, node: str) -> dict[str, tuple[str, str]]:
+    placed = services(now, node)
+    return placed | {sid: (placed[sid][0], "relocate") for sid in find_retries(now, node)}
 
 
 def _is_used(state: ClusterState, node: str) -> bool:
@@ -100,7 +119,7 @@ def _manager(host: HostContext) -> str:
             **({"running": 1} if state == "started" and kept.disarm != "ignore" else {}),
             **({"maintenance_node": homes[sid]} if sid in homes else {}),
         }
-        for sid, (place, state) in services(now, node).items()
+        for sid, (place, state) in _current_states(now, node).items()
     }
     output = {
         "master_node": find_master(now, node) or now.last_seen(node)[0],
@@ -191,7 +210,7 @@ def _status(host: HostContext) -> Iterator[str]:
         }
         watchdog = "active" if state in modes and not is_idle else "released" if disarm else "standby"
         yield f"lrm {name} ({modes.get(state, 'old timestamp - dead?')}, watchdog {watchdog}, {moment})"
-    for sid, (place, state) in sorted(services(now, node).items()):
+    for sid, (place, state) in sorted(_current_states(now, node).items()):
         yield f"service {sid} ({place}, {state})"
 
 
@@ -264,11 +283,25 @@ def _set_maintenance(
     turns = kept.turns if invocation == kept.asked else (*kept.turns, (clock, name, *states))
     updated = pmxcfs.write(state, node, ha=replace(kept, asked=invocation, turns=turns))
     moves = _plan_moves_away(updated, node, name) if is_in else _plan_moves_back(updated, node, name)
+    for sid in sorted(find_retries(state, node).keys() - find_retries(updated, node).keys()):
+        updated = start_service(updated, node, sid, clock)
+    return ProcessOutput(), _run_moves(updated, node, moves, clock, is_drain=is_in)
+
+
+def _run_moves(
+    state: ClusterState, node: str, moves: Mapping[str, str], clock: float, *, is_drain: bool
+) -> ClusterState:
+    updated = state
     for sid, target in moves.items():
         source = services(updated, node)[sid][0]
         if source not in state.members(node) or not state.has_lrm(source):
             continue  # the source's LRM migrates it, and needs quorum (LRM.pm: manage_resources)
         vmid = int(sid.partition(":")[2])
+        if (
+            is_drain and sid in state.pve_of(node).ha.undrainable
+        ):  # HA shuts it down for the first attempt (PVECT.pm: migrate)
+            updated = stop_guests(updated, [vmid], node)
+            continue
         if sid.startswith("vm:") and thin_pools.stops_mirror(updated, vmid, target):
             continue
         if sid.startswith("ct:") or (vmid, target) not in state.unstartable:
@@ -279,7 +312,7 @@ def _set_maintenance(
         error, updated = run_start_task(updated, vmid, target, clock)
         if not error:  # otherwise the VM keeps running where it is
             updated = _apply_moves(updated, node, {sid: target})
-    return ProcessOutput(), updated
+    return updated
 
 
 def _plan_moves_away(

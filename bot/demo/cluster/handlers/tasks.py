@@ -16,6 +16,7 @@ from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.program import ProcessOutput
 
 _ADMINISTRATOR = "dana@pve"
+_RETRY_S = 20
 _EXCERPTED = "ERROR: |^INFO: (Finished Backup of VM|starting new backup job:) "  # by task_excerpt.pl
 _NOT_ROTATED = f"grep: {DIRECTORY}/index.1: No such file or directory\n"
 
@@ -37,6 +38,15 @@ def _migrations(host: HostContext, flag: str) -> Iterator[str]:
         if node == host.node:
             type_ = "vzmigrate" if host.now.layout.guest(vmid).kind == "lxc" else "qmigrate"
             yield f"{_upid(node, 6000 + number, at_s, type_, str(vmid))}{flag} {at_s:08X} OK\n"
+
+
+def _failed_drains(host: HostContext, flag: str) -> Iterator[str]:
+    """Yield HA's last attempts to move the containers that it keeps down."""
+    for sid, since_s in ha.find_retries(host.now, host.node).items():
+        if ha.services(host.now, host.node)[sid][0] == host.node:
+            for at_s in range(int(since_s), int(host.clock), _RETRY_S)[-25:]:
+                upid = _upid(host.node, 7000, at_s, "vzmigrate", sid.partition(":")[2])
+                yield f"{upid}{flag} {at_s:08X} migration aborted\n"
 
 
 def _backups(host: HostContext, flag: str) -> Iterator[str]:
@@ -72,6 +82,7 @@ def _history(host: HostContext, *, with_index: bool) -> ProcessOutput:
     finished = "".join(_by_hand(host)) + finished
     flag = "" if with_index else " 1"
     recent = "".join([*running, *list_starts(host, flag), *_migrations(host, flag), *_backups(host, flag)])
+    recent += "".join(_failed_drains(host, flag))
     return ProcessOutput(recent + finished * with_index, _NOT_ROTATED, 2)
 
 

@@ -63,6 +63,7 @@ class HaManagerState:
         recoveries: The Unix time in seconds and the log message of each recovery from a fenced node.
         errors: The services in the error state.
         own_moves: The Unix time in seconds, the service and the target of each migration that HA started by itself.
+        undrainable: A fault: the containers whose every migration off a node in maintenance fails.
     """
 
     asked: tuple[str, ...] = ()
@@ -72,6 +73,7 @@ class HaManagerState:
     recoveries: tuple[tuple[float, str], ...] = ()
     errors: tuple[str, ...] = ()
     own_moves: tuple[tuple[float, str, str], ...] = ()
+    undrainable: tuple[str, ...] = ()
 
 
 BOT = "bot"
