@@ -1,4 +1,4 @@
-"""Scenarios of guests that are set to start at boot, and stop."""
+"""Scenarios of guests that are set to start at boot, and stop or are paused."""
 
 import time
 
@@ -13,6 +13,7 @@ _STOPPED_CT = 99946
 _VM = 99947
 _OTHER_VM = 99948
 _STOPPED = "guest.stopped-without-task"
+_PAUSED = "guest.paused-without-task"
 _TWO_POLLS_S = 130
 _HOOK = "/var/tmp/acceptance-backup-hook"
 _IS_JOB_RUNNING = "grep -qE ':vzdump::[^ ]* 0$' /var/log/pve/tasks/active"
@@ -124,6 +125,47 @@ def _killed_vm(bed: Testbed) -> None:
     node.run(f"qm destroy {_VM}; rm -f /var/lib/vz/dump/vzdump-qemu-{_VM}-*")
 
 
+def _expect_paused(bed: Testbed, vmids: list[int]) -> None:
+    for word in ("status", "diagnose", "guests"):
+        findings = [finding for finding in bed.team.read_report(word)["findings"] if finding["code"] == _PAUSED]
+        named = [vmid for vmid in (_VM, _OTHER_VM) if any(str(vmid) in finding["message"] for finding in findings)]
+        assert named == vmids, f"`{word}` reports {named} as paused instead of {vmids}: {findings}"
+        assert all(finding["level"] == "bad" for finding in findings), f"`{word}` is too mild: {findings}"
+
+
+def _pause_without_task(node: Node, vmid: int) -> None:
+    node.run(f"pvesh create /nodes/{node}/qemu/{vmid}/monitor --command stop")
+    _wait_until_published(node, vmid, "paused")
+
+
+def _paused_vm(bed: Testbed) -> None:
+    """The other VM is paused on purpose, and then migrated."""
+    *_, other_node, node = bed.nodes
+    bed.add_shared_storage()
+    vm = create_vm(node, _VM, SHARED_STORAGE, "--onboot 1")
+    create_vm(node, _OTHER_VM, SHARED_STORAGE, "--onboot 1")
+    started = time.time()
+    node.run(f"qm suspend {_OTHER_VM}; qm migrate {_OTHER_VM} {other_node} --online")
+    _wait_until_published(other_node, _OTHER_VM, "paused")
+    _pause_without_task(node, _VM)
+    alert = bed.team.open_alert(f"is paused on {node}", since=started)
+    _expect_paused(bed, [_VM])
+    bed.team.expect_reply("overview", f"is paused on {node}")
+
+    bed.team.follow(alert, f"guests dismiss {_VM}")
+    _expect_paused(bed, [])
+    bed.team.change_from(alert, f"guest resume {_VM}")
+    vm.wait_for_write(node)
+    _expect_paused(bed, [])
+    bed.team.expect_no_alert_about([str(_OTHER_VM)], since=started)
+
+    node.run("sleep 40")  # for so long, a pause is put down to the request
+    _pause_without_task(node, _VM)
+    _expect_paused(bed, [_VM])
+    node.run(f"qm stop {_VM}; qm destroy {_VM}")
+    other_node.run(f"qm stop {_OTHER_VM}; qm destroy {_OTHER_VM}")
+
+
 SCENARIOS = (
     Scenario(
         _killed_container, Stage.CLUSTER, "A killed container with `onboot` alerts once; both buttons of the alert"
@@ -132,6 +174,12 @@ SCENARIOS = (
         _killed_vm,
         Stage.CLUSTER,
         "A VM killed during other guests' backup alerts once; a stopped VM's backup warns of nothing",
+        ("vms",),
+    ),
+    Scenario(
+        _paused_vm,
+        Stage.CLUSTER,
+        "A VM paused without a task alerts, unlike one paused on purpose; both buttons",
         ("vms",),
     ),
 )

@@ -1,10 +1,12 @@
 """Scenarios in which Proxmox's tasks fail behind the bot's back, and later succeed."""
 
 import re
+import time
 from datetime import UTC, datetime
 
 from tests.acceptance.audits import check_tasks, check_vm
 from tests.acceptance.cleanup import FAULTY_STORAGE, SHARED_STORAGE, remove_storage
+from tests.acceptance.guest_checks import expect_container_marker, write_container_marker
 from tests.acceptance.hosts import Node
 from tests.acceptance.scenario import Scenario
 from tests.acceptance.testbed import Stage, Testbed, add_storage
@@ -13,6 +15,7 @@ from tests.acceptance.vms import create_vm
 _CT = 99910
 _CLONE = 99911
 _VM = 99912
+_LOOP = "ha.migration-loop"
 _MOUNT_POINT = f"/mnt/pve/{FAULTY_STORAGE}"
 _VM_DIRECTORY = "/run/acceptance-vm"
 
@@ -109,6 +112,60 @@ def _failed_drain(bed: Testbed) -> None:
     home.run(f"qm stop {_VM}; qm destroy {_VM}; rm -r {_VM_DIRECTORY}")
 
 
+def _failed_container_drain(bed: Testbed) -> None:
+    """The container's disk fits on no other node."""
+    *others, home = bed.nodes
+    for node in bed.nodes:
+        node.run(f"mkdir -p {_MOUNT_POINT}")
+    for node in others:
+        node.run(f"mount -t tmpfs -o size=512k tmpfs {_MOUNT_POINT}")
+    add_storage(home, FAULTY_STORAGE, {"type": "dir", "path": _MOUNT_POINT})
+    bed.create_container(home, _CT, FAULTY_STORAGE, size_gib=0.125)
+    write_container_marker(home, _CT, "kept")
+    home.run(f"ha-manager add ct:{_CT}")
+    bed.wait_for_ha(home, f"ct:{_CT}")
+
+    started = time.time()
+    _drain_until_down(bed, f"maintenance enter {home} --accept space")
+    for words in (["status"], ["ha"], ["guests"]):
+        assert _read_loops(bed, *words) == ["bad"], f"`{words[0]}` has no Problem about container {_CT}"
+    bed.team.expect_reply("overview", f"CT {_CT} is down")
+    alert = bed.team.open_alert(f"CT {_CT} is down", since=started)
+    bed.team.change_from(alert, f"maintenance leave {home}")
+    _expect_container_back(bed, home)
+
+    _drain_until_down(bed, f"reboot {home} --accept space")
+    bed.team.change(f"return {home}")
+    _expect_container_back(bed, home)
+
+    home.run(f"ha-manager remove ct:{_CT}")
+    home.wait_for(f"! ha-manager status | grep -q ct:{_CT}")
+    bed.destroy_container(home, _CT)
+    for node in bed.nodes:
+        remove_storage(node, FAULTY_STORAGE)
+
+
+def _drain_until_down(bed: Testbed, line: str) -> None:
+    bed.team.wait_until_allowed(line)
+    result = bed.team.attempt_change(line, "failed")
+    headline = result.text.splitlines()[0]
+    assert headline.startswith("⛔"), f"the result is no Problem\n{result.text}"
+    assert f"CT {_CT} is down" in headline, f"the result does not lead with the container\n{result.text}"
+    assert not bed.nodes_running(_CT), f"container {_CT} runs"
+
+
+def _expect_container_back(bed: Testbed, home: Node) -> None:
+    assert bed.nodes_running(_CT) == [home], f"container {_CT} does not run on {home} alone"
+    expect_container_marker(home, _CT, "kept")
+    for word in ("status", "ha"):
+        assert not _read_loops(bed, word), f"`{word}` still says that HA keeps trying"
+
+
+def _read_loops(bed: Testbed, *words: str) -> list[str]:
+    """Return the level of each finding about a migration that HA retries."""
+    return [finding["level"] for finding in bed.team.read_report(*words)["findings"] if finding["code"] == _LOOP]
+
+
 def _planned_target(bed: Testbed, home: Node) -> Node:
     home.wait_for(f"grep -q '/{_VM}:.*:running:' /etc/pve/.rrd", 60)
     plan = bed.team.ask(f"evacuate {home} --dry-run")
@@ -134,5 +191,10 @@ SCENARIOS = (
     ),
     Scenario(
         _failed_drain, Stage.CLUSTER, "A drain ends once HA has failed three times to migrate a VM", needs=("vms",)
+    ),
+    Scenario(
+        _failed_container_drain,
+        Stage.CLUSTER,
+        "A container that a failing drain keeps down is a Problem; `maintenance leave` and `return` bring it back",
     ),
 )
