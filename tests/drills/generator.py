@@ -12,6 +12,7 @@ from tests.drills.node_faults import has_broken_service, possible_node_faults
 from tests.drills.openings import (
     CARE_OPENINGS,
     OPENINGS,
+    OUT_OF_SERVICE_OPENINGS,
     OVERLAP_OPENINGS,
     QUIET_OPENINGS,
     ROUTINE_OPENINGS,
@@ -20,6 +21,7 @@ from tests.drills.openings import (
 )
 
 _ALL_OPENINGS = OPENINGS | ROUTINE_OPENINGS | CARE_OPENINGS | OVERLAP_OPENINGS | SIDE_EFFECT_OPENINGS | QUIET_OPENINGS
+_ALL_OPENINGS |= OUT_OF_SERVICE_OPENINGS
 _FEATURE_ODDS = {"qdevice": 0.3, "ha": 0.5, "replication": 0.5, "bmcs": 0.75}
 _UNLIKELY = 0.06
 _ATTEMPTS = 3
@@ -29,6 +31,7 @@ _CARE_ODDS = 0.12
 _OVERLAP_ODDS = 0.12
 _SIDE_EFFECT_ODDS = 0.2
 _QUIET_ODDS = 0.2
+_OUT_OF_SERVICE_ODDS = 0.22
 _REPAIR_ODDS = 0.6
 _FILL_ODDS = 0.5
 _HOLD_ODDS = 0.3
@@ -63,12 +66,17 @@ def is_quiet(random):
     return Random(f"quiet 139 {random.getstate()}").random() < _QUIET_ODDS
 
 
+def _is_out_of_service(random):
+    """Decide whether a quiet drill is about a pause or a failing drain, sparing the same seeds."""
+    return Random(f"out of service 24 {random.getstate()}").random() < _OUT_OF_SERVICE_ODDS
+
+
 def choose_opening(random):
     openings = OPENINGS | ROUTINE_OPENINGS if _uses_init_policy(random) else OPENINGS
     if has_overlaps(random):
         openings = OVERLAP_OPENINGS
     elif is_quiet(random):
-        openings = QUIET_OPENINGS
+        openings = OUT_OF_SERVICE_OPENINGS if _is_out_of_service(random) else QUIET_OPENINGS
     elif has_side_effects(random):
         openings = SIDE_EFFECT_OPENINGS
     elif is_guest_care(random):

@@ -456,7 +456,10 @@ QUIET_OPENINGS = {
     "failed start": Opening(6, _fail_start, **_QUIET),
     "killed guest": Opening(1.5, _kill_guest, **_QUIET),
     "frozen guest": Opening(2, _freeze_guest, **_QUIET),
-    "VM paused without a task": Opening(1.5, _stop_in_monitor, **_QUIET),
-    "failing drain": Opening(1.5, _fail_drain, (0.1,), interruption_odds=0.1, sizes="334", feature_odds={"ha": 1}),
     "single lost link": Opening(1.5, _cut_link, **_QUIET),
+}
+# Some of the quiet drills have these instead.
+OUT_OF_SERVICE_OPENINGS = {
+    "VM paused without a task": Opening(1, _stop_in_monitor, **_QUIET),
+    "failing drain": Opening(1, _fail_drain, (0.1,), interruption_odds=0.1, sizes="334", feature_odds={"ha": 1}),
 }
