@@ -196,6 +196,7 @@ TESTED_SEPARATELY = {
     "guest.backup-storage-inactive": "actions/guest/test_backup_checks.py",
     "guest.device-ram": "actions/guest/test_snapshot_checks.py",
     "guest.snapshot-no-space": "actions/guest/test_snapshot_room.py",
+    "guest.snapshot-no-state-storage": "actions/guest/test_snapshot_room.py",
     "guest.backup-no-space": "actions/guest/test_backup_checks.py",
     "guest.backup-displaces": "actions/guest/test_backup_checks.py",
     "guest.snapshot-unsupported": "actions/guest/test_snapshots.py",

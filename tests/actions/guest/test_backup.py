@@ -222,7 +222,8 @@ def test_command_overrides_vzdump_conf_and_takes_the_jobs_settings(site):
     expected = {"mode": "snapshot", "remove": "0", "prune-backups": "keep-all=1", "lockwait": "0", "script": ""}
     assert options.items() >= {**expected, "storage": NFS, "compress": "gzip"}.items()
     assert {"guest.backup-protected", "guest.backup-no-hook"} <= {finding.code for finding in plan.findings}
-    assert (warnings(plan), is_routine(plan)) == (["guest.backup-stop-mode"], False)
+    assert (warnings(plan), is_routine(plan)) == (["guest.backup-stop-mode", "guest.backup-no-hook"], False)
+    site.answers[VzdumpDefaults.ARGV[-1]] = (0, "storage: local\n")
     site.write("jobs.cfg", job("all 1", "mode snapshot", f"storage {NFS}"))
     assert is_routine(site.plan("guest backup 100"))  # also for a protected VM
 

@@ -10,6 +10,7 @@ from bot.actions.guest.backup.reads import VzdumpDefaults
 from bot.approvals.messages import InteractionType
 from bot.approvals.request import Progress, State
 from bot.cluster.backups.guest_files import BackupOptions
+from bot.cluster.backups.record import BackupRecord
 from bot.cluster.host.mounts import Mounts
 from bot.cluster.pve.guests.exits import GuestExits
 from bot.cluster.pve.guests.snapshots import GuestSnapshots
@@ -19,6 +20,7 @@ from bot.cluster.pve.tasks.activity import RunningBackups
 from bot.cluster.pve.tasks.running import BackupJobs
 from bot.cluster.pve.vzdump_jobs import parse_arguments
 from bot.commands.plans.routine import is_routine
+from bot.commands.reads.backup_neighbors import Neighbor
 from bot.core.units import SECOND_US
 from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.guests import NFS, GuestSpec
@@ -29,6 +31,7 @@ from bot.slack.views.dry_run import render_dry_run
 from bot.slack.views.request_card import render_card
 from tests.actions.guest.backup_helpers import DAY_S, RULE, Site, job, warnings
 from tests.demo.request_cards import blocks_text
+from tests.support import backup_site
 from tests.support.builders import ALICE
 
 pytestmark = pytest.mark.integration
@@ -439,6 +442,17 @@ def test_backup_to_another_datastore_resets_the_bitmap_of_a_running_vm(site, vmi
     site.write("jobs.cfg", job("all 1", "storage pbs"))
     assert bool(text_of(site.plan(f"guest backup {vmid} --storage other"), "resets-bitmap")) is is_reset
     assert not text_of(site.plan(f"guest backup {vmid}"), "resets-bitmap")
+
+
+@pytest.mark.parametrize(("their_vmid", "codes"), [(100, ["shared-vmid"]), (777, [])])
+def test_backup_into_another_clusters_backup_group_needs_approval(site, their_vmid, codes):
+    section = "pbs: pbs\n\tserver backup\n\tdatastore main\n"
+    add_storage(site, section)
+    other = backup_site.Site(guests={their_vmid: ("pve01", "qemu-server", ["name: payroll"])}, storages=section)
+    clusters = site.bot.runner.workflow.clusters
+    neighbors = (Neighbor(other, None, BackupRecord),)
+    clusters[site.cluster_name] = replace(clusters[site.cluster_name], neighbors=neighbors)
+    assert_objections(site.plan("guest backup 100 --storage pbs"), *codes)
 
 
 def test_protected_backup_on_a_server_is_removed_there(site):

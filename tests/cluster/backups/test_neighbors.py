@@ -6,18 +6,24 @@ from dataclasses import replace
 
 import pytest
 
+from bot.app.factories.approvals import with_polled_guests
 from bot.cluster.backups.record import BackupRecord
 from bot.cluster.pve.guests.index import GuestIndex
+from bot.cluster.pve.guests.needs import GuestConfigs
 from bot.cluster.pve.storage.storages import Storages
+from bot.commands.cluster import Cluster
 from bot.commands.reads.backup_neighbors import Neighbor
 from bot.connectors.ssh.cache import ReadCache
 from bot.core.action import Severity
+from bot.services.clock import now_us
 from bot.services.monitoring.backup_record import decode_record
 from bot.services.monitoring.guest_profiles import decode_profiles
 from tests.cluster.backups.watch_helpers import REFUSED, poll
-from tests.services.overview_helpers import Fleet
+from tests.services.overview_helpers import Fleet, Nodes
 from tests.support.backup_site import DAY, HOUR, Site
-from tests.support.in_process import run
+from tests.support.builders import ALICE
+from tests.support.in_process import ACTIONS, run
+from tests.support.processors import make_processor
 
 THEIR_GUESTS = {vmid: ("pve01", "qemu-server", ["name: payroll"]) for vmid in (100, 777)}
 OUR_GUESTS = {100: ("pve01", "qemu-server", ["name: web"]), 101: ("pve01", "qemu-server", ["name: db"])}
@@ -140,3 +146,26 @@ def test_monitor_compares_the_configured_clusters(engine):
     snapshot = fleet.service.monitor.read_now("lab", is_stored=True)
     assert snapshot.figures.backups["unknown"] == 1
     assert fleet.service.monitor.clusters["lab"].load_backup_record() == decode_record(snapshot.backup_record)
+
+
+@pytest.mark.integration
+def test_commands_compare_the_configured_clusters_without_a_poll(engine):
+    sites = {"lab": ours(), "secret-site": Site(guests=THEIR_GUESTS, storages=server())}
+    clusters = {name: Cluster(name, site) for name, site in sites.items()}
+    processor = with_polled_guests(make_processor(clusters, ACTIONS), engine, now_us)
+    report = processor.process("backups 100 --cluster lab", ALICE).report
+    assert report.data["guests"][0]["state"] == "unknown"
+    assert "secret-site" not in repr(report)
+
+
+@pytest.mark.parametrize(("their_guests", "verdict"), [(THEIR_GUESTS, "unknown"), ({}, "backup-only")])
+def test_impact_does_not_rely_on_the_backup(their_guests, verdict):
+    guests = {100: ("pve01", "qemu-server", ["name: web", "scsi0: thin:vm-100-disk-0,size=8G"])}
+    site = ours(guests=guests, storages=server() + "\nlvmthin: thin\n\tvgname pve\n\tthinpool data\n")
+    configs = "".join(f"/etc/pve/nodes/pve01/qemu-server/100.conf:{line}\n" for line in guests[100][2])
+    usual = Nodes(site)
+    run(usual, "impact pve01")
+    reads = [argv for argv in usual.asked if argv[: len(GuestConfigs.COMMAND)] == GuestConfigs.COMMAND]
+    nodes = Nodes(site, dict.fromkeys(reads, lambda _answer: configs))
+    (node,) = run(nodes, "impact pve01", neighbors=theirs(guests=their_guests)).report.data["nodes"]
+    assert [guest["verdict"] for guest in node["guests"] if guest["id"] == 100] == [verdict]

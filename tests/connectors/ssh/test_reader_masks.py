@@ -111,6 +111,7 @@ def test_undeclared_read_is_served_as_log_text_and_not_recorded(tmp_path, monkey
 
 def test_storage_keys_that_errors_and_advice_name_are_kept(tmp_path):
     text = "iscsi: san\n\ttarget iqn.2003-01.example:a\n\nnfs: nas\n\texport /srv\n\npbs: pbs\n\tusername a@pbs\n"
+    text += "\tdatastore main\n\tnamespace site/a\n\tport 8008\n"
     assert through_reader(tmp_path, "Storages", text) == recorded("Storages", text) == text
 
 
