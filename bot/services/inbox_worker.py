@@ -36,7 +36,7 @@ from bot.core.action import Json
 from bot.core.events import Event, EventType
 from bot.core.i18n import Language, Text, UserError, join_texts
 from bot.core.identity import Account, MembershipStatus, User
-from bot.core.names import ClusterName, truncate
+from bot.core.names import truncate
 from bot.core.output.redact import redact
 from bot.core.traits import Trait
 from bot.core.units import SECOND_US
@@ -48,7 +48,7 @@ from bot.services.execution.stopping import refine_or_keep
 from bot.services.interim_messages import InterimMessages
 from bot.services.missing_approvers import list_ways_out
 from bot.services.requests_command import PERSON
-from bot.services.typed_messages import answer_message, answer_typed
+from bot.services.typed_messages import ThreadTopic, answer_message, answer_typed
 from bot.services.waits.status import load_status_for
 from bot.services.waits.wording import queue_lines
 
@@ -160,7 +160,7 @@ class CommandHandler:
         share: Answers a press of a report's Share button.
         digest_reads: Whether an event has one entry per node instead of one per read.
         slack_glass_group: For the shell, which has no break-glass: the group that has it in Slack.
-        find_thread_clusters: Takes a channel and a thread's ts, and returns the clusters that it may be about.
+        find_topic: Returns what is known about the cluster of a message's thread.
     """
 
     workflow: CommandProcessor
@@ -174,7 +174,7 @@ class CommandHandler:
     share: Callable[[InboundCommand, User], Response] | None = None
     digest_reads: bool = False
     slack_glass_group: str = ""
-    find_thread_clusters: Callable[[str, str], Sequence[ClusterName]] = lambda _channel, _thread: ()
+    find_topic: Callable[[InboundCommand], ThreadTopic] = lambda _command: ThreadTopic()
 
     def handle(self, asked: InboundCommand, track: CollectorHook | None = None) -> HandledCommand:
         with collecting_reads() as logged:
@@ -282,8 +282,8 @@ class CommandHandler:
     def _answer_line(self, command: InboundCommand, who: User, track: CollectorHook | None) -> Response:
         if not command.is_message:
             return answer_typed(self.workflow, command, who, track)
-        clusters = self.find_thread_clusters(command.channel or "", command.thread) if command.thread else ()
-        return answer_message(self.workflow, command, who, clusters, track)
+        topic = self.find_topic(command) if command.thread else None
+        return answer_message(self.workflow, command, who, topic, track)
 
     def _without_refused_buttons(self, answer: Response) -> Response:
         if answer.report is None or not answer.cluster:

@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
+from typing import Protocol
 
 from bot.approvals.messages import InboundCommand
 from bot.approvals.requirements import NO_ACCESS
@@ -22,6 +23,30 @@ from bot.services.monitoring.incidents import MonitorState
 
 
 @dataclass(frozen=True)
+class ThreadTopic:
+    """What is known about the cluster of a thread.
+
+    Attributes:
+        clusters: The cluster of its first message if that `is_known`, or else the clusters that post in the channel.
+        answered: The clusters of the answers that the user got in it.
+    """
+
+    clusters: Sequence[ClusterName] = ()
+    is_known: bool = False
+    answered: Sequence[ClusterName] = ()
+
+
+class SentMessages(Protocol):
+    """The bot's messages of the last day, other than cards and alerts."""
+
+    def find_cluster(self, channel: str, ts: str) -> str:
+        """Return the cluster of the bot's message there, or of its answer to the user's message there, or ""."""
+
+    def list_answered(self, channel: str, thread: str, user: str) -> Sequence[str]:
+        """Return the clusters of the answers that the user got in a thread."""
+
+
+@dataclass(frozen=True)
 class ThreadClusters:
     """Finds the clusters that a thread may be about.
 
@@ -34,42 +59,88 @@ class ThreadClusters:
     alerted: Mapping[str, Sequence[ClusterName]]
     load_states: Callable[[], Mapping[str, MonitorState]]
     find_card_cluster: Callable[[str, str], str]
+    sent: SentMessages
 
-    def find(self, channel: str, thread: str) -> Sequence[ClusterName]:
-        """Return the cluster of the thread's card or alert, or else the clusters that post in the channel.
+    def find(self, command: InboundCommand) -> ThreadTopic:
+        """Look the thread up. The bot cannot read its first message, and forgets resolved alerts and older messages."""
+        channel = command.channel or ""
+        for find_cluster in (self.find_card_cluster, self._find_alert_cluster, self.sent.find_cluster):
+            if cluster := find_cluster(channel, command.thread):
+                return ThreadTopic([ClusterName(cluster)], is_known=True)
+        answered = self.sent.list_answered(channel, command.thread, command.account.user)
+        return ThreadTopic(self.alerted.get(channel, ()), answered=[ClusterName(name) for name in answered])
 
-        The watch forgets a resolved alert, and the bot cannot read a thread's first message.
-        """
-        if cluster := self.find_card_cluster(channel, thread):
-            return [ClusterName(cluster)]
+    def _find_alert_cluster(self, channel: str, ts: str) -> str:
         alerted = self.alerted.get(channel, ())
         states = self.load_states() if alerted else {}
         for name in alerted:
             state = states.get(name, MonitorState())
-            if any(thread in (alert.ts, *alert.earlier) for alert in (*state.incidents, *state.closed_alerts)):
-                return [name]
-        return alerted
+            if any(ts in (alert.ts, *alert.earlier) for alert in (*state.incidents, *state.closed_alerts)):
+                return name
+        return ""
 
 
 def answer_message(
     processor: CommandProcessor,
     command: InboundCommand,
     who: User,
-    thread_clusters: Sequence[ClusterName],
+    topic: ThreadTopic | None,
     track: CollectorHook | None,
 ) -> Response:
-    """Answer a message as a slash command with the `--cluster` of its thread. If that is in doubt, ask."""
-    line = command.line
-    if command.left_out and not line:
-        return Response(line, refusal=_NO_COMMAND)
-    is_elsewhere = set(thread_clusters) - {processor.chooser.find(None, command.channel)}
-    if is_elsewhere and _needs_cluster(processor, line, command.channel):
-        if len(thread_clusters) > 1:
-            return _ask_for_cluster(processor, line, who, thread_clusters)
-        line = f"{line} --cluster {thread_clusters[0]}"
-
-    answer = answer_typed(processor, replace(command, line=line), who, track)
+    """Answer a message as a slash command. `topic` is that of its thread, if it is in one."""
+    if topic and _needs_cluster(processor, command.line, command.channel):
+        answer = _answer_in_thread(processor, command, who, topic, track)
+    else:
+        answer = answer_typed(processor, command, who, track)
     return replace(answer, offers_form=_has_form(processor, answer))
+
+
+def _answer_in_thread(
+    processor: CommandProcessor, command: InboundCommand, who: User, topic: ThreadTopic, track: CollectorHook | None
+) -> Response:
+    """Answer with the `--cluster` of the thread. If that is in doubt, ask."""
+    candidates = _list_candidates(processor, command, who, topic)
+    if not candidates:
+        return _answer_read_or_ask(processor, command, who, track)
+    if len(candidates) > 1:
+        return _ask_for_cluster(processor, command.line, who, candidates)
+    if candidates[0] != processor.chooser.find(None, command.channel):
+        command = replace(command, line=f"{command.line} --cluster {candidates[0]}")
+    return answer_typed(processor, command, who, track)
+
+
+def _list_candidates(
+    processor: CommandProcessor, command: InboundCommand, who: User, topic: ThreadTopic
+) -> Sequence[ClusterName]:
+    """Return the clusters that the thread may mean, or none if nothing points to one but the default."""
+    if topic.is_known:
+        return topic.clusters
+    if len(processor.clusters) == 1:
+        return [*processor.clusters]
+    if command.is_direct:  # the bot writes there about each of the user's clusters
+        return [name for name in processor.clusters if processor.chooser.is_known_to(who, name)]
+
+    of_channel = [name for name, cluster in processor.clusters.items() if command.channel in cluster.channels]
+    if local := topic.clusters or of_channel:
+        return [*dict.fromkeys((*local, *topic.answered))]
+    default = processor.chooser.find(None, command.channel)
+    if set(topic.answered) - {default}:
+        return [*dict.fromkeys((*topic.answered, *processor.clusters))]
+    return ()
+
+
+def _answer_read_or_ask(
+    processor: CommandProcessor, command: InboundCommand, who: User, track: CollectorHook | None
+) -> Response:
+    """Let only a read, whose answer names its cluster, go to the default cluster."""
+
+    def hold_change(parsed: parser.Command) -> None:
+        if _is_change(parsed) or parsed.has(Trait.OPENS_FORM):
+            raise UserError(_HELD)
+
+    answer = answer_line(replace(processor, precheck=hold_change), command.line, who, command.channel, track)
+    leads_to_change = _is_held(answer) or answer.is_incomplete or (answer.refusal and answer.offers)
+    return _ask_for_cluster(processor, command.line, who, [*processor.clusters]) if leads_to_change else answer
 
 
 def answer_typed(
@@ -101,6 +172,8 @@ def _is_held(answer: Response) -> bool:
 
 def _needs_cluster(processor: CommandProcessor, line: str, channel: str | None) -> bool:
     """Return whether the line names no cluster, and may concern one."""
+    if not line:
+        return False
     known = processor.chooser.known_names(channel)
     try:
         command = parser.parse(resolve(line, processor.actions, known), processor.actions)

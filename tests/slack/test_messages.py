@@ -9,7 +9,7 @@ from sqlalchemy import func, select
 from structlog.testing import capture_logs
 
 from bot.approvals.messages import MESSAGE, InboundCommand
-from bot.approvals.request import State
+from bot.approvals.request import State, Trigger
 from bot.core.events import EventType
 from bot.core.i18n import verbatim
 from bot.core.identity import Account
@@ -419,3 +419,86 @@ async def test_thread_of_a_card_in_a_direct_conversation_means_its_cluster(bot):
     thread = start_thread(bot, DIRECT, card.ts)
     await bot.send(message_event(OPERATOR, DIRECT, "nodes", thread_ts=thread))
     assert events(bot, EventType.COMMAND_ANSWERED)[-1]["cluster"] == "pve-new"
+
+
+def answered_cluster(bot):
+    return events(bot, EventType.COMMAND_ANSWERED)[-1]["cluster"]
+
+
+def offered_clusters(reply):
+    assert "Which cluster?" in reply.text
+    return {block["elements"][0]["value"].rpartition(" ")[2] for block in reply.blocks if block["type"] == "actions"}
+
+
+async def reply_under(bot, parent, line):
+    """Write in the thread of a message, and return the bot's answer."""
+    start_thread(bot, parent.channel, parent.ts)
+    return (await mention(bot, line, channel=parent.channel, thread_ts=parent.ts))[-1]
+
+
+async def test_thread_of_a_result_in_a_direct_conversation_means_its_cluster(bot):
+    request = await bot.request("updates refresh --cluster pve-new")
+    before = len(bot.slack.workspace.messages)
+    bot.update(request, Trigger.EXPIRE)
+    await bot.parts.delivery.send_due()
+    (result,) = (one for one in bot.slack.workspace.messages[before:] if one.channel == DIRECT and not one.thread_ts)
+    for line in ("nodes", "how much memory is free?"):
+        await reply_under(bot, result, line)
+        assert answered_cluster(bot) == "pve-new"
+    assert button_lines(await reply_under(bot, result, "reboot"))["fill"] == "reboot --cluster pve-new"
+
+
+async def test_threads_of_a_question_and_of_its_answer_mean_its_cluster(bot):
+    question = bot.slack.on_loop(lambda: bot.slack.workspace.post_as_bot(DIRECT, {"text": "stands for it"}))
+    (answer,) = await deliver(bot, message_event(OPERATOR, DIRECT, "nodes --cluster pve-new", ts=question.ts))
+    for parent in (question, answer):
+        await reply_under(bot, parent, "nodes pve-prod")
+        await reply_under(bot, parent, "nodes")
+        assert answered_cluster(bot) == "pve-new"
+
+
+@pytest.mark.parametrize("line", ["history --public", "snooze new01 --duration 1h --reason disk"])
+async def test_thread_of_a_public_report_or_notice_means_its_cluster(local_slack, tmp_path, line):
+    config = init_config(local_slack, f"{TWO_CLUSTERS}workspace_reads = true\n")
+    async with open_bot(local_slack, tmp_path, config) as bot:
+        posted = await mention(bot, f"{line} --cluster pve-new")
+        (parent,) = (one for one in posted if not one.ephemeral_to)
+        await reply_under(bot, parent, "nodes")
+        assert answered_cluster(bot) == "pve-new"
+
+
+async def test_unknown_thread_in_a_direct_conversation_asks(bot):
+    thread = start_thread(bot, DIRECT)
+    for line in ("nodes", "guest reboot 100"):
+        (reply,) = await mention(bot, line, channel=DIRECT, thread_ts=thread)
+        assert offered_clusters(reply) == {"pve-prod", "pve-new"}
+
+
+async def test_unknown_thread_in_a_direct_conversation_means_the_users_only_cluster(bot):
+    channels = bot.slack.workspace.channels
+    for id_ in ("C0NEW", ALERTS):
+        channels[id_] = replace(channels[id_], members=channels[id_].members - {READER})
+    await mention(bot, "nodes", READER, "D0CAROL", thread_ts=start_thread(bot, "D0CAROL"))
+    assert answered_cluster(bot) == "pve-prod"
+
+
+async def test_unknown_thread_elsewhere_takes_the_default_only_for_a_read(bot):
+    thread = start_thread(bot, ELSEWHERE)
+    await mention(bot, "nodes", channel=ELSEWHERE, thread_ts=thread)
+    assert answered_cluster(bot) == "pve-prod"
+    for line in ("guest reboot 100", "reboot vm 100", "reboot", "snooze pve01 --duration 1h --reason disk"):
+        (reply,) = await mention(bot, line, channel=ELSEWHERE, thread_ts=thread)
+        assert offered_clusters(reply) == {"pve-prod", "pve-new"}, line
+    assert requests(bot) == []
+
+
+async def test_thread_in_a_clusters_channel_means_it_until_the_user_asks_about_another(bot):
+    thread = start_thread(bot)
+    await mention(bot, "nodes --cluster pve-new", thread_ts=thread)
+    (reply,) = await mention(bot, "guest reboot 100", thread_ts=thread)
+    assert offered_clusters(reply) == {"pve-prod", "pve-new"}
+    await mention(bot, "nodes", READER, thread_ts=thread)
+    assert answered_cluster(bot) == "pve-prod"
+
+    await mention(bot, "guest reboot 100", thread_ts=start_thread(bot))
+    assert [request.cluster for request in requests(bot)] == ["pve-prod"]

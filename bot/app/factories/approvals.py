@@ -238,6 +238,7 @@ def build_approval_services(
         render_overview = build_overview_posts(config, overview, clock).render_shared
     share = ReportSharing(workflow, store.SqlOutbox(engine).shareable, slack.require_internal, render_overview).share
     snapshots = store.SqlSnapshotRepository(engine, clock)
+    threads = ThreadClusters(_list_alerted(config), snapshots.states, cards.find_cluster, store.SqlOutbox(engine))
     handler = CommandHandler(
         workflow,
         people,
@@ -249,7 +250,7 @@ def build_approval_services(
         fits_in_modal,
         share,
         digest_reads=config.audit.digest_reads,
-        find_thread_clusters=ThreadClusters(_list_alerted(config), snapshots.states, cards.find_cluster).find,
+        find_topic=threads.find,
     )
     step_monitor = _build_step_monitor(config, clusters, pause)
     runner = Runner(
