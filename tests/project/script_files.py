@@ -71,7 +71,7 @@ PINS = (
     Pin("cluster/operations/evacuate/request_migration.sh", "scripts:_REQUEST", "ca27bfeb2f60"),
     Pin("cluster/operations/evacuate/arrival_probe.sh", "scripts:_PROBE", "e400b7ee2080"),
     Pin("cluster/operations/maintenance/failed_migrations.pl", "scripts:FAILED_MIGRATIONS", "873899575869"),
-    Pin("cluster/operations/maintenance/maintenance_probe.sh", "scripts:_PROBE", "9a702d03bdb2"),
+    Pin("cluster/operations/maintenance/maintenance_probe.sh", "scripts:_PROBE", "90258fe4c7ca"),
     Pin("cluster/operations/reboot/shutdown_probe.sh", "boot:_WAIT_BOOT", "df6b78508213"),
     Pin("cluster/operations/reboot/shutdown_probe.sh", "boot:_WAIT_OFF", "d6d03512bd8c"),
     Pin("cluster/packages/efi_boot.pl", "efi_boot:EfiBoot.ARGV", "f360e03f014f"),
