@@ -62,9 +62,10 @@ async def test_card_names_approvers_until_they_vote(local_slack, engine, threads
     ("groups", "names"),
     [(["ops"], "bob"), (["ops", ANYONE], "bob (ops) · bob, carol (any full member but the requester)")],
 )
-def test_user_groups_are_resolved_to_names(slack, groups, names):
+async def test_user_groups_are_resolved_to_names(slack, groups, names):
     requirements = ApprovalRequirements(tuple(map(ApproverQuota, groups)))
-    request = make_request(requirements=requirements, person="T0LOCAL/U0ALICE", channel=OPS)
+    async with slack.open():
+        request = replace(slack.requests.get(await slack.asks()), requirements=requirements)
     assert slack.made.name_approvers(request).render("en") == names
 
 
