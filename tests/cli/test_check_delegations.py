@@ -4,15 +4,17 @@ import subprocess
 
 import pytest
 
-from bot.app.factories.base import node_reader
+from bot.app.factories import base
 from bot.cli.check.delegations import check_delegated_tags
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.tag_access import TagAccess
 from bot.commands.reads.node_reads import list_node_reads
+from bot.connectors.ssh.nodes import SshProbe
 from bot.core.action import CommandResult, NodeUnreachableError, ParseError, RemoteCommand
 from bot.core.delegation import Delegation
 from bot.core.i18n import verbatim
 from bot.demo.cluster.simulated import SimulatedCluster
+from tests.cli.shell import NODES, SLACK, Shell
 from tests.support.in_process import ACTIONS
 from tests.support.simulated_nodes import SimulatedNodes
 
@@ -80,7 +82,7 @@ def test_unreadable_file_is_not_taken_for_the_defaults():
 
 
 def test_read_only_login_can_read_the_settings():
-    assert node_reader().command(TagAccess.ARGV, 20)
+    assert base.node_reader().command(TagAccess.ARGV, 20)
 
 
 def answers_of_node(replaced):
@@ -118,3 +120,13 @@ def test_node_that_cannot_tell_does_not_count(read):
     refusing = {TagAccess.ARGV: NodeUnreachableError(verbatim("the reader is outdated"))}
     assert [finding.code for finding in check(without_pmxcfs, refusing, tags={"dev"})] == [UNCHECKED]
     assert check(without_pmxcfs, refusing, {TagAccess.ARGV: read(LIST)}, tags={"dev"}) == []
+
+
+def test_check_reports_the_delegation_under_its_cluster(tmp_path, capsys, monkeypatch):
+    probe = SshProbe("pve01", problem=verbatim("not part of this test"))
+    monkeypatch.setattr(base, "probe_clusters", lambda _config: [("pve-prod", probe, answers_of_node({}))])
+    team = (
+        '[groups.web]\npeople = ["T1/U1"]\n[[delegation]]\ngroups = ["web"]\ntags = ["dev"]\nactions = ["guest start"]'
+    )
+    findings = Shell(tmp_path).configure(SLACK, NODES, team).here(capsys, "check", "--ssh", "--json").json["findings"]
+    assert [(one["component"], one["severity"]) for one in findings if one["code"] == OPEN] == [("pve-prod", "warning")]
