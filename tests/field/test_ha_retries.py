@@ -5,6 +5,7 @@ import re
 
 import pytest
 
+from bot.cluster.health.evidence import impact_rank
 from bot.cluster.pve.tasks.activity import RecentTasks
 from bot.cluster.pve.tasks.history import TaskHistory
 from bot.commands.reads.gather import FactCollector
@@ -96,3 +97,9 @@ def test_slow_retries_of_the_load_balancer_continue_while_the_resource_is_starte
     tasks = [f"UPID:pve03:00000001:00000002:{at:08X}:vzmigrate:210:root@pam: {at + 5:08X} aborted\n" for at in starts_s]
     state = retrying(tasks, ha_state="started", status="running", is_draining=False, has_started=True)
     assert alerts(state) == [("ha-migration 210", Severity.WARNING)]
+
+
+@pytest.mark.parametrize(("level", "leads"), [(Severity.BAD, True), (Severity.WARNING, False)])
+def test_loop_leads_a_lost_redundancy_only_if_its_guest_is_down(level, leads):
+    loop, replication = (impact_rank(level, code, ceph_check="") for code in (LOOP, "replication.failing"))
+    assert (loop < replication) is leads

@@ -144,6 +144,8 @@ def impact_rank(level: Severity, code: str, symptoms: tuple[str, ...] = (), *, c
     """Return the sort key of reports and alerts, which puts the worst impact first."""
     if ceph_check == "OSDMAP_FLAGS" and level is Severity.BAD:  # a pause blocks every placement group
         ceph_check = "PG_AVAILABILITY"
+    if code == "ha.migration-loop" and level is Severity.BAD:  # its guest is down
+        code = "ha.awaiting-start"
     codes = (code, *symptoms, ceph_check)
     impact = next(
         (rank for rank, kind in enumerate(_IMPACT) if any(name.startswith(kind) for name in codes)), len(_IMPACT)
