@@ -195,6 +195,8 @@ TESTED_SEPARATELY = {
     "guest.backup-suspends-protected": "actions/guest/test_backup.py",
     "guest.backup-storage-inactive": "actions/guest/test_backup_checks.py",
     "guest.device-ram": "actions/guest/test_snapshot_checks.py",
+    "backup.ambiguous": "cluster/backups/test_neighbors.py",
+    "backup.namespace-masked": "cluster/backups/test_neighbors.py",
     "guest.snapshot-no-space": "actions/guest/test_snapshot_room.py",
     "guest.snapshot-no-state-storage": "actions/guest/test_snapshot_room.py",
     "guest.backup-no-space": "actions/guest/test_backup_checks.py",

@@ -6,13 +6,18 @@ from dataclasses import replace
 
 import pytest
 
+from bot.actions.backups import Facts
+from bot.actions.guest.snapshots import last_backup
 from bot.app.factories.approvals import with_polled_guests
+from bot.cluster.backups.facts import followup_facts
 from bot.cluster.backups.record import BackupRecord
+from bot.cluster.changes.approved_guests import ApprovedGuests
 from bot.cluster.pve.guests.index import GuestIndex
 from bot.cluster.pve.guests.needs import GuestConfigs
 from bot.cluster.pve.storage.storages import Storages
 from bot.commands.cluster import Cluster
 from bot.commands.reads.backup_neighbors import Neighbor
+from bot.commands.reads.gather import FactCollector
 from bot.connectors.ssh.cache import ReadCache
 from bot.core.action import Severity
 from bot.services.clock import now_us
@@ -82,6 +87,15 @@ def test_no_report_counts_the_backup():
     assert (profile.backup_s, profile.are_backups_listed) == (0, False)
     assert "backup.shared-vmids" in [fault.code for fault in snapshot.quiet_faults]
     assert snapshot.may_still_have("backups pve01")
+
+
+@pytest.mark.parametrize(("datastore", "why"), [("main", "backup.ambiguous"), ("***", "backup.namespace-masked")])
+def test_rollback_does_not_run_on_a_backup_that_has_become_ambiguous(datastore, why):
+    site = ours(storages=server(datastore=datastore))
+    facts = FactCollector(site, neighbors=theirs()).gather(Facts, lambda first: followup_facts(first.backups))
+    approved = ApprovedGuests.from_stored({"vmid": 100, "last_backup": {"at_s": site.now - HOUR, "storage": "pbs"}})
+    (refusal,) = last_backup.check(facts.backups, 100, approved)
+    assert (refusal.code, refusal.text.values["why"].code) == ("guest.backup-vanished", why)
 
 
 def test_backup_that_is_old_for_both_is_overdue():
