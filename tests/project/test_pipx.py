@@ -93,7 +93,7 @@ def test_install_python(host: Host) -> None:
     host.run(f"umask 077\n{script}\n{script}")
     python = host.root / PYTHON.lstrip("/")
     check = "import ensurepip, sqlite3, ssl, sys; print(sys.version_info[:2], ssl.get_default_verify_paths().openssl_cafile)"
-    version, _, certificates = host.run(f"{python} -c '{check}'").strip().rpartition(" ")
+    version, _, certificates = subprocess.check_output([python, "-c", check], text=True).strip().rpartition(" ")
     assert version == "(3, 15)"
     assert Path(certificates).samefile("/etc/ssl/certs/ca-certificates.crt")
     closed = f"find {python.parents[1]} ! -name __pycache__ ! -path '*/conda-meta/*' ! -name '*.pyc' ! -perm -o=r"
