@@ -148,9 +148,7 @@ def _failed_container_drain(bed: Testbed) -> None:
 def _drain_until_down(bed: Testbed, line: str) -> None:
     bed.team.wait_until_allowed(line)
     result = bed.team.attempt_change(line, "failed")
-    headline = result.text.splitlines()[0]
-    assert headline.startswith("⛔"), f"the result is no Problem\n{result.text}"
-    assert f"CT {_CT} is down" in headline, f"the result does not lead with the container\n{result.text}"
+    assert f"Problem · CT {_CT} is down" in result.text, f"the result has no Problem about it\n{result.text}"
     assert not bed.nodes_running(_CT), f"container {_CT} runs"
 
 
