@@ -130,7 +130,7 @@ def _expect_paused(bed: Testbed, vmids: list[int]) -> None:
         findings = [finding for finding in bed.team.read_report(word)["findings"] if finding["code"] == _PAUSED]
         named = [vmid for vmid in (_VM, _OTHER_VM) if any(str(vmid) in finding["message"] for finding in findings)]
         assert named == vmids, f"`{word}` reports {named} as paused instead of {vmids}: {findings}"
-        assert all(finding["level"] == "bad" for finding in findings), f"`{word}` is too mild: {findings}"
+        assert all(finding["severity"] == "bad" for finding in findings), f"`{word}` is too mild: {findings}"
 
 
 def _pause_without_task(node: Node, vmid: int) -> None:

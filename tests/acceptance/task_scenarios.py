@@ -161,7 +161,7 @@ def _expect_container_back(bed: Testbed, home: Node) -> None:
 
 def _read_loops(bed: Testbed, *words: str) -> list[str]:
     """Return the level of each finding about a migration that HA retries."""
-    return [finding["level"] for finding in bed.team.read_report(*words)["findings"] if finding["code"] == _LOOP]
+    return [finding["severity"] for finding in bed.team.read_report(*words)["findings"] if finding["code"] == _LOOP]
 
 
 def _planned_target(bed: Testbed, home: Node) -> Node:
