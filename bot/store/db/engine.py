@@ -16,7 +16,7 @@ from sqlalchemy.pool import ConnectionPoolEntry
 
 from bot.core.i18n import Text, UserError
 from bot.store.db import postgres
-from bot.store.db.errors import BUSY, CANNOT_OPEN, StorageError, display_url, translate_errors
+from bot.store.db.errors import BUSY, CANNOT_OPEN, StorageError, display_url, translate_errors, translate_lost_commit
 from bot.store.db.ownership import create_private
 
 ACK_BUSY_MS = 1_000
@@ -112,11 +112,14 @@ def write_tx(engine: Engine, busy_ms: int = BUSY_MS) -> Iterator[Connection]:
         translate_errors(engine.url),
         _writer_lock(engine, busy_ms),
         engine.connect() as connection,
-        _begin_with(connection, busy_ms=busy_ms),
+        _begin_with(connection, busy_ms=busy_ms) as transaction,
     ):
         if engine.dialect.name == "postgresql":
             postgres.limit_write(connection, busy_ms)
         yield connection
+        if transaction.is_active:
+            with translate_lost_commit(engine.url):
+                transaction.commit()
 
 
 @contextmanager

@@ -25,6 +25,17 @@ def translate_errors(url: URL) -> Iterator[None]:
         ) from None
 
 
+@contextmanager
+def translate_lost_commit(url: URL) -> Iterator[None]:
+    """Admit that the outcome is unknown if the connection is lost while the server may be committing."""
+    try:
+        yield
+    except DBAPIError as error:
+        if _select_message(error) is not UNREACHABLE:
+            raise
+        raise StorageError(_COMMIT_LOST.format(database=display_url(url), reason=_reason(error, url))) from None
+
+
 def describe_decode_error(error: DBAPIError) -> str | None:
     """Return SQLite's message about invalid UTF-8, without the cell's content, or None for other errors."""
     problem, separator, _ = str(error.orig).partition(" with text ")
@@ -78,6 +89,10 @@ BUSY = Text("Not recorded, so nothing was done: the database {database} is busy.
 UNREACHABLE = Text(
     "Not recorded, so nothing was done: the database {database} does not respond. Start it, or correct "
     "database.url ({reason})"
+)
+_COMMIT_LOST = Text(
+    "The database {database} does not respond, and has not confirmed the last write. That may still take effect, so "
+    "check before you repeat it ({reason})"
 )
 POOLER_OPTIONS = Text(
     "The connection pooler for {database} rejects a startup parameter. "

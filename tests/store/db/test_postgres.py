@@ -166,3 +166,15 @@ def test_queued_writes_of_a_frozen_replica_do_not_add_up(engine, url, monkeypatc
         other.execute(LOCK)
         thawed.set()
         assert time.monotonic() - started < 6
+
+
+def test_connection_lost_at_the_commit_does_not_claim_that_nothing_was_done(empty_url):
+    store.upgrade(empty_url, now_us)
+
+    def write_and_lose_connection(engine):
+        with write_tx(engine) as connection, read_tx(engine) as other:
+            pid = connection.exec_driver_sql("SELECT pg_backend_pid()").scalar_one()
+            other.exec_driver_sql(f"SELECT pg_terminate_backend({pid}, 5000)")
+
+    with opened(empty_url) as engine, pytest.raises(StorageError, match="may still take effect"):
+        write_and_lose_connection(engine)
