@@ -11,7 +11,7 @@ from bot.slack.outbound.replies import render_report
 from bot.slack.views.refusal_forms import render_accept_button
 from tests.drills.deployment import find_buttons
 from tests.drills.drill import play
-from tests.drills.helpers import RUN, blockers, erase_disks
+from tests.drills.helpers import RUN, blockers, erase_disks, write_files
 from tests.drills.normal_state import find_leftovers
 from tests.drills.open_measures_helpers import go_on
 from tests.drills.return_helpers import OVERWRITE, OVERWRITES, at_home, disabled_jobs, measures, run
@@ -100,6 +100,7 @@ def test_override_of_a_migration_is_not_the_first_button():
 
 def test_ha_takes_a_replicated_guest_from_a_dead_node_only_once_its_job_is_disabled():
     drill = play("3 ha replication bmcs; unplug pve02; wait 180")
+    write_files(drill, {"ha/rules.cfg": "node-affinity: own\n\tresources vm:200\n\tnodes pve01,pve02\n\tstrict 1\n"})
     assert blockers(drill, "ha add 200") == ["replication.overwrites-on-return"]
     go_on(drill, f"press replication disable 200-0; {RUN}")
     assert blockers(drill, "ha add 200") == []

@@ -235,7 +235,8 @@ def test_return_is_not_offered_for_what_it_cannot_finish(script, advice):
 
 
 NO_REPLICA_LEFT = (
-    f"5 ha replication bmcs; type ha add 200; {RUN}; outdated-conf pve01; wait 180; unplug pve02; wait 360"
+    f"5 ha replication bmcs; type ha add 200 --accept replication; {RUN}; outdated-conf pve01; wait 180; "
+    "unplug pve02; wait 360"
 )
 
 

@@ -7,7 +7,10 @@ from tests.drills.helpers import RUN
 
 pytestmark = pytest.mark.integration
 
-WITHOUT_DISKS = f"5 ha replication bmcs; type ha add 200; {RUN}; outdated-conf pve01; wait 180; unplug pve02; wait 360"
+WITHOUT_DISKS = (
+    f"5 ha replication bmcs; type ha add 200 --accept replication; {RUN}; outdated-conf pve01; wait 180; "
+    "unplug pve02; wait 360"
+)
 LEFT = "200 guest200 to pve03 without its disks, which are still on pve02"
 ABOUT_THE_GUEST = (
     "ha",

@@ -37,7 +37,8 @@ VOLUMES = (
     "placement.storage-setting",
     "placement.storage-type",
 )
-NEWER_DISKS = ("placement.overwrites-newer-disks",)  # in tests/drills/test_newer_disks.py, like HA's
+# In tests/drills/test_newer_disks.py, like HA's, and in test_outdated_disks.py.
+NEWER_DISKS = ("placement.overwrites-newer-disks", "placement.leaves-newer-disks")
 CANNOT_RUN = ("placement.cannot-run",)  # in tests/cluster/placement/test_start_needs.py
 HALF_ROLLED_BACK = ("guest.half-rolled-back",)  # in tests/drills/test_ha_states.py
 HA_NO_SPACE = ("placement.ha-no-space",)  # in tests/actions/patch_day/test_room.py
@@ -80,6 +81,7 @@ TABLES = {
         ha_cases.TESTED_WITHOUT_LAB,
         HALF_ROLLED_BACK,
         ("ha.locked-by-rollback",),  # in tests/drills/test_ha_states.py
+        ("ha.storages-unread", "ha.target-without-disks"),  # in tests/drills/test_outdated_disks.py
         ("placement.ha-overwrites-newer-disks",),
         CANNOT_RUN,
         ("guest.cannot-start",),  # beside CANNOT_RUN

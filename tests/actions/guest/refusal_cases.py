@@ -203,6 +203,7 @@ TESTED_SEPARATELY = {
     "guest.backup-displaces": "actions/guest/test_backup_checks.py",
     "guest.snapshot-unsupported": "actions/guest/test_snapshots.py",
     "placement.runs-disabled-job": "cluster/placement/test_harmful_moves.py",
+    "placement.leaves-newer-disks": "drills/test_outdated_disks.py",
     "placement.cannot-run": "cluster/placement/test_start_needs.py",
     "placement.ha-overwrites-newer-disks": "drills/test_newer_disks.py",
     "placement.overwrites-newer-disks": "drills/test_newer_disks.py",

@@ -102,6 +102,7 @@ def test_every_refusal_has_a_test_case(subcommand: str, check: object, seen: dic
     in_placement_tests = {
         "placement.runs-disabled-job",
         "placement.overwrites-newer-disks",
+        "placement.leaves-newer-disks",
         "placement.volume-in-use",
         "placement.cannot-run",
         "placement.ha-no-space" if subcommand == "enter" else "placement.return-no-space",
