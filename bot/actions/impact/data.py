@@ -3,7 +3,7 @@
 from dataclasses import asdict
 
 from bot.cluster.impact.facts import ImpactFacts
-from bot.cluster.impact.old_volumes import OldVolumes
+from bot.cluster.impact.found_disks import OldVolumes
 from bot.cluster.impact.outage import Outage
 from bot.cluster.impact.storage import CephImpact
 from bot.cluster.impact.summary import severity

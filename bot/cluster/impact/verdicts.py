@@ -10,7 +10,8 @@ from bot.cluster.backups.facts import BackupFacts
 from bot.cluster.backups.latest import LatestBackup, latest_backup
 from bot.cluster.fitness import Part
 from bot.cluster.ha.recovery import HaOutcome, HaRecovery, expects_master, forecast_recovery
-from bot.cluster.impact.old_volumes import OldVolumes, forecast_old_volumes
+from bot.cluster.impact.found_disks import OldVolumes
+from bot.cluster.impact.old_volumes import forecast_old_volumes
 from bot.cluster.impact.targets import Options, TargetFinder
 from bot.cluster.placement.capacity import Intake
 from bot.cluster.placement.guest import Guest

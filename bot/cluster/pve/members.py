@@ -34,7 +34,7 @@ class Members:
         quorate: Whether the node has quorum, and so whether /etc/pve is writable.
     """
 
-    ARGV: ClassVar = ("cat", "/etc/pve/.members")
+    ARGV: ClassVar[tuple[str, ...]] = ("cat", "/etc/pve/.members")
     MASKS: ClassVar[Masks] = NO_SECRETS
 
     mounted: bool

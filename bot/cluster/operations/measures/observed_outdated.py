@@ -155,7 +155,7 @@ def _date_failure(
     if recorded_s or 0 < written_s <= moved_s:
         return recorded_s or written_s
     # The node has written since its return, so only its last sync of the guest dates the failure.
-    synced_s = []
+    synced_s: list[int] = []
     for disk in disks:
         synced_s.extend(snapshot.at_s for snapshot in listings.replica_snapshots(entry.disk_holder, entry.guest, disk))
     return min(max(synced_s, default=moved_s), moved_s)
