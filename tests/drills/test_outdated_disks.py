@@ -97,6 +97,16 @@ def test_each_nodes_data_is_given_up_by_its_own_return(option):
     assert "recovery.disks-overwritten" not in findings(drill, "status")
 
 
+def test_recover_from_an_overdue_replica_is_recorded_like_a_recovery_by_ha():
+    drill = play(f"3 replication bmcs; wait 60; type replication disable 200-0; {RUN}; wait 9000; unplug pve02")
+    go_on(drill, f"type recover pve02; {RUN}")
+    assert holders(drill) == "pve02"
+    go_on(drill, f"type return pve02; {RUN}")
+    assert holders(drill) == "pve02"
+    go_on(drill, f"type return pve02 --accept replication; {RUN}")
+    assert (holders(drill), drill.site.hosts_of(200)) == ("", ["pve02"])
+
+
 def test_recent_leftover_is_no_replica():
     assert holders(go_on(with_leftover(age_s=1000), FAILURE)) == "pve02, pve01"
 

@@ -72,7 +72,7 @@ def test_a_snapshot_that_can_start_runs(node, setup):
 def test_an_accepted_rollback_leaves_the_guest_stopped_and_repeats_the_repair(node, in_ha):
     day = node(Setup(saved=ISO))
     if in_ha:
-        day.run("ha add 100")
+        day.run("ha add 100 --accept replication")
     card = day.findings(ACCEPTED)
     assert "guest.rollback-stays-down" in card
     assert "guest.rollback-downtime" not in card

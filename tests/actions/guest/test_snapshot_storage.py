@@ -123,7 +123,7 @@ def test_a_pool_that_only_its_measurement_finds_full_counts(monkeypatch):
 
 @pytest.mark.parametrize("in_ha", [False, True])
 def test_after_a_lost_disk_only_the_repair_is_offered(in_ha):
-    day = cluster("guest snapshot web first", *(["ha add 100"] if in_ha else []))
+    day = cluster("guest snapshot web first", *(["ha add 100 --accept replication"] if in_ha else []))
     plan = day.plan(ROLLBACK)
     day.change(full_pools=frozenset({"pve01"}))
     assert not day.run_step(replace(plan.steps[0], guard=":"))

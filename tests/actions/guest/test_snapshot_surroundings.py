@@ -105,7 +105,7 @@ def test_the_rollback_of_a_stopped_guest_says_that_ha_keeps_it_down(ha, has_ram,
 
 def test_a_rollback_without_a_start_says_that_arming_ha_starts_the_guest(tmp_path, monkeypatch):
     day = StorageNode(tmp_path, monkeypatch, Setup(saved=ISO))
-    day.run("ha add 100")
+    day.run("ha add 100 --accept replication")
     day.cluster.change(lambda state: with_ha(state, disarm="ignore"))
     assert "guest.ha-will-start" in findings(day.plan(ACCEPTED))
 
@@ -121,7 +121,7 @@ def test_a_rollback_that_starts_the_guest_names_what_ha_may_restart(monkeypatch,
 
 
 def test_a_failed_rollback_says_how_it_left_the_ha_resource():
-    day = cluster("guest snapshot web first", "ha add 100")
+    day = cluster("guest snapshot web first", "ha add 100 --accept replication")
     plan = day.plan(ROLLBACK)
     day.run("guest shutdown web")
     report = rendered(day.processor.reporter.failure_report(plan, None, 0))

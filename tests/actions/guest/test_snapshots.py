@@ -130,7 +130,7 @@ def test_a_guest_ends_as_it_was(guest, status, in_ha):
     day = cluster(f"guest snapshot {guest} first")
     vmid = snapshots(day)[0][0]
     if in_ha:
-        day.run(f"ha add {vmid} --state {'started' if status == 'running' else 'stopped'}")
+        day.run(f"ha add {vmid} --accept replication --state {'started' if status == 'running' else 'stopped'}")
     report = day.run(f"guest rollback {guest} first")
     assert (report.level, report.data["status"]) == (Severity.GOOD, status), day.output
 

@@ -45,7 +45,9 @@ def test_job_that_has_yet_to_reverse_shows_a_recovery():
     assert DiskEvidence().shows_newer_disks(ReplicationJob("100-0", 100, "pve02", "pve01"), "pve02", "pve01")
 
 
-@pytest.mark.parametrize("line", [f"guest migrate {REPLICATED}", "reboot new03", f"ha add {REPLICATED}"])
+@pytest.mark.parametrize(
+    "line", [f"guest migrate {REPLICATED}", "reboot new03", f"ha add {REPLICATED} --accept replication"]
+)
 def test_healthy_cluster_lists_no_datasets(line):
     site = Site()
     for fact in (ReplicaSnapshots, ZfsDatasets):

@@ -1,15 +1,18 @@
 """Answer the reads of the resource pools and of the state of a node's replication jobs."""
 
 import json
+import re
 from typing import Any
 
-from bot.cluster.pve.storage.replication import ReplicationJob, ReplicationStates
+from bot.cluster.pve.storage.replication import ReplicationStates
 from bot.cluster.pve.vzdump_jobs import PoolMembers
 from bot.demo.cluster.handlers.replication import replication_jobs
 from bot.demo.cluster.host import Argv, Files, HostContext, ReadHandler
 from bot.demo.cluster.output.files import guests
 from bot.demo.cluster.program import ProcessOutput
 
+_JOB = re.compile(r"^local: (\d+)-\d+\n((?:\t.*\n)*)", re.MULTILINE)
+_END = re.compile(r"\t(source|target) (\S+)")
 _INTERVAL_S = 15 * 60
 
 
@@ -24,7 +27,7 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
 
 
 def _files(host: HostContext) -> Files:
-    jobs = replication_jobs(host.now, host.node)
+    jobs = _JOB.findall(dict(host.now.pve_of(host.node).files).get("replication.cfg", ""))
     if host.now.disks.copies:
         return {ReplicationStates.ARGV[-1]: lambda: _tracked_state(host)}
     return {ReplicationStates.ARGV[-1]: lambda: _replication_state(host, jobs)} if jobs else {}
@@ -43,15 +46,17 @@ def _tracked_state(host: HostContext) -> str:
     return json.dumps(states)
 
 
-def _replication_state(host: HostContext, jobs: tuple[ReplicationJob, ...]) -> str:
+def _replication_state(host: HostContext, jobs: list[tuple[str, str]]) -> str:
     """Every job ran at the last quarter of an hour at which its target was there, but only from its source."""
-    own_guest_ids = {id_ for id_, node, _, _ in guests(host.now, host.node) if node == host.node}
+    own_guest_ids = {str(id_) for id_, node, _, _ in guests(host.now, host.node) if node == host.node}
     states: dict[str, dict[str, Any]] = {}
-    for job in jobs:
-        if job.guest in own_guest_ids and job.source in {host.node, ""} and job.target != host.node:
-            until_s = int(dict(host.now.lost).get(job.target, host.clock))
+    for id_, settings in jobs:
+        ends = dict(_END.findall(settings))
+        target = ends.get("target", host.node)
+        if id_ in own_guest_ids and target != host.node and ends.get("source", host.node) == host.node:
+            until_s = int(dict(host.now.lost).get(target, host.clock))
             state = {"last_sync": until_s - until_s % _INTERVAL_S, "duration": 3.2, "fail_count": 0}
-            states.setdefault(str(job.guest), {})[f"local/{job.target}"] = state
+            states.setdefault(id_, {})[f"local/{target}"] = state
     return json.dumps(states)
 
 
