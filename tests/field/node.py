@@ -115,7 +115,7 @@ class Node:
         lines = [
             f"{path}:{line}\n" for path in configs for line in configs[path].splitlines() if re.search(pattern, line)
         ]
-        return _ok("".join(lines)) if lines else None
+        return _ok("".join(lines)) if lines else (1, "", "")
 
     def do_find(self, args):
         if "*.conf" in args:

@@ -90,7 +90,7 @@ PINS = (
     Pin("cluster/pve/resources.pl", "resources:_FROM_FILES", "a9a7cdb9a390"),
     Pin("cluster/pve/rrd_history.pl", "rrd_history:_COMMAND", "e84637a36160"),
     Pin("cluster/pve/shared_move_conditions.sh", "migration:SHARED_SCRIPT", "baf08873d8eb"),
-    Pin("cluster/pve/storage/server_space.pl", "backup_server:_SCRIPT", "14ff08fbadb0"),
+    Pin("cluster/pve/storage/server_space.pl", "backup_server:_SCRIPT", "b946b47d721e"),
     Pin("cluster/pve/storage/storage_space.pl", "space:StorageSpace.ARGV", "4a990ec12c88"),
     Pin("cluster/pve/storage/cluster_space.pl", "space:ON_NODES", "9cf8ff1b8992"),
     Pin("cluster/room_guard.sh", "room:_GUARD", "ffc37557b143"),

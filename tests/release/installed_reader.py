@@ -2,7 +2,7 @@
 
 import gzip
 import json
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from bot.app.factories.base import node_reader
@@ -29,6 +29,11 @@ class NodesWithReader(SimulatedNodes):
     program: str = INSTALLED["program"]
     only: str | None = None
     has_refused: bool = False
+
+    def ask(self, calls):
+        """Report the bot's login key, as the SSH connector does."""
+        answers = super().ask(calls)
+        return [one if isinstance(one, Exception) else replace(one, key=self.cluster.bot_key) for one in answers]
 
     def _answer(self, call):
         is_outdated = self.only in {None, call.node} and call.node in self.names

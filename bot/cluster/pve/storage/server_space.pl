@@ -4,8 +4,8 @@
 ## Output: "STORAGE USED AVAILABLE BACKEND" for each that answered, with sizes in bytes. BACKEND is "-" if not reported.
 ## Exit codes: 0, unless the storages cannot be read.
 ## Source: pve-storage 9.1.26, PBSPlugin.pm: status; proxmox-backup 4.2.15, api2/admin/datastore.rs: status.
-use PVE::Cluster;
-use PVE::Storage;
+require PVE::Cluster;
+require PVE::Storage;
 PVE::Cluster::cfs_update();
 my $storages = PVE::Storage::config()->{ids};
 ## On this error, run_command kills the client.
