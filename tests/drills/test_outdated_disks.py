@@ -5,6 +5,7 @@ from dataclasses import replace
 
 import pytest
 
+from bot.cluster.overwrites import SAVE_FIRST
 from bot.cluster.pve.guests.needs import GuestConfigs
 from bot.cluster.pve.storage.local_volumes import LocalVolumes
 from bot.cluster.pve.storage.storages import Storages
@@ -121,6 +122,13 @@ def test_accepting_another_risk_of_the_guest_gives_up_nothing():
     drill = go_on(with_leftover(), f"{FAILURE}; watch; {BOOT}; type ha remove 202; {RUN}")
     go_on(drill, f"type ha add 202 --accept replication; {RUN}")
     assert holders(drill) == "pve02, pve01"
+
+
+def test_nothing_advises_a_job_to_the_newer_disks():
+    drill = go_on(with_leftover(), f"{FAILURE}; watch; {BOOT}")
+    assert "ha.disks-not-everywhere" not in findings(drill, "diagnose")
+    go_on(drill, f"type ha remove 202; {RUN}")
+    assert findings(drill, "ha add 202")["ha.target-without-disks"].fix == SAVE_FIRST
 
 
 def test_problem_offers_to_disable_a_job_that_would_overwrite_the_replica():

@@ -148,7 +148,7 @@ def report(args: AddArgs, _before: Facts, after: Facts) -> Report:
 SUMMARY = Text("Add {sid} to HA on {cluster} with state {state}")
 ADD = Text("Add HA resource {sid}")
 LOCAL_DISKS = Text(
-    "{sid} has local disks on {storages}. Unless they are replicated, HA cannot recover it if {node} fails",
+    "{sid} has local disks on {storages}. If {node} fails, HA can start it only from a replica, without its last writes",
     code="ha.local-disks",
 )
 DEVICES = Text(

@@ -13,6 +13,7 @@ from bot.cluster.ha.left_disks import with_left_disks
 from bot.cluster.host.guest_support import GuestSupport
 from bot.cluster.host.hardware import Processor
 from bot.cluster.operations.start_check import check_own_start
+from bot.cluster.overwrites import SAVE_FIRST
 from bot.cluster.placement.checks import check_balancer
 from bot.cluster.placement.ha_disks import PROVIDE_DISKS, find_nodes_without_disks
 from bot.cluster.placement.ha_moves import check_ha_moves
@@ -108,6 +109,8 @@ def _check_disks(args: AddArgs | SetArgs, facts: Facts) -> Iterator[Finding]:
     nodes = find_nodes_without_disks(facts.scheduler, sid, guest.node, file.needs, storages, replicas)
     if nodes:
         fix = _ADD_IGNORED.format(advice=PROVIDE_DISKS) if isinstance(args, AddArgs) else PROVIDE_DISKS
+        if guest.id in facts.views.measures.outdated_guests():  # a new job would overwrite its newer disks
+            fix = SAVE_FIRST
         yield blocker(_WITHOUT_DISKS.format(sid=sid, nodes=", ".join(nodes)), fix, override=REPLICATION)
 
 

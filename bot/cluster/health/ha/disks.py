@@ -36,18 +36,20 @@ def _check(facts: Facts) -> Iterator[Finding]:
     if storages is None or replication is None:
         return
     sids = _managed_guests(facts)
+    # The advice to replicate would overwrite the newer disks of these guests, which are a Problem already.
+    vmids = sids.keys() - facts.views.measures.outdated_guests().keys()
     details = {}
     for home, configs in facts.read(GuestConfigs).by_node.items():
-        for vmid in sids.keys() & configs.by_id.keys():
+        for vmid in vmids & configs.by_id.keys():
             # The replication check reports a job that does not sync.
             replicas = {NodeName(job.target_from(home) or home) for job in replication.jobs if job.guest == vmid}
             nodes = find_nodes_without_disks(facts.scheduler, sids[vmid], home, configs.by_id[vmid], storages, replicas)
             if nodes:
                 details[vmid] = f"{sids[vmid]} ({abbreviate(nodes)})"
     if details:
-        vmids = tuple(sorted(details))
-        text = _WITHOUT_DISKS.format(resources=abbreviate([details[vmid] for vmid in vmids], _MAX_LISTED))
-        yield Finding(Severity.WARNING, text, PROVIDE_DISKS, subject=Subject(guests=vmids))
+        named = tuple(sorted(details))
+        text = _WITHOUT_DISKS.format(resources=abbreviate([details[vmid] for vmid in named], _MAX_LISTED))
+        yield Finding(Severity.WARNING, text, PROVIDE_DISKS, subject=Subject(guests=named))
 
 
 _WITHOUT_DISKS = Text(
