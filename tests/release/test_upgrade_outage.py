@@ -11,7 +11,6 @@ from tests.demo.request_cards import submit_request, until
 from tests.real_pve.replay import replay_file
 from tests.release.helpers import expected
 from tests.release.upgrade_fixture.deployment import Deployment
-from tests.release.upgrade_fixture.generate import wait_for
 from tests.release.upgrade_helpers import FIXTURE, server, upgraded
 
 __all__ = ["server"]
@@ -65,7 +64,8 @@ def test_powered_off_cluster_returns_and_the_incident_resolves(site):
     assert running_guests(site) == []
     with site.serving():
         run_request(site, "return --all", "pve-prod")
-        wait_for(site, "EXISTS (SELECT 1 FROM audit_event WHERE kind = 'incident.over' AND cluster = 'pve-new')")
+        resolved = "SELECT 1 FROM audit_event WHERE kind = 'incident.over' AND cluster = 'pve-new'"
+        until(lambda: site.query(resolved) or None, lambda: resolved)
     assert running_guests(site) == expected(site.folder)["running_guests"]
 
 

@@ -159,7 +159,7 @@ def _thresholds_us(certificate: Certificate) -> tuple[int, int]:
 
     A custom certificate is reported once a daily renewal must have failed. Since pve-manager 9.2.25, an ACME renewal is
     due by the lifetime, at least three days before expiry; earlier versions renew 30 days before. The shares are those
-    of the same rule in Proxmox Backup Server (certificates.rs: cert_renew_lead_time).
+    of pve-common 9.2.15 (Certificate.pm: get_cert_renew_lead_time).
     """
     soon_us, urgent_us = SOON_DAYS * DAY_US, URGENT_DAYS * DAY_US
     if certificate.file != CUSTOM:
