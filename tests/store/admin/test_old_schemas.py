@@ -40,7 +40,7 @@ ROWS: dict[str, list[dict[str, Any]]] = json.loads(
 )
 ORDER = ["audit_event", *(table.name for table in metadata.sorted_tables if table.name != "audit_event")]
 BEFORE_REQUESTS = 2  # so many events of it are of no request
-REVISIONS = [f"{number:04}" for number in range(1, 21)]
+REVISIONS = [f"{number:04}" for number in range(1, 22)]
 LATER_COLUMNS = {  # with the revision that adds each
     "parent_id": ("text", "0013"),
     "position": ("integer", "0013"),

@@ -91,7 +91,7 @@ def test_upgrade_from_any_version_installs_triggers(empty_url: str, revision: st
         command.upgrade(_config(connection), revision)
     assert inspect_schema(empty_url) == OutdatedSchema(revision)
     upgrade(empty_url, now_us)
-    assert inspect_schema(empty_url) == CurrentSchema("0021")
+    assert inspect_schema(empty_url) == CurrentSchema("0022")
     store_request(engine)
     with pytest.raises(StorageError, match="stays as it was"), write_tx(engine) as connection:
         connection.exec_driver_sql("UPDATE request SET plan_text = 'x'")

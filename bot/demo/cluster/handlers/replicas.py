@@ -6,6 +6,7 @@ from bot.cluster.pve.storage.datasets import ZfsDatasets
 from bot.cluster.pve.storage.local_volumes import LocalVolumes
 from bot.cluster.pve.storage.replicas import ReplicaSnapshots
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
+from bot.demo.cluster.model.guest_starts import lacks_disk
 from bot.demo.cluster.program import ProcessOutput
 
 _JOB = re.compile(r"^local: ((\d+)-\d+)\n((?:\t.*\n)*)", re.MULTILINE)
@@ -35,9 +36,10 @@ def _datasets(host: HostContext) -> str:
 
 
 def _local_volumes(host: HostContext) -> str:
-    """List the replicas and the disks of the node's own guests. The demo leaves no old volumes behind."""
+    """List the replicas and the disks of the node's own guests. Unless copies are tracked, a guest finds one anywhere."""
     guests, homes = host.now.layout.all_guests.values(), dict(host.now.pve_of(host.node).homes)
-    own_volumes = (guest.volume for guest in guests if homes.get(guest.id, guest.node) == host.node)
+    own_guests = (guest for guest in guests if homes.get(guest.id, guest.node) == host.node)
+    own_volumes = (guest.volume for guest in own_guests if not lacks_disk(host.now, guest.id, host.node))
     volumes = {*own_volumes, *(line.partition("@")[0].replace("/", ":") for line in _snapshots(host))}
     lines = []
     for type_, id_ in _LOCAL_STORAGE.findall(dict(host.now.pve_of(host.node).files).get("storage.cfg", "")):
