@@ -125,7 +125,7 @@ def test_snapshot_names_the_approved_work_that_it_breaks(team, line, code, unaff
 
 @pytest.mark.parametrize("line", ["maintenance enter pve02", "reboot pve02", "guest migrate db pve03"])
 def test_migration_by_ha_counts_too(team, line):
-    team.run_to_end(team.approved("ha add 160"))
+    team.run_to_end(team.approved("ha add 160 --accept replication"))
     id_ = approve(team, line)
     assert conflicts(team, "db") == [(REQUEST, id_)]
 
