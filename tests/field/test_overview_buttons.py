@@ -268,6 +268,7 @@ BACKUP_FAULTS = {
     "backup.verification-failed": {"backups": {"pbs": [(100, "qemu", 5 * HOUR, HOUR)]}},
     "backup.overdue": {"backups": {"pbs": [(100, "qemu", 5 * DAY)]}},
     "backup.uncovered": {"jobs": backup_site.job(vmid=999)},
+    "backup.no-data": {"guests": {100: ("pve01", "qemu-server", ["name: web", "scsi0: a:x,backup=0"])}},
 }
 
 

@@ -51,7 +51,7 @@ REFUSALS = {
         *((line, LOST_DISK) for line in (ROLLBACK, DELETE, SNAPSHOT, "guest reboot 100")),
         *(
             (line, replace(LOST_DISK, runs=False))
-            for line in ("guest start 100", "ha add 100", "guest backup 100 --storage local")
+            for line in ("guest start 100", "ha add 100 --accept replication", "guest backup 100 --storage local")
         ),
         (DELETE, Setup(now="scsi1: file=local-lvm:vm-100-disk-1,size=1G")),
         (

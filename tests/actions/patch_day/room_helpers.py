@@ -16,7 +16,7 @@ def cluster(*guests, by_ha=True, rules="", **free_gib):
     layout = with_shared_disks(PLAIN.layout)
     day = PatchDay(replace(PLAIN, layout=replace(layout, guests=guests)))
     for spec in guests if by_ha else ():
-        day.run(f"ha add {spec.id}")
+        day.run(f"ha add {spec.id} --accept replication")
     if rules:
         set_rules(day, rules)
     leave_free(day, **free_gib)

@@ -32,7 +32,7 @@ HA_NO_SPACE, NO_WAY_BACK, NO_TARGET = (
 )
 TIGHT = "placement.storage-tight"
 DRAINS = ("maintenance enter pve01", "reboot pve01", "poweroff pve01", "update pve01 --reboot")
-STARTS = ("guest start 100", "ha set 100 --state started", "ha add 100")
+STARTS = ("guest start 100", "ha set 100 --state started", "ha add 100 --accept replication")
 CACHE = replace(PROXY, id=101, name="cache")
 WEB = GuestSpec(102, "qemu", "web", "pve01", storage="local-lvm")
 
@@ -128,7 +128,7 @@ def test_a_full_home_refuses_a_reboot_but_not_the_maintenance_that_may_enlarge_i
 
 def test_refused_drain_names_the_endangered_guests_in_and_outside_ha():
     day = cluster(PROXY, CACHE, by_ha=False)
-    day.run("ha add 100")
+    day.run("ha add 100 --accept replication")
     leave_free(day, pve02=1, pve03=1)
     findings = day.ask("reboot pve01").report.findings
     [warning] = [finding for finding in findings if finding.code == "placement.copy-may-destroy"]
@@ -243,7 +243,7 @@ def test_a_start_that_ha_gives_up_after_the_move_is_not_advised_again(line):
 )
 def test_the_pools_are_checked_only_once_ha_is_at_rest(state, exit_code):
     day = cluster(PROXY, by_ha=False, rules="node-affinity: far\n\tresources ct:100\n\tnodes pve02:2,pve01:1\n")
-    *_, wait, check = day.plan("ha add 100").steps
+    *_, wait, check = day.plan("ha add 100 --accept replication").steps
     assert CHECK_NAME in check.argv
     status = ProcessOutput(f"service ct:100 (pve01, {state})\nservice vm:300 (pve03, migrate)\n")
     assert run_guard(shlex.join(wait.argv), {live_status.ARGV: status}, 30).exit == exit_code
@@ -252,7 +252,14 @@ def test_the_pools_are_checked_only_once_ha_is_at_rest(state, exit_code):
 @pytest.mark.parametrize(("storage", "nodes"), [(NFS, "pve02:2,pve01:1"), ("local-lvm", "pve01:2,pve02:1")])
 def test_a_start_that_copies_nothing_waits_for_no_move(storage, nodes):
     rules = f"node-affinity: far\n\tresources ct:100\n\tnodes {nodes}\n"
-    assert len(cluster(replace(PROXY, storage=storage), by_ha=False, rules=rules).plan("ha add 100").steps) == 1
+    assert (
+        len(
+            cluster(replace(PROXY, storage=storage), by_ha=False, rules=rules)
+            .plan("ha add 100 --accept replication")
+            .steps
+        )
+        == 1
+    )
 
 
 def rollout(engine, **free_gib):
