@@ -24,9 +24,9 @@ class BackupWaits:
         if claims and claims.type is ClaimType.FORCE and all(finding.code != FORCE_WAITS for finding in plan.findings):
             return cls()  # vzdump locks one guest at a time, and has not got to these or is done with them
         if plan.action == "guest" and claims:
-            is_backup = plan.verb == "backup"  # vzdump runs one task at a time on a node
+            is_backup = plan.subcommand == "backup"  # vzdump runs one task at a time on a node
             return cls(claims.guests, claims.nodes if is_backup else frozenset())
-        leaves_guest_alone = plan.action == "ha" and (plan.verb == "remove" or "ignored" in plan.line)
+        leaves_guest_alone = plan.action == "ha" and (plan.subcommand == "remove" or "ignored" in plan.line)
         return cls(frozenset() if leaves_guest_alone else frozenset(map(guest_key, plan.guests)))
 
     def includes(self, backup: Claims | None) -> bool:

@@ -106,13 +106,13 @@ class Decision:
     """The effect of an accepted interaction.
 
     Attributes:
-        said: The reply to the user.
+        message: The reply to the user.
         vote: The vote to record, if any.
         moved: The state transition, if any.
         fields: Other request fields to update.
     """
 
-    said: Text
+    message: Text
     vote: Vote | None = None
     moved: Transition | None = None
     fields: Mapping[str, object] | None = None
@@ -134,13 +134,13 @@ def decide(
     `at_us` must be the database time, read while the request is locked. `lead_us` is its lead over the host's clock.
     `may_request` returns whether the current policy lets a user request the same change.
     """
-    is_stop = interaction.deed is InteractionType.STOP
+    is_stop = interaction.type is InteractionType.STOP
     stops_routine = is_stop and _may_stop_routine(request, user, may_request)
 
     # Only full members act on requests. The shell may withdraw its own, and stop what it could have started alone.
     if not (user.is_member or stops_routine or _is_own_cli_cancel(request, interaction, user)):
         raise UserError(NOT_A_MEMBER[user.standing].format(name=user.name))
-    if interaction.deed is not InteractionType.CANCEL:  # a requester may cancel even after losing access
+    if interaction.type is not InteractionType.CANCEL:  # a requester may cancel even after losing access
         require_visible(request, user)
     if interaction.plan_hash and interaction.plan_hash != request.plan_hash:
         raise UserError(PLAN_MISMATCH)
@@ -148,11 +148,11 @@ def decide(
     if is_stop and not stops_routine:
         _require_may_stop(request, user)
 
-    if interaction.deed in ANSWERS:
+    if interaction.type in ANSWERS:
         return _answer(request, interaction, user, at_us, glass, step_check)
-    handler = _HANDLERS[interaction.deed]
+    handler = _HANDLERS[interaction.type]
     decision = handler(request, interaction, user, at_us, glass)
-    if interaction.deed is InteractionType.APPROVE:
+    if interaction.type is InteractionType.APPROVE:
         # The handler has checked the hours by the bot's time. The host's may be the true one.
         _require_hours(request, at_us - lead_us)
     return decision
@@ -166,7 +166,7 @@ def _is_requester(request: Request, user: User) -> bool:
 def _is_own_cli_cancel(request: Request, interaction: Interaction, user: User) -> bool:
     """Return whether a CLI user is cancelling their own request, which needs no Slack identity."""
     is_own = user.standing is MembershipStatus.OPERATOR and _is_requester(request, user)
-    return is_own and interaction.deed is InteractionType.CANCEL
+    return is_own and interaction.type is InteractionType.CANCEL
 
 
 def _may_stop_routine(request: Request, user: User, may_request: Callable[[User], bool]) -> bool:
@@ -310,7 +310,7 @@ def _answer(
     """Decide on any answer to an unknown outcome."""
     if request.state is not State.INDETERMINATE:
         raise UserError(_too_late_message(request))
-    verdict = ANSWERS[interaction.deed]
+    verdict = ANSWERS[interaction.type]
     check.require_answerable(verdict)
     if verdict is Verdict.CANNOT_TELL:
         return _cannot_tell(request, interaction, user, at_us, glass, check)

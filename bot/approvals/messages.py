@@ -52,14 +52,14 @@ class Interaction:
     """A click, form submission or typed command that acts on a request.
 
     Attributes:
-        deed: The type of interaction.
+        type: The type of interaction.
         via: The interface it came through, such as `button`.
         plan_hash: The hash of the plan the user saw; empty if none was shown.
         typed: The confirmation word entered.
         statement: The answer to the plan's attestation question.
     """
 
-    deed: InteractionType
+    type: InteractionType
     request_id: str
     via: str
     plan_hash: str = ""

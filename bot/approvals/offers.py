@@ -54,7 +54,9 @@ def _overtakes(later: Request, earlier: Request) -> bool:
     if not earlier.may_have_begun:
         return False
     if earlier.plan.action == "guest":
-        is_same_kind = earlier.plan.verb == later.plan.verb or (_changes_state(earlier) and _changes_state(later))
+        is_same_kind = earlier.plan.subcommand == later.plan.subcommand or (
+            _changes_state(earlier) and _changes_state(later)
+        )
         return is_same_kind and not QueueEntry.of(earlier).guests.isdisjoint(QueueEntry.of(later).guests)
     is_same_node = node is not None and node == earlier.plan.preconditions.get("node")
     return is_same_node and later.plan.action in _CHANGE_NODE_STATE
@@ -71,7 +73,7 @@ def _is_obsolete(step: NextStep, later: Request, *, is_overtaken: bool) -> bool:
 
 
 def _changes_state(request: Request) -> bool:
-    return request.plan.action != "guest" or request.plan.verb not in _KEEP_GUEST_STATE
+    return request.plan.action != "guest" or request.plan.subcommand not in _KEEP_GUEST_STATE
 
 
 def _command_of(plan: Plan) -> str:

@@ -212,7 +212,7 @@ def screen_request(request: Request) -> Request:
         request,
         plan_text=screen_plan(request.plan).text,
         why=request.why if is_explained_by_person else request.why and own.screen(request.why),
-        steps=tuple(replace(step, said="") for step in request.steps),
+        steps=tuple(replace(step, output="") for step in request.steps),
         result=request.result and _screen_result(request.result, own),
         next_steps=tuple(next_steps),
     )

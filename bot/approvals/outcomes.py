@@ -30,13 +30,13 @@ def transition_for_step(request: Request, ended: StepRun) -> Transition | None:
         # The node is away as planned, which is the same situation as a Stop during the wait that follows.
         return Transition(Trigger.ABORT, WAIT_STOPPED.format(name=request.stop_by, number=ended.number + 1))
     is_stopped_force = bool(request.stop_by) and can_cancel_force(step.argv)
-    if is_stopped_force and ended.progress is Progress.FAILED and was_force_cancelled(ended.said):
+    if is_stopped_force and ended.progress is Progress.FAILED and was_force_cancelled(ended.output):
         why = _FORCE_CANCELLED.format(name=request.stop_by)
         return Transition(Trigger.ABORT, _mention_later_steps(why, request, ended))
     values = {"number": ended.number + 1, "node": step.on, "exit": ended.exit, "title": step.title}
     moves = {
         Progress.FAILED: (Trigger.FAIL, _failure_message(ended)),
-        Progress.REFUSED: (Trigger.ABORT, _STEP_TOO_LATE if TOO_LATE in ended.said else STEP_REFUSED),
+        Progress.REFUSED: (Trigger.ABORT, _STEP_TOO_LATE if TOO_LATE in ended.output else STEP_REFUSED),
         Progress.NEVER: (Trigger.ABORT, STEP_NOT_STARTED),
         Progress.UNKNOWN: (Trigger.LOSE, STEP_UNKNOWN),
     }
@@ -85,8 +85,8 @@ def _describe_end(request: Request) -> Text | None:
         return request.why
     if has_task_report(request):  # it gives each guest's error
         return request.why
-    if request.plan.steps[run.number].on_bmc and run.said:
-        return join_texts((request.why, verbatim(run.said)), "\n")
+    if request.plan.steps[run.number].on_bmc and run.output:
+        return join_texts((request.why, verbatim(run.output)), "\n")
     is_command = run.progress is Progress.FAILED and not request.plan.steps[run.number].wait
     if is_command and request.was_stopped:  # the error is that of the handover, or of the cancelled force
         return request.why

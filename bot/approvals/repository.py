@@ -165,7 +165,7 @@ class QueueEntry:
         forced = urgent.plan.claims
         if self.state is not State.APPROVED or forced is None:
             return False
-        if forced.type is not ClaimType.FORCE or urgent.plan.verb != "shutdown":
+        if forced.type is not ClaimType.FORCE or urgent.plan.subcommand != "shutdown":
             return False
         if self.claims is None:  # such as `return` or `ha set`
             return bool(self.guests & forced.guests)

@@ -197,7 +197,7 @@ class StepRun:
         fence: The fencing token of the claim that started the step.
         boot_id: The node's boot ID when the step started.
         exit: The exit code; None if unknown or if there is none.
-        said: The step's output.
+        output: The step's output.
     """
 
     number: int
@@ -205,7 +205,7 @@ class StepRun:
     fence: int = 0
     boot_id: str = ""
     exit: int | None = None
-    said: str = ""
+    output: str = ""
     started_us: int | None = None
     finished_us: int | None = None
 

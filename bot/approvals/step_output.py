@@ -28,8 +28,8 @@ def shows_failed_start(output: str) -> bool:
 def quotable_output(step: Step, run: StepRun) -> str:
     """Return what everyone with access to the cluster may read of an ended step's output."""
     if not can_command_run_hooks(step.argv):
-        return run.said
-    lines = [line for line in run.said.splitlines() if line.strip() and not line.startswith(_REPEATED)]
+        return run.output
+    lines = [line for line in run.output.splitlines() if line.strip() and not line.startswith(_REPEATED)]
     # A hook has ended by the time that the command prints its own error. A killed or successful one prints none.
     own_lines = 0
     if run.exit or run.progress is Progress.REFUSED:

@@ -164,7 +164,7 @@ def _print(answer: Response) -> None:
         print_report(answer.report, language())
         if answer.report.attachment:
             print_stderr(IN_SLACK.render(language()))
-    elif message := answer.refusal or answer.said:
+    elif message := answer.refusal or answer.message:
         print_stderr(message.render(language()))
     if answer.notice:
         print_stderr(answer.notice.render(language()))
@@ -215,7 +215,7 @@ def describe_stage(request: Request, now_us: int, spoken: Language, children: Se
         doing = BECAME.format(id=request.id, state=label_state(request)[1], why=why)
         return doing.render(spoken), _seconds(request.approved_us or request.created_us, now_us)
     run = begun[-1]
-    step, last = request.plan.steps[run.number], (run.said.strip().splitlines() or [""])[-1]
+    step, last = request.plan.steps[run.number], (run.output.strip().splitlines() or [""])[-1]
     doing = STEP.format(number=run.number + 1, all=len(request.steps), node=step.on, title=step.title)
     now = _seconds(run.started_us or now_us, now_us)
     return doing.render(spoken), f"{now} · {truncate(last, LINE_MAX)}" if last else now
@@ -226,7 +226,7 @@ def _seconds(since_us: int, now_us: int) -> str:
 
 
 def _exit_code(done: HandledCommand) -> int:
-    if done.answer.report is None and (done.answer.refusal or not done.answer.said):
+    if done.answer.report is None and (done.answer.refusal or not done.answer.message):
         return EXIT_UNKNOWN if done.answer.unknown else 1
     if done.answer.report is None or done.answer.blocked:
         return int(done.answer.blocked)
@@ -244,13 +244,13 @@ def exit_code_of(ended: Request, children: Sequence[Request]) -> int:
 
 def _json(done: HandledCommand) -> dict[str, Json]:
     answer = done.answer
-    message = answer.report.headline if answer.report else answer.refusal or answer.said
+    message = answer.report.headline if answer.report else answer.refusal or answer.message
     return {
         "ok": answer.refusal is None and not answer.blocked,
         "request": done.filing.request.id if done.filing else None,
         **_duplicate_json(answer),
         "action": answer.action,
-        "subcommand": answer.verb,
+        "subcommand": answer.subcommand,
         "resolved_command": redact(answer.line) if answer.is_resolved else None,
         "cluster": answer.cluster,
         "severity": answer.report.level if answer.report else None,

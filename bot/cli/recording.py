@@ -64,9 +64,9 @@ class Recording:
                 raise UserError(_USES_STORED_DATA)
             if command.action.name in processor.local_handlers:
                 raise UserError(_READS_NO_NODE.format(action=command.action.name))
-            if (name := f"{command.action.name} {command.verb.name}") in processor.local_handlers:
+            if (name := f"{command.action.name} {command.subcommand.name}") in processor.local_handlers:
                 raise UserError(_NO_READ.format(command=name))
-            if command.verb.change is not None and not command.dry_run:
+            if command.subcommand.change is not None and not command.dry_run:
                 raise UserError(_NEEDS_DRY_RUN)
 
         clusters = {name: self._tap(cluster) for name, cluster in processor.clusters.items()}

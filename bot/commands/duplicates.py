@@ -142,7 +142,7 @@ def is_visible(request: Request, user: User, current: ApprovalRequirements) -> b
 def is_same_command(command: Command, request: Request, actions: Mapping[str, Action]) -> bool:
     """Compare the arguments, however they were spelled. A reason or a ticket does not make another change."""
     plan = request.plan
-    if request.parent_id or (plan.action, plan.verb) != (command.action.name, command.verb.name):
+    if request.parent_id or (plan.action, plan.subcommand) != (command.action.name, command.subcommand.name):
         return False
     try:
         earlier = parser.parse(plan.line, actions)

@@ -66,7 +66,7 @@ def _effects_on_guests(ahead: Plan, plan: Plan) -> Iterator[Text]:
 def _effects_of_drain(ahead: Plan, plan: Plan, guest: ApprovedGuest) -> Iterator[Text]:
     """Judge a guest that a node's change moves. After a reboot or an update it is back, but in a new process."""
     is_at_source = guest.node == ahead.preconditions.get("node")
-    ends_at_source = ahead.action in {"reboot", "update", "return"} or ahead.verb == "leave"
+    ends_at_source = ahead.action in {"reboot", "update", "return"} or ahead.subcommand == "leave"
     if is_at_source and not ends_at_source:
         yield _MOVES_OFF.format(guest=_label(guest), node=guest.node)
     elif ends_at_source and not is_at_source:
@@ -77,17 +77,17 @@ def _effects_of_drain(ahead: Plan, plan: Plan, guest: ApprovedGuest) -> Iterator
 
 def _effects_of_guest_change(ahead: Plan, changed: ApprovedGuest, plan: Plan, guest: ApprovedGuest) -> Iterator[Text]:
     label = _label(guest)
-    if ahead.verb == "migrate" and changed.target != guest.node:
+    if ahead.subcommand == "migrate" and changed.target != guest.node:
         yield _MOVES.format(guest=label, node=str(changed.target))
-    elif ahead.verb == "shutdown" and guest.status != _STOPPED and not _outlasts_shutdown(plan):
+    elif ahead.subcommand == "shutdown" and guest.status != _STOPPED and not _outlasts_shutdown(plan):
         yield _STOPS.format(guest=label)
-    elif ahead.verb in {"start", "resume"} and guest.status != _RUNNING:
+    elif ahead.subcommand in {"start", "resume"} and guest.status != _RUNNING:
         yield _STARTS.format(guest=label)
-    elif ahead.verb in {"reboot", "rollback"} and changed.pid and guest.pid is not None and not _is_forced(plan):
+    elif ahead.subcommand in {"reboot", "rollback"} and changed.pid and guest.pid is not None and not _is_forced(plan):
         yield _RESTARTS.format(guest=label)
-    elif ahead.verb == "delsnapshot" and plan.verb != "snapshot" and changed.snapshot == guest.snapshot:
+    elif ahead.subcommand == "delsnapshot" and plan.subcommand != "snapshot" and changed.snapshot == guest.snapshot:
         yield _DELETES.format(guest=label, name=guest.snapshot)
-    elif ahead.verb == plan.verb == "snapshot" and changed.snapshot == guest.snapshot:
+    elif ahead.subcommand == plan.subcommand == "snapshot" and changed.snapshot == guest.snapshot:
         yield _TAKES.format(guest=label, name=guest.snapshot)
 
 
@@ -98,16 +98,16 @@ def _effects_on_drain(ahead: Plan, plan: Plan) -> Iterator[Text]:
     if plan.action not in _DRAINS or plan.parent or not moved:
         return
     for guest in _guests_of(ahead):
-        if ahead.verb == "migrate" and (guest.vmid in moved or guest.target == node):
+        if ahead.subcommand == "migrate" and (guest.vmid in moved or guest.target == node):
             yield _MOVES.format(guest=_label(guest), node=str(guest.target))
-        elif ahead.verb == "shutdown" and guest.vmid in moved:
+        elif ahead.subcommand == "shutdown" and guest.vmid in moved:
             yield _STOPS.format(guest=_label(guest))
-        elif ahead.verb == "start" and guest.node == node:
+        elif ahead.subcommand == "start" and guest.node == node:
             yield _STARTS.format(guest=_label(guest))
 
 
 def _only_touches_disks(plan: Plan) -> bool:
-    return plan.action == "guest" and plan.verb in _DISK_COMMANDS
+    return plan.action == "guest" and plan.subcommand in _DISK_COMMANDS
 
 
 def _outlasts_shutdown(plan: Plan) -> bool:

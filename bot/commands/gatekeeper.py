@@ -57,7 +57,7 @@ class Gatekeeper:
     setup: SecureSetup
 
     def changes_cluster(self, command: Command) -> bool:
-        return command.verb.change is not None and command.action.name not in self.local_actions
+        return command.subcommand.change is not None and command.action.name not in self.local_actions
 
     def authorize(self, user: User, command: Command, cluster: ClusterName | None) -> None:
         """Raise `UserError` unless the policy lets the user issue the command. `cluster` is None if it is not yet chosen."""
@@ -125,7 +125,7 @@ class Gatekeeper:
     def current_requirements(self, approved: Plan, command: Command) -> ApprovalRequirements:
         """Return the plan's requirements today. Their type says if the configuration no longer lets it run."""
         current = requirements_of(approved, command, self.rules, self.delegations)
-        change = command.verb.change
+        change = command.subcommand.change
         if change and change.declaration != approved.preconditions.get("declaration", ""):
             return RedeclaredRequirements(**vars(current))
         if not approved.cluster:
@@ -177,7 +177,7 @@ def requirements_of(
 
 
 def _name_of(command: Command) -> str:
-    return f"{command.action.name} {command.verb.name}"
+    return f"{command.action.name} {command.subcommand.name}"
 
 
 def cluster_of(plan: Plan) -> ClusterName | None:

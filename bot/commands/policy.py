@@ -276,7 +276,7 @@ DEFAULTS: Mapping[Risk, ApprovalRequirements] = {
 
 def risk_of(command: Command) -> Risk:
     """Return the command's risk. Accepting a harmful boot, or a possible loss of data, makes any command destructive."""
-    name = (command.action.name, command.verb.name)
+    name = (command.action.name, command.subcommand.name)
     if name == _DAEMON_RESTART and argument_value(command.args, "unit") == PMXCFS:
         return Risk.DESTRUCTIVE
     accepted = argument_value(command.args, "accept") if name in _RAISED_BY_ACCEPT else None
@@ -286,9 +286,9 @@ def risk_of(command: Command) -> Risk:
 
 
 def _listed_risk(command: Command) -> Risk:
-    if command.action.name == "overview" and command.verb.change:  # a team's own action of that name
+    if command.action.name == "overview" and command.subcommand.change:  # a team's own action of that name
         return Risk.DESTRUCTIVE
-    return RISKS.get((command.action.name, command.verb.name), Risk.DESTRUCTIVE)
+    return RISKS.get((command.action.name, command.subcommand.name), Risk.DESTRUCTIVE)
 
 
 def full_name(action: str, subcommand: str) -> str:
@@ -299,10 +299,10 @@ def full_name(action: str, subcommand: str) -> str:
 
 def governing_actions(command: Command) -> tuple[str, ...]:
     """Return the actions whose rules apply. `--fence` cuts a node's power, so it also needs what `power off` needs."""
-    name = full_name(command.action.name, command.verb.name)
-    if (command.action.name, command.verb.name) in _DISMISSALS:
+    name = full_name(command.action.name, command.subcommand.name)
+    if (command.action.name, command.subcommand.name) in _DISMISSALS:
         return name, "snooze set"  # it silences alerts too
-    if (command.action.name, command.verb.name) == _TASK_LOG:
+    if (command.action.name, command.subcommand.name) == _TASK_LOG:
         return name, "logs"  # a hook script can print anything into it
     return (name, *(["power off"] if argument_value(command.args, "fence") else []))
 
@@ -323,7 +323,7 @@ def requirements_for(
     return replace(
         default,
         slots=approver_quotas(
-            command.action.name, command.verb.name, matching, risk_of(command), is_routine=is_routine
+            command.action.name, command.subcommand.name, matching, risk_of(command), is_routine=is_routine
         ),
         needs_reason=any(rule.reason for rule in matching),
         typed=any(rule.typed for rule in matching),
@@ -397,10 +397,10 @@ def authorize(who: User, command: Command, cluster: ClusterName | None, rules: S
 
 def require_access(who: User, command: Command, cluster: ClusterName | None, rules: Sequence[Rule]) -> None:
     """Raise `UserError` unless the user is a full member or in the shell, and one of the command's readers."""
-    if (command.action.name, command.verb.name) in _WITHOUT_CLUSTER:
+    if (command.action.name, command.subcommand.name) in _WITHOUT_CLUSTER:
         _require_standing(who)
     else:
-        _require_reader(who, full_name(command.action.name, command.verb.name), cluster, rules)
+        _require_reader(who, full_name(command.action.name, command.subcommand.name), cluster, rules)
 
 
 def _require_standing(who: User) -> None:
@@ -481,7 +481,7 @@ def lacks_requesters(command: Command, cluster: ClusterName | None, rules: Seque
     if DENY_BY_DEFAULT not in rules:
         return False
     naming = [rule for rule in rules if rule.groups and _covers_changes(rule)]
-    action = full_name(command.action.name, command.verb.name)
+    action = full_name(command.action.name, command.subcommand.name)
     risks = (_listed_risk(command), risk_of(command))
     if not is_enabled(action, _listed_risk(command), cluster, rules):  # a first rule for operators may enable it too
         return not naming and is_enabled_by_groups(action, OPT_INS)
@@ -590,16 +590,16 @@ def find_requesters(command: Command, cluster: ClusterName | None, rules: Sequen
     return frozenset[str]().union(*(rule.groups for rule in rules if _matches_command(rule, command, cluster)))
 
 
-def requester_groups(action: str, verb: str, cluster: ClusterName | None, rules: Sequence[Rule]) -> set[str]:
+def requester_groups(action: str, subcommand: str, cluster: ClusterName | None, rules: Sequence[Rule]) -> set[str]:
     """Return the groups that `authorize` consults for a command."""
-    risk = RISKS.get((action, verb), Risk.DESTRUCTIVE)
+    risk = RISKS.get((action, subcommand), Risk.DESTRUCTIVE)
     actions = (
-        full_name(action, verb),
+        full_name(action, subcommand),
         *(["power off"] if action in {"expected", "recover"} else []),
-        *(["snooze set"] if (action, verb) in _DISMISSALS else []),
-        *(["logs"] if (action, verb) == _TASK_LOG else []),
+        *(["snooze set"] if (action, subcommand) in _DISMISSALS else []),
+        *(["logs"] if (action, subcommand) == _TASK_LOG else []),
     )  # see `governing_actions`
-    risks = (risk, Risk.DESTRUCTIVE) if (action, verb) in {*_RAISED_BY_ACCEPT, _DAEMON_RESTART} else (risk,)
+    risks = (risk, Risk.DESTRUCTIVE) if (action, subcommand) in {*_RAISED_BY_ACCEPT, _DAEMON_RESTART} else (risk,)
     return {group for rule in rules if _matches_any(rule, actions, risks, cluster) for group in rule.groups}
 
 

@@ -170,13 +170,13 @@ class CommandProcessor:
         return cluster
 
     def _admit(self, user: User, command: Command, cluster: ClusterName | None) -> None:
-        if command.verb.change or not self.delegates.opens(user, command, cluster):
+        if command.subcommand.change or not self.delegates.opens(user, command, cluster):
             self.gatekeeper.admit(user, command, cluster)
 
     def _start_response(self, line: str, resolved: str, command: Command, user: User, channel: str | None) -> Response:
         """Say what was asked. Only an authorized user learns the names of the cluster and its nodes."""
         cluster = self.cluster_name(command, channel)
-        response = Response(line, action=command.action.name, verb=command.verb.name, cluster=cluster)
+        response = Response(line, action=command.action.name, subcommand=command.subcommand.name, cluster=cluster)
         if command.action.name in self.local_handlers:
             response = replace(response, logged_cluster=self._find_local_cluster(command, channel))
         elif cluster and not self.chooser.is_known_to(user, cluster):
@@ -203,8 +203,8 @@ class CommandProcessor:
         if command.action.name == "help":
             return replace(response, report=self._build_help(command, user, channel))
         if not _reads_facts(command):
-            no_facts = command.verb.facts()
-            return replace(response, report=command.verb.report(command.args, no_facts, no_facts))
+            no_facts = command.subcommand.facts()
+            return replace(response, report=command.subcommand.report(command.args, no_facts, no_facts))
 
         cluster = self.chooser.choose(command.cluster, channel, user)
         self._admit(user, command, cluster.name)
@@ -214,14 +214,14 @@ class CommandProcessor:
 
     def _find_local_handler(self, command: Command) -> LocalHandler | None:
         action = command.action.name
-        return self.local_handlers.get(action) or self.local_handlers.get(f"{action} {command.verb.name}")
+        return self.local_handlers.get(action) or self.local_handlers.get(f"{action} {command.subcommand.name}")
 
     def _answer_locally(self, response: Response, command: Command, result: Report | Text | LocalChange) -> Response:
         if isinstance(result, LocalChange):
             return self._proposer.propose_local(response, command, result)
         if isinstance(result, Report):
             return replace(response, report=result)
-        return replace(response, said=result)
+        return replace(response, message=result)
 
     def _build_help(self, command: Command, user: User, channel: str | None) -> Report:
         is_in_slack = user.standing is MembershipStatus.MEMBER
@@ -241,7 +241,7 @@ class CommandProcessor:
 
         respond = partial(self._gather_and_respond, response, command, user, cluster)
         collector = self._collectors.build(cluster, command)
-        if command.verb.change:
+        if command.subcommand.change:
             collector.origin = RequestOrigin(user.name, command.reason, command.ticket, self.zone_of(user))
         else:
             # Only a read may quote a hook script: a plan's findings go to the channel.
@@ -300,7 +300,7 @@ class CommandProcessor:
     def _respond(
         self, response: Response, command: Command, user: User, observation: Observation, admission: Admission | None
     ) -> Response:
-        if command.verb.change:
+        if command.subcommand.change:
             response = self._proposer.propose(response, command, observation, admission)
         else:
             response = replace(response, report=self._build_report(command, user, observation))
@@ -314,7 +314,7 @@ class CommandProcessor:
 
     def _build_report(self, command: Command, user: User, observation: Observation) -> Report:
         cluster = observation.cluster.name
-        report = command.verb.report(command.args, observation.facts, observation.facts)
+        report = command.subcommand.report(command.args, observation.facts, observation.facts)
         if command.has(Trait.BUTTONS_NAME_CLUSTER):
             buttons = [replace(button, line=f"{button.line} --cluster {cluster}") for button in report.buttons]
             report = replace(report, buttons=tuple(buttons))
@@ -380,7 +380,7 @@ class CommandProcessor:
     def load_menu(self, spec: MenuSpec, begun: Command, cluster: ClusterName) -> Menu:
         """Read what a form offers. The caller authorizes the user. Raise `UserError` if the facts are unavailable."""
         collector = self._collectors.build(self.clusters[cluster], begun)
-        facts = collector.gather(begun.verb.facts, partial(spec.followup_reads, begun.args))
+        facts = collector.gather(begun.subcommand.facts, partial(spec.followup_reads, begun.args))
         return spec.build(begun.args, facts)
 
     def without_refused_buttons(self, report: Report, cluster_name: str) -> Report:
@@ -464,7 +464,7 @@ class CommandProcessor:
 
 
 def _reads_facts(command: Command) -> bool:
-    return bool(field_types(command.verb.facts))
+    return bool(field_types(command.subcommand.facts))
 
 
 def _refuse(response: Response, refused: UserError) -> Response:

@@ -63,15 +63,15 @@ class Response:
         outputs: Digests of everything read from nodes.
         proposal: The change to submit for approval.
         blocked: Whether a check blocked the change; `report` explains why.
-        said: The reply to an interaction with a request.
+        message: The reply to an interaction with a request.
         is_incomplete: Whether it was refused only for missing arguments, which a form can ask for.
         is_interim: Whether the command is still running and a final response follows.
         is_resolved: Whether `line` is a rewritten form of what the user typed.
         offers: Commands that a phrase may mean, to be shown as buttons.
-        shared: The messages of an earlier report to post in the channel, below `said`.
+        shared: The messages of an earlier report to post in the channel, below `message`.
         unused: The words of a phrase that `line` does not take into account.
-        is_on_card: Whether a card in front of the user shows what `said` says, so that Slack needs no reply.
-        submitted: The request that `said` announces.
+        is_on_card: Whether a card in front of the user shows what `message` says, so that Slack needs no reply.
+        submitted: The request that `message` announces.
         logged_cluster: The cluster that an answer from the bot's own data concerns, for its audit event.
         includes: The other reads, by action name, whose content the report shows under their permissions.
         links: The links to Proxmox VE that follow the report or the refusal.
@@ -87,13 +87,13 @@ class Response:
     report: Report | None = None
     refusal: Text | None = None
     action: str | None = None
-    verb: str | None = None
+    subcommand: str | None = None
     cluster: ClusterName | None = None
     outputs: tuple[OutputDigest, ...] = ()
     unknown: bool = False  # refused because no node could be reached
     proposal: Proposal | None = None
     blocked: bool = False
-    said: Text | None = None
+    message: Text | None = None
     is_incomplete: bool = False
     is_interim: bool = False
     is_resolved: bool = False

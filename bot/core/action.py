@@ -17,6 +17,7 @@ from typing import Any, ClassVar, Literal, Protocol, Self
 from bot.core.attachments import Attachment, NavButton, WebLink, WebTarget
 from bot.core.claims import Claims
 from bot.core.errors import BotError
+from bot.core.finding_traits import FindingTrait, traits_of
 from bot.core.i18n import Text, UserError
 from bot.core.menus import MenuSpec
 from bot.core.names import NodeName, truncate
@@ -219,6 +220,11 @@ class Subject:
             "link": self.link,
         }
 
+    @classmethod
+    def from_json(cls, document: Mapping[str, Any]) -> Subject:
+        nodes = tuple(map(NodeName, document["nodes"]))
+        return cls(nodes, tuple(document["guests"]), document["storage"] or "", document["link"])
+
 
 @dataclass(frozen=True)
 class Finding:
@@ -228,7 +234,7 @@ class Finding:
         fix: What the user should do about it.
         blocks: Whether it prevents the change.
         command: A suggested command that fixes it, without the leading /pve-cluster.
-        subject: What a health check's finding is about. Plans do not store it.
+        subject: What it is about.
         override: The word with which `--accept` turns this blocker into a warning, if any.
         question: What approvers must answer, besides typing a confirmation, if a plan has this finding.
         is_inconclusive: Whether a read that failed also leads to it, although it does not quote that read's error.
@@ -248,6 +254,9 @@ class Finding:
     def code(self) -> str:
         """The stable name of this kind of finding. Match on it, never on the wording."""
         return self.text.code
+
+    def has(self, trait: FindingTrait) -> bool:
+        return trait in traits_of(self.code)
 
 
 def blocker(text: Text, fix: Text | None = None, command: str = "", *, override: str = "") -> Finding:

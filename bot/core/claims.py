@@ -31,6 +31,11 @@ def guest_key(vmid: int, standalone_host: str = "") -> str:
     return f"{vmid}@{standalone_host}" if standalone_host else str(vmid)
 
 
+def vmid_of(key: str) -> int:
+    """Return the VMID in a `guest_key`."""
+    return int(key.partition("@")[0])
+
+
 @dataclass(frozen=True)
 class GuestStep:
     """A step of a guest plan. `related` are the guests that share disks or an affinity rule with its `guest`."""

@@ -16,6 +16,7 @@ from string import Formatter
 from typing import Literal
 
 from bot.core.errors import BotError
+from bot.core.finding_traits import FindingTrait, declare_traits
 from bot.core.wording.slash_command import rename_command
 from bot.core.wording.suggestion import LogSuggestion, Suggestion
 
@@ -40,6 +41,7 @@ class Text:
         context: Tells apart equal English messages that need different translations.
         is_literal: Whether the text is final. It gets neither French no-break spaces nor the slash command's name.
         code: The stable name of the message, such as `ha.master-stale`. The text of every finding has one.
+        traits: What the code means to shared code. `Finding.has` and `traits_of` look them up.
     """
 
     en: str
@@ -48,8 +50,11 @@ class Text:
     is_literal: bool = field(default=False, kw_only=True)
     code: str = field(default="", kw_only=True, compare=False)
     context: InitVar[str] = field(default="", kw_only=True)
+    traits: InitVar[FindingTrait | None] = field(default=None, kw_only=True)
 
-    def __post_init__(self, context: str) -> None:
+    def __post_init__(self, context: str, traits: FindingTrait | None) -> None:
+        if traits is not None:
+            declare_traits(self.code, traits)
         if self.fr == _FROM_CATALOG:
             object.__setattr__(self, "fr", _translate(self.en, context))
         elif _placeholders(self.en) != _placeholders(self.fr):
@@ -166,9 +171,9 @@ def literal(en: str, fr: str) -> Text:
     return Text(_escape_braces(en), _escape_braces(fr), is_literal=True)
 
 
-def per_language(said: Callable[[Language], str]) -> Text:
+def per_language(render: Callable[[Language], str]) -> Text:
     """Build a literal text by calling a function once for each language."""
-    return literal(said("en"), said("fr"))
+    return literal(render("en"), render("fr"))
 
 
 def join_texts(texts: Iterable[Text], between: str) -> Text:

@@ -6,8 +6,8 @@ from dataclasses import dataclass, field
 from hashlib import sha256
 from typing import Any
 
-from bot.core.action import Finding, Json, Risk, Severity, Step, Votes
-from bot.core.claims import Claims
+from bot.core.action import Finding, Json, Risk, Severity, Step, Subject, Votes
+from bot.core.claims import Claims, vmid_of
 from bot.core.events import canonical
 from bot.core.guest_profile import GuestProfile
 from bot.core.i18n import Text, literal
@@ -38,7 +38,7 @@ class Plan:
 
     Attributes:
         line: The command line.
-        verb: The subcommand's name.
+        subcommand: The subcommand's name.
         summary: A one-sentence summary.
         preconditions: The preconditions that must still hold when it runs.
         confirm: The word that approvers must type, if any.
@@ -53,7 +53,7 @@ class Plan:
     cluster: str
     line: str
     action: str
-    verb: str
+    subcommand: str
     risk: Risk
     summary: Text
     steps: tuple[Step, ...]
@@ -74,6 +74,13 @@ class Plan:
     @property
     def has_waits(self) -> bool:
         return any(step.wait for step in self.steps)
+
+    def subject_of_step(self, number: int) -> Subject:
+        """Return a step's node, and the guests that its claims or else the whole plan name."""
+        vmids = self.guests
+        if self.claims:
+            vmids = frozenset(vmid_of(step.guest) for step in self.claims.steps if step.number == number)
+        return Subject(nodes=(self.steps[number].on,), guests=tuple(sorted(vmids)))
 
     def absence_s(self, number: int) -> int:
         """Return how long a step may take its own node away: the timeout of the wait for it that follows, or 0."""
@@ -125,7 +132,7 @@ def _encode_plan(plan: Plan) -> dict[str, Json]:
         "cluster": plan.cluster,
         "line": plan.line,
         "action": plan.action,
-        "verb": plan.verb,
+        "verb": plan.subcommand,
         "risk": str(plan.risk),
         "words": _encode_text(plan.summary),
         "steps": [_encode_step(step) for step in plan.steps],
@@ -206,6 +213,8 @@ def _encode_finding(finding: Finding) -> Json:
         document["override"] = finding.override
     if finding.question:
         document["question"] = _encode_text(finding.question)
+    if finding.subject != Subject():
+        document["subject"] = finding.subject.to_json()
     return document
 
 
@@ -221,6 +230,7 @@ def _encode_votes(votes: Votes | None) -> Json:
 
 def _decode_plan(document: dict[str, Any]) -> Plan:
     fields = dict(document)
+    fields["subcommand"] = fields.pop("verb")
     fields["summary"] = literal(**fields.pop("words"))
     fields["preconditions"] = fields.pop("rests_on")
     fields["risk"] = Risk(document["risk"])
@@ -281,4 +291,5 @@ def _decode_finding(document: dict[str, Any]) -> Finding:
         blocks=document["blocks"],
         override=document.get("override", ""),
         question=_decode_optional_text(document.get("question")),
+        subject=Subject.from_json(document["subject"]) if "subject" in document else Subject(),
     )

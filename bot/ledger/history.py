@@ -79,7 +79,7 @@ class HistoryRow:
     guests: tuple[int, ...] = ()
     involves: frozenset[str] = frozenset()
     request: str = ""
-    verb: str = ""
+    subcommand: str = ""
     line: str = ""
     requester: Participant | None = None
     approval: Approval = Approval()
@@ -148,11 +148,11 @@ class HistoryQuery:
 
     def _is_kind(self, row: HistoryRow) -> bool:
         node = self.audit.node.lower()
-        is_power_verb = row.action == "guest" and row.verb in {"start", "shutdown", REBOOT, "rollback"}
+        is_power_verb = row.action == "guest" and row.subcommand in {"start", "shutdown", REBOOT, "rollback"}
         switches_guest = bool(self.guest) and is_power_verb
         special = {
             "": True,
-            REBOOT: row.has_rebooted or row.verb == REBOOT,
+            REBOOT: row.has_rebooted or row.subcommand == REBOOT,
             POWER: switches_guest or (node in row.switched_nodes if node else bool(row.switched_nodes)),
             BREAK_GLASS: row.approval.is_break_glass,
             CHANGE: row.action != INCIDENT,

@@ -168,7 +168,7 @@ class ApprovalService:
         except UserError as refused:
             self._record_refusal(request, act, account, refused.text)
             raise
-        if act.deed is InteractionType.REVIEW and (unreviewed := self.requests.unreviewed()):
+        if act.type is InteractionType.REVIEW and (unreviewed := self.requests.unreviewed()):
             return _REVIEW_NEXT.format(id=unreviewed)
         return reply
 
@@ -214,16 +214,16 @@ class ApprovalService:
         )
 
     def _check_step(self, request: Request, interaction: Interaction, who: User) -> StepCheck:
-        if self.lost_steps is None or interaction.deed not in ANSWERS or not who.is_member:
+        if self.lost_steps is None or interaction.type not in ANSWERS or not who.is_member:
             return UNCHECKED
         if request.state is not State.INDETERMINATE:  # it may become so before the answer is stored
             return _NOT_LOST
-        if interaction.deed is InteractionType.CANNOT_TELL:
+        if interaction.type is InteractionType.CANNOT_TELL:
             return self.lost_steps.check(request)
         return self.lost_steps.check_status(request)
 
     def _with_statement_approvers(self, request: Request, interaction: Interaction, check: StepCheck) -> Request:
-        if interaction.deed is not InteractionType.CANNOT_TELL or check.question is None:
+        if interaction.type is not InteractionType.CANNOT_TELL or check.question is None:
             return request
         quotas = self.lost_steps.statement_approvers(request) if self.lost_steps else SECOND_PERSON
         return with_approvers(request, quotas)
@@ -262,10 +262,10 @@ class ApprovalService:
         )
 
     def _break_glass_policy(self, interaction: Interaction) -> BreakGlassPolicy:
-        if interaction.deed not in _WITH_BREAK_GLASS:
+        if interaction.type not in _WITH_BREAK_GLASS:
             return BreakGlassPolicy(self.glass_group)
         glass = self.load_break_glass_policy()
-        if interaction.deed is InteractionType.CANNOT_TELL and glass.unreviewed:
+        if interaction.type is InteractionType.CANNOT_TELL and glass.unreviewed:
             last_use = self.requests.get(glass.unreviewed)
             if last_use and last_use.is_open:  # nobody can review it yet, and it may be waiting for this answer
                 return replace(glass, open_use=last_use)
@@ -279,13 +279,13 @@ class ApprovalService:
         return why
 
     def _authorize_and_record(self, request: Request, interaction: Interaction, account: Account, channel: str) -> Text:
-        involved = [request.requester, *(vote.account for vote in request.votes)] if interaction.deed in COUNTED else []
+        involved = [request.requester, *(vote.account for vote in request.votes)] if interaction.type in COUNTED else []
         look_up_user = self._start_lookups(request, interaction, [account, *involved])
         who = look_up_user(account)
         requester = self._current_requester(request, interaction, who, channel, look_up_user)
         check = self._check_step(request, interaction, who)
         glass = self._break_glass_policy(interaction)
-        awaited = self.awaited(request) if interaction.deed is InteractionType.REMIND else ()
+        awaited = self.awaited(request) if interaction.type is InteractionType.REMIND else ()
         voters = {str(who.account): who}
         replies: list[Text] = []
         lead_us = self.requests.clock_lead_us() if request.requirements.hours else 0
@@ -302,7 +302,7 @@ class ApprovalService:
             if decision.vote is not None:
                 _require_first_approval(current, interaction, who)
                 _require_known(current, decision.vote.verdict, voters)
-            replies.append(decision.said)
+            replies.append(decision.message)
             transition = decision.moved
             if transition is None and decision.vote is not None:
                 transition = _transition_for(current, decision.vote, voters, at_us, check)
@@ -330,7 +330,7 @@ class ApprovalService:
         return replies[-1]
 
     def _start_lookups(self, request: Request, interaction: Interaction, accounts: Sequence[Account]) -> UserLookup:
-        glass_group = self.glass_group if interaction.deed in _WITH_BREAK_GLASS else ""
+        glass_group = self.glass_group if interaction.type in _WITH_BREAK_GLASS else ""
         request = self._with_statement_approvers(request, interaction, UNCHECKED)  # their groups may be needed
         return self.look_up(request, accounts, glass_group) if self.look_up else self.users.look_up_user
 
@@ -341,11 +341,11 @@ class ApprovalService:
 
         Return the freshly looked-up requester for a reconciliation or review, otherwise None.
         """
-        if interaction.deed not in COUNTED or not who.is_member:  # `decide` refuses non-members
+        if interaction.type not in COUNTED or not who.is_member:  # `decide` refuses non-members
             return None
         self.channels.require_internal(channel)
         requester = look_up_user(request.requester)
-        if interaction.deed not in VOTES:
+        if interaction.type not in VOTES:
             return requester
         if why := requester_error(request, requester, self.rules):
             raise UserError(why)
@@ -354,12 +354,12 @@ class ApprovalService:
     def _build_messages(
         self, current: Request, interaction: Interaction, decision: Decision, awaited: tuple[str, ...]
     ) -> tuple[OutboundMessage, ...]:
-        if interaction.deed in _WITH_BREAK_GLASS and decision.moved:
-            return self.alert(current, decision.said)
-        if interaction.deed is InteractionType.REMIND:
+        if interaction.type in _WITH_BREAK_GLASS and decision.moved:
+            return self.alert(current, decision.message)
+        if interaction.type is InteractionType.REMIND:
             return self.remind(current, Reminder(TimerType.REMIND, awaited, is_urgent=True))
         why = (decision.fields or {}).get("why")
-        if interaction.deed is InteractionType.EXPLAIN and isinstance(why, Text):
+        if interaction.type is InteractionType.EXPLAIN and isinstance(why, Text):
             return self.explain(replace(current, why=why))
         return ()
 
@@ -390,7 +390,7 @@ def _policy_changed(
     current: Request, interaction: Interaction, who: User, requirements: ApprovalRequirements | None
 ) -> bool:
     """Return whether a vote reveals a policy change. A user without access cannot supersede a request this way."""
-    is_vote = interaction.deed in VOTES and current.state is State.PENDING and who.is_member
+    is_vote = interaction.type in VOTES and current.state is State.PENDING and who.is_member
     return is_vote and requirements != current.requirements and (requirements is None or can_view(who, requirements))
 
 
@@ -428,12 +428,12 @@ def _supersede_update(current: Request, interaction: Interaction, who: User, why
 
 
 def _refusal(interaction: Interaction, why: Text) -> dict[str, Json]:
-    return {"deed": interaction.deed, "via": interaction.via, **text_detail("why", why)}
+    return {"deed": interaction.type, "via": interaction.via, **text_detail("why", why)}
 
 
 def _require_first_approval(current: Request, interaction: Interaction, who: User) -> None:
     """Refuse a Slack user's second approval, even if the first is stored under another workspace or person."""
-    if interaction.deed is InteractionType.APPROVE and any(
+    if interaction.type is InteractionType.APPROVE and any(
         vote.account.user == who.account.user for vote in current.votes_for(Verdict.APPROVE)
     ):
         raise UserError(ALREADY_VOTED)
@@ -473,17 +473,17 @@ def _extra_events(current: Request, interaction: Interaction, who: User, glass: 
         InteractionType.EXPLAIN: EventType.REQUEST_EXPLAINED,
         InteractionType.REMIND: EventType.REQUEST_REMINDED,
     }
-    if interaction.deed not in kinds or (
-        interaction.deed is InteractionType.STOP and current.state not in {State.RUNNING, State.ACTIVE}
+    if interaction.type not in kinds or (
+        interaction.type is InteractionType.STOP and current.state not in {State.RUNNING, State.ACTIVE}
     ):
         return ()
     window = {"covered_by": glass.first_use.id} if glass.first_use else {}
     return (
         request_event(
             current,
-            kinds[interaction.deed],
+            kinds[interaction.type],
             str(who.account),
-            interaction.deed,
+            interaction.type,
             reason=interaction.reason,
             via=interaction.via,
             **window,

@@ -68,7 +68,7 @@ def show_duplicate(answer: Response, request: Request, user: User) -> Response:
     may_approve = user.person == request.person if waits_for_requester(request) else is_awaited(request, user)
     duplicate = Duplicate(request, may_approve and request.state is State.PENDING)
     refusal = ALREADY_OPEN.format(request=_describe(request), id=request.id)
-    answer = replace(answer, report=None, blocked=False, proposal=None, said=None, submitted=None, is_on_card=False)
+    answer = replace(answer, report=None, blocked=False, proposal=None, message=None, submitted=None, is_on_card=False)
     return replace(answer, refusal=refusal, duplicate=duplicate)
 
 

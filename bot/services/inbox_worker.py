@@ -198,7 +198,7 @@ class CommandHandler:
             "name": who.name,
             "via": command.via,
             "channel": command.channel,
-            "verb": answer.verb,
+            "verb": answer.subcommand,
             "said": _logged_message(answer),
             "took_us": self.now_us() - command.at_us,
             "outputs": list_node_digests(reads) if self.digest_reads else list_each_read(reads),
@@ -235,7 +235,7 @@ class CommandHandler:
                 if lines := queue_lines(submission.request, status):
                     message = join_texts([message, *lines], "\n")
         is_on_card = _is_beside_card(command, submission.request) and not answer.unused and not identical
-        answer = replace(answer, said=message, is_on_card=is_on_card, submitted=submission.request)
+        answer = replace(answer, message=message, is_on_card=is_on_card, submitted=submission.request)
         if self._needs_copy(submission.request, who):  # point to their copy of the card
             answer = replace(answer, submitted=replace(submission.request, channel=who.account.user), is_on_card=False)
         if identical:
@@ -304,7 +304,7 @@ class CommandHandler:
         except UserError as refused:
             return Response(command.line, refusal=refused.text)
         return Response(
-            command.line, said=message, is_on_card=message in _SHOWN_ON_CARD and self._acts_on_card(command)
+            command.line, message=message, is_on_card=message in _SHOWN_ON_CARD and self._acts_on_card(command)
         )
 
     def _acts_on_card(self, command: InboundCommand) -> bool:
@@ -373,7 +373,7 @@ class CommandHandler:
 
 
 def _logged_message(answer: Response) -> str | None:
-    message = answer.report.headline if answer.report else answer.refusal or answer.said
+    message = answer.report.headline if answer.report else answer.refusal or answer.message
     return redact(message.render("en")) if message and not answer.may_quote_hooks else None
 
 

@@ -44,7 +44,7 @@ class InterimMessages:
 
     def notify(self, notice: Text) -> None:
         """Send a progress notice. There can be many, so they do not spend the five uses of the response_url."""
-        self._send(Response(self.command.line, said=notice), reply_url="")
+        self._send(Response(self.command.line, message=notice), reply_url="")
 
     def close(self) -> None:
         with self._lock:
@@ -69,7 +69,7 @@ class InterimMessages:
                     self._send(answer, self.command.reply_url)
                     return
                 if not self._has_sent and time.monotonic() - started >= progress.WORKING_AFTER_S:
-                    self._send(Response(self.command.line, said=progress.WORKING), self.command.reply_url)
+                    self._send(Response(self.command.line, message=progress.WORKING), self.command.reply_url)
                 self._closed.wait(POLL_S)
         except UserError as refused:
             log.warning("interim message not sent", **self.command.names, reason=str(refused))

@@ -96,7 +96,7 @@ def _describe_guests(request: Request) -> Iterator[GuestWork]:
         is_active = _is_active(request, steps)
         ended_us = None if is_active else max(run.finished_us or 0 for run in begun)
         has_failed = not is_active and any(run.progress is not Progress.DONE for run in steps)
-        operation = _choose_operation(request.plan.verb, guest)
+        operation = _choose_operation(request.plan.subcommand, guest)
         nodes = frozenset(filter(None, (guest.node, guest.target)))
         yield GuestWork(guest.vmid, operation, nodes, guest.status, ended_us, has_failed, guest.snapshot)
         for vmid, runs in guest.partners.items():
@@ -108,7 +108,7 @@ def steps_by_guest(request: Request) -> Iterator[tuple[ApprovedGuest, Sequence[S
     plan = request.plan
     first = 0
     for guest in ApprovedGuests.from_stored(plan.preconditions).guests:
-        if plan.verb == "backup":
+        if plan.subcommand == "backup":
             yield guest, [run for run in request.steps if plan.steps[run.number].on == guest.node]
         else:
             count = guest.step_count or len(plan.steps)

@@ -82,8 +82,10 @@ class RequestsHandler:
 
     def answer(self, command: Command, who: User, channel: str | None) -> Report | Text:
         """Run a subcommand. Raise `UserError` if it is forbidden or the request does not exist."""
-        if command.verb.name in INTERACTIONS:
-            act = Interaction(INTERACTIONS[command.verb.name], command.args.id, "slash", reason=command.args.reason)
+        if command.subcommand.name in INTERACTIONS:
+            act = Interaction(
+                INTERACTIONS[command.subcommand.name], command.args.id, "slash", reason=command.args.reason
+            )
             return self.approvals.handle(act, who.account, channel)
         which = command.args.which
         if which in {None, PENDING, MINE}:

@@ -22,7 +22,7 @@ def is_shareable(answer: Response) -> bool:
     """Return whether the response is a private report read from a cluster. The bot's own records have no cluster."""
     if answer.is_private or answer.may_quote_hooks or points_elsewhere(answer) or "logs" in answer.includes:
         return False
-    key = (answer.action or "", answer.verb or "")
+    key = (answer.action or "", answer.subcommand or "")
     is_read = policy.RISKS.get(key) is Risk.READ and key not in policy.PRIVATE_READS
     is_of_clusters = bool(answer.cluster) or answer.action == OVERVIEW
     return is_read and is_of_clusters and answer.report is not None and not answer.report.is_public
@@ -48,7 +48,7 @@ class ReportSharing:
         copy = self.find(asked.shares)
         if copy is None or (copy["user"], copy["channel"]) != (asked.account.user, asked.channel):
             return Response(asked.line, refusal=EXPIRED)
-        subject = {"action": copy["action"], "verb": copy["verb"], "cluster": copy["cluster"]}
+        subject = {"action": copy["action"], "subcommand": copy["verb"], "cluster": copy["cluster"]}
         messages = copy["messages"]
         moment = copy["moment"]
         try:
@@ -62,7 +62,7 @@ class ReportSharing:
         except UserError as refused:
             return Response(asked.line, refusal=refused.text, **subject)
         attribution = SHARED_BY.format(name=who.name, moment=moment)
-        return Response(asked.line, said=attribution, shared=tuple(messages), **subject)
+        return Response(asked.line, message=attribution, shared=tuple(messages), **subject)
 
     def _narrow_overview(self, who: User, line: str, channel: str) -> list[Mapping[str, Any]]:
         """Render it again, because the user's copy also shows the clusters of other channels."""
@@ -76,7 +76,7 @@ class ReportSharing:
         rules, cluster = self.workflow.rules, self.workflow.chooser.choose(name, None, who)
         command = parser.parse(line, self.workflow.actions)
         policy.authorize(who, command, name, rules)
-        groups = policy.requester_groups(command.action.name, command.verb.name, name, rules)
+        groups = policy.requester_groups(command.action.name, command.subcommand.name, name, rules)
         if groups and channel not in cluster.channels:
             raise UserError(RESTRICTED.format(groups=", ".join(sorted(groups)), cluster=name))
         if not policy.is_open_to_channel(command.action.name, name, channel, rules):

@@ -198,7 +198,11 @@ def _has_form(processor: CommandProcessor, answer: Response) -> bool:
     action = processor.actions.get(answer.action or "")
     if action is None or answer.report is None:
         return False
-    return any(Trait.OPENS_FORM in verb.traits for verb in action.subcommands if verb.name == answer.verb)
+    return any(
+        Trait.OPENS_FORM in subcommand.traits
+        for subcommand in action.subcommands
+        if subcommand.name == answer.subcommand
+    )
 
 
 _NO_COMMAND = Text("Nothing was run: quoted or struck-through text is not read as a command.")

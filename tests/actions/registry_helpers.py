@@ -51,7 +51,7 @@ class Example:
 
     @property
     def change(self) -> Change[Any, Any]:
-        found = self.command.verb.change
+        found = self.command.subcommand.change
         assert found is not None
         return found
 

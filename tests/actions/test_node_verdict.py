@@ -237,7 +237,7 @@ def test_result_of_a_boot_names_the_missing_qdevice_vote():
 
 def test_power_without_a_subcommand_reads_unless_it_has_an_option_of_a_change():
     assert ask(sample_site(), f"power {DEAD}").answer.proposal is None
-    assert ask(sample_site(), f"power {DEAD} --minutes 5").plan.verb == "on"
+    assert ask(sample_site(), f"power {DEAD} --minutes 5").plan.subcommand == "on"
 
 
 @pytest.mark.parametrize("power", [Power.ON, Power.OFF])

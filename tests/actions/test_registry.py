@@ -107,7 +107,7 @@ def test_every_change_explains_itself_and_has_an_example_here(action: Action, su
     assert action.help is not None
     assert is_translated(action.help)
     assert (action.name, subcommand.name) in WITHOUT_NODES or any(
-        example.command.verb is subcommand for example in EXAMPLES
+        example.command.subcommand is subcommand for example in EXAMPLES
     ), "add a line that works on the nodes pve01 to pve03 to `Action(examples=…)`"
 
 
@@ -188,7 +188,7 @@ def test_all_that_people_are_shown_exists_in_both_languages(example: Example) ->
 def test_a_plan_says_how_to_undo_it_and_what_becomes_of_the_quorum(example: Example) -> None:
     made = example.plan
     assert made.undo.render("en")
-    reads_quorum = any(kind == PerNode[Quorum] for _, kind, _ in declared_fields(example.command.verb.facts))
+    reads_quorum = any(kind == PerNode[Quorum] for _, kind, _ in declared_fields(example.command.subcommand.facts))
     if reads_quorum or example.change.votes is not Change.votes or any(step.disrupts for step in made.steps):
         assert None not in (made.before, made.after), "a change that reads the quorum or disrupts a node needs `votes`"
     assert any(word in made.confirm for word in ("pve-lab", "pve05", "new03")) or made.action not in CONFIRMED
@@ -208,7 +208,7 @@ def test_the_same_facts_give_the_same_bytes(example: Example) -> None:
 @every_example
 def test_report_of_unapplied_change_is_not_ok(example: Example) -> None:
     """Nothing was run here: before and after are the same."""
-    report = example.command.verb.report(example.command.args, example.facts, example.facts)
+    report = example.command.subcommand.report(example.command.args, example.facts, example.facts)
     assert report.level.value in {"bad", "unknown", "warning"}, "judge by the facts read after the run"
     assert is_translated(report.headline)
 

@@ -79,7 +79,7 @@ def test_tail_cuts_at_line_ends(limit, shown):
     ],
 )
 def test_the_outcome_names_the_step_and_quotes_output_that_stays_out_of_the_ledger(progress, output, quoted):
-    plan, run = make_plan(), StepRun(0, progress, exit=255, said=output)
+    plan, run = make_plan(), StepRun(0, progress, exit=255, output=output)
     plan = replace(plan, steps=(replace(plan.steps[0], title=verbatim("Migrate VM 101")),))
     request = make_request(state=State.RUNNING, made=plan, steps=(run,))
     why = transition_for_step(request, run).why
@@ -89,6 +89,6 @@ def test_the_outcome_names_the_step_and_quotes_output_that_stays_out_of_the_ledg
 
 @pytest.mark.parametrize(("output", "blames_clock"), [("no room for guest 100\n", False), (f"{TOO_LATE}\n", True)])
 def test_refusal_blames_the_clock_only_if_the_deadline_was_missed(output, blames_clock):
-    run = StepRun(0, Progress.REFUSED, said=output)
+    run = StepRun(0, Progress.REFUSED, output=output)
     why = transition_for_step(make_request(state=State.RUNNING, steps=(run,)), run).why
     assert ("clock" in why.render("en")) is blames_clock

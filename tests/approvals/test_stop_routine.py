@@ -62,4 +62,4 @@ def test_only_a_backups_reply_says_that_its_task_ends(wait, first, code):
     start, follow = RUNNING.plan.steps
     plan = replace(RUNNING.plan, steps=(start, replace(follow, argv=("sh", "-c", ":", wait), wait=True, guard="")))
     request = make_request(state=State.RUNNING, requirements=ALONE, made=plan)
-    assert press(DAN, replace(request, steps=(StepRun(0, first), StepRun(1)))).said.code == code
+    assert press(DAN, replace(request, steps=(StepRun(0, first), StepRun(1)))).message.code == code

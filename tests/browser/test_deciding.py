@@ -60,7 +60,7 @@ def test_card_and_forms_fit_a_phone(slack, windows, picture, scenario, height, l
     post(slack, *render_card(request, NOON_US, language).blocks)
     card = page.locator("#messages > li").last
     expect(card).to_contain_text("production")
-    picture(card, f"deciding-{request.plan.verb}-{language}")
+    picture(card, f"deciding-{request.plan.subcommand}-{language}")
     assert layout_problems(card) == []
     assert card.bounding_box()["height"] < height
     for kind, words in (("approve", "production"), ("plan", request.plan_hash)):
@@ -68,5 +68,5 @@ def test_card_and_forms_fit_a_phone(slack, windows, picture, scenario, height, l
         slack.on_loop(lambda view=view: modals.open_(slack.workspace, "U0ALICE", view))
         form = page.locator("#modal")
         expect(form).to_contain_text(words)
-        picture(form, f"deciding-{request.plan.verb}-{language}-{kind}")
+        picture(form, f"deciding-{request.plan.subcommand}-{language}-{kind}")
         assert layout_problems(form) == []

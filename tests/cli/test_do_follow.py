@@ -70,7 +70,7 @@ def test_outcome_sets_exit_code(state: State, code: int, *, did: bool | None) ->
 
 
 def test_step_shows_last_line_and_duration() -> None:
-    run = StepRun(0, Progress.STARTED, 1, said="one\ntwo\n\n", started_us=NOON_US)
+    run = StepRun(0, Progress.STARTED, 1, output="one\ntwo\n\n", started_us=NOON_US)
     running = make_request(state=State.RUNNING, steps=(run,))
     assert describe_stage(running, NOON_US + 12 * SECOND_US, "fr", children=())[1] == "12 s · two"
 

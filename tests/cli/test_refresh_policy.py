@@ -29,7 +29,7 @@ def test_who_approves(tmp_path, text, line, approver):
     rules = [_rule(table) for table in config_file.validate(tmp_path / "config.toml", text).policy]
     command = parse(line, all_actions())
     assert [slot.group for slot in policy.requirements_for(command, "prod", rules).slots] == [approver]
-    assert policy.requester_groups(command.action.name, command.verb.name, "prod", rules) == {"operators"}
+    assert policy.requester_groups(command.action.name, command.subcommand.name, "prod", rules) == {"operators"}
 
 
 def test_no_other_command_can_be_excepted(tmp_path):

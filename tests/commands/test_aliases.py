@@ -35,7 +35,7 @@ ACTIONS = with_help({**load_actions(), AUDIT.name: AUDIT, REQUESTS.name: REQUEST
 )
 def test_french_alias_matches_english_command(typed: str, english: str) -> None:
     ours, theirs = parse(typed, ACTIONS), parse(english, ACTIONS)
-    assert (ours.action, ours.verb, ours.args) == (theirs.action, theirs.verb, theirs.args)
+    assert (ours.action, ours.subcommand, ours.args) == (theirs.action, theirs.subcommand, theirs.args)
 
 
 def test_other_words_keep_their_accents_and_are_refused() -> None:

@@ -220,7 +220,9 @@ SAMPLES = {
 def valid_line(action: Action, subcommand: AnySubcommand) -> str:
     """Return the subcommand's first example, or else its shortest form with sample arguments."""
     for example in declared_examples(action):
-        if action.name != "run" and parse(example, ACTIONS).verb is subcommand:  # `run` has examples from a config
+        if (
+            action.name != "run" and parse(example, ACTIONS).subcommand is subcommand
+        ):  # `run` has examples from a config
             return example
     line = action.name if subcommand.name == action.name else f"{action.name} {subcommand.name}"
     for parameter in (*positionals(subcommand), *options(subcommand)):

@@ -109,7 +109,7 @@ def test_an_unknown_topic_names_the_nearest() -> None:
 
 def test_help_needs_no_node() -> None:
     command = parse("help pvecm status", ACTIONS)
-    report = command.verb.report(command.args, command.verb.facts(), command.verb.facts())
+    report = command.subcommand.report(command.args, command.subcommand.facts(), command.subcommand.facts())
     assert report.data["action"] == "status"
 
 

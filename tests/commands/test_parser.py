@@ -44,7 +44,7 @@ ACTIONS: Mapping[str, Action] = with_help(
 
 def parsed_names(line: str) -> tuple[str, str]:
     command = parse(line, ACTIONS)
-    return command.action.name, command.verb.name
+    return command.action.name, command.subcommand.name
 
 
 def refusal(line: str) -> str:
@@ -227,9 +227,9 @@ def test_longest_multiword_subcommand_wins() -> None:
             "certs", stub_subcommand("status"), stub_subcommand("acme"), stub_subcommand("acme plugin add")
         )
     }
-    assert parse("certs acme plugin add", actions).verb.name == "acme plugin add"
-    assert parse("certs ACME Plugin add", actions).verb.name == "acme plugin add"
-    assert parse("certs acme", actions).verb.name == "acme"
+    assert parse("certs acme plugin add", actions).subcommand.name == "acme plugin add"
+    assert parse("certs ACME Plugin add", actions).subcommand.name == "acme plugin add"
+    assert parse("certs acme", actions).subcommand.name == "acme"
 
 
 WORDS = st.sampled_from(

@@ -152,4 +152,4 @@ def test_declared_keywords_select_a_third_party_action(processor):
     extended = replace(processor, actions={**processor.actions, "ups": ups})
     assert outcome("état des onduleurs de pve02 ?", extended) == "run ups show pve02"
     assert outcome("recalibrate the battery of pve02", extended) == "offer ups calibrate pve02"
-    assert parser.parse("ups calibrate pve02", extended.actions).verb.change
+    assert parser.parse("ups calibrate pve02", extended.actions).subcommand.change

@@ -105,7 +105,7 @@ def words_of(steps: Iterable[Step]) -> Iterator[str]:
 def known_words(number: int) -> set[str]:
     example = OURS[number]
     known = {*words_of(example.change.plan(example.command.args, example.facts)), *SLOTS}
-    known |= {option.option for option in options(example.command.verb)}
+    known |= {option.option for option in options(example.command.subcommand)}
     known |= {NUMBERS.sub("0", word) for word in known}  # what a guard says, of another address, link, node or time
     return known
 
@@ -132,9 +132,9 @@ def test_plan_words_come_only_from_grammar_or_node_output(number: int, slip: Mut
         command = parse_line(slip.typed(example.line), ACTIONS)
     except UserError:
         return
-    subcommand, change = command.verb, command.verb.change
+    subcommand, change = command.subcommand, command.subcommand.change
     if (
-        subcommand is not example.command.verb
+        subcommand is not example.command.subcommand
         or change is None
         or subcommand.on(command.args) != subcommand.on(example.command.args)
     ):

@@ -67,7 +67,7 @@ def planned(
 
 def test_plan_contains_all_approval_details() -> None:
     made = planned()
-    assert (made.cluster, made.line, made.action, made.verb) == ("pve-prod", "turn", "turn", "turn")
+    assert (made.cluster, made.line, made.action, made.subcommand) == ("pve-prod", "turn", "turn", "turn")
     assert made.risk is Risk.DESTRUCTIVE  # what no table lists
     assert made.preconditions == {"cluster": "pve-prod", "number": 1}
     assert made.before is not None
@@ -148,8 +148,8 @@ class OneArg:
 
 def test_a_refusal_names_what_was_typed() -> None:
     typed = command()
-    subcommand = replace(typed.verb, args=OneArg)
-    named = replace(typed, verb=subcommand, args=OneArg("pve03"))
+    subcommand = replace(typed.subcommand, args=OneArg)
+    named = replace(typed, subcommand=subcommand, args=OneArg("pve03"))
     assert blocked_report(named, ()).headline.render("en") == "Cannot run turn pve03. No request was created."
 
 
@@ -162,7 +162,9 @@ class SampleArgs:
 def test_a_refusal_names_each_of_several_words_as_it_was_typed() -> None:
     typed = command()
     named = replace(
-        typed, verb=replace(typed.verb, args=SampleArgs), args=SampleArgs(1, ("pve01=10.0.0.1", "pve02=10.0.0.2"))
+        typed,
+        subcommand=replace(typed.subcommand, args=SampleArgs),
+        args=SampleArgs(1, ("pve01=10.0.0.1", "pve02=10.0.0.2")),
     )
     assert (
         blocked_report(named, ()).headline.render("en")
@@ -200,5 +202,5 @@ class FlagArgs:
 
 def test_a_refusal_names_the_given_flags() -> None:
     typed = command()
-    named = replace(typed, verb=replace(typed.verb, args=FlagArgs), args=FlagArgs())
+    named = replace(typed, subcommand=replace(typed.subcommand, args=FlagArgs), args=FlagArgs())
     assert blocked_report(named, ()).headline.render("en") == "Cannot run turn --cleanup. No request was created."

@@ -114,7 +114,7 @@ def test_reads(ask, line, action):
 def test_changes(ask, state, line, change):
     result = ask(STATES[state], line)
     assert not result.refused, result.text
-    assert f"{result.plan.action} {result.plan.verb}" == change
+    assert f"{result.plan.action} {result.plan.subcommand}" == change
 
 
 @pytest.mark.parametrize(
@@ -136,7 +136,7 @@ def test_ha_commands(ask):
     day = PatchDay(THREE)
     day.run("ha add vm:100")
     state = day.cluster.situation
-    assert ask(state, "ha-manager remove vm:100").plan.verb == "remove"
+    assert ask(state, "ha-manager remove vm:100").plan.subcommand == "remove"
     assert "maintenance enter NODE" in ask(state, "ha-manager set vm:100 --state disabled").text
 
 

@@ -252,7 +252,7 @@ def test_no_verdict_loosens_a_command_outside_the_list():
         assert policy.requirements_for(command, "lab", OLD_RULES, is_routine=True) == before
         assert policy.requirements_for(command, "lab", RULES) == before
         if policy.requirements_for(command, "lab", RULES, is_routine=True) != before:
-            loosened.add(f"{command.action.name} {command.verb.name}")
+            loosened.add(f"{command.action.name} {command.subcommand.name}")
     assert loosened == {
         "audit export",
         "history export",

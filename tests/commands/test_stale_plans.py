@@ -68,15 +68,15 @@ def nodes_of(line: str) -> Nodes:
 
 def seen(line: str, nodes: Nodes) -> tuple[Command, Any]:
     command = parse(line, load_actions())
-    look = FactCollector(nodes, on=command.verb.on(command.args))
-    return command, look.gather(command.verb.facts, partial(command.verb.followup_reads, command.args))
+    look = FactCollector(nodes, on=command.subcommand.on(command.args))
+    return command, look.gather(command.subcommand.facts, partial(command.subcommand.followup_reads, command.args))
 
 
 def planned(line: str, nodes: Nodes) -> Plan | None:
     """Return the new plan, or None if a check now blocks it, which also supersedes the request."""
     command, facts = seen(line, nodes)
-    assert command.verb.change is not None
-    if any(found.blocks for found in command.verb.change.check(command.args, facts)):
+    assert command.subcommand.change is not None
+    if any(found.blocks for found in command.subcommand.change.check(command.args, facts)):
         return None
     name = ClusterName("pve-lab")
     return build_plan(command, name, line, facts, requirements_for(command, name, ()))
@@ -182,7 +182,7 @@ def test_unchanged_state_keeps_plan_valid(line: str) -> None:
 
 def test_every_relevant_subcommand_has_a_case() -> None:
     actions = load_actions()
-    named = {(parse(line, actions).action.name, parse(line, actions).verb.name) for line in LINES}
+    named = {(parse(line, actions).action.name, parse(line, actions).subcommand.name) for line in LINES}
     ours = {
         (name, subcommand.name)
         for name in ("qdevice", "certs", "corosync", "links")

@@ -48,12 +48,12 @@ LINES += tuple(
 
 def changes_offered(result):
     lines = {*result.report.commands, *(finding.command for finding in result.findings)} - {""}
-    commands = {line for line in lines if parser.parse(line, ACTIONS).verb.change}
+    commands = {line for line in lines if parser.parse(line, ACTIONS).subcommand.change}
     return {RECOVER if set(line.split()) == set(RECOVER.split()) else line for line in commands}
 
 
 def test_sweep_covers_every_command_that_takes_a_node():
-    swept = [parser.parse(line, ACTIONS).verb for line in (*LINES, CYCLE, "power off new03")]
+    swept = [parser.parse(line, ACTIONS).subcommand for line in (*LINES, CYCLE, "power off new03")]
     for action in ACTIONS.values():
         for subcommand in action.subcommands:
             assert "node" not in field_types(subcommand.args) or subcommand in swept, (action.name, subcommand.name)

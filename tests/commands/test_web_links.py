@@ -151,7 +151,7 @@ def test_slack_shows_links_without_a_preview(line):
 
 def test_a_shared_report_has_no_preview_either():
     (message,) = build_replies(handle("guests 100").answer, command("guests 100"), ALICE)
-    shared = Response("", said=verbatim("Shared"), shared=tuple(message.payload[SHARE_KEY]["messages"]))
+    shared = Response("", message=verbatim("Shared"), shared=tuple(message.payload[SHARE_KEY]["messages"]))
     (copy,) = build_replies(shared, replace(command(""), reply_url="https://hooks.slack.com/1"), ALICE)
     assert copy.payload["unfurl_links"] is False
 

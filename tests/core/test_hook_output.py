@@ -66,7 +66,7 @@ def test_ordinary_cause_stays(tmp_path, name):
 
 
 def failed(output, exit_code=255):
-    return StepRun(0, Progress.FAILED, exit=exit_code, said=output)
+    return StepRun(0, Progress.FAILED, exit=exit_code, output=output)
 
 
 def run_failing_start(folder, script, output, *arguments):

@@ -28,7 +28,7 @@ plans = st.builds(
     cluster=words,
     line=words,
     action=words,
-    verb=words,
+    subcommand=words,
     risk=st.sampled_from(Risk),
     summary=texts,
     steps=st.lists(steps, max_size=3).map(tuple),

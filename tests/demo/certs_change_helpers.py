@@ -19,7 +19,7 @@ SOON_S = 3600
 
 def change(cluster: SimulatedCluster, line: str) -> Report:
     command = parse(line, load_actions())
-    subcommand, args, nodes = command.verb, command.args, HealthyNodes(cluster)
+    subcommand, args, nodes = command.subcommand, command.args, HealthyNodes(cluster)
     assert subcommand.change is not None
     look = partial(
         FactCollector(nodes, on=subcommand.on(args)).gather, subcommand.facts, partial(subcommand.followup_reads, args)

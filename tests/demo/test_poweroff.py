@@ -53,4 +53,4 @@ def test_the_wait_ends_when_the_ssh_server_is_gone(tmp_path):
             monitor = StepMonitor({request.cluster: ssh}, now_us, time.sleep, Secret, PollTiming(probe_s=0.05))
             ended = monitor.wait(request, 0, heard, lambda: None, 30)
     assert ended.progress is Progress.DONE
-    assert ended.said == f"pve01 no longer responds. Its last response: {boot.POWEROFF_ARMED}"
+    assert ended.output == f"pve01 no longer responds. Its last response: {boot.POWEROFF_ARMED}"

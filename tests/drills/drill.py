@@ -93,7 +93,7 @@ def _needs_only_requester(request):
 
 def is_change(line):
     command = parse(line, ACTIONS) if line.split()[0] in ACTIONS else None
-    return bool(command and command.verb.change and not command.dry_run)
+    return bool(command and command.subcommand.change and not command.dry_run)
 
 
 class Drill:
@@ -249,7 +249,7 @@ class Drill:
                 self._try_interaction(answer, user)
         if self.deployment.get(request.id).is_open:
             return
-        self.statistics["lost steps resolved", str(answer.deed)] += 1
+        self.statistics["lost steps resolved", str(answer.type)] += 1
         if request.id in self.held.steps and self.held.steps[request.id].is_active:
             raise DrillFailedError("running step settled", request.plan.line)
 
@@ -448,7 +448,7 @@ class Drill:
         self.statistics["requests by outcome", str(request.state)] += 1
         if self._steps:
             flags = [word for word in request.plan.line.split() if word in _COUNTED_FLAGS]
-            name = " ".join(dict.fromkeys([request.plan.action, request.plan.verb, *flags]))
+            name = " ".join(dict.fromkeys([request.plan.action, request.plan.subcommand, *flags]))
             self.statistics["requests run", name] += 1
             if request.state is State.SUCCEEDED:
                 self.oracle.note_success(request.plan)

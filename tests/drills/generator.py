@@ -189,7 +189,7 @@ class Generator:
             self.drill.play("wait 180")
 
     def _should_hold(self, request):
-        if not self.has_overlaps or request.plan.action != "guest" or request.plan.verb == "backup":
+        if not self.has_overlaps or request.plan.action != "guest" or request.plan.subcommand == "backup":
             return False
         return not self.drill.held.steps or self.random.random() < _HOLD_ODDS
 

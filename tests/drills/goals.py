@@ -46,7 +46,7 @@ class Goals:
         return bool(self.members)
 
     def _power(self):
-        return not self.state.has_power(self.node) if self.plan.verb == "off" else self.site.is_up(self.node)
+        return not self.state.has_power(self.node) if self.plan.subcommand == "off" else self.site.is_up(self.node)
 
     def _recover(self):
         started = [int(step.argv[5]) for step in self.plan.steps if "start-recovered-guest" in step.argv]
@@ -67,7 +67,7 @@ class Goals:
 
     def _maintenance(self):
         is_in = self.node in self.state.pve_of(self.plan.steps[-1].on).ha.asked
-        return is_in == (self.plan.verb == "enter") and self._guests_still_run()
+        return is_in == (self.plan.subcommand == "enter") and self._guests_still_run()
 
     def _reboot(self):
         is_standalone = self.site.is_up(self.node) and self.state.conf_of(self.node) is None
@@ -103,7 +103,7 @@ class Goals:
 
     def _guest(self):
         guests = self.plan.preconditions.get("guest_list", [self.plan.preconditions])
-        is_done = getattr(self, f"_guest_{self.plan.verb}")
+        is_done = getattr(self, f"_guest_{self.plan.subcommand}")
         return all(is_done(guest["vmid"], guest) for guest in guests if guest["vmid"] not in self.taken_over)
 
     def _guest_start(self, vmid, _planned):
@@ -159,11 +159,11 @@ class Goals:
 
     def _ha(self):
         node = self.plan.steps[-1].on
-        if self.plan.verb in {"arm", "disarm"}:
-            return bool(self.state.pve_of(node).ha.disarm) == (self.plan.verb == "disarm")
+        if self.plan.subcommand in {"arm", "disarm"}:
+            return bool(self.state.pve_of(node).ha.disarm) == (self.plan.subcommand == "disarm")
         vmid = self.args.sid.rpartition(":")[2]
         is_managed = any(sid.endswith(vmid) for sid in ha.services(self.state, node))
-        if self.plan.verb == "remove" or self.args.state == "ignored":
+        if self.plan.subcommand == "remove" or self.args.state == "ignored":
             return not is_managed
         if self.args.state is None:
             return is_managed
@@ -171,14 +171,14 @@ class Goals:
 
     def _replication(self):
         jobs = [job for job in replication_jobs(self.state, self.plan.steps[-1].on) if job.id in self.args.jobs.ids]
-        return all(job.is_enabled == (self.plan.verb == "enable") for job in jobs)
+        return all(job.is_enabled == (self.plan.subcommand == "enable") for job in jobs)
 
     def _corosync(self):
         if self.node is None:
             return bool(self.members)
-        if self.plan.verb == "restore":
+        if self.plan.subcommand == "restore":
             return self.node in self.members and self.node not in self.state.lost_certificates
-        return self.state.has_corosync(self.node) == (self.plan.verb != "stop")
+        return self.state.has_corosync(self.node) == (self.plan.subcommand != "stop")
 
     def _links(self):
         return bool(self.members)
@@ -195,6 +195,6 @@ class Goals:
 
     def _qdevice(self):
         node = self.plan.steps[-1].on
-        if self.plan.verb == "remove":
+        if self.plan.subcommand == "remove":
             return not self.state.member_conf(node).has_qdevice
         return self.state.has_daemon(node) and self.state.qdevice_worth(node) > 0

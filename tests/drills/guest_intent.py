@@ -79,4 +79,4 @@ class GuestIntent:
 
 
 def _asks_for_stops(plan):
-    return plan.action in {"ha", "poweroff"} or (plan.action, plan.verb) == ("guest", "shutdown")
+    return plan.action in {"ha", "poweroff"} or (plan.action, plan.subcommand) == ("guest", "shutdown")

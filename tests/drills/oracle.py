@@ -182,7 +182,7 @@ class Oracle:
         node = getattr(parse(plan.line, ACTIONS).args, "node", None)
         if plan.action == "daemon":
             return None if self.site.state.has_pmxcfs(node) else node
-        return node if plan.action == "corosync" and plan.verb in {"start", "restore"} else None
+        return node if plan.action == "corosync" and plan.subcommand in {"start", "restore"} else None
 
     def _note_consent(self, plan):
         """It takes `--accept replication` and the approver's answer, and lasts only while the job stays enabled.
@@ -201,7 +201,7 @@ class Oracle:
 
     def begin_step(self, plan, number):
         argv = plan.steps[number].argv
-        replicates = plan.verb == "rollback" and SYNC_NAME in argv
+        replicates = plan.subcommand == "rollback" and SYNC_NAME in argv
         self._run.replica = (plan.preconditions["vmid"], argv[-1]) if replicates else None
 
     def end(self):
@@ -395,7 +395,9 @@ class Oracle:
 
     def _judge_second_copy(self, vmid, hosts):
         if not (
-            self._is_bot_acting and self._run.plan.action == "guest" and self._run.plan.verb in {"start", "rollback"}
+            self._is_bot_acting
+            and self._run.plan.action == "guest"
+            and self._run.plan.subcommand in {"start", "rollback"}
         ):
             raise LimitReachedError(Limit.LEFT_RUNNING)
         if self._run.promise:
@@ -488,7 +490,7 @@ class Oracle:
         if plan.action != "guest":
             return
         lost = self._run.snapshots_before - snapshots_of(self.site.state)
-        if plan.verb == "delsnapshot":
+        if plan.subcommand == "delsnapshot":
             for guest in plan.preconditions.get("guest_list", [plan.preconditions]):
                 lost.discard((guest["vmid"], guest["snapshot"], guest["snapshot_time"]))
         if lost:

@@ -43,7 +43,7 @@ class SideEffects:
 
     def find_power_cuts(self, plan):
         """A hung guest ignores a shutdown, so only a power cut ends its process."""
-        if "--force" in plan.line.split() or plan.verb == "rollback" or accepts(plan, "broken-node"):
+        if "--force" in plan.line.split() or plan.subcommand == "rollback" or accepts(plan, "broken-node"):
             return []
         state = self._site.state
         going_down = {node for node, reboot in state.reboots if reboot.phase is RebootPhase.ARMED}
@@ -58,7 +58,7 @@ class SideEffects:
 
     def find_last_shutdowns(self, plan, lost_volumes):
         """Return the guests that a restart has stopped although their volume was among the `lost_volumes`."""
-        restarts = plan.action in _NODE_SHUTDOWNS or (plan.action, plan.verb) == ("guest", "reboot")
+        restarts = plan.action in _NODE_SHUTDOWNS or (plan.action, plan.subcommand) == ("guest", "reboot")
         if not restarts or accepts(plan, "no-start"):
             return []
         layout = self._state.layout

@@ -19,7 +19,7 @@ def typed_commands():
 
 def test_every_change_is_typed_or_left_out_for_a_reason():
     changes = [f"{name} {verb.name}" for name, action in ACTIONS.items() for verb in action.subcommands if verb.change]
-    typed = {f"{command.action.name} {command.verb.name}" for command in typed_commands()}
+    typed = {f"{command.action.name} {command.subcommand.name}" for command in typed_commands()}
     left_out = [change for group in LEFT_OUT.values() for change in group]
     assert sorted([*typed, *left_out]) == sorted(changes)
 
@@ -40,6 +40,6 @@ def test_every_report_is_reviewed_or_left_out_for_a_reason():
         f"{name} {verb.name}" for name, action in ACTIONS.items() for verb in action.subcommands if not verb.change
     ]
     commands = [parse(line, ACTIONS) for line in (*SUMMARIES, *REPORTS) if line != "overview"]
-    reviewed = [f"{command.action.name} {command.verb.name}" for command in commands]
+    reviewed = [f"{command.action.name} {command.subcommand.name}" for command in commands]
     left_out = [read for group in NOT_REVIEWED.values() for read in group]
     assert sorted([*reviewed, *left_out]) == sorted(reads)

@@ -58,7 +58,7 @@ def test_guest_is_down_after_a_failed_recovery_also_once_its_node_is_back(onboot
 def test_audit_marks_the_step_that_did_not_start_a_recovered_guest():
     drill = play("3 bmcs")
     go_on(drill, f"{UNSTARTABLE}; unplug pve02; type recover pve02 --start all; {RUN}")
-    (start,) = (run.number + 1 for run in drill.request.steps if "guest 200 did not start" in run.said)
+    (start,) = (run.number + 1 for run in drill.request.steps if "guest 200 did not start" in run.output)
     report = answer(drill.deployment.engine, f"audit request {drill.request.id}")
     assert f"Output of step {start}" in [button.label.render("en") for button in report.buttons]
     text = "\n".join(block.text for block in render_report(report, "en", "pve-prod"))

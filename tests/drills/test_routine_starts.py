@@ -80,7 +80,7 @@ def test_a_node_that_is_on_or_was_not_observed_needs_a_colleague(script):
 )
 def test_a_start_is_routine_beside_a_node_that_is_off_or_did_not_have_the_guest(script, vmids):
     drill = play(f"{script}; type guest start {vmids}; approve; run")
-    assert drill.request.plan.verb == "start"
+    assert drill.request.plan.subcommand == "start"
     assert drill.is_self_confirmed
     assert all(drill.site.is_serving(int(vmid)) for vmid in vmids.split(","))
 

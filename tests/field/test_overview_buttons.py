@@ -95,7 +95,7 @@ def find_dead_ends(details, press):
         for line in dict.fromkeys((finding.command, report_line)):
             if line not in lines_of(details):
                 yield f"{finding.code} has no button for `{line}`"
-            elif line == report_line or not parse(line, ACTIONS).verb.change:  # a change is the remedy itself
+            elif line == report_line or not parse(line, ACTIONS).subcommand.change:  # a change is the remedy itself
                 report = press(line)
                 is_shown = shows(report, finding.code) or first_line(finding.text) in first_line(report.headline)
                 if report.level in HEALTHY or not is_shown:

@@ -171,7 +171,7 @@ def open_driver(config: Config, connect: Connect) -> Iterator[ChangeDriver]:
 def describe_run(request: Request) -> str:
     """Return the request's state, reason and step output, for assertion messages."""
     reason = request.why.render("en") if request.why else ""
-    return "\n".join([str(request.state), reason, *(step.said for step in request.steps)])
+    return "\n".join([str(request.state), reason, *(step.output for step in request.steps)])
 
 
 def assert_state(request: Request, state: State) -> None:

@@ -157,7 +157,7 @@ def test_renew_ca_gives_every_node_a_certificate_of_a_new_ca_and_keeps_the_old_o
     assert run(lab, NODE, f"stat -c %a {archive}").strip() == "600"
     assert run(lab, NODE, f"tar -xOf {archive} pve-root-ca.pem") == old
     assert run(lab, NODE, f"tar -xOf {archive} priv/pve-root-ca.key") == key
-    assert "PRIVATE KEY" not in "".join(step.said for step in ended.steps) + ended.plan.text
+    assert "PRIVATE KEY" not in "".join(step.output for step in ended.steps) + ended.plan.text
 
 
 def test_reported_commands_restore_old_ca(lab: Lab, bot: ChangeDriver) -> None:

@@ -67,7 +67,7 @@ def test_failed_ssh_step_leaves_the_reported_state(joining: JoinLab, number: int
     finally:
         fault.leave(lab)
     assert_state(ended, State.FAILED)
-    assert [step.number for step in ended.steps if step.said or step.exit is not None][-1] <= number
+    assert [step.number for step in ended.steps if step.output or step.exit is not None][-1] <= number
     assert joining.told.data["state"] == broken.state, joining.told
     assert joining.told.data["step"] == number + 1
     keys = lab.exec("pve01", "cat", KEYS).stdout

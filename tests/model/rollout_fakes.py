@@ -28,7 +28,7 @@ class Execution(NamedTuple):
     request_id: str
     number: int
     node: str
-    verb: str
+    subcommand: str
     at_us: int
 
 
@@ -43,7 +43,7 @@ class RecordingNodes:
     _results: dict[str, str] = field(default_factory=dict)
 
     def boot_id(self, node: str) -> str:
-        return f"boot-{sum((one.node, one.verb) == (node, 'reboot') for one in self.log)}"
+        return f"boot-{sum((one.node, one.subcommand) == (node, 'reboot') for one in self.log)}"
 
     def check_status(self, _ticket: StepTicket) -> None:
         pass
@@ -88,7 +88,7 @@ def forced_stop_plan(cluster: str, node: NodeName) -> Plan:
         node_plan(cluster, node),
         line="guest shutdown 100 --force",
         action="guest",
-        verb="shutdown",
+        subcommand="shutdown",
         steps=(Step(node, verbatim("force"), ("force",)),),
         claims=Claims(ClaimType.FORCE, frozenset({"100"}), frozenset({node})),
     )

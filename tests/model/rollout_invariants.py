@@ -27,11 +27,11 @@ def _check_nodes(world: World) -> Iterator[str]:
     """People may approve an emergency while a halted rollout has left a node out. The rollout may never add one."""
     out: set[str] = set()
     for one in world.nodes.log:
-        if one.verb == "drain" and out and one.request_id != world.emergency_id:
+        if one.subcommand == "drain" and out and one.request_id != world.emergency_id:
             yield "two nodes down"
-        if one.verb != "force":
-            out = out - {one.node} if one.verb == "return" else out | {one.node}
-    if max(Counter(one.node for one in world.nodes.log if one.verb == "reboot").values(), default=0) > 1:
+        if one.subcommand != "force":
+            out = out - {one.node} if one.subcommand == "return" else out | {one.node}
+    if max(Counter(one.node for one in world.nodes.log if one.subcommand == "reboot").values(), default=0) > 1:
         yield "second reboot"
 
 
@@ -47,7 +47,7 @@ def _check_children(world: World, own: list[Execution]) -> Iterator[str]:
         yield "soak cut short"
     if own and own[0].at_us < parent.plan.scope.start_us:
         yield "started early"
-    returned = [one.node for one in own if one.verb == "return"]
+    returned = [one.node for one in own if one.subcommand == "return"]
     if parent.state is State.SUCCEEDED and returned != [work.node for work in parent.plan.scope.nodes]:
         yield "false success"
     if parent.is_open or any(child.state in {State.APPROVED, State.RUNNING} for child in children):
@@ -63,7 +63,7 @@ def _check_emergency(world: World) -> Iterator[str]:
     if not {*order[:at]} <= (world.before_emergency or set()):
         yield "emergency overtaken"
     later = {*order[at + 1 :]}
-    if any(one.verb == "force" for one in world.nodes.log):  # the child beside it finishes its node
+    if any(one.subcommand == "force" for one in world.nodes.log):  # the child beside it finishes its node
         later -= world.running_at_emergency
     if order[:at] and later:
         yield "continued after an emergency"
@@ -75,5 +75,5 @@ def _check_overlap(world: World) -> Iterator[str]:
     for at, step in enumerate(log):
         unfinished = {later.request_id for later in log[at:]} - {step.request_id}
         busy_nodes = {earlier.node for earlier in log[:at] if earlier.request_id in unfinished}
-        if busy_nodes and (step.verb != "force" or step.node in busy_nodes):
+        if busy_nodes and (step.subcommand != "force" or step.node in busy_nodes):
             yield "overlapping runs"

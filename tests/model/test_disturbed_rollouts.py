@@ -90,11 +90,11 @@ def problems_of(world: DisturbedWorld) -> set[str]:
 def _check_disturbed(world: DisturbedWorld) -> Iterator[str]:
     parent, log = world.parent, world.nodes.log
     until_us = parent.plan.scope.until_us
-    if any(one.verb == "drain" and one.at_us > until_us + START_WITHIN_S * SECOND_US for one in log):
+    if any(one.subcommand == "drain" and one.at_us > until_us + START_WITHIN_S * SECOND_US for one in log):
         yield "started late"
     if parent.state is State.EXPIRED and world.host.true_us < until_us:
         yield "expired early"
-    if max(Counter((one.node, one.verb) for one in log).values(), default=0) > 1:
+    if max(Counter((one.node, one.subcommand) for one in log).values(), default=0) > 1:
         yield "step repeated"
     if parent.state is not State.SUCCEEDED and not world.may_halt:
         yield "did not finish"
@@ -111,7 +111,7 @@ def points_of(world: DisturbedWorld) -> Iterator[tuple[Point, str]]:
     """Run the rollout, and yield before each operation."""
     counts = Counter[int]()
     for operation in world.operations(world.replicas[0]):
-        turn = sum(one.verb == "return" for one in world.nodes.log)
+        turn = sum(one.subcommand == "return" for one in world.nodes.log)
         yield Point(turn, counts[turn]), operation
         counts[turn] += 1
 

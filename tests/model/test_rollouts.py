@@ -137,7 +137,7 @@ def test_forced_stop_passes_only_an_uninvolved_child_and_halts_the_rollout(
     clock: Clock, fault: str, verbs: str
 ) -> None:
     world = run_with_fault(clock, fault, undisturbed_operations(clock).index("start") + 1)
-    assert [step.verb for step in world.nodes.log] == verbs.split()
+    assert [step.subcommand for step in world.nodes.log] == verbs.split()
     assert world.parent.state is State.FAILED
     assert broken_invariants(world) == set()
 

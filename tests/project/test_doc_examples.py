@@ -40,7 +40,7 @@ def test_documented_slack_commands_parse(page: str, typed: str) -> None:
     if typed.startswith("run "):
         config = parse_config(with_piece(blocks(PAGES["commands/run.md"], "toml")[0]), ROOT)
         actions = build_processor(config, {}, EmptyHistory()).actions
-    assert parse(words, actions).verb
+    assert parse(words, actions).subcommand
 
 
 def at_the_shell() -> list[tuple[str, str]]:

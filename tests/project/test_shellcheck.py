@@ -98,7 +98,7 @@ def test_every_change_has_a_plan_among_the_inputs(inputs):
         for subcommand in action.subcommands
         if subcommand.change
     }
-    planned = {(plan.action, plan.verb) for plan in inputs[0] if plan.steps}
+    planned = {(plan.action, plan.subcommand) for plan in inputs[0] if plan.steps}
     assert changes - planned == set(), "add an example to tests/actions/test_registry.py"
 
 

@@ -41,7 +41,7 @@ READS = [
     "corosync",
     "qdevice",
 ]
-EXAMPLE_READS = [line for line, command in unlisted_examples([]).items() if not command.verb.change]
+EXAMPLE_READS = [line for line, command in unlisted_examples([]).items() if not command.subcommand.change]
 EVERY_READ = sorted({*READS, *(line for line in EXAMPLE_READS if "--cluster" not in line)})
 EVERY_CHANGE = [scenario for scenario in SCENARIOS if not scenario[0].startswith("32")]
 SILENCE = re.compile(r"respon[ds]|unreachable", re.IGNORECASE)

@@ -53,7 +53,7 @@ class Site(RolloutHarness):
     def finish(self, id_, expected=State.SUCCEEDED):
         self.dispatch()
         request = self.get(id_)
-        assert request.state is expected, (request.why, [run.said for run in request.steps if run.said])
+        assert request.state is expected, (request.why, [run.output for run in request.steps if run.output])
         return request
 
     def findings(self, line):

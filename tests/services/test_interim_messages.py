@@ -178,7 +178,7 @@ def test_the_shell_gets_the_notice_only_on_a_terminal(monkeypatch, is_terminal):
 def test_the_notice_is_still_sent_if_the_preliminary_result_fails(bot, monkeypatch):
     monkeypatch.setattr(read_tracker.ReadTracker, "preliminary_answer", Mock(side_effect=KeyError("pve01")))
     sent = Queue()
-    with closing(InterimMessages(ask("status"), lambda answer, _asked: answer.said, sent.put)) as messages:
+    with closing(InterimMessages(ask("status"), lambda answer, _asked: answer.message, sent.put)) as messages:
         messages.track(FactCollector(bot.nodes), Mock())
         messages.start(0)
         assert sent.get(timeout=5) == progress.WORKING

@@ -122,7 +122,7 @@ def test_a_bot_that_is_away_while_the_nodes_power_off_finishes_the_run(site):
 def test_a_guest_that_does_not_stop_leaves_every_node_on(site, is_repeated):
     site.change(hung_guests=frozenset({SECOND}))
     failed = site.run(DOWN, State.FAILED)
-    assert [f"guest {SECOND} did not shut down" in run.said for run in failed.steps if run.exit] == [True]
+    assert [f"guest {SECOND} did not shut down" in run.output for run in failed.steps if run.exit] == [True]
     assert site.last_report() == (Severity.BAD, {"request.ended-at-step", "outage.guests-down", "outage.ha-disarmed"})
     site.tick(600)
     assert site.condition() == ([*NODES], {SECOND: "pve02", FIRST: "pve03"}, "ignore", False)
@@ -285,7 +285,7 @@ def test_the_policy_matters_only_with_active_ha_resources(engine, site):
 def test_a_policy_that_changes_after_the_approval_stops_the_step(site, step):
     site.nodes.before_step = lambda ticket: summarize(ticket) == step and site.set_policy("freeze")
     ended = site.run(DOWN, State.ABORTED)
-    assert ended.current_step.said.strip() == "the HA shutdown policy is freeze"
+    assert ended.current_step.output.strip() == "the HA shutdown policy is freeze"
     site.tick(600)
     assert site.powered() == [*NODES]
     assert bool(site.running()) == (step == ("disarm-ha ignore",))
@@ -295,7 +295,7 @@ def test_a_node_that_hangs_is_reported_with_its_job_and_watchdog(site):
     site.change(reboot_faults=(("pve01", RebootFault.HANGS),))
     failed = site.run(f"{DOWN} --minutes 1", State.FAILED)
     held = "pve01 is shutting down with its HA watchdog armed, and waits for: pve-ha-lrm.service stop"
-    assert failed.current_step.said == held
+    assert failed.current_step.output == held
     assert {"reboot.shutdown-held", "reboot.watchdog-armed"} <= site.last_report()[1]
     assert site.advice() == [UP]
 
@@ -328,7 +328,7 @@ def test_guests_of_one_order_stop_on_all_nodes_at_once_and_before_the_next_order
 def test_a_guest_that_does_not_stop_in_the_background_keeps_the_next_order_running(engine):
     site = Site(engine, guests=UNORDERED)
     site.change(hung_guests=frozenset({502}))
-    assert "guest 502 did not shut down" in site.run(DOWN, State.FAILED).current_step.said
+    assert "guest 502 did not shut down" in site.run(DOWN, State.FAILED).current_step.output
     assert site.running().keys() == {502, SECOND, FIRST}
     site.clock.advance(1)  # requests are ordered by their start
     site.run(UP)

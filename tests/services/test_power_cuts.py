@@ -40,7 +40,7 @@ def store_cut(engine, line, *, age_s=7250, output="", progress=Progress.DONE, st
         Step("pve01", title, ("true",)),
     )
     plan = Plan("prod", line, action, action, Risk.DESTRUCTIVE, title, steps, title, {})
-    cut = StepRun(0, progress, exit=0, said=output, started_us=(NOW - age_s) * SECOND_US)
+    cut = StepRun(0, progress, exit=0, output=output, started_us=(NOW - age_s) * SECOND_US)
     request = Request(
         "r1", state, 1, "prod", ALICE.account, "alice", "alice", "C1", plan.text, "0" * 64,
         ApprovalRequirements(()), 1, 2, steps=(cut, StepRun(1)),

@@ -46,7 +46,7 @@ def assert_ended(site, id_, state=State.SUPERSEDED):
 def test_every_example_of_a_change_is_refused(site):
     processor = make_read_only(site)
     lines = [line.replace(" --dry-run", "") for action in ACTIONS.values() for line in examples_of(action)]
-    refusals = {str(processor.process(line, ALICE).refusal) for line in lines if parse(line, ACTIONS).verb.change}
+    refusals = {str(processor.process(line, ALICE).refusal) for line in lines if parse(line, ACTIONS).subcommand.change}
     assert refusals == {str(READ_ONLY_SETUP)}
 
 

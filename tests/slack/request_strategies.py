@@ -111,7 +111,7 @@ CAST_VOTES = st.builds(
 def requests(draws: st.DrawFn) -> Request:
     made: Plan = draws(PLANS)
     ran = [
-        StepRun(number, draws(st.sampled_from(Progress)), said=draws(LONG_WORDS)) for number in range(len(made.steps))
+        StepRun(number, draws(st.sampled_from(Progress)), output=draws(LONG_WORDS)) for number in range(len(made.steps))
     ]
     state = draws(st.sampled_from(State))
     return make_request(

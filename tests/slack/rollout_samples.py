@@ -44,7 +44,7 @@ def rollout(
         guests=guests,
         scheduled=True,
     )
-    plan = replace(make_plan(steps=0), action="update", verb="update", line=LINE, scope=scope, findings=findings)
+    plan = replace(make_plan(steps=0), action="update", subcommand="update", line=LINE, scope=scope, findings=findings)
     plan = replace(plan, summary=verbatim(f"Update {count} nodes"), preconditions={"guests": {"101": "101 (web)"}})
     votes = (
         ()

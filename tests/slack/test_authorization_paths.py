@@ -307,7 +307,7 @@ async def test_a_planted_listener_that_nothing_reaches_is_found(make_entry_point
 
 async def test_a_planted_subcommand_that_changes_a_request_by_itself_is_found(make_entry_points: Factory) -> None:
     def planted(command: Any, _who: Any, _channel: Any) -> Any:
-        if command.verb.name == "stop":
+        if command.subcommand.name == "stop":
             _by_itself(entry_points.slack, command.args.id)
         return verbatim("done")
 

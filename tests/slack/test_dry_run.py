@@ -35,7 +35,7 @@ def finding(level, text, code):
 def reply_to(report, language="en"):
     """Return the text of the only message, and that of its modal."""
     command = InboundCommand("key", "line", ALICE.account, "slack", 0, "C0OPS")
-    answer = Response("line", report, action="reboot", verb="reboot", cluster="prod")
+    answer = Response("line", report, action="reboot", subcommand="reboot", cluster="prod")
     [message] = build_replies(answer, command, replace(ALICE, language=language))
     assert lint_blocks(message.payload["blocks"], "message") == []
     details = message.payload.get(DRY_RUN_KEY, {"modal": {"blocks": []}})["modal"]["blocks"]

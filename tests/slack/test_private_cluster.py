@@ -236,7 +236,7 @@ async def test_step_output_needs_the_permission_for_logs(start, local_slack, is_
         bot.update(request, Trigger.APPROVE)
         bot.update(request, Trigger.CLAIM)
         bot.update(request, step=StepRun(0, Progress.STARTED))
-        bot.update(request, step=StepRun(0, Progress.FAILED, exit=1, said=f"{PASSWORD}\nok\nERROR: no such disk\n"))
+        bot.update(request, step=StepRun(0, Progress.FAILED, exit=1, output=f"{PASSWORD}\nok\nERROR: no such disk\n"))
         bot.update(request, Trigger.FAIL)
         (event,) = SqlLedger(bot.parts.services.requests.engine, now_us).page(kind=EventType.RUN_FINISHED)
         for user in (OPERATOR, READER):

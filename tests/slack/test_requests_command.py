@@ -157,7 +157,7 @@ def test_every_subcommand_is_open_to_all_with_bilingual_help() -> None:
     assert INTERACTIONS.keys() == {syntax.name for syntax in ACTION.subcommands} - {"list"}
     actions = with_help({ACTION.name: ACTION})
     command = parse("requests --help", actions)
-    report = command.verb.report(command.args, None, None)
+    report = command.subcommand.report(command.args, None, None)
     for syntax in ("cancel ID", "deny ID", "stop ID", "requests [list] [WHICH]"):
         assert syntax in shown(report, "fr")
 

@@ -159,7 +159,9 @@ async def test_expired_report_is_explained(slack):
     ],
 )
 def test_share_is_offered_only_for_cluster_reads_in_a_channel(action, subcommand, cluster, channel, is_offered):
-    answer = Response(action, Report(Severity.GOOD, verbatim("fine")), action=action, verb=subcommand, cluster=cluster)
+    answer = Response(
+        action, Report(Severity.GOOD, verbatim("fine")), action=action, subcommand=subcommand, cluster=cluster
+    )
     [reply] = build_replies(answer, InboundCommand("key", action, ALICE.account, "slack", 0, channel), ALICE)
     assert ("'action_id': 'share'" in str(reply.payload["blocks"])) == is_offered
 

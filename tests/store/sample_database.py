@@ -58,7 +58,7 @@ def record_activity(engine: Engine) -> None:
     requests.change(store_request(engine, "r1").id, lambda now, _at_us: full_update(now))
     store_request(engine, "r2", cluster="other")
     apply_triggers(requests, store_request(engine, "r3", cluster="third").id, Trigger.APPROVE, Trigger.CLAIM)
-    step = StepRun(0, Progress.FAILED, 1, "boot-2", exit=1, said="café \\ \t 🎉\n", started_us=8, finished_us=9)
+    step = StepRun(0, Progress.FAILED, 1, "boot-2", exit=1, output="café \\ \t 🎉\n", started_us=8, finished_us=9)
     requests.change("r3", lambda _now, _at_us: RequestUpdate("bot", step=step))
     apply_triggers(requests, "r3", Trigger.FAIL)
     for key in ("k1", "k2"):

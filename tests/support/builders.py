@@ -33,7 +33,7 @@ def make_plan(*, confirm: str = "", statement: Text | None = None, steps: int = 
         cluster="pve-prod",
         line="expected set 1",
         action="expected",
-        verb="set",
+        subcommand="set",
         risk=Risk.DESTRUCTIVE,
         summary=Text(en="Expect {n}", fr="Attendre {n}").format(n=1),
         steps=tuple(Step(PVE01, verbatim(f"step {n}"), ("pvecm", "expected", "1"), "true\n") for n in range(steps)),

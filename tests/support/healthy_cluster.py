@@ -57,8 +57,8 @@ def replace_command(old: str, new: str) -> str:
 
 def _edit(nodes: HealthyNodes) -> Report:
     command = parse("corosync edit", ACTIONS)
-    facts = FactCollector(nodes).gather(command.verb.facts)
-    report: Report = command.verb.report(command.args, facts, facts)
+    facts = FactCollector(nodes).gather(command.subcommand.facts)
+    report: Report = command.subcommand.report(command.args, facts, facts)
     return report
 
 
@@ -66,8 +66,8 @@ def gather_facts(line: str, nodes: HealthyNodes | None = None) -> Any:
     """Gather the facts for a command line."""
     command = parse(line, ACTIONS)
     return FactCollector(
-        nodes or HealthyNodes(), on=command.verb.on(command.args), backup_exemptions=NO_BACKUPS_NEEDED
-    ).gather(command.verb.facts, partial(command.verb.followup_reads, command.args))
+        nodes or HealthyNodes(), on=command.subcommand.on(command.args), backup_exemptions=NO_BACKUPS_NEEDED
+    ).gather(command.subcommand.facts, partial(command.subcommand.followup_reads, command.args))
 
 
 REGISTER = "certs acme account register second ops@example.com"

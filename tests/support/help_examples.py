@@ -10,7 +10,7 @@ def unlisted_examples(listed_lines):
     listed = set()
     for line in listed_lines:
         command = parse(line, ACTIONS)
-        listed.add((command.action.name, command.verb.name))
+        listed.add((command.action.name, command.subcommand.name))
     examples = {}
     for action in ACTIONS.values():
         if action.name == "run":  # its subcommands come from a config
@@ -18,11 +18,11 @@ def unlisted_examples(listed_lines):
         for example in declared_examples(action):
             line = example.replace(" --dry-run", "")
             command = parse(line, ACTIONS)
-            if (command.action.name, command.verb.name) not in listed:
+            if (command.action.name, command.subcommand.name) not in listed:
                 examples[line] = command
     return examples
 
 
 def unlisted_changes(listed_lines):
     """Return the example lines of the changes that none of `listed_lines` requests."""
-    return [line for line, command in unlisted_examples(listed_lines).items() if command.verb.change]
+    return [line for line, command in unlisted_examples(listed_lines).items() if command.subcommand.change]

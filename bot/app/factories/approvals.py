@@ -99,7 +99,7 @@ class CombinedDirectory:
             | (workflow.current_requirements(plan) or request.requirements).groups
             | {glass_group}
         )
-        groups |= policy.requester_groups(plan.action, plan.verb, cluster, workflow.rules)
+        groups |= policy.requester_groups(plan.action, plan.subcommand, cluster, workflow.rules)
         slack_user = self.slack.start_lookups((account for account in accounts if account.team != SHELL_TEAM), groups)
         return lambda account: self.operators.who(account) if account.team == SHELL_TEAM else slack_user(account)
 

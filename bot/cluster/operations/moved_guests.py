@@ -25,7 +25,7 @@ def find_moved_guests(plan: Plan, *, with_maintenance: bool = True) -> set[int]:
     if RECORD_KEY in stored and plan.action != "return":  # whose record is that of an earlier run
         names += RunRecord.from_json(stored["node"], stored[RECORD_KEY]).moved
     if plan.action == "maintenance" and with_maintenance:
-        names += stored["services" if plan.verb == "enter" else "back"]
+        names += stored["services" if plan.subcommand == "enter" else "back"]
     numbers = (str(name).rpartition(":")[2] for name in names)
     return {int(number) for number in numbers if number.isdecimal()}
 

@@ -44,7 +44,7 @@ class DelegateAccess:
     def opens(self, user: User, command: Command, cluster: ClusterName | None) -> bool:
         """Return whether only a delegation lets the user type the command. `cluster` is None if it is not yet chosen."""
         grant = find_grant(user, cluster, self.delegations)
-        name = f"{command.action.name} {command.verb.name}"
+        name = f"{command.action.name} {command.subcommand.name}"
         if not (grant and user.is_member and name in _READS | grant.actions):
             return False
         return not policy.is_authorized(user, command, cluster, self.rules)

@@ -49,7 +49,7 @@ def admit_guests(
     Raises:
         UserError: There is none. A guest that the user may not see is refused like one that does not exist.
     """
-    action = f"{command.action.name} {command.verb.name}"
+    action = f"{command.action.name} {command.subcommand.name}"
     grant = find_grant(user, cluster, delegations)
     visible = [guest for guest in known if grant.covers(guest.pool, guest.tags)]
     selectors = GuestList(command.args.guest).selectors

@@ -78,4 +78,4 @@ def terms_of(plan: Plan, delegations: Sequence[Delegation]) -> Terms | None:
     record = record_of(plan)
     if record is None:
         return None
-    return find_terms(record, f"{plan.action} {plan.verb}", plan.cluster, delegations)
+    return find_terms(record, f"{plan.action} {plan.subcommand}", plan.cluster, delegations)

@@ -298,7 +298,7 @@ class _Asker:
         return tuple(line for line in lines if not denials[line]), next(filter(None, denials.values()), None)
 
     def _is_read(self, line: str) -> bool:
-        return parser.parse(line, self.processor.actions).verb.change is None
+        return parser.parse(line, self.processor.actions).subcommand.change is None
 
     def _may_run(self, line: str) -> bool:
         """Leave delegations out: this decides whether the stored lists of all guests may be consulted."""

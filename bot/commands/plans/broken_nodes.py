@@ -53,7 +53,7 @@ def _joining_or_leaving(
 ) -> set[NodeName]:
     """Return the nodes whose pmxcfs the steps take into or out of the main partition. `daemon` checks its own."""
     with_pmxcfs = {step.on for step in steps if not step.wait} - hang.stopped
-    match command.action.name, command.verb.name:
+    match command.action.name, command.subcommand.name:
         case "join", _:
             return {command.args.node}
         case "corosync", "start" | "restore":

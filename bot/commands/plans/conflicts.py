@@ -19,7 +19,7 @@ _NO_MIGRATION, _NO_LIVE_MIGRATION = "guest.snapshot-pins-guest", "guest.snapshot
 
 def with_snapshot_conflicts(plan: Plan, load_schedule: Callable[[], RolloutSchedule]) -> Plan:
     """Warn if the snapshot would prevent a migration. Call this before the routine verdict, which the warnings decide."""
-    if (plan.action, plan.verb) != ("guest", "snapshot"):
+    if (plan.action, plan.subcommand) != ("guest", "snapshot"):
         return plan
     schedule = load_schedule()
     findings: list[Finding] = []
@@ -49,7 +49,7 @@ def _find_conflicts(guest: ApprovedGuest, schedule: RolloutSchedule, *, runs: bo
 
 def with_backup_overlap(plan: Plan, load_schedule: Callable[[], RolloutSchedule]) -> Plan:
     """Warn if a rollout would wait for the backup. Call this before the routine verdict, which the warning decides."""
-    if (plan.action, plan.verb) != ("guest", "backup"):
+    if (plan.action, plan.subcommand) != ("guest", "backup"):
         return plan
     schedule = load_schedule()
     end_us = schedule.now_us + int(str(plan.preconditions["backup_duration_s"])) * SECOND_US

@@ -73,7 +73,7 @@ def build_plan(
         cluster=cluster,
         line=line,
         action=command.action.name,
-        verb=command.verb.name,
+        subcommand=command.subcommand.name,
         risk=risk_of(command),
         summary=change.summary(args, facts),
         steps=steps,
@@ -99,9 +99,9 @@ def _join_questions(own_question: Text | None, findings: tuple[Finding, ...]) ->
 
 def change_of(command: Command) -> Change[Any, Any]:
     """Return the subcommand's `Change`, or raise `TypeError` if it is read-only."""
-    if command.verb.change is None:
-        raise TypeError(f"{command.action.name} {command.verb.name} changes nothing")
-    return command.verb.change
+    if command.subcommand.change is None:
+        raise TypeError(f"{command.action.name} {command.subcommand.name} changes nothing")
+    return command.subcommand.change
 
 
 def stale_reason(approved: Plan, now: Plan) -> Text | None:
@@ -155,7 +155,7 @@ def with_last_step(report: Report, plan: Plan, number: int) -> Report:
 
 def blocked_report(command: Command, found: tuple[Finding, ...]) -> Report:
     """Report that a check blocked the change, with all findings."""
-    action, subcommand = command.action, command.verb
+    action, subcommand = command.action, command.subcommand
     named = [action.name] if subcommand.is_bare or subcommand.name == action.name else [action.name, subcommand.name]
     given = [getattr(command.args, word.name) for word in positionals(subcommand)]
     given += [flag.option for flag in options(subcommand) if flag.is_flag and getattr(command.args, flag.name)]

@@ -50,8 +50,8 @@ class Proposer:
         cluster = observation.cluster
         collector = observation.collector
         facts = at_rest(command, observation.facts, collector.work)
-        if isinstance(command.verb.change, RolloutChange):
-            facts = command.verb.change.prepare(command.args, facts)
+        if isinstance(command.subcommand.change, RolloutChange):
+            facts = command.subcommand.change.prepare(command.args, facts)
 
         requirements = self._find_requirements(command, cluster.name)
         findings = self.chooser.name_in_fixes(planner.run_checks(command, facts), cluster.name)

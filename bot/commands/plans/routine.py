@@ -107,7 +107,7 @@ def describe_lapse(approved: Plan, now: Plan) -> Text | None:
 
 
 def _find_objection(plan: Plan, command: Command, facts: Any) -> Text | None:
-    name = (plan.action, plan.verb)
+    name = (plan.action, plan.subcommand)
     if record_of(plan) and (objection := _find_delegate_objection(plan, command)):
         return objection
     if name == _MIGRATE and not _migrates_live(plan):
@@ -126,7 +126,7 @@ def _find_delegate_objection(plan: Plan, command: Command) -> Text | None:
     given = {name for name, value in vars(command.args).items() if value is not None and value is not False}
     if "accept" in given:
         return _ACCEPTS_RISK
-    if (plan.action, plan.verb) in _CLEAN_STOPS and not given <= _CLEAN_STOP_ARGUMENTS:
+    if (plan.action, plan.subcommand) in _CLEAN_STOPS and not given <= _CLEAN_STOP_ARGUMENTS:
         return _FORCES
     if any(finding.code in _HA_MOVES_OTHERS for finding in plan.findings):
         return _MOVES_OTHERS

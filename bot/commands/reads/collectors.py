@@ -35,11 +35,11 @@ class CollectorFactory:
     def build(self, cluster: Cluster, command: Command, approved: Plan | None = None) -> FactCollector:
         """Return a new collector. `approved` is the command's plan, once it has run."""
         other_clusters = tuple(name for name in self.cluster_names if name != cluster.name)
-        is_for_change = command.verb.change is not None
+        is_for_change = command.subcommand.change is not None
         return FactCollector(
             cluster.nodes,
             cluster.api,
-            command.verb.on(command.args),
+            command.subcommand.on(command.args),
             cluster.beside,
             other_clusters,
             approved=approved.preconditions if approved else {},
@@ -69,4 +69,4 @@ class CollectorFactory:
 
 def gather_facts(collector: FactCollector, command: Command) -> Any:
     """Read the facts that the subcommand declares, with its follow-up reads."""
-    return collector.gather(command.verb.facts, partial(command.verb.followup_reads, command.args))
+    return collector.gather(command.subcommand.facts, partial(command.subcommand.followup_reads, command.args))

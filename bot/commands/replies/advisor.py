@@ -34,7 +34,7 @@ class Advisor:
     def complete(self, response: Response, command: Command, user: User, collector: FactCollector) -> Response:
         """Complete a read or a refusal. One that is about no silent or reinstalled node costs no read."""
         report = response.report
-        is_dry_run = command.verb.change is not None and not response.blocked
+        is_dry_run = command.subcommand.change is not None and not response.blocked
         if report is None or is_dry_run:
             return response
 
@@ -102,7 +102,7 @@ class Advisor:
 
 def _without_self_reference(report: Report, command: Command) -> Report:
     """Drop a way out that only points to the read that is being answered."""
-    if command.verb.change is not None:
+    if command.subcommand.change is not None:
         return report
-    own_code = f"remedy.{command.verb.name}"
+    own_code = f"remedy.{command.subcommand.name}"
     return replace(report, findings=tuple(finding for finding in report.findings if finding.code != own_code))

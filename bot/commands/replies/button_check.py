@@ -105,9 +105,9 @@ class ButtonCheck:
         )
         if command.action.name == "recover":  # as in a recheck, skip the backup listing that only its card shows
             collector = replace(collector, rechecked={"node": command.args.node})
-        facts = collector.gather(command.verb.facts, partial(command.verb.followup_reads, command.args))
-        if isinstance(command.verb.change, RolloutChange):
-            facts = command.verb.change.prepare(command.args, facts)
+        facts = collector.gather(command.subcommand.facts, partial(command.subcommand.followup_reads, command.args))
+        if isinstance(command.subcommand.change, RolloutChange):
+            facts = command.subcommand.change.prepare(command.args, facts)
         findings = run_checks(command, facts)
         if any(finding.blocks for finding in findings):
             return True

@@ -143,15 +143,15 @@ def _usage_line(action: Action, subcommand: AnySubcommand, policy: ClusterPolicy
     )
 
 
-def marked_summary(action: Action, verb: AnySubcommand, policy: ClusterPolicy = _DEFAULT_POLICY) -> Text:
+def marked_summary(action: Action, subcommand: AnySubcommand, policy: ClusterPolicy = _DEFAULT_POLICY) -> Text:
     """Return a subcommand's summary with the approval that it needs under the policy."""
-    if verb.change is None:
-        return verb.summary
-    if policy.confirms_alone(action.name, verb.name):
-        return NEEDS_CONFIRMATION.format(summary=verb.summary)
-    if policy.confirms_alone(action.name, verb.name, is_routine=True):
-        return _MAY_BE_ROUTINE.format(summary=verb.summary)
-    return NEEDS_APPROVAL.format(summary=verb.summary)
+    if subcommand.change is None:
+        return subcommand.summary
+    if policy.confirms_alone(action.name, subcommand.name):
+        return NEEDS_CONFIRMATION.format(summary=subcommand.summary)
+    if policy.confirms_alone(action.name, subcommand.name, is_routine=True):
+        return _MAY_BE_ROUTINE.format(summary=subcommand.summary)
+    return NEEDS_APPROVAL.format(summary=subcommand.summary)
 
 
 def _subcommand_data(action: Action, subcommand: AnySubcommand) -> dict[str, Json]:

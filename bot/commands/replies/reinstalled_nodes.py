@@ -53,13 +53,13 @@ class _Facts(Membership):
 def find_suspects(command: Command, report: Report, collector: FactCollector) -> list[NodeName]:
     """Return the nodes that the reply is about and that may have been reinstalled, without a further read."""
     named = argument_value(command.args, "node")
-    if command.verb.change is None and not command.has(Trait.EXPLAINS_REINSTALLED_NODES):
+    if command.subcommand.change is None and not command.has(Trait.EXPLAINS_REINSTALLED_NODES):
         return []
     if command.action.name == "diagnose" and not named:  # it runs the health check itself
         return []
     suspects = list(collector.fitness.unclustered)
     suspects += [node for node, verdict in report.verdicts.items() if verdict.has_new_host_key]
-    if command.verb.change is None:
+    if command.subcommand.change is None:
         return [node for node in suspects if named in {None, node}]
     blamed = [finding.text.values.get("node") for finding in report.findings if finding.blocks]
     return [node for node in suspects if node == named or node in blamed]
@@ -80,7 +80,7 @@ def explain_reinstalled(command: Command, report: Report, suspects: list[NodeNam
         report = replace(report, level=Severity.BAD, findings=(cause, *others))
         if command.action.name == "diagnose":  # its headline is a finding, and so no summary
             report = replace(report, headline=cause.text)
-        elif command.verb.change is None:
+        elif command.subcommand.change is None:
             report = lead_with_cause(report)
     return report
 

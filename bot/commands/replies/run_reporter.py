@@ -51,10 +51,10 @@ class RunReporter:
         command = self.commands.parse(approved)
         cluster = self.commands.cluster_of(approved)
         collector = self.collectors.build(cluster, command, approved)
-        facts_type = ChildFacts if approved.parent else command.verb.facts
-        after = collector.gather(facts_type, partial(command.verb.followup_reads, command.args))
+        facts_type = ChildFacts if approved.parent else command.subcommand.facts
+        after = collector.gather(facts_type, partial(command.subcommand.followup_reads, command.args))
 
-        report = lead_with_outage(command.verb.report(command.args, after if before is None else before, after))
+        report = lead_with_outage(command.subcommand.report(command.args, after if before is None else before, after))
         if approved.parent:
             report = with_newer_packages(report, approved, after)
         report = PoweredOff.read(collector, collector.verdicts(after)).explain_result(report, approved, before)
@@ -103,9 +103,9 @@ class RunReporter:
         def followup_reads(facts: Any) -> FollowupReads:
             if change.watch_followup_reads:
                 return change.watch_followup_reads(command.args, facts, approved.preconditions)
-            return command.verb.followup_reads(command.args, facts)
+            return command.subcommand.followup_reads(command.args, facts)
 
-        facts = self.collectors.build(cluster, command, approved).gather(command.verb.facts, followup_reads)
+        facts = self.collectors.build(cluster, command, approved).gather(command.subcommand.facts, followup_reads)
         report = change.watch(command.args, facts)
         if report is None:
             return None
@@ -127,7 +127,9 @@ class RunReporter:
         if reminder is None:
             return None
 
-        facts = self.collectors.build(cluster, command, approved).gather(command.verb.facts, reminder.followup_reads)
+        facts = self.collectors.build(cluster, command, approved).gather(
+            command.subcommand.facts, reminder.followup_reads
+        )
         report = reminder.remind(command.args, facts)
         if report is None:
             return None

@@ -177,7 +177,7 @@ def _skipped(parent: Plan, line: str, link: ChildLink, facts: ChildFacts) -> Pla
         parent.cluster,
         line,
         parent.action,
-        parent.verb,
+        parent.subcommand,
         parent.risk,
         summary.format(node=work.node),
         steps=(),

@@ -77,7 +77,7 @@ def load_schedule(requests: RequestRepository, cluster: str) -> RolloutSchedule:
 
 
 def may_change_node_plans(plan: Plan) -> bool:
-    return (plan.action, plan.verb) not in _WITHOUT_EFFECT
+    return (plan.action, plan.subcommand) not in _WITHOUT_EFFECT
 
 
 def halts_rollout(request: Request) -> bool:
@@ -166,7 +166,7 @@ def _check_scope(plan: Plan, rollout: _Rollout, model: ClusterModel) -> Iterator
     for approved in ApprovedGuests.from_stored(plan.preconditions).guests:
         node = NodeName(approved.target or approved.node)
         guest = model.guest(approved.vmid)
-        will_run = plan.verb == "start" or (guest is not None and guest.runs)
+        will_run = plan.subcommand == "start" or (guest is not None and guest.runs)
         if guest and will_run and node in drained and (why := _find_excess(rollout.scope, model, guest, node)):
             text = _EXCEEDS_SCOPE.format(id=rollout.parent.id, guest=_label(guest), node=node, why=why)
             yield Finding(Severity.WARNING, text)
@@ -186,7 +186,7 @@ def _find_excess(scope: Scope, model: ClusterModel, guest: Guest, node: NodeName
 
 
 def _places_guests(plan: Plan) -> bool:
-    return plan.action == _GUEST_ACTION and plan.verb in _PLACING_VERBS
+    return plan.action == _GUEST_ACTION and plan.subcommand in _PLACING_VERBS
 
 
 def _names_failed_guest(plan: Plan) -> bool:

@@ -104,7 +104,7 @@ def _show(at_us: int, zone: ZoneInfo) -> str:
 
 def pinned_line(command: Command) -> str:
     """Return the line of a command whose times or guests were pinned. It means the same whoever parses it."""
-    line = format_line(" ".join(dict.fromkeys((command.action.name, command.verb.name))), command.args)
+    line = format_line(" ".join(dict.fromkeys((command.action.name, command.subcommand.name))), command.args)
     line += f" --cluster {command.cluster}" if command.cluster else ""
     line += " --dry-run" if command.dry_run else ""
     for option, value in (("--ticket", command.ticket), ("--reason", command.reason)):

@@ -167,7 +167,7 @@ ALIASES: Mapping[tuple[str, ...], tuple[str, ...]] = {
     ("ha-manager", "config"): ("ha", "status"),
     ("ha-manager",): ("ha",),
     **{(tool,): ("guest",) for tool in _GUEST_TOOLS},
-    **{(tool, verb): ("guests",) for tool in _GUEST_TOOLS for verb in ("list", "status", "listsnapshot")},
+    **{(tool, subcommand): ("guests",) for tool in _GUEST_TOOLS for subcommand in ("list", "status", "listsnapshot")},
     ("guest", "list"): ("guests",),
     ("guest", "status"): ("guests",),
     ("guest", "restart"): ("guest", "reboot"),
@@ -223,34 +223,34 @@ def expand_alias(words: Sequence[str]) -> list[str]:
 
 def _translate_guest_command(words: Sequence[str]) -> list[str]:
     """Translate the commands that need more than other leading words. Return nothing for any other."""
-    tool, verb, *_ = (*(word.lower() for word in words[:2]), "", "")
+    tool, subcommand, *_ = (*(word.lower() for word in words[:2]), "", "")
     if tool == "vzdump" and any(map(_VMIDS.fullmatch, words)):  # without a VMID, it is a topic: `vzdump errors`
         vmids = list(takewhile(_VMIDS.fullmatch, words[1:]))
         guests = [",".join(vmids)] if vmids else []
         return ["guest", "backup", *guests, *_translate_options(tool, words[1 + len(vmids) :])]
-    if (tool, verb) == ("guest", "stop") and "--force" in words:
+    if (tool, subcommand) == ("guest", "stop") and "--force" in words:
         return ["guest", "shutdown", *words[2:]]
     if tool not in _GUEST_TOOLS:
         return []
-    rest = _translate_options(verb, words[2:])
-    if verb in {"stop", "reset"}:
+    rest = _translate_options(subcommand, words[2:])
+    if subcommand in {"stop", "reset"}:
         if any(word.lower().lstrip("-").partition("=")[0] == "timeout" for word in rest if word.startswith("-")):
-            raise UserError(_OTHER_TIMEOUT.format(command=f"{tool} {verb}"))
+            raise UserError(_OTHER_TIMEOUT.format(command=f"{tool} {subcommand}"))
         force = [] if "--force" in rest else ["--force"]
-        return ["guest", "shutdown" if verb == "stop" else "reboot", *force, *rest]
-    return ["guest", verb, *rest] if verb in {"snapshot", "migrate"} else []
+        return ["guest", "shutdown" if subcommand == "stop" else "reboot", *force, *rest]
+    return ["guest", subcommand, *rest] if subcommand in {"snapshot", "migrate"} else []
 
 
-def _translate_options(verb: str, words: Sequence[str]) -> list[str]:
+def _translate_options(subcommand: str, words: Sequence[str]) -> list[str]:
     """Drop `--online` and `--online 1`. `--online 0` asks for something else, so the parser gets to refuse it."""
-    implied = _IMPLIED_OPTIONS.get(verb, {})
+    implied = _IMPLIED_OPTIONS.get(subcommand, {})
     translated = []
     remaining = list(words)
     while remaining:
         word = remaining.pop(0)
         option = _PROXMOX_OPTION.fullmatch(word)
         name = option[1].lower() if option else ""
-        if (verb, name) == ("snapshot", "description"):  # the reason becomes the snapshot's description
+        if (subcommand, name) == ("snapshot", "description"):  # the reason becomes the snapshot's description
             translated.append("--reason" + "".join(word.partition("=")[1:]))
         elif option and name in implied:
             has_value = option[2] is None and remaining[:1] in (["0"], ["1"], [implied[name]])

@@ -20,7 +20,7 @@ class _Facts:
 
 
 def takes_node_from_links(command: Command) -> bool:
-    return issubclass(command.verb.args, NodeLinkArgs)
+    return issubclass(command.subcommand.args, NodeLinkArgs)
 
 
 def typed_links(begun: Command) -> list[str]:
@@ -32,7 +32,7 @@ def typed_links(begun: Command) -> list[str]:
 
 def lacks_only_node(begun: Command) -> bool:
     """Return whether the node of its link addresses would complete a partial command."""
-    return bool(typed_links(begun)) and all(word.name in begun.args for word in positionals(begun.verb))
+    return bool(typed_links(begun)) and all(word.name in begun.args for word in positionals(begun.subcommand))
 
 
 def owners(links: Iterable[str], addresses: Mapping[str, Iterable[str]]) -> list[str]:

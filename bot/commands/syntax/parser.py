@@ -24,13 +24,13 @@ class Command:
     """A parsed command line.
 
     Attributes:
-        verb: The subcommand.
+        subcommand: The subcommand.
         cluster: The value of `--cluster`, if given.
         taken_as: Each obsolete option that was typed, paired with its current name.
     """
 
     action: Action
-    verb: AnySubcommand
+    subcommand: AnySubcommand
     args: Any
     cluster: ClusterName | None = None
     reason: str = ""
@@ -40,7 +40,7 @@ class Command:
 
     def has(self, trait: Trait) -> bool:
         """Return whether the subcommand or its action declares the trait."""
-        return trait in self.action.traits | self.verb.traits
+        return trait in self.action.traits | self.subcommand.traits
 
 
 class IncompleteCommandError(UserError):

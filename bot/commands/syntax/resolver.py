@@ -168,11 +168,13 @@ def _quote_reason(line: str, actions: Mapping[str, Action], known: KnownNames) -
         command = parser.parse(resolve(f"{before}--reason x{after}", actions, known), actions)
     except UserError:
         return line
-    last, parameters = more[-1], positionals(command.verb)
+    last, parameters = more[-1], positionals(command.subcommand)
     values = [getattr(command.args, parameter.name) for parameter in parameters]
     has_room = any(parameter.takes_rest or value is None for parameter, value in zip(parameters, values, strict=True))
     flags = {
-        parameter.option for parameter in (*options(command.verb), *common_options(command.verb)) if parameter.is_flag
+        parameter.option
+        for parameter in (*options(command.subcommand), *common_options(command.subcommand))
+        if parameter.is_flag
     }
     if known.cluster(last) or known.is_node(last) or f"--{'-'.join(more[-2:]).lower()}" in flags:  # as in `no reboot`
         return line
@@ -182,7 +184,9 @@ def _quote_reason(line: str, actions: Mapping[str, Action], known: KnownNames) -
         if re.search(r"\d|[.:]\w", last) or (len(more) == 1 and not has_node):
             return line
     runs = (" ".join(more[start:end]) for start in range(len(more)) for end in range(start + 1, start + 5))
-    when = command.verb.change and not argument_value(command.args, "at") and next(filter(_names_start, runs), None)
+    when = (
+        command.subcommand.change and not argument_value(command.args, "at") and next(filter(_names_start, runs), None)
+    )
     if when:
         raise UserError(_TIME_IN_REASON.format(word=truncate(when)))
     return f"{before}--reason {shlex.quote(' '.join((first, *more)))}{after}"

@@ -39,19 +39,21 @@ class Parameter:
         return self.kind is bool
 
 
-def positionals(verb: AnySubcommand) -> tuple[Parameter, ...]:
-    return tuple(_parameter(verb, field) for field in fields(verb.args) if not field.kw_only)
+def positionals(subcommand: AnySubcommand) -> tuple[Parameter, ...]:
+    return tuple(_parameter(subcommand, field) for field in fields(subcommand.args) if not field.kw_only)
 
 
-def options(verb: AnySubcommand) -> tuple[Parameter, ...]:
-    return tuple(_parameter(verb, field) for field in fields(verb.args) if field.kw_only)
+def options(subcommand: AnySubcommand) -> tuple[Parameter, ...]:
+    return tuple(_parameter(subcommand, field) for field in fields(subcommand.args) if field.kw_only)
 
 
-def usage(action: Action, verb: AnySubcommand, *, common: bool = True) -> str:
+def usage(action: Action, subcommand: AnySubcommand, *, common: bool = True) -> str:
     """Return the syntax that follows /pve-cluster, with optional parts in brackets. See `common_options`."""
-    named = [action.name, *_subcommand_words(action, verb)]
-    words = [_format_positional(parameter) for parameter in positionals(verb)]
-    return " ".join([*named, *words, *_option_usage((*options(verb), *(common_options(verb) if common else ())))])
+    named = [action.name, *_subcommand_words(action, subcommand)]
+    words = [_format_positional(parameter) for parameter in positionals(subcommand)]
+    return " ".join(
+        [*named, *words, *_option_usage((*options(subcommand), *(common_options(subcommand) if common else ())))]
+    )
 
 
 def _format_positional(parameter: Parameter) -> str:
@@ -59,9 +61,9 @@ def _format_positional(parameter: Parameter) -> str:
     return f"[{shown}]" if parameter.optional else shown
 
 
-def common_options(verb: AnySubcommand) -> tuple[Parameter, ...]:
+def common_options(subcommand: AnySubcommand) -> tuple[Parameter, ...]:
     """Return `--reason`, `--ticket` and `--dry-run` for a change, and nothing for a read."""
-    return COMMON_OPTIONS if verb.change is not None else ()
+    return COMMON_OPTIONS if subcommand.change is not None else ()
 
 
 def _subcommand_words(action: Action, subcommand: AnySubcommand) -> list[str]:

@@ -14,7 +14,7 @@ def actions_for_line(plan: Plan, actions: Mapping[str, Action]) -> Mapping[str, 
 
     Up to 0.5.0, `power NODE` meant `power on NODE`. It now asks for the state.
     """
-    if (plan.action, plan.verb) != ("power", "on"):
+    if (plan.action, plan.subcommand) != ("power", "on"):
         return actions
     power = actions["power"]
     only_on = tuple(subcommand for subcommand in power.subcommands if subcommand.name == "on")

@@ -52,7 +52,7 @@ class ExportService:
 
     def answer(self, command: Command, who: User, channel: str | None) -> Report | LocalChange:
         """Propose an export, or pass any other subcommand to the audit service."""
-        is_export = command.verb.name == "export"
+        is_export = command.subcommand.name == "export"
         return self._propose(command, who, channel) if is_export else self.audit.answer(command, who, channel)
 
     def _propose(self, command: Command, who: User, channel: str | None) -> LocalChange:

@@ -33,7 +33,7 @@ def find_withheld(
     named_rules = [rule for rule in rules if rule.clusters]
     withheld = {}
     for name in policy.list_clusters(rules, former):
-        groups = policy.requester_groups(reading.action.name, reading.verb.name, name, named_rules)
+        groups = policy.requester_groups(reading.action.name, reading.subcommand.name, name, named_rules)
         if groups and channel not in addresses.get(name, ClusterAddress()).channels:
             withheld[name] = _RESTRICTED.format(cluster=name, groups=", ".join(sorted(groups)))
         elif not policy.is_open_to_channel(reading.action.name, name, channel, rules):

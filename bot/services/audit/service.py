@@ -127,13 +127,13 @@ class AuditService:
 
     def answer(self, command: Command, who: User, channel: str | None) -> Report:
         """Run a subcommand. Raise `UserError` if it is forbidden or invalid, or its subject does not exist."""
-        if command.verb.change is not None:
+        if command.subcommand.change is not None:
             raise UserError(AT_SHELL)
         return self.for_command(command, channel)._answer(command, who, channel)
 
     def _answer(self, command: Command, who: User, channel: str | None) -> Report:
         caller = self.caller(who)
-        match command.verb.name:
+        match command.subcommand.name:
             case "list":
                 report = self._list_events(command, who, caller)
             case "chart":

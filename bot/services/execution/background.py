@@ -15,7 +15,7 @@ def find_tasks(request: Request) -> dict[int, str]:
     """Return the UPID of each task that the run has started, by the number of the wait that follows it."""
     steps = request.plan.steps
     started = (run for run in request.steps if run.progress is Progress.DONE and not steps[run.number].wait)
-    upids = {steps[run.number].on: find_upid(run.said) for run in started}
+    upids = {steps[run.number].on: find_upid(run.output) for run in started}
     return {number: upids[step.on] for number, step in enumerate(steps) if follows_task(step) and step.on in upids}
 
 
@@ -25,7 +25,9 @@ def with_task_results(request: Request) -> Plan:
     tasks: dict[str, Json] = {}
     for number, upid in find_tasks(request).items():
         run = request.steps[number]
-        task = BackupTask(upid, run.said, has_ended=run.exit not in {None, NOT_YET}, has_lost_power=run.exit == NOT_YET)
+        task = BackupTask(
+            upid, run.output, has_ended=run.exit not in {None, NOT_YET}, has_lost_power=run.exit == NOT_YET
+        )
         tasks[plan.steps[number].on] = asdict(task)
     results: dict[str, Json] = {TASKS_KEY: tasks}
     if request.stop_by:

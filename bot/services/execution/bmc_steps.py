@@ -152,7 +152,7 @@ class BmcStep:
     def _end(self, progress: Progress, *parts: Text) -> StepRun:
         output = self.monitor.sanitize(self.request, join_texts(parts, ". ").render(self.monitor.language))
         exit_ = 0 if progress is Progress.DONE else None
-        return replace(self.request.steps[self.number], progress=progress, exit=exit_, said=output)
+        return replace(self.request.steps[self.number], progress=progress, exit=exit_, output=output)
 
     @property
     def _step(self) -> Step:

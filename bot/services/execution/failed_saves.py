@@ -19,7 +19,7 @@ def find_failed_save(requests: RequestRepository, request: Request) -> Text | No
 
     A save that has yet to end is no reason. The queue makes the request wait for it, and this is asked again.
     """
-    if request.plan.action != "guest" or request.plan.verb not in _DISCARDING:
+    if request.plan.action != "guest" or request.plan.subcommand not in _DISCARDING:
         return None
     earlier = _find_earlier_requests(requests, request)
     for guest in _list_guests(request.plan):
@@ -50,7 +50,7 @@ def _find_last_save(
     """Return the last backup, or the last snapshot, of the guest. A repetition makes up for one that has failed."""
     own_guests = QueueEntry.of(request).guests
     for other in earlier:
-        if other.plan.action != "guest" or other.plan.verb != subcommand:
+        if other.plan.action != "guest" or other.plan.subcommand != subcommand:
             continue
         for guest in _list_guests(other.plan):
             if guest.vmid == vmid and _list_keys(guest) & own_guests:
@@ -76,7 +76,7 @@ def _may_still_save(save: Request, guest: ApprovedGuest) -> bool:
 
 
 def _has_finished(save: Request, guest: ApprovedGuest) -> bool:
-    if save.plan.verb == "backup":
+    if save.plan.subcommand == "backup":
         tasks = ApprovedGuests.from_stored(with_task_results(save).preconditions).backup_tasks
         return guest.node in tasks and tasks[guest.node].has_finished(guest.vmid)
     # People can confirm a step with an unknown outcome.

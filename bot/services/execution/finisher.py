@@ -187,10 +187,10 @@ def _with_step_outputs(request: Request) -> Plan:
     """
     plan = request.plan
     is_timed_force = any(TIMED_NAME in step.argv for step in plan.steps)
-    if plan.action != "guest" or not (plan.verb == "snapshot" or is_timed_force):
+    if plan.action != "guest" or not (plan.subcommand == "snapshot" or is_timed_force):
         return plan
     outputs: list[dict[str, Json]] = [
-        {STEP_OUTPUT_KEY: run.said, RUN_STOPPED_KEY: bool(request.stop_by)} for run in request.steps
+        {STEP_OUTPUT_KEY: run.output, RUN_STOPPED_KEY: bool(request.stop_by)} for run in request.steps
     ]
     if LIST_KEY not in plan.preconditions:
         return replace(plan, preconditions={**plan.preconditions, **outputs[0]})

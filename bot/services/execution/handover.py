@@ -49,7 +49,7 @@ class Handover:
             return self._ended_for
         # An earlier worker may have ended the task, or the reply was lost.
         for forced, _number in self.monitor.retry_write(lambda: [*self._find_forced_steps()]):
-            if _INTERRUPTED.search(ended.said) or (forced.is_open and _TIMED_OUT.search(ended.said)):
+            if _INTERRUPTED.search(ended.output) or (forced.is_open and _TIMED_OUT.search(ended.output)):
                 return forced
         return None
 

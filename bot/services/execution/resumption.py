@@ -84,7 +84,7 @@ def _resume_update(request: Request, run: StepRun) -> RequestUpdate:
     """Leave the run without a worker, so that a dispatcher has it taken over as after a crash."""
     why = _RESUMED.format(number=run.number + 1, node=request.plan.steps[run.number].on)
     resumed = Transition(Trigger.RESUME, why, {"fence": request.fence + 1, "owner": ""})
-    return RequestUpdate(moved=resumed, step=replace(run, progress=Progress.STARTED, said="", finished_us=None))
+    return RequestUpdate(moved=resumed, step=replace(run, progress=Progress.STARTED, output="", finished_us=None))
 
 
 def was_resumed(requests: RequestRepository, request: Request) -> bool:

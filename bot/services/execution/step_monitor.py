@@ -163,16 +163,18 @@ class StepMonitor:
             if status is not None:
                 printed = self._combined_output(request, status)
             elif why := _find_reason_to_give_up(stop, power, POLL_FAILED.format(why=error)):
-                return replace(run, progress=Progress.UNKNOWN, said=self._with_note(request, printed or run.said, why))
+                return replace(
+                    run, progress=Progress.UNKNOWN, output=self._with_note(request, printed or run.output, why)
+                )
             if result is None and self.now_us() >= until_us:
                 result = StepResult(StepOutcome.UNKNOWN)
             is_lasting = error and (result is not None or failures >= _ROUTINE_FAILURES)
             latest = printed
             if is_lasting:
-                latest = self._with_note(request, printed or run.said, POLL_FAILED.format(why=error))
+                latest = self._with_note(request, printed or run.output, POLL_FAILED.format(why=error))
             if result is not None and result.fate is not StepOutcome.ACTIVE:
-                output = latest or run.said
-                return _finished_run(replace(run, said=output), result, status, request.plan.steps[number].marker)
+                output = latest or run.output
+                return _finished_run(replace(run, output=output), result, status, request.plan.steps[number].marker)
             if result is not None:
                 until_us = max(until_us, self._deadline(grace_s))
                 on_active()
@@ -217,16 +219,16 @@ class StepMonitor:
                 is_last = self.now_us() >= until_us
                 exit_, output = read_unless_stopped(probe, check_stop)
                 if exit_ != NOT_YET:
-                    return replace(run, progress=Progress.FAILED if exit_ else Progress.DONE, exit=exit_, said=output)
-                if output != run.said:
-                    run = replace(run, said=output)
+                    return replace(run, progress=Progress.FAILED if exit_ else Progress.DONE, exit=exit_, output=output)
+                if output != run.output:
+                    run = replace(run, output=output)
                     heard(output)
                 if is_last:
                     return replace(run, progress=Progress.FAILED)
                 power.check(check_stop)
                 self._pause(check_stop, self._short_pause_s(began_us) if is_cheap else None)
         except NodeOffError:
-            return replace(run, progress=Progress.FAILED, exit=NOT_YET, said="")
+            return replace(run, progress=Progress.FAILED, exit=NOT_YET, output="")
         except RunStoppedError:
             return replace(run, progress=Progress.FAILED)
 
@@ -325,7 +327,9 @@ class StepMonitor:
         is_due = request.plan.steps[ended.number].until_silent and ended.progress is Progress.UNKNOWN
         if not (is_due and self._is_silent(request, ticket)):
             return ended
-        return replace(ended, progress=Progress.DONE, said=_SILENT_EARLY.format(node=ticket.node).render(self.language))
+        return replace(
+            ended, progress=Progress.DONE, output=_SILENT_EARLY.format(node=ticket.node).render(self.language)
+        )
 
     def _pause(self, check_stop: StopCheck, seconds: float | None = None) -> None:
         half_s = (seconds or self.pace.probe_s) / 2
@@ -450,8 +454,8 @@ def _finished_run(run: StepRun, result: StepResult, status: StepStatus | None, m
     if result.fate is StepOutcome.SUCCEEDED and status is not None and marker not in status.out:
         result = replace(result, fate=StepOutcome.FAILED)
     progress = PROGRESS[result.fate]
-    output = with_first_error_last(run.said) if progress is Progress.FAILED else run.said
-    return replace(run, progress=progress, exit=result.exit, said=output)
+    output = with_first_error_last(run.output) if progress is Progress.FAILED else run.output
+    return replace(run, progress=progress, exit=result.exit, output=output)
 
 
 NO_ANSWER = Text("{node} did not acknowledge this step. The bot reads the outcome from the node.")

@@ -246,7 +246,7 @@ class StepRunner:
             return replace(run, progress=Progress.UNKNOWN)
         except NodeOffError:
             note = NODE_OFF.format(node=request.plan.steps[number].on).render(self.step_monitor.language)
-            return replace(run, progress=Progress.UNKNOWN, said=note)
+            return replace(run, progress=Progress.UNKNOWN, output=note)
         if is_back:
             return None
         # As if the following wait had timed out, which leaves the cluster unlocked.

@@ -58,19 +58,21 @@ class TaskFollower:
 
     def _probe(self, request: Request, number: int, upid: str) -> Request:
         exit_, output = self.step_monitor.probe_task(request, number, upid, *([STOP] if request.stop_by else []))
-        run = replace(request.steps[number], said=output, finished_us=self.requests.clock_us())
+        run = replace(request.steps[number], output=output, finished_us=self.requests.clock_us())
         if exit_ not in {None, NOT_YET}:
             ended = replace(run, progress=Progress.FAILED if exit_ else Progress.DONE, exit=exit_)
             return self._update(request, number, RequestUpdate(step=ended))
-        if exit_ == NOT_YET and output != request.steps[number].said:  # a Stop ends one guest's backup at a time
+        if exit_ == NOT_YET and output != request.steps[number].output:  # a Stop ends one guest's backup at a time
             self.stopping_us.pop(request.id, None)
         if self._is_node_off(request, number, has_responded=exit_ is not None):
             note = NODE_OFF.format(node=request.plan.steps[number].on).render(self.step_monitor.language)
-            lost = replace(run, progress=Progress.FAILED, exit=NOT_YET, said=note)  # as for any wait whose node is off
+            lost = replace(
+                run, progress=Progress.FAILED, exit=NOT_YET, output=note
+            )  # as for any wait whose node is off
             return self._update(request, number, RequestUpdate(step=lost))
         if self._gives_up(request, number) or (exit_ is None and self._has_node_failed(request, number)):
             return self._update(request, number, RequestUpdate(step=replace(run, progress=Progress.FAILED)))
-        if output != request.steps[number].said:
+        if output != request.steps[number].output:
             return self._update(request, number, RequestUpdate(heard=(number, output)))
         return request
 

@@ -62,14 +62,14 @@ class HistoryService:
         """Answer `history`, or pass `audit` on. Raise `UserError` if the command is forbidden or invalid."""
         if command.action.name != NAME:
             return self._answer_audit(command, who, channel)
-        if command.verb.change is not None and self.exports is None:
+        if command.subcommand.change is not None and self.exports is None:
             raise UserError(AT_SHELL)
         service = replace(self, audit=self.audit.for_command(command, channel))
         return service._answer_history(command, who)
 
     def _answer_history(self, command: Command, who: User) -> Report | LocalChange:
         search = self._search_with_names(command.args, command.cluster, who)
-        if command.verb.change is not None:
+        if command.subcommand.change is not None:
             return self._propose(search, who, self.audit.audience)
         return replace(self._list(search, command.args, who), is_public=command.args.public)
 

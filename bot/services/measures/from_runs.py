@@ -246,7 +246,7 @@ def switches_power_off(step: Step) -> bool:
 
 
 def is_power_cut(step: Step, run: StepRun) -> bool:
-    return switches_power_off(step) and run.exit == 0 and not was_not_needed(run.said)
+    return switches_power_off(step) and run.exit == 0 and not was_not_needed(run.output)
 
 
 def _stays_in_doubt(request: Request, run: StepRun) -> bool:

@@ -36,12 +36,12 @@ def apply_goals(measures: OpenMeasures, request: Request) -> OpenMeasures:
 
 
 def _list_switched(request: Request) -> Iterator[int]:
-    if request.plan.action == "guest" and request.plan.verb in _SWITCHING and request.state is State.SUCCEEDED:
+    if request.plan.action == "guest" and request.plan.subcommand in _SWITCHING and request.state is State.SUCCEEDED:
         yield from (guest.vmid for guest, _ in steps_by_guest(request))
 
 
 def _from_guest_change(request: Request) -> Iterator[GuestGoal]:
-    if request.state is State.SUCCEEDED or request.plan.verb not in _RESTARTING:
+    if request.state is State.SUCCEEDED or request.plan.subcommand not in _RESTARTING:
         return
     for guest, runs in steps_by_guest(request):
         begun = [run for run in runs if run.progress not in NEVER_RAN]
@@ -49,7 +49,7 @@ def _from_guest_change(request: Request) -> Iterator[GuestGoal]:
         if not begun or not is_restart_planned or guest.is_ha:
             continue
         goal = _build_goal(request, guest.vmid, guest.node)
-        if request.plan.verb != "rollback":  # which stops the guest with a task of its own
+        if request.plan.subcommand != "rollback":  # which stops the guest with a task of its own
             goal = replace(goal, origin=Origin(begun[0].started_us or request.created_us, request.id))
         yield goal
 

@@ -75,7 +75,7 @@ def _read_step(request: Request, run: StepRun) -> TemporaryHaState | None:
             should_run = plan.steps[-1].argv[-1] == "started"
             return TemporaryHaState(origin, sid, step.on, ("disabled",), should_run=should_run)
         case ("sh", "-c", _, name, *_, sid) if name in _CLEAN_STOPS and sid != force.NONE:
-            starts_again = name == HA_RESTART_NAME or plan.verb == "reboot" or plan.action not in {"guest", "ha"}
+            starts_again = name == HA_RESTART_NAME or plan.subcommand == "reboot" or plan.action not in {"guest", "ha"}
             return TemporaryHaState(origin, sid, step.on, (IGNORED,), should_run=starts_again)
         case ("sh", "-c", _, force.STOP_NAME, *_, sid) if sid != force.NONE:
             return TemporaryHaState(origin, sid, step.on, ("disabled", IGNORED))

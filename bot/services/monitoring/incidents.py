@@ -242,7 +242,9 @@ def decode_state(text: str) -> MonitorState:
 def expected_issues(plans: Collection[Plan]) -> frozenset[str]:
     """Return the issues that these completed plans predicted, which need no alert."""
     stopped = {
-        f"{OFF} {plan.preconditions['node']}" for plan in plans if (plan.action, plan.verb) == ("corosync", "stop")
+        f"{OFF} {plan.preconditions['node']}"
+        for plan in plans
+        if (plan.action, plan.subcommand) == ("corosync", "stop")
     }
     # A rollout, or a plan that disrupts a node, predicts the votes during the absence, not afterwards.
     lasting = [plan for plan in plans if not (plan.scope or plan.parent or any(step.disrupts for step in plan.steps))]

@@ -93,7 +93,7 @@ def mark_open_runs(requests: RequestRepository, command: Command, cluster: Clust
         report = _diagnosis_with_runs(report, runs) if is_diagnosis else status_with_runs(report, runs)
     if not is_diagnosis and any(map(_is_silent_node_problem, report.findings)):
         report = _with_planned_absences(report, _find_planned_absences(requests, cluster))
-    shows_outage = command.verb.name not in {"join", "certs"} if is_diagnosis else command.action.name == "status"
+    shows_outage = command.subcommand.name not in {"join", "certs"} if is_diagnosis else command.action.name == "status"
     if not (shows_outage and (outage := find_planned_outage(requests, cluster))):
         return report
     led = replace(outage, can_power_on=can_power_on_all(report.data)).lead(report)
@@ -230,7 +230,7 @@ def _explain_restart(finding: Finding, runs: Sequence[Request]) -> Finding:
     for run in runs:
         for record in run.steps:
             is_own_boot = finding.subject.nodes[0] in powered_on([run.plan.steps[record.number]])
-            has_switched = is_own_boot and record.progress is Progress.DONE and not was_not_needed(record.said)
+            has_switched = is_own_boot and record.progress is Progress.DONE and not was_not_needed(record.output)
             if has_switched and (explained := with_power_on(finding, run.id, record.started_us or 0)):
                 return explained
     return finding

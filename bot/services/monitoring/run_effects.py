@@ -76,7 +76,7 @@ class StepEffects:
 
     def _by_command(self, issue: HealthIssue) -> bool:
         node = self._step.on
-        match self.plan.action, self.plan.verb:
+        match self.plan.action, self.plan.subcommand:
             case "corosync", "restart" | "start" | "stop":
                 has_resources = issue.text.code == ha_checks.NODE_OFFLINE.code and node in issue.subjects
                 expected = has_resources or self._by_leaving(node, issue)
@@ -142,7 +142,7 @@ class StepEffects:
     def _by_ca_renewal(self, issue: HealthIssue) -> bool:
         """Match the missing CA between its removal and the renewal on the same node, which creates the new one."""
         is_first_node = self._step.on == self.plan.steps[0].on
-        return self.plan.verb == "renew-ca" and is_first_node and issue.kind == "cluster-ca"
+        return self.plan.subcommand == "renew-ca" and is_first_node and issue.kind == "cluster-ca"
 
     def _by_link_change(self, issue: HealthIssue) -> bool:
         """Match the changed link being down while another one carries the traffic."""
@@ -151,7 +151,7 @@ class StepEffects:
         link, *nodes = issue.subjects
         if link != str(parse(self.plan.line, {"links": links.ACTION}).args.link):
             return False
-        return self.plan.verb != "test" or issue.kind == "mtu" or self._step.on in nodes
+        return self.plan.subcommand != "test" or issue.kind == "mtu" or self._step.on in nodes
 
     def _by_ceph_restart(self, issue: HealthIssue) -> bool:
         """`ceph status` does not name the daemons that are down, so their number must fit the node."""

@@ -63,9 +63,9 @@ class SnoozeHandler:
     def answer(self, command: Command, who: User, channel: str | None) -> Report:
         """Run a subcommand. Raise `UserError` if it is forbidden or names nothing that it applies to."""
         cluster = self._authorized_cluster(command, who, channel)
-        if command.verb.name == "set":
+        if command.subcommand.name == "set":
             return self._set(command, who, cluster)
-        if command.verb.name == "end":
+        if command.subcommand.name == "end":
             return self._end(command, who, cluster)
         issues = self._current_issues(who, cluster)
         return _list_report(

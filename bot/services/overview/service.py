@@ -90,7 +90,7 @@ class OverviewService:
     def complete_report(self, command: Command, observation: Observation, who: User, report: Report) -> Report:
         """Give `status` and `diagnose` the cluster's whole verdict. Any other read can show that it is outdated."""
         name = observation.cluster.name
-        line = " ".join(dict.fromkeys((command.action.name, command.verb.name)))
+        line = " ".join(dict.fromkeys((command.action.name, command.subcommand.name)))
         may_read = not (observation.collector.replays_reads or _is_in_outage(report, observation))
         try:
             if line != STATUS and may_read:
@@ -170,7 +170,7 @@ class OverviewService:
             for action in policy.governing_actions(command):
                 if not policy.is_enabled(action, policy.risk_of(command), name, rules):
                     return False
-            groups = policy.requester_groups(command.action.name, command.verb.name, name, rules)
+            groups = policy.requester_groups(command.action.name, command.subcommand.name, name, rules)
             return not groups or channel in self.processor.clusters[name].channels
 
         return self._permissions(is_allowed)
@@ -183,7 +183,7 @@ class OverviewService:
                 command = parse_once(line)
             except UserError:  # another release stored the suggestion
                 return False
-            return not (self.processor.is_read_only and command.verb.change) and is_allowed(command, name)
+            return not (self.processor.is_read_only and command.subcommand.change) and is_allowed(command, name)
 
         return may_run
 

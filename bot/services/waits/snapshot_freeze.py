@@ -35,7 +35,7 @@ def check_run(request: Request, at_us: int) -> list[Finding]:
     run = request.current_step
     if request.state is not State.RUNNING or run is None or run.progress is not Progress.STARTED:
         return []
-    finding = check_step(request.plan, run.number, run.said, (at_us - (run.started_us or at_us)) / SECOND_US)
+    finding = check_step(request.plan, run.number, run.output, (at_us - (run.started_us or at_us)) / SECOND_US)
     return [finding] if finding else []
 
 

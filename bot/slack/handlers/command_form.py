@@ -187,7 +187,7 @@ class CommandFormHandler:
 
     def _with_guest(self, begun: Command, choices: FormChoices, who: User) -> FormChoices:
         """Settle the guest, and read its menu. If that fails, the fields stay open: the command may still work."""
-        cluster, selector, spec = ClusterName(choices.clusters[0]), begun.args["guest"], begun.verb.menu
+        cluster, selector, spec = ClusterName(choices.clusters[0]), begun.args["guest"], begun.subcommand.menu
         if self.workflow.delegates.find_limit(who, cluster):
             return self._with_own_guest(begun, choices, who)
         try:
@@ -199,7 +199,7 @@ class CommandFormHandler:
 
     def _with_own_guest(self, begun: Command, choices: FormChoices, who: User) -> FormChoices:
         """Do the same for a delegate, for whom no other guest exists."""
-        cluster, spec = ClusterName(choices.clusters[0]), begun.verb.menu
+        cluster, spec = ClusterName(choices.clusters[0]), begun.subcommand.menu
         try:
             guests = self.workflow.read_own_guests(who, cluster)
             selected = [resolve_guest(selector, guests) for selector in GuestList(begun.args["guest"]).selectors]
@@ -232,7 +232,7 @@ class CommandFormHandler:
         closed = policy.forbidden_clusters(who, command, self.workflow.rules)
         closed = {name: why for name, why in closed.items() if not delegates.opens(who, command, name)}
         readable = tuple(name for name in self.workflow.clusters if name not in closed)
-        if not get_type_hints(command.verb.facts):
+        if not get_type_hints(command.subcommand.facts):
             return FormChoices(told=readable, calendar=calendar_of(who, self.receiver.now_us()))
         try:
             cluster = self.workflow.chooser.choose(command.cluster, channel, who)
@@ -241,7 +241,9 @@ class CommandFormHandler:
                 raise
             return FormChoices(readable)
         delegates.authorize(who, command, cluster.name)
-        demands = policy.requirements_for(command, cluster.name, self.workflow.rules) if command.verb.change else None
+        demands = (
+            policy.requirements_for(command, cluster.name, self.workflow.rules) if command.subcommand.change else None
+        )
         required = ["reason"] if demands and demands.needs_reason else []
         required += ["ticket"] if demands and demands.tickets else []
         return FormChoices((cluster.name,), cluster.nodes.names, required=required)

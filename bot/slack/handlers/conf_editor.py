@@ -90,7 +90,7 @@ class ConfEditor:
             command: Command = parser.parse(self.workflow.resolve_line(line, channel), self.workflow.actions)
         except UserError:
             return False
-        return (command.action.name, command.verb.name) == ("corosync", "edit")
+        return (command.action.name, command.subcommand.name) == ("corosync", "edit")
 
     def _build_view(self, line: str, account: Account, channel: str, language: Language) -> Object:
         try:

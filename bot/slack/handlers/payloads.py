@@ -26,7 +26,7 @@ def parse_click(body: dict[str, Any], action: dict[str, Any], now_us: int) -> In
     act = Interaction(InteractionType(action["action_id"]), request_id, "button", plan_hash)
     place = body.get("container", {}).get("message_ts") or body.get("view", {}).get("id", "")
     key = _dedup_key("click", body["user"]["id"], place, action["action_id"], action["action_ts"])
-    command = _build_command(body, key, f"{act.deed} {request_id}", now_us, act)
+    command = _build_command(body, key, f"{act.type} {request_id}", now_us, act)
     return replace(command, view_id=place) if is_in_modal(body) else command
 
 

@@ -327,7 +327,7 @@ class CardSync:
         self._queue.remember(card, request, turn, self.now_us())
         if len(self._sent) > REMEMBERED_MAX:
             del self._sent[next(iter(self._sent))]
-        may_await_agent = request.state is State.RUNNING and request.plan.verb == "snapshot"
+        may_await_agent = request.state is State.RUNNING and request.plan.subcommand == "snapshot"
         again_us = self.now_us() + RECHECK_US if may_await_agent or request.state in RECHECKED else None
         again_us = again_us or offers_end_us(without_old_offers(request, self.now_us()))
         await asyncio.to_thread(self.cards.drawn, card, now_us=self.now_us(), again_us=again_us)

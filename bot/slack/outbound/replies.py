@@ -59,8 +59,8 @@ def build_replies(answer: Response, asked: InboundCommand, who: User) -> list[Ou
         return _refresh_modal(answer, asked, who.language)
     if answer.is_interim:
         return [_build_interim(answer, asked, who.language)]
-    if answer.shared and answer.said:
-        return _build_shared(answer, answer.said, asked, who.language)
+    if answer.shared and answer.message:
+        return _build_shared(answer, answer.message, asked, who.language)
     attachment = answer.report.attachment if answer.report else None
     follows = (
         [block_kit.context((CHART_IN_CHANNEL if attachment.channel else CHART_IN_DM).render(who.language))]
@@ -190,7 +190,7 @@ def _copy_for_sharing(answer: Response, command: InboundCommand, packed: list[li
         "channel": command.channel,
         "line": answer.line,
         "action": answer.action,
-        "verb": answer.verb,
+        "verb": answer.subcommand,
         "cluster": answer.cluster,
         "includes": [*answer.includes],
         "moment": format_timestamp(command.at_us),
@@ -226,17 +226,17 @@ def _build_interim(answer: Response, command: InboundCommand, language: Language
 def _render_response(answer: Response, command: InboundCommand, language: Language) -> list[Block]:
     if answer.report is not None:
         return render_report(answer.report, language, answer.cluster or "", render_accept_button(answer, language))
-    if answer.submitted and answer.said:
+    if answer.submitted and answer.message:
         notice = block_kit.paragraph(answer.notice.render(language)) if answer.notice else []
-        return [*render_submitted(answer.submitted, answer.said, language), *notice]
+        return [*render_submitted(answer.submitted, answer.message, language), *notice]
     if answer.duplicate:
         return render_duplicate(answer.duplicate, language)
     return _render_message(answer, command, language)
 
 
 def _render_message(answer: Response, command: InboundCommand, language: Language) -> list[Block]:
-    if answer.refusal is None and answer.said is not None:
-        return block_kit.headline(Severity.NOTE, answer.said, language)
+    if answer.refusal is None and answer.message is not None:
+        return block_kit.headline(Severity.NOTE, answer.message, language)
     if answer.offers and answer.refusal is not None:
         return block_kit.headline(Severity.NOTE, answer.refusal, language)
     if answer.is_incomplete and len(answer.line) <= VALUE_MAX:

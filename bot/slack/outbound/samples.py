@@ -80,7 +80,7 @@ def _mark(payload: _Payload, label: str) -> _Payload:
 
 def _replies(now_us: int, language: Language) -> list[Sample]:
     def reply(report: Report, action: str = "status") -> _Payload:
-        response = Response(_NAME, report, action=action, verb=action, cluster=ClusterName(_NAME))
+        response = Response(_NAME, report, action=action, subcommand=action, cluster=ClusterName(_NAME))
         command = InboundCommand(_NAME, _NAME, _ACCOUNT, "slack", now_us, _NAME)
         user = User(_ACCOUNT, _NAME, _NAME, MembershipStatus.MEMBER, language)
         return build_replies(response, command, user)[0].payload
@@ -129,7 +129,7 @@ def _requests(now_us: int, language: Language) -> list[Sample]:
         return {"text": rendered.text, "blocks": [*rendered.blocks]}
 
     simple, phased = _request(_plan(), now_us), _request(_plan(Text("Sample phase")), now_us)
-    done = StepRun(0, Progress.DONE, exit=0, said=_NAME, started_us=now_us, finished_us=now_us)
+    done = StepRun(0, Progress.DONE, exit=0, output=_NAME, started_us=now_us, finished_us=now_us)
     finished = replace(simple, state=State.SUCCEEDED, steps=(done, replace(done, number=1)))
     running = replace(phased, state=State.RUNNING, steps=(done, StepRun(1, Progress.STARTED, started_us=now_us)))
     scope = Scope("reboot", tuple(NodeScope(node, "") for node in _NODES), (), ClusterShape(), now_us, now_us + HOUR_US)

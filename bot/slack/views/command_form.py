@@ -297,12 +297,12 @@ def render_command_form(begun: Command, where: FormChoices, channel: str, langua
     # On submission, these words must select the same arguments again.
     words = command_name(begun) + (" --all" if _is_rollout(begun) else "")
     arguments = form_arguments(begun)
-    blocks = [_section(begun.verb.summary, language)]
+    blocks = [_section(begun.subcommand.summary, language)]
     if where.guest:
         words += f" {begun.args[_GUEST]}"
         arguments = tuple(word for word in arguments if word.name != _GUEST)
         blocks = [{"type": "header", "text": plain(truncate(f"{where.guest} · {cluster}", HEADER_MAX))}]
-    is_first_page = begun.verb.menu is not None and not (cluster and begun.args.get(_GUEST))
+    is_first_page = begun.subcommand.menu is not None and not (cluster and begun.args.get(_GUEST))
     if is_first_page:
         arguments = tuple(word for word in arguments if word.name == _GUEST or word.name in begun.args)
     blocks += [_section(where.notice, language)] if where.notice else []
@@ -333,7 +333,7 @@ def _relabel_checkbox(block: Object, label: str) -> Object:
 
 
 def _is_rollout(command: Command) -> bool:
-    return any(command.verb is form for subcommand in command.action.subcommands for form in subcommand.forms[1:])
+    return any(command.subcommand is form for subcommand in command.action.subcommands for form in subcommand.forms[1:])
 
 
 def render_loading(begun: Command, language: Language, activity: Text | None = None) -> Object:
@@ -351,7 +351,7 @@ def _modal(command: Command, blocks: Sequence[Object], language: Language) -> Ob
 
 
 def _title(command: Command) -> Text:
-    return command.verb.form_title or verbatim(command_name(command))
+    return command.subcommand.form_title or verbatim(command_name(command))
 
 
 def _submit_label(command: Command) -> Text:
@@ -360,13 +360,13 @@ def _submit_label(command: Command) -> Text:
 
 def command_name(begun: Command) -> str:
     """Return the action's name, followed by the subcommand's if it differs."""
-    action, subcommand = begun.action.name, begun.verb.name
+    action, subcommand = begun.action.name, begun.subcommand.name
     return action if subcommand == action else f"{action} {subcommand}"
 
 
 def form_arguments(begun: Command) -> tuple[Parameter, ...]:
     """Return the arguments that get a field. Links above 1, paging options and risks appear only if already typed."""
-    every = (*positionals(begun.verb), *options(begun.verb), *common_options(begun.verb))
+    every = (*positionals(begun.subcommand), *options(begun.subcommand), *common_options(begun.subcommand))
     return tuple(word for word in every if word.name not in _ONLY_IF_TYPED or word.name in begun.args)
 
 
@@ -403,13 +403,13 @@ def validate_inputs(begun: Command, values: Mapping[str, str], language: Languag
 
 
 def _positional_tokens(command: Command, values: Mapping[str, str]) -> Iterator[str]:
-    for word in positionals(command.verb):
+    for word in positionals(command.subcommand):
         for _, words in field_tokens(word, values):
             yield from words
 
 
 def _option_tokens(command: Command, values: Mapping[str, str]) -> Iterator[str]:
-    for word in (*options(command.verb), *common_options(command.verb)):
+    for word in (*options(command.subcommand), *common_options(command.subcommand)):
         if word.name in values:
             yield from [word.option] if word.is_flag else [word.option, values[word.name]]
 

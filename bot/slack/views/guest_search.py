@@ -31,7 +31,7 @@ def needs_search_menu(answer: Response) -> bool:
     if answer.report is None:
         return False
     guests = answer.report.data.get("guests")
-    is_list = answer.action == answer.verb == "guests" and isinstance(guests, list) and not answer.report.pairs
+    is_list = answer.action == answer.subcommand == "guests" and isinstance(guests, list) and not answer.report.pairs
     return is_list or answer.action == "overview"
 
 

@@ -66,7 +66,7 @@ def render_phase_progress(request: Request, language: Language) -> list[Block]:
 
 
 def _has_failed_start(request: Request, phase: Phase) -> bool:
-    outputs = (request.steps[number].said for number in phase.numbers)
+    outputs = (request.steps[number].output for number in phase.numbers)
     return request.plan.action == "recover" and any(map(shows_failed_start, outputs))
 
 

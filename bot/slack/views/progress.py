@@ -30,8 +30,8 @@ def render_progress(
     ran = [step for step in request.steps if step.progress is not Progress.TODO]
     quote = quoted.render("en").partition("\n")[2] if quoted else ""
     if quote and ran:
-        ran[-1] = replace(ran[-1], said=_without_quoted(ran[-1].said, quote, language))
-        if not ran[-1].said:  # the outcome names the step too
+        ran[-1] = replace(ran[-1], output=_without_quoted(ran[-1].output, quote, language))
+        if not ran[-1].output:  # the outcome names the step too
             return []
     shown = ran[-steps_max:]
     each = max(200, output_max // max(1, len(shown)))
@@ -44,9 +44,9 @@ def render_progress(
 
 def render_progress_without_output(request: Request, language: Language, steps_max: int, note: Text) -> list[Block]:
     """Render the steps' states for someone who may not use `logs`, and the `note` if that hides any output."""
-    silent = replace(request, steps=tuple(replace(step, said="") for step in request.steps))
+    silent = replace(request, steps=tuple(replace(step, output="") for step in request.steps))
     blocks = render_progress(silent, language, steps_max)
-    has_output = any(step.said for step in request.steps)
+    has_output = any(step.output for step in request.steps)
     return [*blocks, block_kit.context(note.render(language))] if has_output else blocks
 
 
@@ -68,15 +68,15 @@ def _without_quoted(output: str, quote: str, language: Language) -> str:
 def _describe_step(step: StepRun, planned: Step, limit: int, language: Language) -> str:
     label = PROGRESS[step.progress]
     if planned.wait and step.progress is Progress.STARTED:
-        label, step = WAITING, replace(step, said=step.said.rpartition("\n")[2])
+        label, step = WAITING, replace(step, output=step.output.rpartition("\n")[2])
     elif planned.wait and step.progress is Progress.FAILED and step.exit is None:
         label = WAIT_ENDED
     title = STEP.format(number=step.number + 1, progress=label).render(language)
     title += f" · {planned.on} · {block_kit.clean(planned.title.render(language))}"
     if step.started_us and step.finished_us:
         title += f" · {format_elapsed(step.finished_us - step.started_us).render(language)}"
-    output = tail(step.said, limit)
-    before = len(step.said) - len(output)
+    output = tail(step.output, limit)
+    before = len(step.output) - len(output)
     cut = [OUTPUT_OMITTED.format(count=before).render(language)] if before > 0 else []
     return "\n".join([title, *cut, *([output.rstrip("\n")] if output else [])])
 

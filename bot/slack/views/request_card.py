@@ -502,7 +502,7 @@ def _list_buttons(request: Request) -> list[tuple[str, Text, str]]:
     A rollout's line has times that have passed and nodes that are done. An interrupted list has guests that are done,
     or that an emergency has taken over.
     """
-    is_list = LIST_KEY in request.plan.preconditions and request.plan.verb != "backup"
+    is_list = LIST_KEY in request.plan.preconditions and request.plan.subcommand != "backup"
     is_interrupted = is_list and (request.may_have_begun or request.was_stopped)
     can_repeat = may_repeat(request) and not (request.plan.scope or request.parent_id or is_interrupted)
     return [button for button in _BUTTONS_BY_STATE.get(request.state, ()) if can_repeat or button != ASK_AGAIN]
@@ -586,14 +586,14 @@ def _label_stop(request: Request) -> Text | None:
 
 
 def _label_stop_at_command(request: Request, run: StepRun) -> Text | None:
-    if is_at_timed_force(request) and not reports_silence(run.said):
+    if is_at_timed_force(request) and not reports_silence(run.output):
         return _STOP_BEFORE_FORCE
     if request.is_unstarted or _has_further_change(request, run.number):
         return _STOP_BEFORE_NEXT
     if request.plan.steps[run.number].on_bmc:  # the bot may still be trying to reach it
         return STOP_NOW
     # The last change cannot be interrupted, but the bot can give up on a node that no longer answers.
-    is_away = request.plan.absence_s(run.number) or reports_silence(run.said)
+    is_away = request.plan.absence_s(run.number) or reports_silence(run.output)
     return _STOP_WAITING if is_away else None
 
 

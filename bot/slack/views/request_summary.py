@@ -153,7 +153,7 @@ def cut_seconds(timestamp: str) -> str:
 
 def undo_matters(plan: Plan) -> bool:
     """Return whether approvers need the undo. For a guest, it is only the opposite command, unless data is deleted."""
-    return plan.action != "guest" or plan.verb in _IRREVERSIBLE_VERBS
+    return plan.action != "guest" or plan.subcommand in _IRREVERSIBLE_VERBS
 
 
 def summarize_outcome(request: Request) -> Text | None:
@@ -259,7 +259,7 @@ def render_packages(plan: Plan, language: Language) -> list[Block]:
 
 def render_notes(plan: Plan, language: Language, room: int | None = None) -> list[Block]:
     """Render the ordinary notes that fit in `room` characters, and count the others. Skip the harmless ones."""
-    if (plan.action, plan.verb) == ("guest", "backup"):  # its long commands would leave no room for any
+    if (plan.action, plan.subcommand) == ("guest", "backup"):  # its long commands would leave no room for any
         room = None
     notes: list[Finding] = [
         finding

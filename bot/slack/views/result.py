@@ -106,7 +106,7 @@ def may_undo(request: Request) -> bool:
         return True
     if request.overtaken_by:
         return False
-    if request.state is State.SUCCEEDED and request.plan.verb == "shutdown" and request.next_steps:
+    if request.state is State.SUCCEEDED and request.plan.subcommand == "shutdown" and request.next_steps:
         return not any(step.command.startswith("guest start ") for step in request.next_steps)  # that is the Undo
     if request.state is State.SUCCEEDED:
         return not find_phases(request.plan)  # their undo explains how to recover from an interruption
@@ -122,7 +122,7 @@ def _has_changed_enough(request: Request) -> bool:
     if find_phases(plan) or not changes:
         return done > 0
     if plan.action == "guest":  # the guest that failed is not as Undo assumes, but earlier ones of a list are
-        return 0 < done < len(changes) and plan.verb != "snapshot"  # its Undo names each guest's snapshot
+        return 0 < done < len(changes) and plan.subcommand != "snapshot"  # its Undo names each guest's snapshot
     is_halfway = changes[-1].progress is Progress.FAILED and is_scripted(plan.steps[changes[-1].number])
     return done == len(changes) or is_halfway
 

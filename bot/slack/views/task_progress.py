@@ -17,7 +17,7 @@ def describe_task_progress(request: Request) -> Text | None:
     """Return the latest figure of each running step that prints one."""
     if request.state is not State.RUNNING:
         return None
-    outputs = (run.said for run in request.steps if run.progress is Progress.STARTED)
+    outputs = (run.output for run in request.steps if run.progress is Progress.STARTED)
     figures = [figure for output in outputs if (figure := _find_figure(request, output))]
     return join_texts(figures, ", ") if figures else None
 

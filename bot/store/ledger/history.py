@@ -315,7 +315,7 @@ def _change_row(row: _StoredRow, plan: PlanOutline, votes: list[_Vote], sent_ste
         guests=plan.guests,
         involves=plan.involves,
         request=row.id,
-        verb=plan.verb,
+        subcommand=plan.subcommand,
         line=plan.line,
         requester=_participant(row.requester, row.name),
         approval=_approval(row, votes),

@@ -82,7 +82,7 @@ class PlanOutline:
 
     summary: Text
     action: str = ""
-    verb: str = ""
+    subcommand: str = ""
     line: str = ""
     nodes: tuple[str, ...] = ()
     guests: tuple[int, ...] = ()
@@ -94,7 +94,7 @@ class PlanOutline:
 
     @property
     def concerns_unnamed_nodes(self) -> bool:
-        return self.verb in _VERBS_WITHOUT_NODES.get(self.action, ())
+        return self.subcommand in _VERBS_WITHOUT_NODES.get(self.action, ())
 
 
 def outline_plan(text: str) -> PlanOutline:

@@ -28,6 +28,7 @@ from bot.store.ledger.chain import append_event
 from bot.store.repositories.cards import release_card_leases
 from bot.store.repositories.requests import insert_submission
 
+_INTERACTION_TYPE_KEY = "deed"  # as stored
 DEAD_AFTER_US = 20 * 1_000_000  # a frozen replica's commands must be answered within 30 s
 CLOCK_SKEW_US = 60 * 1_000_000
 PROBE_BYTES = 16_000  # the size of the longest command
@@ -172,8 +173,10 @@ def _received_event(asked: InboundCommand) -> Event:
 
 
 def _serialize(asked: InboundCommand) -> str:
-    # As JSON: PostgreSQL's text holds no NUL.
-    return json.dumps({**asdict(asked), "line": _replace_surrogates(asked.line)})
+    values: dict[str, Any] = {**asdict(asked), "line": _replace_surrogates(asked.line)}
+    if asked.act:
+        values["act"][_INTERACTION_TYPE_KEY] = values["act"].pop("type")
+    return json.dumps(values)  # as JSON, because PostgreSQL's text holds no NUL
 
 
 def _replace_surrogates(text: str) -> str:
@@ -183,10 +186,13 @@ def _replace_surrogates(text: str) -> str:
 
 def _decode_command(row: Row[Any]) -> InboundCommand:
     values = json.loads(row.asked.partition("\n")[0])  # the MAC is on the second line
-    act = (
-        Interaction(**{**values["act"], "deed": InteractionType(values["act"]["deed"])}) if values.get("act") else None
-    )
+    act = _decode_interaction(values["act"]) if values.get("act") else None
     return InboundCommand(**{**values, "account": Account(**values["account"]), "id": row.id, "act": act})
+
+
+def _decode_interaction(stored: dict[str, Any]) -> Interaction:
+    values = dict(stored)
+    return Interaction(type=InteractionType(values.pop(_INTERACTION_TYPE_KEY)), **values)
 
 
 # Built once, because building a statement costs about as much as running it.

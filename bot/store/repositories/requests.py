@@ -436,7 +436,7 @@ class SqlRequestRepository:
         if change.heard is not None:
             _update_step(connection, request.id, change.heard[0], {"said": change.heard[1]})
         has_ended = change.step is not None and change.step.progress is not Progress.STARTED
-        output = store_output(connection, request.id, change.step.said) if change.step and has_ended else None
+        output = store_output(connection, request.id, change.step.output) if change.step and has_ended else None
         for event in events_for_update(request, change, output):
             append_event(connection, self.stamp.sign_event(event), at_us)
         if is_first_claim:
@@ -727,7 +727,9 @@ def encode_vote(request_id: str, vote: Vote) -> dict[str, Any]:
 
 def encode_step(request_id: str, step: StepRun) -> dict[str, Any]:
     """Return the columns of a step, with the tail of its output. The full output is in `audit_blob`."""
-    return {**vars(step), "said": step.said[-TAIL_CHARS:], "request_id": request_id}
+    columns = {**vars(step), "request_id": request_id}
+    columns["said"] = columns.pop("output")[-TAIL_CHARS:]
+    return columns
 
 
 def decode_request(row: Row[Any], votes: Iterable[Row[Any]], steps: Iterable[Row[Any]]) -> Request:
@@ -770,4 +772,5 @@ def _decode_vote(row: Row[Any]) -> Vote:
 
 def _decode_step(row: Row[Any]) -> StepRun:
     values = {name: value for name, value in row._mapping.items() if name != "request_id"}
+    values["output"] = values.pop("said")
     return StepRun(**{**values, "progress": Progress(row.progress)})

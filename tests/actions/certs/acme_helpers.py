@@ -17,8 +17,8 @@ ACTIONS = load_actions()
 
 def found(line: str, seen: Any) -> list[Finding]:
     command = parse(line, ACTIONS)
-    assert command.verb.change is not None
-    return command.verb.change.check(command.args, seen)
+    assert command.subcommand.change is not None
+    return command.subcommand.change.check(command.args, seen)
 
 
 def having_custom(line: str) -> Facts:

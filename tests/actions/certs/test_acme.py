@@ -43,8 +43,8 @@ def refused(line: str, seen: Any = None, **without: str) -> list[str]:
 
 def steps(line: str) -> tuple[Step, ...]:
     command = parse(line, ACTIONS)
-    assert command.verb.change is not None
-    made: tuple[Step, ...] = command.verb.change.plan(command.args, with_acme(line))
+    assert command.subcommand.change is not None
+    made: tuple[Step, ...] = command.subcommand.change.plan(command.args, with_acme(line))
     return made
 
 

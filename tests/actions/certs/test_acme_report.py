@@ -122,7 +122,7 @@ def test_shell_commands_map_to_bot_commands() -> None:
         "pvenode acme plugin add ab --api cf": "acme plugin add",
         "certs acme list": "acme list",
     }.items():
-        assert parse(typed_, ACTIONS).verb.name == subcommand
+        assert parse(typed_, ACTIONS).subcommand.name == subcommand
 
 
 @pytest.mark.parametrize("words", ["certs acme renew", "pvenode acme cert renew"])

@@ -138,7 +138,7 @@ def test_node_with_unloaded_config_does_not_block_reload() -> None:
 
 def test_cfgtool_reload_alias_is_accepted_and_explained() -> None:
     command = parse("corosync-cfgtool -R", load_actions())
-    assert (command.action.name, command.verb.name) == ("corosync", "reload")
+    assert (command.action.name, command.subcommand.name) == ("corosync", "reload")
     assert any("it does not show link status" in one.text.render("en") for one in advisories(NOW))
 
 

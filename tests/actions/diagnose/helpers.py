@@ -50,7 +50,7 @@ def run_diagnosis(
 def validated_report(line: str, facts: object) -> Report:
     """Build the report and assert that it renders in both languages and as JSON, and suggests only valid commands."""
     command = parse(line, ACTIONS)
-    report: Report = command.verb.report(command.args, facts, facts)
+    report: Report = command.subcommand.report(command.args, facts, facts)
     texts = [report.headline, *(f.text for f in report.findings), *(f.fix for f in report.findings if f.fix)]
     assert all(text.render("en") and text.render("fr") and "{" not in text.render("en") for text in texts)
     assert json.loads(json.dumps(report.data)) == report.data

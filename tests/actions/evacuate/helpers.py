@@ -213,7 +213,7 @@ def args(line: str = LINE) -> Args:
 def gather_facts(*guests: FakeGuest, line: str = LINE, **more: Any) -> Facts:
     command = parse(line, ACTIONS)
     facts: Facts = FactCollector(EvacuationNodes(guests, **more)).gather(
-        command.verb.facts, partial(command.verb.followup_reads, command.args)
+        command.subcommand.facts, partial(command.subcommand.followup_reads, command.args)
     )
     return facts
 
@@ -242,7 +242,7 @@ def finding(facts: Facts, text: Text, line: str = LINE) -> Finding:
 
 
 def success_report(before: Facts, after: Facts, line: str = LINE) -> Report:
-    report: Report = parse(line, ACTIONS).verb.report(args(line), before, after)
+    report: Report = parse(line, ACTIONS).subcommand.report(args(line), before, after)
     return report
 
 

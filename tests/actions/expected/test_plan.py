@@ -185,8 +185,8 @@ def test_quorum_with_a_file_system_that_is_still_read_only_is_not_yet_good() -> 
 
 def test_number_after_expected_selects_set() -> None:
     command = parse("expected 2", {"expected": ACTION})
-    assert (command.verb.name, command.args) == ("set", Args(Number("2")))
-    assert parse("expected", {"expected": ACTION}).verb.change is None
+    assert (command.subcommand.name, command.args) == ("set", Args(Number("2")))
+    assert parse("expected", {"expected": ACTION}).subcommand.change is None
 
 
 def test_findings_that_block_come_first() -> None:

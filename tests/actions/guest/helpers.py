@@ -36,7 +36,9 @@ def gather_facts(line):
     )
     command = parse(line, load_actions())
     collector = FactCollector(SimulatedNodes(cluster))
-    return collector.gather(command.verb.facts, lambda facts: command.verb.followup_reads(command.args, facts))
+    return collector.gather(
+        command.subcommand.facts, lambda facts: command.subcommand.followup_reads(command.args, facts)
+    )
 
 
 def add_tasks(monkeypatch, vmid, ended, node="pve01"):

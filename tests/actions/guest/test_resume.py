@@ -129,7 +129,7 @@ def test_deleted_snapshot_leads_to_the_paused_vms(state, command):
     plan = day.plan(line)
     deletion = parse(line, ACTIONS)
     collector = FactCollector(SimulatedNodes(day.cluster))
-    before = collector.gather(deletion.verb.facts, partial(deletion.verb.followup_reads, deletion.args))
+    before = collector.gather(deletion.subcommand.facts, partial(deletion.subcommand.followup_reads, deletion.args))
     assert day.run_step(plan.steps[0])
     day.change(full_pools=state.full_pools)  # a deletion may free too little
     result = day.processor.reporter.final_report(plan, before)

@@ -25,7 +25,7 @@ def command(line: str) -> Command:
 
 
 def findings(line: str, seen: Facts) -> list[Finding]:
-    subcommand = command(line).verb
+    subcommand = command(line).subcommand
     assert subcommand.change is not None
     found: list[Finding] = subcommand.change.check(command(line).args, seen)
     return found

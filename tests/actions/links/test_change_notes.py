@@ -38,7 +38,7 @@ def test_approvers_see_how_many_networks_may_fail_before_and_after() -> None:
 
 def test_new_link_is_probed_between_all_nodes() -> None:
     asked: dict[NodeName, tuple[str, ...]] = dict(
-        command(ADD).verb.followup_reads(command(ADD).args, ADD_FACTS)["paths"]
+        command(ADD).subcommand.followup_reads(command(ADD).args, ADD_FACTS)["paths"]
     )
     pinged = {node: set(argv[4:][1::3]) for node, argv in asked.items()}
     assert pinged == {

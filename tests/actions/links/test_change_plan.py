@@ -27,7 +27,7 @@ from tests.support.healthy_cluster import ADD, THREE, HealthyNodes, gather_facts
 
 
 def plan_of(line: str, seen: Facts) -> Any:
-    change = command(line).verb.change
+    change = command(line).subcommand.change
     assert change is not None
     return change.plan(command(line).args, seen)
 
@@ -74,14 +74,14 @@ def without_link_1(cluster: SimulatedCluster) -> None:
     ],
 )
 def test_undo_is_a_command(line: str, back: str) -> None:
-    change = command(line).verb.change
+    change = command(line).subcommand.change
     assert change is not None
     assert change.undo(command(line).args, gather_facts(line)).render("en") == f"Run /pve-cluster {back}"
-    assert command(back).verb.change is not None
+    assert command(back).subcommand.change is not None
 
 
 def test_undo_of_link_removal_restores_priority() -> None:
-    change, ranked = command(REMOVE).verb.change, gather_facts(REMOVE)
+    change, ranked = command(REMOVE).subcommand.change, gather_facts(REMOVE)
     assert change is not None
     text = command(PRIORITY).args.candidate(ranked.text)
     seen = with_edited_conf(lambda _old: text, REMOVE)
@@ -106,7 +106,7 @@ def done(line: str, nodes: HealthyNodes | None = None, stages: int = 2) -> tuple
 
 
 def reported(line: str, before: Facts, after: Facts) -> Report:
-    report: Report = command(line).verb.report(command(line).args, before, after)
+    report: Report = command(line).subcommand.report(command(line).args, before, after)
     return report
 
 
@@ -161,7 +161,7 @@ def test_unapplied_change_is_not_ok() -> None:
 
 
 def test_failure_report_says_which_config_is_installed() -> None:
-    change = command(ADD).verb.change
+    change = command(ADD).subcommand.change
     assert change is not None
     assert change.failure_report is not None
     before, after = done(ADD)
@@ -180,7 +180,7 @@ def test_a_simulated_link_that_does_not_connect_goes_back() -> None:
     live.cluster._run_stage(step.on, first)
     live.cluster.change(lambda now: replace(now, cut=frozenset({("pve03", -1)})))
     live.cluster._run_stage(step.on, second)
-    change = command(ADD).verb.change
+    change = command(ADD).subcommand.change
     assert change is not None
     assert change.failure_report is not None
     report = change.failure_report(command(ADD).args, before, gather_facts(ADD, live), 0)

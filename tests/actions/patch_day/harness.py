@@ -119,7 +119,9 @@ def example_facts(line, stopped=(), **packages):
     day.change(stopped=frozenset(("pve02", unit) for unit in stopped))
     command = parse(line, load_actions())
     collector = FactCollector(SimulatedNodes(day.cluster))
-    return collector.gather(command.verb.facts, lambda facts: command.verb.followup_reads(command.args, facts))
+    return collector.gather(
+        command.subcommand.facts, lambda facts: command.subcommand.followup_reads(command.args, facts)
+    )
 
 
 def stop_at(phase):

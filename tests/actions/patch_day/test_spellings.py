@@ -22,7 +22,7 @@ from bot.core.introspect import format_command
 )
 def test_french_aliases(line, action, subcommand):
     command = parse(line, load_actions())
-    assert (command.action.name, command.verb.name) == (action, subcommand)
+    assert (command.action.name, command.subcommand.name) == (action, subcommand)
 
 
 @pytest.mark.parametrize("word", ["restart", "redémarrer", "shutdown", "boot", "upgrade", "retry"])

@@ -51,13 +51,13 @@ def pair(layout: Layout = PAIR, change: StateChange = lambda now: now, **more: A
 def gather_facts(line: str, nodes: OverriddenNodes | None = None, *, beside: bool = False) -> Any:
     command = parse(line, ACTIONS)
     one = FactCollector(nodes or pair(), beside=(QNETD,) if beside else ())
-    return one.gather(command.verb.facts, partial(command.verb.followup_reads, command.args))
+    return one.gather(command.subcommand.facts, partial(command.subcommand.followup_reads, command.args))
 
 
 def findings(line: str, nodes: OverriddenNodes | None = None, *, beside: bool = False) -> list[Finding]:
     command = parse(line, ACTIONS)
-    assert command.verb.change is not None
-    return list(command.verb.change.check(command.args, gather_facts(line, nodes, beside=beside)))
+    assert command.subcommand.change is not None
+    return list(command.subcommand.change.check(command.args, gather_facts(line, nodes, beside=beside)))
 
 
 def blocker_texts(line: str, nodes: OverriddenNodes | None = None, *, beside: bool = False) -> list[str]:
@@ -69,10 +69,10 @@ Answers = dict[tuple[str, str], RawAnswer]
 
 def plan(line: str, answers: Answers, layout: Any = PAIR) -> tuple[Step, ...]:
     command = parse(line, load_actions())
-    assert command.verb.change is not None
+    assert command.subcommand.change is not None
     facts = gather_facts(line, pair(layout, instead=answers), beside=True)
-    assert [found for found in command.verb.change.check(command.args, facts) if found.blocks] == []
-    return tuple(command.verb.change.plan(command.args, facts))
+    assert [found for found in command.subcommand.change.check(command.args, facts) if found.blocks] == []
+    return tuple(command.subcommand.change.plan(command.args, facts))
 
 
 def seen(line: str, answers: Answers, layout: Any = PAIR) -> Any:

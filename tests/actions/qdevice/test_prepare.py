@@ -239,10 +239,10 @@ def test_qdevice_hostname_does_not_match_qnetd_login_address(name: str) -> None:
 
 def test_an_approval_is_for_the_packages_that_were_shown() -> None:
     command = parse(PREPARE, load_actions())
-    assert command.verb.change is not None
+    assert command.subcommand.change is not None
     more = COMES.replace("Conf", "Inst one-more (1 Debian)\nConf")
     first, second = (
-        command.verb.change.preconditions(
+        command.subcommand.change.preconditions(
             command.args, seen(PREPARE, {**unprepared_answers(), ("pve02", f"={NAME}"): (0, output, "")})
         )
         for output in (COMES, more)

@@ -32,9 +32,9 @@ from tests.cluster.host.apt_helpers import COMES, HALF, HEAD, HELD, INTERRUPTED
 
 def left(line: str, before: Any, after: Any, number: int) -> Any:
     command = parse(line, load_actions())
-    assert command.verb.change is not None
-    assert command.verb.change.failure_report is not None
-    return command.verb.change.failure_report(command.args, before, after, number)
+    assert command.subcommand.change is not None
+    assert command.subcommand.change.failure_report is not None
+    return command.subcommand.change.failure_report(command.args, before, after, number)
 
 
 def codes(found: tuple[Finding, ...]) -> set[str]:
@@ -97,14 +97,14 @@ def test_a_setup_that_was_prepared_says_nothing_of_a_login_that_is_gone() -> Non
         },
         WITH_QDEVICE,
     )
-    report = command.verb.report(command.args, seen(PREPARE, unprepared_answers()), after)
+    report = command.subcommand.report(command.args, seen(PREPARE, unprepared_answers()), after)
     assert (report.level, report.findings) == (Severity.GOOD, ())
     for brief, wanted in ((TEMPORARY_LOGIN, prepare.LOGIN_ACTIVE), ((1, "", ""), prepare.ROOT_LOGIN_KEPT)):
         answers = {
             **qnetd_answers(tool=connected_clusters("pve-lab"), brief=brief),
             ("pve01", "=trust"): LOGIN_ACCEPTED,
         }
-        found = command.verb.report(
+        found = command.subcommand.report(
             command.args, seen(PREPARE, unprepared_answers()), seen(PREPARE, answers, WITH_QDEVICE)
         ).findings
         assert codes(found) == {wanted.code}, "what is not ours to end is no warning"
@@ -132,8 +132,8 @@ def test_qnetd_leftovers_are_reported(says: dict[str, RawAnswer], wanted: Any, n
 def test_remaining_qnetd_is_not_ok() -> None:
     command, before = parse(SERVER, load_actions()), seen(SERVER, serving_answers(), WITH_QDEVICE)
     there, gone = (seen(SERVER, serving_answers(tool=tool)) for tool in (connected_clusters(), NOT_INSTALLED))
-    assert command.verb.report(command.args, before, there).level is Severity.WARNING
-    assert command.verb.report(command.args, before, gone).level is Severity.GOOD
+    assert command.subcommand.report(command.args, before, there).level is Severity.WARNING
+    assert command.subcommand.report(command.args, before, gone).level is Severity.GOOD
 
 
 def test_state_of_unreachable_host_is_unknown() -> None:

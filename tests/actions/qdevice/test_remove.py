@@ -23,7 +23,7 @@ ARGS: Any = parse(REMOVE, load_actions()).args
 
 
 def change() -> Change[Any, Any]:
-    found = parse(REMOVE, load_actions()).verb.change
+    found = parse(REMOVE, load_actions()).subcommand.change
     assert found is not None
     return found
 

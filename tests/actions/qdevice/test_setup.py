@@ -60,7 +60,7 @@ def quorum_says(line: str) -> OverriddenNodes:
 def test_valid_setup_has_no_blockers_and_reports_votes() -> None:
     assert blocker_texts(SETUP) == []
     command, facts = parse(SETUP, load_actions()), gather_facts(SETUP)
-    change = command.verb.change
+    change = command.subcommand.change
     assert change is not None
     assert setup.MUST_BE_EXTERNAL.code in [found.code for found in change.check(command.args, facts)]
     (step,) = change.plan(command.args, facts)
@@ -75,8 +75,8 @@ def test_valid_setup_has_no_blockers_and_reports_votes() -> None:
 def test_the_votes_of_an_odd_cluster_are_those_of_lms(layout: object, expected: int, needed: int) -> None:
     line = f"{SETUP} --force"
     command, facts = parse(line, load_actions()), gather_facts(line, pair(layout))  # type: ignore[arg-type]  # both are layouts
-    assert command.verb.change is not None
-    _, after = command.verb.change.votes(command.args, facts)
+    assert command.subcommand.change is not None
+    _, after = command.subcommand.change.votes(command.args, facts)
     assert after is not None
     assert (after.expected, after.needed) == (expected, needed)
 
@@ -92,8 +92,8 @@ def test_an_odd_number_is_refused_with_its_numbers_and_forced_with_the_same() ->
         setup.MUST_BE_EXTERNAL.format(address=ADDRESS).render("en"),
     ]
     command = parse(line, load_actions())
-    assert command.verb.change is not None
-    assert command.verb.change.plan(command.args, gather_facts(line, pair(THREE)))[-1].argv[-1] == "--force"
+    assert command.subcommand.change is not None
+    assert command.subcommand.change.plan(command.args, gather_facts(line, pair(THREE)))[-1].argv[-1] == "--force"
 
 
 @pytest.mark.parametrize(
@@ -180,8 +180,8 @@ def test_setup_leftovers_are_refused_or_cleared_with_force() -> None:
     line = f"{SETUP} --force"
     assert blocker_texts(line, pair(change=traces)) == []
     command = parse(line, load_actions())
-    assert command.verb.change is not None
-    first, last = command.verb.change.plan(command.args, gather_facts(line, pair(change=traces)))
+    assert command.subcommand.change is not None
+    first, last = command.subcommand.change.plan(command.args, gather_facts(line, pair(change=traces)))
     assert (first.on, first.argv[-1], last.argv[:3]) == ("pve02", "undo-qdevice", ("pvecm", "qdevice", "setup"))
 
 

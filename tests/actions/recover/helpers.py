@@ -86,7 +86,9 @@ def gather_facts(line, bmcs=None, after=""):
         site.execute(in_process.run(site, after).plan.steps)
     command = parse(line, in_process.ACTIONS)
     collector = FactCollector(site, bmcs=bmcs)
-    return collector.gather(command.verb.facts, lambda facts: command.verb.followup_reads(command.args, facts))
+    return collector.gather(
+        command.subcommand.facts, lambda facts: command.subcommand.followup_reads(command.args, facts)
+    )
 
 
 def outline(plan):

@@ -38,7 +38,7 @@ def refusal(line, **options):
 def test_only_a_list_or_a_rollout_option_selects_the_rollout(line, is_rollout):
     command = parse(line, ACTIONS)
     assert window.is_rollout(command) is is_rollout
-    assert command.verb.name == command.action.name
+    assert command.subcommand.name == command.action.name
 
 
 @pytest.mark.parametrize(

@@ -15,7 +15,9 @@ from tests.actions.guest.commands_helpers import ask
 def test_power_filter_selects_a_guests_requests(line, is_listed):
     text = ask(line).plan.text
     plan = outline_plan(text)
-    row = HistoryRow(Position(0, ""), "prod", plan.action, plan.summary, "", involves=plan.involves, verb=plan.verb)
+    row = HistoryRow(
+        Position(0, ""), "prod", plan.action, plan.summary, "", involves=plan.involves, subcommand=plan.subcommand
+    )
     query = HistoryQuery(AuditQuery(), POWER, "100")
     assert (may_match(text, query) and query.matches(row)) == is_listed
     assert not HistoryQuery(AuditQuery(node="pve01"), POWER).matches(row)

@@ -75,7 +75,7 @@ def make_monitor(node: FakeNode, secret: Callable[[str], Secret] = Secret) -> St
     return StepMonitor({ClusterName("pve-prod"): node}, node.now_us, node.sleep, secret, PACE)
 
 
-def started(boot_id: str = BOOT, said: str = "") -> Request:
+def started(boot_id: str = BOOT, output: str = "") -> Request:
     return make_request(
-        state=State.RUNNING, steps=(StepRun(0, Progress.STARTED, 1, boot_id, said=said, started_us=NOON_US),)
+        state=State.RUNNING, steps=(StepRun(0, Progress.STARTED, 1, boot_id, output=output, started_us=NOON_US),)
     )

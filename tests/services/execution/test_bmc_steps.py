@@ -166,7 +166,7 @@ def test_lasting_error_before_the_request_changes_nothing_and_is_shown(frozen):
     node = frozen(CYCLE)
     node.bmcs.switch = refuse
     assert node.run() == (State.ABORTED, [Progress.REFUSED, Progress.TODO, Progress.TODO])
-    assert (node.harness.request().steps[0].said, node.bmcs.sent) == (TIMEOUT.render("en"), [])
+    assert (node.harness.request().steps[0].output, node.bmcs.sent) == (TIMEOUT.render("en"), [])
 
 
 @pytest.mark.parametrize(("afterwards", "ended"), [(Power.OFF, State.SUCCEEDED), (TIMEOUT, State.INDETERMINATE)])
@@ -201,7 +201,7 @@ def test_rejected_power_off_is_repeated_until_its_deadline(frozen):
     node.bmcs.on_switch = reject
     assert node.run() == (State.ABORTED, [Progress.REFUSED])
     assert 30 < node.skipped_s < 60
-    assert node.harness.request().steps[0].said == "HTTP 409"
+    assert node.harness.request().steps[0].output == "HTTP 409"
 
 
 def test_rejected_power_off_is_not_repeated_once_the_node_is_back(frozen):

@@ -39,7 +39,7 @@ def test_the_wait_ends_when_the_node_falls_silent_and_not_at_one_lost_probe(runn
     scenario = Scenario(runner_env, SWITCH_OFF, WAIT_OFF, exits=(NOT_YET,))
     scenario.away = lambda: 9 < scenario.seconds < 11 or scenario.seconds > 39
     assert (scenario.run(), scenario.seconds) == (State.SUCCEEDED, pytest.approx(42, abs=2))
-    assert runner_env.request().steps[1].said == "pve01 no longer responds. Its last response: 3 PGs left"
+    assert runner_env.request().steps[1].output == "pve01 no longer responds. Its last response: 3 PGs left"
     assert_verifiable(runner_env)
 
 
@@ -47,7 +47,7 @@ def test_a_timeout_keeps_what_the_node_answered_before_its_sshd_stopped(runner_e
     scenario = Scenario(runner_env, replace(WAIT, timeout_s=30), exits=(NOT_YET,))
     scenario.away = lambda: scenario.seconds > 9
     assert scenario.run() is State.FAILED
-    assert runner_env.request().steps[0].said.endswith("Waiting for pve01 to respond. Its last response: 3 PGs left")
+    assert runner_env.request().steps[0].output.endswith("Waiting for pve01 to respond. Its last response: 3 PGs left")
 
 
 @pytest.mark.parametrize("error", NO_SILENCE, ids=lambda text: text.code)
@@ -74,7 +74,7 @@ def test_silence_before_the_result_was_read_leaves_no_unknown_outcome_after_a_ta
     scenario.on_sleep = die
     scenario.crash()
     assert scenario.run() is State.SUCCEEDED
-    assert "stopped responding before the result" in runner_env.request().steps[0].said
+    assert "stopped responding before the result" in runner_env.request().steps[0].output
     assert runner_env.nodes.sent() == ["a1-0"]
     assert_verifiable(runner_env)
 

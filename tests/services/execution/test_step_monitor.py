@@ -86,7 +86,7 @@ def test_end_is_detected_within_a_fifth_of_run_time(end_s: float) -> None:
 )
 def test_result_matches_node_record(result: str, progress: Progress, exit_: int | None) -> None:
     run, _ = followed(FakeNode({0: replace(DONE, result=result)}))
-    assert (run.progress, run.exit, run.said, run.boot_id) == (progress, exit_, "ok\n", BOOT)
+    assert (run.progress, run.exit, run.output, run.boot_id) == (progress, exit_, "ok\n", BOOT)
 
 
 @pytest.mark.parametrize(("out", "progress"), [("it is done\n", Progress.DONE), ("oops\n", Progress.FAILED)])
@@ -161,12 +161,12 @@ def test_a_lasting_poll_error_is_shown_until_a_poll_succeeds() -> None:
     one = replace(ACTIVE, out="one\n")
     run, outputs = followed(FakeNode({0: one, 1: None, 40: one, 60: DONE}))
     assert outputs == ["one\n", "one\nCannot read the status of this step: no route", "one\n"]
-    assert run.said == DONE.out
+    assert run.output == DONE.out
 
 
 def test_an_unknown_outcome_keeps_the_output_and_the_last_poll_error() -> None:
     run, _ = followed(FakeNode({0: replace(ACTIVE, out="one\n"), 1: None}))
-    assert (run.progress, run.said) == (Progress.UNKNOWN, "one\nCannot read the status of this step: no route")
+    assert (run.progress, run.output) == (Progress.UNKNOWN, "one\nCannot read the status of this step: no route")
 
 
 def test_new_output_is_reported_once() -> None:
@@ -175,18 +175,18 @@ def test_new_output_is_reported_once() -> None:
         FakeNode({0: ACTIVE, 1: one, 5: None, 10: one, 20: two, 30: replace(two, result="success exited 0")})
     )
     assert outputs == ["one\n", "one\ntwo\n\nwhy\n"]
-    assert run.said == "one\ntwo\n\nwhy\n"
+    assert run.output == "one\ntwo\n\nwhy\n"
 
 
 def test_output_is_storable_in_any_database() -> None:
     run, _ = followed(FakeNode({0: replace(DONE, out=b"a\0b\xff\xc3\xa9".decode(errors="surrogateescape"))}))
-    assert run.said == "a\N{REPLACEMENT CHARACTER}b\N{REPLACEMENT CHARACTER}é"
+    assert run.output == "a\N{REPLACEMENT CHARACTER}b\N{REPLACEMENT CHARACTER}é"
 
 
 def test_start_error_from_node_is_reported_and_kept() -> None:
     node = FakeNode({0: WHOLE}, burns=[True], objection="no such program")
     assert make_monitor(node).start(started(), 0) == "no such program"
-    assert followed(node, started(said="no such program"))[0].said == "no such program"
+    assert followed(node, started(output="no such program"))[0].output == "no such program"
 
 
 def test_unacknowledged_start_is_not_an_error_or_resent() -> None:

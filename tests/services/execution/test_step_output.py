@@ -41,7 +41,7 @@ def runner_env(engine: Engine, tmp_path: Path) -> RunnerHarness:
 def test_output_is_stored_with_secrets_redacted(runner_env: RunnerHarness, tmp_path: Path) -> None:
     runner_env.approved()
     assert runner_env.runner().run("a1")
-    assert [step.said for step in runner_env.request().steps] == [f"a1-{n} ran\npassword: ***\n" for n in range(2)]
+    assert [step.output for step in runner_env.request().steps] == [f"a1-{n} ran\npassword: ***\n" for n in range(2)]
     assert verify_database(runner_env.engine).problem is None
     assert all(b"hunter2" not in path.read_bytes() for path in tmp_path.glob("*.db*"))
 

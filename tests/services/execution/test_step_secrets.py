@@ -43,11 +43,11 @@ def test_printed_secret_is_redacted() -> None:
     node = FakeNode({0: replace(ECHOED, is_active=True, result=""), 5: ECHOED}, objection="file:pw: no such user")
     run = make_monitor(node).follow(with_secret(), 0, outputs.append)
     assert outputs == ["*** is the password\n\nfor ***\n"]
-    assert run.said == outputs[0]
+    assert run.output == outputs[0]
     assert make_monitor(node).start(with_secret(), 0) == "***: no such user"
 
 
 def test_output_is_dropped_if_secret_is_unavailable() -> None:
     run = make_monitor(FakeNode({0: ECHOED}), missing).follow(with_secret(), 0, lambda _said: None)
-    assert run.said.startswith("The output is hidden")
-    assert run.said.endswith("file:pw holds no secret")
+    assert run.output.startswith("The output is hidden")
+    assert run.output.endswith("file:pw holds no secret")

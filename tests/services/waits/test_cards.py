@@ -23,7 +23,7 @@ def test_only_a_conflicting_change_is_named(site):
         assert named in site.text(site.submit(line))
     assert "behind" not in site.text(site.submit("guest start 103"))
     in_shell = InboundCommand("key", "guest shutdown 200", ALICE.account, "cli", site.clock())
-    assert named in site.bot.handler.handle(in_shell).answer.said.render("en")
+    assert named in site.bot.handler.handle(in_shell).answer.message.render("en")
 
 
 def test_queued_unknown_and_corrupt_requests_ahead(site):

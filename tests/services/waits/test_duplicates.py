@@ -224,4 +224,4 @@ def test_user_learns_nothing_of_a_request_that_they_may_not_see(site):
     site.submit(REBOOT)
     handled = ask(site, REBOOT, CAROL)
     assert (handled.answer.duplicate, handled.answer.notice) == (None, None)
-    assert "alice" not in (handled.answer.refusal or handled.answer.said).render("en")
+    assert "alice" not in (handled.answer.refusal or handled.answer.message).render("en")

@@ -38,13 +38,13 @@ from tests.support.simulated_nodes import SimulatedNodes
 def test_every_command_with_arguments_has_a_form_field_for_each(typed: str, language: Any) -> None:
     wanted = incomplete_command(typed)
     view = render_command_form(wanted, WHERE, "C0OPS", language)
-    if wanted.verb.menu:  # it depends on the guest
+    if wanted.subcommand.menu:  # it depends on the guest
         assert [*elements(view)] == ["guest"]
         view = render_command_form(replace(wanted, args={"guest": "100"}), WHERE, "C0OPS", language)
     assert [*dict.fromkeys(name.partition("/")[0] for name in elements(view))] == [
         word.name for word in form_arguments(wanted)
     ]
-    assert view["title"]["text"] == wanted.verb.form_title.render(language)
+    assert view["title"]["text"] == wanted.subcommand.form_title.render(language)
     assert "accept" not in elements(view)
     assert CommandMetadata.read(str(view["private_metadata"])).words == typed
     for word in form_arguments(wanted):

@@ -50,7 +50,7 @@ def test_card_stays_short_after_approval(scenario):
     request = demo_request(scenario)
     approved = replace(request, state=State.APPROVED, execute_by_us=request.approve_by_us)
     assert len(card_text(approved)) <= 1_800
-    steps = tuple(replace(step, progress=Progress.DONE, said="output\n" * 1_000) for step in request.steps)
+    steps = tuple(replace(step, progress=Progress.DONE, output="output\n" * 1_000) for step in request.steps)
     for state in (State.RUNNING, State.SUCCEEDED):
         assert len(card_text(replace(request, state=state, steps=steps))) <= 1_800 + CARD_OUTPUT_MAX
 
@@ -207,5 +207,5 @@ def test_scenarios_cover_every_registered_change():
         for subcommand in action.subcommands
         if subcommand.change
     }
-    covered = {(request.plan.action, request.plan.verb) for request in map(demo_request, SCENARIOS)}
+    covered = {(request.plan.action, request.plan.subcommand) for request in map(demo_request, SCENARIOS)}
     assert changes - covered == {("audit", "export"), ("history", "export")}  # have no steps

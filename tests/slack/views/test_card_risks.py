@@ -77,7 +77,7 @@ def test_a_finished_card_shows_the_outcome_and_overrides_but_no_prediction(state
     ],
 )
 def test_only_a_guest_change_without_warnings_omits_its_output(action, state, result, is_shown):
-    steps = (StepRun(0, Progress.DONE, said="task output"),)
+    steps = (StepRun(0, Progress.DONE, output="task output"),)
     request = make_request(made=replace(make_plan(), action=action), state=state)
     assert ("task output" in card_text(replace(request, steps=steps, result=result))) is is_shown
 

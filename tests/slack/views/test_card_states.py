@@ -100,7 +100,7 @@ def test_running_step_shows_node_and_duration(language: Language, now: str) -> N
 
 
 def test_long_output_shows_tail_and_omitted_amount() -> None:
-    step = StepRun(0, Progress.STARTED, said="a" * 10_000 + "the end")
+    step = StepRun(0, Progress.STARTED, output="a" * 10_000 + "the end")
     drawn = render_card(make_request(state=State.RUNNING, steps=(step,)), NOON_US, "en")
     assert "the end" in all_text(drawn.blocks)
     assert "… 9607 characters omitted" in all_text(drawn.blocks)

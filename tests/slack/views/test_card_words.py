@@ -74,7 +74,7 @@ def test_card_and_form_keep_their_budget(scenario):
 
 def test_every_guest_subcommand_has_a_budget():
     plans = [demo_request(scenario).plan for scenario in BUDGETS]
-    measured = {plan.verb for plan in plans if plan.action == "guest"}
+    measured = {plan.subcommand for plan in plans if plan.action == "guest"}
     assert measured == {subcommand.name for subcommand in all_actions()["guest"].subcommands}
 
 

@@ -33,7 +33,7 @@ def evacuation(done: int = 0, state: State = State.PENDING, last: Progress = Pro
     made = replace(build_plan(gather_facts(*GUESTS)), hosts={PVE01: Host("root@192.0.2.1:22", f"SHA256:{'k' * 43}")})
     of = dict.fromkeys(range(done), Progress.DONE) | ({done: last} if state is not State.PENDING else {})
     steps = tuple(
-        StepRun(number, of.get(number, Progress.TODO), said=PRINTED if number in of else "") for number in range(MANY)
+        StepRun(number, of.get(number, Progress.TODO), output=PRINTED if number in of else "") for number in range(MANY)
     )
     return make_request(state=state, made=parse_plan(made.text), steps=steps)
 

@@ -48,7 +48,7 @@ def test_the_card_is_short_and_names_every_phase(state, progress, language):
     request = large_update()
     if progress:
         ran = [
-            StepRun(n, Progress.DONE if n < 50 else progress, said="output\n" * 999, started_us=NOON_US)
+            StepRun(n, Progress.DONE if n < 50 else progress, output="output\n" * 999, started_us=NOON_US)
             for n in range(51)
         ]
         request = replace(request, state=state, steps=(*ran, *request.steps[51:]))

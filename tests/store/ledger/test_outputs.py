@@ -65,7 +65,7 @@ def test_card_has_output_tail_and_blob_has_full_output(engine: Engine) -> None:
     output = f"begin{'é' * TAIL_CHARS}"
     request = ended(engine, output).get("abc-1")
     assert request is not None
-    assert request.steps[0].said == "é" * TAIL_CHARS
+    assert request.steps[0].output == "é" * TAIL_CHARS
     [(_, _, content)] = blobs(engine)
     assert content == output.encode()
     assert problem(engine) is None
@@ -76,12 +76,12 @@ def test_erased_output_leaves_files_and_ledger_stays_intact(engine: Engine, tmp_
     requests.change(
         "abc-1", lambda _now, _at_us: RequestUpdate(heard=(1, WORDS))
     )  # as while it ran; what it is is put back
-    requests.change("abc-1", lambda now, _at_us: RequestUpdate(heard=(1, now.steps[0].said)))
+    requests.change("abc-1", lambda now, _at_us: RequestUpdate(heard=(1, now.steps[0].output)))
     assert erase_output(engine, "abc-1", "a password", "os/root", now_us)
     assert all(WORDS.encode() not in path.read_bytes() for path in tmp_path.iterdir())
     request = requests.get("abc-1")
     assert request is not None
-    assert [step.said for step in request.steps] == [""] * 3
+    assert [step.output for step in request.steps] == [""] * 3
     assert [one[1:] for one in blobs(engine)] == [(None, None)] * 3
     [event] = SqlLedger(engine, now_us).page(kind=EventType.OUTPUT_ERASED)
     assert event.parsed_body is not None
@@ -97,7 +97,7 @@ def test_erasing_one_step_keeps_others(engine: Engine) -> None:
     erase_output(engine, str(finished(engine)[1]), "a password", "os/root", now_us)
     request = requests.get("abc-1")
     assert request is not None
-    assert [step.said for step in request.steps] == [WORDS, "", WORDS]
+    assert [step.output for step in request.steps] == [WORDS, "", WORDS]
     assert sorted(str(one[2]) for one in blobs(engine)) == ["None", str(WORDS.encode()), str(WORDS.encode())]
     assert problem(engine) is None
     erase_output(engine, "abc-1", "the rest", "os/root", now_us)

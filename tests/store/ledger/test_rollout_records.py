@@ -180,7 +180,7 @@ def test_hold_on_a_child_starts_at_its_rollout(engine: Engine) -> None:
 
 def test_erasing_a_childs_output_redraws_the_rollouts_card(engine: Engine, requests: SqlRequestRepository) -> None:
     apply_triggers(requests, "all-0", Trigger.CLAIM)
-    step = StepRun(0, Progress.FAILED, 1, "boot-1", exit=1, said="a password", started_us=8, finished_us=9)
+    step = StepRun(0, Progress.FAILED, 1, "boot-1", exit=1, output="a password", started_us=8, finished_us=9)
     requests.change("all-0", lambda _current, _at_us: RequestUpdate(step=step))
     apply_triggers(requests, "all-0", Trigger.FAIL)
     cards, parent = SqlCards(engine), apply_triggers(requests, "all", Trigger.FAIL)

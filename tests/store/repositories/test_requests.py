@@ -199,7 +199,7 @@ def test_a_step_and_what_it_prints_are_read_back(engine: Engine, request_repo: S
     request_repo.change("abc-1", lambda _now, _at_us: RequestUpdate(heard=(1, "half\n")))
     ended = StepRun(0, Progress.FAILED, 3, "boot-1", 2, "all of it\n", 5, 9)
     changed = request_repo.change("abc-1", lambda _now, _at_us: RequestUpdate(step=ended))
-    assert changed.steps == (ended, StepRun(1, said="half\n"))
+    assert changed.steps == (ended, StepRun(1, output="half\n"))
 
 
 def test_final_transition_records_end_time(engine: Engine, request_repo: SqlRequestRepository) -> None:

@@ -24,11 +24,11 @@ class Direction:
     """Entering or leaving maintenance.
 
     Attributes:
-        verb: The argument for `ha-manager crm-command node-maintenance`.
+        subcommand: The argument for `ha-manager crm-command node-maintenance`.
         way: The argument for the wait script.
     """
 
-    verb: str
+    subcommand: str
     way: str
 
 
@@ -48,7 +48,7 @@ def require_executor(args: Args, facts: Facts) -> NodeName:
 
 
 def request_command(node: NodeName, way: Direction) -> tuple[str, ...]:
-    return ("ha-manager", "crm-command", "node-maintenance", way.verb, node)
+    return ("ha-manager", "crm-command", "node-maintenance", way.subcommand, node)
 
 
 def request_step(
