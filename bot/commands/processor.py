@@ -8,13 +8,13 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 
-from bot.approvals.other_guests import OwnGuests
 from bot.approvals.requirements import ApprovalRequirements
 from bot.commands import policy
 from bot.commands.cluster import Cluster
 from bot.commands.cluster_choice import ClusterChooser
-from bot.commands.delegation.access import DelegateAccess, read_own_guests
+from bot.commands.delegation.access import DelegateAccess
 from bot.commands.delegation.admission import Admission, admit_guests
+from bot.commands.delegation.answer import DelegateAnswers
 from bot.commands.delegation.guests import PooledGuest, read_guests
 from bot.commands.gatekeeper import Gatekeeper
 from bot.commands.phrases.matcher import has_word_as_name, interpret
@@ -40,7 +40,7 @@ from bot.commands.syntax import link_owner, parser
 from bot.commands.syntax.parser import Command
 from bot.commands.syntax.resolver import UnresolvedNodeError, resolve
 from bot.core.action import Action, NodeUnreachableError, Report
-from bot.core.delegation import Delegation, find_grant
+from bot.core.delegation import Delegation
 from bot.core.i18n import Text, UserError, join_texts
 from bot.core.identity import MembershipStatus, User
 from bot.core.introspect import field_types
@@ -48,7 +48,7 @@ from bot.core.menus import Menu, MenuSpec
 from bot.core.names import ClusterName
 from bot.core.plan import Plan
 from bot.core.secure_setup import SecureSetup
-from bot.core.supplied_facts import RequestOrigin, VisibleGuests
+from bot.core.supplied_facts import RequestOrigin
 from bot.core.traits import Trait
 from bot.core.wording.enrollment import enroll_new_host
 
@@ -132,7 +132,7 @@ class CommandProcessor:
             response = self._dispatch(response, command, who, channel, track)
         except UserError as refused:
             return _refuse(response, refused)
-        return self.delegates.screen(self._finish_response(response, command, channel), who)
+        return self._delegate_answers.screen(self._finish_response(response, command, channel), who)
 
     def _with_link_owner(self, line: str, user: User, channel: str | None) -> str:
         """Add `--node` if link addresses identify it. The line is stored, so an approved request keeps its target."""
@@ -255,13 +255,10 @@ class CommandProcessor:
         return self._advisor(cluster).complete(response, command, user, collector)
 
     def _answer_delegate(self, response: Response, command: Command, user: User, cluster: Cluster) -> Response:
-        """Leave out the preliminary result, the evidence and the advice, which are about whole nodes."""
-        guests = self.read_own_guests(user, cluster.name)
         collector = self._collectors.build(cluster, command)
         collector.origin = RequestOrigin(user.name, command.reason, command.ticket, self.zone_of(user))
-        collector.visible_guests = VisibleGuests(frozenset((guest.node, guest.id) for guest in guests))
-        response = self._gather_and_respond(response, command, user, cluster, collector)
-        return replace(response, own_guests=OwnGuests.of(guests))
+        respond = partial(self._gather_and_respond, response, command, user, cluster)
+        return self._delegate_answers.answer(user, cluster, collector, respond)
 
     def _pin_window(self, command: Command, cluster: Cluster, user: User) -> Command:
         requirements = policy.requirements_for(command, cluster.name, self.rules)
@@ -370,7 +367,7 @@ class CommandProcessor:
 
     def read_own_guests(self, user: User, cluster: ClusterName) -> list[PooledGuest]:
         """Ask the cluster which guests are delegated to the user. Raise `UserError` if it does not answer."""
-        return read_own_guests(FactCollector(self.clusters[cluster].nodes), find_grant(user, cluster, self.delegations))
+        return self._delegate_answers.read_own_guests(user, self.clusters[cluster])
 
     def check_window(self, command: Command, user: User, channel: str | None) -> None:
         """Raise `UserError` if the command is a rollout whose times would be refused."""
@@ -446,6 +443,10 @@ class CommandProcessor:
     @property
     def reporter(self) -> RunReporter:
         return RunReporter(self._stored_commands, self._collectors, self.rules, self.local_executors)
+
+    @property
+    def _delegate_answers(self) -> DelegateAnswers:
+        return DelegateAnswers(self.delegates)
 
     @property
     def _proposer(self) -> Proposer:
