@@ -6,13 +6,14 @@ from dataclasses import dataclass, field
 from bot.cluster.backups.record import BackupRecord
 from bot.cluster.pve.web_interface import WebInterface
 from bot.cluster.work import NO_WORK, Work
-from bot.commands.cluster_access import ApiReader, BmcClient, LoadedMeasures, NodeReader, SlowReader, StepExecutor
+from bot.commands.cluster_access import ApiReader, LoadedMeasures, NodeReader, SlowReader
 from bot.commands.reads.backup_neighbors import Neighbor
 from bot.commands.reads.followups import BACKGROUND
 from bot.commands.reads.gather import FactCollector
 from bot.core.guest_profile import GuestProfile
 from bot.core.i18n import Text, UserError
 from bot.core.names import ClusterName, NodeName
+from bot.core.node_access import BmcClient, StepExecutor
 from bot.core.supplied_facts import BackupExemptions
 
 _READ_ONLY = Text("Cluster {cluster} is read-only")

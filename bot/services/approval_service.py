@@ -21,6 +21,7 @@ from bot.approvals.decisions import (
 )
 from bot.approvals.lost_step import SECOND_PERSON, UNCHECKED, AnswerForm, StepCheck, admit_power_cut, with_approvers
 from bot.approvals.messages import Interaction, InteractionType, OutboundMessage
+from bot.approvals.reminders import Reminder, ReminderRenderer
 from bot.approvals.repository import (
     BOT,
     CorruptRequestError,
@@ -52,7 +53,6 @@ from bot.core.names import truncate
 from bot.core.output.redact import redact
 from bot.core.plan import Plan
 from bot.core.times.parsing import format_timestamp
-from bot.services.request_timers import Reminder, ReminderRenderer
 
 Alert = Callable[[Request, Text], tuple[OutboundMessage, ...]]
 """Render the messages that announce a break-glass."""

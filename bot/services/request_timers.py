@@ -7,8 +7,8 @@ from functools import partial
 import structlog
 
 from bot.approvals import timers
-from bot.approvals.messages import OutboundMessage
 from bot.approvals.queue import Turns
+from bot.approvals.reminders import GroupMembers, Reminder, ReminderRenderer
 from bot.approvals.repository import QueueEntry, RequestRepository, RequestUpdate, request_event
 from bot.approvals.request import Request, State, Transition, Trigger
 from bot.approvals.requirements import ApprovalRequirements, can_view
@@ -29,37 +29,8 @@ WAITING = (State.PENDING, State.APPROVED)
 MAX_REQUESTS = 10_000
 
 
-@dataclass(frozen=True)
-class Reminder:
-    """A reminder or escalation to send.
-
-    Attributes:
-        hangs: The channels and users that already have the card.
-        added: The users who receive the card through this escalation.
-        left_out: Whether some of the escalation group may not see the request.
-        is_urgent: Whether a person or an alert caused it. `hangs` then holds the users to remind.
-    """
-
-    due: TimerType
-    hangs: tuple[str, ...] = ()
-    added: tuple[str, ...] = ()
-    left_out: bool = False
-    is_urgent: bool = False
-
-
-ReminderRenderer = Callable[[Request, Reminder], tuple[OutboundMessage, ...]]
-"""Render the messages of a reminder or escalation."""
-
 CardLocator = Callable[[str], Sequence[str]]
 """Return the channels and users that have a request's card."""
-
-
-@dataclass(frozen=True)
-class GroupMembers:
-    """A group's users, whatever their membership status. `is_all` is False if the list is incomplete."""
-
-    people: tuple[User, ...] = ()
-    is_all: bool = True
 
 
 GroupLookup = Callable[[str], GroupMembers]

@@ -23,8 +23,8 @@ from bot.services.approval_service import ApprovalService
 from bot.services.execution.resumption import LostStepWatch
 from bot.services.execution.runner import Runner
 from bot.services.execution.step_monitor import StepMonitor
+from bot.services.execution.turns import load_passed_ids
 from bot.services.lost_steps import LostSteps
-from bot.services.waits.status import load_passed_ids
 from bot.store import SqlLedger, SqlRequestRepository
 from bot.store.db.engine import write_tx
 from bot.store.repositories.requests import insert_request

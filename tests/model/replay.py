@@ -8,19 +8,21 @@ from typing import cast
 from sqlalchemy import Engine
 
 from bot.approvals.messages import InboundCommand, Interaction, InteractionType
+from bot.approvals.reminders import GroupMembers
 from bot.approvals.repository import RequestRepository
 from bot.approvals.request import Progress, Request, State, Verdict
 from bot.approvals.requirements import ApproverQuota
 from bot.commands.cluster import Cluster
-from bot.commands.cluster_access import NodeReader, StepExecutor
+from bot.commands.cluster_access import NodeReader
 from bot.commands.plans.submission import build_request
 from bot.commands.policy import Rule
 from bot.core.i18n import UserError
 from bot.core.names import ClusterName, Secret
+from bot.core.node_access import StepExecutor
 from bot.services.approval_service import ApprovalService
 from bot.services.execution.runner import Runner
 from bot.services.execution.step_monitor import StepMonitor
-from bot.services.request_timers import GroupMembers, RequestTimers
+from bot.services.request_timers import RequestTimers
 from bot.store.db.engine import write_tx
 from bot.store.ledger.repository import SqlLedger
 from bot.store.repositories.requests import SqlRequestRepository, insert_request

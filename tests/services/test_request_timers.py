@@ -8,13 +8,14 @@ import pytest
 from sqlalchemy import Engine
 
 from bot.approvals.messages import OutboundMessage
+from bot.approvals.reminders import GroupMembers, Reminder
 from bot.approvals.request import Request, State, Trigger
 from bot.approvals.requirements import ANYONE, ApprovalRequirements, ApproverQuota
 from bot.approvals.timers import TimerType
 from bot.commands.processor import CommandProcessor
 from bot.core.events import EventType
 from bot.core.identity import MembershipStatus, User
-from bot.services.request_timers import GroupMembers, Reminder, RequestTimers
+from bot.services.request_timers import RequestTimers
 from bot.store import SqlLedger, SqlRequestRepository, open_engine
 from tests.store.sample_requests import apply_triggers, corrupt_request, sample_message, store_request
 from tests.support.approval_harness import FakePolicy

@@ -7,6 +7,7 @@ from functools import cache
 from typing import Any
 
 from bot.approvals.messages import InteractionType, OutboundMessage
+from bot.approvals.reminders import Reminder
 from bot.approvals.request import Request, State
 from bot.approvals.timers import TimerType
 from bot.commands.result import Response
@@ -17,7 +18,6 @@ from bot.core.plan import Host, Plan
 from bot.core.times.parsing import Calendar
 from bot.services.monitoring.incidents import Incident, IncidentEntry
 from bot.services.monitoring.snapshot import CERTS, LINKS, STATUS, HealthIssue, HealthSnapshot, Verdict
-from bot.services.request_timers import Reminder
 from bot.slack.outbound import incidents
 from bot.slack.outbound.notices import RequestNotices
 from bot.slack.outbound.replies import build_replies

@@ -10,6 +10,7 @@ from sqlalchemy import Engine
 
 from bot.approvals.messages import InboundCommand, Interaction, InteractionType
 from bot.approvals.queue import find_runnable
+from bot.approvals.reminders import GroupMembers
 from bot.approvals.request import Request
 from bot.commands.cluster import Cluster
 from bot.commands.policy import Rule
@@ -34,7 +35,7 @@ from bot.services.execution.step_monitor import StepMonitor
 from bot.services.inbox_worker import CommandHandler
 from bot.services.lost_steps import LostSteps
 from bot.services.request_history import StoredRequestHistory
-from bot.services.request_timers import GroupMembers, RequestTimers
+from bot.services.request_timers import RequestTimers
 from bot.services.rollouts import RolloutService
 from bot.slack.outbound.notices import RequestNotices
 from bot.store import SqlLedger, SqlRequestRepository

@@ -12,7 +12,6 @@ from bot.approvals.repository import RequestUpdate
 from bot.approvals.request import Progress, Request, Transition, Trigger, Verdict, Vote
 from bot.cluster.host.clock import Clock
 from bot.commands.cluster import Cluster
-from bot.commands.cluster_access import StepExecutor
 from bot.commands.plans.submission import build_request
 from bot.commands.policy import Rule
 from bot.commands.processor import CommandProcessor
@@ -20,6 +19,7 @@ from bot.core.action import Action, CommandResult, NodeUnreachableError, RemoteC
 from bot.core.i18n import UserError, verbatim
 from bot.core.identity import Account, MembershipStatus, User
 from bot.core.names import ClusterName, NodeName, Secret
+from bot.core.node_access import StepExecutor
 from bot.core.step_ticket import StepTicket
 from bot.ledger.mac import NO_MAC, RowMac
 from bot.services.clock import monotonic_us, now_us

@@ -7,12 +7,13 @@ from dataclasses import replace
 from bot.cluster.health.nodes.power import describe_hardware
 from bot.cluster.operations.measures.observation import Observation
 from bot.cluster.operations.measures.observed_measures import with_power_states
-from bot.commands.cluster_access import BmcClient, LoadedMeasures
+from bot.commands.cluster_access import LoadedMeasures
 from bot.commands.plans.step_commands import cuts_power
 from bot.core.action import Finding, PerNode, Severity
 from bot.core.bmc import BmcState, Power
 from bot.core.i18n import Text, UserError, join_texts
 from bot.core.names import NodeName
+from bot.core.node_access import BmcClient
 from bot.core.plan import Plan
 from bot.core.times.parsing import format_timestamp
 

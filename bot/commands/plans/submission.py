@@ -1,7 +1,8 @@
 """Turn a proposal into a pending request."""
 
+from collections.abc import Sequence
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING
+from typing import Protocol
 
 from bot.approvals.messages import InboundCommand
 from bot.approvals.repository import request_event
@@ -13,8 +14,19 @@ from bot.core.identity import User
 from bot.core.plan import hash_plan
 from bot.core.units import SECOND_US
 
-if TYPE_CHECKING:  # the database commands load this module, and start faster without the cluster's
-    from bot.commands.duplicates import DuplicateCheck
+
+class UniquenessCheck(Protocol):
+    """A comparison of a new request with the open ones, which does no I/O."""
+
+    @property
+    def open_requests(self) -> Sequence[Request]:
+        """The requests that have been compared already."""
+
+    def list_identical(self) -> list[Request]:
+        """Return those of them that ask for the same change."""
+
+    def require_unique(self, stored_since: Sequence[Request]) -> None:
+        """Raise `DuplicateRequestError` if one of these further requests makes the new one needless."""
 
 
 @dataclass(frozen=True)
@@ -26,7 +38,7 @@ class Submission:
 
     request: Request
     places: tuple[str, ...]
-    duplicates: DuplicateCheck | None = None
+    duplicates: UniquenessCheck | None = None
 
 
 def build_request(proposal: Proposal, asked: InboundCommand, who: User, id_: str, channel: str, at_us: int) -> Request:

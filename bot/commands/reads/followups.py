@@ -5,7 +5,7 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
-from bot.commands.cluster_access import BmcClient, SlowReader
+from bot.commands.cluster_access import SlowReader
 from bot.commands.reads.fact_fields import get_field, per_node_fields, with_field
 from bot.commands.reads.read_runner import Output, ReadRunner, build_call, merge_results, parse_outputs
 from bot.core import progress
@@ -13,6 +13,7 @@ from bot.core.action import NOT_QUERIED, READ_TIMEOUT_S, FollowupReads, PerNode,
 from bot.core.bmc import BmcState
 from bot.core.i18n import Text
 from bot.core.names import NodeName
+from bot.core.node_access import BmcClient
 from bot.core.reads import KEY_MARK, BatchedFact, FallbackReads, PromptReads, SlowFact, StagedReads
 
 _KEYS_AT_ONCE = 6  # a node runs the reads of a round in parallel, and each may load Proxmox VE's Perl modules

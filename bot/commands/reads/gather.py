@@ -29,7 +29,7 @@ from bot.cluster.pve.members import Members
 from bot.cluster.quorum.membership import Membership
 from bot.cluster.quorum.quorumtool import Quorum
 from bot.cluster.work import NO_WORK, Work
-from bot.commands.cluster_access import ApiReader, BmcClient, LoadedMeasures, NodeReader, SlowReader
+from bot.commands.cluster_access import ApiReader, LoadedMeasures, NodeReader, SlowReader
 from bot.commands.reads import measure_record
 from bot.commands.reads.backup_neighbors import Neighbor, with_neighbors
 from bot.commands.reads.fact_fields import (
@@ -61,6 +61,7 @@ from bot.core.action import (
 from bot.core.bmc import Bmcs, BmcState
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName
+from bot.core.node_access import BmcClient
 from bot.core.silence import is_silence
 from bot.core.supplied_facts import (
     BackupExemptions,

@@ -4,11 +4,11 @@ from collections.abc import Callable
 from dataclasses import dataclass, replace
 
 from bot.approvals.request import Progress, Request, StepRun
-from bot.commands.cluster_access import BmcClient
 from bot.core.action import NodeUnreachableError, Step
 from bot.core.bmc import NODE_OFF, NOT_NEEDED, BmcCommand, BmcError, BmcUnconfirmedError, Power
 from bot.core.i18n import Text, UserError, join_texts
 from bot.core.names import ClusterName, NodeName, truncate
+from bot.core.node_access import BmcClient
 from bot.core.silence import is_silence
 from bot.core.step_ticket import START_WITHIN_S
 from bot.core.units import SECOND_US

@@ -5,12 +5,12 @@ from dataclasses import dataclass
 from functools import partial
 
 from bot.cluster.operations.reboot.boot import ARM_NAME
-from bot.commands.cluster_access import BmcClient
 from bot.core.backoff import backoff_s
 from bot.core.bmc import BmcError, Power, powered_on
 from bot.core.errors import BotError
 from bot.core.i18n import Text
 from bot.core.names import NodeName
+from bot.core.node_access import BmcClient
 from bot.core.plan import Plan
 from bot.core.silence import is_silence
 from bot.core.units import SECOND_US

@@ -8,13 +8,13 @@ from functools import partial
 from bot.approvals.request import Progress, Request, StepRun
 from bot.approvals.step_output import last_message, tail, with_first_error_last
 from bot.cluster.operations.ha_waits import waits_for_ha
-from bot.commands.cluster_access import BmcClient, StepExecutor
 from bot.core.action import NOT_YET, NodeUnreachableError, ParseError, Step
 from bot.core.backoff import backoff_s
 from bot.core.bmc import NODE_OFF
 from bot.core.i18n import Language, Text, UserError, replace_surrogates
 from bot.core.legacy.sentences import STEP_UNREADABLE
 from bot.core.names import ClusterName, Secret
+from bot.core.node_access import BmcClient, StepExecutor
 from bot.core.output.redact import redact, redact_log
 from bot.core.silence import is_silence
 from bot.core.step_ticket import (

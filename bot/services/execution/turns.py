@@ -6,6 +6,7 @@ from bot.approvals.queue import check_claim, check_holders
 from bot.approvals.repository import (
     BOT,
     OVERRULED_BY_KEY,
+    PASSED_KEY,
     ClusterBusyError,
     QueueEntry,
     RequestRepository,
@@ -15,7 +16,6 @@ from bot.approvals.repository import (
 from bot.approvals.request import Request, State, Transition, Trigger
 from bot.core.events import EventType
 from bot.core.i18n import Text
-from bot.services.waits.status import load_passed_ids
 
 
 def require_turn(requests: RequestRepository, request: Request) -> None:
@@ -48,6 +48,17 @@ def supersede_passed(requests: RequestRepository, urgent: Request) -> None:
     for entry in requests.line() if passed_ids else ():
         if entry.id in passed_ids and entry.may_undo(urgent):
             requests.change(entry.id, partial(_supersede_update, urgent))
+
+
+def load_passed_ids(requests: RequestRepository, request: Request) -> list[str]:
+    """Return the requests that an urgent one passed, from the audit event of its claim."""
+    if not (request.fence and request.plan.claims and request.plan.claims.is_urgent):
+        return []
+    for event in requests.events(request.id):
+        if event.kind == EventType.RUN_CLAIMED:
+            ids = event.detail.get(PASSED_KEY)
+            return [*map(str, ids)] if isinstance(ids, list) else []
+    return []
 
 
 def _supersede_update(urgent: Request, passed: Request, _at_us: int) -> RequestUpdate | None:

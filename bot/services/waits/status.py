@@ -4,12 +4,12 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 
 from bot.approvals.queue import Turns
-from bot.approvals.repository import PASSED_KEY, CorruptRequestError, QueueEntry, RequestRepository
+from bot.approvals.repository import CorruptRequestError, QueueEntry, RequestRepository
 from bot.approvals.request import Request, State
 from bot.approvals.requirements import can_view
-from bot.core.events import EventType
 from bot.core.i18n import Text, UserError
 from bot.core.identity import User
+from bot.services.execution.turns import load_passed_ids
 from bot.services.waits.failed_attempts import find_last_failure, find_runs_in_way
 
 MAX_NAMED = 2  # of the requests ahead, and of those passed
@@ -109,17 +109,6 @@ def load_status_for(requests: RequestRepository, request: Request, reader: User 
     """
     may_view = can_view(reader, request.requirements) if reader else not request.requirements.seen_by
     return load_status(requests, request, lambda _other: may_view)
-
-
-def load_passed_ids(requests: RequestRepository, request: Request) -> list[str]:
-    """Return the requests that an urgent one passed, from the audit event of its claim."""
-    if not (request.fence and request.plan.claims and request.plan.claims.is_urgent):
-        return []
-    for event in requests.events(request.id):
-        if event.kind == EventType.RUN_CLAIMED:
-            ids = event.detail.get(PASSED_KEY)
-            return [*map(str, ids)] if isinstance(ids, list) else []
-    return []
 
 
 def _load_passed(

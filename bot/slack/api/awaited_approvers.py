@@ -3,6 +3,7 @@
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
+from bot.approvals.reminders import GroupMembers
 from bot.approvals.request import Request
 from bot.approvals.requirements import REQUESTER, SPECIAL_GROUP_LABELS
 from bot.approvals.waiting import is_awaited, waits_for_others
@@ -10,7 +11,7 @@ from bot.core.i18n import Text, UserError, join_texts, verbatim
 from bot.core.names import truncate
 from bot.services.approval_service import PolicySource
 from bot.services.inbox_worker import MAX_DIRECT_MESSAGES
-from bot.services.request_timers import CardLocator, GroupMembers
+from bot.services.request_timers import CardLocator
 from bot.slack.api.directory import ENOUGH_APPROVERS, DirectorySnapshot, SlackDirectory
 
 _NAMES_MAX = 6  # of each group

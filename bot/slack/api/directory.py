@@ -14,10 +14,10 @@ from typing import Any
 from slack_sdk import WebClient
 from slack_sdk.errors import SlackApiError, SlackClientError
 
+from bot.approvals.reminders import GroupMembers
 from bot.approvals.requirements import ANYONE, REQUESTER, ApprovalRequirements, ApproverQuota, can_view, matches_quota
 from bot.core.i18n import Language, Text, UserError
 from bot.core.identity import GROUP_REMEDIES, Account, MembershipStatus, User
-from bot.services.request_timers import GroupMembers
 from bot.slack.api.check import NO_TOKEN_FIX, advise_manifest_update
 from bot.slack.api.errors import TOKEN_ERRORS, parse_failure
 from bot.slack.api.lookup_cache import CACHE_TTL_US, Key, LookupCache

@@ -2,10 +2,10 @@
 
 from collections.abc import Callable, Iterable, Sequence
 
+from bot.approvals.reminders import GroupMembers
 from bot.approvals.requirements import ApprovalRequirements
 from bot.core.i18n import Language
 from bot.core.identity import Account, MembershipStatus, User
-from bot.services.request_timers import GroupMembers
 
 
 class OpenDirectory:

@@ -5,11 +5,11 @@ from collections.abc import Callable
 import pytest
 
 from bot.app.health import delivery_error
+from bot.approvals.reminders import Reminder
 from bot.approvals.repository import RequestUpdate
 from bot.approvals.timers import TimerType
 from bot.core.action import Report, Severity
 from bot.core.i18n import verbatim
-from bot.services.request_timers import Reminder
 from bot.slack.outbound.card_sync import RECHECK_US
 from bot.store import SqlOutbox
 from tests.slack.card_helpers import NoCardSync, card_blocks, delete

@@ -4,12 +4,12 @@ from typing import Any
 
 import pytest
 
+from bot.approvals.reminders import Reminder
 from bot.approvals.request import Progress, Request, State, StepRun, Trigger
 from bot.approvals.requirements import ANYONE, ApprovalRequirements, ApproverQuota
 from bot.approvals.timers import TimerType
 from bot.core.i18n import Language, verbatim
 from bot.core.identity import Account
-from bot.services.request_timers import Reminder
 from bot.slack.outbound.notices import RequestNotices
 from tests.slack.harness import OPS, SlackHarness
 from tests.support.builders import NOON_US, make_request
