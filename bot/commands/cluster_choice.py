@@ -9,7 +9,7 @@ from bot.commands.cluster import Cluster
 from bot.commands.syntax.resolver import KnownNames
 from bot.core.action import Finding
 from bot.core.delegation import Delegation, find_grant
-from bot.core.i18n import Text, UserError
+from bot.core.i18n import Text, UserError, join_texts
 from bot.core.identity import User
 from bot.core.names import ClusterName
 from bot.core.wording.enrollment import for_cluster
@@ -17,15 +17,22 @@ from bot.core.wording.enrollment import for_cluster
 WHICH_CLUSTER = Text("Which cluster? Add --cluster with one of: {known}")
 _NO_SUCH_CLUSTER = Text("Unknown cluster “{name}”. Configured clusters: {known}")
 _NO_CHANNEL = Text("Cluster {cluster} has no channel for approvals. Add one to its `channels` in the config.")
+_ONLY_OWN_GUESTS = Text("You have no access to this. Your team's guests are on {clusters}. Ask an operator for more.")
+_LIST_OWN_GUESTS = Text("List your guests: {suggestion}").suggest("guests --cluster {cluster}")
 
 
 @dataclass(frozen=True)
 class ClusterChooser:
-    """Chooses among the configured clusters."""
+    """Chooses among the configured clusters.
+
+    Attributes:
+        preferred: The clusters of the delegate for whom it chooses. They go before a default that is not theirs.
+    """
 
     clusters: Mapping[ClusterName, Cluster]
     rules: Sequence[policy.Rule]
     delegations: Sequence[Delegation]
+    preferred: frozenset[ClusterName]
 
     def find(self, name: ClusterName | None, channel: str | None) -> ClusterName | None:
         """Return the named cluster, else the channel's, else the default, else the only one."""
@@ -55,12 +62,30 @@ class ClusterChooser:
         """Return whether the user may learn the cluster's name."""
         return policy.has_any_access(user, cluster, self.rules) or bool(find_grant(user, cluster, self.delegations))
 
+    def list_preferred(self, user: User) -> frozenset[ClusterName]:
+        """Return all clusters that a delegate knows, and none for anyone else."""
+        if not self._list_delegated(user):
+            return frozenset()
+        return frozenset(name for name in self.clusters if self.is_known_to(user, name))
+
+    def adapt_refusal(self, refusal: Text, user: User) -> Text:
+        """Point a delegate to their guests. The usual advice names the private channel, which shows every guest."""
+        if refusal.code != NO_ACCESS.code or not (delegated := self._list_delegated(user)):
+            return refusal
+        lines = [_ONLY_OWN_GUESTS.format(clusters=", ".join(delegated))]
+        lines += [_LIST_OWN_GUESTS.format(cluster=name) for name in delegated]
+        return join_texts(lines, "\n").with_code(NO_ACCESS.code)
+
+    def _list_delegated(self, user: User) -> list[ClusterName]:
+        return [name for name in self.clusters if find_grant(user, name, self.delegations)]
+
     def _list_candidates(self, channel: str | None) -> list[ClusterName]:
         of_channel = [name for name, cluster in self.clusters.items() if channel in cluster.channels]
+        candidates = of_channel or list(self.clusters)
+        candidates = [name for name in candidates if name in self.preferred] or candidates
         if of_channel:
-            return of_channel
-        defaults = [name for name, cluster in self.clusters.items() if cluster.is_default]
-        return defaults or list(self.clusters)
+            return candidates
+        return [name for name in candidates if self.clusters[name].is_default] or candidates
 
     def known_names(self, channel: str | None) -> KnownNames:
         """Return the names of the clusters and nodes, with the channel's cluster as the default."""

@@ -81,6 +81,7 @@ class CommandProcessor:
         known_guests: Returns the names of a cluster's guests by VMID, as last observed. It asks no node.
         known_silent: Returns the nodes that did not respond to a recent poll. It asks no node.
         allows_open_rules: Whether `rules` may lack `policy.DENY_BY_DEFAULT`, which opens the bot to everyone.
+        preferred_clusters: Set by `for_user`.
     """
 
     clusters: Mapping[ClusterName, Cluster]
@@ -101,10 +102,16 @@ class CommandProcessor:
     known_guests: Callable[[ClusterName], Mapping[int, str]]
     known_silent: Callable[[ClusterName], Collection[str]]
     allows_open_rules: bool = False
+    preferred_clusters: frozenset[ClusterName] = frozenset()
 
     def __post_init__(self) -> None:
         if policy.DENY_BY_DEFAULT not in self.rules and not self.allows_open_rules:
             raise ValueError("rules without DENY_BY_DEFAULT would give everyone access")
+
+    def for_user(self, user: User) -> CommandProcessor:
+        """Return the processor that chooses the cluster for this user, which differs only for a delegate."""
+        preferred = self.chooser.list_preferred(user)
+        return self if preferred == self.preferred_clusters else replace(self, preferred_clusters=preferred)
 
     # From a line to a response
 
@@ -116,6 +123,10 @@ class CommandProcessor:
             unconfirmable = replace(self, rules=rules, delegations=delegations, shell_only=frozenset())
             return unconfirmable.process(line, who, channel, track)
 
+        response = self.for_user(who)._process(line, who, channel, track)
+        return replace(response, refusal=response.refusal and self.chooser.adapt_refusal(response.refusal, who))
+
+    def _process(self, line: str, who: User, channel: str | None, track: CollectorHook | None) -> Response:
         try:
             resolved = resolve(line, self.actions, self.chooser.known_names(channel))
             resolved = self._with_link_owner(resolved, who, channel)
@@ -424,7 +435,7 @@ class CommandProcessor:
 
     @property
     def chooser(self) -> ClusterChooser:
-        return ClusterChooser(self.clusters, self.rules, self.delegations)
+        return ClusterChooser(self.clusters, self.rules, self.delegations, self.preferred_clusters)
 
     @property
     def delegates(self) -> DelegateAccess:
