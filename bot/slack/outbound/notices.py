@@ -9,6 +9,7 @@ from bot.approvals.lost_step import describe_guest_lock
 from bot.approvals.messages import OutboundMessage, as_follower
 from bot.approvals.other_guests import is_delegated, screen_outcome, screen_request
 from bot.approvals.outcomes import find_worst_finding, has_task_report
+from bot.approvals.reminders import Reminder
 from bot.approvals.request import Progress, Request, State, Verdict
 from bot.approvals.timers import TimerType
 from bot.cluster.health.headlines import states
@@ -21,7 +22,6 @@ from bot.core.i18n import Language, Text, join_texts
 from bot.core.run_result import summarize_report, worst_level
 from bot.core.times.parsing import format_timestamp
 from bot.core.units import SECOND_US
-from bot.services.request_timers import Reminder
 from bot.services.requests_command import PERSON
 from bot.slack.outbound.replies import render_report, split_messages
 from bot.slack.outbound.waiting_notices import WaitingNotices, with_card_link
