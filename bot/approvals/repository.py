@@ -266,10 +266,12 @@ class RequestRepository(Protocol):
         but: Collection[str] = (),
         limit: int = 50,
         with_children: bool = True,
+        delegated_to: Collection[str] | None = None,
     ) -> list[Request]:
         """Return matching requests, newest first, excluding the clusters in `but`.
 
         Without `with_children`, the children of rollouts are left out unless their outcome is unknown.
+        `delegated_to` narrows the search to the requests made for one of these groups. It authorizes nothing.
         """
 
     def load_measures(self, cluster: str) -> StoredMeasures:

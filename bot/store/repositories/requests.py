@@ -16,7 +16,9 @@ from sqlalchemy import (
     Row,
     Select,
     bindparam,
+    false,
     insert,
+    or_,
     select,
     true,
     union_all,
@@ -61,6 +63,7 @@ from bot.approvals.request import (
 from bot.approvals.rollout_outcomes import holds_later_rollouts
 from bot.commands.plans.submission import Submission, creation_event
 from bot.core.claims import conflicts, outdates_recheck
+from bot.core.delegation import DELEGATION_KEY
 from bot.core.events import Event, EventType
 from bot.core.i18n import Text, literal
 from bot.core.identity import Account
@@ -131,6 +134,7 @@ class _Search:
     cluster: str | None
     but: frozenset[str]
     with_children: bool
+    delegated_to: frozenset[str] | None
 
 
 @dataclass(frozen=True)
@@ -187,9 +191,11 @@ class SqlRequestRepository:
         but: Collection[str] = (),
         limit: int = 50,
         with_children: bool = True,
+        delegated_to: Collection[str] | None = None,
     ) -> list[Request]:
         """Return matching requests, newest first. `but` lists clusters to exclude."""
-        search = _Search(frozenset(states), person, cluster, frozenset(but), with_children)
+        groups = None if delegated_to is None else frozenset(delegated_to)
+        search = _Search(frozenset(states), person, cluster, frozenset(but), with_children, groups)
         with read_tx(self.engine) as connection:
             return self._load_readable(connection, partial(_select_page, search, limit), limit)
 
@@ -574,10 +580,17 @@ def _select_page(search: _Search, limit: int, start: int) -> Select[Any]:
     condition = table.c.cluster.not_in(sorted(search.but)) & by_person & by_cluster
     if not search.with_children:
         condition &= ~IS_CHILD | (table.c.state == State.INDETERMINATE)
+    if search.delegated_to is not None:
+        condition &= or_(false(), *map(_is_delegated_to, sorted(search.delegated_to)))
     # The indexes are ordered per person and per state. One query over several states would sort all rows.
     states = sorted(search.states)
     groups = [[state] for state in states] if states and search.person is None else [states]
     return _select_newest(groups, condition, start + limit).limit(limit).offset(start)
+
+
+def _is_delegated_to(group: str) -> ColumnElement[bool]:
+    """Look for the start of the plan's `DelegationRecord`, in canonical JSON. A text within it has escaped quotes."""
+    return table.c.plan_text.contains(f'{DELEGATION_KEY}":{{"group":{json.dumps(group)}', autoescape=True)
 
 
 def _select_newest(groups: Sequence[Sequence[State]], condition: ColumnElement[bool], most: int) -> Select[Any]:
