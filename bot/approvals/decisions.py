@@ -41,7 +41,7 @@ from bot.core.identity import MembershipStatus, User, check_membership
 from bot.core.names import truncate
 from bot.core.plan import hash_plan
 from bot.core.rollout import Scope
-from bot.core.step_ticket import BACKGROUND_WAIT_NAME
+from bot.core.step_intents import FollowBackup
 from bot.core.times.parsing import format_timestamp
 from bot.core.times.windows import is_within, next_closing_us, windows_open_between
 from bot.core.units import SECOND_US
@@ -294,7 +294,7 @@ def _stop_rollout(request: Request, user: User, at_us: int) -> Decision:
 
 def _stop_run(request: Request, user: User) -> Decision:
     """Record the Stop. Only the run's worker ends it, because a step may be on its way to a node."""
-    is_backup = any(step.argv[3:4] == (BACKGROUND_WAIT_NAME,) for step in request.plan.steps)
+    is_backup = any(isinstance(step.intent, FollowBackup) for step in request.plan.steps)
     if is_backup and request.may_have_begun:
         return Decision(_STOPPING_BACKUP, fields={"stop_by": request.stop_by or user.name})
     if request.stops_at_once:

@@ -12,6 +12,7 @@ The sections below follow that order: facts, findings and reports, changes, and 
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
 from enum import StrEnum
+from functools import cached_property
 from typing import Any, ClassVar, Literal, Protocol, Self
 
 from bot.core.attachments import Attachment, NavButton, WebLink, WebTarget
@@ -19,9 +20,11 @@ from bot.core.claims import Claims
 from bot.core.errors import BotError
 from bot.core.finding_traits import FindingTrait, traits_of
 from bot.core.i18n import Text, UserError
+from bot.core.legacy.steps import infer_intent
 from bot.core.menus import MenuSpec
 from bot.core.names import NodeName, truncate
 from bot.core.output.redact import redact
+from bot.core.step_intents import StepIntent
 from bot.core.traits import Trait
 
 READ_TIMEOUT_S = 20
@@ -461,6 +464,7 @@ class Step:
             does a command whose result can no longer be read. Silence does not prove that the node is off.
         on_bmc: Whether the bot's host sends it to the BMC of `on`. `bot.cluster.changes.power` builds such steps.
         guard_on: The node that runs the guard of a step on a BMC.
+        declares: What the command does, if any code decides on that. It repeats `argv`, so steps are equal without it.
     """
 
     on: NodeName
@@ -479,10 +483,16 @@ class Step:
     until_silent: bool = False
     on_bmc: bool = False
     guard_on: str = ""
+    declares: StepIntent | None = field(default=None, kw_only=True, compare=False)
 
     def __post_init__(self) -> None:
         if self.wait and (self.guard or self.secret or self.marker):
             raise ValueError("a waiting step cannot have a guard, secret or marker")
+
+    @cached_property
+    def intent(self) -> StepIntent | None:
+        """What the step declares, or else what its command shows. A decision that relaxes a rule reads `declares`."""
+        return self.declares or infer_intent(self.argv, on_bmc=self.on_bmc)
 
 
 @dataclass(frozen=True)

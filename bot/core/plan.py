@@ -14,6 +14,7 @@ from bot.core.i18n import Text, literal
 from bot.core.names import NodeName
 from bot.core.preconditions import DescribedShell, Description, with_descriptions
 from bot.core.rollout import ChildLink, Scope
+from bot.core.step_intents import decode_intent, encode_intent
 
 VERSION = 1
 # For a rollout and its children, so that a release without rollouts refuses to run them.
@@ -189,6 +190,8 @@ def _encode_step(step: Step) -> Json:
         "key_files": [*step.key_files],
     }
     document.update({key: value for key, value in optional.items() if value})
+    if step.declares:
+        document["declares"] = encode_intent(step.declares)
     if not step.kill_on_timeout:
         document["kill_on_timeout"] = False
     if isinstance(step.guard, DescribedShell):
@@ -259,6 +262,8 @@ def _decode_step(document: dict[str, Any]) -> Step:
     fields["argv"] = tuple(document["argv"])
     for key in ("key_commands", "key_files", "disrupts"):
         fields[key] = tuple(document.get(key, ()))
+    if "declares" in document:
+        fields["declares"] = decode_intent(document["declares"])
     if "phase" in document:
         fields["phase"] = literal(**document["phase"])
     if "preconditions" in document:

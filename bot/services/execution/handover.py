@@ -14,6 +14,7 @@ from bot.approvals.request import Progress, Request, State, StepRun
 from bot.cluster.operations.guests import force
 from bot.core.claims import ClaimType, GuestStep
 from bot.core.i18n import UserError
+from bot.core.step_intents import ForceOff, ResetVm
 from bot.services.execution.step_monitor import StepMonitor
 
 # What `qm` and `pct` print when their task is ended or killed (pve-common 9.2.1, RESTEnvironment.pm).
@@ -61,7 +62,9 @@ class Handover:
             return
         for forced in _load_overruling(self.requests, self.request):
             for step in _guest_steps(forced, ClaimType.FORCE):
-                if (step.node, step.guest) in guests and force.can_hand_over(forced.plan.steps[step.number].argv):
+                intent = forced.plan.steps[step.number].intent
+                can_hand_over = isinstance(intent, ForceOff | ResetVm) and intent.can_hand_over
+                if (step.node, step.guest) in guests and can_hand_over:
                     yield forced, step.number
 
 
