@@ -5,12 +5,12 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Any
 
+from bot.approvals.delegation_record import record_of
 from bot.approvals.request import Request, State, Verdict
 from bot.approvals.requirements import REQUESTER, ApprovalRequirements, can_view, missing_approvals
 from bot.approvals.timers import first_start_us
 from bot.cluster.changes.approved_guests import ApprovedGuests
 from bot.cluster.pve.guests.selector import GuestList, GuestSelector
-from bot.commands.delegation.record import record_of
 from bot.commands.rollout.window import is_rollout
 from bot.commands.syntax import parser
 from bot.commands.syntax.parser import Command

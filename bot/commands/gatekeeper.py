@@ -3,17 +3,18 @@
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 
-from bot.approvals.other_guests import names_other_guests
+from bot.approvals.delegation_record import terms_of
 from bot.approvals.requirements import (
     ApprovalRequirements,
     ReadOnlyRequirements,
     RedeclaredRequirements,
     UnsecuredRequirements,
 )
+from bot.approvals.routine import is_routine
+from bot.approvals.staleness import READ_ONLY_SETUP
+from bot.approvals.team_limits import may_team_approve
 from bot.commands import policy
 from bot.commands.delegation.approvers import delegate_quotas, show_to_team
-from bot.commands.delegation.record import terms_of
-from bot.commands.plans import planner, routine
 from bot.commands.syntax import parser
 from bot.commands.syntax.parser import Command
 from bot.core.action import Action
@@ -103,7 +104,7 @@ class Gatekeeper:
         if command.dry_run:
             return
         if self.is_read_only:
-            raise UserError(planner.READ_ONLY_SETUP)
+            raise UserError(READ_ONLY_SETUP)
         if not self.setup.has_audit_key:
             raise UserError(_NO_AUDIT_KEY.format(fix=self.setup.fix))
 
@@ -140,7 +141,7 @@ class Gatekeeper:
 
     def _require_working_setup(self, user: User, command: Command, cluster: ClusterName | None) -> None:
         if self.is_read_only and user.standing in policy.ALLOWED_STATUSES:
-            raise UserError(planner.READ_ONLY_SETUP)
+            raise UserError(READ_ONLY_SETUP)
         if user.standing is MembershipStatus.UNMAPPED:
             return  # the policy refuses them, with better advice
         gap = self._find_setup_gap(command, cluster)
@@ -163,13 +164,13 @@ def requirements_of(
     cluster = cluster_of(plan)
     terms = terms_of(plan, delegations)
     if terms is None:
-        return policy.requirements_for(command, cluster, rules, is_routine=routine.is_routine(plan))
+        return policy.requirements_for(command, cluster, rules, is_routine=is_routine(plan))
 
-    is_readable = not names_other_guests(plan)  # nobody approves a plan that they cannot read in full
-    is_alone = is_readable and terms.may_confirm_alone and routine.is_routine(plan)
+    is_for_team = may_team_approve(plan)
+    is_alone = is_for_team and terms.may_confirm_alone and is_routine(plan)
     requirements = policy.requirements_for(command, cluster, rules, is_routine=is_alone)
     operators = policy.find_requesters(command, cluster, rules)
-    if is_readable:
+    if is_for_team:
         quotas = delegate_quotas(requirements.slots, terms.team, operators, is_alone=is_alone)
     else:
         quotas = delegate_quotas(requirements.slots, (), operators or {OPERATORS}, is_alone=False)

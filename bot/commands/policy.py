@@ -25,7 +25,7 @@ class ActionPolicy:
     Attributes:
         risks: The risk of each subcommand. One that is not listed is destructive.
         opt_in: What is off until a rule enables it, so that an upgrade opens nothing new to the workspace.
-        routine: The subcommands that can be routine. `bot.commands.plans.routine` decides for each plan.
+        routine: The subcommands that can be routine. `bot.approvals.routine` decides for each plan.
         raised_by_accept: The subcommands that `--accept` can make destructive. See `risk_of`.
         private: The reads that cannot be shared: they concern keys or accounts, may hold secrets, or only open a form.
     """

@@ -10,7 +10,7 @@ The sections below follow that order: facts, findings and reports, changes, and 
 """
 
 from collections.abc import Callable, Iterable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from functools import cached_property
 from typing import Any, ClassVar, Literal, Protocol, Self
@@ -241,6 +241,7 @@ class Finding:
         override: The word with which `--accept` turns this blocker into a warning, if any.
         question: What approvers must answer, besides typing a confirmation, if a plan has this finding.
         is_inconclusive: Whether a read that failed also leads to it, although it does not quote that read's error.
+        is_context: Whether a health check has added it to a plan. It then describes the cluster, and not the change.
     """
 
     level: Severity
@@ -252,11 +253,17 @@ class Finding:
     override: str = field(default="", kw_only=True, compare=False)
     question: Text | None = field(default=None, kw_only=True, compare=False)
     is_inconclusive: bool = field(default=False, kw_only=True, compare=False)
+    is_context: bool = field(default=False, kw_only=True, compare=False)
 
     @property
     def code(self) -> str:
         """The stable name of this kind of finding. Match on it, never on the wording."""
         return self.text.code
+
+    @property
+    def is_risk(self) -> bool:
+        """Whether it is more than a note."""
+        return self.blocks or self.level not in {Severity.GOOD, Severity.NOTE}
 
     def has(self, trait: FindingTrait) -> bool:
         return trait in traits_of(self.code)
@@ -270,6 +277,11 @@ def blocker(text: Text, fix: Text | None = None, command: str = "", *, override:
 def inconclusive_blocker(text: Text, fix: Text | None = None, command: str = "") -> Finding:
     """Build a blocker about something that is absent, which may only be because its read failed."""
     return Finding(Severity.BAD, text, fix, blocks=True, command=command, is_inconclusive=True)
+
+
+def as_context(findings: Iterable[Finding]) -> list[Finding]:
+    """Mark the findings of health checks for a plan."""
+    return [replace(finding, is_context=True) for finding in findings]
 
 
 type Cell = str | Text
@@ -550,6 +562,7 @@ class Change[A, F]:
         moved_guests: Returns those guests, so that the card shows their failed tasks. Leave it out if `check` does.
         claims: Returns what the change touches, and also receives its steps. With None, it holds the whole cluster.
         guests: For a change without claims, returns the VMIDs that it changes. No later change overtakes it on these.
+        routine_objection: Returns why a change that can be routine is not so here, apart from its warnings.
     """
 
     summary: Callable[[A, F], Text]
@@ -572,6 +585,7 @@ class Change[A, F]:
     moved_guests: Callable[[A, F], Iterable[int]] = lambda _args, _facts: ()
     claims: Callable[[A, F, tuple[Step, ...]], Claims | None] = lambda _args, _facts, _steps: None
     guests: Callable[[A, F], Iterable[int]] = lambda _args, _facts: ()
+    routine_objection: Callable[[A, F], Text | None] = lambda _args, _facts: None
 
 
 # Declarations.

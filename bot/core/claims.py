@@ -70,6 +70,14 @@ class MemoryUse:
 
 
 @dataclass(frozen=True)
+class EndedRun:
+    """A running or approved request that an urgent plan ends. It `is_own` if the same person made both."""
+
+    request: str
+    is_own: bool
+
+
+@dataclass(frozen=True)
 class Claims:
     """What a plan touches.
 
@@ -83,6 +91,7 @@ class Claims:
         pools: The storages on whose free space it relies, with all others of their pools. Several plans may rely on a
             storage, but not beside one that has it among its `resources`.
         steps: For a guest plan, an entry for each step and guest.
+        ended_runs: For an urgent plan, the requests that were in its way when it was made.
         past_guests: For a run, the guests of the steps that it has left behind. This is not stored.
     """
 
@@ -94,6 +103,7 @@ class Claims:
     steps: tuple[GuestStep, ...] = ()
     memory: tuple[MemoryUse, ...] = field(default=(), kw_only=True)
     pools: frozenset[str] = field(default=frozenset(), kw_only=True)
+    ended_runs: tuple[EndedRun, ...] = field(default=(), kw_only=True)
     past_guests: frozenset[str] = field(default=frozenset(), kw_only=True)
 
     @property
@@ -139,6 +149,7 @@ class Claims:
             "steps": [{**vars(step), "related": sorted(step.related)} for step in self.steps],
             "memory": [{**vars(use)} for use in self.memory],
             "pools": sorted(self.pools),
+            "ended_runs": [{**vars(run)} for run in self.ended_runs],
         }
         return omit_unset(document, CLAIMS_KEYS)
 
@@ -153,6 +164,7 @@ class Claims:
             steps=tuple(map(_decode_step, document["steps"])),
             memory=tuple(MemoryUse(**use) for use in document.get("memory", ())),
             pools=frozenset(document.get("pools", ())),
+            ended_runs=tuple(EndedRun(**run) for run in document.get("ended_runs", ())),
         )
 
 

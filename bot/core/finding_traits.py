@@ -11,10 +11,15 @@ class FindingTrait(Flag):
 
     Attributes:
         SHOWN_TO_DELEGATES: It tells of no guest outside its `Finding.subject`, so that those guests' team may read it.
+        MOVES_GUESTS: The plan may make HA move the guests of its subject. If that names none, it may be any.
+        MOVES_BY_RULE: HA's rules cause that move of a running guest, so a recheck that finds a further one supersedes
+            the request.
     """
 
     NONE = 0
     SHOWN_TO_DELEGATES = auto()
+    MOVES_GUESTS = auto()
+    MOVES_BY_RULE = auto()
 
 
 _DECLARED: dict[str, FindingTrait] = {}

@@ -45,6 +45,8 @@ RISKS = (
     STORAGE,
     SHARED_DISKS,
 )
+# These endanger only the guests that their findings name. Any other risk may harm a node, a storage or the cluster.
+_RISKS_TO_NAMED_GUESTS = frozenset({REPLICATION, NO_START, RETENTION, NETWORK})
 
 
 class AcceptedRisks(str):
@@ -63,6 +65,10 @@ class AcceptedRisks(str):
 
 def accepts(accepted: AcceptedRisks | None, risk: str) -> bool:
     return accepted is not None and risk in accepted.risks
+
+
+def is_shared_risk(risk: str) -> bool:
+    return risk not in _RISKS_TO_NAMED_GUESTS
 
 
 def may_lose_data(accepted: AcceptedRisks | None) -> bool:

@@ -1,16 +1,17 @@
 """The plan that users approve, and its canonical text: everything shown to approvers and sent to nodes."""
 
 import json
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from hashlib import sha256
 from typing import Any
 
 from bot.core.action import Finding, Json, Risk, Severity, Step, Subject, Votes
 from bot.core.claims import Claims, vmid_of
+from bot.core.effects import Effects, derive_effects
 from bot.core.events import canonical
 from bot.core.guest_profile import GuestProfile
-from bot.core.i18n import Text, literal
+from bot.core.i18n import Text, join_texts, literal
 from bot.core.names import NodeName
 from bot.core.preconditions import DescribedShell, Description, with_descriptions
 from bot.core.rollout import ChildLink, Scope
@@ -49,6 +50,7 @@ class Plan:
         claims: What it holds while it runs. With None, that is the whole cluster.
         guests: For a plan without claims, the VMIDs that it changes. It keeps its order among their other changes.
         profiles: The guests that it affects, for its approvers. They are no preconditions.
+        accepted: The words that the requester passed to `--accept`.
     """
 
     cluster: str
@@ -71,6 +73,11 @@ class Plan:
     claims: Claims | None = field(default=None, kw_only=True)
     guests: frozenset[int] = field(default=frozenset(), kw_only=True)
     profiles: tuple[GuestProfile, ...] = field(default=(), kw_only=True)
+    accepted: tuple[str, ...] = field(default=(), kw_only=True)
+
+    @property
+    def effects(self) -> Effects:
+        return derive_effects(self.claims, self.guests, self.findings, self.accepted)
 
     @property
     def has_waits(self) -> bool:
@@ -99,6 +106,17 @@ class Plan:
     def text(self) -> str:
         """The canonical JSON form, which contains both languages and is the same for every reader."""
         return canonical({"v": _version(self), **_encode_plan(self)})
+
+
+def join_questions(question_of_change: Text | None, findings: Iterable[Finding]) -> Text | None:
+    """Return a plan's `statement`: what its change and its findings ask of the approvers."""
+    questions = [question_of_change] if question_of_change else []
+    for finding in findings:
+        if finding.question and finding.question not in questions:
+            questions.append(finding.question)
+    if len(questions) > 1:
+        return join_texts(questions, " ")
+    return next(iter(questions), None)
 
 
 def hash_plan(text: str) -> str:
@@ -156,6 +174,8 @@ def _encode_plan(plan: Plan) -> dict[str, Json]:
         document["guests"] = [*sorted(plan.guests)]
     if plan.profiles:
         document["profiles"] = [profile.to_json() for profile in plan.profiles]
+    if plan.accepted:
+        document["accepted"] = [*plan.accepted]
     return document
 
 
@@ -218,6 +238,8 @@ def _encode_finding(finding: Finding) -> Json:
         document["question"] = _encode_text(finding.question)
     if finding.subject != Subject():
         document["subject"] = finding.subject.to_json()
+    if finding.is_context:
+        document["is_context"] = True
     return document
 
 
@@ -246,6 +268,7 @@ def _decode_plan(document: dict[str, Any]) -> Plan:
     fields["after"] = _decode_votes(document["after"])
     fields["guests"] = frozenset(document.get("guests", ()))
     fields["profiles"] = tuple(map(GuestProfile.from_json, document.get("profiles", ())))
+    fields["accepted"] = tuple(document.get("accepted", ()))
     if "scope" in document:
         fields["scope"] = Scope.from_json(document["scope"])
     if "parent" in document:
@@ -297,4 +320,5 @@ def _decode_finding(document: dict[str, Any]) -> Finding:
         override=document.get("override", ""),
         question=_decode_optional_text(document.get("question")),
         subject=Subject.from_json(document["subject"]) if "subject" in document else Subject(),
+        is_context=document.get("is_context", False),
     )

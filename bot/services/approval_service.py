@@ -19,6 +19,7 @@ from bot.approvals.decisions import (
     has_enough_approvers,
     reconcile_transition,
 )
+from bot.approvals.delegation_record import record_of
 from bot.approvals.lost_step import SECOND_PERSON, UNCHECKED, AnswerForm, StepCheck, admit_power_cut, with_approvers
 from bot.approvals.messages import Interaction, InteractionType, OutboundMessage
 from bot.approvals.reminders import Reminder, ReminderRenderer
@@ -41,9 +42,8 @@ from bot.approvals.requirements import (
     can_approve,
     can_view,
 )
+from bot.approvals.staleness import describe_policy_change
 from bot.approvals.timers import TimerType
-from bot.commands.delegation.record import record_of
-from bot.commands.plans.planner import describe_policy_change
 from bot.core.action import Json
 from bot.core.errors import BotError
 from bot.core.events import Event, EventType, text_detail

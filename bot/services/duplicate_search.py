@@ -4,9 +4,9 @@ from dataclasses import dataclass, replace
 
 from bot.approvals.repository import RequestRepository
 from bot.approvals.request import OPEN, Request, State
+from bot.approvals.staleness import stale_reason
 from bot.approvals.waiting import is_awaited, waits_for_requester
 from bot.commands.duplicates import DuplicateCheck, is_same_command, is_visible
-from bot.commands.plans.planner import stale_reason
 from bot.commands.processor import CommandProcessor
 from bot.commands.result import Duplicate, Response
 from bot.commands.rollout.status import label_state

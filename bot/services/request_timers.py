@@ -12,8 +12,8 @@ from bot.approvals.reminders import GroupMembers, Reminder, ReminderRenderer
 from bot.approvals.repository import QueueEntry, RequestRepository, RequestUpdate, request_event
 from bot.approvals.request import Request, State, Transition, Trigger
 from bot.approvals.requirements import ApprovalRequirements, can_view
+from bot.approvals.staleness import describe_policy_change
 from bot.approvals.timers import Timer, TimerType
-from bot.commands.plans.planner import describe_policy_change
 from bot.commands.processor import CommandProcessor
 from bot.core.events import EventType
 from bot.core.i18n import Text, UserError, join_texts

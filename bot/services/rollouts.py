@@ -16,9 +16,9 @@ from bot.approvals.integrity import integrity_error
 from bot.approvals.messages import OutboundMessage
 from bot.approvals.repository import BOT, ClusterBusyError, NewChild, RequestRepository, RequestUpdate, request_event
 from bot.approvals.request import Request, State, Transition, Trigger
-from bot.commands.plans.planner import describe_policy_change
+from bot.approvals.rollout_halts import concerns_failed_guest
+from bot.approvals.staleness import describe_policy_change
 from bot.commands.processor import CommandProcessor
-from bot.commands.rollout.effects import concerns_failed_guest
 from bot.commands.rollout.schedule import HELD, describe_release, find_conflict, find_schedule, replaces
 from bot.commands.verdicts import Halt, Ready, Skip, Wait
 from bot.core.events import EventType, text_detail

@@ -4,8 +4,8 @@ from dataclasses import replace
 
 import pytest
 
+from bot.approvals.staleness import stale_reason
 from bot.commands.phrases.answer import answer_line
-from bot.commands.plans.planner import stale_reason
 from bot.commands.policy import Rule
 from bot.core.action import Severity
 from bot.core.bmc import Power

@@ -7,9 +7,9 @@ import pytest
 from bot.actions.run import build_action
 from bot.approvals.messages import InteractionType
 from bot.approvals.request import State
+from bot.approvals.staleness import READ_ONLY_SETUP
 from bot.commands.phrases.answer import answer_line
 from bot.commands.phrases.rules import NO_SERVICE
-from bot.commands.plans.planner import READ_ONLY_SETUP
 from bot.commands.policy import Rule, requester_groups
 from bot.commands.syntax.parser import IncompleteCommandError, parse
 from bot.core.action import Risk, Severity

@@ -5,8 +5,8 @@ from dataclasses import replace
 import pytest
 
 from bot.approvals.requirements import REQUESTER, can_approve, can_view, describe_approvers, parse_requirements
+from bot.approvals.staleness import stale_reason
 from bot.commands import policy
-from bot.commands.plans.planner import stale_reason
 from bot.core.delegation import DELEGABLE
 from bot.core.identity import MembershipStatus
 from bot.core.plan import parse_plan

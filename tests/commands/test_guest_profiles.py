@@ -7,9 +7,9 @@ import pytest
 from bot.app.factories.approvals import with_polled_guests
 from bot.approvals.other_guests import screen_plan
 from bot.approvals.request import State
+from bot.approvals.staleness import stale_reason
 from bot.cluster.backups.listing import BackupListings
 from bot.commands.plans.guest_profiles import profile_rows, summarize_profiles
-from bot.commands.plans.planner import stale_reason
 from bot.core.guest_profile import GuestProfile
 from bot.core.plan import parse_plan
 from bot.core.units import HOUR_S, SECOND_US

@@ -4,8 +4,8 @@ from dataclasses import replace
 
 import pytest
 
+from bot.approvals.staleness import stale_reason
 from bot.cluster.changes.guards import build_guard, require_conf
-from bot.commands.plans.planner import stale_reason
 from bot.commands.plans.step_commands import main_commands
 from bot.commands.plans.summary import describe_preconditions, describe_quorum, fold_findings, group_steps
 from bot.core.action import Finding, Severity, Step, Votes

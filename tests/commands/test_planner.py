@@ -5,7 +5,8 @@ from dataclasses import dataclass, replace
 import pytest
 
 from bot.approvals.requirements import ANYONE, ApprovalRequirements, ApproverQuota
-from bot.commands.plans.planner import blocked_report, build_plan, change_of, dry_run_report, run_checks, stale_reason
+from bot.approvals.staleness import stale_reason
+from bot.commands.plans.planner import blocked_report, build_plan, change_of, dry_run_report, run_checks
 from bot.commands.syntax.parser import Command
 from bot.core.action import Action, Change, Finding, Json, NoArgs, Report, Risk, Severity, Step, Subcommand, Votes
 from bot.core.i18n import Text, verbatim

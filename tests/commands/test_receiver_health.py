@@ -8,13 +8,13 @@ from types import SimpleNamespace
 
 import pytest
 
+from bot.approvals import staleness
 from bot.cluster.ha.log import FenceLog
 from bot.cluster.host.logs.kernel_log import KernelLog
 from bot.cluster.host.logs.previous_boot import PreviousBoot
 from bot.cluster.host.root_disk import RootDisk
 from bot.cluster.measures import NO_MEASURES
 from bot.cluster.pve.tasks.history import DIRECTORY
-from bot.commands.plans import planner
 from bot.commands.verdicts import Ready
 from bot.connectors.ssh import messages
 from bot.core import bmc
@@ -178,7 +178,7 @@ def test_approved_plan_stays_valid():
     processor = build_processor(Nodes(with_ha(), fences()))
     proposal = processor.process("reboot pve02", ALICE).proposal
     assert (
-        planner.stale_reason(proposal.plan, processor.replanner.replan(proposal.plan, proposal.requirements).plan)
+        staleness.stale_reason(proposal.plan, processor.replanner.replan(proposal.plan, proposal.requirements).plan)
         is None
     )
 

@@ -8,11 +8,11 @@ import pytest
 
 from bot.app.factories.base import _rule, all_actions, config_snapshot
 from bot.approvals.requirements import ANYONE, REQUESTER, ApproverQuota
+from bot.approvals.routine import is_routine, with_verdict
+from bot.approvals.staleness import stale_reason
 from bot.cli.init import config_file, template
 from bot.cluster.measures import MissedChange, NewerDisk, OpenMeasures, Origin, RecoveredGuest
 from bot.commands import policy
-from bot.commands.plans.planner import stale_reason
-from bot.commands.plans.routine import is_routine, with_verdict
 from bot.commands.replies.approval_summary import check_routine
 from bot.commands.replies.help import examples_of, with_help
 from bot.commands.syntax.parser import parse
@@ -197,7 +197,7 @@ def test_a_start_under_a_forced_quorum_needs_a_colleague():
 def test_a_start_whose_memory_is_not_checked_needs_a_colleague():
     plan = ask("guest start 101", PLAIN, ("cluster-resources", '"type"', "")).plan
     assert "guest.memory-not-checked" in {finding.code for finding in plan.findings}
-    assert not is_routine(with_verdict(plan, parse(plan.line, all_actions()), None))
+    assert not is_routine(with_verdict(plan, None))
 
 
 def test_a_vm_with_the_default_disk_migrates_live():
@@ -233,13 +233,13 @@ def test_a_protected_vm_migrates_live():
 def test_findings_decide(level, code, expected, monkeypatch):
     monkeypatch.setattr("tests.support.plan_findings.is_classified", lambda _finding: True)  # one code is made up
     plan = replace(propose(MIGRATE).plan, findings=(Finding(level, verbatim("").with_code(code)),))
-    assert is_routine(with_verdict(plan, parse(MIGRATE, all_actions()), None)) is expected
+    assert is_routine(with_verdict(plan, None)) is expected
 
 
 def test_every_step_must_be_a_live_migration():
     steps = (*propose(MIGRATE).plan.steps, *propose("guest shutdown 100").plan.steps)
     plan = replace(propose(MIGRATE).plan, steps=steps, findings=())
-    assert not is_routine(with_verdict(plan, parse(MIGRATE, all_actions()), None))
+    assert not is_routine(with_verdict(plan, None))
 
 
 def test_no_verdict_loosens_a_command_outside_the_list():

@@ -8,10 +8,11 @@ from typing import Any
 import pytest
 
 from bot.actions import load_actions
+from bot.approvals.staleness import stale_reason
 from bot.cluster.changes.conf_lock import LOCK, ConfChange
 from bot.cluster.conf.parser import parse as parse_conf
 from bot.cluster.conf.parser import render, with_version_bumped
-from bot.commands.plans.planner import build_plan, stale_reason
+from bot.commands.plans.planner import build_plan
 from bot.commands.policy import requirements_for
 from bot.commands.reads.gather import FactCollector
 from bot.commands.syntax.parser import Command, parse

@@ -5,8 +5,8 @@ from dataclasses import replace
 import pytest
 
 from bot.approvals.request import State
+from bot.approvals.staleness import stale_reason
 from bot.cluster.measures import NO_MEASURES
-from bot.commands.plans.planner import stale_reason
 from bot.slack.outbound.replies import render_report
 from bot.slack.views.refusal_forms import render_accept_button
 from tests.drills.deployment import find_buttons

@@ -6,7 +6,7 @@ from dataclasses import replace
 import pytest
 
 from bot.approvals.requirements import ANYONE
-from bot.commands.plans.planner import stale_reason
+from bot.approvals.staleness import stale_reason
 from bot.demo.cluster.model.disks import DiskSync
 from bot.slack.views.request_summary import render_first_risks
 from tests.drills.drill import play

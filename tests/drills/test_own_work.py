@@ -6,7 +6,7 @@ from dataclasses import replace
 import pytest
 
 from bot.approvals.request import State
-from bot.commands.plans.planner import stale_reason
+from bot.approvals.staleness import stale_reason
 from bot.commands.syntax.parser import parse
 from bot.core.action import Severity
 from bot.core.i18n import UserError

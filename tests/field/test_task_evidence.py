@@ -7,6 +7,7 @@ from datetime import UTC
 import pytest
 
 from bot.actions.guest.reads import GuestState
+from bot.approvals.staleness import stale_reason
 from bot.cluster.pve.guests.exits import GuestExits
 from bot.cluster.pve.guests.index import GuestEntry
 from bot.cluster.pve.tasks.history import TaskEntry, TaskHistory
@@ -14,7 +15,6 @@ from bot.cluster.pve.tasks.log import TaskLogTail
 from bot.cluster.pve.tasks.names import log_command
 from bot.cluster.task_records.evidence import SCOPE_PREFIX, BackupStops, TaskUnits
 from bot.commands.cluster import Cluster
-from bot.commands.plans.planner import stale_reason
 from bot.core.action import CommandResult, RemoteCommand, Severity
 from bot.ledger.history import HistoryQuery
 from bot.ledger.query import AuditQuery

@@ -9,9 +9,9 @@ import psycopg
 import pytest
 
 from bot import store
+from bot.approvals import staleness
 from bot.approvals.integrity import integrity_error
 from bot.approvals.request import State
-from bot.commands.plans import planner
 from bot.core.plan import parse_plan
 from bot.core.rollout import PLANNER_VERSION
 from bot.core.scope_check import PLANNER_CHANGED
@@ -151,7 +151,7 @@ def test_approved_request_is_superseded_if_its_script_changed(site: Deployment, 
     with site.serving(pinned_planner.__name__, PINNED_PLANS=json.dumps([json.dumps(plan)])):
         row = wait_for_end(site, row.id)
         assert row.state == "superseded", row.why
-        assert wait_for_reason(site, row) == planner.STEPS_CHANGED.render("en")
+        assert wait_for_reason(site, row) == staleness.STEPS_CHANGED.render("en")
     assert_ran_only_as_approved(site, row)
 
 

@@ -5,7 +5,7 @@ import json
 
 import pytest
 
-from bot.commands.plans.routine import is_routine
+from bot.approvals.routine import is_routine
 from bot.core.plan import parse_plan
 from tests.demo.request_cards import OPS
 from tests.release import upgrade_helpers as upgrade

@@ -8,8 +8,8 @@ import pytest
 from bot.app.factories.base import _rule
 from bot.approvals.messages import InteractionType
 from bot.approvals.request import State
+from bot.approvals.routine import is_routine
 from bot.cli.init import config_file, template
-from bot.commands.plans.routine import is_routine
 from bot.demo.cluster.model.guests import NFS, GuestSpec
 from bot.slack.views.request_card import render_card
 from tests.support.builders import ALICE, BOB

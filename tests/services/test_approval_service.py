@@ -9,7 +9,7 @@ from bot.approvals.messages import Interaction, InteractionType
 from bot.approvals.repository import RequestUpdate
 from bot.approvals.request import State, Transition, Trigger
 from bot.approvals.requirements import ANYONE, ApprovalRequirements, ApproverQuota
-from bot.commands.plans.planner import POLICY_CHANGED
+from bot.approvals.staleness import POLICY_CHANGED
 from bot.commands.plans.submission import Submission
 from bot.core.events import Event, EventType
 from bot.core.i18n import UserError, literal

@@ -8,7 +8,7 @@ import pytest
 
 from bot.approvals.messages import InteractionType
 from bot.approvals.request import State
-from bot.commands.plans.planner import READ_ONLY_SETUP
+from bot.approvals.staleness import READ_ONLY_SETUP
 from bot.commands.policy import Rule
 from bot.commands.replies.help import examples_of
 from bot.commands.syntax.parser import parse

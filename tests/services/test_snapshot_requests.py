@@ -7,7 +7,7 @@ import pytest
 
 from bot.approvals.outcomes import with_result
 from bot.approvals.request import State
-from bot.commands.plans.routine import is_routine
+from bot.approvals.routine import is_routine
 from bot.commands.replies.run_reporter import RunReporter
 from bot.core.action import Severity
 from bot.demo.cluster.handlers.guests import snapshots

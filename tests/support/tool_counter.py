@@ -7,9 +7,9 @@ from types import SimpleNamespace
 from unittest.mock import patch
 
 from bot.actions.guest.backup.scripts import START as START_BACKUP
+from bot.approvals.staleness import stale_reason
 from bot.cluster.backups.running import TASKS_KEY, find_upid, follows_task
 from bot.cluster.pve.combined_reads import ask_combined
-from bot.commands.plans.planner import stale_reason
 from bot.core.action import Severity
 from bot.demo.cluster import guard, probes
 from tests.actions.patch_day.harness import PatchDay

@@ -24,8 +24,9 @@ from bot.cluster.pve.guests.index import GuestEntry
 from bot.cluster.pve.resources import Resources
 from bot.cluster.pve.usage import FAILED_STATES
 from bot.core import overrides
-from bot.core.action import Finding, FollowupReads, Json, Report, Severity, Step, Subcommand, blocker
+from bot.core.action import Finding, FollowupReads, Json, Report, Severity, Step, Subcommand, Subject, blocker
 from bot.core.claims import Claims
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, suggest
 from bot.core.names import NodeName
 
@@ -109,7 +110,8 @@ def _check_placement(guest: Selected, plan: Placement) -> Iterator[Finding]:
 
 def _describe(guest: Selected, plan: Placement) -> Iterator[Finding]:
     if partners := [mover for mover, _ in plan.moves if mover.id != guest.id]:
-        yield Finding(Severity.WARNING, MOVES_ALONG.format(guests=format_guests(partners)))
+        subject = Subject(guests=tuple(partner.id for partner in partners))
+        yield Finding(Severity.WARNING, MOVES_ALONG.format(guests=format_guests(partners)), subject=subject)
     if live := [mover for mover, _ in plan.moves if mover.migrates_live]:
         yield Finding(Severity.NOTE, LIVE.format(guests=format_guests(live)))
     yield from evacuate.describe_impact(plan)
@@ -222,7 +224,11 @@ PARTNERS_MISSING = Text("{guest} is on {node}, but not all guests of its HA affi
 ALREADY_THERE = Text("{guest} is already on {node}", code="guest.already-on-node")
 STANDALONE = Text("{node} is not in a cluster, so its guests cannot migrate", code="guest.standalone")
 JUST_MOVED = Text("{guest} has just left {node}. Try again", code="guest.just-moved")
-MOVES_ALONG = Text("An HA affinity rule makes these guests migrate too: {guests}", code="guest.moves-along")
+MOVES_ALONG = Text(
+    "An HA affinity rule makes these guests migrate too: {guests}",
+    code="guest.moves-along",
+    traits=FindingTrait.MOVES_GUESTS,
+)
 LIVE = Text("Live migration pauses these VMs briefly at the switchover: {guests}", code="guest.live-migration")
 CHANGE_RULE = Text("Change the HA rule or group in Datacenter > HA first")
 # These replace the fixes that name options of `evacuate`.

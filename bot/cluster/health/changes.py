@@ -21,7 +21,7 @@ from bot.cluster.pve.storage.storages import Storages
 from bot.cluster.pve.tasks.operations import CERTIFICATE, DOWNLOAD, REFRESH
 from bot.cluster.task_failures.findings import describe_failures
 from bot.cluster.task_failures.tasks import TaskFailure
-from bot.core.action import NOT_QUERIED, Finding, FollowupReads, PerNode, Severity
+from bot.core.action import NOT_QUERIED, Finding, FollowupReads, PerNode, Severity, as_context
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 
@@ -105,7 +105,7 @@ def check_dependencies(facts: CardFacts, needs: Dependencies, said: Iterable[Fin
             findings.append(replace(finding, level=Severity.BAD, fix=fix, blocks=True))
         elif _is_serious(finding) and not _is_said(finding, own_findings):
             findings.append(replace(finding, level=Severity.WARNING, text=without_evidence(finding.text), blocks=False))
-    return [*findings, *failures, *_not_checked(facts, needs)]
+    return as_context([*findings, *failures, *_not_checked(facts, needs)])
 
 
 def check_failures(

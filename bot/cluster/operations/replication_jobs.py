@@ -90,9 +90,14 @@ def stop_job_step(job: ReplicationJob, on: NodeName, guard: str) -> Step:
     return Step(on, DISABLE_JOB.format(job=job.id), ("pvesr", "disable", job.id), guard)
 
 
-def keeps_newer_disks(args: _Args, facts: _Facts) -> bool:
-    """Return whether there is evidence of newer disks for every job that `replication disable` stops."""
-    return all(_threatens_newer_disks(job, facts) for job in facts.selected(args) if job.will_run)
+def _find_routine_objection(args: _Args, facts: _Facts) -> Text | None:
+    """`replication disable` is routine only with evidence of newer disks for every job that it stops."""
+    jobs = [job for job in facts.selected(args) if job.will_run]
+    if any(job.is_being_removed for job in jobs):
+        return _DELETES_JOB
+    if not all(_threatens_newer_disks(job, facts) for job in jobs):
+        return _KEEPS_NOTHING
+    return None
 
 
 def _threatens_newer_disks(job: ReplicationJob, facts: _Facts) -> bool:
@@ -228,6 +233,7 @@ DISABLE = Subcommand(
         guests=lambda args, facts: [job.guest for job in facts.selected(args)],
         votes=lambda _args, facts: unchanged_votes(facts.quorum),
         undo=_undo_disable,
+        routine_objection=_find_routine_objection,
     ),
 )
 ENABLE = Subcommand(
@@ -256,6 +262,8 @@ RESUME = Text("Once the old disks hold nothing that you need, resume with `repli
 _RESUME_BY_RETURN = Text("Once the disks on {node} hold nothing that you need: {suggestion}").suggest(
     "return {node} --accept replication"
 )
+_DELETES_JOB = Text("a job is deleted")
+_KEEPS_NOTHING = Text("the bot knows of no newer disks for at least one job")
 _ENABLE_JOB = Text("Enable replication job {job}")
 _DELETE_JOB = Text("Delete replication job {job} without its cleanup")
 _DISABLE: Text = Text("Disable replication: {jobs}")

@@ -16,6 +16,7 @@ from bot.cluster.placement.model import ClusterModel
 from bot.cluster.placement.obstacles import host_obstacle, identity_obstacle, migration_obstacle
 from bot.cluster.placement.transfer import inflates
 from bot.core.action import Finding, Severity, Subject, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import NodeName, format_list
 from bot.core.overrides import MEMORY, REPLICATION
@@ -341,15 +342,19 @@ UNCHECKED_CODES = frozenset(
 )
 _HA_MAY_CHOOSE = Text("{why}, and HA may choose {target}")
 REBALANCES = Text(
-    "HA's load balancer may migrate these VMs live, during and after the run: {guests}", code="placement.ha-rebalances"
+    "HA's load balancer may migrate these VMs live, during and after the run: {guests}",
+    code="placement.ha-rebalances",
+    traits=FindingTrait.MOVES_GUESTS,
 )
 _REBALANCES_CONTAINERS = Text(
     "HA's load balancer may move these containers during and after the run, which restarts them: {guests}",
     code="placement.ha-rebalances-containers",
+    traits=FindingTrait.MOVES_GUESTS,
 )
 _BALANCER_UNREAD = Text(
     "Not checked: whether HA's load balancer is on, which would restart containers. {why}",
     code="placement.balancer-not-checked",
+    traits=FindingTrait.MOVES_GUESTS,
 )
 PAUSE_BALANCER = Text(
     "To prevent this, turn off auto-rebalance for those resources in Datacenter > HA (Proxmox VE 9.2), or "

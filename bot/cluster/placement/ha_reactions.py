@@ -1,6 +1,5 @@
 """Name the migrations that HA adds to a plan's own, and refuse those that do harm."""
 
-import re
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 
@@ -16,6 +15,7 @@ from bot.cluster.placement.ha_moves import refuse_overwrite
 from bot.cluster.placement.model import ClusterModel
 from bot.cluster.pve.guests.protected import check_migration
 from bot.core.action import Finding, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 
@@ -77,17 +77,6 @@ def find_running_arrivals(
 def _forecast(model: ClusterModel, online: Collection[NodeName], requests: Sequence[HaRequest]) -> set[ForecastMove]:
     places = {service_id(guest): GuestPlace(guest.node, guest.is_running) for guest in model.resources.guests.values()}
     return forecast_moves(model.ha, online, requests, places)
-
-
-def describe_new_moves(approved: Iterable[Finding], fresh: Iterable[Finding]) -> Text | None:
-    """Return the fresh finding that has HA move a running guest which the approved plan did not name for that."""
-    codes = {_RESTARTS.code, _MIGRATES.code}
-    shown = " ".join(finding.text.render("en") for finding in approved if finding.code in codes)
-    for finding in fresh:
-        # A stored plan has no subjects, so only its text says which guests it named.
-        if finding.code in codes and not all(re.search(rf"\b{vmid}\b", shown) for vmid in finding.subject.guests):
-            return finding.text
-    return None
 
 
 def _unplanned(
@@ -194,14 +183,30 @@ def _describe_guest(model: ClusterModel, sid: str, targets: Mapping[str, Sequenc
 
 
 _RESTARTS = Text(
-    "HA may then stop these containers and restart them on another node: {details}", code="placement.ha-restarts-guests"
+    "HA may then stop these containers and restart them on another node: {details}",
+    code="placement.ha-restarts-guests",
+    traits=FindingTrait.MOVES_GUESTS | FindingTrait.MOVES_BY_RULE,
 )
-_MIGRATES = Text("HA may then migrate these VMs live: {details}", code="placement.ha-migrates-guests")
-_RECOVERS = Text("HA may then recover these guests from a failed node: {details}", code="placement.ha-recovers-guests")
+_MIGRATES = Text(
+    "HA may then migrate these VMs live: {details}",
+    code="placement.ha-migrates-guests",
+    traits=FindingTrait.MOVES_GUESTS | FindingTrait.MOVES_BY_RULE,
+)
+_RECOVERS = Text(
+    "HA may then recover these guests from a failed node: {details}",
+    code="placement.ha-recovers-guests",
+    traits=FindingTrait.MOVES_GUESTS,
+)
 _MOVES_STOPPED = Text(
-    "HA may move these guests while they are not running: {details}", code="placement.ha-moves-stopped-guests"
+    "HA may move these guests while they are not running: {details}",
+    code="placement.ha-moves-stopped-guests",
+    traits=FindingTrait.MOVES_GUESTS,
 )
-_NOT_CHECKED = Text("Not checked: whether HA then moves other guests. {why}", code="placement.ha-not-checked")
+_NOT_CHECKED = Text(
+    "Not checked: whether HA then moves other guests. {why}",
+    code="placement.ha-not-checked",
+    traits=FindingTrait.MOVES_GUESTS,
+)
 _TO = Text("{guest} to {target}")
 _BY_RULE = Text("{guest} to {target} ({n:rule|rules} {rules})")
 _EITHER = Text("{others} or {last}")

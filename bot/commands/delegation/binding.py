@@ -3,11 +3,11 @@
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
+from bot.approvals.delegation_record import DelegatedGuest, DelegationRecord
 from bot.cluster.changes import guards, guest_guards
 from bot.cluster.changes.approved_guests import ApprovedGuest, ApprovedGuests
 from bot.commands.delegation.admission import Admission
 from bot.commands.delegation.guests import PooledGuest
-from bot.commands.delegation.record import DelegatedGuest, DelegationRecord
 from bot.core.action import Finding, Severity, blocker
 from bot.core.delegation import DELEGATION_KEY
 from bot.core.i18n import Text, UserError, join_texts, verbatim

@@ -5,6 +5,7 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any
 
+from bot.approvals.delegation_record import terms_of
 from bot.approvals.requirements import ApprovalRequirements, describe_approvers, require_reason_and_ticket
 from bot.cluster.operations.rollout.command import RolloutChange
 from bot.commands import policy
@@ -12,9 +13,8 @@ from bot.commands.at_rest import at_rest
 from bot.commands.cluster_choice import ClusterChooser
 from bot.commands.delegation import binding
 from bot.commands.delegation.admission import Admission
-from bot.commands.delegation.record import terms_of
 from bot.commands.gatekeeper import cluster_of, requirements_of
-from bot.commands.plans import broken_nodes, planner, routine
+from bot.commands.plans import broken_nodes, planner
 from bot.commands.plans.builder import PlanBuilder, has_blocker
 from bot.commands.plans.cut_evidence import with_cut_evidence
 from bot.commands.plans.guest_profiles import with_guest_profiles
@@ -107,7 +107,7 @@ class Proposer:
         delegated = binding.with_admission(plan, admission)
         terms = terms_of(delegated, self.delegations)
         if terms and terms.may_confirm_alone:
-            return routine.with_verdict(delegated, command, facts)
+            return planner.judge_routine(delegated, command, facts)
         return delegated
 
     def _judge_routine(self, plan: Plan, command: Command, facts: Any) -> Plan:
@@ -116,7 +116,7 @@ class Proposer:
         otherwise = policy.requirements_for(command, cluster_of(plan), self.rules, is_routine=False)
         if if_routine == otherwise:
             return plan
-        return routine.with_verdict(plan, command, facts)
+        return planner.judge_routine(plan, command, facts)
 
 
 def _refuse(response: Response, command: Command, findings: tuple[Finding, ...]) -> Response:

@@ -12,7 +12,7 @@ from bot.cluster.operations.rollout.plan import Rollout
 from bot.commands.plans.planner import change_of
 from bot.commands.reads.gather import FactCollector
 from bot.commands.syntax.parser import Command
-from bot.core.action import Report, Severity
+from bot.core.action import Report, Severity, as_context
 from bot.core.plan import Plan
 
 
@@ -34,5 +34,6 @@ def with_receiver_health(
     faults = receivers.check_receivers(health, nodes, plan.findings)
     marked = mark(Report(Severity.WARNING, plan.summary, findings=faults)).findings
     failures = receivers.check_tasks(health, nodes, guests, plan.findings) if guests else []
-    findings = (*receivers.as_warnings(marked), *plan.findings, *failures, *receivers.note_unread(health, nodes))
-    return replace(plan, findings=findings)
+    leading = as_context(receivers.as_warnings(marked))
+    trailing = as_context([*failures, *receivers.note_unread(health, nodes)])
+    return replace(plan, findings=(*leading, *plan.findings, *trailing))

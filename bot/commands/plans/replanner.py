@@ -4,14 +4,16 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any
 
+from bot.approvals.delegation_record import record_of
 from bot.approvals.requirements import ApprovalRequirements
+from bot.approvals.routine import is_routine
+from bot.approvals.staleness import stale_reason
 from bot.commands.at_rest import at_rest
 from bot.commands.cluster import Cluster
 from bot.commands.delegation import binding
 from bot.commands.delegation.guests import read_guests
-from bot.commands.delegation.record import record_of
 from bot.commands.earlier_changes import with_approved_power_state
-from bot.commands.plans import planner, routine
+from bot.commands.plans import planner
 from bot.commands.plans.builder import PlanBuilder, has_blocker
 from bot.commands.plans.stored_commands import StoredCommands
 from bot.commands.reads.collectors import CollectorFactory, Observation, gather_facts
@@ -61,12 +63,12 @@ class Replanner:
         result = self._plan_again(approved, requirements, command, observation)
 
         later_facts = at_rest(command, observation.facts, collector.work)
-        if later_facts is observation.facts or planner.stale_reason(approved, result.plan) is None:
+        if later_facts is observation.facts or stale_reason(approved, result.plan) is None:
             return result
 
         # If the approval holds once the bot's own runs have ended, the request waits instead of being superseded.
         later = self._plan_again(approved, requirements, command, replace(observation, facts=later_facts))
-        if planner.stale_reason(approved, later.plan) is None:
+        if stale_reason(approved, later.plan) is None:
             raise UserError(_BEHIND_OWN_WORK)
         return later
 
@@ -81,10 +83,10 @@ class Replanner:
         plan = self.builder.build(command, observation, approved.line, requirements, findings)
         if record := record_of(approved):
             plan = binding.with_record(plan, record)
-        if routine.is_routine(approved):  # nobody else has approved it, so it must still be routine
+        if is_routine(approved):  # nobody else has approved it, so it must still be routine
             cluster = observation.cluster.name
             plan = self.builder.with_conflicts(plan, cluster)
-            plan = routine.with_verdict(plan, command, facts)
+            plan = planner.judge_routine(plan, command, facts)
             schedule = self.builder.history.load_schedule(cluster)
             plan = with_rollout_effects(plan, requirements, schedule, facts, observation.collector)
         return ReplanResult(facts, with_approved_power_state(approved, plan))

@@ -1,4 +1,4 @@
-"""Decide whether a change halts an approved rollout, and say on its card what it does to the cluster's rollouts."""
+"""Say on a change's card what it does to the cluster's rollouts."""
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
@@ -7,7 +7,9 @@ from typing import Any
 from bot.approvals.repository import RequestRepository
 from bot.approvals.request import Request, State
 from bot.approvals.requirements import ApprovalRequirements
+from bot.approvals.rollout_halts import GUEST_FAILED, GUEST_UNCHECKED, may_change_node_plans, places_guests
 from bot.approvals.rollout_outcomes import first_start_us, node_runs
+from bot.approvals.routine import is_routine
 from bot.cluster.changes.approved_guests import ApprovedGuests
 from bot.cluster.operations.rollout.failed_guests import RUNNING_KEY, FailedGuestFacts, has_failed_since
 from bot.cluster.placement.guest import Guest
@@ -15,7 +17,6 @@ from bot.cluster.placement.model import ClusterModel
 from bot.cluster.placement.obstacles import migration_obstacle
 from bot.cluster.placement.transfer import copied_disks
 from bot.cluster.pve.guests.selector import guest_type
-from bot.commands.plans.routine import is_routine
 from bot.commands.reads.gather import FactCollector
 from bot.commands.rollout.format import list_nodes
 from bot.commands.rollout.schedule import find_schedule, find_skipped_nodes
@@ -27,10 +28,7 @@ from bot.core.rollout import NodeScope, Scope
 from bot.core.times.parsing import format_timestamp
 from bot.core.units import SECOND_US
 
-# Under any policy, these are no sign of an incident, and change nothing that was approved.
-_WITHOUT_EFFECT = frozenset({("updates", "refresh"), ("pmxcfs", "backup"), ("guest", "backup")})
 _GUEST_ACTION = "guest"
-_PLACING_VERBS = frozenset({"start", "migrate"})
 
 
 @dataclass(frozen=True)
@@ -76,28 +74,6 @@ def load_schedule(requests: RequestRepository, cluster: str) -> RolloutSchedule:
     return RolloutSchedule(rollouts, requests.clock_us(), changes)
 
 
-def may_change_node_plans(plan: Plan) -> bool:
-    return (plan.action, plan.subcommand) not in _WITHOUT_EFFECT
-
-
-def halts_rollout(request: Request) -> bool:
-    """Return whether the request halts a rollout that has begun. After any other, the scope check decides."""
-    if not may_change_node_plans(request.plan):
-        return False
-    return not is_routine(request.plan) or concerns_failed_guest(request)
-
-
-def concerns_failed_guest(request: Request) -> bool:
-    """Return whether its card named a guest that failed during a rollout, or it failed to start or move one itself."""
-    plan = request.plan
-    return _names_failed_guest(plan) or (request.state is State.FAILED and is_routine(plan) and _places_guests(plan))
-
-
-def describe_new_halt(approved: Plan, now: Plan) -> Text | None:
-    """Return why a routine plan must not run, if it would now halt a rollout and its card did not say so."""
-    return _NOW_HALTS if _names_failed_guest(now) and not _names_failed_guest(approved) else None
-
-
 def with_rollout_effects(
     plan: Plan, requirements: ApprovalRequirements, schedule: RolloutSchedule, facts: Any, collector: FactCollector
 ) -> Plan:
@@ -132,7 +108,7 @@ def _describe_effect(
         return [Finding(Severity.WARNING, _HALTS.format(id=rollout.parent.id, nodes=nodes))]
     if plan.action == _GUEST_ACTION and (failures := [*_check_failed_guests(plan, rollout, facts, collector)]):
         return failures
-    findings = [*_check_scope(plan, rollout, facts.model)] if _places_guests(plan) else []
+    findings = [*_check_scope(plan, rollout, facts.model)] if places_guests(plan) else []
     if not has_begun and not is_routine(plan) and rollout.scope.start_us <= latest_start_us:
         text = _HALTS_IF_LATE.format(id=rollout.parent.id, moment=format_timestamp(rollout.scope.start_us))
         findings.append(Finding(Severity.NOTE, text))
@@ -154,7 +130,7 @@ def _check_failed_guests(plan: Plan, rollout: _Rollout, facts: Any, collector: F
                 rollout.begun_us, guest, evidence, status=status, was_running=rollout.has_seen_running(vmid)
             )
             if has_failed is not False:
-                text = _GUEST_FAILED if has_failed else _GUEST_UNCHECKED
+                text = GUEST_FAILED if has_failed else GUEST_UNCHECKED
                 yield Finding(
                     Severity.WARNING, text.format(id=rollout.parent.id, guest=_label(guest) if guest else vmid)
                 )
@@ -185,14 +161,6 @@ def _find_excess(scope: Scope, model: ClusterModel, guest: Guest, node: NodeName
     return _COPY if is_copied and guest.id not in scope.guests.copied else None
 
 
-def _places_guests(plan: Plan) -> bool:
-    return plan.action == _GUEST_ACTION and plan.subcommand in _PLACING_VERBS
-
-
-def _names_failed_guest(plan: Plan) -> bool:
-    return any(finding.code in {_GUEST_FAILED.code, _GUEST_UNCHECKED.code} for finding in plan.findings)
-
-
 def _label(guest: Guest) -> str:
     return f"{guest_type(guest.kind)} {guest.label}"
 
@@ -204,14 +172,6 @@ _HALTS = Text(
 _HALTS_IF_LATE = Text(
     "Rollout {id} may start from {moment}. If this change runs after that rollout has begun, it halts it",
     code="rollout.halted-by-late-change",
-)
-_GUEST_FAILED = Text(
-    "This change halts rollout {id}: {guest} has failed since that rollout began, perhaps because of it",
-    code="rollout.guest-failed",
-)
-_GUEST_UNCHECKED = Text(
-    "This change halts rollout {id}: the bot cannot check whether {guest} has failed since that rollout began",
-    code="rollout.guest-not-checked",
 )
 _EXCEEDS_SCOPE = Text(
     "Rollout {id} will halt at {node} if {guest} is running there by then: {why}", code="rollout.exceeds-scope"
@@ -228,8 +188,4 @@ _SKIPS = Text(
 )
 _OTHER_SKIPS = Text(
     "The later rollout {id} ({words}) will skip {nodes} if this one has done its work there", code="rollout.other-skips"
-)
-_NOW_HALTS = Text(
-    "This change would now halt a rollout, during which its guest may have failed. Submit the request again",
-    code="rollout.now-halted-by-change",
 )

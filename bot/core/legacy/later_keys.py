@@ -7,7 +7,7 @@ an approved plan keeps its hash, and an upgrade is not logged as a change of the
 from collections.abc import Collection, Mapping
 from typing import Any
 
-CLAIMS_KEYS = frozenset({"memory", "pools"})  # since 0.11.0
+CLAIMS_KEYS = frozenset({"memory", "pools", "ended_runs"})  # since 0.11.0, and the last since 0.12.0
 # Since 0.5.0, in the record of `poweroff --all` and in its guests.
 OUTAGE_KEYS = frozenset({"other_storages", "ceph_nodes", "ceph_storages", "stops_in_background", "kept_stopped"})
 _RULE_KEYS = frozenset({"approvals_except", "self_confirm_routine"})

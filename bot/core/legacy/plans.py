@@ -1,9 +1,10 @@
 """The plans of earlier releases. A stored plan is hashed, so these functions interpret it and never rewrite it."""
 
+import re
 from collections.abc import Mapping
 from dataclasses import replace
 
-from bot.core.action import Action
+from bot.core.action import Action, Finding
 from bot.core.plan import Plan
 
 _BOOT_OVERWRITES = frozenset({"power.failback-overwrites", "replication.overwrites-on-return"})
@@ -27,3 +28,13 @@ def overwrites_without_accept(plan: Plan) -> bool:
     Up to 0.10.0, approving that warning gave the disks up, without `--accept`.
     """
     return any(finding.code in _BOOT_OVERWRITES for finding in plan.findings)
+
+
+def list_moved_guests(finding: Finding) -> tuple[int, ...]:
+    """Return the guests of a stored finding about HA's moves.
+
+    Up to 0.11.0, plans stored no subjects, so only the text says which guests the card named.
+    """
+    if finding.subject.guests:
+        return finding.subject.guests
+    return tuple(map(int, re.findall(r"\b\d+\b", finding.text.render("en"))))

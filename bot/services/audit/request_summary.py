@@ -19,8 +19,8 @@ from bot.services.audit.listing import CLUSTER, OUTCOME, WHEN, DisplayContext, h
 from bot.services.audit.request_views import base_report, list_findings, plan_buttons, timeline_button
 from bot.services.audit.step_outline import outline_plan, outline_run
 from bot.services.audit.trail import Trail, step_number
+lazy from bot.approvals.routine import is_routine
 lazy from bot.cluster.health.headlines import states
-lazy from bot.commands.plans.routine import is_routine
 lazy from bot.commands.plans.summary import fold_findings
 
 _Row = tuple[Text, Cell]

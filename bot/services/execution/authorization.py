@@ -5,7 +5,7 @@ from dataclasses import replace
 from bot.approvals.decisions import has_enough_approvers
 from bot.approvals.request import Request, Verdict
 from bot.approvals.requirements import can_view
-from bot.commands.plans.planner import describe_policy_change
+from bot.approvals.staleness import describe_policy_change
 from bot.core.i18n import Text
 from bot.core.identity import check_membership
 from bot.services.approval_service import LookupFactory, PolicySource, UserDirectory, requester_error

@@ -5,10 +5,10 @@ from dataclasses import dataclass, field
 
 from bot.approvals.repository import ROLLOUT_ENDED, ClusterBusyError, RequestRepository
 from bot.approvals.request import BUSY, Request, State
+from bot.approvals.rollout_halts import halts_rollout, may_change_node_plans
 from bot.approvals.rollout_outcomes import GAVE_WAY, child_outcomes, first_start_us
-from bot.commands.plans.planner import stale_reason
+from bot.approvals.staleness import stale_reason
 from bot.commands.processor import CommandProcessor
-from bot.commands.rollout.effects import halts_rollout, may_change_node_plans
 from bot.commands.verdicts import Halt, Wait
 from bot.core.i18n import Text, UserError, join_texts
 from bot.core.plan import Plan, hash_plan

@@ -7,7 +7,7 @@ import structlog
 
 from bot.approvals.repository import RequestRepository, RequestUpdate
 from bot.approvals.request import Request, State, Transition, Trigger
-from bot.commands.plans.planner import stale_reason
+from bot.approvals.staleness import stale_reason
 from bot.commands.processor import CommandProcessor
 from bot.core.claims import conflicts
 from bot.core.i18n import UserError

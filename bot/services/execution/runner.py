@@ -17,8 +17,8 @@ from bot.approvals import outcomes, rollout_outcomes
 from bot.approvals.integrity import RequestEvent, integrity_error
 from bot.approvals.repository import ClusterBusyError, CorruptRequestError, RequestRepository, RequestUpdate
 from bot.approvals.request import Request, State, Transition, Trigger
+from bot.approvals.staleness import stale_reason
 from bot.approvals.timers import transition_for_missed_start
-from bot.commands.plans.planner import stale_reason
 from bot.commands.processor import CommandProcessor
 from bot.core import progress
 from bot.core.action import Report, Severity

@@ -12,6 +12,7 @@ from bot.approvals.outcomes import describe_outcome, find_worst_finding, has_tas
 from bot.approvals.repository import QueueEntry
 from bot.approvals.request import REVIEW_WAIVED, UNREVIEWED_MARKS, Progress, Request, State, StepRun, Verdict
 from bot.approvals.requirements import describe_approvers, missing_approvals
+from bot.approvals.routine import is_routine
 from bot.approvals.stop_reply import is_at_timed_force
 from bot.approvals.timers import last_deadline_us
 from bot.approvals.waiting import awaits_confirmation, waits_for_requester
@@ -19,7 +20,6 @@ from bot.cluster.changes.approved_guests import LIST_KEY
 from bot.cluster.ha import live_status
 from bot.cluster.operations.maintenance.scripts import FAILED_MIGRATIONS
 from bot.cluster.pve.storage.space import ON_NODES
-from bot.commands.plans.routine import is_routine
 from bot.commands.plans.summary import group_steps
 from bot.commands.rollout.status import is_scheduled, label_state
 from bot.core.action import Cell, Finding, Severity

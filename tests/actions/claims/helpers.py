@@ -2,8 +2,8 @@
 
 import json
 
+from bot.approvals.staleness import stale_reason
 from bot.cluster.work import Run, Work
-from bot.commands.plans.planner import stale_reason
 from bot.demo.cluster.model.pve import GuestSnapshot
 from tests.actions.recover.helpers import DEAD, sample_site
 from tests.support import in_process

@@ -5,7 +5,7 @@ from functools import cache
 
 import pytest
 
-from bot.commands.plans.planner import stale_reason
+from bot.approvals.staleness import stale_reason
 from bot.core.action import Change
 from bot.core.claims import conflicts, overrules
 from bot.demo.cluster.simulated import SimulatedCluster

@@ -15,7 +15,7 @@ from bot.actions.evacuate.report import (
     NOT_MOVED,
     NOT_RUNNING,
 )
-from bot.commands.plans.planner import stale_reason
+from bot.approvals.staleness import stale_reason
 from bot.core.action import Severity, Step
 from tests.actions.evacuate.checks_helpers import HA
 from tests.actions.evacuate.helpers import (

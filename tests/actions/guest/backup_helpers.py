@@ -5,7 +5,7 @@ from dataclasses import replace
 from bot.approvals.messages import InteractionType
 from bot.approvals.request import State
 from bot.approvals.requirements import ApproverQuota
-from bot.commands.plans.routine import is_routine
+from bot.approvals.routine import is_routine
 from bot.core.action import CommandResult
 from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.guests import GuestSpec

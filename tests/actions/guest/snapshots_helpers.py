@@ -2,8 +2,8 @@
 
 from dataclasses import replace
 
-from bot.commands.plans import routine
-from bot.commands.plans.planner import stale_reason
+from bot.approvals import routine
+from bot.approvals.staleness import stale_reason
 from bot.core.action import Severity
 from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.guests import GuestSpec
@@ -62,7 +62,7 @@ def findings(plan):
 
 
 def is_routine(plan):
-    return routine.is_routine(routine.with_verdict(plan, None, None))
+    return routine.is_routine(routine.with_verdict(plan, None))
 
 
 def staleness(day, proposal):

@@ -9,11 +9,11 @@ from bot.actions.guest.backup import scripts
 from bot.actions.guest.backup.reads import VzdumpDefaults
 from bot.approvals.messages import InteractionType
 from bot.approvals.request import Progress, State
+from bot.approvals.routine import is_routine
 from bot.cluster.backups.running import TASKS_KEY
 from bot.cluster.measures import Origin, RecoveredGuest
 from bot.cluster.pve.tasks.running import BackupJobs
 from bot.cluster.pve.vzdump_jobs import parse_arguments
-from bot.commands.plans.routine import is_routine
 from bot.commands.replies.run_reporter import RunReporter
 from bot.core import bmc
 from bot.core.action import CommandResult, NodeUnreachableError, ParseError

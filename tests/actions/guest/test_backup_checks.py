@@ -9,6 +9,7 @@ from bot.actions.guest.backup import scripts
 from bot.actions.guest.backup.reads import VzdumpDefaults
 from bot.approvals.messages import InteractionType
 from bot.approvals.request import Progress, State
+from bot.approvals.routine import is_routine
 from bot.cluster.backups.guest_files import BackupOptions
 from bot.cluster.backups.record import BackupRecord
 from bot.cluster.host.mounts import Mounts
@@ -19,7 +20,6 @@ from bot.cluster.pve.storage.space import StorageSpace
 from bot.cluster.pve.tasks.activity import RunningBackups
 from bot.cluster.pve.tasks.running import BackupJobs
 from bot.cluster.pve.vzdump_jobs import parse_arguments
-from bot.commands.plans.routine import is_routine
 from bot.commands.reads.backup_neighbors import Neighbor
 from bot.core.units import SECOND_US
 from bot.demo.cluster.model import pmxcfs

@@ -5,10 +5,10 @@ from dataclasses import replace
 import pytest
 
 from bot.actions.guest import scripts
+from bot.approvals.routine import is_routine
+from bot.approvals.staleness import stale_reason
 from bot.cluster.ha.requests import SetState
 from bot.cluster.operations.ha_effects import _read_requests
-from bot.commands.plans.planner import stale_reason
-from bot.commands.plans.routine import is_routine
 from bot.commands.plans.step_commands import main_commands
 from bot.core.action import Severity
 from bot.demo.cluster.handlers import ha

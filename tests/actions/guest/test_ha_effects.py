@@ -5,10 +5,10 @@ from pathlib import Path
 
 import pytest
 
+from bot.approvals.routine import is_routine
+from bot.approvals.staleness import stale_reason
 from bot.cluster.ha.config import HaRules
 from bot.cluster.pve.firewall import FirewalledGuests
-from bot.commands.plans.planner import stale_reason
-from bot.commands.plans.routine import is_routine
 from bot.core.action import CommandResult
 from tests.actions.guest.ha_effects_helpers import (
     APART,

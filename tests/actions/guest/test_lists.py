@@ -4,10 +4,9 @@ from dataclasses import replace
 
 import pytest
 
+from bot.approvals.routine import is_routine, with_verdict
+from bot.approvals.staleness import stale_reason
 from bot.cluster.pve.resources import Resources
-from bot.commands.plans.planner import stale_reason
-from bot.commands.plans.routine import is_routine, with_verdict
-from bot.commands.syntax.parser import parse as parse_line
 from bot.core.action import Severity
 from bot.core.plan import parse_plan
 from bot.demo.cluster.model.state import Power
@@ -200,7 +199,7 @@ def test_a_guest_that_changes_after_the_request_is_named():
 def test_a_list_is_routine_only_if_each_part_is(line, expected):
     day = PatchDay(HA)
     plan = day.plan(f"guest {line}")
-    assert is_routine(with_verdict(plan, parse_line(plan.line, day.processor.actions), None)) == expected
+    assert is_routine(with_verdict(plan, None)) == expected
 
 
 def test_a_list_that_needs_several_rounds_of_reads_misses_no_guest():

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from bot.commands.plans.routine import is_routine
+from bot.approvals.routine import is_routine
 from bot.commands.plans.step_commands import main_commands
 from bot.core.claims import ClaimType
 from bot.slack.views.finding_order import rank_risk

@@ -6,8 +6,8 @@ from types import SimpleNamespace
 import pytest
 
 from bot.actions import load_actions
+from bot.approvals.staleness import stale_reason
 from bot.commands.cluster import Cluster
-from bot.commands.plans.planner import stale_reason
 from bot.commands.processor import CommandProcessor
 from bot.core.names import ClusterName
 from bot.core.plan import Host, Plan

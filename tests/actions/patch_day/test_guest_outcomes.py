@@ -4,6 +4,7 @@ from dataclasses import replace
 
 import pytest
 
+from bot.approvals.staleness import stale_reason
 from bot.cluster.ha.balancer import LoadBalancer
 from bot.cluster.ha.status import Ha
 from bot.cluster.operations.guests import scripts
@@ -14,7 +15,6 @@ from bot.cluster.pve.guests.onboot import Startup
 from bot.cluster.pve.run_record import RunRecord
 from bot.cluster.pve.storage.storages import Storages
 from bot.cluster.pveceph.health import CephStatus
-from bot.commands.plans.planner import stale_reason
 from bot.core.action import Severity
 from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.packages import NEW_KERNEL, PVE, published_updates

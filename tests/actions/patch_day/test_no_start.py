@@ -4,9 +4,9 @@ from dataclasses import replace
 
 import pytest
 
+from bot.approvals.staleness import stale_reason
 from bot.cluster.host.guest_support import GuestSupport
 from bot.cluster.pve.guests.needs import GuestConfigs
-from bot.commands.plans.planner import stale_reason
 from bot.commands.verdicts import Halt, Ready
 from bot.core.action import Severity
 from bot.demo.cluster.handlers.guests import snapshots

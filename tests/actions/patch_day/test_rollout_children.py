@@ -8,6 +8,7 @@ from functools import cache
 
 import pytest
 
+from bot.approvals.staleness import stale_reason
 from bot.cluster.host.clock import Clock
 from bot.cluster.host.root_disk import RootDisk
 from bot.cluster.operations.reboot import phases
@@ -16,7 +17,6 @@ from bot.cluster.packages.transaction import PackageChange, PinnedUpgrade
 from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.cluster.pve.resources import Resources
 from bot.cluster.pveceph.shutdown import CephNode
-from bot.commands.plans.planner import stale_reason
 from bot.commands.verdicts import Halt, Ready, Skip, Wait
 from bot.core.action import NOT_YET, NodeUnreachableError, Severity
 from bot.core.i18n import verbatim

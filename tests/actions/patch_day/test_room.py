@@ -5,13 +5,11 @@ from dataclasses import replace
 
 import pytest
 
-from bot.actions import load_actions
 from bot.approvals.request import State
+from bot.approvals.routine import is_routine, with_verdict
 from bot.cluster.ha import live_status
 from bot.cluster.operations.disk_copies import AT_REST_NAME, CHECK_NAME
 from bot.cluster.operations.evacuate.scripts import request_migration
-from bot.commands.plans.routine import is_routine, with_verdict
-from bot.commands.syntax.parser import parse
 from bot.core.action import NOT_YET, Severity, Step
 from bot.core.i18n import verbatim
 from bot.demo.cluster.guard import run_guard
@@ -42,7 +40,7 @@ def damaged(day):
 
 
 def counts_as_routine(plan):
-    return is_routine(with_verdict(plan, parse(plan.line, load_actions()), None))
+    return is_routine(with_verdict(plan, None))
 
 
 @pytest.mark.parametrize("line", DRAINS)

@@ -5,8 +5,8 @@ from itertools import groupby
 
 import pytest
 
+from bot.approvals.staleness import stale_reason
 from bot.cluster.operations.reboot import phases
-from bot.commands.plans.planner import stale_reason
 from bot.core.action import Severity
 from bot.demo.cluster.model.packages import NEW_KERNEL, PVE, published_updates
 from tests.actions.patch_day.harness import NODES, PLAIN, PatchDay, codes, with_ha_and_ceph

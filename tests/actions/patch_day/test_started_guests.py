@@ -3,7 +3,7 @@
 import pytest
 
 from bot.approvals.request import State
-from bot.commands.plans.planner import stale_reason
+from bot.approvals.staleness import stale_reason
 from bot.demo.cluster.model.guests import NFS, GuestSpec
 from tests.actions.patch_day.guest_outcomes_helpers import edit_rows
 from tests.actions.patch_day.harness import PatchDay

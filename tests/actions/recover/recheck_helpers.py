@@ -1,7 +1,7 @@
 """What test_recheck.py shares with other tests."""
 
+from bot.approvals.staleness import stale_reason
 from bot.commands.cluster import Cluster
-from bot.commands.plans.planner import stale_reason
 from bot.core.names import ClusterName
 from tests.support import in_process
 from tests.support.processors import make_processor

@@ -6,7 +6,7 @@ from hashlib import sha256
 import pytest
 
 from bot.actions.recover import scripts
-from bot.commands.plans.planner import stale_reason
+from bot.approvals.staleness import stale_reason
 from bot.core.action import Severity
 from tests.actions.recover.helpers import DEAD, FIRST, RECOVER, SECOND, outline, sample_site
 from tests.support import in_process

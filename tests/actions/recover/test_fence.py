@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from bot.commands.plans.planner import stale_reason
+from bot.approvals.staleness import stale_reason
 from bot.core.action import Severity
 from bot.core.bmc import Power
 from tests.actions.recover.helpers import ANSWERS_PING, DEAD, FIRST, RECOVER, REFUSALS, SECOND, sample_site

@@ -7,10 +7,10 @@ from dataclasses import replace
 
 import pytest
 
+from bot.approvals.staleness import stale_reason
 from bot.cluster.pve import recovery_state
 from bot.cluster.pve.guests.needs import NODES_DIR
 from bot.cluster.pve.recovery_state import RecoveryState, StartNote
-from bot.commands.plans.planner import stale_reason
 from bot.core.action import CommandResult, NodeUnreachableError, Severity
 from bot.core.i18n import Text
 from bot.demo.cluster.model import votes

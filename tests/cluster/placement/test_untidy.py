@@ -5,9 +5,9 @@ from types import SimpleNamespace
 
 import pytest
 
+from bot.approvals.staleness import stale_reason
 from bot.cluster.pve.guests.needs import GuestConfigs
 from bot.cluster.pve.migration import CONCURRENCY, MoveConditions
-from bot.commands.plans.planner import stale_reason
 from bot.core.action import NOT_QUERIED, PerNode
 from tests.actions.evacuate.checks_helpers import manager
 from tests.actions.evacuate.helpers import build_plan, gather_facts

@@ -25,6 +25,10 @@ class DelegationRecord:
     group: str
     guests: tuple[DelegatedGuest, ...]
 
+    @property
+    def vmids(self) -> frozenset[int]:
+        return frozenset(guest.vmid for guest in self.guests)
+
     def to_json(self) -> Json:
         guests: list[Json] = [{"vmid": guest.vmid, "pool": guest.pool, "tags": [*guest.tags]} for guest in self.guests]
         return {"group": self.group, "guests": guests}

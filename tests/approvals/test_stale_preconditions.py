@@ -2,7 +2,7 @@
 
 import pytest
 
-from bot.commands.plans.stale_preconditions import describe_changes
+from bot.approvals.stale_preconditions import describe_changes
 
 RUNS, STOPPED = {"runs": True, "memory": 1}, {"runs": False, "memory": 1}
 
