@@ -21,7 +21,6 @@ from bot.cluster.health.task_context import with_task_context
 from bot.cluster.host.logs.upgrade_log import UpgradeLog
 from bot.cluster.parsing.results import select_nodes
 from bot.cluster.pve.guests.index import GuestEntry, GuestIndex
-from bot.cluster.pve.guests.selector import GuestSelector, resolve_guest
 from bot.cluster.pve.tasks.history import TaskHistory, TaskLogs
 from bot.cluster.pve.vzdump_jobs import VzdumpJob
 from bot.cluster.task_failures.findings import describe_failures, select_persistent
@@ -40,6 +39,7 @@ from bot.core.action import (
     Subcommand,
     Table,
 )
+from bot.core.guest_selector import GuestSelector, resolve_guest
 from bot.core.i18n import Text, UserError, join_texts, verbatim
 from bot.core.names import NodeName, abbreviate, truncate
 

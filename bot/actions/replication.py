@@ -16,7 +16,6 @@ from bot.cluster.health.storage.replication import NEVER, OVERDUE
 from bot.cluster.host.versions import Booted
 from bot.cluster.operations import replication_jobs
 from bot.cluster.pve.guests.index import GuestIndex
-from bot.cluster.pve.guests.selector import GuestSelector, resolve_guest
 from bot.cluster.pve.storage.replication import JobState, Replication, ReplicationJob, ReplicationStates
 from bot.core.action import (
     NOT_QUERIED,
@@ -30,6 +29,7 @@ from bot.core.action import (
     Severity,
     Subcommand,
 )
+from bot.core.guest_selector import GuestSelector, resolve_guest
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName, truncate
 from bot.core.output.redact import redact_log

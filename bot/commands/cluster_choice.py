@@ -6,7 +6,7 @@ from dataclasses import dataclass, replace
 from bot.approvals.requirements import NO_ACCESS
 from bot.commands import policy
 from bot.commands.cluster import Cluster
-from bot.commands.syntax.resolver import KnownNames
+from bot.commands.syntax.known_names import KnownNames
 from bot.core.action import Finding
 from bot.core.delegation import Delegation, find_grant
 from bot.core.i18n import Text, UserError, join_texts

@@ -7,9 +7,9 @@ from typing import Any
 from bot.approvals.request import Request
 from bot.cluster.changes.approved_guests import LIST_KEY, ApprovedGuest, ApprovedGuests, split_preconditions
 from bot.cluster.operations.moved_guests import find_moved_guests
-from bot.cluster.pve.guests.selector import guest_type
 from bot.core.action import Finding, Severity
 from bot.core.claims import ClaimType
+from bot.core.guest_selector import guest_type
 from bot.core.i18n import Text
 from bot.core.plan import Plan
 from bot.core.wording.guest_label import guest_label

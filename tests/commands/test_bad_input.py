@@ -12,7 +12,6 @@ from bot.actions.certs.acme.args import AcmeId, DnsProvider, Domain, EmailAddres
 from bot.actions.ha.args import ServiceId
 from bot.cluster.conf.packed import Digest, PackedConf
 from bot.cluster.links.args import LinkNumber
-from bot.cluster.pve.guests.selector import GuestList, GuestSelector
 from bot.cluster.pve.storage.replication import JobIds
 from bot.commands.cluster import Cluster
 from bot.commands.policy import Rule
@@ -32,6 +31,7 @@ from bot.core.action import (
     Severity,
     Subcommand,
 )
+from bot.core.guest_selector import GuestList, GuestSelector
 from bot.core.i18n import verbatim
 from bot.core.identity import Account, MembershipStatus, User
 from bot.core.names import ClusterName, NodeName, Number

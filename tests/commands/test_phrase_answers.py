@@ -10,7 +10,7 @@ from bot.commands.cluster import Cluster
 from bot.commands.phrases import coverage, rules, vocabulary
 from bot.commands.phrases.answer import answer_line, answer_script_line
 from bot.commands.phrases.matcher import interpret
-from bot.commands.syntax.resolver import KnownNames
+from bot.commands.syntax.known_names import KnownNames
 from bot.core.action import Report, Severity
 from bot.core.i18n import verbatim
 from bot.demo.cluster.model.guests import GuestSpec

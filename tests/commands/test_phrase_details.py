@@ -6,7 +6,7 @@ import pytest
 
 from bot.commands.phrases.answer import answer_line, answer_script_line
 from bot.commands.phrases.matcher import interpret
-from bot.commands.syntax.resolver import KnownNames
+from bot.commands.syntax.known_names import KnownNames
 from bot.core.action import Finding, Report, Severity
 from bot.core.i18n import UserError, suggest, verbatim
 from tests.commands.phrase_helpers import demo_processor, outcome, unused_words

@@ -8,8 +8,9 @@ import pytest
 from bot.app.factories.base import all_actions
 from bot.commands.policy import Rule
 from bot.commands.replies.help import with_help
+from bot.commands.syntax.known_names import KnownNames
 from bot.commands.syntax.parser import parse
-from bot.commands.syntax.resolver import KnownNames, UnresolvedNodeError, resolve
+from bot.commands.syntax.resolver import UnresolvedNodeError, resolve
 from bot.core.plan import Host
 from bot.demo.cluster.simulated import SimulatedCluster, pve_new
 from tests.support.builders import ALICE

@@ -4,8 +4,9 @@ import shlex
 
 import pytest
 
+from bot.commands.syntax.known_names import KnownNames
 from bot.commands.syntax.parser import parse
-from bot.commands.syntax.resolver import KnownNames, resolve
+from bot.commands.syntax.resolver import resolve
 from bot.core.i18n import UserError
 from bot.services.monitoring import snooze_actions
 from tests.commands.rollout.window_helpers import WEDNESDAY, pin

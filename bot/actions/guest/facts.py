@@ -18,7 +18,6 @@ from bot.cluster.placement import facts as placement
 from bot.cluster.placement.ha_reactions import may_react
 from bot.cluster.pve.guests.index import GuestEntry, GuestIndex
 from bot.cluster.pve.guests.needs import GuestConfigs
-from bot.cluster.pve.guests.selector import GuestList, GuestSelector, guest_type, resolve_guest
 from bot.cluster.pve.guests.volumes import GuestVolumes
 from bot.cluster.pve.resources import Resource, Resources
 from bot.cluster.pve.storage.space import StorageSpace
@@ -27,6 +26,7 @@ from bot.cluster.pve.vzdump_jobs import PoolMembers
 from bot.cluster.quorum.views import ClusterViews
 from bot.cluster.work import GuestWork, Operation
 from bot.core.action import NOT_QUERIED, FollowupReads, PerNode, followups_in
+from bot.core.guest_selector import GuestList, GuestSelector, guest_type, resolve_guest
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName, Number
 from bot.core.overrides import AcceptedRisks

@@ -9,13 +9,13 @@ from bot.actions.guest.backup import facts as backup
 from bot.actions.guest.facts import Args, Facts, MigrateArgs, Selected, select
 from bot.actions.guest.snapshots.facts import GuestWithSnapshots, check_snapshots_read
 from bot.actions.guest.snapshots.rollback import is_incomplete
-from bot.cluster.pve.guests.selector import GuestList
 from bot.cluster.pve.guests.snapshots import GuestSnapshots, Snapshot
 from bot.cluster.pve.storage.backup_server import ServerSpace
 from bot.cluster.pve.storage.snapshot_support import find_newer_blockers
 from bot.cluster.pve.storage.space import StorageSpace
 from bot.cluster.room import Verdict, Write
 from bot.core.action import AnySubcommand, Change, Finding, FollowupReads
+from bot.core.guest_selector import GuestList
 from bot.core.i18n import Text, UserError, join_texts, verbatim
 from bot.core.menus import Menu, MenuSpec, TypedArguments
 from bot.core.names import NodeName

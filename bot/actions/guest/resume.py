@@ -7,7 +7,6 @@ from bot.actions.guest import binding, checks, claims, copies, outcome, paused, 
 from bot.actions.guest.facts import BACKUP_LOCK, Args, Facts, PowerFacts, Selected, config_reads, select, state_reads
 from bot.actions.guest.reads import RUNNING, STOPPED, GuestProcess
 from bot.cluster.health.guests.paused import IO_ERROR_STATE
-from bot.cluster.pve.guests.selector import GuestList
 from bot.cluster.pve.guests.state import GUEST_PID, GUEST_STATUS
 from bot.cluster.pve.guests.volumes import CURRENT, VolumeKind, fault_pattern, require_no_fault
 from bot.cluster.pve.resources import LXC
@@ -26,6 +25,7 @@ from bot.core.action import (
     blocker,
 )
 from bot.core.bmc import BmcState
+from bot.core.guest_selector import GuestList
 from bot.core.i18n import Text
 from bot.core.overrides import AcceptedRisks
 from bot.core.script_files import load_script

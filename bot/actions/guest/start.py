@@ -30,7 +30,6 @@ from bot.cluster.placement.damaged_disks import DamageEvidence
 from bot.cluster.placement.ha_moves import check_ha_moves
 from bot.cluster.placement.start_volumes import check_volumes
 from bot.cluster.pve.guests.needs import GuestConfigs
-from bot.cluster.pve.guests.selector import GuestList
 from bot.cluster.pve.power_failures import explain_failures, failed_tasks, quote_failure
 from bot.cluster.pve.resources import Resources
 from bot.cluster.pve.tasks.history import TaskHistory, TaskLogs
@@ -51,6 +50,7 @@ from bot.core.action import (
 )
 from bot.core.bmc import BmcState
 from bot.core.claims import Claims
+from bot.core.guest_selector import GuestList
 from bot.core.i18n import Text, suggest
 from bot.core.overrides import AcceptedRisks
 from bot.core.wording.sizes import format_bytes

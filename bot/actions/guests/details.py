@@ -9,11 +9,11 @@ from bot.actions.guests.space import check_storages, describe_file_systems
 from bot.actions.guests.usage import cpu_percent
 from bot.cluster.parsing.property_string import parse_boolean, parse_properties
 from bot.cluster.pve.guests.needs import Disk, GuestNeeds
-from bot.cluster.pve.guests.selector import guest_type
 from bot.cluster.pve.resources import LXC
 from bot.cluster.pve.storage.replication import ReplicationJob
 from bot.core.action import Cell, Finding, Json, Report, Severity, Subject
 from bot.core.attachments import WebTarget
+from bot.core.guest_selector import guest_type
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import NodeName, truncate
 from bot.core.times.spans import format_duration

@@ -7,8 +7,8 @@ from bot.actions.guests import facts as listing
 from bot.actions.guests.details import describe_state, name_guest
 from bot.cluster.health.guests.should_resume import list_paused
 from bot.cluster.health.guests.should_run import IdleGuest, list_candidates
-from bot.cluster.pve.guests.selector import GuestList, resolve_guest
 from bot.core.action import Finding, FollowupReads, NodeUnreachableError, Report, Severity, Subcommand
+from bot.core.guest_selector import GuestList, resolve_guest
 from bot.core.i18n import Text, UserError, join_texts
 from bot.core.names import NodeName, truncate
 

@@ -28,7 +28,6 @@ from bot.cluster.pve.guests.freeze import FreezeLogs
 from bot.cluster.pve.guests.index import GuestEntry, GuestIndex
 from bot.cluster.pve.guests.needs import GuestConfigs
 from bot.cluster.pve.guests.processes import GuestProcesses
-from bot.cluster.pve.guests.selector import GuestSelector, guest_type
 from bot.cluster.pve.guests.snapshots import GuestSnapshots, UnfinishedSnapshots
 from bot.cluster.pve.guests.volumes import GuestVolumes
 from bot.cluster.pve.pools import ThinPools, ZfsPools
@@ -45,6 +44,7 @@ from bot.cluster.room import Pools
 from bot.cluster.task_failures.tasks import FailureFacts
 from bot.cluster.task_records.evidence import TaskMarkers, TaskUnits
 from bot.core.action import NOT_QUERIED, FollowupReads, PerNode, ProtectedGuests, followups_in
+from bot.core.guest_selector import GuestSelector, guest_type
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName, truncate
 from bot.core.supplied_facts import VisibleGuests

@@ -25,10 +25,10 @@ from bot.cluster.health.host.container_volumes import find_damaged_containers
 from bot.cluster.health.listing import MAX_ROWS, with_problems, with_table
 from bot.cluster.pve.guests.index import GuestIndex
 from bot.cluster.pve.guests.needs import GuestNeeds
-from bot.cluster.pve.guests.selector import guest_type
 from bot.cluster.task_failures.findings import describe_failures
 from bot.cluster.usage_graph import graph_button, report_graph
 from bot.core.action import Cell, Finding, Json, PerNode, Report, Severity, Table
+from bot.core.guest_selector import guest_type
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName, abbreviate, truncate
 from bot.core.wording.evidence_links import resolve_links

@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 
 from bot.actions.guests.facts import GuestsArgs, ListedGuest
-from bot.cluster.pve.guests.selector import resolve_guest
+from bot.core.guest_selector import resolve_guest
 from bot.core.i18n import UserError
 
 

@@ -11,8 +11,8 @@ from bot.cluster.host.identity import Identity
 from bot.cluster.host.unit_kinds import LOG_UNIT_PATTERN
 from bot.cluster.operations.rollout.args import Zone
 from bot.cluster.pve.guests.index import GuestIndex
-from bot.cluster.pve.guests.selector import GuestSelector
 from bot.core.action import NOT_QUERIED, FollowupReads, PerNode
+from bot.core.guest_selector import GuestSelector
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName, truncate
 from bot.core.times.parsing import Calendar, parse_since, parse_time_range

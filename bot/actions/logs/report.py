@@ -12,9 +12,9 @@ from itertools import groupby
 from bot.actions.logs.facts import Args, Facts, resolve_period
 from bot.actions.logs.journal import Journal, Message
 from bot.cluster.host.logs.journal_entries import guest_pattern, printable
-from bot.cluster.pve.guests.selector import resolve_guest
 from bot.core.action import CodeBlock, Finding, Json, Report, Severity
 from bot.core.attachments import NavButton
+from bot.core.guest_selector import resolve_guest
 from bot.core.i18n import Text, UserError, join_texts, verbatim
 from bot.core.names import NodeName, truncate
 from bot.core.times.parsing import format_iso_utc, format_timestamp, local_time

@@ -4,8 +4,8 @@ import re
 from dataclasses import dataclass, field, fields, make_dataclass
 from typing import ClassVar, Self
 
-from bot.cluster.pve.guests.selector import GuestSelector
 from bot.core.declared_command import RUN_ACTION, DeclaredCommand, DeclaredParameter
+from bot.core.guest_selector import GuestSelector
 from bot.core.i18n import Text, UserError, verbatim
 from bot.core.names import NodeName, truncate
 

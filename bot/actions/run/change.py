@@ -16,7 +16,6 @@ from bot.cluster.changes.guards import build_guard, require_hostname
 from bot.cluster.changes.guest_guards import require_guest
 from bot.cluster.host.clock import Clock
 from bot.cluster.pve.guests.index import GuestEntry, GuestIndex
-from bot.cluster.pve.guests.selector import GuestSelector, guest_type, resolve_guest
 from bot.cluster.quorum.quorumtool import Quorum
 from bot.core.action import (
     NOT_QUERIED,
@@ -35,6 +34,7 @@ from bot.core.action import (
     blocker,
 )
 from bot.core.declared_command import DeclaredCommand, DeclaredParameter, fill_in
+from bot.core.guest_selector import GuestSelector, guest_type, resolve_guest
 from bot.core.i18n import Text, UserError, verbatim
 from bot.core.names import NodeName
 from bot.core.reads import StagedReads

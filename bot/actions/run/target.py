@@ -4,10 +4,10 @@ from dataclasses import dataclass
 
 from bot.actions.run.arguments import Args
 from bot.cluster.pve.guests.index import GuestEntry, GuestIndex
-from bot.cluster.pve.guests.selector import GuestSelector, resolve_guest
 from bot.cluster.quorum.quorumtool import Quorum
 from bot.core.action import PerNode
 from bot.core.declared_command import DeclaredCommand
+from bot.core.guest_selector import GuestSelector, resolve_guest
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName
 

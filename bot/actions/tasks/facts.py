@@ -11,7 +11,6 @@ from bot.cluster.host.repositories import Repositories
 from bot.cluster.host.services import Daemons, Services
 from bot.cluster.parsing.results import select_nodes
 from bot.cluster.pve.guests.index import GuestIndex
-from bot.cluster.pve.guests.selector import GuestSelector, resolve_guest
 from bot.cluster.pve.guests.snapshots import UnfinishedSnapshots
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.migration_targets import MigrationTargets
@@ -23,6 +22,7 @@ from bot.cluster.pve.vzdump_jobs import VzdumpJobs
 from bot.cluster.task_failures.tasks import FailuresInPeriod
 from bot.cluster.work import Work
 from bot.core.action import NOT_QUERIED, FollowupReads, PerNode
+from bot.core.guest_selector import GuestSelector, resolve_guest
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName, Number
 from bot.core.times.parsing import count_of

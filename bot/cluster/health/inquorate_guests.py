@@ -10,9 +10,9 @@ from bot.cluster.ha.config import HaResources
 from bot.cluster.pve.guests.exits import GuestExits
 from bot.cluster.pve.guests.index import GuestEntry, GuestIndex
 from bot.cluster.pve.guests.processes import GuestProcesses
-from bot.cluster.pve.guests.selector import guest_type
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import NOT_QUERIED, FactGroup, Finding, FollowupReads, Json, PerNode, Severity, Subject
+from bot.core.guest_selector import guest_type
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName, abbreviate
 

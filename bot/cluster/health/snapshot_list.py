@@ -8,9 +8,9 @@ from bot.cluster.health.facts import Facts
 from bot.cluster.health.listing import MAX_ROWS
 from bot.cluster.health.storage.snapshot_room import FREE_FIRST
 from bot.cluster.health.storage.snapshots import BlockedMigration, ListedSnapshot, SnapshotFacts, SnapshotOrigin
-from bot.cluster.pve.guests.selector import MAX_SELECTED, guest_type
 from bot.core.action import Cell, Finding, Json, Report, Severity, Subject, Table
 from bot.core.attachments import NavButton
+from bot.core.guest_selector import MAX_SELECTED, guest_type
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import NodeName, truncate
 from bot.core.silence import is_reader_error

@@ -15,9 +15,9 @@ from dataclasses import dataclass, replace
 from ipaddress import ip_address
 from urllib.parse import quote, urlencode
 
-from bot.cluster.pve.guests.selector import guest_type
 from bot.core.action import Report
 from bot.core.attachments import WebLink, WebTarget
+from bot.core.guest_selector import guest_type
 from bot.core.i18n import Text
 from bot.core.plan import Plan
 

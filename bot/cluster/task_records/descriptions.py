@@ -1,7 +1,7 @@
 """Name a task, and the person or program that started it."""
 
-from bot.cluster.pve.guests.selector import guest_type
 from bot.cluster.task_records.attribution import TaskOrigin, TaskRecord
+from bot.core.guest_selector import guest_type
 from bot.core.i18n import Text, verbatim
 
 

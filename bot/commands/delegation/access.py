@@ -7,7 +7,6 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from bot.approvals.other_guests import OwnGuests, screen_plan
-from bot.cluster.pve.guests.selector import UNKNOWN_ID, UNKNOWN_NAME
 from bot.commands import policy
 from bot.commands.delegation.guests import PooledGuest, read_guests
 from bot.commands.plans.planner import DryRunReport, dry_run_report
@@ -18,6 +17,7 @@ from bot.commands.syntax import parser
 from bot.commands.syntax.parser import Command
 from bot.core.action import Action, NodeUnreachableError, Report
 from bot.core.delegation import Delegation, Grant, find_grant
+from bot.core.guest_selector import UNKNOWN_ID, UNKNOWN_NAME
 from bot.core.i18n import Text, UserError, verbatim
 from bot.core.identity import User
 from bot.core.names import ClusterName

@@ -4,10 +4,10 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
 from bot.approvals.delegation_record import DelegatedGuest, DelegationRecord, find_terms, select_delegations
-from bot.cluster.pve.guests.selector import GuestList, resolve_guest
 from bot.commands.delegation.guests import PooledGuest
 from bot.commands.syntax.parser import Command
 from bot.core.delegation import Delegation, find_grant
+from bot.core.guest_selector import GuestList, resolve_guest
 from bot.core.i18n import Text, UserError
 from bot.core.identity import User
 

@@ -3,11 +3,11 @@
 from dataclasses import dataclass, replace
 
 from bot.cluster.pve.guests.index import GuestEntry, GuestIndex
-from bot.cluster.pve.guests.selector import guest_type
 from bot.cluster.pve.vzdump_jobs import PoolMembers
 from bot.cluster.quorum.membership import Membership
 from bot.commands.reads.gather import FactCollector
 from bot.core.action import NodeUnreachableError, PerNode
+from bot.core.guest_selector import guest_type
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.wording.guest_label import guest_label

@@ -18,7 +18,7 @@ from bot.commands.reads.read_log import OutputDigest
 from bot.commands.replies.suggestions import button_of, keep_buttons
 from bot.commands.result import Response, describe_unused
 from bot.commands.syntax import parser
-from bot.commands.syntax.resolver import KnownNames
+from bot.commands.syntax.known_names import KnownNames
 from bot.core.action import Finding, Report, Severity
 from bot.core.i18n import Text, UserError, join_texts
 from bot.core.identity import User

@@ -9,7 +9,6 @@ from itertools import pairwise, takewhile
 from typing import Literal
 
 from bot.cluster.pve.args import NodeNames
-from bot.cluster.pve.guests.selector import GuestList, GuestSelector
 from bot.commands.phrases import rules
 from bot.commands.phrases.directions import find_contradiction, find_directions, pair_targets
 from bot.commands.phrases.grammar import Sentence, is_disruptive, is_prohibition
@@ -22,13 +21,15 @@ from bot.commands.phrases.vocabulary import VERBS
 from bot.commands.result import describe_unused
 from bot.commands.syntax import parser
 from bot.commands.syntax.aliases import expand_alias, translate_action
-from bot.commands.syntax.resolver import KnownNames, resolve
+from bot.commands.syntax.known_names import KnownNames
+from bot.commands.syntax.resolver import resolve
 from bot.commands.syntax.spelling import action_hint
 from bot.commands.syntax.tokenizer import MAX_LINE_LENGTH, tokenize
 from bot.commands.syntax.usage import common_options, options, positionals
 from bot.core.action import Action, AnySubcommand
 from bot.core.declared_command import LIST_SUBCOMMAND, RUN_ACTION
 from bot.core.folding import fold
+from bot.core.guest_selector import GuestList, GuestSelector
 from bot.core.i18n import Text, UserError, join_texts
 from bot.core.names import ClusterName, NodeName, truncate
 from bot.core.wording.slash_command import strip_command_name

@@ -5,7 +5,6 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
 from bot.cluster.pve.args import NodeNames
-from bot.cluster.pve.guests.selector import GuestList, GuestSelector
 from bot.commands.cluster_choice import WHICH_CLUSTER
 from bot.commands.phrases.claims import lead_with
 from bot.commands.phrases.lexicon import concepts_of, split_words
@@ -15,8 +14,10 @@ from bot.commands.processor import CommandProcessor
 from bot.commands.reads.gather import NO_SUCH_NODE
 from bot.commands.result import Response
 from bot.commands.syntax import parser
-from bot.commands.syntax.resolver import UNRESOLVED_NODE, KnownNames, resolve
+from bot.commands.syntax.known_names import KnownNames
+from bot.commands.syntax.resolver import UNRESOLVED_NODE, resolve
 from bot.core.action import Finding, Severity
+from bot.core.guest_selector import GuestList, GuestSelector
 from bot.core.i18n import Text, UserError, join_texts
 from bot.core.names import ClusterName, NodeName
 from bot.core.traits import Trait

@@ -10,7 +10,7 @@ from bot.commands.phrases.lexicon import concepts_of, concepts_of_typo, correct_
 from bot.commands.phrases.qualifiers import split_qualifiers, time_values
 from bot.commands.phrases.vocabulary import TOPICS, VERBS
 from bot.commands.phrases.word_names import may_name_guest
-from bot.commands.syntax.resolver import KnownNames
+from bot.commands.syntax.known_names import KnownNames
 from bot.commands.syntax.spelling import closest
 from bot.core.folding import fold
 from bot.core.names import ClusterName

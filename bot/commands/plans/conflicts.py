@@ -5,9 +5,9 @@ from dataclasses import replace
 
 from bot.cluster.changes.approved_guests import ApprovedGuest, ApprovedGuests
 from bot.cluster.operations.moved_guests import find_moved_guests
-from bot.cluster.pve.guests.selector import guest_type
 from bot.commands.rollout.effects import RolloutSchedule
 from bot.core.action import Finding, Severity
+from bot.core.guest_selector import guest_type
 from bot.core.i18n import Text
 from bot.core.plan import Plan
 from bot.core.times.parsing import format_timestamp

@@ -14,7 +14,7 @@ from bot.commands.processor import CommandProcessor
 from bot.commands.reads.gather import FactCollector
 from bot.commands.result import Response
 from bot.commands.syntax import parser
-from bot.commands.syntax.resolver import KnownNames
+from bot.commands.syntax.known_names import KnownNames
 from bot.core.action import NOT_QUERIED, FollowupReads, PerNode
 from bot.core.attachments import WebTarget
 from bot.core.identity import User

@@ -16,11 +16,11 @@ from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.model import ClusterModel
 from bot.cluster.placement.obstacles import migration_obstacle
 from bot.cluster.placement.transfer import copied_disks
-from bot.cluster.pve.guests.selector import guest_type
 from bot.commands.reads.gather import FactCollector
 from bot.commands.rollout.format import list_nodes
 from bot.commands.rollout.schedule import find_schedule, find_skipped_nodes
 from bot.core.action import Finding, Severity
+from bot.core.guest_selector import guest_type
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.plan import Plan

@@ -9,7 +9,6 @@ import shlex
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
-from ipaddress import ip_address
 from itertools import pairwise
 
 from bot.cluster.conf.edit import KeyValue, qualify_settings
@@ -17,15 +16,16 @@ from bot.cluster.conf.schema import sections_of
 from bot.cluster.links.node_args import NodeAddress, NodeLinks
 from bot.cluster.operations.join.facts import Peer
 from bot.cluster.pve.args import NodeNames
-from bot.cluster.pve.guests.selector import GuestList
 from bot.commands.syntax import parser
 from bot.commands.syntax.aliases import DELETE_WORDS, OLD_OPTIONS, expand_alias, translate_action
 from bot.commands.syntax.audit_filters import FILTER_NAMES, with_filter_colons
 from bot.commands.syntax.bare_periods import name_period
+from bot.commands.syntax.known_names import KnownNames, find_only, is_host, is_ip
 from bot.commands.syntax.tokenizer import MAX_LINE_LENGTH, tokenize
 from bot.commands.syntax.usage import Parameter, common_options, options, positionals
 from bot.core.action import Action, AnySubcommand
 from bot.core.free_text import find_reasons, find_unquoted_reason
+from bot.core.guest_selector import GuestList
 from bot.core.i18n import Text, UserError
 from bot.core.introspect import argument_value
 from bot.core.names import ClusterName, NodeName, truncate
@@ -36,48 +36,9 @@ from bot.core.times.parsing import is_schedule, normalize_words
 _TRUE = frozenset({"1", "true", "yes", "on", "oui"})
 _LATER = frozenset({"tonight", "tomorrow", "later", "ce soir", "cette nuit", "demain", "plus tard"})
 _WHOLE_CLUSTER = frozenset({"all", "--all", "cluster"})
-_HOST = re.compile(r"[\w-]+(\.[\w-]+)+\.?")
 _FINDING_CODE = re.compile(r"[a-z]+\.[a-z0-9-]+")
 _REASON_KEY = re.compile(r"""^([^"'“«‘:]*\s)(?:reason|raison)=""", re.IGNORECASE)
 _NODE_SETTING = re.compile(r"(?<=^nodelist\.node\.)[^.=]+")
-
-
-@dataclass(frozen=True)
-class KnownNames:
-    """The SSH host of each node by cluster, and the cluster that applies if a command names none."""
-
-    hosts: Mapping[ClusterName, Mapping[NodeName, str]]
-    default: ClusterName | None = None
-
-    def cluster(self, word: str) -> str | None:
-        return _match(word, self.hosts)
-
-    def is_node(self, word: str) -> bool:
-        return any(self.node(word, cluster) for cluster in self.hosts)
-
-    def _namesake(self, word: str) -> str | None:
-        """Return the cluster that has both this name and a node of this name, as `init` sets up a standalone host."""
-        cluster = self.cluster(word)
-        return cluster if cluster and _match(word, self.hosts[ClusterName(cluster)]) else None
-
-    def node(self, word: str, cluster: ClusterName | None) -> str | None:
-        """Return the only node of the cluster that has `word` as its name, SSH host or FQDN."""
-        here = cluster or self.default
-        nodes = self.hosts.get(here, {}) if here else {}
-        if name := _match(word, nodes):
-            return name
-        host = word.lower().removesuffix(".")
-        if not _is_host(host):
-            return None
-        if any(host == known.lower() for others in self.hosts.values() for known in others.values()):
-            return _only(node for node, known in nodes.items() if known.lower() == host)
-        name = None if _is_ip(host) else _match(host.partition(".")[0], nodes)
-        if name is None:
-            return None
-        # The domain may be all that tells two hosts apart.
-        has_other_domain = nodes[NodeName(name)].lower().startswith(f"{name.lower()}.")
-        is_shared = cluster is None and sum(bool(_match(name, others)) for others in self.hosts.values()) > 1
-        return None if has_other_domain or is_shared else name
 
 
 class UnresolvedNodeError(UserError):
@@ -251,7 +212,7 @@ def _take_leading_clusters(
         following = "".join(rest[1:2]).lower()
         precedes_target = following in _WHOLE_CLUSTER or known.is_node(following) or _FINDING_CODE.fullmatch(following)
         is_prefix = precedes_target or parser.longest_match(rest[1:], subcommands)
-        if known._namesake(rest[0]) and not is_prefix and _starts_with_node(action, action.subcommands[0]):
+        if known.find_namesake(rest[0]) and not is_prefix and _starts_with_node(action, action.subcommands[0]):
             return tokens, []
         return [name, *rest[1:]], [cluster]
     return tokens, []
@@ -268,7 +229,7 @@ def _find_namesakes(
 ) -> list[str]:
     """Return the cluster of a node that bears its name, unless the default cluster has such a node too."""
     word = next((argument.value or "" for argument in arguments if not argument.option), "")
-    cluster = known._namesake(word)
+    cluster = known.find_namesake(word)
     return [cluster] if cluster and _starts_with_node(action, subcommand) and not known.node(word, None) else []
 
 
@@ -322,7 +283,7 @@ def _take_cluster_words(arguments: list[_Argument], subcommand: AnySubcommand, k
         is_value = at < len(parameters) and parameters[at].kind in {ClusterName, str}
         # In `guests pve01`, the word would stand for a guest.
         is_misplaced = (
-            at < len(parameters) and parameters[at].kind not in {NodeName, NodeNames} and known._namesake(word)
+            at < len(parameters) and parameters[at].kind not in {NodeName, NodeNames} and known.find_namesake(word)
         )
         is_node = takes_node and known.is_node(word) and not (is_misplaced and subcommand.change is None)
         is_value |= spare < 1 or _follows_reason(argument, arguments) or is_node
@@ -400,7 +361,7 @@ def _has_unknown_option(arguments: list[_Argument], subcommand: AnySubcommand) -
 
 def _is_meant_for(option: Parameter, word: str, known: KnownNames) -> bool:
     if option.kind is NodeName:
-        return known.is_node(word) and not _is_ip(word)
+        return known.is_node(word) and not is_ip(word)
     return "|" in option.metavar and word.lower() in option.metavar.split("|")
 
 
@@ -415,12 +376,12 @@ def _require_one_node(word: str, arguments: list[_Argument], known: KnownNames) 
 def _resolve_value(argument: _Argument, command: parser.Command, known: KnownNames) -> str:
     def node(word: str) -> str:
         name = known.node(word, command.cluster)
-        if name is None and _is_host(word):
+        if name is None and is_host(word):
             raise UnresolvedNodeError(word, command)
         return name or word
 
     value, kind = argument.value or "", argument.parameter.kind if argument.parameter else None
-    if kind is NodeName or (kind is Peer and value.strip("0123456789.") and not _is_ip(value)):
+    if kind is NodeName or (kind is Peer and value.strip("0123456789.") and not is_ip(value)):
         return node(value)
     if kind is NodeNames:
         return ",".join(map(node, value.split(",")))
@@ -441,7 +402,7 @@ def _resolve_filter(word: str, known: KnownNames) -> str:
     if not colon:  # `history` takes a node's name alone
         return _resolve_filter(f"node:{word}", known).removeprefix("node:")
     if key == "node":
-        return f"node:{_only(filter(None, {known.node(value, cluster) for cluster in known.hosts})) or value}"
+        return f"node:{find_only(filter(None, {known.node(value, cluster) for cluster in known.hosts})) or value}"
     return f"cluster:{known.cluster(value) or value}" if key == "cluster" else word
 
 
@@ -449,29 +410,6 @@ def _quote(word: str) -> str:
     """Quote only a filter's value: an unquoted filter before it would swallow a fully quoted one."""
     key, colon, value = word.partition(":")
     return f'{key}:"{value}"' if colon and key in FILTER_NAMES and shlex.quote(word) != word else shlex.quote(word)
-
-
-def _match(word: str, names: Iterable[str]) -> str | None:
-    """Return the name equal to `word`, or else the only one that differs from it in case."""
-    alike = [name for name in names if name.lower() == word.lower()]
-    return word if word in alike else _only(alike)
-
-
-def _only(names: Iterable[str]) -> str | None:
-    candidates = list(names)
-    return candidates[0] if len(candidates) == 1 else None
-
-
-def _is_host(word: str) -> bool:
-    return bool(_HOST.fullmatch(word)) or _is_ip(word)
-
-
-def _is_ip(word: str) -> bool:
-    try:
-        ip_address(word)
-    except ValueError:
-        return False
-    return True
 
 
 UNRESOLVED_NODE = Text("“{word}” does not identify a single node")

@@ -6,7 +6,6 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any, NamedTuple, cast
 
-from bot.cluster.pve.guests.selector import AMBIGUOUS
 from bot.commands import policy
 from bot.commands.processor import CommandProcessor
 from bot.commands.result import LocalChange
@@ -14,6 +13,7 @@ from bot.commands.syntax.parser import Command
 from bot.config.private_files import write_private
 from bot.core.action import Cell, Finding, Json, Report, Severity
 from bot.core.attachments import Attachment
+from bot.core.guest_selector import AMBIGUOUS
 from bot.core.i18n import Text, UserError, suggest, verbatim
 from bot.core.identity import Account, User
 from bot.core.names import ClusterName, abbreviate

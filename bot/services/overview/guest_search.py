@@ -5,7 +5,7 @@ from collections.abc import Iterator, Mapping
 from heapq import nsmallest
 from typing import NamedTuple
 
-from bot.cluster.pve.guests.selector import GuestSelector
+from bot.core.guest_selector import GuestSelector
 from bot.core.i18n import Text, UserError, verbatim
 from bot.core.names import ClusterName
 from bot.core.wording.guest_label import given_name, guest_label

@@ -11,13 +11,13 @@ from bot.approvals.other_guests import OwnGuests
 from bot.cluster.conf.model import CorosyncConf, newest_conf
 from bot.cluster.host.network.addresses import Addresses
 from bot.cluster.links.node_args import NodeAddress
-from bot.cluster.pve.guests.selector import GuestList, resolve_guest
 from bot.commands import policy
 from bot.commands.processor import CommandProcessor
 from bot.commands.reads.gather import FactCollector
 from bot.commands.syntax import link_owner, parser
 from bot.commands.syntax.parser import Command, IncompleteCommandError
 from bot.core.action import NOT_QUERIED, PerNode
+from bot.core.guest_selector import GuestList, resolve_guest
 from bot.core.i18n import Text, UserError
 from bot.core.identity import Account, User
 from bot.core.names import ClusterName, truncate

@@ -2,9 +2,9 @@
 
 import pytest
 
-from bot.cluster.pve.guests.selector import GuestList
 from bot.cluster.pve.guests.snapshots import GuestSnapshots
 from bot.commands.syntax.parser import Command
+from bot.core.guest_selector import GuestList
 from bot.core.i18n import UserError
 from bot.core.overrides import AcceptedRisks
 from bot.demo.cluster.model.guests import GuestSpec

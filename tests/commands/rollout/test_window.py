@@ -7,8 +7,9 @@ import pytest
 from bot.approvals.requirements import parse_requirements
 from bot.commands.policy import Rule, requirements_for
 from bot.commands.rollout import window
+from bot.commands.syntax.known_names import KnownNames
 from bot.commands.syntax.parser import parse
-from bot.commands.syntax.resolver import KnownNames, resolve
+from bot.commands.syntax.resolver import resolve
 from bot.core.i18n import UserError
 from bot.core.times import parsing as timeparse
 from tests.commands.rollout.window_helpers import pin

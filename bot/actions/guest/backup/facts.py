@@ -19,7 +19,6 @@ from bot.cluster.host.mounts import Mounts
 from bot.cluster.pve.guests.exits import GuestExits
 from bot.cluster.pve.guests.index import GuestEntry
 from bot.cluster.pve.guests.needs import Disk, GuestConfigs
-from bot.cluster.pve.guests.selector import GuestList
 from bot.cluster.pve.guests.snapshots import GuestSnapshots
 from bot.cluster.pve.guests.volumes import GuestVolumes
 from bot.cluster.pve.node_metrics import NodeMetrics
@@ -35,6 +34,7 @@ from bot.cluster.pve.usage import StorageUsage
 from bot.cluster.pve.vzdump_jobs import PoolMembers, VzdumpJob, VzdumpJobs, parse_command
 from bot.cluster.room import Pools
 from bot.core.action import NOT_QUERIED, FollowupReads, PerNode
+from bot.core.guest_selector import GuestList
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName, truncate
 from bot.core.overrides import AcceptedRisks

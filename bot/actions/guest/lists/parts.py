@@ -8,9 +8,9 @@ from typing import Any
 
 from bot.actions.guest.facts import Args, Facts, Selected, select
 from bot.cluster.changes.approved_guests import split_preconditions
-from bot.cluster.pve.guests.selector import GuestList, GuestSelector
 from bot.core.action import AnySubcommand, ApprovedPreconditions, Change, Finding, FollowupReads, Json, Step
 from bot.core.claims import Claims
+from bot.core.guest_selector import GuestList, GuestSelector
 from bot.core.i18n import UserError
 from bot.core.introspect import field_types
 from bot.core.reads import KEY_MARK, StagedReads, answers_for

@@ -11,8 +11,8 @@ from bot.actions.guest.lists.parts import GuestPart, as_argument, format_labels,
 from bot.actions.guest.lists.request import ListRequest
 from bot.actions.guest.side_effects import is_done, with_side_effects
 from bot.cluster.changes.approved_guests import ApprovedGuest, ApprovedGuests
-from bot.cluster.pve.guests.selector import guest_type
 from bot.core.action import Finding, Json, Report, Severity
+from bot.core.guest_selector import guest_type
 from bot.core.i18n import Text, suggest
 from bot.core.introspect import argument_value, format_line
 from bot.core.wording.guest_label import guest_label

@@ -22,7 +22,6 @@ from bot.cluster.changes.approved_guests import ApprovedGuest
 from bot.cluster.operations.evacuate.plan import RUN
 from bot.cluster.placement import facts as placement
 from bot.cluster.pve.guests.freeze import check_freeze
-from bot.cluster.pve.guests.selector import GuestList
 from bot.cluster.pve.guests.snapshots import SnapshotName
 from bot.cluster.pve.machines import QemuPackages
 from bot.cluster.pve.resources import LXC
@@ -31,6 +30,7 @@ from bot.cluster.pve.usage import FAILED_STATES
 from bot.core import overrides
 from bot.core.action import Finding, FollowupReads, Json, Report, Severity, Step, Subcommand, blocker, followups_in
 from bot.core.claims import Claims
+from bot.core.guest_selector import GuestList
 from bot.core.i18n import Text, join_texts, suggest
 from bot.core.names import truncate
 from bot.core.overrides import AcceptedRisks

@@ -25,13 +25,13 @@ from bot.actions.guest.snapshots.facts import (
     with_dataset_reads,
 )
 from bot.cluster.health.task_reads import tasks_of
-from bot.cluster.pve.guests.selector import GuestList
 from bot.cluster.pve.guests.snapshots import Snapshot
 from bot.cluster.pve.storage.snapshot_support import REPLICATION_PREFIX, SnapshotMethod, local_dataset
 from bot.cluster.task_failures.rollbacks import find_failed_rollbacks, may_be_only_copy
 from bot.core import overrides
 from bot.core.action import Finding, Report, Severity, Step, Subcommand, blocker
 from bot.core.claims import Claims
+from bot.core.guest_selector import GuestList
 from bot.core.i18n import Text
 from bot.core.units import HOUR_S
 

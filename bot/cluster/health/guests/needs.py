@@ -8,11 +8,11 @@ from bot.cluster.health.task_reads import tasks_of
 from bot.cluster.host.guest_support import GuestSupport, explain_missing_kvm
 from bot.cluster.host.hardware import Processor
 from bot.cluster.placement.start_needs import ENABLE_KVM, PROVIDE_PATH, describe_paths
-from bot.cluster.pve.guests.selector import guest_type
 from bot.cluster.pve.resources import QEMU
 from bot.cluster.pve.tasks.operations import START
 from bot.cluster.pve.usage import ClusterUsage
 from bot.core.action import Finding, Severity, Subject
+from bot.core.guest_selector import guest_type
 from bot.core.i18n import Text
 from bot.core.names import NodeName, abbreviate
 

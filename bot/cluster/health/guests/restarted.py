@@ -5,8 +5,8 @@ from collections.abc import Container, Iterator, Sequence
 from bot.cluster.health.facts import Facts
 from bot.cluster.host.logs.kernel_log import OomKill
 from bot.cluster.pve.guests.exits import GuestExit, GuestExits
-from bot.cluster.pve.guests.selector import guest_type
 from bot.core.action import Finding, Severity, Subject
+from bot.core.guest_selector import guest_type
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.times.ages import format_age

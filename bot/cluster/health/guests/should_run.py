@@ -15,10 +15,10 @@ from bot.cluster.host.logs.kernel_log import KernelLog, OomKill
 from bot.cluster.measures import GuestGoal
 from bot.cluster.parsing.journal import LogLine
 from bot.cluster.pve.guests.exits import EXIT_LAG_S, SETTLE_S, GuestExits
-from bot.cluster.pve.guests.selector import guest_type
 from bot.cluster.pve.guests.sightings import guest_name
 from bot.cluster.pve.tasks.history import TaskEntry
 from bot.core.action import PerNode
+from bot.core.guest_selector import guest_type
 from bot.core.i18n import Text
 from bot.core.names import NodeName, truncate
 from bot.core.units import SECOND_US

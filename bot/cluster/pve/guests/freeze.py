@@ -13,11 +13,11 @@ from typing import ClassVar, Self
 from bot.cluster.pve.guests.addresses import AddressGap, GuestAddresses
 from bot.cluster.pve.guests.index import GuestEntry
 from bot.cluster.pve.guests.needs import require_grep_output
-from bot.cluster.pve.guests.selector import guest_type
 from bot.cluster.pve.resources import LXC
 from bot.cluster.pve.tasks.history import BACKUP, DIRECTORY, TaskEntry
 from bot.core.action import CommandResult, Finding, ParseError, Severity, Subject
 from bot.core.command_patterns import TASK_LOG, CommandPattern
+from bot.core.guest_selector import guest_type
 from bot.core.i18n import Text
 from bot.core.masks import Masks
 from bot.core.names import NodeName
