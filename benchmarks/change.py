@@ -22,6 +22,7 @@ from bot.config.loader import load
 from bot.core.action import Change
 from bot.core.step_ticket import NODE_STATE_DIR, ticket_id
 from bot.services.clock import now_us
+from bot.services.execution.cluster_support import support_for
 from bot.services.execution.local_dispatcher import LocalDispatcher
 from bot.services.execution.retry import RetryScheduler
 from bot.services.execution.runner import Runner
@@ -97,7 +98,14 @@ def _dispatching(bot: ChangeDriver, watch: Stopwatch) -> Iterator[Callable[[], N
     step_monitor = replace(bot.step_monitor, executors=executors)
     requests, workflow = watch.over(bot.requests), watch.over(bot.workflow)
     runner = Runner(
-        requests, workflow, StubDirectory(), lambda _request, _report: (), step_monitor, pause.sleep, "bench"
+        requests,
+        workflow,
+        StubDirectory(),
+        lambda _request, _report: (),
+        step_monitor,
+        pause.sleep,
+        "bench",
+        build_support=support_for(workflow),
     )
     dispatcher = LocalDispatcher(bot.requests, RetryScheduler(runner.run, now_us), lambda: None, pause)
     dispatcher.start()

@@ -18,8 +18,6 @@ from bot.approvals.repository import BOT, ClusterBusyError, NewChild, RequestRep
 from bot.approvals.request import Request, State, Transition, Trigger
 from bot.approvals.rollout_halts import concerns_failed_guest
 from bot.approvals.staleness import describe_policy_change
-from bot.commands.processor import CommandProcessor
-from bot.commands.rollout.schedule import HELD, describe_release, find_conflict, find_schedule, replaces
 from bot.commands.verdicts import Halt, Ready, Skip, Wait
 from bot.core.events import EventType, text_detail
 from bot.core.i18n import Text, UserError, join_texts
@@ -40,6 +38,7 @@ from bot.services.execution.children import (
     outdating_request,
     scope_error,
 )
+from bot.services.execution.protocols import RolloutCalendar, Workflow
 from bot.services.periodic import ItemFailures
 
 log = structlog.get_logger()
@@ -109,13 +108,14 @@ class RolloutService:
     """
 
     requests: RequestRepository
-    workflow: CommandProcessor
+    workflow: Workflow
     users: UserDirectory
     new_id: Callable[[], str]
     render_recheck: RecheckRenderer
     look_up: LookupFactory | None = None
     fresh: FreshPlans = field(default_factory=FreshPlans)
     dispatch: Callable[[], object] = lambda: None
+    calendar: RolloutCalendar = field(kw_only=True)
     failures: ItemFailures = field(default_factory=ItemFailures, init=False)
     # Only to save queries: by parent ID, the time of the next attempt, and the children at a version of the parent.
     _retry_us: dict[str, int] = field(default_factory=dict, init=False)
@@ -169,14 +169,14 @@ class RolloutService:
     def _activate(self, parent: Request) -> Request:
         """Activate a rollout, unless a conflicting one was approved while it was pending."""
         earlier = []
-        for other in find_schedule(self.requests, parent.cluster):
+        for other in self.calendar.find_schedule(self.requests, parent.cluster):
             is_earlier = other.state is State.ACTIVE or _approval_order(other) < _approval_order(parent)
             if is_earlier and other.id != parent.id:
                 earlier.append(other)
-        if conflict := find_conflict(self.requests, parent, earlier):
+        if conflict := self.calendar.find_conflict(self.requests, parent, earlier):
             return self._change(parent, RequestUpdate(moved=rollout_outcomes.transition_for_rival(*conflict)))
         for other in earlier:
-            if replaces(parent, other):  # it is held, or the two would conflict
+            if self.calendar.replaces(parent, other):  # it is held, or the two would conflict
                 ending = rollout_outcomes.transition_for_rival(parent, _REPLACED.format(id=parent.id))
                 self._change(other, RequestUpdate(moved=ending))
         return self._change(parent, RequestUpdate(moved=Transition(Trigger.ACTIVATE)))
@@ -266,10 +266,10 @@ class RolloutService:
     def _hold(self, rollout: _Rollout, halted_id: str) -> Transition | None:
         """Tell the requester at once, and again when the window opens, which changes the command for the release."""
         parent = rollout.parent
-        held = HELD.format(id=halted_id)
+        held = self.calendar.describe_hold(halted_id)
         if rollout.now_us >= rollout.until_us:
             return rollout_outcomes.transition_for_window(rollout.scope.nodes[0].node, held)
-        why = join_texts((held, describe_release(parent, rollout.now_us)), ". ")
+        why = join_texts((held, self.calendar.describe_release(parent, rollout.now_us)), ". ")
         self._record_wait(parent, why, announce=[held])
         return None
 

@@ -14,6 +14,7 @@ from bot.demo.cluster.model.guests import NFS, GuestSpec
 from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.simulated import SimulatedCluster
 from bot.services.clock import monotonic_us, now_us, system_time_us
+from bot.services.execution.cluster_support import support_for
 from tests.model.host_clock import HostClock
 from tests.model.snapshots import Snapshots
 from tests.support.rollout_harness import Bot, Nodes, RolloutHarness, three_nodes
@@ -124,16 +125,14 @@ class Night(RolloutHarness):
         self.clock.start_process()
         bot = super().new_bot()
         stored = replace(bot.requests, now_us=now_us)
-        shared = {
-            "requests": _Observed(stored, self._reach),
-            "workflow": replace(bot.runner.workflow, now_us=system_time_us),
-        }
+        workflow = replace(bot.runner.workflow, now_us=system_time_us)
+        shared = {"requests": _Observed(stored, self._reach), "workflow": workflow}
         monitor = replace(bot.runner.step_monitor, now_us=monotonic_us, sleep=self._sleep)
         return Bot(
             stored,
             bot.handler,
             replace(bot.approvals, requests=stored),
-            replace(bot.runner, step_monitor=monitor, sleep=self._sleep, **shared),
+            replace(bot.runner, step_monitor=monitor, sleep=self._sleep, build_support=support_for(workflow), **shared),
             replace(bot.rollouts, **shared),
             replace(bot.timers, requests=stored),
         )

@@ -237,6 +237,7 @@ def _observe(runner, observer):
         observer.sleep,
         runner.owner,
         fresh=runner.fresh,
+        build_support=runner.build_support,
     )
 
 

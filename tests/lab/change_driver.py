@@ -21,6 +21,7 @@ from bot.core.events import Event, EventType
 from bot.core.identity import Account, MembershipStatus, User
 from bot.services.approval_service import ApprovalService
 from bot.services.clock import now_us
+from bot.services.execution.cluster_support import support_for
 from bot.services.execution.runner import Runner
 from bot.services.execution.step_monitor import PollTiming, StepMonitor
 from bot.store import SqlLedger, SqlRequestRepository, open_engine
@@ -107,7 +108,8 @@ class ChangeDriver:
         bot's final recheck. `after_step` runs once the outcome is known.
         """
         step_monitor = _HookedMonitor(self.step_monitor, before_step, after_step)
-        runner = Runner(self.requests, self.workflow, StubDirectory(), self.tell, step_monitor, time.sleep, "lab")  # type: ignore[arg-type]  # a duck-typed StepMonitor
+        parts = (self.requests, self.workflow, StubDirectory(), self.tell, step_monitor)
+        runner = Runner(*parts, time.sleep, "lab", build_support=support_for(self.workflow))
         assert runner.run(request.id)
         return self.now(request)
 

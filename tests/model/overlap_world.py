@@ -20,6 +20,7 @@ from bot.core.names import NodeName, Secret
 from bot.core.plan import Plan
 from bot.core.units import SECOND_US
 from bot.services.approval_service import ApprovalService
+from bot.services.execution.cluster_support import support_for
 from bot.services.execution.resumption import LostStepWatch
 from bot.services.execution.runner import Runner
 from bot.services.execution.step_monitor import StepMonitor
@@ -118,7 +119,8 @@ class Attempt:
         worker.wait("read")
         executors = {world.cluster: Pausing(world.nodes, lambda: worker)}
         monitor = StepMonitor(executors, world.clock.now_us, lambda _s: worker.wait(_POLLING), Secret)
-        runner = Runner(self, self._planner, world.people, lambda *_: (), monitor, lambda _s: None, self._owner)
+        parts = (self, self._planner, world.people, lambda *_: (), monitor)
+        runner = Runner(*parts, lambda _s: None, self._owner, build_support=support_for(self._planner))
         if not runner.run(self.id):
             world.resting.add(self.id)
 

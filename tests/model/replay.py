@@ -20,6 +20,7 @@ from bot.core.i18n import UserError
 from bot.core.names import ClusterName, Secret
 from bot.core.node_access import StepExecutor
 from bot.services.approval_service import ApprovalService
+from bot.services.execution.cluster_support import support_for
 from bot.services.execution.runner import Runner
 from bot.services.execution.step_monitor import StepMonitor
 from bot.services.request_timers import RequestTimers
@@ -179,9 +180,8 @@ class Replay:
         requests = cast("RequestRepository", SteppedRepository(self.requests, hand))
         executor = cast("StepExecutor", SteppedNodes(self.node, hand))
         step_monitor = _RespondingMonitor({ClusterName(self.name): executor}, self.now_us, lambda _s: None, Secret)
-        runner = Runner(
-            requests, self.workflow, self.people, lambda _request, _report: (), step_monitor, lambda _s: None, owner
-        )
+        parts = (requests, self.workflow, self.people, lambda _request, _report: (), step_monitor)
+        runner = Runner(*parts, lambda _s: None, owner, build_support=support_for(self.workflow))
         runner.run(self.name)
 
     def _submit(self) -> None:

@@ -13,12 +13,14 @@ from bot.approvals.queue import find_runnable
 from bot.approvals.request import Progress, Request, State
 from bot.commands.plans.submission import build_request
 from bot.commands.result import Proposal
+from bot.commands.rollout import schedule
 from bot.core.i18n import UserError
 from bot.core.names import NodeName, Secret
 from bot.core.plan import Plan
 from bot.core.units import SECOND_US
 from bot.services.approval_service import ApprovalService
 from bot.services.execution.children import FreshPlans
+from bot.services.execution.cluster_support import support_for
 from bot.services.execution.runner import Runner
 from bot.services.execution.step_monitor import StepMonitor
 from bot.services.rollouts import RolloutService
@@ -79,10 +81,11 @@ class Replica:
         pausing = partial(Pausing, worker=lambda: self._threads.get(get_ident()))
         requests, planner = pausing(world.requests), pausing(world.new_planner())
         monitor = StepMonitor({world.id: pausing(world.nodes)}, world.nodes.now_us, lambda _s: None, Secret)
-        self._service = RolloutService(requests, planner, world.people, world.new_id, lambda *_: (), fresh=fresh)
-        self._runner = Runner(
-            requests, planner, world.people, lambda *_: (), monitor, lambda _s: None, self.name, fresh=fresh
+        self._service = RolloutService(
+            requests, planner, world.people, world.new_id, lambda *_: (), fresh=fresh, calendar=schedule
         )
+        parts = (requests, planner, world.people, lambda *_: (), monitor)
+        self._runner = Runner(*parts, lambda _s: None, self.name, fresh=fresh, build_support=support_for(planner))
 
     def _advance(self, worker: SteppedWorker) -> None:
         self._as(worker, self._service.advance_all)

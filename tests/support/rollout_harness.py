@@ -14,6 +14,7 @@ from bot.approvals.reminders import GroupMembers
 from bot.approvals.request import Request
 from bot.commands.cluster import Cluster
 from bot.commands.policy import Rule
+from bot.commands.rollout import schedule
 from bot.connectors.ssh.login import Login
 from bot.connectors.ssh.step_executor import NodeStepExecutor
 from bot.core.action import CommandResult, NodeUnreachableError, RemoteCommand
@@ -30,6 +31,7 @@ from bot.demo.cluster.simulated import SimulatedCluster
 from bot.demo.cluster.workloads import with_shared_disks
 from bot.services.approval_service import ApprovalService
 from bot.services.execution.children import FreshPlans
+from bot.services.execution.cluster_support import support_for
 from bot.services.execution.runner import Runner
 from bot.services.execution.step_monitor import StepMonitor
 from bot.services.inbox_worker import CommandHandler
@@ -212,12 +214,15 @@ class RolloutHarness:
             {self.cluster_name: self.nodes}, lambda: clock() - NOON_US, clock.advance, lambda _name: None
         )
         monitor = replace(monitor, bmcs={self.cluster_name: self.bmcs} if self.bmcs else {})
+        parts = (requests, flow, people, notices.tell, monitor)
         return Bot(
             requests,
             CommandHandler(flow, people, people, approvals, clock, self._new_id),
             approvals,
-            Runner(requests, flow, people, notices.tell, monitor, clock.advance, self._new_id(), "ops", fresh=fresh),
-            RolloutService(requests, flow, people, self._new_id, notices.rollout_rechecked, fresh=fresh),
+            Runner(*parts, clock.advance, self._new_id(), "ops", fresh=fresh, build_support=support_for(flow)),
+            RolloutService(
+                requests, flow, people, self._new_id, notices.rollout_rechecked, fresh=fresh, calendar=schedule
+            ),
             RequestTimers(requests, flow, notices.remind, lambda _group: GroupMembers(), lambda _id: ()),
         )
 

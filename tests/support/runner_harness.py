@@ -23,6 +23,7 @@ from bot.core.node_access import StepExecutor
 from bot.core.step_ticket import StepTicket
 from bot.ledger.mac import NO_MAC, RowMac
 from bot.services.clock import monotonic_us, now_us
+from bot.services.execution.cluster_support import support_for
 from bot.services.execution.runner import Runner
 from bot.services.execution.step_monitor import StepMonitor
 from bot.store import SqlRequestRepository, open_engine
@@ -138,7 +139,7 @@ class RunnerHarness:
     def runner_of(self, processor: CommandProcessor, executors: Mapping[ClusterName, StepExecutor]) -> Runner:
         step_monitor = StepMonitor(executors, monotonic_us, lambda _s: None, Secret)
         parts = (self.requests, processor, self.people, self.tell, step_monitor)
-        return Runner(*parts, self.sleep, "me", self.glass_group)
+        return Runner(*parts, self.sleep, "me", self.glass_group, build_support=support_for(processor))
 
     def tell(self, _request: Request, report: Report) -> tuple[OutboundMessage, ...]:
         self.told.append(report)

@@ -24,6 +24,7 @@ from bot.commands.cluster import Cluster
 from bot.commands.processor import CommandProcessor, LocalHandler
 from bot.commands.request_history import RequestHistory
 from bot.commands.result import Response
+from bot.commands.rollout import schedule as rollout_schedule
 from bot.commands.syntax.parser import Command
 from bot.config.loader import Config, resolve_secret
 from bot.connectors.bmc.client import ClusterBmcs
@@ -44,6 +45,7 @@ from bot.services.backup_records import with_backup_records
 from bot.services.clock import monotonic_us, now_us
 from bot.services.delegates.history import DelegateHistory
 from bot.services.execution import resumption
+from bot.services.execution.cluster_support import support_for
 from bot.services.execution.local_dispatcher import LocalDispatcher
 from bot.services.execution.retry import RetryScheduler
 from bot.services.execution.runner import Runner
@@ -254,7 +256,16 @@ def build_approval_services(
     )
     step_monitor = _build_step_monitor(config, clusters, pause)
     runner = Runner(
-        repository, workflow, people, notices.tell, step_monitor, pause.sleep, new_worker_id(), glass_group, look_up
+        repository,
+        workflow,
+        people,
+        notices.tell,
+        step_monitor,
+        pause.sleep,
+        new_worker_id(),
+        glass_group,
+        look_up,
+        build_support=support_for(workflow),
     )
     has_alert = partial(_has_alert, snapshots)
     timers = RequestTimers(
@@ -323,6 +334,7 @@ def _build_rollout_task(
         runner.look_up,
         runner.fresh,
         dispatcher.wake,
+        calendar=rollout_schedule,
     )
     return ParallelTask(service.jobs_by_cluster, rollouts.INTERVAL_S, rollouts.MAX_THREADS, failures=service.failures)
 

@@ -84,6 +84,10 @@ def describe_waits(listed: Sequence[Request]) -> list[Finding]:
     return [Finding(Severity.NOTE, _WAITING.format(id=request.id, why=request.why)) for request in waiting]
 
 
+def describe_hold(halted_id: str) -> Text:
+    return HELD.format(id=halted_id)
+
+
 def describe_release(held: Request, now_us: int) -> Text:
     return _RELEASE.format(line=_with_context(held, release_line(held, now_us)))
 

@@ -8,12 +8,12 @@ from bot.approvals.request import BUSY, Request, State
 from bot.approvals.rollout_halts import halts_rollout, may_change_node_plans
 from bot.approvals.rollout_outcomes import GAVE_WAY, child_outcomes, first_start_us
 from bot.approvals.staleness import stale_reason
-from bot.commands.processor import CommandProcessor
 from bot.commands.verdicts import Halt, Wait
 from bot.core.i18n import Text, UserError, join_texts
 from bot.core.plan import Plan, hash_plan
 from bot.core.scope_check import plan_violations, scope_violations
 from bot.core.units import SECOND_US
+from bot.services.execution.protocols import PlanSource
 
 RETRY_US = 30 * SECOND_US  # between attempts while a rollout waits
 OUTDATED_CODE = "rollout.plan-outdated"  # of the reason why a child must make way for a new plan within the scope
@@ -52,7 +52,7 @@ class ChildCheck:
     """
 
     requests: RequestRepository
-    workflow: CommandProcessor
+    planner: PlanSource
     child: Request
     parent: Request
     earlier: Sequence[Request]
@@ -95,11 +95,11 @@ class ChildCheck:
     def _stale_reason(self) -> Text | None:
         """Compare the plan with one that keeps its placement. Only a new plan tells whether to wait or to halt."""
         child, parent, scope = self.child, self.parent, self.parent.plan.scope
-        current = self.workflow.replanner.replan(child.plan, parent.requirements).plan
+        current = self.planner.replan(child.plan, parent.requirements).plan
         why = stale_reason(child.plan, current) or _joined(plan_violations(scope, current) if scope else ())
         if why is None and self.now_us - child.created_us <= _FRESH_US:
             return None
-        verdict = self.workflow.replanner.plan_child(parent.plan, parent.id, child.node_position, parent.requirements)
+        verdict = self.planner.plan_child(parent.plan, parent.id, child.node_position, parent.requirements)
         if isinstance(verdict, Wait):
             raise UserError(verdict.why)
         return verdict.why if isinstance(verdict, Halt) else why and why.with_code(OUTDATED_CODE)

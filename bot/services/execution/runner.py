@@ -2,10 +2,10 @@
 
 The approval may be hours old, and several workers may try the same request. So nothing is sent before the approvers
 and the facts have been checked again, and one worker's claim has been stored. From there, `steps` runs each step at
-most once, `finisher` observes the result, and `run_store` writes both.
+most once, a `RunFinisher` observes the result, and `run_store` writes both.
 """
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import partial
@@ -19,7 +19,6 @@ from bot.approvals.repository import ClusterBusyError, CorruptRequestError, Requ
 from bot.approvals.request import Request, State, Transition, Trigger
 from bot.approvals.staleness import stale_reason
 from bot.approvals.timers import transition_for_missed_start
-from bot.commands.processor import CommandProcessor
 from bot.core import progress
 from bot.core.action import Report, Severity
 from bot.core.i18n import Text, UserError
@@ -27,24 +26,21 @@ from bot.core.times.windows import is_within
 from bot.services.approval_service import LookupFactory, UserDirectory
 from bot.services.execution.authorization import approval_error
 from bot.services.execution.children import OUTDATED_CODE, RETRY_US, ChildCheck, FreshPlans, scope_error
-from bot.services.execution.failed_saves import find_failed_save
-from bot.services.execution.finisher import Finisher
 from bot.services.execution.memory_wait import require_memory
-from bot.services.execution.pending_requests import recheck_pending
 from bot.services.execution.polling import Sleep
-from bot.services.execution.restored_ha_states import observe_ha_states
+from bot.services.execution.protocols import RunSupport, Workflow
 from bot.services.execution.run_store import ClaimLostError, ResultRenderer, RunStore, holds_claim
 from bot.services.execution.silent_node import PowerWatch
 from bot.services.execution.step_monitor import StepMonitor
 from bot.services.execution.steps import StepRunner
 from bot.services.execution.task_follower import TaskFollower
 from bot.services.execution.turns import require_turn, stop_overruled, supersede_passed
-from bot.services.execution.unprotected_disks import report_unprotected, with_disk_warning
-from bot.services.waits.expiry import explain_missed_start
 from bot.services.waits.failed_attempts import recording_failure
 
 log = structlog.get_logger()
 _CLAIMABLE = frozenset({State.APPROVED, State.RUNNING})  # a running request is claimed again if its worker has died
+
+SupportFactory = Callable[[RunStore, Sleep], RunSupport]
 
 
 @dataclass(frozen=True)
@@ -73,7 +69,7 @@ class Runner:
     """
 
     requests: RequestRepository
-    workflow: CommandProcessor
+    workflow: Workflow
     users: UserDirectory
     render_result: ResultRenderer
     step_monitor: StepMonitor
@@ -82,6 +78,7 @@ class Runner:
     glass_group: str = ""
     look_up: LookupFactory | None = None
     fresh: FreshPlans = field(default_factory=FreshPlans)
+    build_support: SupportFactory = field(kw_only=True)
     _resting_us: dict[str, int] = field(default_factory=dict, init=False)  # children that wait, perhaps for hours
     _stopping_us: dict[str, int] = field(default_factory=dict, init=False)  # see `TaskFollower`
     _power_watches: dict[str, dict[int, PowerWatch]] = field(default_factory=dict, init=False)
@@ -91,8 +88,8 @@ class Runner:
         return RunStore(self.requests, self.step_monitor, self.render_result)
 
     @property
-    def _finisher(self) -> Finisher:
-        return Finisher(self.requests, self._store, self.workflow, self.step_monitor, self.sleep)
+    def _support(self) -> RunSupport:
+        return self.build_support(self._store, self.sleep)
 
     def run(self, id_: str) -> bool:
         """Run a request to its end, or until it releases its cluster. Dispatchers then call again, as for an orphan.
@@ -184,7 +181,7 @@ class Runner:
         if recheck.stale:
             # The recheck may have seen the passing locks of a run that overtook it.
             require_turn(self.requests, request)
-            reason = with_disk_warning(recheck.stale, self.requests, request)
+            reason = self._support.explain_stale(request, recheck.stale)
             self._end_unclaimed(request, _transition_for_stale(request, recheck.stale, reason))
             return
 
@@ -207,10 +204,10 @@ class Runner:
                 return
 
         ended = self._build_step_runner(recheck.facts).run_all(claimed)
-        self._finisher.after_run(ended, partial(self._follow_up, request))
+        self._support.follow_up(request, ended)
 
     def _build_step_runner(self, before: Any) -> StepRunner:
-        return StepRunner(self.requests, self._store, self._finisher, self.step_monitor, before)
+        return StepRunner(self.requests, self._store, self._support, self.step_monitor, before)
 
     def _recheck(self, request: Request) -> _Recheck:
         """Compare the plan with the cluster as it is now. Raise `UserError` if the request has to try again later."""
@@ -219,7 +216,7 @@ class Runner:
         if request.parent:
             return self._recheck_child(request, request.parent)
 
-        failed_save = find_failed_save(self.requests, request)
+        failed_save = self._support.find_failed_save(request)
         if failed_save:
             return _Recheck(failed_save)
 
@@ -234,7 +231,7 @@ class Runner:
     def _recheck_child(self, request: Request, parent: Request) -> _Recheck:
         siblings = self.requests.children(request.parent_id)
         earlier = rollout_outcomes.node_runs(siblings[: request.position])
-        check = ChildCheck(self.requests, self.workflow, request, parent, earlier, self.requests.clock_us())
+        check = ChildCheck(self.requests, self.workflow.replanner, request, parent, earlier, self.requests.clock_us())
         try:
             stale = check.before_claim(is_fresh=self.fresh.take(request, check.now_us))
         except UserError:
@@ -273,7 +270,7 @@ class Runner:
         lead_us = self.requests.clock_lead_us()
         delay = None
         if _is_overdue(request, self.requests.clock_us()):
-            delay = explain_missed_start(self.requests, request)
+            delay = self._support.explain_missed_start(request)
 
         def edit(current: Request, at_us: int) -> RequestUpdate | None:
             if current.state not in _CLAIMABLE or not holds_claim(current, request):
@@ -297,38 +294,22 @@ class Runner:
 
     def _follow_tasks(self, request: Request) -> bool:
         """Look at the run's tasks once, so that no worker is occupied for hours. Return whether the run has ended."""
-        follower = TaskFollower(self.requests, self.step_monitor, self._stopping_us, self._power_watches)
+        follower = TaskFollower(self.requests, self.step_monitor, self._support, self._stopping_us, self._power_watches)
         request = follower.poll(request)
         if request.state is not State.RUNNING:
             return True
         if not follower.have_ended(request):
             return False
 
-        report = self._finisher.query_task_report(request)
+        report = self._support.finisher.query_task_report(request)
         if report.level is Severity.UNKNOWN and follower.may_check_again(request):
             return False
-        self._finisher.finish_tasks(request, report)
+        self._support.finisher.finish_tasks(request, report)
         return True
 
     def _end_unclaimed(self, request: Request, transition: Transition) -> None:
         ended = self._store.end_unclaimed(request, transition)
-        self._warn_of_disks(ended)
-
-    def _follow_up(self, request: Request) -> None:
-        # The run has ended, so an error here must not make the dispatcher try it again.
-        with suppress(UserError, CorruptRequestError):
-            ended = self.requests.get(request.id) or request
-            self._warn_of_disks(ended)
-            observe_ha_states(self.workflow, ended)
-        recheck_pending(self.requests, self.workflow, request, self.sleep, on_stale=self._warn_of_disks)
-
-    def _warn_of_disks(self, request: Request) -> None:
-        """Post a warning if the request has ended without protecting the disks that it was meant to."""
-        if request.is_open:
-            return
-        report = report_unprotected(self.requests, self.workflow, request)
-        if report:
-            self._store.post(request, report)
+        self._support.warn_of_disks(ended)
 
 
 def _transition_for_stale(request: Request, stale: Text, reason: Text) -> Transition:

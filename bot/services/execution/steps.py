@@ -15,22 +15,21 @@ from bot.approvals.repository import RequestRepository
 from bot.approvals.request import Progress, Request, State, StepRun, Transition, Trigger
 from bot.approvals.timers import NOT_RUN
 from bot.cluster.backups.running import follows_task
-from bot.core.action import NodeUnreachableError, Report, Severity
+from bot.core.action import NodeUnreachableError, Report
 from bot.core.bmc import NODE_OFF, powered_on
 from bot.core.i18n import Text, UserError
 from bot.core.units import SECOND_US
 from bot.services.execution.background import find_tasks
 from bot.services.execution.bmc_steps import BmcStep
-from bot.services.execution.finisher import Finisher
 from bot.services.execution.force_cancel import ForceCancel
 from bot.services.execution.handover import Handover
 from bot.services.execution.polling import poll
+from bot.services.execution.protocols import RunSupport
 from bot.services.execution.resumption import NOT_CONTINUED, was_resumed
 from bot.services.execution.run_store import RunStore
 from bot.services.execution.silent_node import NodeOffError
 from bot.services.execution.step_monitor import StepMonitor, UnreadableStatusError
 from bot.services.execution.stopping import RunStoppedError, read_unless_stopped
-from bot.services.waits import snapshot_freeze
 
 
 @dataclass(frozen=True)
@@ -43,7 +42,7 @@ class StepRunner:
 
     requests: RequestRepository
     store: RunStore
-    finisher: Finisher
+    support: RunSupport
     step_monitor: StepMonitor
     before: Any
 
@@ -56,7 +55,7 @@ class StepRunner:
                 request = self._run_step(request, number)
             if _has_left_foreground(request):
                 return request
-        return self.finisher.finish(request, self.before)
+        return self.support.finisher.finish(request, self.before)
 
     def _run_step(self, request: Request, number: int) -> Request:
         step = request.plan.steps[number]
@@ -256,7 +255,7 @@ class StepRunner:
         if request.plan.steps[number].kill_on_timeout:
             return partial(self.store.record_output, request, number)
         due_us = self.step_monitor.now_us() + self._seconds_left(request, number) * SECOND_US
-        return SlowStepWatch(self.store, request, number, self.step_monitor.now_us, due_us).on_output
+        return self.support.watch_step(request, number, due_us)
 
     def _seconds_left(self, request: Request, number: int) -> float:
         """Return the rest of a step's timeout, which counts from its stored start."""
@@ -278,7 +277,7 @@ class StepRunner:
         steps[ended.number] = ended
         failed = replace(request, steps=tuple(steps))
         end = partial(self.store.record_result, request, ended)
-        return self.finisher.end_with_failure_report(failed, ended.number, self.before, end)
+        return self.support.finisher.end_with_failure_report(failed, ended.number, self.before, end)
 
     def _abort_before_step(self, request: Request, number: int, reason: Text) -> Request:
         """Abort the run, and report the state that earlier steps have left."""
@@ -291,53 +290,12 @@ class StepRunner:
 
         if number == 0:
             return abort(None)
-        return self.finisher.end_with_failure_report(request, number, self.before, abort)
+        return self.support.finisher.end_with_failure_report(request, number, self.before, abort)
 
 
 def _has_left_foreground(request: Request) -> bool:
     """Return whether the run has ended, or only follows Proxmox tasks from now on."""
     return request.state is not State.RUNNING or request.is_background
-
-
-class SlowStepWatch:
-    """Records a step's output. It warns once if the step is overdue, and once if a guest agent hangs."""
-
-    def __init__(
-        self, store: RunStore, request: Request, number: int, now_us: Callable[[], int], due_us: float
-    ) -> None:
-        self._store = store
-        self._request = request
-        self._number = number
-        self._now_us = now_us
-        self._due_us = due_us
-        self._started_us = due_us - request.plan.steps[number].timeout_s * SECOND_US
-        self._recorded_output = ""
-        self._has_warned = False
-        # After a takeover, the previous worker has already named the agent.
-        self._has_named_agent = bool(snapshot_freeze.check_run(request, store.requests.clock_us()))
-
-    def on_output(self, output: str) -> None:
-        """Handle one poll of the step, whether or not its output has changed."""
-        if output != self._recorded_output:
-            self._recorded_output = output
-            self._store.record_output(self._request, self._number, output)
-
-        elapsed_s = (self._now_us() - self._started_us) / SECOND_US
-        if not self._has_named_agent:
-            agent = snapshot_freeze.check_step(self._request.plan, self._number, output, elapsed_s)
-            if agent:
-                self._has_named_agent = self._post(Report(agent.level, agent.text, findings=(agent,)))
-
-        if not self._has_warned and self._now_us() >= self._due_us:
-            overdue = outcomes.overdue_message(self._request, self._number)
-            self._has_warned = self._post(Report(Severity.WARNING, overdue))
-
-    def _post(self, report: Report) -> bool:
-        try:
-            self._store.post(self._request, report)
-        except UserError:
-            return False  # database outage; the next poll tries again
-        return True
 
 
 _NEVER_STARTED = Text("{node} does not respond, so this step was never started: {why}")

@@ -12,9 +12,9 @@ from bot.core.action import NOT_YET
 from bot.core.bmc import NODE_OFF
 from bot.core.units import MINUTE_US, SECOND_US
 from bot.services.execution.background import UNFINISHED, find_tasks
+from bot.services.execution.protocols import RunSupport
 from bot.services.execution.silent_node import NodeOffError, PowerWatch
 from bot.services.execution.step_monitor import StepMonitor
-from bot.services.measures.record import load_record
 
 _CHECK_FOR_US = 3 * MINUTE_US  # a storage can be slow to list right after a backup
 
@@ -30,6 +30,7 @@ class TaskFollower:
 
     requests: RequestRepository
     step_monitor: StepMonitor
+    support: RunSupport
     stopping_us: dict[str, int]
     power_watches: dict[str, dict[int, PowerWatch]]
 
@@ -70,7 +71,7 @@ class TaskFollower:
                 run, progress=Progress.FAILED, exit=NOT_YET, output=note
             )  # as for any wait whose node is off
             return self._update(request, number, RequestUpdate(step=lost))
-        if self._gives_up(request, number) or (exit_ is None and self._has_node_failed(request, number)):
+        if self._gives_up(request, number) or (exit_ is None and self.support.has_node_failed(request, number)):
             return self._update(request, number, RequestUpdate(step=replace(run, progress=Progress.FAILED)))
         if output != request.steps[number].output:
             return self._update(request, number, RequestUpdate(heard=(number, output)))
@@ -85,11 +86,6 @@ class TaskFollower:
         except NodeOffError:
             return True
         return False
-
-    def _has_node_failed(self, request: Request, number: int) -> bool:
-        """Return whether guests were recovered from the task's node during this run. Silence alone proves nothing."""
-        recovered = load_record(self.requests, request.cluster).measures.recovered_from(request.plan.steps[number].on)
-        return any(entry.origin.at_us >= (request.steps[0].started_us or 0) for entry in recovered)
 
     def _gives_up(self, request: Request, number: int) -> bool:
         """Return whether the wait has timed out, or a Stop has had no effect, as on a node that is down."""

@@ -14,6 +14,7 @@ from bot.core.plan import Host
 from bot.core.step_ticket import StepStatus
 from bot.services.approval_service import ApprovalService
 from bot.services.clock import now_us
+from bot.services.execution.cluster_support import support_for
 from bot.services.execution.runner import Runner
 from bot.services.execution.step_monitor import StepMonitor
 from bot.services.inbox_worker import CommandHandler, InboxWorker
@@ -89,7 +90,16 @@ class Bot:
         )
         self.handler = CommandHandler(processor, people, people, approvals, now_us, lambda: ID, "en", fits_in_modal)
         step_monitor = StepMonitor({cluster.name: nodes}, now_us, lambda _s: None, Secret)
-        self.runner = Runner(self.requests, processor, people, notices.tell, step_monitor, lambda _s: None, "test")
+        self.runner = Runner(
+            self.requests,
+            processor,
+            people,
+            notices.tell,
+            step_monitor,
+            lambda _s: None,
+            "test",
+            build_support=support_for(processor),
+        )
         self.interim = []
 
     def receive(self, line, account=ALICE, act=None):
