@@ -7,6 +7,8 @@ from dataclasses import dataclass, replace
 from bot.approvals.repository import OVERRULED_BY_KEY, RequestUpdate, request_event
 from bot.approvals.request import Progress, Request, StepRun, Verdict, Vote
 from bot.approvals.requirements import ANYONE, MEMBER, REQUESTER, ApproverQuota
+from bot.core.action import Step
+from bot.core.bmc import BmcCommand, Power
 from bot.core.events import EventType
 from bot.core.i18n import Text, UserError
 
@@ -60,6 +62,10 @@ class AnswerForm:
     @property
     def has_inputs(self) -> bool:
         return self.check.question is not None or self.offers_break_glass
+
+
+def switches_power_off(step: Step) -> bool:
+    return step.on_bmc and not step.wait and BmcCommand.of(step).power is Power.OFF
 
 
 def find_doubtful_steps(request: Request) -> list[StepRun]:

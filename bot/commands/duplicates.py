@@ -10,24 +10,16 @@ from bot.approvals.request import Request, State, Verdict
 from bot.approvals.requirements import REQUESTER, ApprovalRequirements, can_view, missing_approvals
 from bot.approvals.timers import first_start_us
 from bot.cluster.changes.approved_guests import ApprovedGuests
+from bot.commands.plans.submission import DuplicateRequestError
 from bot.commands.rollout.window import is_rollout
 from bot.commands.syntax import parser
 from bot.commands.syntax.parser import Command
 from bot.core.action import Action
-from bot.core.errors import BotError
 from bot.core.guest_selector import GuestList, GuestSelector
 from bot.core.i18n import UserError
 from bot.core.identity import MembershipStatus, User
 from bot.core.plan import Plan
 from bot.core.times.windows import is_within
-
-
-class DuplicateRequestError(BotError):
-    """An identical request was stored while the new one was being planned."""
-
-    def __init__(self, request: Request) -> None:
-        super().__init__(request.id)
-        self.request = request
 
 
 @dataclass(frozen=True)

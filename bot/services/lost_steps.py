@@ -4,7 +4,7 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 
 from bot.actions.recover.plan import ATTEST_OFF
-from bot.approvals.lost_step import UNCHECKED, StepCheck, find_doubtful_steps, find_followable_step
+from bot.approvals.lost_step import UNCHECKED, StepCheck, find_doubtful_steps, find_followable_step, switches_power_off
 from bot.approvals.repository import RequestRepository
 from bot.approvals.request import Request, State, StepRun
 from bot.approvals.requirements import ApproverQuota
@@ -26,7 +26,6 @@ from bot.core.silence import is_silence
 from bot.core.step_ticket import START_WITHIN_S, StepOutcome, StepStatus, interpret_status, ticket_id, unit_name
 from bot.core.units import SECOND_US
 from bot.services.execution.step_monitor import build_ticket
-from bot.services.measures.from_runs import switches_power_off
 
 _LATEST_START_US = 2 * START_WITHIN_S * SECOND_US  # the node's clock decides, and may be behind
 

@@ -9,10 +9,19 @@ from bot.approvals.repository import request_event
 from bot.approvals.request import Request, State, StepRun
 from bot.commands.result import Proposal
 from bot.core.action import Json
+from bot.core.errors import BotError
 from bot.core.events import Event, EventType
 from bot.core.identity import User
 from bot.core.plan import hash_plan
 from bot.core.units import SECOND_US
+
+
+class DuplicateRequestError(BotError):
+    """An identical request was stored while the new one was being planned."""
+
+    def __init__(self, request: Request) -> None:
+        super().__init__(request.id)
+        self.request = request
 
 
 class UniquenessCheck(Protocol):

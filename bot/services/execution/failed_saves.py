@@ -7,7 +7,7 @@ from bot.cluster.changes.approved_guests import ApprovedGuest, ApprovedGuests
 from bot.core.claims import guest_key
 from bot.core.i18n import Text
 from bot.core.plan import Plan
-from bot.services.execution.background import with_task_results
+from bot.services.execution.task_results import with_task_results
 from bot.services.own_work import steps_by_guest
 
 _DISCARDING = frozenset({"rollback", "delsnapshot"})

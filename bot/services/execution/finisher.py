@@ -9,20 +9,20 @@ from bot.approvals import outcomes
 from bot.approvals.repository import RequestRepository
 from bot.approvals.request import NEVER_RAN, Progress, Request, State, Transition, Trigger
 from bot.cluster.changes.approved_guests import LIST_KEY, RUN_STOPPED_KEY, STEP_OUTPUT_KEY, split_preconditions
-from bot.cluster.operations.guests.force import TIMED_NAME
 from bot.commands.processor import CommandProcessor
 from bot.core.action import Json, Report, Severity
 from bot.core.i18n import Text, UserError
 from bot.core.plan import Plan
 from bot.core.run_result import NEVER_RAN_KEY, UNREPEATABLE_KEY, UNSENT_KEY
+from bot.core.step_intents import TimedForce
 from bot.core.times.clock_times import date_finding, with_clock_times
-from bot.services.execution.background import with_task_results
 from bot.services.execution.later_emergencies import with_later_emergencies
 from bot.services.execution.polling import Sleep, poll_until_good, poll_until_stable
 from bot.services.execution.report_stop import ReportStop
 from bot.services.execution.run_store import RunStore
 from bot.services.execution.step_monitor import StepMonitor
 from bot.services.execution.stopping import RunStoppedError, finish_or_detach, read_unless_stopped, refine_or_keep
+from bot.services.execution.task_results import with_task_results
 
 
 @dataclass(frozen=True)
@@ -186,7 +186,7 @@ def _with_step_outputs(request: Request) -> Plan:
     Each guest has one step. Checks of the pools may follow.
     """
     plan = request.plan
-    is_timed_force = any(TIMED_NAME in step.argv for step in plan.steps)
+    is_timed_force = any(isinstance(step.intent, TimedForce) for step in plan.steps)
     if plan.action != "guest" or not (plan.subcommand == "snapshot" or is_timed_force):
         return plan
     outputs: list[dict[str, Json]] = [

@@ -9,8 +9,9 @@ from dataclasses import dataclass
 from bot.approvals.request import Request
 from bot.core.action import Report, Severity
 from bot.core.i18n import Text, UserError
+from bot.core.step_intents import TimedForce
 from bot.core.step_ticket import ticket_id
-from bot.core.timed_force import CANCEL_FORCE, can_cancel_force
+from bot.core.timed_force import CANCEL_FORCE
 from bot.services.execution.run_store import RunStore
 from bot.services.execution.step_monitor import StepMonitor
 
@@ -28,7 +29,8 @@ class ForceCancel:
     def deliver(self) -> None:
         """Try once. Call this on every poll: it is safe to repeat, and only the node's confirmation is announced."""
         step = self.request.plan.steps[self.number]
-        if self._is_confirmed or not can_cancel_force(step.argv):
+        can_cancel = isinstance(step.intent, TimedForce) and step.intent.can_cancel
+        if self._is_confirmed or not can_cancel:
             return
         current = self.store.reload(self.request)
         if not current.stop_by:

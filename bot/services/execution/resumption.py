@@ -8,15 +8,13 @@ from dataclasses import dataclass, replace
 from functools import partial
 
 from bot.approvals.integrity import integrity_error
-from bot.approvals.lost_step import find_doubtful_steps, find_followable_step
-from bot.approvals.repository import RequestRepository, RequestUpdate
+from bot.approvals.lost_step import find_doubtful_steps, find_followable_step, switches_power_off
+from bot.approvals.repository import CorruptRequestError, RequestRepository, RequestUpdate
 from bot.approvals.request import Progress, Request, State, StepRun, Transition, Trigger
 from bot.core.events import EventType
 from bot.core.i18n import Text
 from bot.core.step_ticket import StepOutcome
 from bot.services.execution.step_monitor import StepMonitor
-from bot.services.measures.from_runs import switches_power_off
-from bot.services.measures.record import get_readable
 from bot.services.periodic import Job
 
 INTERVAL_S = 5.0
@@ -52,9 +50,15 @@ class LostStepWatch:
         if request.is_shared or not request.stop_by:  # see `admit_power_cut`
             return None
         nodes = {request.plan.steps[run.number].on for run in find_doubtful_steps(request)}
-        admitted = [id_ for entry in self.requests.line() if entry.id == request.id for id_ in entry.overruled_by]
-        for id_ in admitted:
-            power_cut = get_readable(self.requests, id_)
+        admitted_ids: list[str] = []
+        for entry in self.requests.line():
+            if entry.id == request.id:
+                admitted_ids += entry.overruled_by
+        for id_ in admitted_ids:
+            try:
+                power_cut = self.requests.get(id_)
+            except CorruptRequestError:
+                continue  # the repository has logged it
             if power_cut and nodes <= _find_switched_off(power_cut):
                 return power_cut
         return None

@@ -4,7 +4,6 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial
 
-from bot.cluster.operations.reboot.boot import ARM_NAME
 from bot.core.backoff import backoff_s
 from bot.core.bmc import BmcError, Power, powered_on
 from bot.core.errors import BotError
@@ -13,6 +12,7 @@ from bot.core.names import NodeName
 from bot.core.node_access import BmcClient
 from bot.core.plan import Plan
 from bot.core.silence import is_silence
+from bot.core.step_intents import RebootNode
 from bot.core.units import SECOND_US
 from bot.services.execution.stopping import StopCheck, read_unless_stopped
 
@@ -31,7 +31,7 @@ def expects_power_off(plan: Plan, number: int) -> bool:
     is_announced = step.on in step.disrupts if step.wait else plan.absence_s(number) > 0
     for at in range(number, -1, -1):
         earlier = plan.steps[at]
-        switches_power = earlier.on_bmc or earlier.until_silent or earlier.argv[3:4] == (ARM_NAME,)
+        switches_power = earlier.on_bmc or earlier.until_silent or isinstance(earlier.intent, RebootNode)
         if (earlier.on == step.on and switches_power) or step.on in powered_on([earlier]):
             return True
         has_come_back = at < number and earlier.on == step.on and earlier.wait and step.on in earlier.disrupts

@@ -7,7 +7,6 @@ from functools import partial
 
 from bot.approvals.request import Progress, Request, StepRun
 from bot.approvals.step_output import last_message, tail, with_first_error_last
-from bot.cluster.operations.ha_waits import waits_for_ha
 from bot.core.action import NOT_YET, NodeUnreachableError, ParseError, Step
 from bot.core.backoff import backoff_s
 from bot.core.bmc import NODE_OFF
@@ -17,6 +16,7 @@ from bot.core.names import ClusterName, Secret
 from bot.core.node_access import BmcClient, StepExecutor
 from bot.core.output.redact import redact, redact_log
 from bot.core.silence import is_silence
+from bot.core.step_intents import AwaitHa
 from bot.core.step_ticket import (
     START_WITHIN_S,
     StepOutcome,
@@ -208,7 +208,8 @@ class StepMonitor:
         """
         run, until_us = request.steps[number], self._deadline(left_s)
         step, ticket = request.plan.steps[number], build_ticket(request, number)
-        is_cheap, began_us = waits_for_ha(step), self.now_us()
+        is_cheap = isinstance(step.intent, AwaitHa) and step.intent.is_cheap
+        began_us = self.now_us()
         last = _LastResponse() if step.on in step.disrupts else None
         power = self.watch_power(request, number)
         probe = partial(self._probe, request, ticket, last, power)

@@ -14,12 +14,11 @@ from bot.approvals import outcomes, rollout_outcomes
 from bot.approvals.repository import RequestRepository
 from bot.approvals.request import Progress, Request, State, StepRun, Transition, Trigger
 from bot.approvals.timers import NOT_RUN
-from bot.cluster.backups.running import follows_task
 from bot.core.action import NodeUnreachableError, Report
 from bot.core.bmc import NODE_OFF, powered_on
 from bot.core.i18n import Text, UserError
 from bot.core.units import SECOND_US
-from bot.services.execution.background import find_tasks
+from bot.services.execution.background import find_tasks, follows_task
 from bot.services.execution.bmc_steps import BmcStep
 from bot.services.execution.force_cancel import ForceCancel
 from bot.services.execution.handover import Handover

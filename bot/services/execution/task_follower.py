@@ -7,16 +7,17 @@ from dataclasses import dataclass, replace
 
 from bot.approvals.repository import RequestRepository, RequestUpdate
 from bot.approvals.request import Progress, Request, State, StepRun
-from bot.cluster.backups.running import STOP
 from bot.core.action import NOT_YET
 from bot.core.bmc import NODE_OFF
+from bot.core.probe_arguments import STOP
 from bot.core.units import MINUTE_US, SECOND_US
-from bot.services.execution.background import UNFINISHED, find_tasks
+from bot.services.execution.background import find_tasks
 from bot.services.execution.protocols import RunSupport
 from bot.services.execution.silent_node import NodeOffError, PowerWatch
 from bot.services.execution.step_monitor import StepMonitor
 
 _CHECK_FOR_US = 3 * MINUTE_US  # a storage can be slow to list right after a backup
+_UNFINISHED = frozenset({Progress.TODO, Progress.STARTED})
 
 
 @dataclass(frozen=True)
@@ -50,7 +51,7 @@ class TaskFollower:
         return request
 
     def have_ended(self, request: Request) -> bool:
-        return all(request.steps[number].progress not in UNFINISHED for number in find_tasks(request))
+        return all(request.steps[number].progress not in _UNFINISHED for number in find_tasks(request))
 
     def may_check_again(self, request: Request) -> bool:
         """Return whether a result that could not be read is worth another attempt."""

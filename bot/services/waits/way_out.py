@@ -6,7 +6,7 @@ from dataclasses import replace
 from bot.actions import recover
 from bot.actions.recover.args import NONE
 from bot.actions.recover.facts import TARGETS
-from bot.approvals.lost_step import find_doubtful_steps, find_followable_step
+from bot.approvals.lost_step import find_doubtful_steps, find_followable_step, switches_power_off
 from bot.approvals.repository import QueueEntry
 from bot.approvals.request import Request, State
 from bot.commands.rollout.window import pinned_line
@@ -14,7 +14,6 @@ from bot.commands.syntax import parser
 from bot.core.action import Finding, Severity
 from bot.core.claims import conflicts, guest_key
 from bot.core.i18n import Text, UserError, suggest
-from bot.services.measures.from_runs import switches_power_off
 from bot.services.waits.status import OtherChange, QueueStatus
 
 
