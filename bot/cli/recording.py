@@ -27,13 +27,14 @@ from bot.cluster.pve.api_status import ApiStatus
 from bot.commands.cluster import Cluster
 from bot.commands.cluster_access import ApiReader, SlowReader
 from bot.commands.processor import CommandProcessor
-from bot.commands.reads.allowed_reads import AllowedRead, list_allowed_reads
+from bot.commands.reads.allowed_reads import list_allowed_reads
 from bot.commands.syntax.parser import Command
 from bot.config.private_files import open_private
 from bot.core.action import CommandResult, Json, NodeUnreachableError, RemoteCommand
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName
 from bot.core.output.redact import MASK, redact, redact_log
+from bot.core.read_list import AllowedRead
 from bot.core.units import SECOND_US
 from bot.services.clock import system_time_us
 

@@ -1,9 +1,10 @@
-"""The commands that the read-only login may run for a fact, besides its `ARGV`.
+"""The commands that the bot may run for a fact, besides its `ARGV`.
 
 A fact declares them as its class attribute `ALLOWED_COMMANDS`.
 """
 
-from dataclasses import dataclass
+import re
+from dataclasses import dataclass, field
 
 # No part can begin with a hyphen or a dot, or hold a space, and only a dataset has slashes.
 NODE_NAME = "[A-Za-z0-9][A-Za-z0-9-]{0,62}"
@@ -18,14 +19,16 @@ GUEST_CONFIG = rf"{NODE_FOLDER}/(?:qemu-server|lxc)/{NUMBER}\.conf"
 TASK_LOG = r"/var/log/pve/tasks/[0-9A-F]/UPID:[^/\s\0]+"
 
 ANY_TEXT = "(?s:.*)"
-"""Only for a command that runs without root."""
+"""Only for a command that the read-only login runs without root."""
+NO_OPTION = "(?s:[^-].*)"
+"""Only for a pattern that `needs_root_login`."""
 
 
 @dataclass(frozen=True)
 class CommandPattern:
     """A command, and the form of its arguments.
 
-    The reader runs it as root, so a pattern should admit no option and no file that the read does not need.
+    It runs as root without approval, so a pattern should admit no option and no file that the read does not need.
     A pattern matches a whole argument, and must mean the same in Perl and Python.
 
     Attributes:
@@ -34,12 +37,24 @@ class CommandPattern:
         repeated: Patterns for further arguments, which come in one or more complete rounds.
         without_root: The words that replace `command` if the read runs as the login user instead of in the reader.
             Set it if a program parses a file or a server's answer that the caller chooses.
+        needs_root_login: Whether the read-only login may not run it.
     """
 
     command: tuple[str, ...]
     once: tuple[str, ...] = ()
     repeated: tuple[str, ...] = ()
     without_root: tuple[str, ...] = ()
+    needs_root_login: bool = field(default=False, kw_only=True)
+
+    def matches(self, argv: tuple[str, ...]) -> bool:
+        if argv[: len(self.command)] != self.command:
+            return False
+        arguments = argv[len(self.command) :]
+        rounds = max(1, (len(arguments) - len(self.once)) // len(self.repeated)) if self.repeated else 0
+        patterns = self.once + self.repeated * rounds
+        return len(patterns) == len(arguments) and all(
+            re.fullmatch(pattern, word, re.ASCII) for pattern, word in zip(patterns, arguments, strict=True)
+        )
 
 
 def declared_commands(fact: type) -> tuple[CommandPattern, ...]:

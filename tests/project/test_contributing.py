@@ -100,7 +100,7 @@ def example(tmp_path, monkeypatch):
     """Install the example in this process."""
     actions = load_with(tmp_path, "swappiness", FILES["bot/actions/swappiness.py"])
     monkeypatch.setattr(in_process, "ACTIONS", actions)
-    monkeypatch.setattr(reader_coverage, "NEEDS_ROOT", {"Swappiness"})  # the reader was built without the example
+    monkeypatch.setattr(reader_coverage, "UNLISTED", {"Swappiness"})
     monkeypatch.setitem(RISKS, ("swappiness", "swappiness"), Risk.READ)
     handler = _execute("bot/demo/cluster/handlers/swappiness.py")["HANDLER"]
     monkeypatch.setattr(reads, "HANDLERS", (*reads.HANDLERS, handler))

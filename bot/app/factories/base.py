@@ -11,6 +11,7 @@ from functools import cache, partial
 from pathlib import Path
 
 from bot.actions import load_actions, run
+from bot.app.factories.allowed_reads import allowed_reads
 from bot.app.factories.paced_reads import ask_paced
 from bot.app.factories.people import SHELL_TEAM, actors_by_person, short_account
 from bot.approvals.requirements import ANYONE, ApproverQuota
@@ -20,6 +21,7 @@ from bot.commands.cluster import Cluster
 from bot.commands.cluster_access import ApiReader
 from bot.commands.policy import DENY_BY_DEFAULT, OPT_INS, RISKS, Rule, find_operators, is_enabled
 from bot.commands.processor import CommandProcessor
+from bot.commands.reads.allowed_reads import list_allowed_reads
 from bot.commands.reads.node_reads import NodeRead, list_node_reads
 from bot.commands.replies.help import with_help
 from bot.commands.request_history import RequestHistory
@@ -38,6 +40,7 @@ from bot.connectors.bmc.client import Binding, ClusterBmcs
 from bot.connectors.bmc.session import Endpoint
 from bot.connectors.host_zone import first_zone, host_zone
 from bot.connectors.ssh.cache import ReadCache
+from bot.connectors.ssh.checked_nodes import CheckedNodes
 from bot.connectors.ssh.nodes import Login, SshNodes, SshProbe
 from bot.connectors.ssh.reader import Reader
 from bot.core.action import Action, CommandResult, Json, NodeUnreachableError, ParseError, RemoteCommand, Risk
@@ -62,7 +65,6 @@ from bot.services.monitoring import snooze_actions
 from bot.services.overview.action import ACTION as OVERVIEW
 from bot.slack.api.settings import Group, SlackSettings
 from bot.store.db.engine import sqlite_path
-lazy from bot.commands.reads.allowed_reads import list_allowed_reads
 
 Connect = Callable[[str, int, float], socket.socket]
 
@@ -96,7 +98,7 @@ def open_clusters(config: Config, connect: Connect | None = None) -> Iterator[Ma
             ssh_nodes.close()
 
 
-class _PveNodes(SshNodes):
+class _PveNodes(CheckedNodes):
     """Nodes that load Proxmox VE's API only once for a round of reads."""
 
     def ask(self, calls: Sequence[RemoteCommand]) -> list[CommandResult | NodeUnreachableError]:
@@ -105,7 +107,11 @@ class _PveNodes(SshNodes):
 
 def _nodes(config: Config, table: ClusterTable, connect: Connect | None) -> SshNodes:
     return _PveNodes(
-        node_logins(config, table), beside=external_logins(config, table), now_us=system_time_us, connect=connect
+        node_logins(config, table),
+        allowed_reads(),
+        beside=external_logins(config, table),
+        now_us=system_time_us,
+        connect=connect,
     )
 
 

@@ -6,12 +6,15 @@ from contextlib import closing
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
+from bot.app.factories.allowed_reads import allowed_reads
 from bot.cli.init import files
 from bot.cli.init.prompts import Prompts, tell, warn
-from bot.cluster.host.ssh_keys import AUTHORIZED_KEYS, parse_key
+from bot.cluster.host.ssh_keys import parse_key
 from bot.connectors.ssh import enrollment, key_restrictions
 from bot.connectors.ssh.admin import AdminSsh
+from bot.connectors.ssh.checked_nodes import CheckedNodes
 from bot.connectors.ssh.enrollment import DiscoveredNode, Discovery
+from bot.connectors.ssh.key_copy import SURVEY
 from bot.connectors.ssh.login import Login
 from bot.connectors.ssh.nodes import SshNodes
 from bot.core.action import CommandResult, RemoteCommand
@@ -19,7 +22,6 @@ from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName
 from bot.services.clock import system_time_us
 
-SURVEY = ("sh", "-c", f'echo "$SSH_CONNECTION"; grep -s . {AUTHORIZED_KEYS}')
 _ADDRESS = re.compile(r"[0-9A-Fa-f:.]+(%[\w.-]+)?")  # an unprivileged login's answer can end up in root's `from=`
 
 
@@ -35,7 +37,7 @@ def survey(logins: Mapping[NodeName, Login]) -> dict[NodeName, Access]:
     """Log in as the bot. Nodes that do not answer are left out."""
     # sudo drops SSH_CONNECTION
     plain = {name: replace(login, sudo=False, reader=None) for name, login in logins.items()}
-    with closing(SshNodes(plain, now_us=system_time_us)) as nodes:
+    with closing(CheckedNodes(plain, allowed_reads(), now_us=system_time_us)) as nodes:
         answers = nodes.ask([RemoteCommand(name, SURVEY) for name in plain])
     return {
         answer.node: Access(source, [line for line in answer.stdout.splitlines() if _has_key(line, answer.key)])

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from bot.app.factories import configuration, database
+from bot.app.factories.allowed_reads import allowed_reads
 from bot.cli.check.key_copy import check_key_copy
 from bot.cli.init import config_file
 from bot.cli.init.copy_first import CopyFirstOffer
@@ -124,7 +125,9 @@ class KeyCopyStage:
 
     def _read(self, nodes: SshNodes, logins: Mapping[NodeName, Login]) -> dict[NodeName, RootKeys]:
         keys = {}
-        answers = nodes.ask([RemoteCommand(name, RootKeys.ARGV) for name in logins])
+        calls = [RemoteCommand(name, RootKeys.ARGV) for name in logins]
+        allowed_reads().require(calls)  # `nodes` checks nothing, because it also sends the edits
+        answers = nodes.ask(calls)
         for name, answer in zip(logins, answers, strict=True):
             if not isinstance(answer, CommandResult):
                 self._fail(name, answer.text)

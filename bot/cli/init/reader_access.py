@@ -7,6 +7,7 @@ from pathlib import Path
 
 from bot import store
 from bot.app.factories import base, configuration, database
+from bot.app.factories.allowed_reads import allowed_reads
 from bot.approvals.repository import RequestRepository
 from bot.approvals.request import BUSY
 from bot.cli.init import bot_key, config_file, inventory, known_hosts
@@ -17,9 +18,9 @@ from bot.cli.init.shells import AccessLog, Entry, HostGroup, RootShells, command
 from bot.cluster.host.versions import Booted
 from bot.connectors.ssh import key_restrictions
 from bot.connectors.ssh.admin import PeerSsh
+from bot.connectors.ssh.checked_nodes import CheckedNodes
 from bot.connectors.ssh.login import Login
 from bot.connectors.ssh.messages import ADDRESS_FAILURES
-from bot.connectors.ssh.nodes import SshNodes
 from bot.connectors.ssh.reader import READER_PATH, sudoers_rule
 from bot.connectors.ssh.sudoers import is_per_command_rule
 from bot.core.action import CommandResult, RemoteCommand
@@ -168,7 +169,7 @@ class _Setup:
         """Read as the bot. sshd penalizes failed logins, so only the hosts that have the key are asked."""
         user, reader = self.wanted.user, base.node_reader()
         logins = {name: replace(self.logins[name], user=user, sudo=True, reader=reader) for name in self.hosts}
-        with closing(SshNodes(logins, now_us=system_time_us)) as nodes:
+        with closing(CheckedNodes(logins, allowed_reads(), now_us=system_time_us)) as nodes:
             answers = nodes.ask([RemoteCommand(name, Booted.ARGV) for name in logins])
         for name, answer in zip(logins, answers, strict=True):
             if not isinstance(answer, CommandResult):

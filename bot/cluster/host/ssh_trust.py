@@ -7,7 +7,7 @@ from enum import StrEnum
 from typing import ClassVar, Self
 
 from bot.core.action import CommandResult, ParseError
-from bot.core.command_patterns import HOST, NODE_NAME, CommandPattern
+from bot.core.command_patterns import HOST, NO_OPTION, NODE_NAME, CommandPattern
 from bot.core.masks import LOG_TEXT, Masks
 
 # The probe must not record host keys. It uses only the key that pvecm passes to `ssh-copy-id -i`.
@@ -68,7 +68,11 @@ class SshTrust:
     COMMAND: ClassVar = ("bash", "-c", SCRIPT, "trust")
     MASKS: ClassVar[Masks] = LOG_TEXT
     # Root's key runs only `true`, and only on a host whose key root already trusts.
-    ALLOWED_COMMANDS: ClassVar = (CommandPattern(COMMAND), CommandPattern(COMMAND, repeated=(HOST, f"-|{NODE_NAME}")))
+    ALLOWED_COMMANDS: ClassVar = (
+        CommandPattern(COMMAND),
+        CommandPattern(COMMAND, repeated=(HOST, f"-|{NODE_NAME}")),
+        CommandPattern(COMMAND, repeated=(NO_OPTION, f"-|{NODE_NAME}"), needs_root_login=True),  # a mistyped address
+    )
     tried: Mapping[str, LoginAttempt]
 
     @staticmethod

@@ -11,6 +11,7 @@ from typing import ClassVar, Self
 from bot.cluster.host.repositories import first_error
 from bot.cluster.parsing.sections import match_line
 from bot.core.action import CommandResult, Json, ParseError
+from bot.core.command_patterns import CommandPattern
 from bot.core.masks import NO_SECRETS, Masks
 
 APT_ERROR = 100
@@ -94,6 +95,9 @@ class PinnedUpgrade:
 
     # The options of the install step that affect the result. With -y, apt refuses held packages and downgrades.
     PREFIX: ClassVar[tuple[str, ...]] = ("apt-get", "-q", "-y", "-s", "--no-install-recommends", "install")
+    ALLOWED_COMMANDS: ClassVar = (
+        CommandPattern(PREFIX, repeated=(f"{_NAME}(?:={_VERSION}|-)",), needs_root_login=True),
+    )
     MASKS: ClassVar[Masks] = NO_SECRETS
 
     upgrade: PendingUpgrade

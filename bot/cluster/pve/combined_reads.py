@@ -1,11 +1,13 @@
 """Answer several `pvesh get` reads of a node with one process. Nearly all of pvesh's time goes into loading the API."""
 
+import re
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 
 from bot.cluster.pve.resources import Resources
 from bot.cluster.pve.tasks.running import BackupJobs, Tasks
 from bot.core.action import CombinedRead, CommandResult, NodeUnreachableError, RemoteCommand
+from bot.core.command_patterns import CommandPattern
 from bot.core.names import NodeName
 
 type _Answer = CommandResult | NodeUnreachableError
@@ -22,6 +24,9 @@ for my $path (@ARGV) {
 COMMAND = ("perl", "-e", _SCRIPT)
 """Takes API paths, and prints one line of JSON for each."""
 _API_PATHS = {Resources.ARGV: "/cluster/resources", Tasks.ARGV: Tasks.ARGV[2], BackupJobs.ARGV: BackupJobs.ARGV[2]}
+COMBINED_READ = CommandPattern(
+    COMMAND, repeated=("|".join(map(re.escape, _API_PATHS.values())),), needs_root_login=True
+)
 
 
 def ask_combined(ask: _Ask, calls: Sequence[RemoteCommand]) -> list[_Answer]:

@@ -8,9 +8,11 @@ from typing import Any
 from bot.cluster.operations.outage.record import POWERED_OFF_KEY
 from bot.commands.cluster import Cluster
 from bot.commands.reads.gather import FactCollector
+from bot.commands.reads.read_log import find_refusal
 from bot.commands.request_history import RequestHistory
 from bot.commands.syntax.parser import Command
 from bot.core.action import ROOT_PASSWORD, Json
+from bot.core.i18n import UserError
 from bot.core.names import ClusterName
 from bot.core.plan import Plan
 from bot.core.traits import Trait
@@ -68,5 +70,12 @@ class CollectorFactory:
 
 
 def gather_facts(collector: FactCollector, command: Command) -> Any:
-    """Read the facts that the subcommand declares, with its follow-up reads."""
-    return collector.gather(command.subcommand.facts, partial(command.subcommand.followup_reads, command.args))
+    """Read the facts that the subcommand declares, with its follow-up reads.
+
+    Raises:
+        UserError: A read of a change is not allowed. Its checks could take the missing fact for an absent fault.
+    """
+    facts = collector.gather(command.subcommand.facts, partial(command.subcommand.followup_reads, command.args))
+    if command.subcommand.change and (refusal := find_refusal(collector.seen)):
+        raise UserError(refusal)
+    return facts

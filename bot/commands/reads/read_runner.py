@@ -14,6 +14,7 @@ from bot.commands.reads.shared_reads import Answer, Read
 from bot.core.action import CommandResult, NodeUnreachableError, ParseError, PerNode, RemoteCommand
 from bot.core.i18n import Text
 from bot.core.names import NodeName
+from bot.core.read_list import RefusedReadError
 from bot.core.reads import ApiFact, fixed_command, is_cluster_wide, max_output_bytes
 from bot.core.silence import is_reader_error
 from bot.core.units import SECOND_US
@@ -74,7 +75,7 @@ class ReadRunner:
             self.seen.append(digest)
             log_read(digest)
         for call, output in zip(calls, outputs, strict=True):
-            if isinstance(output, NodeUnreachableError):
+            if isinstance(output, NodeUnreachableError) and not isinstance(output, RefusedReadError):
                 self.read_errors[call.node] = output
                 if is_reader_error(output.text):
                     self.reader_errors[call.node] = output.text
@@ -171,6 +172,8 @@ def _list_sent_commands(
 
 
 def _digest(call: RemoteCommand, output: Output) -> OutputDigest:
+    if isinstance(output, RefusedReadError):
+        return OutputDigest(call.node, call.argv, None, 0, "", 0, refusal=output.text)
     if isinstance(output, NodeUnreachableError):
         return OutputDigest(call.node, call.argv, None, 0, "", 0)
     streams = (output.stdout + "\0" + output.stderr).encode(errors="surrogateescape")

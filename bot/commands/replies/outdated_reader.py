@@ -1,4 +1,4 @@
-"""Name a missing or outdated reader as the cause of what a reply could not check.
+"""Name a missing or outdated reader, or a read that is not allowed, as the cause of what a reply could not check.
 
 A check takes a refused read for a fact that is absent, so it may blame a node, a file or the cluster.
 """
@@ -11,7 +11,7 @@ from bot.cluster.health.reads import NO_READER, reader_finding
 from bot.cluster.pve.members import Members
 from bot.cluster.quorum.quorumtool import Quorum
 from bot.commands.plans.planner import refusal_data
-from bot.commands.reads.read_log import OutputDigest
+from bot.commands.reads.read_log import OutputDigest, find_refusal
 from bot.commands.result import Response
 from bot.core.action import Finding, Report, Severity
 from bot.core.i18n import Text
@@ -25,11 +25,24 @@ _BASIC_READS = frozenset(fact.ARGV for fact in (Quorum, Members))
 
 def blame_reader(response: Response, errors: Mapping[NodeName, Text]) -> Response:
     """Report the reader in place of what only its refusals suggest. `errors` has the refusal of each node."""
+    response = _name_unlisted_read(response)
     if response.report is None or not errors:
         return response
     if response.blocked:
         return replace(response, report=_explain_refusal(response.report, errors, response.outputs))
     return replace(response, report=_explain_report(response.report, errors))
+
+
+def _name_unlisted_read(response: Response) -> Response:
+    """Add the read that was not allowed to a report, which is then unknown at best. A fault keeps the headline."""
+    report = response.report
+    refusal = find_refusal(response.outputs)
+    if report is None or refusal is None:
+        return response
+    report = replace(report, findings=(*report.findings, Finding(Severity.UNKNOWN, refusal)))
+    if report.level in {Severity.GOOD, Severity.NOTE}:
+        report = lead_with_cause(replace(report, level=Severity.UNKNOWN))
+    return replace(response, report=report)
 
 
 def _explain_refusal(report: Report, errors: Mapping[NodeName, Text], reads: Sequence[OutputDigest]) -> Report:

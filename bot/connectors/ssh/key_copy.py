@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import ClassVar, Self
 
-from bot.cluster.host.ssh_keys import LoginKey, parse_key
+from bot.cluster.host.ssh_keys import AUTHORIZED_KEYS, LoginKey, parse_key
 from bot.connectors.ssh.key_restrictions import COMMENT
 from bot.connectors.ssh.login import Login
 from bot.core.action import CommandResult, ParseError
@@ -12,6 +12,8 @@ from bot.core.script_files import load_script
 
 # Tells a copy from a line that is somebody's only login. It ends like the original, so one pattern deletes both.
 COPY_COMMENT = f"local copy for {COMMENT}"
+SURVEY = ("sh", "-c", f'echo "$SSH_CONNECTION"; grep -s . {AUTHORIZED_KEYS}')
+"""Prints the addresses of the connection, and the lines of the shared authorized_keys."""
 _LIST = load_script(__name__, "list_key_files.sh")
 # Removes the lines $2 from the file $1 and adds the lines $3. The rename keeps other keys safe on a full disk.
 _EDIT = r"""set -eu

@@ -5,16 +5,13 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import asdict
 from functools import cache, cached_property
 from hashlib import sha256
-from typing import TYPE_CHECKING
 
 from bot.connectors.ssh import supervisor
 from bot.connectors.ssh.command_line import KILL_AFTER_S, SUDO, wrap_with_timeout
 from bot.core.action import RemoteCommand
 from bot.core.output import redact
+from bot.core.read_list import AllowedRead
 from bot.core.script_files import load_script
-
-if TYPE_CHECKING:
-    from bot.commands.reads.allowed_reads import AllowedRead
 
 READER_PATH = "/usr/local/sbin/pve-cluster-bot-reader"
 _TEMPLATE = load_script(__name__, "reader.pl")

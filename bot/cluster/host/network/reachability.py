@@ -9,7 +9,7 @@ from typing import ClassVar, Self
 
 from bot.cluster.conf.model import is_ip
 from bot.core.action import CommandResult, ParseError
-from bot.core.command_patterns import HOST, CommandPattern
+from bot.core.command_patterns import HOST, NO_OPTION, CommandPattern
 from bot.core.masks import NO_SECRETS, Masks
 
 PING_COUNT = 3
@@ -86,6 +86,8 @@ class Paths:
     ALLOWED_COMMANDS: ClassVar = (
         CommandPattern(COMMAND),
         CommandPattern(COMMAND, repeated=("ping|tcp", HOST, "[0-9]{1,5}")),
+        # corosync.conf can hold a mistyped address, which must not keep the others from being probed.
+        CommandPattern(COMMAND, repeated=("ping|tcp", NO_OPTION, "[0-9]{1,5}"), needs_root_login=True),
     )
     echoes: Mapping[Ping, PingResult] = field(default_factory=dict)
     ports: Mapping[Port, PortState] = field(default_factory=dict)

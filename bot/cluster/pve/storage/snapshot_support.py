@@ -13,7 +13,7 @@ from bot.cluster.pve.guests.needs import Disk
 from bot.cluster.pve.guests.snapshots import GuestSnapshots, Snapshot
 from bot.cluster.pve.storage.storages import Storage, Storages
 from bot.core.action import CommandResult, ParseError
-from bot.core.command_patterns import DATASET, CommandPattern
+from bot.core.command_patterns import DATASET, NO_OPTION, CommandPattern
 from bot.core.masks import NO_SECRETS
 
 REPLICATION_PREFIX = "__replicate_"
@@ -88,7 +88,10 @@ class VolumeSnapshots:
     COMMAND: ClassVar = ("zfs", "list", "-H", "-t", "snapshot", "-d", "1", "-o", "name", "-s", "creation")
     MASKS: ClassVar = NO_SECRETS
     MAX_BYTES: ClassVar[int] = 8 << 20
-    ALLOWED_COMMANDS: ClassVar = (CommandPattern(COMMAND, repeated=(DATASET,)),)
+    ALLOWED_COMMANDS: ClassVar = (
+        CommandPattern(COMMAND, repeated=(DATASET,)),
+        CommandPattern(COMMAND, repeated=(NO_OPTION,), needs_root_login=True),  # ZFS allows spaces in a name
+    )
 
     by_dataset: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
 
