@@ -2,8 +2,10 @@
 
 from dataclasses import dataclass
 
+from bot.core.action import Step
 from bot.core.claims import Claims, ClaimType, guest_key
 from bot.core.plan import Plan
+from bot.core.step_intents import AddToHa, RemoveFromHa, SetHaState
 
 FORCE_WAITS = "guest.force-awaits-backup"
 
@@ -26,10 +28,17 @@ class BackupWaits:
         if plan.action == "guest" and claims:
             is_backup = plan.subcommand == "backup"  # vzdump runs one task at a time on a node
             return cls(claims.guests, claims.nodes if is_backup else frozenset())
-        leaves_guest_alone = plan.action == "ha" and (plan.subcommand == "remove" or "ignored" in plan.line)
+        leaves_guest_alone = plan.action == "ha" and any(map(_releases_from_ha, plan.steps))
         return cls(frozenset() if leaves_guest_alone else frozenset(map(guest_key, plan.guests)))
 
     def includes(self, backup: Claims | None) -> bool:
         """Return whether the plan waits for a backup, whose claims list only the steps of its unfinished tasks."""
         steps = backup.steps if backup else ()
         return any(self.is_for_all or step.node in self.nodes or step.guest in self.guests for step in steps)
+
+
+def _releases_from_ha(step: Step) -> bool:
+    match step.intent:
+        case RemoveFromHa() | AddToHa(state="ignored") | SetHaState(state="ignored"):
+            return True
+    return False

@@ -12,7 +12,7 @@ from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.output.failure_cause import without_label
 from bot.core.run_result import STOPPED_KEY, RunResult, summarize_failure, summarize_report
 from bot.core.step_ticket import NODE_STATE_DIR, TOO_LATE, ticket_id
-from bot.core.timed_force import can_cancel_force, was_force_cancelled
+from bot.core.timed_force import is_cancellable_force, was_force_cancelled
 
 _ERROR_START = 60  # characters that identify an error; either quote of it may be cut short
 
@@ -29,7 +29,7 @@ def transition_for_step(request: Request, ended: StepRun) -> Transition | None:
     if ended.progress is Progress.UNKNOWN and request.stop_by and plan.absence_s(ended.number):
         # The node is away as planned, which is the same situation as a Stop during the wait that follows.
         return Transition(Trigger.ABORT, WAIT_STOPPED.format(name=request.stop_by, number=ended.number + 1))
-    is_stopped_force = bool(request.stop_by) and can_cancel_force(step.argv)
+    is_stopped_force = bool(request.stop_by) and is_cancellable_force(step)
     if is_stopped_force and ended.progress is Progress.FAILED and was_force_cancelled(ended.output):
         why = _FORCE_CANCELLED.format(name=request.stop_by)
         return Transition(Trigger.ABORT, _mention_later_steps(why, request, ended))

@@ -12,7 +12,7 @@ from bot.core.output.failure_cause import (
     shorten,
     without_label,
 )
-from bot.core.output.hook_output import can_command_run_hooks, without_hook_output
+from bot.core.output.hook_output import without_hook_output
 
 _LONG_OUTPUT = 30_000  # characters; the store keeps 32,768 for the card
 _REPEATED = "pve-cluster-bot: first error: "
@@ -27,7 +27,7 @@ def shows_failed_start(output: str) -> bool:
 
 def quotable_output(step: Step, run: StepRun) -> str:
     """Return what everyone with access to the cluster may read of an ended step's output."""
-    if not can_command_run_hooks(step.argv):
+    if not (step.intent and step.intent.RUNS_HOOKS):
         return run.output
     lines = [line for line in run.output.splitlines() if line.strip() and not line.startswith(_REPEATED)]
     # A hook has ended by the time that the command prints its own error. A killed or successful one prints none.

@@ -2,7 +2,7 @@
 
 from bot.approvals.request import Progress, Request
 from bot.core.i18n import Text, join_texts
-from bot.core.timed_force import can_cancel_force
+from bot.core.timed_force import is_cancellable_force
 
 
 def is_at_timed_force(request: Request) -> bool:
@@ -10,7 +10,7 @@ def is_at_timed_force(request: Request) -> bool:
     run = request.current_step
     if run is None or run.progress is not Progress.STARTED:
         return False
-    return can_cancel_force(request.plan.steps[run.number].argv)
+    return is_cancellable_force(request.plan.steps[run.number])
 
 
 def describe_stop(request: Request, before_next_step: Text) -> Text:

@@ -9,8 +9,8 @@ from bot.core.action import Step
 from bot.core.i18n import Text, UserError
 from bot.core.legacy.sentences import POWER_UNCHANGED
 from bot.core.names import NodeName
+from bot.core.step_intents import SwitchPower, WakeOnLan
 
-WAKE_ON_LAN = ("pvenode", "wakeonlan")
 NODE_OFF = Text("The BMC reports that {node} is off")
 NOT_NEEDED = Text("No request was needed")
 
@@ -83,7 +83,7 @@ class BmcState:
 
 @dataclass(frozen=True)
 class BmcCommand:
-    """The meaning of a BMC step's `argv`.
+    """What a step sends to a BMC.
 
     Attributes:
         power: The state to switch to or, in a wait, to confirm.
@@ -99,19 +99,29 @@ class BmcCommand:
         operation = f"{'confirm' if is_wait else 'power'}-{self.power}"
         return ("bmc", operation, self.bmc.address, self.bmc.identity, *filter(None, [self.boot_id]))
 
+    @property
+    def intent(self) -> SwitchPower:
+        return SwitchPower(self.power is Power.ON, self.bmc.address, self.bmc.identity, self.boot_id)
+
     @classmethod
     def of(cls, step: Step) -> Self:
-        _, operation, address, identity, *boot_id = step.argv
-        return cls(Power(operation.partition("-")[2]), Bmc(address, identity), *boot_id)
+        """Raise `ValueError` unless it is a step on a BMC."""
+        match step.intent:
+            case SwitchPower(is_on, address, identity, boot_id):
+                return cls(Power.ON if is_on else Power.OFF, Bmc(address, identity), boot_id)
+        raise ValueError("not a step on a BMC")
 
 
 def powered_on(steps: Iterable[Step]) -> set[NodeName]:
     """Return the nodes that the steps power on, through their BMC or with Wake-on-LAN."""
-    return {
-        step.on if step.on_bmc else NodeName(step.argv[-1])
-        for step in steps
-        if step.argv[:2] == WAKE_ON_LAN or (step.on_bmc and BmcCommand.of(step).power is Power.ON)
-    }
+    nodes = set()
+    for step in steps:
+        match step.intent:
+            case SwitchPower(is_on=True):
+                nodes.add(step.on)
+            case WakeOnLan(node):
+                nodes.add(NodeName(node))
+    return nodes
 
 
 def was_not_needed(output: str) -> bool:

@@ -58,7 +58,6 @@ class ForceOff(_Intent, frozen=True, tag="force-off"):
 
     RUNS_HOOKS = True
 
-    vmid: int
     sid: str = ""
     can_hand_over: bool = True
 
@@ -66,7 +65,8 @@ class ForceOff(_Intent, frozen=True, tag="force-off"):
 class ResetVm(_Intent, frozen=True, tag="reset-vm"):
     """Reset a VM. It has a `sid` only if HA is stopping it, and has to keep it running instead."""
 
-    vmid: int
+    RUNS_HOOKS = True
+
     sid: str = ""
     can_hand_over: bool = True
 

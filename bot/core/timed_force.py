@@ -4,17 +4,23 @@ The step waits and forces on its node, because the bot may reach that node only 
 deliver a Stop, and the node decides whether it came in time.
 """
 
-TIMED_FORCE_NAME = "shut-down-or-force"
+from bot.core.action import Step
+from bot.core.step_intents import TimedForce
+
 CANCEL_FORCE = "cancel-force"
 """With this further argument and the ticket's ID, the step's command only cancels the power cut."""
 CANCELLED_MARK = "the forced stop was cancelled"
 
 
-def can_cancel_force(argv: tuple[str, ...]) -> bool:
-    """Return whether a stored step takes `CANCEL_FORCE`. An earlier release's would ignore it, and run again."""
-    return argv[3:4] == (TIMED_FORCE_NAME,) and CANCEL_FORCE in argv[2]
+def is_cancellable_force(step: Step) -> bool:
+    """Return whether the step takes `CANCEL_FORCE`."""
+    return isinstance(step.intent, TimedForce) and step.intent.can_cancel
 
 
 def was_force_cancelled(step_output: str) -> bool:
     """Return whether the step has left a guest running that it would otherwise have forced off."""
     return CANCELLED_MARK in step_output.splitlines()
+
+
+def can_cancel_force(argv: tuple[str, ...]) -> bool:
+    return argv[3:4] == ("shut-down-or-force",) and CANCEL_FORCE in argv[2]

@@ -8,7 +8,6 @@ from typing import get_type_hints
 import pytest
 
 from bot.approvals.requirements import REQUESTER
-from bot.cluster.backups.running import follows_task
 from bot.cluster.quorum.quorumtool import Quorum
 from bot.commands.policy import ACTION_POLICIES, DEFAULTS, RISKS, risk_of
 from bot.commands.reads.fact_fields import declared_fields
@@ -18,6 +17,7 @@ from bot.core.action import Action, AnySubcommand, Change, PerNode, Risk
 from bot.core.bmc import BmcCommand, Power
 from bot.core.i18n import Text
 from bot.core.plan import Plan, parse_plan
+from bot.core.step_intents import FollowBackup
 from bot.demo.cluster import changes
 from tests.actions.qdevice import helpers as qdevice_helpers
 from tests.actions.registry_helpers import (
@@ -163,7 +163,9 @@ def test_every_step_is_guarded_by_a_script_that_knows_its_host(example: Example)
 @every_example
 def test_every_step_has_a_time_limit_and_a_program_that_is_no_option(example: Example) -> None:
     for step in example.plan.steps:
-        limit_s = 7 * 86_400 if follows_task(step) else LONGER.get(example.plan.action, 900)  # it holds no lock
+        limit_s = (
+            7 * 86_400 if step.intent == FollowBackup() else LONGER.get(example.plan.action, 900)
+        )  # it holds no lock
         assert 0 < step.timeout_s <= limit_s
         assert step.argv[0].strip("-") == step.argv[0] != ""
 

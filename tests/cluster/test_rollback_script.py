@@ -5,6 +5,7 @@ import shutil
 import pytest
 
 from bot.cluster.operations.rollback import rollback_argv
+from bot.core.step_intents import RollBackGuest
 from tests.support.guest_files import VM_STARTS, VM_STOPS, add_vm
 from tests.support.script_sandbox import Sandbox
 
@@ -58,10 +59,10 @@ def run(
     sandbox = Sandbox(tmp_path, files, programs)
     sandbox.path("/bin/seq").symlink_to(shutil.which("seq"))
     add_vm(tmp_path, 100, runs=runs, config="name: web\nvmgenid: old\n\n[first]\nlock: backup\n")
-    by_ha = {"sid": "vm:100", "requested_state": ha} if ha else {}
-    argv = rollback_argv(
-        "qm", 100, "first", runs=runs if planned is None else planned, has_ram=has_ram, can_start=can_start, **by_ha
-    )
+    runs_before = runs if planned is None else planned
+    runs_after = can_start and (runs_before or has_ram)
+    intent = RollBackGuest(100, "first", runs_before, runs_after, "vm:100" if ha else "", bool(ha) and has_ram)
+    argv = rollback_argv("qm", intent, ha)
     result = sandbox.run([str(tmp_path / CONF) if word.startswith("/run/lock/") else word for word in argv])
     return result, [call for call in sandbox.calls if call.startswith(("qm ", "ha-manager "))]
 

@@ -5,6 +5,7 @@ from dataclasses import replace
 from bot.approvals.request import Progress, Request, State, StepRun, Verdict, Vote
 from bot.cluster.operations.guests import scripts
 from bot.cluster.operations.reboot import phases
+from bot.cluster.operations.reboot.boot import ARM_NAME
 from bot.core.action import Finding, Step
 from bot.core.i18n import verbatim
 from bot.core.identity import Account
@@ -80,7 +81,7 @@ def child(
             step(phases.PREPARE, "record"),
             step(phases.DRAIN, scripts.SHUTDOWN_NAME, "qm", "101", "180"),
             step(phases.INSTALL, "install"),
-            step(phases.REBOOT, "reboot", key=("systemctl reboot",)),
+            step(phases.REBOOT, ARM_NAME, key=("systemctl reboot",)),
             step(phases.RETURN, scripts.START_NAME, "qm", "101", "0"),
         )
     )

@@ -42,6 +42,7 @@ from bot.core.i18n import Text, UserError, join_texts, suggest, verbatim
 from bot.core.introspect import format_line
 from bot.core.names import NodeName, abbreviate
 from bot.core.preconditions import precondition
+from bot.core.step_intents import SetExpectedVotes, SuspendQdevice
 
 SETTLE_S = 15
 _QNETD_DISCONNECTED = """if corosync-qdevice-tool -s 2>/dev/null | grep -q '^State:[[:space:]]*Connected'; then
@@ -244,11 +245,14 @@ def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
             _state_guard(facts, node, is_first=node == members[0]),
             timeout_s=30,
             key_commands=(qdevice_votes.SUSPEND_LINES.splitlines()[0],),  # the rest only forces a recount
+            declares=SuspendQdevice(),
         )
         for node in members
     ]
     unchanged = _state_guard(facts, facts.survivor, is_first=not suspend)
-    lower = Step(facts.survivor, SET.format(n=args.n), ("pvecm", "expected", str(int(args.n))), unchanged, timeout_s=30)
+    votes = int(args.n)
+    argv = ("pvecm", "expected", str(votes))
+    lower = Step(facts.survivor, SET.format(n=args.n), argv, unchanged, timeout_s=30, declares=SetExpectedVotes(votes))
     confirm = (
         fence.confirm_steps(facts) if args.fence else off_proof.confirm_off_steps(facts.must_be_off, facts.power.bmcs)
     )
@@ -385,7 +389,7 @@ def failure_report(args: Args, before: Facts, after: Facts, number: int) -> Repo
         votes = {"votes": _format_votes(after.view.total), "expected": after.view.expected}
         result = replace(result, headline=_NOT_FORCED.format(**votes, needed=after.view.needed))
         findings += _describe_power(after)
-    attempted = [step.on for step in steps[: number + 1] if step.argv == qdevice_votes.SUSPEND_ARGV]
+    attempted = [step.on for step in steps[: number + 1] if isinstance(step.intent, SuspendQdevice)]
     if unseen := [node for node in attempted if node not in after.partition or after.partition[node].qdevice is None]:
         findings.append(Finding(Severity.UNKNOWN, MAYBE_SUSPENDED.format(nodes=", ".join(unseen))))
     if masked := [

@@ -20,6 +20,7 @@ from bot.core.action import NOT_QUERIED, Finding, FollowupReads, Json, Report, S
 from bot.core.attachments import WebTarget
 from bot.core.i18n import Text, suggest
 from bot.core.run_result import NEVER_RAN_KEY
+from bot.core.step_intents import ForceOff, ResetVm
 from bot.core.timed_force import was_force_cancelled
 from bot.core.wording.evidence_links import guest_report, link_evidence
 
@@ -200,15 +201,16 @@ def _describe_stop(guest: Selected) -> Iterator[Finding]:
 
 def plan_stop(args: ShutdownArgs, facts: Facts) -> tuple[Step, ...]:
     guest = select(args, facts)
-    sid = guest.sid if _requested_state(guest) else scripts.NONE
+    sid = guest.sid if _requested_state(guest) else ""
     pid = _planned_process(guest).get("guest_pid", _state(guest).pid)
     step = Step(
         guest.node,
         _STOP_STEP.format(guest=guest.label),
-        ("sh", "-c", scripts.STOP, scripts.STOP_NAME, guest.tool, str(guest.id), str(pid), sid),
+        ("sh", "-c", scripts.STOP, scripts.STOP_NAME, guest.tool, str(guest.id), str(pid), sid or scripts.NONE),
         binding.guard(guest),
         timeout_s=_TIMEOUT_S,
         key_commands=(scripts.STOP_COMMAND,),
+        declares=ForceOff(sid),
     )
     return (step,)
 
@@ -283,7 +285,8 @@ def plan_reset(args: ShutdownArgs, facts: Facts) -> tuple[Step, ...]:
 
 def _reset_step(guest: Selected) -> Step:
     state = _state(guest)
-    new_state = "started" if _is_being_stopped_by_ha(guest) else scripts.NONE
+    sid = guest.sid if _is_being_stopped_by_ha(guest) else ""
+    new_state = "started" if sid else scripts.NONE
     words = (str(guest.id), str(state.pid), state.last_reset or scripts.NONE, new_state)
     return Step(
         guest.node,
@@ -292,6 +295,7 @@ def _reset_step(guest: Selected) -> Step:
         binding.guard(guest),
         timeout_s=_TIMEOUT_S,
         key_commands=(scripts.RESET_COMMAND,),
+        declares=ResetVm(sid),
     )
 
 

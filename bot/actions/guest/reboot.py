@@ -17,6 +17,7 @@ from bot.cluster.pve.resources import LXC
 from bot.core.action import Finding, FollowupReads, Report, Severity, Step, Subcommand, blocker
 from bot.core.claims import Claims, ClaimType
 from bot.core.i18n import Text
+from bot.core.step_intents import ShutDownGuest
 
 _MARGIN_S = 120
 
@@ -86,6 +87,7 @@ def plan(args: ShutdownArgs, facts: Facts) -> tuple[Step, ...]:
         timeout_s=longest_shutdown_s(guest.tool, args.timeout_s) + scripts.RESTART_TIMEOUT_S + _MARGIN_S,
         key_commands=(power.SHUTDOWN_COMMAND, power.START_COMMAND) if is_container else (scripts.REBOOT_COMMAND,),
         kill_on_timeout=False,
+        declares=ShutDownGuest(guest.id, guest.sid if is_container and guest.is_ha else "", restarts=True),
     )
     return (step,)
 

@@ -18,6 +18,7 @@ from bot.cluster.operations.guests.steps import startup_of
 from bot.cluster.pve.resources import LXC
 from bot.core.action import Finding, Report, Severity, Step
 from bot.core.i18n import Text
+from bot.core.step_intents import TimedForce
 from bot.core.timed_force import was_force_cancelled
 
 _MARGIN_S = 600  # for HA's release, the stop and the start
@@ -53,6 +54,7 @@ def plan_step(guest: Selected, timeout_s: int, *, restarts: bool) -> Step:
         timeout_s=timeout_s + _MARGIN_S,
         key_commands=(*commands, START_COMMAND) if restarts else commands,
         kill_on_timeout=not restarts,
+        declares=TimedForce(guest.id, guest.sid if guest.is_ha else "", restarts),
     )
 
 

@@ -26,6 +26,7 @@ from bot.cluster.pve.guests.needs import GuestNeeds
 from bot.core import overrides
 from bot.core.action import Finding, Report, Severity, Step, blocker
 from bot.core.i18n import Text
+from bot.core.step_intents import AddToHa
 
 MIN_NODES = 3  # ha-manager.adoc: fewer nodes have no reliable quorum
 
@@ -37,8 +38,9 @@ def summarize(args: AddArgs, facts: Facts) -> Text:
 def plan(args: AddArgs, facts: Facts) -> tuple[Step, ...]:
     given = (("--max_restart", args.max_restart), ("--max_relocate", args.max_relocate))
     options = [word for name, value in given if value is not None for word in (name, str(int(value)))]
-    words = ("add", facts.full_sid(args.sid), "--state", requested_state(args), *options)
-    request = steps.resource_step(args, facts, ADD, *words)
+    intent = AddToHa(facts.full_sid(args.sid), requested_state(args))
+    words = ("add", intent.sid, "--state", intent.state, *options)
+    request = steps.resource_step(args, facts, ADD, *words, declares=intent)
     return (*takeover.confirm_steps(args, facts), *shutdown.plan(args, facts, request))
 
 

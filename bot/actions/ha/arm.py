@@ -1,6 +1,7 @@
 """`ha arm`: arm the watchdogs and resume service recovery."""
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 from bot.actions.ha import failback, messages, missing_nodes, shutdown, steps
 from bot.actions.ha.checks import NOT_DISARMED, check_disarm_supported, check_prerequisites, failure_count
@@ -13,6 +14,7 @@ from bot.cluster.quorum.votes import as_votes
 from bot.core import overrides
 from bot.core.action import Finding, FollowupReads, Json, NoArgs, Report, Severity, Step, blocker
 from bot.core.i18n import Text
+from bot.core.step_intents import ArmHa
 
 
 def followup_reads(args: NoArgs, facts: Facts) -> FollowupReads:
@@ -27,7 +29,8 @@ def summarize(_args: NoArgs, facts: Facts) -> Text:
 def plan(_args: NoArgs, facts: Facts) -> tuple[Step, ...]:
     still_off = missing_nodes.guard_lines(facts, steps.require_executor(facts))
     confirm = confirm_off_steps((node.verdict for node in missing_nodes.find(facts)), facts.bmcs)
-    return (*confirm, steps.crm_step(facts, ARM, "arm-ha", also_require=still_off))
+    arm = steps.crm_step(facts, ARM, "arm-ha", also_require=still_off)
+    return (*confirm, replace(arm, declares=ArmHa()))
 
 
 def preconditions(args: NoArgs, facts: Facts) -> dict[str, Json]:

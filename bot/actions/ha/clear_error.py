@@ -59,7 +59,7 @@ def check(args: SetArgs, facts: Facts, node: str) -> Iterator[Finding]:
 def plan(args: SetArgs, facts: Facts, request: Step) -> tuple[Step, ...]:
     """Put the steps that clear the error before `request`, which sets the new state."""
     sid = facts.full_sid(args.sid)
-    disable = steps.resource_step(args, facts, _DISABLE, "set", sid, "--state", _DISABLED)
+    disable = steps.state_step(args, facts, _DISABLE, _DISABLED)
     probe = ("sh", "-c", _CLEARED, "ha-error-cleared", sid)
     wait = Step(disable.on, _WAIT, probe, timeout_s=_WAIT_S, wait=True, key_commands=("ha-manager status",))
     return disable, wait, replace(request, guard=steps.resource_guard(args, facts, _DISABLED, request.on))

@@ -4,6 +4,7 @@ Nor do `add` and `set` hand a guest to a broken node, or to one without KVM or t
 """
 
 from collections.abc import Iterable, Iterator
+from dataclasses import replace
 
 from bot.actions.ha.facts import AddArgs, Facts, MoveFacts, SetArgs
 from bot.cluster.fitness import Part
@@ -24,7 +25,7 @@ from bot.cluster.pve.resources import Resources
 from bot.cluster.pve.storage.space import StorageSpace
 from bot.cluster.pve.storage.storages import Storages
 from bot.cluster.pve.tasks.history import TaskHistory
-from bot.core.action import Finding, FollowupReads, blocker, inconclusive_blocker
+from bot.core.action import Finding, FollowupReads, Subject, blocker, inconclusive_blocker
 from bot.core.i18n import Text
 from bot.core.overrides import REPLICATION
 
@@ -111,7 +112,8 @@ def _check_disks(args: AddArgs | SetArgs, facts: Facts) -> Iterator[Finding]:
         fix = _ADD_IGNORED.format(advice=PROVIDE_DISKS) if isinstance(args, AddArgs) else PROVIDE_DISKS
         if guest.id in facts.views.measures.outdated_guests():  # a new job would overwrite its newer disks
             fix = SAVE_FIRST
-        yield blocker(_WITHOUT_DISKS.format(sid=sid, nodes=", ".join(nodes)), fix, override=REPLICATION)
+        refusal = blocker(_WITHOUT_DISKS.format(sid=sid, nodes=", ".join(nodes)), fix, override=REPLICATION)
+        yield replace(refusal, subject=Subject(guests=(guest.id,)))
 
 
 def _check_start(args: AddArgs | SetArgs, facts: Facts) -> Iterator[Finding]:

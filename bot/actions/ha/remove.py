@@ -20,6 +20,7 @@ from bot.cluster.ha import checks
 from bot.cluster.ha.config import HaResource
 from bot.core.action import Finding, FollowupReads, PerNode, Report, Severity, Step
 from bot.core.i18n import Text
+from bot.core.step_intents import RemoveFromHa
 
 
 def followup_reads(args: RemoveArgs, facts: Facts) -> FollowupReads:
@@ -40,7 +41,8 @@ def summarize(args: RemoveArgs, facts: Facts) -> Text:
 
 
 def plan(args: RemoveArgs, facts: Facts) -> tuple[Step, ...]:
-    return (steps.resource_step(args, facts, REMOVE, "remove", facts.full_sid(args.sid)),)
+    sid = facts.full_sid(args.sid)
+    return (steps.resource_step(args, facts, REMOVE, "remove", sid, declares=RemoveFromHa(sid)),)
 
 
 def describe_undo(args: RemoveArgs, facts: Facts) -> Text:

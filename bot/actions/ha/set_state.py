@@ -43,7 +43,7 @@ def summarize(args: SetArgs, facts: Facts) -> Text:
 
 def plan(args: SetArgs, facts: Facts) -> tuple[Step, ...]:
     title = SET.format(state=args.state)
-    request = steps.resource_step(args, facts, title, "set", facts.full_sid(args.sid), "--state", str(args.state))
+    request = steps.state_step(args, facts, title, str(args.state))
     prepare = clear_error.plan if args.sid.id in facts.failed_guests else shutdown.plan
     return (*takeover.confirm_steps(args, facts), *prepare(args, facts, request))
 

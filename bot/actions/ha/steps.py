@@ -14,12 +14,13 @@ from bot.core.action import Json, Step, Votes
 from bot.core.i18n import Text, suggest
 from bot.core.names import NodeName
 from bot.core.preconditions import precondition
+from bot.core.step_intents import SetHaState, StepIntent
 
 COMMAND_TIMEOUT_S = 60
 DEFAULT_STATE = "started"  # HA's default requested state (HA/Resources.pm)
 
 
-def resource_step(args: ResourceArgs, facts: Facts, title: Text, *words: str) -> Step:
+def resource_step(args: ResourceArgs, facts: Facts, title: Text, *words: str, declares: StepIntent) -> Step:
     argv = ("ha-manager", *words)
     config = facts.service_config(args.sid)
     return Step(
@@ -28,7 +29,13 @@ def resource_step(args: ResourceArgs, facts: Facts, title: Text, *words: str) ->
         argv,
         resource_guard(args, facts, config.state if config else None, require_executor(facts)),
         timeout_s=COMMAND_TIMEOUT_S,
+        declares=declares,
     )
+
+
+def state_step(args: ResourceArgs, facts: Facts, title: Text, state: str) -> Step:
+    sid = facts.full_sid(args.sid)
+    return resource_step(args, facts, title, "set", sid, "--state", state, declares=SetHaState(sid, state))
 
 
 def require_executor(facts: Facts) -> NodeName:

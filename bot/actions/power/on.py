@@ -16,9 +16,10 @@ from bot.cluster.placement.arrival_notes import describe_arrivals
 from bot.cluster.pve.storage.replication import ReplicationJob
 from bot.cluster.quorum.votes import as_votes, likely_votes_with, votes_with
 from bot.core.action import Finding, Severity, Step, Votes, blocker
-from bot.core.bmc import WAKE_ON_LAN, Power
+from bot.core.bmc import Power
 from bot.core.i18n import Text
 from bot.core.names import NodeName
+from bot.core.step_intents import WakeOnLan
 
 
 def check_on(node: NodeName, facts: Facts) -> list[Finding]:
@@ -101,7 +102,8 @@ def boot_steps(args: BootArgs, facts: Facts) -> tuple[Step, Step]:
         return power_on_step(node, facts.power.bmcs[node]), wait
     sender = find_witness(node, facts) or node
     guard = guards.build_guard(guards.require_hostname(sender), guards.require_cluster_name(facts.views.name))
-    return Step(sender, _WAKE.format(node=node), (*WAKE_ON_LAN, node), guard), wait
+    wake = Step(sender, _WAKE.format(node=node), ("pvenode", "wakeonlan", node), guard, declares=WakeOnLan(node))
+    return wake, wait
 
 
 def predict_votes(args: BootArgs, facts: Facts) -> tuple[Votes | None, Votes | None]:

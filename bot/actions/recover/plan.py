@@ -29,6 +29,7 @@ from bot.core.bmc import Power
 from bot.core.claims import Claims, ClaimType, guest_key
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
+from bot.core.step_intents import AbandonGuest, RecoverGuest, StartGuests
 
 _VERIFY_S = 120
 _LISTED_GUESTS_MAX = 12
@@ -92,6 +93,7 @@ def _guest_steps(recovery: Recovery, move: Move) -> Iterator[Step]:
             _guard(recovery, guest, on=target, owner=target, config=edited),
             timeout_s=scripts.START_TIMEOUT_S + _VERIFY_S + up_s,
             key_commands=(*[scripts.UNLOCK_COMMAND] * move.unlocks, scripts.START_COMMAND),
+            declares=StartGuests((guest.id,)),
         )
 
 
@@ -108,7 +110,8 @@ def _move_step(recovery: Recovery, move: Move, note: str) -> Step:
         pending = f"{starts_on} {recovery.progress.digests[guest.id]}" if starts_on else ""
         argv = ("sh", "-c", scripts.MOVE, scripts.MOVE_NAME, *paths, pending)
     guard = _guard(recovery, guest, on=target, owner=recovery.node)
-    return Step(target, title, argv, guard, key_commands=(scripts.MOVE_COMMAND,))
+    intent = RecoverGuest(guest.id, leaves_disks=bool(missing))
+    return Step(target, title, argv, guard, key_commands=(scripts.MOVE_COMMAND,), declares=intent)
 
 
 def _abandon_step(recovery: Recovery, guest: Guest) -> Step:
@@ -120,6 +123,7 @@ def _abandon_step(recovery: Recovery, guest: Guest) -> Step:
         _guard(recovery, guest, on=executor, owner=recovery.node),
         key_commands=(scripts.MOVE_COMMAND,),
         phase=ABANDON.format(guest=guest.label) if len(recovery.abandoned) <= _LISTED_GUESTS_MAX else ABANDONING,
+        declares=AbandonGuest(guest.id),
     )
 
 

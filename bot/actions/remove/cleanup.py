@@ -1,7 +1,7 @@
 """Checks and plan of `remove NODE --cleanup`, which deletes a removed node's leftovers from /etc/pve."""
 
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from hashlib import sha256
 
 from bot.actions.remove import ceph_checks, offline, quorum, resources, scripts
@@ -14,6 +14,7 @@ from bot.cluster.pve.storage.replication import ReplicationJob
 from bot.cluster.quorum.views import format_by_value
 from bot.core.action import Finding, Json, Severity, Step, blocker
 from bot.core.i18n import Text
+from bot.core.step_intents import DeleteJob
 
 TIMEOUT_S = 120
 _JOB_WAIT_S = 600  # the scheduler runs every minute, and one job at a time
@@ -132,7 +133,8 @@ def _reference_steps(removal: Removal, leftovers: NodeLeftovers) -> Iterator[Ste
             removal, RULE_TITLE.format(node=removal.node, rule=rule.name), resources.rule_update_argv(rule, removal)
         )
     for job in leftovers.jobs:
-        yield _step(removal, JOB_TITLE.format(job=job.id), resources.deletion_argv(removal, job))
+        step = _step(removal, JOB_TITLE.format(job=job.id), resources.deletion_argv(removal, job))
+        yield replace(step, declares=DeleteJob(job.id))
     yield from wait_for_jobs(removal)
 
 

@@ -9,6 +9,7 @@ from bot.cluster.changes import guards, off_proof
 from bot.cluster.changes.absence import address_probes
 from bot.core.action import FollowupReads, Json, Step, Votes
 from bot.core.i18n import Text, join_texts
+from bot.core.step_intents import DeleteJob, SetHaMaintenance
 
 TIMEOUT_S = 120  # 10 s for the lock, 60 s of work under it (Cluster.pm, cfs_lock), and the reload
 
@@ -59,7 +60,8 @@ def _job_steps(removal: Removal) -> Iterator[Step]:
     guard = guards.build_guard(guards.require_hostname(removal.executor), scripts.not_listed_guard(removal.node))
     for job in resources.replication_jobs(removal):
         title = cleanup.JOB_TITLE.format(job=job.id)
-        yield Step(removal.executor, title, resources.deletion_argv(removal, job), guard, timeout_s=TIMEOUT_S)
+        argv = resources.deletion_argv(removal, job)
+        yield Step(removal.executor, title, argv, guard, timeout_s=TIMEOUT_S, declares=DeleteJob(job.id))
     yield from cleanup.wait_for_jobs(removal)
 
 
@@ -70,7 +72,9 @@ def _end_maintenance_step(removal: Removal, preconditions: str) -> Step:
     (pve-ha-manager 5.2.0, Manager.pm, update_crm_commands).
     """
     argv = ("ha-manager", "crm-command", "node-maintenance", "disable", removal.node)
-    return Step(removal.executor, END_MAINTENANCE.format(node=removal.node), argv, preconditions, timeout_s=TIMEOUT_S)
+    title = END_MAINTENANCE.format(node=removal.node)
+    intent = SetHaMaintenance(removal.node, is_on=False)
+    return Step(removal.executor, title, argv, preconditions, timeout_s=TIMEOUT_S, declares=intent)
 
 
 def _absence_guards(removal: Removal) -> tuple[str, ...]:

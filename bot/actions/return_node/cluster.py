@@ -8,7 +8,6 @@ from bot.actions.return_node.left_out import LeftOut, StorageNames
 from bot.cluster.node_verdict import NodeVerdict
 from bot.cluster.operations.outage.facts import Facts, find_leftovers, followup_facts
 from bot.cluster.operations.outage.record import Outage
-from bot.cluster.operations.outage.scripts import CEPH_ACTIVE_NAME
 from bot.cluster.operations.outage.steps import up_steps
 from bot.cluster.operations.reboot import boot
 from bot.cluster.operations.reboot.args import MAX_MINUTES, Minutes
@@ -25,6 +24,7 @@ from bot.core.bmc import Power
 from bot.core.i18n import Text, suggest
 from bot.core.introspect import format_line
 from bot.core.names import NodeName, format_list
+from bot.core.step_intents import AwaitCeph
 from bot.core.traits import Trait
 
 
@@ -228,7 +228,7 @@ def _way_out(args: _Args, outage: Outage, facts: Facts, number: int) -> _Args | 
 
 def _storages_to_skip(step: Step, outage: Outage, facts: Facts) -> list[str]:
     names: list[str] = []
-    if CEPH_ACTIVE_NAME in step.argv:
+    if isinstance(step.intent, AwaitCeph):
         names.extend(outage.ceph_storages)
     active_anywhere: set[str] = set()
     for node in _nodes(outage, facts):

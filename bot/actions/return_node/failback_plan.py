@@ -21,6 +21,7 @@ from bot.cluster.quorum.votes import as_votes, likely_votes_with, votes_with
 from bot.core.action import Json, Step, Votes
 from bot.core.i18n import Text
 from bot.core.names import NodeName
+from bot.core.step_intents import EnableJob
 
 
 def plan(failback: Failback) -> tuple[Step, ...]:
@@ -77,7 +78,8 @@ def _sync_steps(failback: Failback) -> Iterator[Step]:
         guest = failback.model.resources.guests[job.guest]
         guard = guest_steps.host_guard(guest.node, failback.guest_facts)
         if not job.is_enabled:
-            yield Step(guest.node, _ENABLE_JOB.format(job=job.id), ("pvesr", "enable", job.id), guard)
+            argv = ("pvesr", "enable", job.id)
+            yield Step(guest.node, _ENABLE_JOB.format(job=job.id), argv, guard, declares=EnableJob(job.id))
         yield sync_job_step(job, guest_steps.label(guest), guest.node, guard)
 
 

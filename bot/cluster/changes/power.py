@@ -11,7 +11,9 @@ _CONFIRM_S = 60
 
 def power_on_step(node: NodeName, bmc: Bmc) -> Step:
     """Build a step that ends when the BMC reports that the node is on. It sends nothing if the node already is."""
-    return Step(node, _POWER_ON.format(node=node), BmcCommand(Power.ON, bmc).argv(), timeout_s=_SWITCH_S, on_bmc=True)
+    command = BmcCommand(Power.ON, bmc)
+    title = _POWER_ON.format(node=node)
+    return Step(node, title, command.argv(), timeout_s=_SWITCH_S, on_bmc=True, declares=command.intent)
 
 
 def power_off_step(node: NodeName, bmc: Bmc, *, boot_id: str = "", guard: str = "", guard_on: str = "") -> Step:
@@ -19,14 +21,26 @@ def power_off_step(node: NodeName, bmc: Bmc, *, boot_id: str = "", guard: str = 
 
     It is refused if the node responds in another boot than `boot_id`, or if `guard` fails on the member `guard_on`.
     """
-    title, argv = _POWER_OFF.format(node=node), BmcCommand(Power.OFF, bmc, boot_id).argv()
-    return Step(node, title, argv, guard, _SWITCH_S, disrupts=(node,), on_bmc=True, guard_on=guard_on)
+    command = BmcCommand(Power.OFF, bmc, boot_id)
+    return Step(
+        node,
+        _POWER_OFF.format(node=node),
+        command.argv(),
+        guard,
+        _SWITCH_S,
+        disrupts=(node,),
+        on_bmc=True,
+        guard_on=guard_on,
+        declares=command.intent,
+    )
 
 
 def confirm_off_step(node: NodeName, bmc: Bmc) -> Step:
     """Build a wait that fails unless the BMC reports that the node is off."""
-    argv = BmcCommand(Power.OFF, bmc).argv(is_wait=True)
-    return Step(node, _CONFIRM_OFF.format(node=node), argv, timeout_s=_CONFIRM_S, wait=True, on_bmc=True)
+    command = BmcCommand(Power.OFF, bmc)
+    title = _CONFIRM_OFF.format(node=node)
+    argv = command.argv(is_wait=True)
+    return Step(node, title, argv, timeout_s=_CONFIRM_S, wait=True, on_bmc=True, declares=command.intent)
 
 
 _POWER_ON = Text("Power on {node} through its BMC")

@@ -8,12 +8,7 @@ from typing import Protocol
 from bot.cluster.changes import guards
 from bot.cluster.ha.config import IGNORED
 from bot.cluster.ha.requests import Arm, Boot, HaRequest, Migrate, Remove, SetMaintenance, SetState, WaitForHa
-from bot.cluster.operations import rollback
 from bot.cluster.operations.disk_copies import plan_copies
-from bot.cluster.operations.evacuate import scripts as migration
-from bot.cluster.operations.guests import force
-from bot.cluster.operations.guests import scripts as power
-from bot.cluster.operations.maintenance import scripts as maintenance
 from bot.cluster.placement.ha_reactions import (
     check_reactions,
     find_running_arrivals,
@@ -23,6 +18,7 @@ from bot.cluster.placement.ha_reactions import (
 from bot.cluster.placement.model import ClusterModel
 from bot.cluster.quorum.views import ClusterViews
 from bot.core import overrides
+from bot.core import step_intents as intents
 from bot.core.action import Finding, Step, Subcommand
 from bot.core.bmc import powered_on
 from bot.core.names import NodeName
@@ -111,45 +107,38 @@ def _is_refused_for_good(findings: Iterable[Finding]) -> bool:
 
 def _read_requests(step: Step) -> Iterator[HaRequest]:
     yield from map(Boot, powered_on([step]))
-    match step.argv:
-        case ("ha-manager", "add" | "set", sid, "--state", state, *_):
+    match step.intent:
+        case intents.AddToHa(sid, state) | intents.SetHaState(sid, state):
             yield SetState(sid, state)
-        case ("ha-manager", "remove", sid):
+        case intents.StartByHa(sids):
+            yield from (SetState(sid, "started") for sid in sids)
+        case intents.RemoveFromHa(sid):
             yield Remove(sid)
-        case ("ha-manager", "crm-command", "node-maintenance", subcommand, node):
-            yield SetMaintenance(node, is_on=subcommand == "enable")
-        case ("ha-manager", "crm-command", "arm-ha"):
+        case intents.MigrateByHa(sids, target):
+            yield from (Migrate(sid, target) for sid in sids)
+        case intents.SetHaMaintenance(node, is_on):
+            yield SetMaintenance(node, is_on)
+        case intents.ArmHa():
             yield Arm()
-        case ("sh", "-c", _, name, *arguments):
-            yield from _read_script(name, arguments)
+        case intents.AwaitHa(sids, source, target):
+            yield WaitForHa(sids, source, target)
+        case intent:
+            yield from _read_power_change(intent)
+
+
+def _read_power_change(intent: intents.StepIntent | None) -> Iterator[HaRequest]:
+    match intent:
+        case intents.ShutDownGuest(sid=sid, restarts=restarts) | intents.TimedForce(sid=sid, restarts=restarts) if sid:
+            yield from _release(sid, "started" if restarts else "stopped")
+        case intents.ForceOff(sid=sid) if sid:
+            yield from _release(sid, "stopped")
+        case intents.ResetVm(sid=sid) if sid:
+            yield from _release(sid, "started")
+        case intents.RollBackGuest(sid=sid, runs_after=runs_after) if sid:
+            final_state = "started" if runs_after else "stopped"
+            yield from (SetState(sid, "stopped"), WaitForHa((sid,)), SetState(sid, final_state))
 
 
 def _release(sid: str, state: str) -> tuple[HaRequest, ...]:
     """HA ignores the resource while a script acts on it, and then takes it back in `state`."""
     return SetState(sid, IGNORED), WaitForHa((sid,)), SetState(sid, state)
-
-
-def _read_script(name: str, arguments: Sequence[str]) -> Iterator[HaRequest]:
-    match name, arguments:
-        case migration.NAME, (target, *sids):
-            yield from (Migrate(sid, target) for sid in sids)
-        case migration.PROBE_NAME, (target, *sids):
-            yield WaitForHa(tuple(sids), target=target)
-        case maintenance.NAME, (node, maintenance.IN, *sids):
-            yield WaitForHa(tuple(sids), source=node)
-        case maintenance.NAME, (node, _, *sids):
-            yield WaitForHa(tuple(sids), target=node)
-        case power.HA_SHUTDOWN_NAME | power.HA_RESTART_NAME | force.STOP_NAME | force.TIMED_NAME, (*words, sid) if (
-            sid != force.NONE
-        ):
-            restarts = name == power.HA_RESTART_NAME or "started" in words
-            yield from _release(sid, "started" if restarts else "stopped")
-        case force.RESET_NAME, (vmid, *_, "started"):
-            yield from _release(f"vm:{vmid}", "started")
-        case rollback.ROLLBACK_NAME, (_, _, _, _, after, _, sid, *_):
-            final_state = "started" if after == "running" else "stopped"
-            yield from (SetState(sid, "stopped"), WaitForHa((sid,)), SetState(sid, final_state))
-        case power.HA_START_NAME, sids:
-            yield from (SetState(sid, "started") for sid in sids)
-        case power.STARTED_NAME, sids:
-            yield WaitForHa(tuple(sids))

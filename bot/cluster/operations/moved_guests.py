@@ -3,11 +3,11 @@
 from typing import Any
 
 from bot.cluster.changes.approved_guests import ApprovedGuests
-from bot.cluster.operations.evacuate import scripts
 from bot.cluster.operations.reboot.facts import RECORD_KEY
 from bot.cluster.pve.run_record import RunRecord
 from bot.core.action import Step
 from bot.core.plan import Plan
+from bot.core.step_intents import MigrateByHa, MigrateGuest
 
 
 def find_moved_guests(plan: Plan, *, with_maintenance: bool = True) -> set[int]:
@@ -31,9 +31,9 @@ def find_moved_guests(plan: Plan, *, with_maintenance: bool = True) -> set[int]:
 
 
 def _migrated_by(step: Step) -> list[str]:
-    match step.argv:
-        case ("qm" | "pct", "migrate", vmid, *_) | ("sh", "-c", _, scripts.RETRY_NAME, _, vmid, *_):
-            return [vmid]
-        case ("sh", "-c", _, scripts.NAME, _, *services):
-            return services
+    match step.intent:
+        case MigrateGuest(vmid):
+            return [str(vmid)]
+        case MigrateByHa(sids):
+            return [*sids]
     return []

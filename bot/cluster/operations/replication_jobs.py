@@ -1,7 +1,7 @@
 """`replication disable` and `replication enable`. `recover` shares the step that stops a job."""
 
 from collections.abc import Iterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import ClassVar
 
 from bot.cluster.changes import guards
@@ -27,12 +27,14 @@ from bot.core.action import (
     Severity,
     Step,
     Subcommand,
+    Subject,
     blocker,
     inconclusive_blocker,
 )
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import NodeName
 from bot.core.overrides import AcceptedRisks
+from bot.core.step_intents import DeleteJob, DisableJob, EnableJob
 
 
 @dataclass(frozen=True)
@@ -86,8 +88,14 @@ class _Facts(HaFacts):
 def stop_job_step(job: ReplicationJob, on: NodeName, guard: str) -> Step:
     """Disable the job. One that is marked for removal would still run, so it is deleted, which touches no disk."""
     if job.is_being_removed:
-        return Step(on, _DELETE_JOB.format(job=job.id), ("pvesr", "delete", job.id, "--force"), guard)
-    return Step(on, DISABLE_JOB.format(job=job.id), ("pvesr", "disable", job.id), guard)
+        return Step(
+            on,
+            _DELETE_JOB.format(job=job.id),
+            ("pvesr", "delete", job.id, "--force"),
+            guard,
+            declares=DeleteJob(job.id),
+        )
+    return Step(on, DISABLE_JOB.format(job=job.id), ("pvesr", "disable", job.id), guard, declares=DisableJob(job.id))
 
 
 def _find_routine_objection(args: _Args, facts: _Facts) -> Text | None:
@@ -166,6 +174,7 @@ def _check_enable(args: _EnableArgs, facts: _Facts) -> list[Finding]:
     targets = ", ".join(sorted({facts.target(job) for job in harmful}))
     text = _OVERWRITES.format(jobs=join_texts(harmful.values(), ","), nodes=targets)
     refusal = with_loss(blocker(text, SAVE_FIRST, override=overrides.REPLICATION), map(facts.disk_at_risk, harmful))
+    refusal = replace(refusal, subject=Subject(guests=tuple(sorted({job.guest for job in harmful}))))
     return overrides.with_offer([refusal], "replication enable", args)
 
 
@@ -175,7 +184,8 @@ def _plan(args: _Args, facts: _Facts) -> tuple[Step, ...]:
     steps = []
     for job in facts.selected(args):
         if args.ENABLES and not job.is_enabled:
-            steps.append(Step(member, _ENABLE_JOB.format(job=job.id), ("pvesr", "enable", job.id), guard))
+            argv = ("pvesr", "enable", job.id)
+            steps.append(Step(member, _ENABLE_JOB.format(job=job.id), argv, guard, declares=EnableJob(job.id)))
         elif not args.ENABLES and job.will_run:
             steps.append(stop_job_step(job, member, guard))
     return tuple(steps)

@@ -8,6 +8,7 @@ from bot.cluster.operations.guests.scripts import OWN_SCOPE
 from bot.cluster.pve.guests.state import IS_STOPPED
 from bot.cluster.pve.guests.volumes import FATAL_TO_ROLLBACK, GuestVolumes, VolumeKind, fault_pattern
 from bot.core.script_files import load_script
+from bot.core.step_intents import RollBackGuest
 
 ROLLBACK_NAME = "roll-back-guest"
 ROLLBACK_COMMAND = '"$tool" rollback "$id" "$name"'
@@ -30,21 +31,13 @@ _SCRIPT = load_script(
 _LOCK_FILES = {"qm": "/run/lock/qemu-server/lock-{vmid}.conf", "pct": "/run/lock/lxc/pve-config-{vmid}.lock"}
 
 
-def rollback_argv(
-    tool: str,
-    vmid: int,
-    snapshot: str,
-    *,
-    runs: bool,
-    has_ram: bool,
-    sid: str = "",
-    requested_state: str = "",
-    can_start: bool = True,
-) -> tuple[str, ...]:
-    """Build the command. Give `sid` and its `requested_state` if HA has to stop the guest or take it over."""
-    before = "running" if runs else "stopped"
-    after = "running" if can_start and (runs or has_ram) else "stopped"
-    words = [tool, str(vmid), snapshot, before, after, _LOCK_FILES[tool].format(vmid=vmid)]
-    if sid:
-        words += [sid, requested_state, "ram"] if has_ram else [sid, requested_state]
+def rollback_argv(tool: str, rollback: RollBackGuest, requested_state: str) -> tuple[str, ...]:
+    """Build the command. `requested_state` counts only if HA has to stop the guest or take it over."""
+    before = "running" if rollback.runs_before else "stopped"
+    after = "running" if rollback.runs_after else "stopped"
+    words = [tool, str(rollback.vmid), rollback.snapshot, before, after, _LOCK_FILES[tool].format(vmid=rollback.vmid)]
+    if rollback.sid:
+        words += [rollback.sid, requested_state]
+    if rollback.resumes_ha_guest:
+        words.append("ram")
     return ("sh", "-c", _SCRIPT, ROLLBACK_NAME, *words)

@@ -1,6 +1,7 @@
 """The Ceph steps around a reboot. Each function returns nothing if the node has no daemon that needs it."""
 
 from collections.abc import Collection
+from dataclasses import replace
 from shlex import join
 
 from bot.cluster.changes.guards import build_guard, require_hostname
@@ -10,6 +11,7 @@ from bot.core.action import Step
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.preconditions import precondition
+from bot.core.step_intents import AwaitCephDaemons
 
 _PEERING_S = 5  # the remaining OSDs need the monitors to peer
 
@@ -42,8 +44,9 @@ def wait_for_daemons(
 ) -> tuple[Step, ...]:
     """Wait for all daemons of the node but the OSDs in `without`."""
     skipped = {f"osd.{osd}" for osd in without}
-    probe = (scripts.DAEMONS_UP, "ceph-daemons-up", *(name for name in facts.daemons if name not in skipped))
-    return _wait(node, facts, DAEMONS_UP.format(node=node), probe, minutes)
+    daemons = tuple(name for name in facts.daemons if name not in skipped)
+    waits = _wait(node, facts, DAEMONS_UP.format(node=node), (scripts.DAEMONS_UP, "ceph-daemons-up", *daemons), minutes)
+    return tuple(replace(wait, declares=AwaitCephDaemons(daemons)) for wait in waits)
 
 
 def wait_for_clean(

@@ -6,7 +6,6 @@ from dataclasses import replace
 from bot.cluster.fitness import Fitness, NodeFault, Part, PmxcfsHang
 from bot.cluster.ha.watchdog import WILL_DISARM
 from bot.cluster.operations.corosync_service.checks import NOT_KNOWN
-from bot.cluster.operations.reboot.boot import ARM_NAME
 from bot.commands.syntax.parser import Command
 from bot.core.action import Finding, Step
 from bot.core.bmc import powered_on
@@ -14,6 +13,7 @@ from bot.core.i18n import Text
 from bot.core.introspect import argument_value
 from bot.core.names import NodeName
 from bot.core.overrides import BROKEN_NODE
+from bot.core.step_intents import RebootNode
 from bot.core.traits import Trait
 
 
@@ -60,7 +60,7 @@ def _joining_or_leaving(
             return with_pmxcfs.difference(members)
         case "corosync", "stop" | "restart":
             return with_pmxcfs.intersection(members)
-    booting = powered_on(steps) | {step.on for step in steps if step.argv[3:4] == (ARM_NAME,)}
+    booting = powered_on(steps) | {step.on for step in steps if isinstance(step.intent, RebootNode)}
     going_down = {step.on for step in steps if step.on_bmc or step.until_silent}
     return (booting - hang.strangers) | going_down.intersection(with_pmxcfs, members)
 

@@ -5,13 +5,13 @@ import shlex
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
-from bot.cluster.operations.ha_waits import waits_for_ha
 from bot.commands.plans.step_commands import changed_files, is_scripted, main_commands
 from bot.commands.plans.whole_commands import whole_commands
 from bot.core.action import Finding, Severity, Step, Votes
 from bot.core.i18n import Language, Text, join_texts, verbatim
 from bot.core.plan import Plan
 from bot.core.preconditions import Description, describe
+from bot.core.step_intents import AwaitHa
 
 UNFOLDED_MAX = 300  # characters of titles and commands; beyond that, repeated steps are folded
 COMMAND_MAX = 240
@@ -49,7 +49,9 @@ class StepGroup:
     @property
     def is_abridged(self) -> bool:
         """Whether the card leaves something out. The title of a wait for HA says all that it does."""
-        return len(self.steps) > 1 or not (self.commands or waits_for_ha(self.steps[0]))
+        intent = self.steps[0].intent
+        only_reads_ha = isinstance(intent, AwaitHa) and intent.is_cheap
+        return len(self.steps) > 1 or not (self.commands or only_reads_ha)
 
     @property
     def repeats(self) -> Text | None:

@@ -4,7 +4,7 @@ import re
 from collections.abc import Mapping
 from dataclasses import replace
 
-from bot.core.action import Action, Finding
+from bot.core.action import Action, Finding, Subject
 from bot.core.plan import Plan
 
 _BOOT_OVERWRITES = frozenset({"power.failback-overwrites", "replication.overwrites-on-return"})
@@ -38,3 +38,13 @@ def list_moved_guests(finding: Finding) -> tuple[int, ...]:
     if finding.subject.guests:
         return finding.subject.guests
     return tuple(map(int, re.findall(r"\b\d+\b", finding.text.render("en"))))
+
+
+def accepts_without_subject(plan: Plan, node: str, vmid: int) -> bool:
+    """Return whether the command line names the node or the guest, in a plan whose accepted risks do not.
+
+    Up to 0.11.0, a stored finding had no subject.
+    """
+    if any(finding.override and finding.subject != Subject() for finding in plan.findings):
+        return False
+    return not {node, str(vmid)}.isdisjoint(plan.line.replace(",", " ").split())

@@ -20,22 +20,26 @@ _STORAGE_LOOP = re.compile(r"^for id in (.*); do$", re.MULTILINE)
 _SWITCHES_GUESTS = re.compile(r'(?:\bqm|\bpct|"\$tool") (?:start|stop|shutdown|reboot|migrate|rollback)\b')
 
 
-def intent_of_stored(step: Mapping[str, Any]) -> StepIntent | None:
-    """Return `Step.intent` for a step as a plan stores it, for code that cannot afford to decode the whole plan."""
-    if "declares" in step:
-        return intents.decode_intent(step["declares"])
-    return infer_intent(step.get("argv", ()), on_bmc=bool(step.get("on_bmc")))
-
-
 def infer_intent(argv: Sequence[str], *, on_bmc: bool) -> StepIntent | None:
     """Return None for a command that is not recognized."""
-    try:
-        intent = _read_bmc_command(argv) if on_bmc else _read_command(argv)
-    except ValueError:  # a team's own command, with something else in the place of a number
-        intent = None
+    intent = _recognize(argv, on_bmc=on_bmc)
     if intent is None and _SWITCHES_GUESTS.search(" ".join(argv)):
         return intents.SwitchGuests()
     return intent
+
+
+def intent_of_stored(step: Mapping[str, Any]) -> StepIntent | None:
+    """Return a step's intent from its stored form, for scans of many plans. It searches no script for `SwitchGuests`."""
+    if "declares" in step:
+        return intents.decode_intent(step["declares"])
+    return _recognize(step.get("argv", ()), on_bmc=bool(step.get("on_bmc")))
+
+
+def _recognize(argv: Sequence[str], *, on_bmc: bool) -> StepIntent | None:
+    try:
+        return _read_bmc_command(argv) if on_bmc else _read_command(argv)
+    except ValueError:  # a team's own command, with something else in the place of a number
+        return None
 
 
 def _read_bmc_command(argv: Sequence[str]) -> StepIntent | None:
@@ -104,11 +108,11 @@ def _read_power_script(name: str, arguments: Sequence[str], script: str) -> Step
             return intents.ShutDownGuest(int(vmid), sid, restarts=name == "restart-ha-container")
         case "shut-down-or-force", (_, vmid, *_, state, sid):
             return intents.TimedForce(int(vmid), _sid(sid), state == "started", can_cancel="cancel-force" in script)
-        case "force-guest-off", (_, vmid, *_, sid):
-            return intents.ForceOff(int(vmid), _sid(sid), can_hand_over="hand-over" in script)
+        case "force-guest-off", (*_, sid):
+            return intents.ForceOff(_sid(sid), can_hand_over="hand-over" in script)
         case "reset-vm", (vmid, *words):
             sid = f"vm:{vmid}" if words[-1:] == ["started"] else ""
-            return intents.ResetVm(int(vmid), sid, can_hand_over="hand-over" in script)
+            return intents.ResetVm(sid, can_hand_over="hand-over" in script)
     return None
 
 

@@ -51,15 +51,10 @@ _ARCHIVERS = {
 }
 _VZDUMP_HOOK = re.compile(r"\S+ (?:job|backup|log|pre|post)-[a-z]+(?: [a-z]+ \d+)?' failed: ")
 _TASKS_WITH_HOOKS = re.compile(r"vzdump|.*(?:start|stop|shutdown|reboot|migrate|rollback|restore|destroy).*")
-_COMMANDS_WITH_HOOKS = re.compile(r'(?:\bqm|\bpct|"\$tool") (?:start|stop|shutdown|reboot|migrate|rollback)\b')
 
 
 def can_task_run_hooks(task_type: str) -> bool:
     return _TASKS_WITH_HOOKS.fullmatch(task_type) is not None
-
-
-def can_command_run_hooks(argv: Sequence[str]) -> bool:
-    return _COMMANDS_WITH_HOOKS.search(" ".join(argv)) is not None
 
 
 def without_hook_output(log: Sequence[str], own_lines: int = 0) -> list[str]:

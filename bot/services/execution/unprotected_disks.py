@@ -8,6 +8,7 @@ from bot.commands.replies.suggestions import add_suggestions
 from bot.core.action import Finding, Report, Severity
 from bot.core.i18n import Text, UserError, join_texts
 from bot.core.names import ClusterName
+from bot.core.step_intents import DeleteJob, DisableJob
 from bot.services.measures.record import load_record
 
 
@@ -30,8 +31,8 @@ def report_unprotected(requests: RequestRepository, processor: CommandProcessor,
 
 def _find_unprotected(requests: RequestRepository, request: Request) -> list[Finding]:
     plan = request.plan
-    skipped = (plan.steps[run.number].argv for run in request.steps if run.progress is not Progress.DONE)
-    jobs = {argv[2] for argv in skipped if argv[:2] in {("pvesr", "disable"), ("pvesr", "delete")}}
+    skipped = (plan.steps[run.number].intent for run in request.steps if run.progress is not Progress.DONE)
+    jobs = {intent.job for intent in skipped if isinstance(intent, DisableJob | DeleteJob)}
     if not jobs:
         return []
     try:

@@ -5,7 +5,6 @@ from dataclasses import replace
 from operator import attrgetter
 from typing import Any
 
-from bot.actions.recover.scripts import ABANDON_NAME, DETACH_NAME, MOVE_NAME
 from bot.actions.return_node.failback import GIVEN_UP_KEY, JOBS_KEY, LEFT_KEY, MOVING_KEY
 from bot.approvals.request import NEVER_RAN, Progress, Request, State, StepRun
 from bot.cluster.changes.approved_guests import ApprovedGuests
@@ -23,9 +22,10 @@ from bot.cluster.operations.outage.record import OUTAGE_KEY
 from bot.core import overrides
 from bot.core.action import Step
 from bot.core.bmc import BmcCommand, Power, was_not_needed
-from bot.core.legacy.plans import overwrites_without_accept
+from bot.core.legacy.plans import accepts_without_subject, overwrites_without_accept
 from bot.core.names import NodeName
 from bot.core.plan import Plan
+from bot.core.step_intents import AbandonGuest, DisableJob, EnableJob, RecoverGuest, SetExpectedVotes
 from bot.core.units import MINUTE_US
 
 IN_DOUBT = frozenset({Progress.STARTED, Progress.UNKNOWN})
@@ -174,12 +174,17 @@ def _gives_up(request: Request, disk: NewerDisk) -> bool:
         return is_accepted and (disk.guest, disk.node) in moves
     if plan.action == "return" and plan.preconditions.get("node") == disk.node:
         return _return_gives_up(plan, disk)
-    if any(step.argv == ("pvesr", "enable", job) for step in plan.steps for job in disk.jobs):
+    if any(step.intent == EnableJob(job) for step in plan.steps for job in disk.jobs):
         return True
     # `recover` accepts only a risk, which can still be averted.
-    if plan.action == "recover" or all(finding.override != overrides.REPLICATION for finding in plan.findings):
+    accepted = [finding for finding in plan.findings if finding.override == overrides.REPLICATION]
+    if plan.action == "recover" or not accepted:
         return False
-    return not {disk.node, str(disk.guest)}.isdisjoint(plan.line.replace(",", " ").split())
+    # Only a finding with a question has told the approvers what is lost.
+    subjects = [finding.subject for finding in accepted if finding.question]
+    if any(disk.node in subject.nodes or disk.guest in subject.guests for subject in subjects):
+        return True
+    return accepts_without_subject(plan, disk.node, disk.guest)
 
 
 def _return_gives_up(plan: Plan, disk: NewerDisk) -> bool:
@@ -196,21 +201,21 @@ def _apply_command(measures: OpenMeasures, request: Request, run: StepRun, origi
     plan = request.plan
     step = plan.steps[run.number]
     may_be_done = run.progress is Progress.DONE or _stays_in_doubt(request, run)
-    match plan.action, step.argv:
-        case "expected", ("pvecm", "expected", votes):
-            measures = _with_forced_quorum(measures, ForcedQuorum(origin, _ring(request), int(votes) // 2 + 1))
-        case "recover", ("sh", "-c", _, name, path, *_) if name in {MOVE_NAME, DETACH_NAME, ABANDON_NAME}:
-            vmid = int(path.rpartition("/")[2].removesuffix(".conf"))
+    match plan.action, step.intent:
+        case "expected", SetExpectedVotes(votes):
+            measures = _with_forced_quorum(measures, ForcedQuorum(origin, _ring(request), votes // 2 + 1))
+        case "recover", (RecoverGuest(vmid) | AbandonGuest(vmid)) as intent:
             disk = NewerDisk(origin, vmid, NodeName(str(plan.preconditions["node"])), step.on)
             measures = _note_after_power_off(measures.with_recovery(disk, _ring(request)), disk)
-            if name != MOVE_NAME:  # the disks that stayed behind would be in the way of its return
+            # The disks that stayed behind would be in the way of its return.
+            if isinstance(intent, AbandonGuest) or intent.leaves_disks:
                 measures = _without_recovered(measures, {vmid})
-        case "recover" | "replication" | "return", ("pvesr", "disable", job) if may_be_done:
+        case "recover" | "replication" | "return", DisableJob(job) if may_be_done:
             protects = (
                 measures.recovery_source(job) if plan.action == "replication" else str(plan.preconditions["node"])
             )
             measures = _with_job(measures, job, DisabledJob(origin, job, protects))
-        case "replication" | "return", ("pvesr", "enable", job):
+        case "replication" | "return", EnableJob(job):
             measures = _with_job(measures, job, None)
         case "remove", _:
             measures = _without_power_entries(measures, str(plan.preconditions.get("node")))

@@ -4,20 +4,17 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from bot.actions import recover
-from bot.actions.recover import scripts as recover_scripts
 from bot.approvals.request import BUSY, NEVER_RAN, Request, State
 from bot.cluster.measures import GuestGoal, OpenMeasures, Origin
-from bot.cluster.operations.evacuate import scripts as evacuate_scripts
-from bot.cluster.operations.guests import scripts
 from bot.commands.syntax.parser import parse
 from bot.core.action import Step
 from bot.core.names import NodeName
+from bot.core.step_intents import MigrateGuest, MigrationMode, RecoverGuest, ReturnGuest, StartGuests
 from bot.services.own_work import steps_by_guest
 
 GOAL_ACTIONS = frozenset({"evacuate", "guest", "poweroff", "reboot", "recover", "return", "update"})
 _RESTARTING = frozenset({"backup", "migrate", "reboot", "rollback"})
 _SWITCHING = frozenset({"reboot", "shutdown", "start"})
-_RUNNING_OPTIONS = frozenset({"--online", "--restart"})
 
 
 def apply_goals(measures: OpenMeasures, request: Request) -> OpenMeasures:
@@ -60,11 +57,10 @@ def _from_recovery(request: Request) -> Iterator[GuestGoal]:
     args = parse(plan.line, {"recover": recover.ACTION}).args
     for run in request.steps:
         step = plan.steps[run.number]
-        match step.argv:
-            case ("sh", "-c", _, recover_scripts.START_NAME, _, vmid, *_) if request.state is not State.SUCCEEDED:
-                yield _build_goal(request, int(vmid), step.on)
-            case ("sh", "-c", _, recover_scripts.MOVE_NAME | recover_scripts.DETACH_NAME, path, *_):
-                moved = int(path.rpartition("/")[2].removesuffix(".conf"))
+        match step.intent:
+            case StartGuests(vmids) if request.state is not State.SUCCEEDED:
+                yield from (_build_goal(request, vmid, step.on) for vmid in vmids)
+            case RecoverGuest(moved):
                 if run.progress not in NEVER_RAN and not args.starts(moved, by_default=True):
                     yield replace(_build_goal(request, moved, step.on), should_run=False)
 
@@ -76,29 +72,17 @@ def _from_node_change(request: Request) -> Iterator[GuestGoal]:
     for run in request.steps:
         step = request.plan.steps[run.number]
         if run.progress not in NEVER_RAN:
-            yield from (_build_goal(request, int(vmid), step.on) for vmid in _list_started_or_moved(step))
+            yield from (_build_goal(request, vmid, step.on) for vmid in _list_started_or_moved(step))
 
 
-def _list_started_or_moved(step: Step) -> list[str]:
+def _list_started_or_moved(step: Step) -> tuple[int, ...]:
     """Return the guests that should run after the step."""
-    match step.argv:
-        case ("qm" | "pct", "migrate", vmid, *options) | (
-            "sh",
-            "-c",
-            _,
-            evacuate_scripts.RETRY_NAME,
-            _,
-            vmid,
-            *options,
-        ):
-            return [vmid] if _RUNNING_OPTIONS.intersection(options) else []
-        case ("sh", "-c", _, scripts.RETURN_NAME, _, _, vmid, _, _, running_options):
-            return [vmid] if running_options else []
-        case ("sh", "-c", _, scripts.START_NAME, _, vmid, *_):
-            return [vmid]
-        case ("sh", "-c", _, scripts.START_ALL_NAME, *guests):
-            return [guest.split(":")[1] for guest in guests]
-    return []
+    match step.intent:
+        case MigrateGuest(vmid, mode) | ReturnGuest(vmid, mode) if mode is not MigrationMode.OFFLINE:
+            return (vmid,)
+        case StartGuests(vmids):
+            return vmids
+    return ()
 
 
 def _build_goal(request: Request, vmid: int, node: str) -> GuestGoal:

@@ -10,13 +10,10 @@ from dataclasses import replace
 from bot.approvals.request import BUSY, NEVER_RAN, Progress, Request, State, StepRun
 from bot.cluster.ha.config import IGNORED
 from bot.cluster.measures import OpenMeasures, Origin, TemporaryHaState
-from bot.cluster.operations.guests import force
-from bot.cluster.operations.guests.scripts import HA_RESTART_NAME, HA_SHUTDOWN_NAME
-from bot.cluster.operations.rollback import ROLLBACK_NAME
 from bot.core.action import Step
+from bot.core.step_intents import ForceOff, ResetVm, RollBackGuest, SetHaState, ShutDownGuest, TimedForce
 
 HA_ACTIONS = frozenset({"guest", "ha", "poweroff", "reboot", "update"})
-_CLEAN_STOPS = frozenset({HA_SHUTDOWN_NAME, HA_RESTART_NAME, force.TIMED_NAME})
 _Entries = dict[str, TemporaryHaState]
 
 
@@ -31,7 +28,8 @@ def apply_ha_steps(measures: OpenMeasures, request: Request, unmanaged: Mapping[
         if entry is None:
             continue
         earlier = entries.get(entry.sid)
-        is_restored = run.progress is Progress.DONE and step.argv[0] != "ha-manager"  # that takes a further step
+        needs_further_step = isinstance(step.intent, SetHaState)
+        is_restored = run.progress is Progress.DONE and not needs_further_step
         if is_restored or run.progress in NEVER_RAN:
             if earlier and earlier.origin.request == request.id:
                 del entries[entry.sid]
@@ -53,15 +51,15 @@ def release_ha_states(measures: OpenMeasures, request_ids: Collection[str]) -> O
 
 
 def _apply_success(entries: _Entries, step: Step, run: StepRun) -> None:
-    match step.argv:
-        case ("ha-manager", "set", sid, "--state", state) if state != "disabled":  # a person has chosen it
+    match step.intent:
+        case SetHaState(sid, state) if state != "disabled":  # a person has chosen it
             # A forced stop can follow this step while the rest of its list is still running.
             is_newer = sid in entries and run.finished_us and entries[sid].origin.at_us > run.finished_us
             if not is_newer:
                 entries.pop(sid, None)
-        case ("sh", "-c", _, name, _, vmid, *_) if name == ROLLBACK_NAME:
+        case RollBackGuest(vmid):
             for sid, entry in entries.items():
-                if str(entry.guest) == vmid:
+                if entry.guest == vmid:
                     entries[sid] = replace(entry, snapshot="", is_half_rolled_back=False)
 
 
@@ -70,21 +68,21 @@ def _read_step(request: Request, run: StepRun) -> TemporaryHaState | None:
     plan = request.plan
     step = plan.steps[run.number]
     origin = Origin(run.started_us or request.created_us, request.id)
-    match step.argv:
-        case ("ha-manager", "set", sid, "--state", "disabled"):  # to clear an error, before the last step
-            should_run = plan.steps[-1].argv[-1] == "started"
+    match step.intent:
+        case SetHaState(sid, "disabled"):  # to clear an error, before the step that sets the new state
+            should_run = any(other.intent == SetHaState(sid, "started") for other in plan.steps)
             return TemporaryHaState(origin, sid, step.on, ("disabled",), should_run=should_run)
-        case ("sh", "-c", _, name, *_, sid) if name in _CLEAN_STOPS and sid != force.NONE:
-            starts_again = name == HA_RESTART_NAME or plan.subcommand == "reboot" or plan.action not in {"guest", "ha"}
+        case ShutDownGuest(sid=sid, restarts=restarts) | TimedForce(sid=sid, restarts=restarts) if sid:
+            starts_again = restarts or plan.action not in {"guest", "ha"}
             return TemporaryHaState(origin, sid, step.on, (IGNORED,), should_run=starts_again)
-        case ("sh", "-c", _, force.STOP_NAME, *_, sid) if sid != force.NONE:
+        case ForceOff(sid=sid) if sid:
             return TemporaryHaState(origin, sid, step.on, ("disabled", IGNORED))
-        case ("sh", "-c", _, force.RESET_NAME, vmid, *_, "started"):
-            return TemporaryHaState(origin, f"vm:{vmid}", step.on, ("disabled", IGNORED), should_run=True)
-        case ("sh", "-c", _, name, _, _, snapshot, before, after, _, sid, *options) if name == ROLLBACK_NAME and sid:
-            restarts = before == after == "running"  # with `--accept no-start`, `stopped` is the goal
+        case ResetVm(sid=sid) if sid:
+            return TemporaryHaState(origin, sid, step.on, ("disabled", IGNORED), should_run=True)
+        case RollBackGuest(sid=sid, snapshot=snapshot) as rollback if sid:
+            restarts = rollback.runs_before and rollback.runs_after  # with `--accept no-start`, `stopped` is the goal
             states = ["stopped"] if restarts else []
-            if "ram" in options:
+            if rollback.resumes_ha_guest:
                 states.append(IGNORED)
             return TemporaryHaState(origin, sid, step.on, tuple(states), should_run=restarts, snapshot=snapshot)
     return None

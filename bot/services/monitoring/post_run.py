@@ -245,7 +245,8 @@ def _identify_change(plan: Plan) -> Hashable:
     """Return what the repetitions of a change share. Of a third-party action, the bot knows only the summary."""
     if plan.action != "remove":
         return plan.summary.render("en")
-    return plan.confirm, "--cleanup" in plan.line.split(), bool(plan.preconditions.get("ceph"))
+    is_cleanup = "ring" not in plan.preconditions  # only the removal itself rests on the membership
+    return plan.confirm, is_cleanup, bool(plan.preconditions.get("ceph"))
 
 
 _ALL_CLEAR = Text("All clear: the follow-up check of “{summary}” passes again")

@@ -18,6 +18,7 @@ from bot.core.action import Step
 from bot.core.bmc import powered_on
 from bot.core.legacy.sentences import REBOOT_PHASE, RECOVERY_PHASE
 from bot.core.plan import Plan
+from bot.core.step_intents import AwaitCephDaemons
 from bot.core.units import SECOND_US
 from bot.services.monitoring.snapshot import HealthIssue, HealthSnapshot
 
@@ -161,7 +162,9 @@ class StepEffects:
             return False
         if not (REBOOT_PHASE.matches(phase, phases.REBOOT) or RECOVERY_PHASE.matches(phase, phases.RECOVER)):
             return False
-        daemons = Counter(name.partition(".")[0] for name in self.plan.steps[wait].argv[4:])
+        intent = self.plan.steps[wait].intent
+        names = intent.daemons if isinstance(intent, AwaitCephDaemons) else ()
+        daemons = Counter(name.partition(".")[0] for name in names)
         if check == "OSD_DOWN":  # the run does not wait for an OSD that was down before
             daemons["osd"] = max(daemons["osd"], _count_osds_only_on(self.plan.steps[wait].disrupts, issue))
         if check == "PG_DEGRADED":
@@ -178,5 +181,5 @@ class StepEffects:
         return self.number <= last and count <= limits.get(check, 0)
 
     def _ceph_daemons_wait(self) -> int | None:
-        """Return the number of the step that waits for the node's Ceph daemons, which are its arguments."""
-        return next((n for n, step in enumerate(self.plan.steps) if step.argv[3:4] == ("ceph-daemons-up",)), None)
+        """Return the number of the step that waits for the node's Ceph daemons."""
+        return next((n for n, step in enumerate(self.plan.steps) if isinstance(step.intent, AwaitCephDaemons)), None)

@@ -7,11 +7,11 @@ QemuServer/Agent.pm). It prints another line if it skips the freeze, and before 
 import re
 from typing import Any
 
-from bot.actions.guest.snapshots.create import SCRIPT_NAME
 from bot.approvals.request import Progress, Request, State
 from bot.core.action import Finding, Severity
 from bot.core.i18n import Text
 from bot.core.plan import Plan
+from bot.core.step_intents import SnapshotGuest
 from bot.core.units import SECOND_US
 
 _SLOW_S = 60
@@ -21,13 +21,12 @@ _BEFORE_FREEZE_ENDS = re.compile(r"still waiting on guest fs freeze|unable to ch
 
 def check_step(plan: Plan, number: int, output: str, elapsed_s: float) -> Finding | None:
     """Name the agent if a step has to freeze a VM, and its output shows no progress past that."""
-    step = plan.steps[number]
-    if elapsed_s < _SLOW_S or step.argv[3:5] != (SCRIPT_NAME, "qm"):
+    intent = plan.steps[number].intent
+    if elapsed_s < _SLOW_S or not (isinstance(intent, SnapshotGuest) and intent.may_freeze):
         return None
-    vmid = step.argv[5]
     if not _plans_freeze(plan, number) or not all(map(_BEFORE_FREEZE_ENDS.match, output.splitlines())):
         return None
-    return Finding(Severity.WARNING, _WAITS_FOR_AGENT.format(vmid=vmid), _CHECK_AGENT)
+    return Finding(Severity.WARNING, _WAITS_FOR_AGENT.format(vmid=str(intent.vmid)), _CHECK_AGENT)
 
 
 def check_run(request: Request, at_us: int) -> list[Finding]:

@@ -1,29 +1,22 @@
 """How long guests were down during one node's run. The times of its steps give an upper bound."""
 
-import re
 from collections.abc import Iterator, Sequence
 
 from bot.approvals.request import NEVER_RAN, Progress, Request, StepRun
-from bot.cluster.operations.guests import scripts
-from bot.cluster.operations.reboot.record import without_write
 from bot.cluster.pveceph.shutdown import IO_PAUSE
 from bot.commands.rollout.format import list_guests
 from bot.core.action import Step
 from bot.core.i18n import Text, join_texts
 from bot.core.rollout import GuestImpact
+from bot.core.step_intents import AwaitHa, MigrateGuest, ReturnGuest, ShutDownGuest, StartGuests
 from bot.core.times.spans import format_elapsed
 
-_SHUTDOWNS = frozenset({scripts.SHUTDOWN_NAME, scripts.HA_SHUTDOWN_NAME})
-_STARTS = frozenset({scripts.START_NAME, scripts.START_ALL_NAME, scripts.STARTED_NAME})
-# A step names a guest as `qm 101`, `pct migrate 101`, `pct lxc 101`, `qm:101:DELAY` or `vm:101`.
-_GUEST = re.compile(r"(?:^| )(?:(?:qm|pct)(?: [a-z]+)? |(?:qm|pct|vm|ct):)(\d+)\b")
 _Ran = Sequence[tuple[Step, StepRun]]
 
 
 def describe_guest_downtime(child: Request, impact: GuestImpact) -> Text:
     """Name the guests that a finished run shut down or restarted, with the longest outage of each kind."""
-    steps = map(without_write, child.plan.steps)
-    ran = [pair for pair in zip(steps, child.steps, strict=True) if pair[1].progress not in NEVER_RAN]
+    ran = [pair for pair in zip(child.plan.steps, child.steps, strict=True) if pair[1].progress not in NEVER_RAN]
     kinds = (
         (SHUT_DOWN, impact.shutdown, [_shutdown_us(ran, vmid) for vmid in impact.shutdown]),
         (RESTARTED, impact.restarted, [max(_migrations_us(ran, vmid), default=None) for vmid in impact.restarted]),
@@ -43,24 +36,31 @@ def _with_limit(text: Text, times: Sequence[int | None]) -> Text:
 def _shutdown_us(ran: _Ran, vmid: int) -> int | None:
     down_us = None
     for step, run in ran:
-        name = step.argv[3] if step.argv[:2] == ("sh", "-c") and step.argv[3:] else ""
-        if name in _SHUTDOWNS and _names(step, vmid):
+        if isinstance(step.intent, ShutDownGuest) and step.intent.vmid == vmid:
             down_us = run.started_us
-        elif down_us and name in _STARTS and _names(step, vmid) and run.progress is Progress.DONE:
+        elif down_us and _shows_start(step, vmid) and run.progress is Progress.DONE:
             return (run.finished_us or down_us) - down_us
     return None
 
 
 def _migrations_us(ran: _Ran, vmid: int) -> Iterator[int]:
     """Yield nothing unless the steps account for both the way out and the way back."""
-    moves = [run for step, run in ran if not step.wait and "pct" in step.argv and _names(step, vmid)]
+    moves = [run for step, run in ran if _migrates(step, vmid)]
     if len(moves) > 1:
         yield from (run.finished_us - run.started_us for run in moves if run.finished_us and run.started_us)
 
 
-def _names(step: Step, vmid: int) -> bool:
-    words = step.argv[3:] if step.argv[:2] == ("sh", "-c") else step.argv
-    return str(vmid) in _GUEST.findall(" ".join(words))
+def _shows_start(step: Step, vmid: int) -> bool:
+    match step.intent:
+        case StartGuests(vmids):
+            return vmid in vmids
+        case AwaitHa(sids, source="", target=""):
+            return f"vm:{vmid}" in sids or f"ct:{vmid}" in sids
+    return False
+
+
+def _migrates(step: Step, vmid: int) -> bool:
+    return isinstance(step.intent, MigrateGuest | ReturnGuest) and step.intent.vmid == vmid
 
 
 NONE = Text("no guest downtime")

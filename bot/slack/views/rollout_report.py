@@ -27,6 +27,7 @@ from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.legacy.sentences import NODE_NOT_BACK
 from bot.core.rollout import NodeScope, Scope
 from bot.core.run_result import find_worst, worst_level
+from bot.core.step_intents import RebootNode
 from bot.core.times.parsing import format_iso_utc
 from bot.core.times.spans import format_elapsed
 from bot.core.units import SECOND_US
@@ -36,7 +37,6 @@ NEWER_CODE = "rollout.newer-packages"
 NEWER_MAX = 3
 _EXPLAINED = frozenset({State.SUCCEEDED, State.DENIED, State.INDETERMINATE})  # by the rollout's own reason
 _LEVELS = {State.SUCCEEDED: Severity.GOOD, State.FAILED: Severity.BAD}
-_REBOOT_COMMAND = "systemctl reboot"
 _NOT_REPEATED = frozenset({"--at", "--until", "--reason", "--ticket", "--cluster", "--if-boot"})
 _BOOT_ID_LENGTH = 8
 _USABLE_WINDOW_S = 1800  # to fix the cause, request the rest and have it approved
@@ -150,7 +150,8 @@ def _is_finished(child: Request) -> bool:
     ran = zip(child.plan.steps, child.steps, strict=True)
     sent = (step for step, run in ran if run.progress not in NEVER_RAN and not run.exit)
     is_complete = bool(child.steps) and child.current_step is None
-    return child.state is State.SUCCEEDED or is_complete or any(_REBOOT_COMMAND in step.key_commands for step in sent)
+    has_rebooted = any(isinstance(step.intent, RebootNode) for step in sent)
+    return child.state is State.SUCCEEDED or is_complete or has_rebooted
 
 
 def _node(child: Request) -> str:
@@ -225,7 +226,7 @@ def _outage(parent: Request, child: Request) -> Iterator[Finding]:
 def _is_rebooting(child: Request) -> bool:
     """Return whether the run ended after it had sent the reboot, and before the node was back."""
     steps, run = child.plan.steps, child.current_step
-    rebooting = [step.phase for step in steps if _REBOOT_COMMAND in step.key_commands]
+    rebooting = [step.phase for step in steps if isinstance(step.intent, RebootNode)]
     return run is not None and steps[run.number].phase in rebooting and _is_finished(child)
 
 

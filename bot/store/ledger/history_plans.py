@@ -10,11 +10,11 @@ from msgspec import DecodeError
 from msgspec.json import Decoder
 
 from bot.core.i18n import Text, literal
+from bot.core.legacy.steps import intent_of_stored
+from bot.core.step_intents import RebootNode, StepIntent, WakeOnLan
 from bot.ledger.history import BREAK_GLASS, CHANGE, POWER, REBOOT, RUN, HistoryQuery
 
 # As stored plans spell them, so these must not follow later renames.
-_REBOOT_COMMAND = "systemctl reboot"
-_WAKE_ON_LAN = ["pvenode", "wakeonlan"]
 _STEP_HINTS = {REBOOT: (REBOOT,), POWER: ('"on_bmc"', '"until_silent"', '"wakeonlan"', '"action":"guest"')}
 _NODE_ACTIONS = frozenset(
     {"evacuate", "maintenance", "power", "poweroff", "reboot", "recover", "remove", "reset", "return", "update"}
@@ -52,6 +52,7 @@ _STORED_GUEST = re.compile(r"(?:vm:|ct:|.*\b(?:qemu-server|lxc)/)?([0-9]{3,9})(?
 class _Step(TypedDict, total=False):
     on: Any
     argv: Any
+    declares: Any
     key_commands: Any
     disrupts: Any
     wait: Any
@@ -132,7 +133,8 @@ def _outline(plan: _Plan) -> PlanOutline:
     guests = _guests(plan, arguments)
     nodes = _nodes(plan, arguments)
     involves = {*nodes, *map(str, guests), *_affected_guests(plan)}
-    power_steps = tuple(_power_steps(plan))
+    intents = [*map(intent_of_stored, steps)]
+    power_steps = tuple(_power_steps(steps, intents))
     involves.update(node for _, node in power_steps)
     for part in (rests_on, *rests_on.get(_LIST_KEY, ())):
         involves.update(part[key] for key in _NODE_KEYS if isinstance(part.get(key), str))
@@ -148,7 +150,7 @@ def _outline(plan: _Plan) -> PlanOutline:
         nodes,
         guests,
         frozenset(name.lower() for name in involves),
-        tuple(number for number, step in enumerate(steps) if _REBOOT_COMMAND in step.get("key_commands", ())),
+        tuple(number for number, intent in enumerate(intents) if isinstance(intent, RebootNode)),
         is_skip="parent" in plan and not steps,
         is_rollout="scope" in plan,
         power_steps=power_steps,
@@ -166,14 +168,14 @@ def _cluster_nodes(plan: _Plan) -> Iterator[str]:
                 yield from _CONF_NODE.findall(word)
 
 
-def _power_steps(plan: _Plan) -> Iterator[tuple[int, str]]:
-    for number, step in enumerate(plan["steps"]):
+def _power_steps(steps: list[_Step], intents: list[StepIntent | None]) -> Iterator[tuple[int, str]]:
+    for number, (step, intent) in enumerate(zip(steps, intents, strict=True)):
         if step.get("wait"):
             continue
         if step.get("on_bmc") or step.get("until_silent"):
             yield number, step["on"].lower()
-        elif step["argv"][:2] == _WAKE_ON_LAN:
-            yield number, step["argv"][-1].lower()
+        elif isinstance(intent, WakeOnLan):
+            yield number, intent.node.lower()
 
 
 def _arguments(plan: _Plan) -> Iterator[tuple[str, str]]:

@@ -12,7 +12,8 @@ from bot.approvals.request import STATE_EVENTS, TRANSITIONS, IllegalTransitionEr
 from bot.core.claims import SHARED_TYPES
 from bot.core.events import EventType
 from bot.core.legacy import audit_events
-from bot.core.step_ticket import BACKGROUND_WAIT_NAME
+from bot.core.legacy.steps import intent_of_stored
+from bot.core.step_intents import FollowBackup
 from bot.ledger.verify_audit import RolloutAudit
 from bot.store.db.tables import audit_blob, request, request_step, request_vote
 from bot.store.ledger import outputs
@@ -136,7 +137,7 @@ class RequestReplay:
                 steps = plan["steps"]
                 replayed.is_shared = plan.get("claims", {}).get("type") in SHARED_TYPES
                 replayed.planned = len(steps)
-                replayed.may_release_cluster = any(BACKGROUND_WAIT_NAME in step.get("argv", ()) for step in steps)
+                replayed.may_release_cluster = FollowBackup() in map(intent_of_stored, steps)
                 replayed.created = {**_initial_fields(actor, detail), "cluster": cluster or ""}
         elif kind == EventType.VOTE_RECORDED:
             replayed.votes.append({"verdict": outcome, "account": actor, **_pick(detail, VOTE_FIELDS)})

@@ -7,7 +7,7 @@ import pytest
 from bot.approvals.request import State
 from bot.approvals.stop_reply import is_at_timed_force
 from bot.core.action import CommandResult
-from bot.core.timed_force import CANCEL_FORCE, can_cancel_force
+from bot.core.timed_force import CANCEL_FORCE, is_cancellable_force
 from tests.drills.drill import play
 
 pytestmark = pytest.mark.integration
@@ -42,5 +42,5 @@ def test_the_step_of_an_earlier_release_gets_no_cancel():
     request = play(WAITING).request
     step = request.plan.steps[0]
     assert is_at_timed_force(request)
-    old = replace(step, argv=(*step.argv[:2], step.argv[2].replace(CANCEL_FORCE, ""), *step.argv[3:]))
-    assert not can_cancel_force(old.argv)
+    old = replace(step, argv=(*step.argv[:2], step.argv[2].replace(CANCEL_FORCE, ""), *step.argv[3:]), declares=None)
+    assert not is_cancellable_force(old)

@@ -13,6 +13,7 @@ from bot.cluster.pve.vzdump_jobs import EXCLUDE_PATH
 from bot.core.action import Change, Json, Step, Subcommand, Votes
 from bot.core.claims import Claims
 from bot.core.i18n import Text, join_texts
+from bot.core.step_intents import FollowBackup
 from bot.core.step_ticket import BACKGROUND_WAIT_NAME
 from bot.core.units import DAY_S
 
@@ -54,7 +55,14 @@ def _plan(args: Args, facts: Facts) -> tuple[Step, ...]:
     backups = plan_backups(args, facts)
     follow = ("sh", "-c", scripts.FOLLOW, BACKGROUND_WAIT_NAME)
     waits = (
-        Step(backup.node, _FOLLOW.format(node=backup.node), follow, timeout_s=_FOLLOW_S, wait=True)
+        Step(
+            backup.node,
+            _FOLLOW.format(node=backup.node),
+            follow,
+            timeout_s=_FOLLOW_S,
+            wait=True,
+            declares=FollowBackup(),
+        )
         for backup in backups
     )
     return (*map(_start_step, backups), *waits)

@@ -24,7 +24,7 @@ from bot.cluster.placement import facts as placement
 from bot.cluster.pve.guests.freeze import check_freeze
 from bot.cluster.pve.guests.snapshots import SnapshotName
 from bot.cluster.pve.machines import QemuPackages
-from bot.cluster.pve.resources import LXC
+from bot.cluster.pve.resources import LXC, QEMU
 from bot.cluster.pve.storage.snapshot_support import SnapshotMethod, find_unsupported_volumes
 from bot.cluster.pve.usage import FAILED_STATES
 from bot.core import overrides
@@ -34,6 +34,7 @@ from bot.core.guest_selector import GuestList
 from bot.core.i18n import Text, join_texts, suggest
 from bot.core.names import truncate
 from bot.core.overrides import AcceptedRisks
+from bot.core.step_intents import SnapshotGuest
 from bot.core.times.parsing import local_time
 from bot.core.times.zones import find_zone
 from bot.core.units import SECOND_US
@@ -167,6 +168,7 @@ def _plan(args: _Args, facts: Facts) -> tuple[Step, ...]:
         timeout_s=_OVERDUE_S,
         key_commands=(_RAM_COMMAND if saves_ram else _COMMAND,),
         kill_on_timeout=False,
+        declares=SnapshotGuest(guest.id, may_freeze=guest.entry.kind == QEMU and not saves_ram),
     )
     return (step,)
 

@@ -25,7 +25,7 @@ from bot.cluster.health.ceph.storages import CephStorageFacts
 from bot.cluster.operations.evacuate import refusals
 from bot.cluster.operations.evacuate.plan import replication_wait
 from bot.cluster.operations.guests import steps
-from bot.cluster.operations.rollback import ROLLBACK_COMMAND, ROLLBACK_NAME, rollback_argv
+from bot.cluster.operations.rollback import ROLLBACK_COMMAND, rollback_argv
 from bot.cluster.operations.sync_job import sync_job_step
 from bot.cluster.placement.checks import check_balancer
 from bot.cluster.placement.ha_moves import check_ha_moves
@@ -41,6 +41,7 @@ from bot.core.action import Finding, FollowupReads, Json, Report, Severity, Step
 from bot.core.claims import Claims
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName, format_list
+from bot.core.step_intents import RollBackGuest
 from bot.core.wording.evidence_links import guest_report, link_evidence
 
 _OVERDUE_S = 1800
@@ -248,26 +249,26 @@ def _plan(args: SnapshotArgs, facts: Facts) -> tuple[Step, ...]:
 
 def _rollback_step(args: SnapshotArgs, rollback: _Rollback) -> Step:
     subject, snapshot, guest = rollback.subject, rollback.snapshot, rollback.subject.guest
-    argv = rollback_argv(
-        guest.tool,
+    sid = guest.sid if guest.is_ha and rollback.stops_or_starts else ""
+    intent = RollBackGuest(
         guest.id,
         snapshot.name,
-        runs=subject.runs,
-        has_ram=snapshot.has_ram,
-        sid=guest.sid if guest.is_ha and rollback.stops_or_starts else "",
-        requested_state=rollback.requested_state,
-        can_start=not rollback.start.obstacles,
+        runs_before=subject.runs,
+        runs_after=not rollback.start.obstacles and (subject.runs or snapshot.has_ram),
+        sid=sid,
+        resumes_ha_guest=bool(sid) and snapshot.has_ram,
     )
     has_room = storage.require_for_rollback(subject, snapshot, args.accept)
     is_newest = [_require_newest(dataset, snapshot.name) for dataset in subject.datasets(snapshot)]
     return Step(
         guest.node,
         _STEP.format(guest=guest.label, name=snapshot.name),
-        argv,
+        rollback_argv(guest.tool, intent, rollback.requested_state),
         binding.guard(guest, shared.require_snapshot(snapshot), *is_newest, *has_room),
         timeout_s=_OVERDUE_S,
         key_commands=(ROLLBACK_COMMAND,),
         kill_on_timeout=False,
+        declares=intent,
     )
 
 
@@ -280,7 +281,7 @@ def _require_newest(dataset: str, name: str) -> str:
 def _preconditions(args: SnapshotArgs, facts: Facts) -> dict[str, Json]:
     rollback = _Rollback.select(args, facts)
     state = rollback.subject.guest.state
-    number = next(number for number, step in enumerate(_plan(args, facts)) if ROLLBACK_NAME in step.argv)
+    number = next(number for number, step in enumerate(_plan(args, facts)) if isinstance(step.intent, RollBackGuest))
     repairs: dict[str, Json] = {"start_repairs": [*_list_repairs(rollback)]} if rollback.start.obstacles else {}
     return shared.preconditions(args, facts) | {
         **repairs,

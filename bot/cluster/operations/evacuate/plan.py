@@ -16,6 +16,7 @@ from bot.core.action import Json, Step, Votes
 from bot.core.i18n import Text, suggest, verbatim
 from bot.core.names import NodeName
 from bot.core.preconditions import precondition
+from bot.core.step_intents import AwaitHa, MigrateByHa, MigrateGuest, MigrationMode
 
 CONFIG_DIRS = {QEMU: "qemu-server", LXC: "lxc"}
 DONE_MARKER = "migration finished successfully"  # the last line of both commands (AbstractMigrate.pm)
@@ -61,7 +62,16 @@ def migration_step(evac: Evacuation, group: GuestGroup, target: NodeName, guard_
     command, options = _command(first), _migrate_options(evac, first)
     if evac.model.keeps_connections(first, evac.node, target):
         options += CONNTRACK_OPTION
-    step = Step(evac.node, title, (*command, str(target), *options), guard, timeout_s(evac, group), marker=DONE_MARKER)
+    intent = MigrateGuest(first.id, migration_mode(first.kind, runs=first.runs))
+    step = Step(
+        evac.node,
+        title,
+        (*command, str(target), *options),
+        guard,
+        timeout_s(evac, group),
+        marker=DONE_MARKER,
+        declares=intent,
+    )
     if not evac.model.replication_targets(first):
         return step
     argv = scripts.migrate_with_retries(command[0], first.id, target, options)
@@ -70,11 +80,20 @@ def migration_step(evac: Evacuation, group: GuestGroup, target: NodeName, guard_
 
 def ha_request_step(on: NodeName, title: Text, sids: Sequence[str], target: NodeName, guard: str) -> Step:
     argv = scripts.request_migration(target, sids)
-    return Step(on, title, argv, guard, timeout_s=_MIN_TIMEOUT_S, key_commands=(scripts.MIGRATE,))
+    intent = MigrateByHa(tuple(sids), target)
+    return Step(on, title, argv, guard, timeout_s=_MIN_TIMEOUT_S, key_commands=(scripts.MIGRATE,), declares=intent)
 
 
 def ha_arrival_step(on: NodeName, sids: Sequence[str], target: NodeName, limit_s: int) -> Step:
-    return Step(on, HA_ARRIVES.format(target=target), scripts.arrival_probe(target, sids), timeout_s=limit_s, wait=True)
+    probe = scripts.arrival_probe(target, sids)
+    intent = AwaitHa(tuple(sids), target=target)
+    return Step(on, HA_ARRIVES.format(target=target), probe, timeout_s=limit_s, wait=True, declares=intent)
+
+
+def migration_mode(kind: str, *, runs: bool) -> MigrationMode:
+    if not runs:
+        return MigrationMode.OFFLINE
+    return MigrationMode.RESTART if kind == LXC else MigrationMode.LIVE
 
 
 def _command(guest: Guest) -> tuple[str, ...]:

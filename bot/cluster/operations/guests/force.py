@@ -9,7 +9,7 @@ from bot.cluster.operations.guests.scripts import OWN_SCOPE, REPORT_NOT_SHUT_DOW
 from bot.cluster.pve.guests.state import GUEST_PID, GUEST_STATUS, IS_STOPPED, QUICK_POLL_S
 from bot.core.script_files import load_script
 from bot.core.step_ticket import NODE_RUNTIME_DIR, TICKET_VARIABLE
-from bot.core.timed_force import CANCEL_FORCE, CANCELLED_MARK, TIMED_FORCE_NAME
+from bot.core.timed_force import CANCEL_FORCE, CANCELLED_MARK
 
 STOP_NAME, RESET_NAME = "force-guest-off", "reset-vm"
 STOP_COMMAND, RESET_COMMAND = '"$tool" stop "$id"', 'qm reset "$id"'
@@ -70,7 +70,7 @@ RESET = load_script(
     RESET=RESET_COMMAND,
 )
 
-TIMED_NAME = TIMED_FORCE_NAME
+TIMED_NAME = "shut-down-or-force"
 CLEAN_MARK, FORCED_MARK = "the guest shut down in time", "the guest was forced off"
 """The lines by which `TIMED` tells how the guest went down."""
 TIMED = load_script(
@@ -93,8 +93,3 @@ TIMED = load_script(
     OWN_SCOPE=OWN_SCOPE,
     START=START_COMMAND,
 )
-
-
-def can_hand_over(argv: tuple[str, ...]) -> bool:
-    """Return whether a stored step takes `HAND_OVER`. One that ignored it would force the guest at once."""
-    return argv[3:4] in {(STOP_NAME,), (RESET_NAME,)} and HAND_OVER in argv[2]

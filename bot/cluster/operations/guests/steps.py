@@ -16,6 +16,7 @@ from bot.core.action import Finding, Severity, Step
 from bot.core.i18n import Text, suggest
 from bot.core.names import NodeName, format_list
 from bot.core.preconditions import precondition
+from bot.core.step_intents import AwaitHa, ReturnGuest, SetHaState, ShutDownGuest, StartByHa, StartGuests
 from bot.core.wording.guest_label import guest_label
 
 TOOLS = {QEMU: "qm", LXC: "pct"}
@@ -103,6 +104,7 @@ def clean_shutdown_step(guest: Resource, wait_s: int, guard: str, *, is_ha: bool
         guard,
         timeout_s=longest_shutdown_s(TOOLS[guest.kind], wait_s) + _SHUTDOWN_MARGIN_S,
         key_commands=(scripts.SHUTDOWN_COMMAND,),
+        declares=ShutDownGuest(guest.id, sid if is_ha else ""),
     )
 
 
@@ -116,12 +118,22 @@ def start_step(guest: Resource, facts: Facts, wait_s: int, *, is_retried: bool =
     """Start a guest. With `is_retried`, a failure is left for a later `start_all_step` to report."""
     title, guard = START.format(guest=label(guest)), host_guard(guest.node, facts)
     if facts.is_ha(guest):
-        return Step(guest.node, title, ("ha-manager", "set", service_id(guest), "--state", "started"), guard)
+        sid = service_id(guest)
+        request = ("ha-manager", "set", sid, "--state", "started")
+        return Step(guest.node, title, request, guard, declares=SetHaState(sid, "started"))
     if up_s := startup_of(facts).of(guest.id).up_s:
         title = START_AND_WAIT.format(guest=label(guest), seconds=up_s)
     words = (TOOLS[guest.kind], str(guest.id), str(up_s), *(["retried"] if is_retried else ()))
     argv = ("sh", "-c", scripts.START, scripts.START_NAME, *words)
-    return Step(guest.node, title, argv, guard, timeout_s=wait_s + up_s, key_commands=(scripts.START_COMMAND,))
+    return Step(
+        guest.node,
+        title,
+        argv,
+        guard,
+        timeout_s=wait_s + up_s,
+        key_commands=(scripts.START_COMMAND,),
+        declares=StartGuests((guest.id,)),
+    )
 
 
 def start_all_step(node: NodeName, guests: Sequence[Resource], facts: Facts, wait_s: int) -> Step:
@@ -136,17 +148,20 @@ def start_all_step(node: NodeName, guests: Sequence[Resource], facts: Facts, wai
         timeout_s=wait_s + sum(delays.values()),
         key_commands=tuple(dict.fromkeys(f"{TOOLS[guest.kind]} start" for guest in delays)),
         kill_on_timeout=False,
+        declares=StartGuests(tuple(guest.id for guest in delays)),
     )
 
 
 def ha_start_all_step(node: NodeName, guests: Sequence[Resource], facts: Facts, wait_s: int) -> Step:
+    sids = tuple(map(service_id, guests))
     return Step(
         node,
         START_STOPPED.format(guests=format_list(labels(guests))),
-        ("sh", "-c", scripts.HA_START, scripts.HA_START_NAME, *map(service_id, guests)),
+        ("sh", "-c", scripts.HA_START, scripts.HA_START_NAME, *sids),
         host_guard(node, facts),
         timeout_s=wait_s,
         key_commands=(scripts.HA_START_COMMAND,),
+        declares=StartByHa(sids),
     )
 
 
@@ -161,7 +176,8 @@ def running_check(node: NodeName, guests: Sequence[Resource], wait_s: int) -> St
 
 
 def ha_start_wait(on: NodeName, sids: Sequence[str], wait_s: int) -> Step:
-    return Step(on, HA_STARTS, ("sh", "-c", scripts.STARTED, scripts.STARTED_NAME, *sids), timeout_s=wait_s, wait=True)
+    probe = ("sh", "-c", scripts.STARTED, scripts.STARTED_NAME, *sids)
+    return Step(on, HA_STARTS, probe, timeout_s=wait_s, wait=True, declares=AwaitHa(tuple(sids)))
 
 
 def replication_wait(guest: Resource, home: NodeName, wait_s: int) -> Step:
@@ -194,6 +210,7 @@ def return_step(guest: Resource, home: NodeName, facts: Facts, limit_s: int, gua
         timeout_s=limit_s,
         key_commands=(scripts.RETURN_COMMAND,),
         kill_on_timeout=False,
+        declares=ReturnGuest(guest.id, plan.migration_mode(guest.kind, runs=guest.is_running)),
     )
 
 

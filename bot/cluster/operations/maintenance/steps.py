@@ -14,6 +14,7 @@ from bot.core.action import Json, Step, Votes
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.preconditions import precondition
+from bot.core.step_intents import AwaitHa, SetHaMaintenance
 
 DEFAULT_WAIT_MINUTES = 10
 COMMAND_TIMEOUT_S = 60
@@ -62,6 +63,7 @@ def request_step(
         request_command(args.node, way),
         _request_guard(args, facts, way, on, copies),
         timeout_s=COMMAND_TIMEOUT_S,
+        declares=SetHaMaintenance(args.node, is_on=way is ENTER),
     )
 
 
@@ -73,6 +75,7 @@ def wait_step(args: Args, facts: Facts, way: Direction, sids: tuple[str, ...]) -
         scripts.probe(args.node, way.way, sids),
         timeout_s=minutes * 60,
         wait=True,
+        declares=AwaitHa(sids, source=args.node) if way is ENTER else AwaitHa(sids, target=args.node),
     )
 
 

@@ -22,6 +22,7 @@ from bot.core.action import Step
 from bot.core.i18n import Text
 from bot.core.names import NodeName, format_list
 from bot.core.preconditions import precondition
+from bot.core.step_intents import ArmHa, AwaitCeph, StartGuests, SwitchGuests
 
 _SHUTDOWN_MINUTES, _BOOT_MINUTES = 5, 30
 _HA_S, _MARGIN_S = 300, 120
@@ -91,6 +92,7 @@ def _shut_down(node: NodeName, guests: Sequence[StoppedGuest], guard: str, facts
         timeout_s=longest_s * ceil(len(guests) / scripts.AT_ONCE) + _MARGIN_S,
         key_commands=tuple(dict.fromkeys(f"{guest.tool} shutdown" for guest in guests)),
         phase=_STOP_GUESTS,
+        declares=SwitchGuests(),
     )
 
 
@@ -154,7 +156,7 @@ def _await_cluster(outage: Outage, nodes: Sequence[NodeName], minutes: int) -> I
 
 def ceph_active_step(node: NodeName, minutes: int) -> Step:
     probe = ("sh", "-c", scripts.CEPH_ACTIVE, scripts.CEPH_ACTIVE_NAME)
-    return Step(node, _WAIT_CEPH, probe, timeout_s=minutes * 60, wait=True)
+    return Step(node, _WAIT_CEPH, probe, timeout_s=minutes * 60, wait=True, declares=AwaitCeph())
 
 
 def _start_guests(
@@ -197,6 +199,7 @@ def _start(node: NodeName, guests: Sequence[StoppedGuest], script: str, title: T
         timeout_s=minutes * 60 + sum(guest.up_s for guest in guests),
         key_commands=tuple(dict.fromkeys(f"{guest.tool} start" for guest in guests)),
         kill_on_timeout=False,
+        declares=StartGuests(tuple(guest.id for guest in guests)),
     )
 
 
@@ -212,6 +215,7 @@ def _stop_unwanted(outage: Outage, nodes: Sequence[NodeName]) -> Iterator[Step]:
             _host_guard(node),
             timeout_s=limit_s * ceil(len(guests) / scripts.AT_ONCE) + _MARGIN_S,
             key_commands=("qm shutdown",),
+            declares=SwitchGuests(),
         )
 
 
@@ -219,7 +223,7 @@ def _arm(outage: Outage, node: NodeName) -> Iterator[Step]:
     """Arming fences a missing node, whose guests may still run."""
     online = precondition(_ALL_ONLINE, scripts.NODES_ONLINE.replace("@NODES@", "|".join(outage.boot_ids)))
     guard = _host_guard(node, online, _HAS_MASTER)
-    yield Step(node, _ARM, ("ha-manager", "crm-command", "arm-ha"), guard)
+    yield Step(node, _ARM, ("ha-manager", "crm-command", "arm-ha"), guard, declares=ArmHa())
     yield _wait(node, _WAIT_ARMED, "wait-armed", _HA_S, scripts.HA_ARMED)
 
 

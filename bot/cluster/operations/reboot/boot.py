@@ -4,10 +4,9 @@ A step that rebooted the node itself could not record its result. The step there
 following wait reads the timer's status. Deadlines use the uptime, which setting the clock does not affect.
 """
 
-import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
-from shlex import join, split
+from shlex import join
 
 from bot.cluster.changes import guards
 from bot.cluster.ha import live_status
@@ -24,6 +23,7 @@ from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.preconditions import describe, precondition, with_descriptions
 from bot.core.script_files import load_script
+from bot.core.step_intents import AwaitStorages, RebootNode
 from bot.core.step_ticket import NODE_STATE_DIR, unit_name
 
 ARM_NAME, WAIT_NAME = "arm-reboot", "wait-boot"
@@ -76,6 +76,7 @@ def guarded_reboot_steps(
         marker=ARMED,
         key_commands=(REBOOT_COMMAND,),
         disrupts=(node,),
+        declares=RebootNode(),
     )
     probe = ("sh", "-c", _WAIT_BOOT, WAIT_NAME, node, boot_id, kernel)
     title = WAIT_BOOT.format(node=node, minutes=minutes)
@@ -174,13 +175,13 @@ def cold_start_step(node: NodeName, minutes: int, *also: str) -> Step:
 
 def storage_step(node: NodeName, storages: Sequence[str], minutes: int | None) -> Step:
     """Return a wait until `storages` are active on the node."""
-    return _wait_step(node, WAIT_STORAGES.format(node=node), "wait-storages", _storage_lines(node, storages), minutes)
+    step = _wait_step(node, WAIT_STORAGES.format(node=node), "wait-storages", _storage_lines(node, storages), minutes)
+    return replace(step, declares=AwaitStorages(tuple(storages)))
 
 
 def awaited_storages(step: Step) -> list[str]:
     """Return the storages that a `storage_step` waits for, or none for another step."""
-    match = re.search(r"^for id in (.*); do$", step.argv[2], re.MULTILINE) if "wait-storages" in step.argv else None
-    return split(match[1]) if match else []
+    return [*step.intent.storages] if isinstance(step.intent, AwaitStorages) else []
 
 
 def active_storages(node: NodeName, facts: Facts) -> list[str]:

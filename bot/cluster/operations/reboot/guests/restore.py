@@ -35,6 +35,7 @@ from bot.core.action import Finding, Json, Severity, Step, Subject, blocker, inc
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName, format_list
 from bot.core.overrides import AcceptedRisks
+from bot.core.step_intents import AwaitHa, SetHaMaintenance
 from bot.core.units import HOUR_S
 
 _WAIT_S = 900
@@ -422,10 +423,19 @@ class Restore:
         if self._leaves:
             title = ha_steps.LEAVE_TITLE.format(node=self.node)
             guard = steps.host_guard(self.node, self.facts, *self.copies(arriving).guard_lines())
-            yield Step(self.node, title, ha_steps.request_command(self.node, ha_steps.LEAVE), guard)
+            request = ha_steps.request_command(self.node, ha_steps.LEAVE)
+            yield Step(self.node, title, request, guard, declares=SetHaMaintenance(self.node, is_on=False))
         if self._leaves or arriving:
-            probe = ha_scripts.probe(self.node, ha_scripts.SETTLED, [*map(service_id, arriving)])
-            yield Step(self.node, HA_READY.format(node=self.node), probe, timeout_s=self._limit_s(arriving), wait=True)
+            sids = tuple(map(service_id, arriving))
+            probe = ha_scripts.probe(self.node, ha_scripts.SETTLED, sids)
+            yield Step(
+                self.node,
+                HA_READY.format(node=self.node),
+                probe,
+                timeout_s=self._limit_s(arriving),
+                wait=True,
+                declares=AwaitHa(sids, target=self.node),
+            )
 
     def _ha_return_steps(self, managed: Sequence[Resource]) -> Iterator[Step]:
         """Ask for every guest: HA does not fail back some, and forgets the home of one that it moves twice."""
