@@ -89,9 +89,9 @@ class Text:
                 values = self._render_values("en")
                 yield value.line(values), value.button(values)
 
-    def with_code(self, code: str) -> Text:
+    def with_code(self, code: str, *, traits: FindingTrait | None = None) -> Text:
         """Return this text under `code`, for a text that is composed at run time or wraps another."""
-        return replace(self, code=code)
+        return replace(self, code=code, traits=traits)
 
     def with_web_link(self) -> Text:
         """Mark advice to use Proxmox VE, so that the reply that shows it gets a link. The text itself has no URL."""
