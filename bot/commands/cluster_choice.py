@@ -2,16 +2,16 @@
 
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
+from typing import Protocol
 
 from bot.approvals.requirements import NO_ACCESS
 from bot.commands import policy
-from bot.commands.cluster import Cluster
 from bot.commands.syntax.known_names import KnownNames
 from bot.core.action import Finding
 from bot.core.delegation import Delegation, find_grant
 from bot.core.i18n import Text, UserError, join_texts
 from bot.core.identity import User
-from bot.core.names import ClusterName
+from bot.core.names import ClusterName, NodeName
 from bot.core.wording.enrollment import for_cluster
 
 WHICH_CLUSTER = Text("Which cluster? Add --cluster with one of: {known}")
@@ -21,15 +21,35 @@ _ONLY_OWN_GUESTS = Text("You have no access to this. Your team's guests are on {
 _LIST_OWN_GUESTS = Text("List your guests: {suggestion}").suggest("guests --cluster {cluster}")
 
 
+class _Nodes(Protocol):
+    @property
+    def names(self) -> Sequence[NodeName]: ...
+
+
+class ConfiguredCluster(Protocol):
+    """What the choice needs to know of a `bot.commands.cluster.Cluster`."""
+
+    @property
+    def name(self) -> ClusterName: ...
+    @property
+    def channels(self) -> frozenset[str]: ...
+    @property
+    def is_default(self) -> bool: ...
+    @property
+    def nodes(self) -> _Nodes: ...
+    @property
+    def hosts(self) -> Mapping[str, str]: ...
+
+
 @dataclass(frozen=True)
-class ClusterChooser:
+class ClusterChooser[C: ConfiguredCluster]:
     """Chooses among the configured clusters.
 
     Attributes:
         preferred: The clusters of the delegate for whom it chooses. They go before a default that is not theirs.
     """
 
-    clusters: Mapping[ClusterName, Cluster]
+    clusters: Mapping[ClusterName, C]
     rules: Sequence[policy.Rule]
     delegations: Sequence[Delegation]
     preferred: frozenset[ClusterName]
@@ -41,7 +61,7 @@ class ClusterChooser:
         candidates = self._list_candidates(channel)
         return candidates[0] if len(candidates) == 1 else None
 
-    def choose(self, name: ClusterName | None, channel: str | None, user: User) -> Cluster:
+    def choose(self, name: ClusterName | None, channel: str | None, user: User) -> C:
         """Return the cluster that `find` selects.
 
         Raises:
@@ -70,7 +90,10 @@ class ClusterChooser:
 
     def adapt_refusal(self, refusal: Text, user: User) -> Text:
         """Point a delegate to their guests. The usual advice names the private channel, which shows every guest."""
-        if refusal.code != NO_ACCESS.code or not (delegated := self._list_delegated(user)):
+        if refusal.code != NO_ACCESS.code:
+            return refusal
+        delegated = self._list_delegated(user)
+        if not delegated:
             return refusal
         lines = [_ONLY_OWN_GUESTS.format(clusters=", ".join(delegated))]
         lines += [_LIST_OWN_GUESTS.format(cluster=name) for name in delegated]
@@ -82,10 +105,13 @@ class ClusterChooser:
     def _list_candidates(self, channel: str | None) -> list[ClusterName]:
         of_channel = [name for name, cluster in self.clusters.items() if channel in cluster.channels]
         candidates = of_channel or list(self.clusters)
-        candidates = [name for name in candidates if name in self.preferred] or candidates
+        preferred = [name for name in candidates if name in self.preferred]
+        if preferred:
+            candidates = preferred
         if of_channel:
             return candidates
-        return [name for name in candidates if self.clusters[name].is_default] or candidates
+        defaults = [name for name in candidates if self.clusters[name].is_default]
+        return defaults or candidates
 
     def known_names(self, channel: str | None) -> KnownNames:
         """Return the names of the clusters and nodes, with the channel's cluster as the default."""

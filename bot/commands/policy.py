@@ -5,7 +5,6 @@ from dataclasses import dataclass, replace
 from typing import cast
 
 from bot.approvals.requirements import ANYONE, NO_ACCESS, REQUESTER, ApprovalRequirements, ApproverQuota, is_reader
-from bot.cluster.host.services import PMXCFS
 from bot.commands.syntax.parser import Command
 from bot.core.action import Finding, Risk, Severity
 from bot.core.declared_command import RUN_ACTION, policy_name
@@ -213,7 +212,8 @@ _TASK_LOG = ("tasks", "log")
 _WITHOUT_CLUSTER = frozenset({("help", "help"), ("selftest", "selftest"), ("requests", "cancel")})
 _EXPORTING = frozenset({"audit", "history"})  # their only changes are exports
 _POWER_ON = ("power", "on")
-_DAEMON_RESTART = ("daemon", "restart")  # destructive for pve-cluster
+_DAEMON_RESTART = ("daemon", "restart")
+_PMXCFS_UNIT = "pve-cluster"  # restarting it is destructive
 # They show the same data.
 _ALSO_GOVERNED_BY = {"history": "audit", "history export": "audit export", "overview": "status"}
 VISIBILITY_ACTION = "requests"  # seeing a cluster's requests takes permission to list them
@@ -277,7 +277,7 @@ DEFAULTS: Mapping[Risk, ApprovalRequirements] = {
 def risk_of(command: Command) -> Risk:
     """Return the command's risk. Accepting a harmful boot, or a possible loss of data, makes any command destructive."""
     name = (command.action.name, command.subcommand.name)
-    if name == _DAEMON_RESTART and argument_value(command.args, "unit") == PMXCFS:
+    if name == _DAEMON_RESTART and argument_value(command.args, "unit") == _PMXCFS_UNIT:
         return Risk.DESTRUCTIVE
     accepted = argument_value(command.args, "accept") if name in _RAISED_BY_ACCEPT else None
     if accepted and (name == _POWER_ON or may_lose_data(accepted)):

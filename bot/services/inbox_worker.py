@@ -26,9 +26,10 @@ from bot.commands.duplicates import DuplicateRequestError
 from bot.commands.phrases.answer import answer_script_line
 from bot.commands.plans.formatting import package_changes
 from bot.commands.plans.submission import Submission, build_request
-from bot.commands.processor import CollectorHook, CommandProcessor
+from bot.commands.processor import CommandProcessor
 from bot.commands.reads.read_log import LoggedRead, collecting_reads
 from bot.commands.replies.web_links import add_links, needs_links
+from bot.commands.responder import CollectorHook
 from bot.commands.result import Proposal, Response
 from bot.commands.rollout.schedule import require_free_window
 from bot.core import progress

@@ -10,7 +10,8 @@ from bot.commands import policy
 from bot.commands.cluster_choice import WHICH_CLUSTER
 from bot.commands.phrases.answer import answer_line
 from bot.commands.phrases.matcher import MAX_OFFERS
-from bot.commands.processor import CollectorHook, CommandProcessor
+from bot.commands.processor import CommandProcessor
+from bot.commands.responder import CollectorHook
 from bot.commands.result import Response
 from bot.commands.syntax import parser
 from bot.commands.syntax.resolver import resolve

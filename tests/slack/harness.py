@@ -20,8 +20,8 @@ from bot.app.factories.snoozes import build_snooze_handler
 from bot.approvals.repository import RequestUpdate
 from bot.approvals.request import Request, State, Transition, Trigger
 from bot.commands.cluster import Cluster
+from bot.commands.pipeline import LocalHandler
 from bot.commands.policy import Rule
-from bot.commands.processor import LocalHandler
 from bot.commands.replies.help import with_help
 from bot.config.loader import Config
 from bot.config.schema import AuditTable, BreakGlassTable, ReadingTable, SlackTable

@@ -6,7 +6,7 @@ import pytest
 from sqlalchemy import delete
 
 from bot.approvals.messages import InboundCommand
-from bot.commands import policy, processor
+from bot.commands import policy, responder
 from bot.commands.policy import Rule
 from bot.commands.result import Response
 from bot.core.action import Report, Risk, Severity
@@ -120,7 +120,7 @@ async def test_restricted_report_is_shared_only_in_the_clusters_channels(
 async def test_report_that_includes_another_read_follows_its_restriction(
     local_slack, engine, threads, monkeypatch, channel, count
 ):
-    monkeypatch.setattr(processor, "with_evidence", lambda response, *_: replace(response, includes=("gear turn",)))
+    monkeypatch.setattr(responder, "with_evidence", lambda response, *_: replace(response, includes=("gear turn",)))
     rule = Rule(risks=frozenset({Risk.DESTRUCTIVE}), groups=frozenset({"ops"}))
     slack = SlackHarness(local_slack, engine, threads, rules=(rule,))
     async with slack.open():

@@ -21,7 +21,8 @@ from bot.approvals.request import Request
 from bot.approvals.requirements import ApprovalRequirements
 from bot.commands import policy
 from bot.commands.cluster import Cluster
-from bot.commands.processor import CommandProcessor, LocalHandler
+from bot.commands.pipeline import LocalHandler
+from bot.commands.processor import CommandProcessor
 from bot.commands.request_history import RequestHistory
 from bot.commands.result import Response
 from bot.commands.rollout import schedule as rollout_schedule

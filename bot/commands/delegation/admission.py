@@ -2,14 +2,25 @@
 
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
+from typing import Protocol
 
 from bot.approvals.delegation_record import DelegatedGuest, DelegationRecord, find_terms, select_delegations
-from bot.commands.delegation.guests import PooledGuest
 from bot.commands.syntax.parser import Command
-from bot.core.delegation import Delegation, find_grant
-from bot.core.guest_selector import GuestList, resolve_guest
+from bot.core.delegation import Delegation, Grant, find_grant
+from bot.core.guest_selector import GuestList, GuestSelector, NamedGuest, resolve_guest
 from bot.core.i18n import Text, UserError
 from bot.core.identity import User
+
+
+class KnownGuest(NamedGuest, Protocol):
+    """A guest as the cluster lists it. `pool` is "" if it has none."""
+
+    @property
+    def pool(self) -> str: ...
+    @property
+    def tags(self) -> tuple[str, ...]: ...
+    @property
+    def label(self) -> str: ...
 
 
 @dataclass(frozen=True)
@@ -23,7 +34,7 @@ class Admission:
     """
 
     record: DelegationRecord
-    guests: tuple[PooledGuest, ...]
+    guests: tuple[KnownGuest, ...]
     is_optional: bool
     has_namesake: bool
 
@@ -39,7 +50,7 @@ def admit_guests(
     user: User,
     command: Command,
     cluster: str,
-    known: Sequence[PooledGuest],
+    known: Sequence[KnownGuest],
     delegations: Sequence[Delegation],
     *,
     is_optional: bool,
@@ -50,20 +61,15 @@ def admit_guests(
         UserError: There is none. A guest that the user may not see is refused like one that does not exist.
     """
     action = f"{command.action.name} {command.subcommand.name}"
-    grant = find_grant(user, cluster, delegations)
-    visible = [guest for guest in known if grant.covers(guest.pool, guest.tags)]
     selectors = GuestList(command.args.guest).selectors
-    guests = tuple(dict.fromkeys(resolve_guest(selector, visible) for selector in selectors))
-    for guest in guests:
-        if action not in grant.actions_for(guest.pool, guest.tags):
-            raise UserError(_NOT_FOR_GUEST.format(action=action, guest=guest.label))
+    guests = _select_guests(selectors, known, find_grant(user, cluster, delegations), action)
+    has_namesake = _has_namesake(selectors, guests, known)
 
-    names = {selector.lower() for selector in selectors if selector.id is None}
-    has_namesake = any(guest.name.lower() in names for guest in known if guest not in guests)
     admissions = []
     for group in sorted(user.groups):
         selected = select_delegations(delegations, group, action, cluster)
-        record = DelegationRecord(group, tuple(_record_guest(guest, selected) for guest in guests))
+        recorded = tuple(_record_guest(guest, selected) for guest in guests)
+        record = DelegationRecord(group, recorded)
         terms = find_terms(record, action, cluster, delegations)
         if terms is None:
             continue
@@ -76,11 +82,40 @@ def admit_guests(
     return admissions[0]
 
 
-def _record_guest(guest: PooledGuest, delegations: Sequence[Delegation]) -> DelegatedGuest:
+def _select_guests(
+    selectors: Sequence[GuestSelector], known: Sequence[KnownGuest], grant: Grant, action: str
+) -> tuple[KnownGuest, ...]:
+    """Look only among the user's guests, so that no refusal can name another one."""
+    visible = [guest for guest in known if grant.covers(guest.pool, guest.tags)]
+    guests: list[KnownGuest] = []
+    for selector in selectors:
+        guest = resolve_guest(selector, visible)
+        if guest not in guests:
+            guests.append(guest)
+
+    for guest in guests:
+        if action not in grant.actions_for(guest.pool, guest.tags):
+            raise UserError(_NOT_FOR_GUEST.format(action=action, guest=guest.label))
+    return tuple(guests)
+
+
+def _has_namesake(
+    selectors: Sequence[GuestSelector], selected: Sequence[KnownGuest], known: Sequence[KnownGuest]
+) -> bool:
+    typed_names = {selector.lower() for selector in selectors if selector.id is None}
+    other_names = {guest.name.lower() for guest in known if guest not in selected}
+    return not typed_names.isdisjoint(other_names)
+
+
+def _record_guest(guest: KnownGuest, delegations: Sequence[Delegation]) -> DelegatedGuest:
     """Leave out what no delegation names, so that a change to it does not supersede the request."""
-    is_by_pool = any(delegation.has_pool(guest.pool) for delegation in delegations)
-    tags = {tag.lower() for tag in guest.tags if any(delegation.has_tag(tag) for delegation in delegations)}
-    return DelegatedGuest(guest.id, guest.pool if is_by_pool else "", tuple(sorted(tags)))
+    pool = ""
+    tags: set[str] = set()
+    for delegation in delegations:
+        if delegation.has_pool(guest.pool):
+            pool = guest.pool
+        tags.update(tag.lower() for tag in guest.tags if delegation.has_tag(tag))
+    return DelegatedGuest(guest.id, pool, tuple(sorted(tags)))
 
 
 _NOT_FOR_GUEST = Text(

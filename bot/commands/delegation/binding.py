@@ -6,7 +6,7 @@ from dataclasses import replace
 from bot.approvals.delegation_record import DelegatedGuest, DelegationRecord
 from bot.cluster.changes import guards, guest_guards
 from bot.cluster.changes.approved_guests import ApprovedGuest, ApprovedGuests
-from bot.commands.delegation.admission import Admission
+from bot.commands.delegation.admission import Admission, KnownGuest
 from bot.commands.delegation.guests import PooledGuest
 from bot.core.action import Finding, Severity, blocker
 from bot.core.delegation import DELEGATION_KEY
@@ -74,7 +74,7 @@ def _guard_lines(guest: ApprovedGuest, recorded: DelegatedGuest) -> Iterator[str
         yield guest_guards.require_tag(guest.vmid, guest.kind, guest.node, tag)
 
 
-def _describe_guests(guests: Sequence[PooledGuest]) -> Text:
+def _describe_guests(guests: Sequence[KnownGuest]) -> Text:
     """Name the pool and the tags once for all guests that share them."""
     alike: dict[tuple[str, tuple[str, ...]], list[str]] = {}
     for guest in guests:

@@ -13,9 +13,10 @@ from bot.commands.phrases.matcher import MAX_OFFERS, Interpretation, has_word_as
 from bot.commands.phrases.other_clusters import Locator
 from bot.commands.phrases.reading import GuestNames
 from bot.commands.plans.planner import DryRunReport
-from bot.commands.processor import CollectorHook, CommandProcessor
+from bot.commands.processor import CommandProcessor
 from bot.commands.reads.read_log import OutputDigest
 from bot.commands.replies.suggestions import button_of, keep_buttons
+from bot.commands.responder import CollectorHook
 from bot.commands.result import Response, describe_unused
 from bot.commands.syntax import parser
 from bot.commands.syntax.known_names import KnownNames

@@ -10,6 +10,7 @@ from bot.approvals.requirements import ApprovalRequirements, describe_approvers,
 from bot.cluster.operations.rollout.command import RolloutChange
 from bot.commands import policy
 from bot.commands.at_rest import at_rest
+from bot.commands.cluster import Cluster
 from bot.commands.cluster_choice import ClusterChooser
 from bot.commands.delegation import binding
 from bot.commands.delegation.admission import Admission
@@ -39,7 +40,7 @@ class Proposer:
 
     rules: Sequence[policy.Rule]
     delegations: Sequence[Delegation]
-    chooser: ClusterChooser
+    chooser: ClusterChooser[Cluster]
     builder: PlanBuilder
     mark: ReportMarker
 

@@ -4,10 +4,10 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 
 from bot.commands.cluster import Cluster
+from bot.commands.pipeline import parse_stored
 from bot.commands.syntax import parser
 from bot.commands.syntax.parser import Command
 from bot.core.action import Action
-from bot.core.i18n import UserError
 from bot.core.legacy.plans import actions_for_line
 from bot.core.names import ClusterName
 from bot.core.plan import Plan
@@ -26,12 +26,7 @@ class StoredCommands:
 
     def parse_if_valid(self, plan: Plan) -> Command | None:
         """Parse the plan's command line, or return None if the command or cluster no longer exists."""
-        if plan.cluster and plan.cluster not in self.clusters:
-            return None
-        try:
-            return self.parse(plan)
-        except UserError:
-            return None
+        return parse_stored(plan, self.actions, self.clusters)
 
     def cluster_of(self, plan: Plan) -> Cluster:
         return self.clusters[ClusterName(plan.cluster)]

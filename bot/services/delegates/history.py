@@ -7,7 +7,8 @@ from bot.approvals.other_guests import OwnGuests, screen_request
 from bot.approvals.outcomes import with_result
 from bot.approvals.repository import RequestRepository
 from bot.approvals.request import Request, State, Verdict
-from bot.commands.processor import CommandProcessor, LocalHandler
+from bot.commands.pipeline import LocalHandler
+from bot.commands.processor import CommandProcessor
 from bot.commands.result import LocalChange
 from bot.commands.rollout.status import label_state
 from bot.commands.syntax.parser import Command
