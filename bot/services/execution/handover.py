@@ -11,9 +11,9 @@ from dataclasses import dataclass
 from bot.approvals.integrity import integrity_error
 from bot.approvals.repository import RequestRepository
 from bot.approvals.request import Progress, Request, State, StepRun
-from bot.cluster.operations.guests import force
 from bot.core.claims import ClaimType, GuestStep
 from bot.core.i18n import UserError
+from bot.core.probe_arguments import HAND_OVER
 from bot.core.step_intents import ForceOff, ResetVm
 from bot.services.execution.step_monitor import StepMonitor
 
@@ -37,7 +37,7 @@ class Handover:
         with suppress(UserError):  # database outage
             for forced, number in self._find_forced_steps():
                 if forced.state is State.APPROVED:
-                    exit_, _output = self.monitor.probe_task(forced, number, force.HAND_OVER)
+                    exit_, _output = self.monitor.probe_task(forced, number, HAND_OVER)
                     if exit_ == 0:
                         self._ended_for = forced
                     return
