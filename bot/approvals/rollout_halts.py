@@ -2,6 +2,7 @@
 
 from bot.approvals.request import Request, State
 from bot.approvals.routine import is_routine
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.plan import Plan
 
@@ -51,6 +52,7 @@ GUEST_FAILED = Text(
 GUEST_UNCHECKED = Text(
     "This change halts rollout {id}: the bot cannot check whether {guest} has failed since that rollout began",
     code="rollout.guest-not-checked",
+    traits=FindingTrait.NOT_CHECKED,
 )
 _NOW_HALTS = Text(
     "This change would now halt a rollout, during which its guest may have failed. Submit the request again",

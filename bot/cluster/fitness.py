@@ -9,6 +9,7 @@ from dataclasses import dataclass, replace
 from enum import Enum, auto
 
 from bot.core.action import Finding, Severity, Subject, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName, truncate
 
@@ -149,22 +150,40 @@ class Fitness:
             yield Finding(Severity.WARNING, _BLOCKS_PEERS.format(**values))
 
 
-_HA_CANNOT_ACT = Text("{fault}. HA cannot start, stop or move guests there", code="node.ha-cannot-act")
-_CANNOT_RELEASE = Text("{fault}. Its guests cannot be started, stopped or moved", code="node.cannot-release-guests")
-_CANNOT_RECEIVE = Text("{fault}. No guest can move there", code="node.cannot-receive-guests")
-_HA_MAY_CHOOSE = Text(
-    "{fault}. HA may still choose {node} for {services}, and then fail to start the guest", code="node.broken-ha-target"
+_HA_CANNOT_ACT = Text(
+    "{fault}. HA cannot start, stop or move guests there",
+    code="node.ha-cannot-act",
+    traits=FindingTrait.SETTLES | FindingTrait.ABOUT_MEMBERSHIP,
 )
-_CANNOT_DISARM = Text("{fault}. HA cannot finish disarming without {node}", code="node.blocks-disarming")
+_CANNOT_RELEASE = Text(
+    "{fault}. Its guests cannot be started, stopped or moved",
+    code="node.cannot-release-guests",
+    traits=FindingTrait.ABOUT_MEMBERSHIP,
+)
+_CANNOT_RECEIVE = Text(
+    "{fault}. No guest can move there", code="node.cannot-receive-guests", traits=FindingTrait.ABOUT_MEMBERSHIP
+)
+_HA_MAY_CHOOSE = Text(
+    "{fault}. HA may still choose {node} for {services}, and then fail to start the guest",
+    code="node.broken-ha-target",
+    traits=FindingTrait.SETTLES | FindingTrait.ABOUT_MEMBERSHIP,
+)
+_CANNOT_DISARM = Text(
+    "{fault}. HA cannot finish disarming without {node}",
+    code="node.blocks-disarming",
+    traits=FindingTrait.ABOUT_MEMBERSHIP,
+)
 _RESETS_PEERS = Text(
     "/etc/pve does not answer on {hung}. If {node} joins or leaves now, it can block on all members, and HA would "
     "reset {armed}",
     code="node.sync-resets-peers",
+    traits=FindingTrait.ABOUT_MEMBERSHIP,
 )
 _BLOCKS_PEERS = Text(
     "/etc/pve does not answer on {hung}. If {node} joins or leaves now, it can block on all members until that is "
     "repaired",
     code="node.sync-blocks-peers",
+    traits=FindingTrait.ABOUT_MEMBERSHIP,
 )
 _RESTART_FIRST = Text("Begin there: {suggestion}").suggest("daemon restart pve-cluster --node {hung}")
 _STOP_AT_CONSOLE = Text(

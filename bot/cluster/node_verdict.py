@@ -6,6 +6,7 @@ from enum import StrEnum
 from bot.cluster.fitness import NodeFault
 from bot.core.action import Json
 from bot.core.bmc import BmcState, Power
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 from bot.core.silence import is_silence
@@ -147,6 +148,7 @@ POWER_UNKNOWN = Text("{node} does not respond, and its power state is unknown: {
 LISTED_STANDALONE = Text(
     "{node} is still listed in the cluster, but is now a standalone host. It was probably reinstalled or reset",
     code="node.listed-standalone",
+    traits=FindingTrait.ABOUT_MEMBERSHIP | FindingTrait.OUTAGE | FindingTrait.IMPACT_NODE_DOWN,
 )
 _MEMBER = Text("{node} is a member of the cluster")
 _OUTSIDE = Text("{node} is running outside the cluster. It answers: {signs}")

@@ -5,6 +5,7 @@ from dataclasses import replace
 
 from bot.cluster.measures import NewerDisk, Origin
 from bot.core.action import Finding, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 from bot.core.times.parsing import format_timestamp
@@ -52,7 +53,11 @@ def _describe_loss(labels: Sequence[str], node: NodeName, synced_s: int, last_se
 
 
 SAVE_FIRST = Text("Save what you need first: see docs/runbooks/save-newer-data.md")
-_OVERWRITES = Text("This overwrites the only copy of newer data on {nodes}", code="replication.overwrites-newer-data")
+_OVERWRITES = Text(
+    "This overwrites the only copy of newer data on {nodes}",
+    code="replication.overwrites-newer-data",
+    traits=FindingTrait.LOSES_DATA | FindingTrait.IMPACT_REDUNDANCY,
+)
 _LOSS = Text(
     "{n:Guest|Guests} {guests} {n:loses|lose} the writes between the last sync ({synced}) and the failure of {node} "
     "({stopped})"

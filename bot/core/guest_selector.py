@@ -5,6 +5,7 @@ from collections.abc import Iterable, Sequence
 from difflib import get_close_matches
 from typing import ClassVar, Protocol, Self
 
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, UserError
 from bot.core.names import truncate
 from bot.core.wording.guest_label import guest_label
@@ -115,14 +116,36 @@ def _list(guests: Sequence[NamedGuest]) -> str:
     return "\n".join(lines if len(guests) <= _MAX_LISTED else [*lines, f"(+{len(guests) - _MAX_LISTED})"])
 
 
-INVALID = Text("“{word}” is not a VMID or a guest's name", code="guest.invalid-selector")
-_TOO_MANY = Text("One request takes at most {most} guests. Split the list", code="guest.list-too-long")
-UNKNOWN_ID = Text("This cluster has no guest {id}. To list its guests: {suggestion}", code="guest.unknown-id").suggest(
-    "guests"
+INVALID = Text(
+    "“{word}” is not a VMID or a guest's name", code="guest.invalid-selector", traits=FindingTrait.BAD_GUEST_ARGUMENT
 )
-UNKNOWN_NAME = Text("No guest is named “{word}”. To list the guests: {suggestion}", code="guest.unknown-name").suggest(
-    "guests"
+_TOO_MANY = Text(
+    "One request takes at most {most} guests. Split the list",
+    code="guest.list-too-long",
+    traits=FindingTrait.BAD_GUEST_ARGUMENT,
 )
-SIMILAR = Text("No guest is named “{word}”. Similar names:\n{guests}", code="guest.similar-names")
-AMBIGUOUS = Text("{n} guests are named “{word}”. Use the VMID:\n{guests}", code="guest.ambiguous-name")
-WRONG_TYPE = Text("{word} has the wrong prefix for this guest:\n{guests}", code="guest.wrong-type")
+UNKNOWN_ID = Text(
+    "This cluster has no guest {id}. To list its guests: {suggestion}",
+    code="guest.unknown-id",
+    traits=FindingTrait.UNKNOWN_GUEST | FindingTrait.BAD_GUEST_ARGUMENT,
+).suggest("guests")
+UNKNOWN_NAME = Text(
+    "No guest is named “{word}”. To list the guests: {suggestion}",
+    code="guest.unknown-name",
+    traits=FindingTrait.UNKNOWN_GUEST | FindingTrait.BAD_GUEST_ARGUMENT,
+).suggest("guests")
+SIMILAR = Text(
+    "No guest is named “{word}”. Similar names:\n{guests}",
+    code="guest.similar-names",
+    traits=FindingTrait.UNKNOWN_GUEST | FindingTrait.BAD_GUEST_ARGUMENT,
+)
+AMBIGUOUS = Text(
+    "{n} guests are named “{word}”. Use the VMID:\n{guests}",
+    code="guest.ambiguous-name",
+    traits=FindingTrait.BAD_GUEST_ARGUMENT,
+)
+WRONG_TYPE = Text(
+    "{word} has the wrong prefix for this guest:\n{guests}",
+    code="guest.wrong-type",
+    traits=FindingTrait.BAD_GUEST_ARGUMENT,
+)

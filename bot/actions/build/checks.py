@@ -13,6 +13,7 @@ from bot.cluster.operations.join.checks import check_new_node, check_new_node_an
 from bot.cluster.operations.join.state import JoinState, voters_after_join, votes_after_join
 from bot.cluster.quorum.votes import as_votes, tally, tally_with_qdevice, voters
 from bot.core.action import Finding, Severity, Votes, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 
 _SINGLE_NODE = tally((1,), 1)
@@ -138,11 +139,13 @@ ALREADY_COMPLETE = Text("All these nodes are already in cluster {name}: {nodes}"
 ODD = Text(
     "{votes} {votes:vote|votes} afterwards, {needed} needed: tolerates {survives} {survives:failure|failures}",
     code="build.odd-votes",
+    traits=FindingTrait.INFORMATIONAL,
 )
 EVEN = Text(
     "Even vote count ({votes}, {needed} needed): tolerates {survives} {survives:failure|failures}, or {more} "
     "with a QDevice",
     code="build.even-votes",
+    traits=FindingTrait.OPTIONAL_ADVICE,
 )
 QDEVICE = Text("Add one later on an external host: {suggestion}, or /pve-cluster qdevice setup IP").suggest("wizard")
 

@@ -13,6 +13,7 @@ from bot.cluster.operations.create.report import verify_creation
 from bot.cluster.operations.join import report as join_report
 from bot.cluster.operations.join.report import verify_join
 from bot.core.action import Finding, Json, Report, Severity
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, suggest
 from bot.core.introspect import format_line
 
@@ -91,7 +92,7 @@ BUILT = Text(
 )
 INCOMPLETE = Text("Cluster {name} needs attention: {count} of {wanted} nodes ({nodes}), {present} of {expected} votes")
 NO_CLUSTER = Text("None of these hosts is in cluster {name}")
-UNREACHABLE = Text("{node} does not respond", code="build.node-unreachable")
+UNREACHABLE = Text("{node} does not respond", code="build.node-unreachable", traits=FindingTrait.NODE_ABSENT)
 
 USE_WIZARD = Text("Or review the checks first: {suggestion}").suggest("wizard")
 PROGRESS = Text("{count} of {wanted} nodes are in cluster {name}: {nodes}. {what}")

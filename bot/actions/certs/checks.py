@@ -9,6 +9,7 @@ from bot.cluster.certs import ca_checks
 from bot.cluster.certs.ca import FILES
 from bot.cluster.quorum.views import format_by_value
 from bot.core.action import Finding, PerNode, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -93,15 +94,23 @@ def require_fact(node: NodeName, asked: PerNode[Any], what: Text) -> Iterator[Fi
         yield blocker(NOT_KNOWN.format(node=node, what=what, why=asked.errors[node]), messages.RETRY)
 
 
-UNREACHABLE = Text("{node} does not respond: {why}", code="cert.node-unreachable")
+UNREACHABLE = Text("{node} does not respond: {why}", code="cert.node-unreachable", traits=FindingTrait.NODE_ABSENT)
 NOT_KNOWN = Text("Cannot read {what} on {node}: {why}", code="cert.read-failed")
 OTHER_HOST = Text("The host configured as {node} has hostname {host}", code="cert.hostname-mismatch")
 NO_CLUSTER = Text("{node} is not in a cluster", code="cert.no-cluster")
 OTHER_CLUSTER = Text("The nodes belong to different clusters: {views}", code="cert.cluster-mismatch")
 NOT_CONFIGURED = Text("{node} is a member of the cluster, but not in config.toml", code="cert.node-not-configured")
-NODE_OFFLINE = Text("{node} is offline and would keep a certificate from the old CA", code="cert.node-offline")
+NODE_OFFLINE = Text(
+    "{node} is offline and would keep a certificate from the old CA",
+    code="cert.node-offline",
+    traits=FindingTrait.NODE_ABSENT,
+)
 NO_COROSYNC = Text("corosync is not running on {node}", code="cert.corosync-stopped")
-NO_QUORUM = Text("{node} has no quorum: updatecerts would wait 80 s and exit with code 4", code="cert.no-quorum")
+NO_QUORUM = Text(
+    "{node} has no quorum: updatecerts would wait 80 s and exit with code 4",
+    code="cert.no-quorum",
+    traits=FindingTrait.NO_QUORUM,
+)
 READ_ONLY = Text("/etc/pve is read-only on {node}", code="cert.pmxcfs-read-only")
 NO_CA = Text(
     "The cluster CA is incomplete (missing: {missing}). updatecerts would create a new CA that does not match "

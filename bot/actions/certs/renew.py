@@ -10,6 +10,7 @@ from bot.actions.certs.update import describe_renewed_ca
 from bot.cluster.certs import faults
 from bot.cluster.certs.facts import CUSTOM, NODE
 from bot.core.action import Cell, Finding, Json, Report, Severity, Step, Table, Votes
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, suggest
 from bot.core.names import NodeName
 
@@ -178,11 +179,13 @@ SEE_FINGERPRINT = Text("Get the new fingerprint with {suggestion}").suggest("cer
 SESSIONS_INTERRUPTED = Text(
     "Web sessions and API calls on {node} are briefly interrupted. Guests and corosync are not affected",
     code="cert.sessions-interrupted",
+    traits=FindingTrait.DOWNTIME | FindingTrait.CAUTION,
 )
 LIFETIME = Text(
     "The new certificate is valid for 2 years, or until 2 days before the CA expires. pve-daily-update.timer "
     "renews it 14 days before expiry",
     code="cert.validity-period",
+    traits=FindingTrait.INFORMATIONAL,
 )
 STALE_SERVED = Text("pveproxy on {node} is not serving the installed certificate", code="cert.served-mismatch")
 UNDO = Text("This cannot be undone: the old certificate is not kept")

@@ -14,6 +14,7 @@ from bot.cluster.certs.facts import CA, CUSTOM
 from bot.cluster.changes import guards
 from bot.cluster.quorum.quorumtool import QuorumView
 from bot.core.action import CodeBlock, Finding, Json, NoArgs, Report, Severity, Step, Votes, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, suggest
 from bot.core.names import NodeName
 from bot.core.script_files import load_script
@@ -268,6 +269,7 @@ MIXED_CAS = Text(
     "Nodes switch to the new CA one at a time. Web sessions and API calls are briefly interrupted. Guests and "
     "corosync are not affected",
     code="cert.ca-rolling-renewal",
+    traits=FindingTrait.DOWNTIME | FindingTrait.CAUTION,
 )
 OLD_CA_ARCHIVED = Text(
     "The old CA and its private key stay in {archives}… on the first node. Delete the archive when you no "

@@ -9,6 +9,7 @@ from bot.cluster.certs import faults
 from bot.cluster.certs.checks import check_expiry
 from bot.cluster.certs.facts import CA, CUSTOM, NODE
 from bot.core.action import Finding, Json, Report, Severity, Step, Votes, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, suggest
 from bot.core.names import NodeName
 
@@ -212,7 +213,9 @@ def _certificate_note(node: NodeName, before: Facts, after: Facts) -> Finding:
 
 SUMMARY = Text("Run `pvecm updatecerts` on {count}: {nodes}")
 RUNS_PER_NODE = Text(
-    "`pvecm updatecerts` only affects the local node, so it runs on {nodes}", code="cert.update-per-node"
+    "`pvecm updatecerts` only affects the local node, so it runs on {nodes}",
+    code="cert.update-per-node",
+    traits=FindingTrait.INFORMATIONAL,
 )
 KEEPS_CERTIFICATES = Text(
     "Without --force, node certificates from the current CA are kept, even expired ones",

@@ -22,6 +22,7 @@ from bot.cluster.conf.packed import Digest, PackedConf
 from bot.cluster.conf.parser import ConfSyntaxError, parse, value_at
 from bot.cluster.corosync.cmap import stale_ping_timeouts
 from bot.core.action import Finding, Json, Report, Severity, Step, Table, Votes, blocker, inconclusive_blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, UserError, suggest, verbatim
 from bot.core.names import NodeName
 
@@ -300,6 +301,7 @@ RELOADS_TWICE = Text(
     "The config is reloaded twice, because corosync before 3.1.10-pve1 updates link timers only on the second "
     "reload: {nodes}",
     code="conf.reloaded-twice",
+    traits=FindingTrait.INFORMATIONAL,
 )
 
 RELOAD = suggest("corosync reload")

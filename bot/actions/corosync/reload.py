@@ -24,6 +24,7 @@ from bot.cluster.operations.corosync_service.checks import INCOMPATIBLE_SETTING,
 from bot.cluster.operations.corosync_service.messages import LINT, RESTORE_SETTING, RETRY
 from bot.cluster.quorum.votes import as_votes, predict_reload
 from bot.core.action import Finding, Json, NoArgs, PerNode, Report, Severity, Step, Votes, blocker, inconclusive_blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, suggest
 from bot.core.preconditions import precondition
 
@@ -199,7 +200,9 @@ NOTHING_NEW = Text(
     code="corosync.reload-no-change",
 )
 NOT_A_LINK_CHECK = Text(
-    "`corosync-cfgtool -R` reloads the whole cluster; it does not show link status", code="corosync.reload-cluster-wide"
+    "`corosync-cfgtool -R` reloads the whole cluster; it does not show link status",
+    code="corosync.reload-cluster-wide",
+    traits=FindingTrait.INFORMATIONAL,
 )
 LINKS = Text("To check the links: {suggestion}").suggest("links status")
 

@@ -17,6 +17,7 @@ from bot.cluster.host.shell_retry import RETRY_FOR
 from bot.cluster.quorum.votes import unchanged_votes
 from bot.core import overrides
 from bot.core.action import Change, Finding, Json, PerNode, Severity, Step, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName, truncate
 from bot.core.script_files import load_script
@@ -217,7 +218,9 @@ OTHER_HOST = Text(
 NOT_INSTALLED = Text("{unit} is not installed on {node}", code="daemon.not-installed")
 UNMASK = Text("On {node}: systemctl unmask {unit}; systemctl enable --now {unit}")
 NO_PMXCFS = Text("/etc/pve is not available on {node}, and {unit} cannot work without it", code="daemon.no-pmxcfs")
-_NO_SUCH_NODE = Text("This cluster has no node “{node}”. Nodes: {known}", code="daemon.no-such-node")
+_NO_SUCH_NODE = Text(
+    "This cluster has no node “{node}”. Nodes: {known}", code="daemon.no-such-node", traits=FindingTrait.UNKNOWN_NODE
+)
 _SHUTS_DOWN = Text("{node} is shutting down", code="daemon.node-shuts-down")
 _NOT_RUNNING = Text("{unit} is not running on {node}", code="daemon.not-running")
 _START = Text("Start it instead: {suggestion}").suggest("daemon start {unit} --node {node}")
@@ -227,9 +230,14 @@ _ONLY_STARTED = Text(
 _MAY_OVERWRITE = Text(
     "{unit} on {node} would resume replication that can overwrite newer disks. That needs further checks and an approval",
     code="daemon.may-overwrite",
+    traits=FindingTrait.LOSES_DATA,
 )
 LAST_ERROR = Text("{unit} last failed with “{line}”. It may fail again", code="daemon.last-error")
-RELOADS = Text("{unit} is running, so it is reloaded. Its running tasks and consoles continue", code="daemon.reloads")
+RELOADS = Text(
+    "{unit} is running, so it is reloaded. Its running tasks and consoles continue",
+    code="daemon.reloads",
+    traits=FindingTrait.INFORMATIONAL,
+)
 JOBS_RESUME = Text("Scheduled backups and replication resume on {node}", code="daemon.jobs-resume")
 _RESUMES = Text(
     "{unit} is suspended, so it is resumed and reloaded. Running jobs continue, and overdue jobs start",
@@ -280,6 +288,7 @@ _INTERRUPTS = Text(
     "/etc/pve is unavailable on {node} during the restart. Guests keep running, but logins, backups and migrations "
     "there can fail",
     code="daemon.pmxcfs-interrupts",
+    traits=FindingTrait.DOWNTIME,
 )
 _WAITS_FOR_RRDCACHED = Text(
     "rrdcached is stopped on {node}, and pmxcfs can hang on its socket", code="daemon.pmxcfs-needs-rrdcached"

@@ -11,6 +11,7 @@ from bot.cluster.operations.join.checks import check_prerequisites, check_requir
 from bot.cluster.operations.join.facts import Args, Facts, Peer
 from bot.cluster.operations.join.state import JoinState
 from bot.core.action import Finding, FollowupReads, Report, Severity
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, suggest
 from bot.core.names import NodeName
 from bot.core.wording.suggestion import Suggestion
@@ -75,6 +76,7 @@ HALF_JOINED = Text(
     "{cluster} lists {node} as a member, but it is not in the quorate partition ({why}): the join is "
     "incomplete or corosync is down",
     code="diagnose.join-incomplete",
+    traits=FindingTrait.WRONG_IF_REINSTALLED,
 )
 HALF_JOINED_FIX = (
     Text(

@@ -10,6 +10,7 @@ from bot.cluster.operations.fencing import check_bmc, check_protected_guests, de
 from bot.core import overrides
 from bot.core.action import Finding, Severity, Step, blocker
 from bot.core.bmc import Power
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName, abbreviate
 from bot.core.wording.guest_label import guest_label
@@ -112,7 +113,9 @@ _OFF_BUT_ANSWERS = Text("The BMC reports that {node} is off, but the node respon
 _FIND_OWNER = Text("Find out which machine responds. The BMC may belong to another one")
 _GUESTS_UNKNOWN = Text("Cannot list the guests that a power cut of {node} would kill", code="expected.guests-unknown")
 _KILLS_GUESTS = Text(
-    "Cutting the power of {node} kills these guests, if they still run there: {guests}", code="expected.kills-guests"
+    "Cutting the power of {node} kills these guests, if they still run there: {guests}",
+    code="expected.kills-guests",
+    traits=FindingTrait.DOWNTIME | FindingTrait.NEVER_MERGED,
 )
 _CUTS_POWER = Text("The cluster knows of no running guest on {node}", code="expected.cuts-power")
 _MAY_KILL = Text("Guests killed if still running: {guests}").with_code(_KILLS_GUESTS.code)

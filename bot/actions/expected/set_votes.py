@@ -38,6 +38,7 @@ from bot.core.action import (
     blocker,
     inconclusive_blocker,
 )
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, UserError, join_texts, suggest, verbatim
 from bot.core.introspect import format_line
 from bot.core.names import NodeName, abbreviate
@@ -504,13 +505,18 @@ STOPPED_UNKNOWN = Text(
     "{node} is up with corosync stopped and may be running guests", code="expected.corosync-stopped-guests-unknown"
 )
 KEPT_STOPPED = Text("corosync is masked there during the change; repair it afterwards")
-UNREACHABLE = Text("{node} does not respond over SSH: {why}", code="expected.node-unreachable")
+UNREACHABLE = Text(
+    "{node} does not respond over SSH: {why}", code="expected.node-unreachable", traits=FindingTrait.NODE_ABSENT
+)
 SSH_AND_API_UNREACHABLE = Text(
-    "{node} does not respond. SSH: {why}. API: {api}", code="expected.node-and-api-unreachable"
+    "{node} does not respond. SSH: {why}. API: {api}",
+    code="expected.node-and-api-unreachable",
+    traits=FindingTrait.NODE_ABSENT,
 )
 SPLIT_BRAIN_RISK = Text(
     "Guests can start twice and corrupt their disks if any of these is still running: {nodes}",
     code="expected.split-brain-risk",
+    traits=FindingTrait.LOSES_DATA,
 )
 DEVICE = Text(
     "The QDevice on {host} is not voting here: it is down, or voting for the missing nodes",
@@ -528,7 +534,9 @@ RECOVER_LMS = Text(
 )
 WATCHDOG = Text("HA is armed: the watchdog resets {nodes} after {seconds} s without quorum", code="expected.ha-armed")
 TEMPORARY = Text(
-    "The value is temporary: it rises as nodes return, and reloading corosync.conf resets it", code="expected.temporary"
+    "The value is temporary: it rises as nodes return, and reloading corosync.conf resets it",
+    code="expected.temporary",
+    traits=FindingTrait.CAUTION,
 )
 
 SUMMARY = Text("Set the expected votes of {cluster} to {n}, with {votes} present (on {node})")

@@ -18,6 +18,7 @@ from bot.cluster.quorum.views_json import votes_to_json
 from bot.cluster.quorum.votes import ExpectedOutcome, failure_tolerance, predict_expected_range, suggest_expected
 from bot.core.action import NOT_QUERIED, Cell, Finding, Json, NoArgs, PerNode, Report, Severity, Table
 from bot.core.bmc import BmcState
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, suggest
 
 _MAX_ROWS = 12
@@ -161,7 +162,11 @@ TOO_LOW = Text("rejected: below the votes present")
 TOO_HIGH = Text("rejected: would lose quorum")
 YES = Text("yes")
 NO = Text("no")
-RAISING = Text("A higher value adds no votes and can reduce failure tolerance", code="expected.raising-reduces-margin")
+RAISING = Text(
+    "A higher value adds no votes and can reduce failure tolerance",
+    code="expected.raising-reduces-margin",
+    traits=FindingTrait.CAUTION,
+)
 STILL_ALIVE = Text(
     "{node} left the membership but still responds: its guests may be running", code="expected.missing-node-running"
 )

@@ -17,6 +17,7 @@ from bot.cluster.operations.start_check import check_own_start
 from bot.cluster.placement.obstacles import host_obstacle
 from bot.cluster.pve.usage import FAILED_STATES
 from bot.core.action import Finding, Severity, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.wording.evidence_links import guest_report, link_evidence
 
@@ -160,10 +161,15 @@ def boot_warnings(guest: Selected) -> list[Finding]:
     return [*findings, *check_dependencies(guest.facts.health, needs, said=findings)]
 
 
-NO_QUORUM = Text("Guests cannot be changed without quorum ({votes} of {needed} required votes)", code="guest.no-quorum")
+NO_QUORUM = Text(
+    "Guests cannot be changed without quorum ({votes} of {needed} required votes)",
+    code="guest.no-quorum",
+    traits=FindingTrait.NO_QUORUM,
+)
 NODE_OFFLINE = Text(
     "{guest} is on {node}, which is offline or does not respond. Unless {node} is off, the guest may still run there",
     code="guest.node-offline",
+    traits=FindingTrait.NODE_ABSENT,
 )
 _NODE_OUTSIDE = Text("{guest} is on {node}, which is up but has no quorum. The guest may still run there")
 _RUNS_OUTSIDE = Text("{guest} is running on {node}, which is up but has no quorum")
@@ -174,7 +180,9 @@ WHICH_STATE = Text("the guest's status")
 TEMPLATE = Text("{guest} is a template, which never runs", code="guest.template")
 HIBERNATED = Text("{guest} is hibernated. Starting it resumes it and clears its lock", code="guest.hibernated")
 BACKUP_RUNNING = Text(
-    "{guest} is locked, and a backup that may include it is running on {node}", code="guest.backup-running"
+    "{guest} is locked, and a backup that may include it is running on {node}",
+    code="guest.backup-running",
+    traits=FindingTrait.NEVER_MERGED,
 )
 STALE_LOCK = Text("{guest} has a backup lock, but no backup is running", code="guest.stale-lock")
 LOCKED = Text("{guest} is locked ({lock})", code="guest.locked")

@@ -18,6 +18,7 @@ from bot.cluster.pve.usage import FAILED_STATES
 from bot.cluster.work import Operation
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, Json, Report, Severity, Step, blocker
 from bot.core.attachments import WebTarget
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, suggest
 from bot.core.run_result import NEVER_RAN_KEY
 from bot.core.step_intents import ForceOff, ResetVm
@@ -336,12 +337,17 @@ _NOT_RESET = Text("{node} has recorded no reset of {guest}")
 _LOSES_DATA = Text(
     "Unsaved data in {guest} is lost, as in a power cut. Its file systems and databases may need repair",
     code="guest.force-loses-data",
+    traits=FindingTrait.LOSES_DATA,
 )
 _STAYS_OFF = Text(
-    "{guest} is down until someone starts it. A pending shutdown or reboot is cancelled", code="guest.force-downtime"
+    "{guest} is down until someone starts it. A pending shutdown or reboot is cancelled",
+    code="guest.force-downtime",
+    traits=FindingTrait.DOWNTIME,
 )
 _BOOTS = Text(
-    "{guest} is down until it has booted. A pending shutdown or reboot is cancelled", code="guest.reset-downtime"
+    "{guest} is down until it has booted. A pending shutdown or reboot is cancelled",
+    code="guest.reset-downtime",
+    traits=FindingTrait.DOWNTIME,
 )
 _HA_KEEPS_OFF = Text("HA's requested state of {guest} becomes stopped", code="guest.force-ha-stopped")
 _HA_MAY_RESUME = Text(

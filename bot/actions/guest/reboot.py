@@ -16,6 +16,7 @@ from bot.cluster.pve.guests import protected
 from bot.cluster.pve.resources import LXC
 from bot.core.action import Finding, FollowupReads, Report, Severity, Step, Subcommand, blocker
 from bot.core.claims import Claims, ClaimType
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.step_intents import ShutDownGuest
 
@@ -151,9 +152,12 @@ NOT_RUNNING = Text("{guest} is stopped, so it cannot be rebooted", code="guest.n
 DOWNTIME = Text(
     "{guest} is down until it has booted. If it does not shut down within {seconds} s, the run fails; it is not powered off",
     code="guest.reboot-downtime",
+    traits=FindingTrait.DOWNTIME,
 )
 HA_RELEASES = Text("HA ignores the container until it has restarted", code="guest.ha-reboot-ignored")
-BY_HA = Text("HA starts the VM again, which takes a little longer", code="guest.ha-reboot")
+BY_HA = Text(
+    "HA starts the VM again, which takes a little longer", code="guest.ha-reboot", traits=FindingTrait.DOWNTIME
+)
 
 SUBCOMMAND = Subcommand(
     name="reboot",

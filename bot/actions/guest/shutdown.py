@@ -25,6 +25,7 @@ from bot.cluster.pve.tasks.operations import STOP
 from bot.cluster.task_failures.findings import describe_failures, select_persistent
 from bot.core.action import Finding, FollowupReads, Json, Report, Severity, Step, Subcommand, blocker
 from bot.core.claims import Claims, ClaimType
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, suggest
 
 _SETTLE_S = 60  # HA takes up to three rounds to record a resource that it has taken back as stopped
@@ -141,6 +142,7 @@ KEEP_STOPPED = Text("HA is about to start it. To prevent that: {suggestion}").su
 DOWNTIME = Text(
     "{guest} is down until someone starts it. If it does not shut down within {seconds} s, the run fails; it is not powered off",
     code="guest.shutdown-downtime",
+    traits=FindingTrait.DOWNTIME,
 )
 WAITS_TWICE = Text(
     "For a container, Proxmox VE waits twice the timeout of {seconds} s, plus 5 s", code="guest.container-timeout"
@@ -148,6 +150,7 @@ WAITS_TWICE = Text(
 BY_HA = Text(
     "HA would force a power-off after its timeout, so it ignores the guest during the shutdown. The requested state then becomes stopped",
     code="guest.ha-shutdown",
+    traits=FindingTrait.DOWNTIME,
 )
 STARTS_AT_BOOT = Text("The guest starts again when {node} boots (onboot)", code="guest.starts-at-boot")
 

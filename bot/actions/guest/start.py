@@ -50,6 +50,7 @@ from bot.core.action import (
 )
 from bot.core.bmc import BmcState
 from bot.core.claims import Claims
+from bot.core.finding_traits import FindingTrait
 from bot.core.guest_selector import GuestList
 from bot.core.i18n import Text, suggest
 from bot.core.overrides import AcceptedRisks
@@ -256,6 +257,7 @@ ALREADY_RUNNING = Text("{guest} is already running on {node}", code="guest.alrea
 RUNS_ELSEWHERE = Text(
     "{guest} is running on {nodes}, although its configuration is on {node}. A second copy would corrupt its disks",
     code="guest.runs-elsewhere",
+    traits=FindingTrait.SECOND_COPY,
 )
 STOP_COPY = Text(
     "Unless it is migrating, shut that copy down from inside the guest first. If a failed migration left it, see {suggestion}"

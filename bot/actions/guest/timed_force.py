@@ -17,6 +17,7 @@ from bot.cluster.operations.guests.scripts import SHUTDOWN_COMMAND, START_COMMAN
 from bot.cluster.operations.guests.steps import startup_of
 from bot.cluster.pve.resources import LXC
 from bot.core.action import Finding, Report, Severity, Step
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.step_intents import TimedForce
 from bot.core.timed_force import was_force_cancelled
@@ -109,13 +110,16 @@ _REBOOT_STEP = Text("Shut down {guest}, force it off if it still runs after {sec
 LOSES_DATA = Text(
     "{guest} is forced off if it has not shut down after {seconds} s. Unsaved data is then lost, as in a power cut",
     code="guest.timed-force-loses-data",
+    traits=FindingTrait.LOSES_DATA,
 )
 _NEEDS_LONGER = Text(
     "The startup settings of {guest} allow it {seconds} s to shut down, so it may be forced off although it is healthy",
     code="guest.timed-force-early",
 )
-STAYS_OFF = Text("{guest} is down until someone starts it", code="guest.timed-shutdown-downtime")
-BOOTS = Text("{guest} is down until it has booted", code="guest.timed-reboot-downtime")
+STAYS_OFF = Text(
+    "{guest} is down until someone starts it", code="guest.timed-shutdown-downtime", traits=FindingTrait.DOWNTIME
+)
+BOOTS = Text("{guest} is down until it has booted", code="guest.timed-reboot-downtime", traits=FindingTrait.DOWNTIME)
 HA_RELEASES = Text("HA ignores the guest until it has restarted", code="guest.timed-reboot-ignored")
 RESTARTED = Text("{guest} was forced off, and is running again on {node}")
 _WAS_FORCED = Text(

@@ -10,6 +10,7 @@ from bot.cluster.pve.guests.addresses import AddressGap
 from bot.cluster.pve.guests.snapshots import Snapshot
 from bot.cluster.pve.tasks.history import BACKUP
 from bot.core.action import Cell, Finding, Json, Severity
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import NodeName, abbreviate
 from bot.core.silence import is_reader_error
@@ -158,14 +159,24 @@ _CONTAINER_SILENT = Text("unknown, the container does not respond")
 _NODE_SILENT = Text("unknown, the bot cannot ask {node}")
 _HALTED = Text("unknown while the VM is paused or halted")
 _LOCKED = Text("not checked while the VM is locked")
-_ADDRESSES_NOT_CHECKED = Text("IP addresses not checked: {why}", code="guest.addresses-not-checked")
+_ADDRESSES_NOT_CHECKED = Text(
+    "IP addresses not checked: {why}", code="guest.addresses-not-checked", traits=FindingTrait.IMPACT_GUESTS
+)
 _BACKUP, _BACKUP_OR_NEWER = Text("{age}, on {storage}"), Text("{age}, on {storage}; there may be a newer one")
 _CACHED = Text("{value} (listed {n} min ago)")
 _NO_BACKUP = Text("none", context="feminine")
-_BACKUPS_NOT_CHECKED = Text("Backups not checked: {why}", code="guest.backups-not-checked")
-_CORRUPT = Text("The newest backup of guest {vmid} on {storage} failed verification", code="guest.backup-corrupt")
+_BACKUPS_NOT_CHECKED = Text(
+    "Backups not checked: {why}", code="guest.backups-not-checked", traits=FindingTrait.IMPACT_GUESTS
+)
+_CORRUPT = Text(
+    "The newest backup of guest {vmid} on {storage} failed verification",
+    code="guest.backup-corrupt",
+    traits=FindingTrait.IMPACT_GUESTS,
+)
 _SEE_BACKUPS = Text("See: {suggestion}").suggest("backups {vmid}")
 _NO_SNAPSHOT = Text("none")
 _WITH_RAM, _UNFINISHED = Text("with RAM"), Text("unfinished")
 _OLDER = Text("{n} older (add --all)")
-_SNAPSHOTS_NOT_CHECKED = Text("Snapshots not checked: {why}", code="guest.snapshots-not-checked")
+_SNAPSHOTS_NOT_CHECKED = Text(
+    "Snapshots not checked: {why}", code="guest.snapshots-not-checked", traits=FindingTrait.IMPACT_GUESTS
+)

@@ -13,6 +13,7 @@ from bot.cluster.pve.resources import LXC
 from bot.cluster.pve.storage.replication import ReplicationJob
 from bot.core.action import Cell, Finding, Json, Report, Severity, Subject
 from bot.core.attachments import WebTarget
+from bot.core.finding_traits import FindingTrait
 from bot.core.guest_selector import guest_type
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import NodeName, truncate
@@ -206,5 +207,6 @@ REPLICATED_TO, TAGS, POOL = Text("Replicates to"), Text("Tags"), Text("Pool")
 _SEVERAL_GATEWAYS = Text(
     "{keys} each set a default {family} gateway, so replies can leave by the wrong interface",
     code="guest.several-gateways",
+    traits=FindingTrait.IMPACT_GUESTS,
 )
 _KEEP_ONE_GATEWAY = Text("Unless the guest has routing rules of its own, keep only one gateway")

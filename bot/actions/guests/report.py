@@ -28,6 +28,7 @@ from bot.cluster.pve.guests.needs import GuestNeeds
 from bot.cluster.task_failures.findings import describe_failures
 from bot.cluster.usage_graph import graph_button, report_graph
 from bot.core.action import Cell, Finding, Json, PerNode, Report, Severity, Table
+from bot.core.finding_traits import FindingTrait
 from bot.core.guest_selector import guest_type
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName, abbreviate, truncate
@@ -281,9 +282,11 @@ NONE = Text("There are no guests")
 NO_MATCH = Text("No guest matches")
 TAGS = Text("Tags in use: {names}")
 POOLS = Text("Pools with guests: {names}")
-NO_INDEX = Text("Tags and locks were not read: {why}", code="guest.tags-not-read")
-NO_POOLS_READ = Text("Pools were not read: {why}", code="guest.pools-not-read")
-NO_CONFIG = Text("Disks and devices were not read: {why}", code="guest.config-not-read")
+NO_INDEX = Text("Tags and locks were not read: {why}", code="guest.tags-not-read", traits=FindingTrait.IMPACT_GUESTS)
+NO_POOLS_READ = Text("Pools were not read: {why}", code="guest.pools-not-read", traits=FindingTrait.IMPACT_GUESTS)
+NO_CONFIG = Text(
+    "Disks and devices were not read: {why}", code="guest.config-not-read", traits=FindingTrait.IMPACT_GUESTS
+)
 UNREADABLE = Text("Cannot read the list of guests")
 NO_TAGS = Text("Cannot read the guests' tags")
 NO_POOLS = Text("Cannot read the pools")

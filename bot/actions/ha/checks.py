@@ -15,6 +15,7 @@ from bot.cluster.pve.guests import protected
 from bot.cluster.quorum.standalone import NO_HA
 from bot.cluster.quorum.votes import as_votes
 from bot.core.action import Finding, PerNode, Severity, blocker, inconclusive_blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 
 
@@ -120,7 +121,7 @@ NO_QUORUM = Text(
 )
 NO_WRITABLE_NODE = Text("/etc/pve is not writable on any reachable member", code="ha.no-writable-node")
 NOT_KNOWN = Text("Cannot read {what} from any node", code="ha.facts-missing")
-NO_SUCH_GUEST = Text("This cluster has no guest {id}", code="ha.unknown-guest")
+NO_SUCH_GUEST = Text("This cluster has no guest {id}", code="ha.unknown-guest", traits=FindingTrait.UNKNOWN_GUEST)
 WRONG_KIND = Text("{typed} has the wrong guest type. Use {is_}", code="ha.wrong-guest-type")
 TEMPLATE = Text("{sid} is a template and cannot be an HA resource", code="ha.guest-is-template")
 ALREADY_MANAGED = Text("{sid} is already an HA resource (state {state})", code="ha.already-managed")
@@ -145,13 +146,19 @@ ARMS_WATCHDOG = Text(
     "{node} will also self-fence (reset) {seconds} s after losing quorum. The cluster tolerates {failures}",
     code="ha.arms-watchdog",
 )
-STARTS = Text("HA starts {sid} on {node} if it is not running", code="ha.starts-guest")
-STOPS = Text("HA keeps {sid} stopped on {node}, and still relocates it if the node fails", code="ha.stops-guest")
+STARTS = Text("HA starts {sid} on {node} if it is not running", code="ha.starts-guest", traits=FindingTrait.CAUTION)
+STOPS = Text(
+    "HA keeps {sid} stopped on {node}, and still relocates it if the node fails",
+    code="ha.stops-guest",
+    traits=FindingTrait.DOWNTIME,
+)
 UNPROTECTED = Text(
     "{sid} keeps its current state, but is no longer recovered if its node fails", code="ha.guest-unprotected"
 )
 RELEASES_WATCHDOG = Text(
-    "This is the last HA resource on {node}. Its watchdog is released 10 minutes later", code="ha.releases-watchdog"
+    "This is the last HA resource on {node}. Its watchdog is released 10 minutes later",
+    code="ha.releases-watchdog",
+    traits=FindingTrait.INFORMATIONAL,
 )
 
 MANAGED_SERVICES = Text("HA resources: {services}")

@@ -14,6 +14,7 @@ from bot.cluster.ha.checks import suggest_arming
 from bot.cluster.operations.evacuate.scripts import SERVICE_STATE
 from bot.cluster.pve.guests import protected
 from bot.core.action import NOT_YET, Finding, Severity, Step, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 
 _DISABLED = "disabled"
@@ -68,7 +69,11 @@ def plan(args: SetArgs, facts: Facts, request: Step) -> tuple[Step, ...]:
 _DISABLE = Text("Disable {sid} to clear its error")
 _WAIT = Text("Wait for HA to clear the error")
 _CLEARS = Text("This clears the error state of {sid}, but does not fix its cause", code="ha.clears-error")
-_INTERRUPTS = Text("{sid} may still be running. Clearing the error shuts it down", code="ha.clearing-stops-guest")
+_INTERRUPTS = Text(
+    "{sid} may still be running. Clearing the error shuts it down",
+    code="ha.clearing-stops-guest",
+    traits=FindingTrait.DOWNTIME,
+)
 _POWERS_OFF = Text(
     "{sid} may still be running. To clear the error, HA would power it off if it took over 60 s to shut down",
     code="ha.clearing-powers-off",
@@ -83,6 +88,7 @@ _CHOOSE_STATE = Text(
 _NODE_OFFLINE = Text(
     "{sid} is in error state on {node}, which is offline. If the guest still runs there, HA would start a second copy",
     code="ha.error-node-offline",
+    traits=FindingTrait.NODE_ABSENT,
 )
 _RUNS_ELSEWHERE = Text(
     "{sid} still runs on {host}. A second copy on {node} would corrupt its disks", code="ha.error-runs-elsewhere"

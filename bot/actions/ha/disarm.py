@@ -10,6 +10,7 @@ from bot.actions.ha.reporting import build_report, report_data
 from bot.cluster.ha import checks
 from bot.cluster.ha.status import DISARMED, FENCE, RECOVERY, Ha
 from bot.core.action import Finding, ReminderSpec, Report, Severity, Step, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, UserError
 
 FREEZE = "freeze"
@@ -129,7 +130,9 @@ WATCHDOG_STAYS_ARMED = Text(
     code="ha.watchdog-kept",
 )
 ARM_AGAIN = Text(
-    "HA stays disarmed across reboots until you rearm it. The bot sends reminders", code="ha.disarm-persists"
+    "HA stays disarmed across reboots until you rearm it. The bot sends reminders",
+    code="ha.disarm-persists",
+    traits=FindingTrait.CAUTION,
 )
 DISARM_DEFERRED = Text("HA finishes disarming only after it has recovered {services}", code="ha.disarm-deferred")
 IS_DISARMED = Text("HA is disarmed: fencing and recovery are suspended")

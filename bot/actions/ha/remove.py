@@ -19,6 +19,7 @@ from bot.actions.ha.reporting import build_report
 from bot.cluster.ha import checks
 from bot.cluster.ha.config import HaResource
 from bot.core.action import Finding, FollowupReads, PerNode, Report, Severity, Step
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.step_intents import RemoveFromHa
 
@@ -112,7 +113,9 @@ RULES_UNKNOWN = Text(
     "The pve-ha-manager version is unknown. From 5.0.7, {sid} is also removed from these rules, and empty ones are deleted: {rules}",
     code="ha.rule-cleanup-unknown",
 )
-DELETES_RULES = Text("HA rules left without resources are deleted: {rules}", code="ha.deletes-rules")
+DELETES_RULES = Text(
+    "HA rules left without resources are deleted: {rules}", code="ha.deletes-rules", traits=FindingTrait.LOSES_DATA
+)
 REMOVED = Text("HA no longer manages {sid}")
 REMOVAL_PENDING = Text("Removal of {sid} from HA is still pending")
 STILL_MANAGED = Text("HA still manages {sid}")

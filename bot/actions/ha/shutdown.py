@@ -19,6 +19,7 @@ from bot.cluster.operations.start_check import warn_of_no_start
 from bot.cluster.pve.guests.volumes import GuestVolumes
 from bot.cluster.pve.resources import QEMU, Resource
 from bot.core.action import Finding, FollowupReads, Report, Severity, Step, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.run_result import NEVER_RAN_KEY
 from bot.core.wording.evidence_links import guest_report, link_evidence
@@ -135,6 +136,7 @@ def report_failure(result: Report, args: AddArgs | SetArgs, before: Facts, after
 _SHUTS_DOWN = Text(
     "{sid} is shut down first. If it does not shut down within {seconds} s, the run fails; it is not powered off",
     code="ha.clean-shutdown",
+    traits=FindingTrait.DOWNTIME,
 )
 _OUT_OF_REACH = Text(
     "The bot cannot run commands on {node}, so {sid} cannot be shut down cleanly", code="ha.guest-out-of-reach"

@@ -20,6 +20,7 @@ from bot.cluster.pve.power_failures import explain_failures
 from bot.cluster.pve.resources import Resources
 from bot.cluster.quorum.standalone import NO_HA, report_cluster_only
 from bot.core.action import Finding, NoArgs, Report, Severity
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 
 
@@ -143,8 +144,13 @@ LRM_NOT_READ = Text("HA manages {guests}. Master: {master}. The state of the nod
 NO_QUORUM = Text(
     "There is no quorum: HA cannot act, and {nodes} will self-fence (reset) {seconds} s after losing it",
     code="ha.no-quorum",
+    traits=FindingTrait.NO_QUORUM,
 )
-IS_DISABLED = Text("{sid} is disabled: HA stopped it, and does not recover it", code="ha.service-disabled")
+IS_DISABLED = Text(
+    "{sid} is disabled: HA stopped it, and does not recover it",
+    code="ha.service-disabled",
+    traits=FindingTrait.IMPACT_GUESTS,
+)
 NO_GUEST = Text("HA resource {sid} refers to a guest that does not exist", code="ha.guest-missing")
 IN_MAINTENANCE = Text("{node} is in maintenance: HA places no guests on it", code="ha.node-in-maintenance")
 NO_MASTER = Text("HA is not protecting {guests}: there is no active master")

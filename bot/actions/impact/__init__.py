@@ -16,6 +16,7 @@ from bot.cluster.pve.tasks.history import TaskHistory, TaskLogs
 from bot.cluster.quorum.views import check_views
 from bot.core.action import NOT_QUERIED, Action, FollowupReads, Json, PerNode, Report, Severity, Subcommand
 from bot.core.bmc import BmcState
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName
 from bot.core.traits import Trait
@@ -86,7 +87,9 @@ def build_report(args: Args, facts: Facts, _after: Facts) -> Report:
 STANDALONE = Text("Not in a cluster: no other node can take over guests")
 NO_MEMBER = Text("No node with a running corosync responded: the impact is unknown")
 _NO_NODES = Text("Cannot read the cluster's node list: the impact is unknown")
-NOT_A_MEMBER = Text("{node} is not a node of {cluster}. Nodes: {nodes}", code="impact.not-a-member")
+NOT_A_MEMBER = Text(
+    "{node} is not a node of {cluster}. Nodes: {nodes}", code="impact.not-a-member", traits=FindingTrait.UNKNOWN_NODE
+)
 SUMMARY = Text("Show what losing a node would cost")
 ACTION = Action(
     name="impact",

@@ -25,6 +25,7 @@ from bot.cluster.quorum.checks import check_forced_quorum, check_margin
 from bot.cluster.quorum.rival_check import check_rivals
 from bot.core.action import Finding, Json, PerNode, Report, Severity, Subject, Table
 from bot.core.bmc import BmcState
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts, suggest, verbatim
 from bot.core.names import abbreviate
 from bot.core.times.ages import format_age
@@ -428,6 +429,7 @@ HA_ARMED = Text("Armed. Recovery starts about 2 minutes after a failure")
 MAY_STILL_RUN = Text(
     "{node} is outside the cluster but not known to be down, so its guests may still be running. The verdicts apply if it is lost",
     code="impact.may-still-run",
+    traits=FindingTrait.WRONG_IF_REINSTALLED,
 )
 _RUNS_OUTSIDE = Text(
     "{node} is up but outside the cluster, so its guests may still be running. The verdicts apply if it is lost"
@@ -452,7 +454,9 @@ CROWDED = Text(
     "HA chooses nodes without checking their free memory. {nodes} cannot hold all the guests that HA may send there",
     code="impact.memory-tight",
 )
-ALSO_OFFLINE = Text("Already offline, and counted as lost too: {nodes}", code="impact.others-offline")
+ALSO_OFFLINE = Text(
+    "Already offline, and counted as lost too: {nodes}", code="impact.others-offline", traits=FindingTrait.NODE_ABSENT
+)
 NOT_CHECKED = Text("The guests could not be checked: {why}", code="impact.not-checked")
 HA_FAILED = Text("HA moved these guests but could not start them: {guests}", code="impact.ha-failed")
 SEE_HA = Text("See why: {suggestion}").suggest("ha status")

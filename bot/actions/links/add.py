@@ -19,6 +19,7 @@ from bot.cluster.links.args import LinkNumber
 from bot.cluster.links.node_args import NodeAddress
 from bot.cluster.links.planned import LinkRoute, PlannedLinks, pings_for_routes
 from bot.core.action import Finding, FollowupReads, Severity, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -180,7 +181,9 @@ def _redundancy_notes(args: Args, conf: CorosyncConf, facts: AddFacts) -> Iterat
 
 TAKEN = Text("Link {link} already exists. Links: {links}", code="links.link-exists")
 NO_ADDRESS = Text("Link {link} needs an address for every node. Missing: {nodes}", code="links.address-missing")
-NO_SUCH_NODE = Text("Not in cluster {cluster}: {nodes}. Nodes: {known}", code="links.add-unknown-node")
+NO_SUCH_NODE = Text(
+    "Not in cluster {cluster}: {nodes}. Nodes: {known}", code="links.add-unknown-node", traits=FindingTrait.UNKNOWN_NODE
+)
 GIVEN_TWICE = Text(
     "More than one address was given for {nodes}; a link takes one per node", code="links.duplicate-node"
 )

@@ -29,6 +29,7 @@ from bot.core.action import (
     Votes,
     inconclusive_blocker,
 )
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, UserError, suggest
 
 
@@ -230,7 +231,11 @@ SUMMARY = Text("{what} (cluster {cluster})")
 SWAP = Text("Update the links in corosync.conf on all nodes, with automatic rollback")
 REDUNDANCY = Text("Links: {before} → {after}. Network failures tolerated: {now} → {then}", code="links.redundancy")
 UNDO = Text("Run {suggestion}").suggest("{back:words}")
-TRAFFIC_MOVES = Text("Traffic will move from link {before} to link {after}", code="links.active-link-changes")
+TRAFFIC_MOVES = Text(
+    "Traffic will move from link {before} to link {after}",
+    code="links.active-link-changes",
+    traits=FindingTrait.CAUTION,
+)
 
 STATUS = suggest("links status")
 LINK = Text("Link")

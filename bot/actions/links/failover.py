@@ -49,6 +49,7 @@ from bot.core.action import (
     blocker,
     inconclusive_blocker,
 )
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, UserError, suggest
 from bot.core.names import NodeName
 from bot.core.times.parsing import count_of, format_timestamp
@@ -552,13 +553,19 @@ def _membership_findings(after: Facts) -> tuple[Finding, ...]:
 INVALID_SECONDS = Text("--seconds takes a number from {least} to {most}")
 
 NO_CLUSTER = Text("No reachable node has a corosync.conf, so there is no link to test", code="links.test-no-cluster")
-NO_SUCH_NODE = Text("{node} is not in {cluster}. Nodes: {known}", code="links.test-unknown-node")
+NO_SUCH_NODE = Text(
+    "{node} is not in {cluster}. Nodes: {known}", code="links.test-unknown-node", traits=FindingTrait.UNKNOWN_NODE
+)
 NOT_CONFIGURED = Text(
     "{node} is a cluster member but is missing from the bot's config", code="links.test-node-not-configured"
 )
 NO_SUCH_LINK = Text("There is no link {link}. Links: {known}", code="links.test-unknown-link")
 ONE_LINK = Text("Link {link} is the only link: blocking it would isolate {node}", code="links.test-single-link")
-UNREACHABLE = Text("Cannot check {node}, where the test would run: {why}", code="links.test-node-unreachable")
+UNREACHABLE = Text(
+    "Cannot check {node}, where the test would run: {why}",
+    code="links.test-node-unreachable",
+    traits=FindingTrait.NODE_ABSENT,
+)
 NOT_RUNNING = Text("corosync is not running on {node}", code="links.test-corosync-stopped")
 NO_QUORUM = Text("{node} has no quorum now", code="links.test-no-quorum")
 NO_MARGIN = Text(

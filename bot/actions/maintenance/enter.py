@@ -41,6 +41,7 @@ from bot.core.action import (
     followups_in,
 )
 from bot.core.bmc import BmcState
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, UserError, verbatim
 from bot.core.names import NodeName, format_list
 
@@ -278,6 +279,7 @@ def failure_report(args: Args, before: Facts, after: Facts) -> Report:
 OFFLINE = Text(
     "{node} is offline, so its guests cannot migrate. HA recovers its resources automatically",
     code="maintenance.node-offline",
+    traits=FindingTrait.NODE_ABSENT,
 )
 FENCED = Text(
     "{node} cannot enter maintenance: its HA state is “{state}”, not online", code="maintenance.node-unavailable"

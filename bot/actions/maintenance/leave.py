@@ -13,6 +13,7 @@ from bot.cluster.placement.transfer import copied_disks
 from bot.cluster.pve.guests import protected
 from bot.core import overrides
 from bot.core.action import Finding, Json, Report, Severity, Step, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import format_list
 
@@ -169,12 +170,16 @@ NODE_OFFLINE = Text(
     code="maintenance.leave-deferred",
 )
 DISARMED = Text("HA is {state}: nothing migrates back until it is rearmed", code="maintenance.return-deferred")
-WILL_RETURN = Text("HA migrates {services} back to {node}", code="maintenance.services-return")
+WILL_RETURN = Text(
+    "HA migrates {services} back to {node}", code="maintenance.services-return", traits=FindingTrait.CAUTION
+)
 NOTHING_RETURNS = Text(
     "No HA resources migrate back, but HA can place guests on the node again", code="maintenance.nothing-returns"
 )
 DOWNTIME = Text(
-    "Containers restart and are down while they migrate: {services}", code="maintenance.return-restarts-containers"
+    "Containers restart and are down while they migrate: {services}",
+    code="maintenance.return-restarts-containers",
+    traits=FindingTrait.DOWNTIME,
 )
 
 SUMMARY = Text("Take {node} ({cluster}) out of HA maintenance mode")

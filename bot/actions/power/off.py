@@ -23,6 +23,7 @@ from bot.cluster.quorum.rival_check import check_rivals
 from bot.cluster.quorum.votes import as_votes
 from bot.core.action import Finding, Json, Severity, Subject, Votes, blocker
 from bot.core.bmc import Power
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName, abbreviate
 from bot.core.overrides import BROKEN_NODE
@@ -219,31 +220,40 @@ _MAY_BE_QUORATE = Text(
 _GUESTS_UNKNOWN = Text(
     "Every guest that runs on {node} is killed. They could not be listed: {why}", code="power.guests-unknown"
 )
-_KILLED = Text("These guests are killed without a shutdown, if they still run: {guests}", code="power.guests-killed")
+_KILLED = Text(
+    "These guests are killed without a shutdown, if they still run: {guests}",
+    code="power.guests-killed",
+    traits=FindingTrait.DOWNTIME,
+)
 _NO_GUESTS = Text("The cluster knows of no running guest on {node}", code="power.no-guests")
 _HA_RESTARTS = Text(
     "HA restarts {guests} on other nodes about 2 minutes after {node} left the cluster. Cutting the power does not "
     "shorten that",
     code="power.ha-restarts",
+    traits=FindingTrait.CAUTION,
 )
 _HA_RESTARTS_UNLESS_BACK = Text(
     "HA restarts {guests} on other nodes about 2 minutes after {node} left the cluster, or on {node} if it rejoins "
     "before that",
     code="power.ha-restarts-unless-back",
+    traits=FindingTrait.CAUTION,
 )
 _HA_MAY_NOT = Text("HA may not restart {guests} on another node", code="power.ha-may-not-restart")
 _SEE_IMPACT = Text("See why: {suggestion}").suggest("impact {node}")
 _STAY_DOWN = Text(
     "These guests are not in HA, and stay down until {node} is on again or `recover` moves them: {guests}",
     code="power.guests-stay-down",
+    traits=FindingTrait.DOWNTIME | FindingTrait.CAUTION,
 )
 _START_AT_BOOT = Text(
     "These guests are not in HA, and start again with {node} only if they have onboot set: {guests}",
     code="power.guests-need-onboot",
+    traits=FindingTrait.CAUTION,
 )
 _RESETS_OTHERS = Text(
     "Without quorum, the HA watchdog also resets {nodes} within a minute, which stops {n} more {n:guest|guests}",
     code="power.resets-others",
+    traits=FindingTrait.DOWNTIME,
 )
 _STALLS_OTHERS = Text(
     "These guests on other nodes have disks on storage that fails without {node}: {guests}", code="power.stalls-others"

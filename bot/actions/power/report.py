@@ -11,6 +11,7 @@ from bot.cluster.quorum.checks import check_qdevice_after_boot
 from bot.cluster.quorum.votes import suggest_expected
 from bot.core.action import Finding, Json, Report, Severity
 from bot.core.bmc import Power
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -115,7 +116,7 @@ _NOT_QUORATE = Text("{node} is on and responds, but is not in a quorate cluster"
 _ON_BUT_SILENT = Text("{node} is on, but does not respond")
 _UNKNOWN = Text("{node} does not respond, and its power state is unknown")
 _STILL_BROKEN = Text("{node} needs repair. {fault}", code="power.fault-remains")
-_NO_QUORUM = Text("The other nodes have no quorum", code="power.no-quorum")
+_NO_QUORUM = Text("The other nodes have no quorum", code="power.no-quorum", traits=FindingTrait.NO_QUORUM)
 _FORCE_QUORUM = Text("All missing nodes are off. To restore quorum without them: {suggestion}").suggest("expected {n}")
 _SEE_EXPECTED = Text("To see how quorum can be restored: {suggestion}").suggest("expected")
 _PAUSED = Text("Replication to {node} is still disabled", code="power.replication-disabled")

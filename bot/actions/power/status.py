@@ -13,6 +13,7 @@ from bot.cluster.quorum.views import UNREACHABLE
 from bot.core import overrides
 from bot.core.action import Finding, FollowupReads, Json, Report, Severity, Subcommand
 from bot.core.bmc import BmcState, Power
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, UserError, join_texts, suggest
 from bot.core.names import NodeName
 
@@ -119,7 +120,9 @@ STATUS = Subcommand(
     followup_reads=_followups,
     report=_report,
 )
-UNKNOWN_NODE = Text("{node} is not a node in the bot's config", code="power.unknown-node")
+UNKNOWN_NODE = Text(
+    "{node} is not a node in the bot's config", code="power.unknown-node", traits=FindingTrait.UNKNOWN_NODE
+)
 _RUNNING = Text("Nodes seen running: {n} of {total}")
 _ON_AND_MEMBER = Text("{node} is on, and a member of the cluster")
 _ON_OUTSIDE = Text("{node} is on, and runs outside the cluster")

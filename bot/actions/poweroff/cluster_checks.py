@@ -20,6 +20,7 @@ from bot.cluster.pve.tasks.running import Tasks
 from bot.cluster.pveceph.health import CHECK_MONITORS, SEE_DETAIL
 from bot.core.action import Finding, PerNode, Severity, blocker
 from bot.core.bmc import BmcState
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import format_list
 
@@ -238,7 +239,11 @@ def _check_tasks(facts: Facts) -> Iterator[Finding]:
 _NO_CLUSTER = Text("These hosts form no cluster. Power off each with `poweroff NODE`", code="poweroff.no-cluster")
 _ALREADY_OFF = Text("No node has responded since the last `poweroff --all`", code="poweroff.already-off")
 _NO_RESPONSE = Text("No node responds", code="poweroff.no-response")
-_NO_QUORUM = Text("Without quorum, guests cannot be shut down and HA cannot be disarmed", code="poweroff.no-quorum")
+_NO_QUORUM = Text(
+    "Without quorum, guests cannot be shut down and HA cannot be disarmed",
+    code="poweroff.no-quorum",
+    traits=FindingTrait.NO_QUORUM,
+)
 _OUTSIDE = Text("These nodes respond, but are outside the cluster: {nodes}", code="poweroff.nodes-outside")
 _LEFT_OUT = Text(
     "These nodes do not respond and are left out: {nodes}. Silence is not proof that they are off",
@@ -259,6 +264,7 @@ _JUMP_HOST_UNKNOWN = Text(
 _ALL_GUESTS_STOP = Text(
     "Every guest stops: {guests}. The bot cannot finish if it, its database or its route to the nodes depends on one",
     code="poweroff.all-guests-stop",
+    traits=FindingTrait.DOWNTIME,
 )
 _FROZEN = Text(
     "HA is disarmed in mode `freeze`, in which a power-off kills its guests. Arm HA first: the mode cannot be changed",

@@ -13,6 +13,7 @@ from bot.cluster.operations.reboot.leftovers import AWAY, DOWN, IN_MAINTENANCE, 
 from bot.cluster.operations.reboot.plan import NodeRun, declare_change
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, Json, PerNode, Report, Severity, Subcommand
 from bot.core.bmc import BmcState
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.introspect import format_command
 
@@ -124,6 +125,7 @@ _RETURN_INSTEAD = Text("To put it back in service instead: {suggestion}").sugges
 _STAY_DOWN = Text(
     "These guests are shut down, and stay down until {node} is powered on and returned to service: {guests}",
     code="poweroff.guests-stay-down",
+    traits=FindingTrait.DOWNTIME,
 )
 _NO_REBUILD = Text(
     "With noout, Ceph does not rebuild the data of {node}. It has less redundancy until the node is back, and another "

@@ -10,6 +10,7 @@ from bot.cluster.changes.conf_lock import HELD_MIN, LOCK, STAGING_PATH, ConfChan
 from bot.cluster.quorum.qdevice import TRANSFER_FILES
 from bot.cluster.quorum.views import format_by_value
 from bot.core.action import Finding, PerNode, Step, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.preconditions import precondition
@@ -188,9 +189,15 @@ NOT_CONFIGURED = Text(
 )
 HOSTNAME_MISMATCH = Text("The host configured as {node} is named {host}", code="qdevice.hostname-mismatch")
 OFFLINE = Text(
-    "{node} is offline, and pvecm changes a QDevice only while all nodes are online", code="qdevice.node-offline"
+    "{node} is offline, and pvecm changes a QDevice only while all nodes are online",
+    code="qdevice.node-offline",
+    traits=FindingTrait.NODE_ABSENT,
 )
-NO_QUORUM = Text("The cluster has no quorum: {present} of {expected} votes, {needed} needed", code="qdevice.no-quorum")
+NO_QUORUM = Text(
+    "The cluster has no quorum: {present} of {expected} votes, {needed} needed",
+    code="qdevice.no-quorum",
+    traits=FindingTrait.NO_QUORUM,
+)
 DISAGREE = Text("The nodes do not agree on {what}: {views}", code="qdevice.nodes-disagree")
 READ_ONLY = Text("/etc/pve is still read-only on {node}, although corosync is quorate", code="qdevice.pmxcfs-read-only")
 CHANGING = Text("Another change to corosync.conf is in progress: {path} exists", code="qdevice.conf-change-in-progress")

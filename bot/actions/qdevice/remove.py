@@ -16,6 +16,7 @@ from bot.cluster.host import apt
 from bot.cluster.host.apt import LOCK_S, AptObstacle
 from bot.cluster.quorum.qnetd import NOT_RUNNING, STORE
 from bot.core.action import Finding, Json, Report, Severity, Step, Votes, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, suggest
 from bot.core.names import NodeName
 from bot.core.preconditions import precondition
@@ -356,7 +357,11 @@ NOT_WORKING = Text(
     "The QDevice on {host} does not work on {nodes}, but still counts toward expected votes",
     code="qdevice.remove-not-working",
 )
-SLOW = Text("Output may pause for 90 s per node while corosync-qdevice stops", code="qdevice.remove-slow")
+SLOW = Text(
+    "Output may pause for 90 s per node while corosync-qdevice stops",
+    code="qdevice.remove-slow",
+    traits=FindingTrait.INFORMATIONAL,
+)
 LEFTOVERS = Text(
     "Leftovers from an interrupted setup will be deleted on {node}: {paths}", code="qdevice.remove-leftovers"
 )

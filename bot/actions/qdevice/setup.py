@@ -16,6 +16,7 @@ from bot.cluster.host.ssh_trust import LOGIN, LoginStatus
 from bot.cluster.links.preflight import PORT_STATE_LABELS
 from bot.cluster.quorum.qdevice import NSS_DB
 from bot.core.action import CodeBlock, Finding, Json, Report, Severity, Step, Votes, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, suggest
 from bot.core.preconditions import precondition
 from bot.core.wording.enrollment import init_command
@@ -390,7 +391,11 @@ ADDRESS_IN_CLUSTER = Text(
 OUTSIDE_NETWORK = Text("{address} is not in {network}", code="qdevice.address-outside-network")
 NOT_IN_NETWORK = Text("{node} has no address in {network}", code="qdevice.node-outside-network")
 NO_PACKAGE = Text("corosync-qdevice is not installed on {node}", code="qdevice.setup-package-missing")
-PORT_CLOSED = Text("{node} cannot reach TCP port {port} on {address}: {how}", code="qdevice.port-unreachable")
+PORT_CLOSED = Text(
+    "{node} cannot reach TCP port {port} on {address}: {how}",
+    code="qdevice.port-unreachable",
+    traits=FindingTrait.NODE_ABSENT,
+)
 NO_ROOT_KEY = Text("root on {node} has no SSH key (/root/.ssh/id_rsa)", code="qdevice.root-key-missing")
 HOST_KEY_UNKNOWN = Text(
     "The host key of {address} is unknown to root on {executor}, or has changed", code="qdevice.host-key-unknown"
@@ -420,6 +425,7 @@ SIGNED_BEFORE = Text(
 HARMLESS = Text(
     "The output “Certificate database … already exists. Delete it to initialize new db” is harmless",
     code="qdevice.nssdb-message",
+    traits=FindingTrait.INFORMATIONAL,
 )
 NETWORK_UNUSED = Text(
     "pvecm ignores --network; the bot checked the addresses against it", code="qdevice.network-option-unused"

@@ -11,6 +11,7 @@ from bot.cluster.quorum.qdevice_checks import format_device_votes
 from bot.cluster.quorum.views import ClusterViews, check_views
 from bot.cluster.quorum.votes import tally, tally_with_qdevice
 from bot.core.action import NOT_QUERIED, Cell, Finding, FollowupReads, Json, NoArgs, PerNode, Report, Severity, Table
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, suggest
 from bot.core.names import NodeName
 
@@ -145,11 +146,18 @@ CONF_UNREADABLE = Text("Cannot check whether a QDevice is configured")
 TWO_NODES = Text(
     "Two nodes lose quorum as soon as one stops: a QDevice outside the cluster is recommended",
     code="qdevice.recommended",
+    traits=FindingTrait.IMPACT_REDUNDANCY,
 )
 EVEN = Text(
-    "With {nodes} nodes, a QDevice would let the cluster tolerate 1 more failure", code="qdevice.would-add-margin"
+    "With {nodes} nodes, a QDevice would let the cluster tolerate 1 more failure",
+    code="qdevice.would-add-margin",
+    traits=FindingTrait.IMPACT_REDUNDANCY,
 )
-ODD = Text("With {nodes} nodes, an odd number, a QDevice is not advised", code="qdevice.not-recommended")
+ODD = Text(
+    "With {nodes} nodes, an odd number, a QDevice is not advised",
+    code="qdevice.not-recommended",
+    traits=FindingTrait.IMPACT_REDUNDANCY,
+)
 MODEL = Text("Model")
 HOST = Text("Host")
 ALGORITHM = Text("Algorithm")

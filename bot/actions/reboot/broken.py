@@ -23,6 +23,7 @@ from bot.cluster.pveceph import shutdown as ceph_checks
 from bot.cluster.pveceph import steps as ceph
 from bot.core import overrides
 from bot.core.action import Finding, Json, Report, Severity, Step, Subject, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName, format_list
 
@@ -203,15 +204,18 @@ _GUESTS_UNKNOWN = Text(
 _SHUT_DOWN = Text(
     "These guests shut down with the node, and only those with onboot start again: {guests}",
     code="reboot.undrained-guests",
+    traits=FindingTrait.DOWNTIME,
 )
 _KILLED = Text(
     "These guests may be killed without a shutdown, and only those with onboot start again: {guests}",
     code="reboot.kills-guests",
+    traits=FindingTrait.DOWNTIME,
 )
 _HA_KILLED = Text(
     "These HA guests may be killed without a shutdown: {guests}. They are down until {node} is back, or until HA "
     "recovers them on another node",
     code="reboot.kills-ha-guests",
+    traits=FindingTrait.DOWNTIME,
 )
 _NOT_BACK = Text("{node} does not respond, so it is unknown whether it has rebooted")
 _NOT_REBOOTED = Text("{node} has not rebooted")

@@ -21,6 +21,7 @@ from bot.cluster.quorum.views import NODES_UNKNOWN
 from bot.core import overrides
 from bot.core.action import Finding, Severity, blocker, inconclusive_blocker
 from bot.core.bmc import Power
+from bot.core.finding_traits import FindingTrait, declare_traits
 from bot.core.i18n import Text, join_texts, suggest
 from bot.core.introspect import format_line
 
@@ -189,13 +190,25 @@ def _format_ids(ids: list[int]) -> str:
 
 
 QUORUM_UNKNOWN = Text("No node other than {node} reported its quorum state", code="recover.quorum-unknown")
-UNKNOWN_NODE = Text("Cluster {cluster} has no node “{node}”. Nodes: {known}", code="recover.unknown-node")
+UNKNOWN_NODE = Text(
+    "Cluster {cluster} has no node “{node}”. Nodes: {known}",
+    code="recover.unknown-node",
+    traits=FindingTrait.UNKNOWN_NODE,
+)
 ONLINE = Text("{node} is online, so its guests need no recovery", code="recover.node-online")
 MIGRATE = Text("To move guests off a running node, use `evacuate`")
-ANSWERS = Text("{node} still responds and may be running its guests: {signs}", code="recover.node-answers")
+ANSWERS = Text(
+    "{node} still responds and may be running its guests: {signs}",
+    code="recover.node-answers",
+    traits=FindingTrait.WRONG_IF_REINSTALLED,
+)
 POWER_OFF = Text("Reconnect {node} to the cluster, or power it off and try again. Stopping corosync is not enough")
 PROBE_FAILED = Text("Cannot probe {node} from {member}: {why}", code="recover.probe-failed")
-NO_QUORUM = Text("No quorum ({votes} of {needed} votes needed): /etc/pve is read-only", code="recover.no-quorum")
+NO_QUORUM = Text(
+    "No quorum ({votes} of {needed} votes needed): /etc/pve is read-only",
+    code="recover.no-quorum",
+    traits=FindingTrait.NO_QUORUM,
+)
 RESTORE_QUORUM = Text("Restore quorum first: {suggestion}").suggest("expected")
 SPLIT = Text("A second partition is quorate and could start the same guests: {nodes}", code="recover.split-brain")
 UNSETTLED = Text("The membership is changing, or /etc/pve is not writable yet", code="recover.unsettled")
@@ -228,7 +241,9 @@ _OFF_BUT_ANSWERS = Text(
 )
 _FIND_OWNER = Text("Find out which machine responds. The BMC may belong to another one")
 _KILLS = Text(
-    "Cutting the power of {node} kills these guests, if they still run there: {guests}", code="recover.kills-guests"
+    "Cutting the power of {node} kills these guests, if they still run there: {guests}",
+    code="recover.kills-guests",
+    traits=FindingTrait.DOWNTIME,
 )
 _CUTS = Text("The bot will cut the power of {node}", code="recover.cuts-power")
 _MAY_WORK = Text("{node} still responds, so its guests may be working: {signs}", code="recover.fences-live-node")
@@ -242,8 +257,10 @@ NO_ADDRESS = Text("The cluster knows no address of {node}, so no member probed i
 MEMBER_UNREACHABLE = Text(
     "The bot cannot reach {members}: no probe of {node} ran there, and no guest moves there",
     code="recover.member-unreachable",
+    traits=FindingTrait.NODE_ABSENT,
 )
 _CONTRADICTION = Text(
     "--disable-replication keeps the node's newer disks, and --accept replication gives them up. Use only one",
     code="recover.options-conflict",
 )
+declare_traits("recover.is-off", FindingTrait.CAUTION)

@@ -20,6 +20,7 @@ from bot.cluster.pve.args import GuestIds
 from bot.cluster.pve.guests.needs import NODES_DIR
 from bot.cluster.pve.storage.replication import ReplicationJob
 from bot.core.action import Finding, Severity
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts, suggest
 from bot.core.introspect import format_line
 from bot.core.overrides import REPLICATION
@@ -340,11 +341,14 @@ def _details(guests: Iterable[tuple[Guest, Text | str]]) -> Text:
 
 REPLICA = Text("{guest} on {target} (synced {age})")
 FROM_REPLICA = Text(
-    "These guests are recovered without their changes since the last replication: {guests}", code="recover.from-replica"
+    "These guests are recovered without their changes since the last replication: {guests}",
+    code="recover.from-replica",
+    traits=FindingTrait.LOSES_DATA,
 )
 REVERSES = Text(
     "If {node} returns, replication reverses and overwrites its newer data. Jobs: {jobs}",
     code="recover.replication-reverses",
+    traits=FindingTrait.LOSES_DATA,
 )
 KEEP_DATA = Text("To keep that data, request this instead: {command}")
 DISABLES = Text(
@@ -356,11 +360,14 @@ KEEP_DISABLED = Text(
     "also by HA"
 )
 _DETACHES = Text(
-    "These guests are recovered without these disks, which their new node lacks: {guests}", code="recover.detaches"
+    "These guests are recovered without these disks, which their new node lacks: {guests}",
+    code="recover.detaches",
+    traits=FindingTrait.LOSES_DATA,
 )
 _LOSES_FIRMWARE_STATE = Text(
     "These VMs lose their EFI variables or TPM keys. They may not boot, or may ask for a disk's recovery key: {guests}",
     code="recover.loses-firmware-state",
+    traits=FindingTrait.LOSES_DATA,
 )
 _ORIGINALS_KEPT = Text("No disk is deleted. The original configs stay under {folder} as ID.conf{suffix}")
 _CAVEATS = Text("Check these replicas before approving: {guests}", code="recover.replica-caveat")
@@ -376,6 +383,7 @@ _REMOVE_REFERENCES = Text(
 _ABANDONS_COPY = Text(
     "Other nodes have, or may have, disks of these guests that are newer than a backup: {guests}",
     code="recover.abandons-copy",
+    traits=FindingTrait.LOSES_DATA,
 )
 _SEE_IMPACT = Text("To see what survives: {suggestion}").suggest("impact {node}")
 ID_IS_FREE = Text(
@@ -409,10 +417,13 @@ _HA_OBSTACLES = {
 BEING_REMOVED = Text(
     "If {node} returns, these jobs may delete the guests' disks there, because they are marked for removal: {jobs}",
     code="recover.job-being-removed",
+    traits=FindingTrait.LOSES_DATA,
 )
 MAY_FAIL = Text("These guests may fail to start: {guests}", code="recover.may-fail")
 RESUMES = Text("An earlier run moved these guests, so only their start remains: {guests}", code="recover.resumes")
-UNLOCKS = Text("The plan clears the lock of an interrupted backup: {guests}", code="recover.unlocks")
+UNLOCKS = Text(
+    "The plan clears the lock of an interrupted backup: {guests}", code="recover.unlocks", traits=FindingTrait.CAUTION
+)
 LOCKED = Text("These guests are locked by an interrupted operation and stay stopped: {guests}", code="recover.locked")
 CHECK_LOCKED = Text("Check their disks and tasks in Proxmox VE before you unlock them").with_web_link()
 STAYS_STOPPED = Text("These guests move but stay stopped: {guests}", code="recover.stays-stopped")
@@ -420,7 +431,9 @@ CHOOSE_STARTS = Text("Only guests with onboot start by default. To start others,
 IGNORED = Text(
     "HA ignores these resources, so they move like other guests and stay ignored: {guests}", code="recover.ha-ignored"
 )
-ABANDONS = Text("These guests disappear from the cluster: {guests}", code="recover.abandons")
+ABANDONS = Text(
+    "These guests disappear from the cluster: {guests}", code="recover.abandons", traits=FindingTrait.LOSES_DATA
+)
 CONFIGS_KEPT = Text("No disk is deleted. The configs stay under {folder} as ID.conf{suffix}")
 PINNED_JOBS = Text(
     "These backup jobs run only on {node}, so they skip the recovered guests: {jobs}", code="recover.pinned-backup-jobs"
@@ -428,9 +441,15 @@ PINNED_JOBS = Text(
 REASSIGN_JOBS = Text("Select another node, or all, in Datacenter → Backup")
 JOBS_NOT_CHECKED = Text("The backup jobs could not be read", code="recover.backup-jobs-not-checked")
 LEFT_TO_HA = Text("These guests are left to HA: {guests}", code="recover.left-to-ha")
-NOT_SELECTED = Text("These guests were not selected and stay on {node}: {guests}", code="recover.not-selected")
+NOT_SELECTED = Text(
+    "These guests were not selected and stay on {node}: {guests}",
+    code="recover.not-selected",
+    traits=FindingTrait.CAUTION,
+)
 ELSEWHERE = Text("These guests are not on {node}, so they are left alone: {guests}", code="recover.elsewhere")
-STRANDED = Text("{guest} cannot be recovered: {why}. Last backup: {backup}", code="recover.stranded")
+STRANDED = Text(
+    "{guest} cannot be recovered: {why}. Last backup: {backup}", code="recover.stranded", traits=FindingTrait.DOWNTIME
+)
 _PARTLY_LOST = Text("{guest} has lost disks: {why}. Surviving: {disks}. Last backup: {backup}")
 _CAN_DETACH = Text("These guests can be recovered without their lost disks: {ids}", code="recover.can-detach")
 _REPEAT = Text("Its disks survive. Run this command again afterwards")

@@ -10,6 +10,7 @@ from bot.cluster.pveceph.copies import estimate_copies
 from bot.cluster.pveceph.health import CHECK_MONITORS, REPAIR_CONF, check_monitor_count
 from bot.cluster.pveceph.remains import CephRemains
 from bot.core.action import Finding, Severity, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts
 from bot.core.introspect import format_line
 from bot.core.names import abbreviate
@@ -193,6 +194,7 @@ _ASK_MANAGER = Text(
 _PURGES = Text(
     "The plan purges {osds} for good. Ceph can then no longer use the data on the disks of {node}",
     code="remove.ceph-purges-osds",
+    traits=FindingTrait.LOSES_DATA,
 )
 _REMAINING = Text("Ceph data that remains, by pool: {pools}", code="remove.ceph-copies")
 _ESTIMATED = Text(

@@ -7,6 +7,7 @@ from bot.cluster.changes import off_proof
 from bot.cluster.quorum.views import NODES_UNKNOWN
 from bot.core import overrides
 from bot.core.action import Finding, Severity, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 
 
@@ -79,10 +80,12 @@ _ONLY_CEPH = Text("Only Ceph has leftovers of {node}, and removing those takes -
 HARMLESS = Text(
     "`Could not kill node (error = CS_ERR_NOT_EXIST)` in the output is harmless: the node is offline",
     code="remove.kill-error-expected",
+    traits=FindingTrait.INFORMATIONAL,
 )
 LEFTOVERS_EXPECTED = Text(
     "/etc/pve/nodes/{node} and the node's SSH keys remain until you run `remove {node} --cleanup`",
     code="remove.leftovers-expected",
+    traits=FindingTrait.INFORMATIONAL,
 )
 IN_MAINTENANCE = Text(
     "{node} is in HA maintenance mode. The plan ends it first, so that a new node with this name does not inherit it",

@@ -13,6 +13,7 @@ from bot.cluster.pve.guests.needs import NODES_DIR
 from bot.cluster.pve.storage.replication import ReplicationJob
 from bot.cluster.quorum.views import format_by_value
 from bot.core.action import Finding, Json, Severity, Step, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.step_intents import DeleteJob
 
@@ -302,7 +303,9 @@ NODE_RETURNED = Text(
     "{node} was removed but is running again with its old cluster config", code="remove.cleanup-node-returned"
 )
 MEMBER_UNREACHABLE = Text(
-    "Cannot check whether online member {member} still lists {node}: {why}", code="remove.cleanup-member-unreachable"
+    "Cannot check whether online member {member} still lists {node}: {why}",
+    code="remove.cleanup-member-unreachable",
+    traits=FindingTrait.NODE_ABSENT,
 )
 CHANGING = Text(
     "Another change to corosync.conf is in progress: {path} exists", code="remove.cleanup-conf-change-in-progress"

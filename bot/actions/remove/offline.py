@@ -6,6 +6,7 @@ from bot.cluster.changes import off_proof
 from bot.cluster.node_verdict import NodeVerdict
 from bot.cluster.quorum.votes import votes_without
 from bot.core.action import Finding, Severity, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 
 
@@ -100,9 +101,11 @@ POWER_OFF_LOSES_QUORUM = Text(
 UNREACHABLE = Text(
     "{node} does not respond: {why}. No member reaches {addresses} (ping, TCP 22 and 8006).",
     code="remove.node-unreachable",
+    traits=FindingTrait.NODE_ABSENT,
 )
 MUST_STAY_OFF = Text(
     "{node} must not boot on this network again until reinstalled or reset: it could halt the cluster and "
     "start guests twice",
     code="remove.node-must-stay-off",
+    traits=FindingTrait.LASTING_HAZARD,
 )

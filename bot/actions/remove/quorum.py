@@ -20,6 +20,7 @@ from bot.cluster.quorum.quorumtool import QuorumView
 from bot.cluster.quorum.views import format_by_value
 from bot.cluster.quorum.votes import as_votes, min_expected_votes, predict_expected, suggest_expected
 from bot.core.action import Finding, Severity, Votes, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.script_files import load_script
@@ -251,6 +252,7 @@ DEVICE = Text(
     "The node is removed before the QDevice ({host}), unlike in the admin guide, because `pvecm qdevice "
     "remove` needs all nodes online",
     code="remove.qdevice-configured",
+    traits=FindingTrait.CAUTION,
 )
 ODD = Text("An odd number of nodes needs no QDevice: run `qdevice remove` afterwards")
 EVEN = Text(
@@ -261,6 +263,7 @@ EVEN = Text(
 WITHOUT_QUORUM = Text(
     "Removing {node} loses quorum for a few seconds, until the step sets the expected votes to {n}",
     code="remove.quorum-interrupted",
+    traits=FindingTrait.QUORUM_GAP,
 )
 MANUAL_FIX = Text("If interrupted, run immediately on {executor}: {command}")
 WATCHDOG_ARMED = Text(

@@ -9,6 +9,7 @@ from bot.cluster.ha.config import GROUP, HaRule
 from bot.cluster.placement.newer_disks import warn_of_recorded
 from bot.cluster.pve.storage.replication import ReplicationJob
 from bot.core.action import Finding, PerNode, Severity, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName
 
@@ -302,6 +303,7 @@ DELETE_JOBS = Text("Add --delete-replication to delete them with {node}. That ru
 _JOBS_DELETED = Text(
     "The plan deletes the replication jobs that use {node}: {jobs}. No disk is deleted",
     code="remove.deletes-replication-jobs",
+    traits=FindingTrait.LOSES_DATA,
 )
 RECREATE_JOBS = Text("Afterwards, give these guests a new target in Datacenter → Replication")
 DELETE_JOBS_ONLINE = Text(
@@ -323,5 +325,7 @@ FACT_CONF_CHANGE = Text("the corosync.conf lock")
 RUN_ON_MEMBER = Text("Run on a member: {command}")
 IN_RULE = Text("HA rule {rule} lists {node}", code="remove.referenced-by-rule")
 IN_STORAGE = Text("Storage {storage} lists {node}", code="remove.referenced-by-storage")
-ONLY_IN_STORAGE = Text("Storage {storage} is restricted to {node}", code="remove.only-node-of-storage")
+ONLY_IN_STORAGE = Text(
+    "Storage {storage} is restricted to {node}", code="remove.only-node-of-storage", traits=FindingTrait.CAUTION
+)
 REMOVE_STORAGE = Text("Once its data is no longer needed: pvesm remove {storage}")

@@ -11,6 +11,7 @@ from bot.cluster.placement.newer_disks import warn_of_recorded
 from bot.cluster.quorum.views import ClusterViews
 from bot.cluster.quorum.votes import votes_needed
 from bot.core.action import Finding, PerNode, Severity, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 from bot.core.silence import is_silence
@@ -219,8 +220,10 @@ def _describe_impact(node: NodeName, facts: Facts) -> list[Finding]:
     return findings
 
 
-NO_SUCH_NODE = Text("This cluster has no node “{node}”. Nodes: {known}", code="reset.unknown-node")
-UNREACHABLE = Text("{node} does not respond: {why}", code="reset.node-unreachable")
+NO_SUCH_NODE = Text(
+    "This cluster has no node “{node}”. Nodes: {known}", code="reset.unknown-node", traits=FindingTrait.UNKNOWN_NODE
+)
+UNREACHABLE = Text("{node} does not respond: {why}", code="reset.node-unreachable", traits=FindingTrait.NODE_ABSENT)
 _NO_HARDWARE_RESET = Text("`reset` is no hardware reset: it makes a running node standalone")
 REPAIR_ACCESS = Text("Restore the bot's access to {node} first")
 ALREADY_STANDALONE = Text("{node} is already standalone", code="reset.already-standalone")
@@ -311,6 +314,7 @@ CLUSTER_DATA_DELETED = Text(
     "The node's copies of other nodes' guest configs and of the HA config are deleted, so that it cannot "
     "start those guests",
     code="reset.cluster-data-deleted",
+    traits=FindingTrait.LOSES_DATA,
 )
 EMPTY = Text(
     "A failed join has emptied /etc/pve on {node}. The reset creates new certificates and restores the bot's login. "
@@ -325,6 +329,7 @@ DISABLE_JOBS = Text("Unless {node} joins again, disable its backup jobs, and rei
 STORAGES = Text(
     "{node} keeps its storage.cfg: remove shared storages before creating guests there",
     code="reset.storage-config-kept",
+    traits=FindingTrait.CAUTION,
 )
 SHARED_KEPT = Text(
     "{node} keeps access to the cluster's shared storage: {storages}. Creating, destroying or backing up guests on {node} "
@@ -336,10 +341,12 @@ PAUSED = Text(
     "HA, scheduled jobs and guest autostart are paused on {node} during the step, and new SSH logins as root fail. "
     "The step does not start while the node's HA watchdog is armed",
     code="reset.services-paused",
+    traits=FindingTrait.CAUTION,
 )
 CLUSTER_UNREACHABLE = Text(
     "No other node reported its state: {node} may hold the last copy of the cluster's /etc/pve",
     code="reset.cluster-unreachable",
+    traits=FindingTrait.NODE_ABSENT,
 )
 REST_WITHOUT_QUORUM = Text(
     "The other nodes have no quorum, which is needed to remove {node} afterwards", code="reset.cluster-not-quorate"
@@ -347,4 +354,5 @@ REST_WITHOUT_QUORUM = Text(
 STILL_LISTED = Text(
     "The cluster still lists {node} and expects its vote. Afterwards, power it off and run {suggestion}",
     code="reset.still-listed",
+    traits=FindingTrait.CAUTION,
 ).suggest("remove {node}")

@@ -21,6 +21,7 @@ from bot.cluster.pve.storage.replication import ReplicationJob, format_job_ids
 from bot.cluster.quorum.views import ClusterViews
 from bot.core import overrides
 from bot.core.action import Finding, Severity, Subject, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts
 
 _MAX_REASONS = 5
@@ -271,6 +272,7 @@ _TO_KEEP_FROM_HA = Text(
 _DELETES_VOLUMES = Text(
     "If these guests have lost volumes, replication also deletes the copies of those on {node}: {guests}",
     code="return.deletes-volumes",
+    traits=FindingTrait.LOSES_DATA,
 )
 _HA_PENDING = Text(
     "HA is about to recover these guests from {node}: {guests}. To protect their newer disks, their jobs stay disabled "
@@ -299,7 +301,7 @@ _UNSTARTED = Text(
     code="return.guests-unstarted",
 )
 _LEFT = Text("These guests stay where they are for good: {guests}", code="return.guests-left")
-_DOWNTIME = Text("Downtime: {details}", code="return.downtime")
+_DOWNTIME = Text("Downtime: {details}", code="return.downtime", traits=FindingTrait.DOWNTIME)
 _NOT_BY_BOT = Text(
     "The bot does not migrate these guests, but that does not stop HA: {guests}. {why}", code="return.guests-left-to-ha"
 )

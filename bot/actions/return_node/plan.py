@@ -26,6 +26,7 @@ from bot.cluster.pveceph.steps import unset_noout, wait_for_daemons
 from bot.cluster.quorum.votes import likely_votes_with
 from bot.core import overrides
 from bot.core.action import Change, Finding, FollowupReads, Json, Report, Severity, Step, Subcommand, Votes, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, suggest
 from bot.core.introspect import format_command, format_line
 from bot.core.names import NodeName
@@ -351,7 +352,9 @@ RETURN = Subcommand(
         failure_report=lambda args, before, after, step: with_split(_failure(args, before, after, step), after.views),
     ),
 )
-NO_RUN = Text("{node} has no unfinished update or reboot", code="return.no-run")
+NO_RUN = Text(
+    "{node} has no unfinished update or reboot", code="return.no-run", traits=FindingTrait.WRONG_IF_REINSTALLED
+)
 _NOTHING_TO_UNDO = Text(
     "{node} does not respond, and no recovery, update or reboot of it is left to finish", code=NO_RUN.code
 )

@@ -34,6 +34,7 @@ from bot.core.action import (
     blocker,
 )
 from bot.core.declared_command import DeclaredCommand, DeclaredParameter, fill_in
+from bot.core.finding_traits import FindingTrait
 from bot.core.guest_selector import GuestSelector, guest_type, resolve_guest
 from bot.core.i18n import Text, UserError, verbatim
 from bot.core.names import NodeName
@@ -291,7 +292,9 @@ _CAN_FENCE = Text(
 )
 _ORDER = Text("The node comes first: `{usage}`")
 _NO_CHECK = Text("The command has no check, so the result reports only its exit code", code="run.no-check")
-_NO_RESPONSE = Text("Cannot run a command on {node}: {why}", code="run.node-unreachable")
+_NO_RESPONSE = Text(
+    "Cannot run a command on {node}: {why}", code="run.node-unreachable", traits=FindingTrait.NODE_ABSENT
+)
 _UNKNOWN_NODE = Text("{node} is not a configured node of this cluster", code="run.node-unknown")
 _GUESTS_UNREAD = Text("Cannot read the list of guests on {node}: {why}", code="run.guests-unknown")
 _ELSEWHERE = Text("{guest} is on {home}, not on {node}", code="run.guest-elsewhere")

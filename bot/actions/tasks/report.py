@@ -31,6 +31,7 @@ from bot.cluster.pve.usage import ClusterUsage
 from bot.cluster.recent_evidence.subjects import GuestEvidence
 from bot.cluster.task_failures.findings import FIX_REFRESH
 from bot.core.action import NOT_QUERIED, Finding, Json, Report, Severity, Subject, Table
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName, abbreviate
 from bot.core.times.spans import format_rough
@@ -285,7 +286,7 @@ MAY_INCLUDE = Text(
 CHECK_BACKUPS = Text("To see the last good backups: {suggestion}").suggest("backups")
 LOGS_UNREAD = Text("Cannot read the task logs on {nodes}: {why}", code="tasks.logs-unread")
 _LOCKS_UNREAD = Text("The guests' locks were not checked: {why}", code="tasks.locks-unread")
-NO_GUEST = Text("This cluster has no guest {vmid} now", code="tasks.no-such-guest")
+NO_GUEST = Text("This cluster has no guest {vmid} now", code="tasks.no-such-guest", traits=FindingTrait.UNKNOWN_GUEST)
 MORE = Text("To see {n} more: {suggestion}").suggest("tasks {options:words}")
 _TO_DISMISS = Text("If a failure needs no repair: `{suggestion}`").suggest(
     "tasks dismiss {type} {subject}", has_button=False

@@ -9,6 +9,7 @@ from bot.cluster.backups.status import BackupState, BackupStatusFacts, Failure, 
 from bot.cluster.pve.remedies import Remedy, storage_remedy
 from bot.cluster.pve.tasks.names import short_name, suggest_log
 from bot.core.action import Finding, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName, abbreviate
 from bot.core.times.ages import format_age
@@ -183,6 +184,7 @@ _RUN_AGAIN = Text("{advice}. Then use Datacenter → Backup → Run now")
 CORRUPT = Text(
     "The newest backup failed verification for {guests}. {n:Last good backup|Oldest last good backup}: {last}",
     code="backup.verification-failed",
+    traits=FindingTrait.DATA_RISK,
 )
 _CORRUPT_ON = Text(
     "The newest backup on {storage} failed verification for {guests}. "

@@ -5,6 +5,7 @@ from dataclasses import dataclass, replace
 
 from bot.cluster.backups.facts import BackupFacts, Location
 from bot.cluster.backups.listing import Listing
+from bot.core.finding_traits import FindingTrait
 from bot.core.guest_profile import GuestProfile
 from bot.core.i18n import Text
 
@@ -106,7 +107,9 @@ def listing_age_note(facts: BackupFacts) -> Text | None:
 
 
 NO_GUESTS = Text("the guest's configuration could not be read")
-UNLISTED = Text("Cannot list the backups on {storage}: {why}", code="backup.not-listed")
+UNLISTED = Text(
+    "Cannot list the backups on {storage}: {why}", code="backup.not-listed", traits=FindingTrait.NOT_CHECKED
+)
 AMBIGUOUS = Text(
     "The backups on {storage} may be another cluster's, which uses the same namespace and VMID",
     code="backup.ambiguous",

@@ -22,6 +22,7 @@ from bot.cluster.pve.vzdump_jobs import USERS_FILE, PoolMembers, VzdumpJob
 from bot.cluster.task_failures.backup_attempts import Attempt
 from bot.cluster.task_failures.tasks import FailureFacts, FailuresInPeriod, TaskFailure
 from bot.core.action import NOT_QUERIED, FollowupReads, PerNode, followups_in
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.masks import Masks
 from bot.core.names import NodeName
@@ -450,8 +451,16 @@ def _as_failure(failure: TaskFailure) -> Failure:
     return Failure(failure.task, failure.error, failure.storage)
 
 
-UNREADABLE = Text("Cannot tell which guests the backup jobs cover: {why}", code="backup.jobs-unreadable")
+UNREADABLE = Text(
+    "Cannot tell which guests the backup jobs cover: {why}",
+    code="backup.jobs-unreadable",
+    traits=FindingTrait.NOT_CHECKED,
+)
 NO_MEMBER = Text("no cluster member responds")
 DUMPDIR = Text("Backup job {job} writes to a directory, which the bot cannot list", code="backup.dumpdir")
-_UNKNOWN_GUESTS = Text("Cannot tell which guests backup job {job} covers", code="backup.unknown-guests")
-_UNKNOWN_SCHEDULE = Text("Cannot tell when backup job {job} runs", code="backup.unknown-schedule")
+_UNKNOWN_GUESTS = Text(
+    "Cannot tell which guests backup job {job} covers", code="backup.unknown-guests", traits=FindingTrait.NOT_CHECKED
+)
+_UNKNOWN_SCHEDULE = Text(
+    "Cannot tell when backup job {job} runs", code="backup.unknown-schedule", traits=FindingTrait.NOT_CHECKED
+)

@@ -6,6 +6,7 @@ from bot.cluster.certs import faults
 from bot.cluster.certs.checks import CA_SIGNS_DAYS, format_days
 from bot.cluster.certs.facts import CA, Certificates
 from bot.core.action import Finding, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 
 MIN_CA_DAYS = CA_SIGNS_DAYS
@@ -36,6 +37,7 @@ CA_BROKEN = Text(
 CA_EXPIRING = Text(
     "The cluster CA expires in {days}. Proxmox VE signs no certificates in its last 14 days",
     code="cert.signing-ca-expiring",
+    traits=FindingTrait.NOT_BROKEN_YET,
 )
 CA_EXPIRED = Text("The cluster CA expired {days} ago and cannot sign certificates", code="cert.signing-ca-expired")
 RENEW_CA = Text("Replace the CA and all node certificates: {suggestion}").suggest("certs renew-ca")

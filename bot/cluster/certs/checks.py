@@ -9,6 +9,7 @@ from bot.cluster.certs.ca import KEY
 from bot.cluster.certs.facts import CA, CUSTOM, NODE, Certificate, Certificates
 from bot.cluster.pve.members import Members
 from bot.core.action import NOT_QUERIED, Finding, PerNode, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.units import DAY_US, HOUR_US
@@ -203,9 +204,11 @@ def format_days(n: int) -> Text:
 
 
 EXPIRED = Text("{node}: {file} expired {days} ago", code="cert.expired")
-EXPIRING = Text("{node}: {file} expires in {days}", code="cert.expiring")
+EXPIRING = Text("{node}: {file} expires in {days}", code="cert.expiring", traits=FindingTrait.NOT_BROKEN_YET)
 CA_EXPIRED = Text("The cluster CA ({file}) expired {days} ago", code="cert.ca-expired")
-CA_EXPIRING = Text("The cluster CA ({file}) expires in {days}", code="cert.ca-expiring")
+CA_EXPIRING = Text(
+    "The cluster CA ({file}) expires in {days}", code="cert.ca-expiring", traits=FindingTrait.NOT_BROKEN_YET
+)
 CA_BROKEN = Text("The cluster CA is not a valid certificate: {why}", code="cert.ca-invalid")
 NODE_CERT_FIX = Text("{suggestion}. If active, pve-daily-update.timer renews it 14 days before expiry").suggest(
     "certs renew --node {node}"

@@ -1,11 +1,13 @@
 """Messages for the conditions that block any corosync.conf update."""
 
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 
 NO_CLUSTER = Text("No corosync.conf: the nodes are not in a cluster or do not respond", code="conf.edit-no-cluster")
 NODE_UNREACHABLE = Text(
     "Cannot check corosync or its config on {node} ({why}), and the change affects every node",
     code="conf.edit-node-unreachable",
+    traits=FindingTrait.NODE_ABSENT,
 )
 NOT_CONFIGURED = Text(
     "{node} is a cluster member but is missing from the bot's config, so the new file cannot be tested there",
@@ -14,6 +16,7 @@ NOT_CONFIGURED = Text(
 NODE_OFFLINE = Text(
     "Offline: {nodes}. A node that returns with an outdated corosync.conf can disrupt the others.",
     code="conf.edit-node-offline",
+    traits=FindingTrait.NODE_ABSENT,
 )
 NO_QUORUM = Text("There is no quorum, so /etc/pve is read-only", code="conf.edit-no-quorum")
 COPIES_DIFFER = Text("The copies of corosync.conf differ: {finding}", code="conf.edit-copies-differ")

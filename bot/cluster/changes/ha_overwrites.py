@@ -22,6 +22,7 @@ from bot.core.action import (
     blocker,
     followups_in,
 )
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -160,6 +161,7 @@ _FAILS_BACK = Text(
     "HA moves {sid} back once {node} has rejoined. That runs job {job} even if it is disabled, and overwrites the newer "
     "data there",
     code="power.failback-overwrites",
+    traits=FindingTrait.LOSES_DATA,
 )
 _BALANCES = Text(
     "HA's load balancer may move {sid} to {node} whenever that node is online. That runs job {job} even if it is "

@@ -7,6 +7,7 @@ from bot.cluster.node_verdict import NodeState, NodeVerdict
 from bot.core import overrides
 from bot.core.action import Finding, Severity, Step, blocker
 from bot.core.bmc import Bmcs
+from bot.core.finding_traits import FindingTrait, declare_traits
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -49,3 +50,4 @@ _POWER_OFF_FIRST = Text("Reconnect {node} or power it off, then try again. Next:
 _ATTEST_HARMLESS = Text(
     "Still powered on: {powered}. How do you know that neither guests nor corosync run, or will start, on {nodes}?"
 )
+declare_traits("node.verified-off", FindingTrait.CAUTION)

@@ -13,6 +13,7 @@ from bot.cluster.quorum.outdated import check_record_read, refuse_outdated
 from bot.cluster.quorum.views import ClusterViews
 from bot.core import overrides
 from bot.core.action import Finding, Severity, Subject, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName, truncate
 
@@ -109,6 +110,7 @@ RECORDED_OVERWRITE = Text(
     "{holder} holds writes that its recovered guests lack ({origin}). After the return of {node}, these replication "
     "jobs overwrite them: {jobs}",
     code="replication.overwrites-on-return",
+    traits=FindingTrait.LOSES_DATA,
 )
 _UNSEEN_QUORUM = Text(
     "Quorum was forced on {others} ({origin}), where guests may still run out of the bot's reach. {node} could help to "

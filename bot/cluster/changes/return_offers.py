@@ -12,6 +12,7 @@ from bot.cluster.overwrites import SAVE_FIRST
 from bot.cluster.pve.storage.replication import Replication, ReplicationJob
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import Finding, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -151,11 +152,16 @@ OVERWRITES = Text(
     "Once the last writes on {node} are saved or not needed, overwrite them to resume replication and move the guests "
     "back",
     code="remedy.return-overwrite",
+    traits=FindingTrait.WAY_OUT,
 )
 _CHECK_FIRST = Text("HA could overwrite the newer disks on {node}. For what to do first: {suggestion}").suggest(
     "power status {node}"
 )
-_BOOT = Text("{node} is off. Once it is repaired, it can be returned to service", code="remedy.return")
+_BOOT = Text(
+    "{node} is off. Once it is repaired, it can be returned to service",
+    code="remedy.return",
+    traits=FindingTrait.WAY_OUT,
+)
 _FINISH = Text("The recovery from {node} is not finished").with_code(_BOOT.code)
 _HOST_ABSENT = Text(
     "These recovered guests are on {host}, which is no longer a responding member: {guests}", code="return.host-absent"

@@ -11,6 +11,7 @@ from bot.cluster.quorum.qdevice_votes import advise_device_first
 from bot.cluster.quorum.views import ClusterViews
 from bot.core import overrides
 from bot.core.action import Finding, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -109,8 +110,16 @@ def _quorate_alone(nodes: Iterable[NodeName], views: ClusterViews) -> list[NodeN
 
 
 _RETURN = Text("Once {node} is repaired: {suggestion}").suggest("return {node}")
-_STILL_OFF = Text("{node} is still off, and can come back next", code="quorum.next-node")
-_MAY_REJOIN = Text("The current /etc/pve is back, so {node} can rejoin", code="quorum.may-rejoin")
+_STILL_OFF = Text(
+    "{node} is still off, and can come back next",
+    code="quorum.next-node",
+    traits=FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_REDUNDANCY,
+)
+_MAY_REJOIN = Text(
+    "The current /etc/pve is back, so {node} can rejoin",
+    code="quorum.may-rejoin",
+    traits=FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_REDUNDANCY,
+)
 _START = Text("Start corosync there: {suggestion}").suggest("corosync start --node {node}")
 _ONE_AT_A_TIME = Text(
     "Do not reload corosync.conf, which can lose quorum. Bring the nodes back one at a time: {suggestion}"

@@ -13,6 +13,7 @@ from bot.cluster.parsing import filters
 from bot.cluster.parsing.masks import COROSYNC_CONF
 from bot.cluster.parsing.results import absent_hosts
 from bot.core.action import CommandResult, Finding, ParseError, PerNode, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, verbatim
 from bot.core.masks import Masks
 from bot.core.names import NodeName
@@ -147,7 +148,9 @@ NODES_DIFFER_FIX = Text(
     "Identify the quorate partition: {suggestion}. Restarting a node with an outdated file can disrupt the others"
 ).suggest("status")
 NO_SHARED = Text(
-    "{node} has no /etc/pve/corosync.conf, only the local copy: pmxcfs is not running", code="conf.shared-copy-missing"
+    "{node} has no /etc/pve/corosync.conf, only the local copy: pmxcfs is not running",
+    code="conf.shared-copy-missing",
+    traits=FindingTrait.CAUSED_BY_SHUTDOWN,
 )
 START_PMXCFS = Text("For the cause and its repair: {suggestion}").suggest("diagnose corosync {node}")
 NO_LOCAL = Text(

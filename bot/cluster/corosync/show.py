@@ -9,6 +9,7 @@ from bot.cluster.conf.parser import mask_secret_key
 from bot.cluster.corosync.cmap import LoadedTotem, RunningConfig
 from bot.cluster.parsing.results import exclude_nodes, no_answer_finding
 from bot.core.action import Cell, CodeBlock, Finding, Json, NoArgs, PerNode, Report, Severity, Subject, Table
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, suggest, verbatim
 from bot.core.names import NodeName
 from bot.core.wording.suggestion import Suggestion
@@ -174,11 +175,14 @@ NO_RESPONSE = Text("No node responded: cannot read corosync.conf")
 NO_FILE = Text("No /etc/pve/corosync.conf on any node: the nodes are standalone, or pmxcfs is not running")
 SAME = Text("corosync.conf version {version}: the same on {nodes:the only node|all {nodes} nodes}, and loaded")
 NOT_SAME = Text("corosync.conf version {version}: different, not loaded or unknown on some nodes")
-STOPPED = Text("corosync is not running on {node}", code="corosync.no-running-config")
+STOPPED = Text(
+    "corosync is not running on {node}", code="corosync.no-running-config", traits=FindingTrait.OUTAGE_IF_PROBLEM
+)
 STOPPED_FIX = Text("See why with {suggestion}").suggest("corosync log {node}")
 NOT_LOADED = Text(
     "{node} runs config version {loaded} but has {disk} on disk: the reload failed or was skipped",
     code="corosync.config-not-loaded",
+    traits=FindingTrait.ABOUT_MEMBERSHIP | FindingTrait.OUTAGE_IF_PROBLEM,
 )
 DIAGNOSE_FIX = Text("Find out whether a reload is enough or a restart is needed: {suggestion}").suggest(
     "diagnose corosync {node}"
@@ -188,7 +192,11 @@ NOT_LOADED_FIX = (
     .suggest("corosync reload")
     .format(corosync_command=Suggestion("corosync lint", has_button=False))
 )
-TIMEOUTS_DIFFER = Text("{key} is not the same on all nodes: {shown}", code="corosync.timeouts-differ")
+TIMEOUTS_DIFFER = Text(
+    "{key} is not the same on all nodes: {shown}",
+    code="corosync.timeouts-differ",
+    traits=FindingTrait.OUTAGE_IF_PROBLEM,
+)
 TIMEOUTS_DIFFER_FIX = Text(
     "Once all nodes are members, disarm HA if it is armed, then restart corosync on the differing node"
 )

@@ -12,6 +12,7 @@ from bot.cluster.ha.status import ERROR, FENCE, MAINTENANCE, RECOVERY, Ha, Lrms
 from bot.cluster.host.clock import Clock
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import NOT_QUERIED, Finding, PerNode, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName, format_list
 from bot.core.times.ages import AGO, format_age
@@ -284,7 +285,14 @@ def check_active_lrms(views: ClusterViews, ha: Ha, lrms: Lrms) -> Iterator[Findi
             )
 
 
-IN_ERROR = Text("{sid} on {node} is in error state: HA has stopped trying to recover it", code=_IN_ERROR_CODE)
+IN_ERROR = Text(
+    "{sid} on {node} is in error state: HA has stopped trying to recover it",
+    code=_IN_ERROR_CODE,
+    traits=FindingTrait.ABOUT_HA_RESOURCE
+    | FindingTrait.ONLY_FOR_ITS_GUESTS
+    | FindingTrait.OUTAGE_IF_PROBLEM
+    | FindingTrait.IMPACT_GUESTS,
+)
 CLEAR_ERROR = Text(
     "Fix the cause on {node}, then clear the error and start the guest: `{suggestion}`. To move it to another "
     "node first, use `--state stopped`"
@@ -299,10 +307,14 @@ _CLEAR_AND_STOP = Text("To clear the error and keep the guest stopped: {suggesti
 _CLEAR_AFTER_NODE = Text("The error can be cleared once {node} has rejoined or is powered off")
 _CLEAR_LATER = Text("The error can be cleared once the cluster has quorum, and HA is armed and has a master")
 LRM_STALE = Text(
-    "pve-ha-lrm on {node} has not updated its status for over a minute, and its watchdog is armed", code="ha.lrm-stale"
+    "pve-ha-lrm on {node} has not updated its status for over a minute, and its watchdog is armed",
+    code="ha.lrm-stale",
+    traits=FindingTrait.CAUSED_BY_SHUTDOWN | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_REDUNDANCY,
 )
 LRM_NOT_READ = Text(
-    "pve-ha-lrm on {node} was not checked: its lrm_status was missing or empty", code="ha.lrm-not-checked"
+    "pve-ha-lrm on {node} was not checked: its lrm_status was missing or empty",
+    code="ha.lrm-not-checked",
+    traits=FindingTrait.NOT_CHECKED | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_REDUNDANCY,
 )
 CHECK_LRM = (
     Text("On {node}: {log_command}; compare the clocks: {suggestion}. If one is stopped: `{daemon_command}`")
@@ -314,10 +326,18 @@ MASTER_STALE = Text(
     "HA has no active master: pve-ha-crm on {node} last updated its status {age}. No guest is recovered and no HA "
     "command is carried out",
     code="ha.master-stale",
+    traits=FindingTrait.ABOUT_ALL_HA_RESOURCES
+    | FindingTrait.CAUSED_BY_PLANNED_OUTAGE
+    | FindingTrait.OUTAGE_IF_PROBLEM
+    | FindingTrait.IMPACT_GUESTS,
 )
 MASTER_MISSING = Text(
     "HA resources are configured, but no pve-ha-crm has become master yet. No guest is recovered until one does",
     code="ha.master-missing",
+    traits=FindingTrait.ABOUT_ALL_HA_RESOURCES
+    | FindingTrait.CAUSED_BY_PLANNED_OUTAGE
+    | FindingTrait.OUTAGE_IF_PROBLEM
+    | FindingTrait.IMPACT_GUESTS,
 )
 CHECK_CRM = (
     Text(
@@ -332,17 +352,38 @@ READ_CRM_LOG = Text("Look for the error that stops its rounds: {log_command} on 
 MASTER_OFFLINE = Text(
     "The HA master {node} is offline (last update {age}). HA does nothing until another node takes over",
     code="ha.master-offline",
+    traits=FindingTrait.NODE_ABSENT
+    | FindingTrait.ABOUT_ALL_HA_RESOURCES
+    | FindingTrait.CAUSED_BY_ABSENCE
+    | FindingTrait.CAUSED_BY_PLANNED_OUTAGE
+    | FindingTrait.OUTAGE_IF_PROBLEM
+    | FindingTrait.IMPACT_GUESTS,
 )
 AWAIT_TAKEOVER = Text("The takeover takes about two minutes. Then check {suggestion}").suggest("ha status")
 MASTER_STARTING = Text(
-    "HA has no master yet, which is normal for about two minutes after all nodes were down", code="ha.master-starting"
+    "HA has no master yet, which is normal for about two minutes after all nodes were down",
+    code="ha.master-starting",
+    traits=FindingTrait.ABOUT_ALL_HA_RESOURCES
+    | FindingTrait.CAUSED_BY_PLANNED_OUTAGE
+    | FindingTrait.OUTAGE_IF_PROBLEM
+    | FindingTrait.IMPACT_GUESTS,
 )
 _AWAIT_MASTER = Text("Wait for the previous master's lock to expire, then check {suggestion}").suggest("ha status")
 _BEFORE_ARMING = Text("Before arming HA, bring {nodes} back or make sure that the power is off there")
 NODE_OFFLINE = Text(
-    "{node} is offline, and its HA services have not been recovered: {services}", code="ha.service-node-offline"
+    "{node} is offline, and its HA services have not been recovered: {services}",
+    code="ha.service-node-offline",
+    traits=FindingTrait.NODE_ABSENT
+    | FindingTrait.ABOUT_HA_RESOURCE
+    | FindingTrait.CAUSED_BY_PLANNED_OUTAGE
+    | FindingTrait.OUTAGE_IF_PROBLEM
+    | FindingTrait.IMPACT_GUESTS,
 )
-IN_FENCE = Text("HA is waiting to fence {node} before it can recover {services}", code="ha.service-fence")
+IN_FENCE = Text(
+    "HA is waiting to fence {node} before it can recover {services}",
+    code="ha.service-fence",
+    traits=FindingTrait.ABOUT_HA_RESOURCE | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_GUESTS,
+)
 AWAIT_FENCING = Text(
     "Fencing {node} and recovery normally take two to three minutes. Do not start or move the guests by hand. "
     "Follow it with {suggestion}"
@@ -351,7 +392,11 @@ NEEDS_MASTER = Text(
     "Recovery needs a working HA master, so repair that first. Do not move the guests off {node} by hand"
 )
 FROZEN = Text("HA does not recover services while they are frozen or it is disarmed. Bring {node} back")
-IN_RECOVERY = Text("{node} was fenced, and HA has not found a recovery node for {services}", code="ha.service-recovery")
+IN_RECOVERY = Text(
+    "{node} was fenced, and HA has not found a recovery node for {services}",
+    code="ha.service-recovery",
+    traits=FindingTrait.ABOUT_HA_RESOURCE | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_GUESTS,
+)
 CHECK_RECOVERY = (
     Text("If this persists, bring {node} back, or check the HA rules and {log_command} on the master")
     .suggest_log("journalctl -u pve-ha-crm")
@@ -360,11 +405,13 @@ CHECK_RECOVERY = (
 RECOVERY_BLOCKED = Text(
     "Recovery of {services} from {node} is blocked: HA rules or groups ({rules}) exclude every available node",
     code="ha.recovery-blocked",
+    traits=FindingTrait.ABOUT_HA_RESOURCE | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_GUESTS,
 )
 WIDEN_RULE = Text("The guests stay down until {node} is back or you allow another node under Datacenter > HA")
 STANDBY_STALE = Text(
     "pve-ha-lrm on {node} last updated its status {age}. HA cannot start guests on that node",
     code="ha.standby-lrm-stale",
+    traits=FindingTrait.CAUSED_BY_SHUTDOWN | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_RECOVERY,
 )
 
 START_COROSYNC = Text("Start corosync: {suggestion}").suggest("corosync start --node {node}")

@@ -11,6 +11,7 @@ from bot.cluster.host.clock import Clock
 from bot.cluster.host.services import CRM, Daemons
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import CommandResult, Finding, PerNode, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.masks import NO_SECRETS, Masks
 from bot.core.names import truncate
@@ -91,6 +92,7 @@ def _is_crm_running(daemons: Daemons | None) -> bool | None:
 CRM_STOPPED = Text(
     "pve-ha-crm is not running on {node}, the last HA master. Without HA resources, no other node processes HA commands",
     code="ha.idle-master-stopped",
+    traits=FindingTrait.OUTAGE_IF_PROBLEM,
 )
 START_CRM = Text("Run {suggestion} (in a shell: systemctl enable --now pve-ha-crm)").suggest(
     "daemon start pve-ha-crm --node {node}"
@@ -98,12 +100,14 @@ START_CRM = Text("Run {suggestion} (in a shell: systemctl enable --now pve-ha-cr
 MASTER_GONE = Text(
     "The last HA master, {node}, is not in the cluster. Without HA resources, no other node processes HA commands",
     code="ha.idle-master-offline",
+    traits=FindingTrait.NODE_ABSENT | FindingTrait.CAUSED_BY_ABSENCE | FindingTrait.OUTAGE_IF_PROBLEM,
 )
 BRING_BACK = Text("Bring {node} back, or add a guest to HA so that another node takes over")
 ADD_RESOURCE = Text("Add a guest to HA so that another node takes over")
 UNPROCESSED = Text(
     "HA has not processed these commands, and will run them once a master is active: {commands}",
     code="ha.commands-unprocessed",
+    traits=FindingTrait.OUTAGE_IF_PROBLEM,
 )
 CHECK_QUEUE = (
     Text("If they are still waiting in a minute, check {log_command} on the nodes")

@@ -4,6 +4,7 @@ from dataclasses import replace
 
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import Finding, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.wording.guest_label import guest_label
 
@@ -44,6 +45,10 @@ def advise_config_move(sid: str, holder: str) -> Text:
 _LEFT = Text(
     "HA moved {guest} to {node} without its disks, which are still on {holder}. It cannot start or migrate",
     code="ha.service-error",
+    traits=FindingTrait.ABOUT_HA_RESOURCE
+    | FindingTrait.ONLY_FOR_ITS_GUESTS
+    | FindingTrait.OUTAGE_IF_PROBLEM
+    | FindingTrait.IMPACT_GUESTS,
 )
 _BRING_BACK = Text("Bring {holder} back. If it is lost, the guest needs a replica or a backup")
 _MOVE_CONFIG = Text(

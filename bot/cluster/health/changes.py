@@ -22,6 +22,7 @@ from bot.cluster.pve.tasks.operations import CERTIFICATE, DOWNLOAD, REFRESH
 from bot.cluster.task_failures.findings import describe_failures
 from bot.cluster.task_failures.tasks import TaskFailure
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, PerNode, Severity, as_context
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 
@@ -193,6 +194,6 @@ def _not_checked(facts: CardFacts, needs: Dependencies) -> list[Finding]:
 
 
 MAY_FENCE = Text("HA is armed, so no node can be taken down until the network is stable")
-NOT_CHECKED = Text("Not checked on every node: {topics}. See {suggestion}", code="health.not-checked").suggest(
-    "diagnose"
-)
+NOT_CHECKED = Text(
+    "Not checked on every node: {topics}. See {suggestion}", code="health.not-checked", traits=FindingTrait.NOT_CHECKED
+).suggest("diagnose")

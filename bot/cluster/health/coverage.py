@@ -5,6 +5,7 @@ from collections.abc import Collection, Iterator, Mapping
 from bot.cluster.health.reads import Reads, reader_finding
 from bot.cluster.health.registry import TOPICS
 from bot.core.action import Finding, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 from bot.core.silence import is_reader_error
@@ -43,6 +44,10 @@ def check_names(checks: Collection[str]) -> Text:
     return join_texts((CHECKS[check] for check in checks), ", ")
 
 
-FAILED = Text("{node}: {check} not checked: {why}", code="node.check-failed")
-REFUSED = Text("{nodes}: not checked, because sudo does not allow the commands: {checks}", code="node.not-checked")
+FAILED = Text("{node}: {check} not checked: {why}", code="node.check-failed", traits=FindingTrait.NOT_CHECKED)
+REFUSED = Text(
+    "{nodes}: not checked, because sudo does not allow the commands: {checks}",
+    code="node.not-checked",
+    traits=FindingTrait.NOT_CHECKED,
+)
 ALLOW = Text("`pve-cluster-bot check` names the command that sets up a read-only login with every check")

@@ -4,6 +4,7 @@ import inspect
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import KW_ONLY, dataclass, field, replace
 from enum import Enum, auto
+from types import ModuleType
 from typing import Any, TypedDict, Unpack
 
 from bot.cluster.ha.status import Ha
@@ -11,6 +12,7 @@ from bot.cluster.health.facts import FOLLOWUP, Facts, field_of
 from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.pve.guests.sightings import GuestSightings
 from bot.core.action import NOT_QUERIED, Finding, PerNode
+from bot.core.finding_traits import FindingTrait, declare_traits
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -185,14 +187,16 @@ class OnCard:
 
 @dataclass(frozen=True)
 class Check:
-    """One health check. Tests fail if it yields a finding that is neither in `alerts` nor in `without_alert`.
+    """One health check. Tests fail if it yields a finding that is not in `alerts`, `without_alert` or `passes_on`.
 
     Attributes:
         topics: The keys of `covers`.
         run: Yields findings with a code, a severity and a subject. It concludes nothing from a fact that was not read.
         reads: The facts that it adds.
-        without_alert: The codes of the findings that the watch leaves alone. One that ends in `*` is a prefix.
-        advice: The codes or prefixes that the summaries leave out, unless they are Problems. Each needs a reason in
+        without_alert: The codes of the findings that the watch leaves alone.
+        passes_on: The codes of shared code whose findings it may yield. Only those in `alerts` alert. See `codes_in`.
+        traits: What all its findings mean, besides the traits of their own texts.
+        advice: The codes that the summaries leave out, unless they are Problems. Each needs a reason in
             tests/data/report_findings.toml.
         rollout: The behaviour for all its findings, except for the codes in `rollout_for`.
         is_on_cards: Whether the card of a change shows the findings that concern its plan, as `on_card` selects.
@@ -207,6 +211,8 @@ class Check:
     reads: tuple[Read, ...] = field(default=(), kw_only=True, compare=False)
     alerts: tuple[Alert, ...] = field(default=(), kw_only=True, compare=False)
     without_alert: tuple[str, ...] = field(default=(), kw_only=True, compare=False)
+    passes_on: tuple[str, ...] = field(default=(), kw_only=True, compare=False)
+    traits: FindingTrait = field(default=FindingTrait.NONE, kw_only=True, compare=False)
     status: InStatus = field(default=InStatus.STORED, kw_only=True, compare=False)
     advice: tuple[str, ...] = field(default=(), kw_only=True, compare=False)
     rollout: InRollout = field(default=InRollout.HALT, kw_only=True, compare=False)
@@ -215,15 +221,19 @@ class Check:
     on_card: OnCard = field(default=OnCard(), kw_only=True, compare=False)
     command: str = field(default="", kw_only=True, compare=False)
 
+    def __post_init__(self) -> None:
+        for code in (*self.codes, *self.passes_on):
+            declare_traits(code, self.traits)
+
     @property
     def codes(self) -> tuple[str, ...]:
         return (*(code for alert in self.alerts for code in alert.codes), *self.without_alert)
 
     def declares(self, code: str) -> bool:
-        return _matches(code, self.codes)
+        return code in self.codes or code in self.passes_on
 
     def is_advice(self, code: str) -> bool:
-        return _matches(code, self.advice)
+        return code in self.advice
 
     def codes_with(self, behaviour: InRollout) -> set[str]:
         """Return the codes for which a rollout behaves that way."""
@@ -231,14 +241,18 @@ class Check:
         return {code for code in codes if self.rollout_for.get(code, self.rollout) is behaviour}
 
 
-def _matches(code: str, patterns: Iterable[str]) -> bool:
-    return any(code.startswith(pattern[:-1]) if pattern.endswith("*") else code == pattern for pattern in patterns)
+def codes_in(*modules: ModuleType) -> tuple[str, ...]:
+    """Return the codes of the texts that these modules hold as constants."""
+    constants = (value for module in modules for value in vars(module).values())
+    return tuple(value.code for value in constants if isinstance(value, Text) and value.code)
 
 
 class _Behaviour(TypedDict, total=False):
     reads: tuple[Read, ...]
     alerts: tuple[Alert, ...]
     without_alert: tuple[str, ...]
+    passes_on: tuple[str, ...]
+    traits: FindingTrait
     advice: tuple[str, ...]
     rollout_for: Mapping[str, InRollout]
     is_on_cards: bool

@@ -25,6 +25,7 @@ from bot.core.action import (
     Subject,
     Table,
 )
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName, abbreviate
 
@@ -156,9 +157,15 @@ def _problem_to_json(finding: Finding) -> Json:
 
 
 NO_SUCH_NODE = Text("This cluster has no node “{node}”. Nodes: {known}")
-NO_QUORUM = Text("{node} has no quorum, so this view of the cluster may be outdated", code="listing.no-quorum")
+NO_QUORUM = Text(
+    "{node} has no quorum, so this view of the cluster may be outdated",
+    code="listing.no-quorum",
+    traits=FindingTrait.NO_QUORUM,
+)
 OFFLINE = Text(
-    "{nodes} {n:is|are} offline: the state of guests, storage and jobs there is unknown", code="listing.node-offline"
+    "{nodes} {n:is|are} offline: the state of guests, storage and jobs there is unknown",
+    code="listing.node-offline",
+    traits=FindingTrait.NODE_ABSENT,
 )
 NOT_PUBLISHING = Text(
     "No current status from pvestatd on {nodes}: the state of guests and storage there is unknown",

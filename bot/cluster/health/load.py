@@ -21,6 +21,7 @@ from bot.core.action import (
     Subject,
     Table,
 )
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName, abbreviate, truncate
 from bot.core.wording.guest_label import guest_label
@@ -330,11 +331,19 @@ _CHECK_CPU_LIMITS = Text("Check the guests' cores, CPU limit and CPU affinity")
 _CHECK_MEMORY_LIMITS = Text("Look for a container at its memory limit, or a guest that is reading back from swap")
 _LIMIT_IO = Text("Find out what the busiest guests are doing. A VM's disks can be given a bandwidth limit")
 _SEE_TASKS = Text("No guest was seen to cause it. Look for a backup, migration, scrub or slow storage on {node}")
-_NO_PRESSURE = Text("{node}: memory, swap and pressure not checked: {why}", code="load.pressure-not-checked")
+_NO_PRESSURE = Text(
+    "{node}: memory, swap and pressure not checked: {why}",
+    code="load.pressure-not-checked",
+    traits=FindingTrait.NOT_CHECKED,
+)
 _NO_PSI = Text("{node}: pressure not checked: the kernel does not report it", code="load.no-psi")
 _NO_STATUS = Text("{node}: CPU usage and guests not checked: no current status from pvestatd", code="load.no-status")
 _NO_GUESTS = Text("{node}: the guests' load not checked: no current status from pvestatd", code="load.no-guest-status")
-_NO_GUEST_IO = Text("{node}: the guests' disk traffic not checked: {why}", code="load.guest-io-not-checked")
+_NO_GUEST_IO = Text(
+    "{node}: the guests' disk traffic not checked: {why}",
+    code="load.guest-io-not-checked",
+    traits=FindingTrait.NOT_CHECKED,
+)
 _CPU, _MEMORY, _SWAP, _IO = Text("CPU"), Text("Memory"), Text("Swap"), Text("I/O delay")
 _BUSIEST, _GUEST, _DISK = Text("Busiest guests"), Text("Guest"), Text("Disk")
 _CPU_USED = Text("{percent}% of {n} {n:CPU|CPUs}")

@@ -14,6 +14,7 @@ from bot.cluster.pve.storage.local_volumes import LocalVolumes
 from bot.cluster.pve.tasks.history import TaskEntry, TaskHistory
 from bot.cluster.pve.tasks.operations import BY_TYPE, MIGRATE
 from bot.core.action import Finding, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -122,12 +123,14 @@ def _describe(facts: Facts, node: NodeName, storage: str, vmid: int, volumes: Se
 _WAITING = Text(
     "A failed migration of VM {vmid} from {source} left a paused QEMU process on {node}, which blocks the next one",
     code="guest.migration-process-left",
+    traits=FindingTrait.ABOUT_GUEST,
 )
 _STOP = Text("Stop it on {node} and on no other node: `qm stop {vmid} --skiplock --migratedfrom {source}`")
 _STILL_OPEN = Text("Stop the guest's process on {node} first. This report then shows how to free the space")
 _ABANDONED = Text(
     "A failed migration of guest {vmid} left {n:an unused volume|unused volumes} on {node}: {volumes}",
     code="storage.migration-leftovers",
+    traits=FindingTrait.DATA_RISK,
 )
 _DELETE = Text("The guest has its own disks. To free the space, run on {node} and on no other node: `{commands}`")
 
@@ -147,5 +150,6 @@ CHECK = declare(
     ),
     status=InStatus.STORED,
     rollout=InRollout.IGNORE,
+    traits=FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_GUESTS,
     without_alert=(_WAITING.code, _ABANDONED.code),
 )

@@ -14,6 +14,7 @@ from bot.cluster.host.services import HA_UNITS, RESTARTABLE, WATCHDOG_MUX, Daemo
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.core.action import NOT_QUERIED, Finding, PerNode, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import NodeName
 from bot.core.units import SECOND_US
@@ -172,12 +173,26 @@ class NodeHealth:
             )
 
 
-DISK_FULL = Text("The root disk of {node} is full ({percent}% used, {mib} MiB free)", code="disk.root-full")
-DISK_LOW = Text("The root disk of {node} is low on space ({percent}% used, {mib} MiB free)", code="disk.root-low")
-INODES_FULL = Text(
-    "The root disk of {node} has run out of inodes for new files ({free} of {total} free)", code="disk.inodes-full"
+DISK_FULL = Text(
+    "The root disk of {node} is full ({percent}% used, {mib} MiB free)",
+    code="disk.root-full",
+    traits=FindingTrait.DATA_RISK | FindingTrait.IMPACT_PART_OF_NODE,
 )
-INODES_LOW = Text("The root disk of {node} is low on inodes ({free} of {total} free)", code="disk.inodes-low")
+DISK_LOW = Text(
+    "The root disk of {node} is low on space ({percent}% used, {mib} MiB free)",
+    code="disk.root-low",
+    traits=FindingTrait.IMPACT_REDUNDANCY,
+)
+INODES_FULL = Text(
+    "The root disk of {node} has run out of inodes for new files ({free} of {total} free)",
+    code="disk.inodes-full",
+    traits=FindingTrait.DATA_RISK | FindingTrait.IMPACT_PART_OF_NODE,
+)
+INODES_LOW = Text(
+    "The root disk of {node} is low on inodes ({free} of {total} free)",
+    code="disk.inodes-low",
+    traits=FindingTrait.IMPACT_REDUNDANCY,
+)
 FREE_INODES = Text(
     "Delete unneeded files on {node}; du -x --inodes --max-depth=3 / | sort -n shows where most files are. If "
     "/etc/pve is not writable afterwards, `{suggestion}` offers to restart pmxcfs"
@@ -191,6 +206,10 @@ FREE_AND_RESTART = Text(
 WRITE_FAILED = Text(
     "pmxcfs on {node} could not write its database and rejects all writes until it is restarted: “{line}”",
     code="pmxcfs.write-failed",
+    traits=FindingTrait.ABOUT_MEMBERSHIP
+    | FindingTrait.DATA_RISK
+    | FindingTrait.OUTAGE_IF_PROBLEM
+    | FindingTrait.IMPACT_PART_OF_NODE,
 )
 CHECK_DISK = (
     Text(
@@ -202,7 +221,12 @@ CHECK_DISK = (
     .format(target="NODE")
 )
 PMXCFS_ERROR = Text(
-    "pmxcfs on {node} logged a critical error and no recovery since: “{line}”", code="pmxcfs.critical-error"
+    "pmxcfs on {node} logged a critical error and no recovery since: “{line}”",
+    code="pmxcfs.critical-error",
+    traits=FindingTrait.ABOUT_MEMBERSHIP
+    | FindingTrait.CAUSED_BY_SHUTDOWN
+    | FindingTrait.OUTAGE_IF_PROBLEM
+    | FindingTrait.IMPACT_PART_OF_NODE,
 )
 READ_LOG = (
     Text(
@@ -214,12 +238,22 @@ READ_LOG = (
     .suggest_log("journalctl -u pve-cluster")
     .format(target="NODE")
 )
-DAEMON_DOWN = Text("{unit} is not running on {node} ({state}): {impact}", code="service.not-running")
+DAEMON_DOWN = Text(
+    "{unit} is not running on {node} ({state}): {impact}",
+    code="service.not-running",
+    traits=FindingTrait.CAUSED_BY_SHUTDOWN | FindingTrait.IMPACT_REDUNDANCY,
+)
 DAEMON_FAILED = Text("{unit} failed on {node} with “{line}”: {impact}").with_code(DAEMON_DOWN.code)
 METRICS_STALE = Text(
-    "pvestatd on {node} has published no status for {seconds} s: {impact}", code="service.pvestatd-stale"
+    "pvestatd on {node} has published no status for {seconds} s: {impact}",
+    code="service.pvestatd-stale",
+    traits=FindingTrait.CAUSED_BY_SHUTDOWN | FindingTrait.IMPACT_REDUNDANCY,
 )
-METRICS_MISSING = Text("pvestatd on {node} has published no recent status: {impact}", code="service.pvestatd-no-status")
+METRICS_MISSING = Text(
+    "pvestatd on {node} has published no recent status: {impact}",
+    code="service.pvestatd-no-status",
+    traits=FindingTrait.CAUSED_BY_SHUTDOWN | FindingTrait.IMPACT_REDUNDANCY,
+)
 BY_BOT = Text("Run {suggestion}, or use a shell").suggest("daemon restart {unit} --node {node}")
 START = (
     Text("{only}On {node}: {log_command}; systemctl start {unit}").suggest_log("journalctl -u {unit}").format(only="")

@@ -30,6 +30,7 @@ from bot.cluster.health.facts import Facts
 from bot.cluster.health.storage.disk_protection import OVERWRITTEN, offer_protection, report_overwrite
 from bot.cluster.overwrites import SAVE_FIRST
 from bot.core.action import Finding, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName, abbreviate
 from bot.core.wording.guest_label import guest_label
@@ -153,14 +154,28 @@ def _name_guests(facts: Facts, vmids: Sequence[int]) -> str:
 _DISABLED = Text(
     "Replication of {guests} is still disabled after the recovery from {node} ({n:job|jobs} {jobs})",
     code="recovery.replication-disabled",
+    traits=FindingTrait.DATA_RISK | FindingTrait.IMPACT_RECOVERY,
 )
 _UNSYNCED = Text(
     "Replication of {guests} has not synced since the recovery from {node} ({n:job|jobs} {jobs})",
     code="recovery.replication-unsynced",
+    traits=FindingTrait.DATA_RISK | FindingTrait.IMPACT_RECOVERY,
 )
-_AWAY = Text("Guests recovered from {node} are still on other nodes: {guests}", code="recovery.guests-away")
-_UNREAD = Text("Unfinished recoveries were not checked: {why}", code="recovery.not-checked")
-_REBUILT = Text("{damage}. It has been rebuilt from the requests and the nodes", code="recovery.record-rebuilt")
+_AWAY = Text(
+    "Guests recovered from {node} are still on other nodes: {guests}",
+    code="recovery.guests-away",
+    traits=FindingTrait.IMPACT_RECOVERY,
+)
+_UNREAD = Text(
+    "Unfinished recoveries were not checked: {why}",
+    code="recovery.not-checked",
+    traits=FindingTrait.NOT_CHECKED | FindingTrait.IMPACT_RECOVERY,
+)
+_REBUILT = Text(
+    "{damage}. It has been rebuilt from the requests and the nodes",
+    code="recovery.record-rebuilt",
+    traits=FindingTrait.IMPACT_RECOVERY,
+)
 _CHECK_BY_HAND = Text(
     "Until all nodes have rejoined or been removed, check for recovered guests yourself before you boot a node or force quorum"
 )

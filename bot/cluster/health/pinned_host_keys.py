@@ -8,6 +8,7 @@ from bot.cluster.host.ssh_keys import HostKeys, parse_key
 from bot.cluster.parsing import filters
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import CommandResult, Finding, ParseError, PerNode, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.masks import NO_SECRETS, Masks
 
@@ -51,5 +52,6 @@ def stale_keys(views: ClusterViews, pinned: PerNode[PinnedHostKeys], actual: Per
 STALE = Text(
     "The SSH host key of {node} is not in /etc/pve/nodes/{node}/ssh_known_hosts: migration and replication to {node} fail",
     code="ssh.pinned-host-key-stale",
+    traits=FindingTrait.CAN_FAIL_CHANGE | FindingTrait.ONLY_FOR_ITS_NODES | FindingTrait.MINOR,
 )
 UPDATE = Text("Publish the current key: {suggestion}").suggest("certs update --node {node}")

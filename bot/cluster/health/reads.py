@@ -4,6 +4,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from bot.core.action import Finding, PerNode, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -22,6 +23,8 @@ def reader_finding(errors: Mapping[NodeName, Text], checks: Text | None = None) 
 
 
 NO_READER = Text(
-    "{nodes}: not checked, because the reader is missing or outdated: {checks}", code="node.reader-outdated"
+    "{nodes}: not checked, because the reader is missing or outdated: {checks}",
+    code="node.reader-outdated",
+    traits=FindingTrait.ABOUT_MEMBERSHIP,
 )
 _SOME = Text("some reads failed")

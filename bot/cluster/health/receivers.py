@@ -30,6 +30,7 @@ from bot.cluster.pve.run_record import RunRecords
 from bot.cluster.pve.tasks.history import TaskHistory
 from bot.cluster.pveceph.health import CephStatus
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, PerNode, Severity
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName, abbreviate
 
@@ -136,4 +137,8 @@ def _states(shown: Finding, fault: Finding) -> bool:
 
 _FURTHER = Text("{n} more {n:finding concerns|findings concern} {nodes}", code="health.more-on-targets")
 _SEE_ALL = Text("See them all: {suggestion}").suggest("status --all")
-_NOT_CHECKED = Text("Not checked on the nodes that receive guests: {topics}", code="health.targets-not-checked")
+_NOT_CHECKED = Text(
+    "Not checked on the nodes that receive guests: {topics}",
+    code="health.targets-not-checked",
+    traits=FindingTrait.NOT_CHECKED,
+)

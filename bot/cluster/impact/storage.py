@@ -13,6 +13,7 @@ from bot.cluster.pveceph.followups import with_retry
 from bot.cluster.pveceph.health import CephStatus, cluster_status, describe_status
 from bot.cluster.pveceph.maps import CephOsdMap, CephPlacementGroups, CephQuorum
 from bot.core.action import NOT_QUERIED, FactGroup, Finding, FollowupReads, PerNode, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -293,15 +294,21 @@ _POOL_UNREPORTED = Text("storage {storage} may be blocked: Ceph pool {pool} has 
 _POOL_NEEDS_MANAGER = Text(
     "storage {storage} may be blocked: only a Ceph manager can tell whether pool {pool} has enough copies"
 )
-_NO_MANAGER = Text("Ceph has no active manager, so its placement groups cannot be checked", code="ceph.no-manager")
+_NO_MANAGER = Text(
+    "Ceph has no active manager, so its placement groups cannot be checked",
+    code="ceph.no-manager",
+    traits=FindingTrait.ABOUT_CEPH,
+)
 _ESTIMATED = Text(
     "Ceph has no active manager, so its pools were judged by the OSD map. A pool that was already degraded may still "
     "be blocked",
     code="ceph.judged-without-manager",
+    traits=FindingTrait.ABOUT_CEPH,
 )
 _CREATE_MANAGER = Text("To check the placement groups, run `pveceph mgr create` on a Ceph node that has no manager")
 _ONLY_MANAGER = Text(
     "{node} runs the only Ceph manager. Guests do not need one, but without it Ceph cannot report the state of its data",
     code="ceph.only-manager",
+    traits=FindingTrait.ABOUT_CEPH,
 )
 _CREATE_STANDBY = Text("Add a standby: run `pveceph mgr create` on another Ceph node")

@@ -19,6 +19,7 @@ from bot.cluster.links.state import (
 )
 from bot.cluster.parsing.results import no_answer_finding
 from bot.core.action import Finding, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -299,6 +300,7 @@ MORE_AFFECTED = Text(
 SLOW = Text(
     "Link {link} between {a} and {b} has {ms} ms average latency: a stable cluster needs 5 ms or less",
     code="link.high-latency",
+    traits=FindingTrait.CAN_FAIL_CHANGE,
 )
 SLOW_FIX = Text("Give corosync a dedicated network, without storage or migration traffic")
 SMALL_MTU = Text(
@@ -307,6 +309,7 @@ SMALL_MTU = Text(
 MTU_STALLED = Text(
     "MTU discovery does not finish on link {link} between {a} and {b}: the MTU is still the initial {mtu} bytes",
     code="link.mtu-discovery-stalled",
+    traits=FindingTrait.CAN_FAIL_CHANGE,
 )
 BELOW_INTERFACE = Text(
     "Link {link} between {a} and {b} carries only {mtu} bytes although the interface MTU is {interface}",
@@ -317,7 +320,11 @@ PROBE_FIX = Text(
     "interface and switch port of this network, or lower it on all nodes"
 )
 MTU_FIX = Text("Look for a switch, bridge or tunnel with a smaller MTU on that path")
-FLAPS = Text("Link {link} between {a} and {b} went down {times} since corosync started", code="link.flapping")
+FLAPS = Text(
+    "Link {link} between {a} and {b} went down {times} since corosync started",
+    code="link.flapping",
+    traits=FindingTrait.PAST,
+)
 FLAPS_FIX = Text(
     "See when in {suggestion}. A crash or reset of either node also counts; if there was none, look for a bad "
     "cable or an overloaded network"
@@ -331,8 +338,16 @@ DOWN_FIX = Text(
     "Check cable, switch and firewall (UDP 5405 + link number), and whether the node is on; testing a UDP port with nc proves nothing"
 )
 _CHECK_PATH = Text("Both nodes are up. Check cable, switch and firewall (UDP 5405 + link number) between them")
-NODE_UNREACHABLE = Text("No link reaches {node}, and it does not respond: {why}", code="link.node-unreachable")
-ISOLATED = Text("No link connects {node} to any other node", code="link.node-isolated")
+NODE_UNREACHABLE = Text(
+    "No link reaches {node}, and it does not respond: {why}",
+    code="link.node-unreachable",
+    traits=FindingTrait.NODE_ABSENT | FindingTrait.CAUSED_BY_SHUTDOWN | FindingTrait.RESTATES_ABSENCE,
+)
+ISOLATED = Text(
+    "No link connects {node} to any other node",
+    code="link.node-isolated",
+    traits=FindingTrait.CAUSED_BY_SHUTDOWN | FindingTrait.RESTATES_ABSENCE,
+)
 LOST_FIX = Text(
     "Check that {node} is powered on, then its cables, the switch and the firewall (UDP 5405 + link number)"
 )
@@ -341,16 +356,21 @@ ISOLATED_FIX = Text(
 )
 ONE_SIDED = Text("Link {link} between {a} and {b} is up for one side only", code="link.one-way")
 ONE_SIDED_FIX = Text("Try again in a few seconds. If it persists, check the firewall in both directions")
-STOPPED = Text("corosync is not running on {node}", code="link.corosync-stopped")
+STOPPED = Text(
+    "corosync is not running on {node}", code="link.corosync-stopped", traits=FindingTrait.CAUSED_BY_SHUTDOWN
+)
 STOPPED_FIX = Text("See why with {suggestion}").suggest("corosync log {node}")
 DISAGREE = Text("The nodes' files do not list the same links", code="link.config-differs")
 DISAGREE_FIX = Text("Compare them with {suggestion}").suggest("corosync show")
 ONE_LINK = Text(
-    "Only one link is configured: if it fails, quorum is lost and HA nodes are fenced", code="link.no-redundancy"
+    "Only one link is configured: if it fails, quorum is lost and HA nodes are fenced",
+    code="link.no-redundancy",
+    traits=FindingTrait.MINOR,
 )
 ONE_LINK_FIX = Text("Plan a second link on another network")
 NO_STATISTICS = Text(
     "Link state, latency and MTU were not checked: transport {transport} has no link statistics",
     code="link.no-statistics",
+    traits=FindingTrait.NOT_CHECKED,
 )
 NO_STATISTICS_FIX = Text("Check membership with {suggestion}").suggest("status")

@@ -22,6 +22,7 @@ from bot.cluster.links.planned import (
     tcp_targets,
 )
 from bot.core.action import Finding, PerNode, Severity, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -210,54 +211,106 @@ def _format_route(route: LinkRoute, text: Text) -> Text:
 
 
 # Blockers
-LOOPBACK = Text("Link {link} would be {ip}, which no other host can reach", code="network.loopback-address")
+LOOPBACK = Text(
+    "Link {link} would be {ip}, which no other host can reach",
+    code="network.loopback-address",
+    traits=FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_REDUNDANCY,
+)
 LOOPBACK_FIX = Text(
     "Use the address of a NIC. If the host name resolves to loopback, map it to the real address in "
     "/etc/hosts and remove any 127.0.1.1 line"
 )
-NOT_LOCAL = Text("Link {link} would be {ip}, which is not configured on {node}", code="network.address-not-local")
+NOT_LOCAL = Text(
+    "Link {link} would be {ip}, which is not configured on {node}",
+    code="network.address-not-local",
+    traits=FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_REDUNDANCY,
+)
 NOT_LOCAL_FIX = Text("{node} has {known}")
-DUPLICATE_ADDRESS = Text("Links {one} and {other} would both be {ip}", code="network.duplicate-address")
+DUPLICATE_ADDRESS = Text(
+    "Links {one} and {other} would both be {ip}",
+    code="network.duplicate-address",
+    traits=FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_REDUNDANCY,
+)
 USE_ANOTHER = Text("Put each link on a separate network for redundancy")
 # Warnings and notes
-SHARED_SUBNET = Text("Links {one} and {other} share a subnet and can fail together", code="network.shared-subnet")
-DOWN = Text("Link {link} would be on {interface}, which is down on {node}", code="network.interface-down")
+SHARED_SUBNET = Text(
+    "Links {one} and {other} share a subnet and can fail together",
+    code="network.shared-subnet",
+    traits=FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.MINOR | FindingTrait.IMPACT_REDUNDANCY,
+)
+DOWN = Text(
+    "Link {link} would be on {interface}, which is down on {node}",
+    code="network.interface-down",
+    traits=FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_REDUNDANCY,
+)
 DOWN_FIX = Text("Check the cable and run ip link set {name} up")
 DEDICATED = Text(
     "corosync would prefer link {link}, the management network, over the dedicated link {other}",
     code="network.no-dedicated-link",
+    traits=FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.MINOR | FindingTrait.IMPACT_REDUNDANCY,
 )
 DEDICATED_FIX = Text("Put the dedicated network first: {words}; or give it the higher priority")
 PREFERRED_FIX = Text("Prefer the dedicated network: {suggestion}").suggest("links priority {changes:words}")
-NOT_IN_SUBNET = Text("{node} has no address in the network of link {link}", code="network.no-address-in-subnet")
+NOT_IN_SUBNET = Text(
+    "{node} has no address in the network of link {link}",
+    code="network.no-address-in-subnet",
+    traits=FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_REDUNDANCY,
+)
 NOT_IN_SUBNET_FIX = Text("Add an address in that network: every node needs every link")
-MTU = Text("The ends of link {link} do not have the same MTU: {mtus}", code="network.interface-mtu-mismatch")
+MTU = Text(
+    "The ends of link {link} do not have the same MTU: {mtus}",
+    code="network.interface-mtu-mismatch",
+    traits=FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_REDUNDANCY,
+)
 MTU_FIX = Text("Set one MTU on all interfaces and switches of that network")
-NO_PING = Text("ping is not installed on {node}: link latency and MTU are unknown", code="network.ping-not-installed")
+NO_PING = Text(
+    "ping is not installed on {node}: link latency and MTU are unknown",
+    code="network.ping-not-installed",
+    traits=FindingTrait.NOT_CHECKED | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_REDUNDANCY,
+)
 NO_PING_FIX = Text("On {node}: apt install iputils-ping")
-REACHABILITY_UNKNOWN = Text("Cannot test connectivity from {node}: {why}", code="network.reachability-unknown")
-NO_ANSWER = Text("On link {link}, {node} cannot reach {target} ({ip})", code="network.ping-failed")
+REACHABILITY_UNKNOWN = Text(
+    "Cannot test connectivity from {node}: {why}",
+    code="network.reachability-unknown",
+    traits=FindingTrait.NOT_CHECKED | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_REDUNDANCY,
+)
+NO_ANSWER = Text(
+    "On link {link}, {node} cannot reach {target} ({ip})",
+    code="network.ping-failed",
+    traits=FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_REDUNDANCY,
+)
 CHECK_ROUTE = Text("Check the cable, VLAN and firewall: ping and UDP {port} must pass both ways")
 FRAGMENTS = Text(
     "On link {link}, small packets from {node} reach {target}, but none with {size} bytes, which the interfaces allow",
     code="network.path-mtu-low",
+    traits=FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_REDUNDANCY,
 )
 FRAGMENTS_FIX = Text("Look for a switch, bridge or tunnel with a smaller MTU on that path")
 SLOW = Text(
     "On link {link}, latency from {node} to {target} is {ms} ms: a stable cluster needs 5 ms or less",
     code="network.latency-high",
+    traits=FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_REDUNDANCY,
 )
 TOO_SLOW = Text(
     "On link {link}, latency from {node} to {target} is {ms} ms: above 10 ms, clusters of more than three "
     "nodes are unreliable",
     code="network.latency-too-high",
+    traits=FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_REDUNDANCY,
 )
 SLOW_FIX = Text("Give corosync a dedicated local network, without storage or migration traffic")
-PORT = Text("From {node}, TCP {port} of {target} ({ip}) is {door}", code="network.tcp-port-unreachable")
+PORT = Text(
+    "From {node}, TCP {port} of {target} ({ip}) is {door}",
+    code="network.tcp-port-unreachable",
+    traits=FindingTrait.NODE_ABSENT | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_REDUNDANCY,
+)
 CLOSED = Text("closed")
 FILTERED = Text("filtered, probably by a firewall")
 PORT_FIX = Text("Open TCP 22 and 8006 between the nodes: joining needs 8006, migration and consoles 22")
-UDP = Text("UDP {ports} cannot be tested until corosync runs at both ends", code="network.udp-not-checked")
+UDP = Text(
+    "UDP {ports} cannot be tested until corosync runs at both ends",
+    code="network.udp-not-checked",
+    traits=FindingTrait.NOT_CHECKED | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_REDUNDANCY,
+)
 UDP_FIX = Text("Allow UDP 5405-5412 between the nodes (nc -zu proves nothing). Verify afterwards: corosync-cfgtool -n")
 
 PORT_STATE_LABELS = {PortState.REFUSED: CLOSED, PortState.SILENT: FILTERED}

@@ -16,6 +16,7 @@ from bot.cluster.pve.storage.space import ON_NODES
 from bot.cluster.room import Verdict, Write
 from bot.core import overrides
 from bot.core.action import NOT_YET, Finding, Severity, Step, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.script_files import load_script
@@ -124,6 +125,7 @@ _MAY_BE_DAMAGED = Text(
     "The disks of guest {vmid} may be damaged: {storage} on {node} is full, which an offline migration does not notice. "
     "Proxmox VE has deleted the originals",
     code="guest.copied-to-full-pool",
+    traits=FindingTrait.IMPACT_GUESTS,
 )
 _RESTORE = Text(
     "Free space in the pool. Then restore a backup, unless you can verify the guest's data: {suggestion}"

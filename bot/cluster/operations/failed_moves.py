@@ -18,6 +18,7 @@ from bot.cluster.pve.tasks.history import TaskEntry, TaskHistory, TaskLogs
 from bot.cluster.pve.tasks.names import short_name
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, PerNode, Report, Severity, followups_in
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.units import HOUR_S
@@ -160,6 +161,7 @@ def _recent_failure(histories: PerNode[TaskHistory], vmid: int, types: Collectio
 _MAY_KEEP_COPIES = Text(
     "A target that went down during the migration of guest {vmid} keeps the partial copies as unused volumes",
     code="guest.copies-may-remain",
+    traits=FindingTrait.IMPACT_GUESTS,
 )
 _KEEP_STOPPED = Text("Do not start the guest until its disks are verified or restored")
 _SEE_DIAGNOSE = Text("Once that node is back, {suggestion} names them").suggest("diagnose")

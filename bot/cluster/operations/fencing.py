@@ -14,6 +14,7 @@ from bot.cluster.pve.guests.protected import check_shutdown
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import NOT_QUERIED, FactGroup, Finding, FollowupReads, PerNode, Severity, Step, blocker
 from bot.core.bmc import Bmcs, BmcState, Power
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName, abbreviate
 
@@ -130,7 +131,11 @@ _BIND_AGAIN = Text("While {node} is up, the bot's administrator must run: pve-cl
 _PROTECTED = Text(
     "These protected guests are killed too, if they still run on {node}: {guests}", code="power.protected"
 )
-_CEPH = Text("Ceph without {node}: {state}. OSDs lost: {osds}. Monitors left: {left} of {monitors}", code="power.ceph")
+_CEPH = Text(
+    "Ceph without {node}: {state}. OSDs lost: {osds}. Monitors left: {left} of {monitors}",
+    code="power.ceph",
+    traits=FindingTrait.CAUTION,
+)
 _CEPH_AVAILABLE = Text("all pools are available")
 _CEPH_NO_QUORUM = Text("the monitors have no quorum, which blocks all I/O")
 _CEPH_BLOCKED = Text("I/O is blocked in {pools}")

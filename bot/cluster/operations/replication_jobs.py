@@ -31,6 +31,7 @@ from bot.core.action import (
     blocker,
     inconclusive_blocker,
 )
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import NodeName
 from bot.core.overrides import AcceptedRisks
@@ -294,6 +295,7 @@ _REPLICAS_AGE = Text(
 _OVERWRITES = Text(
     "Resuming overwrites or deletes disks on {nodes}, which may hold the only copy of newer data. Jobs: {jobs}",
     code="replication.enable-overwrites",
+    traits=FindingTrait.LOSES_DATA,
 )
 _UNCHANGED = Text("These replication jobs did not change: {jobs}")
 _ENABLED = Text("These replication jobs are enabled: {jobs}")

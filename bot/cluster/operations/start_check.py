@@ -16,6 +16,7 @@ from bot.cluster.pve.mappings import Mappings
 from bot.cluster.pve.resources import Resource
 from bot.core import overrides
 from bot.core.action import Finding, FollowupReads, PerNode, Severity, Subject, followups_in
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName, format_list
 from bot.core.reads import KEY_MARK, answers_for
@@ -104,4 +105,5 @@ _RESTORE = Text("Provide that again, or remove it from the guest's configuration
 _NOT_CHECKED = Text(
     "Not checked: whether these guests have the disks and files to start again: {guests}. {why}",
     code="guests.start-not-checked",
+    traits=FindingTrait.NOT_CHECKED,
 )

@@ -11,6 +11,7 @@ from bot.cluster.packages.kernels import Kernels
 from bot.cluster.packages.last_install import LastInstall
 from bot.cluster.packages.transaction import PendingUpgrade
 from bot.core.action import Finding, Severity, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName, abbreviate
 from bot.core.overrides import SPACE
@@ -219,7 +220,9 @@ REMOVES_PROXMOX = Text(
     "apt would uninstall Proxmox VE from {node} by removing {names}", code="packages.removes-proxmox"
 )
 REMOVES = Text("Updating {node} removes {names}", code="packages.removals")
-SPACE_UNKNOWN = Text("Cannot read the free disk space of {node}", code="packages.space-unknown")
+SPACE_UNKNOWN = Text(
+    "Cannot read the free disk space of {node}", code="packages.space-unknown", traits=FindingTrait.READ_FAILED
+)
 SIZE_UNKNOWN = Text("The size of the update on {node} was not checked", code="packages.size-unknown")
 LOW_SPACE = Text(
     "{node} has only {free} MiB free on {mount}, and the update needs about {needed} MiB", code="packages.low-space"

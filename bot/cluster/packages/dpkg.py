@@ -10,6 +10,7 @@ from bot.cluster.packages.last_install import Cause, LastInstall
 from bot.cluster.packages.transaction import PackageChange
 from bot.cluster.parsing.sections import build_read, match_line, split_sections
 from bot.core.action import CommandResult, Finding, PerNode, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.masks import NO_SECRETS, Masks
 from bot.core.names import NodeName, abbreviate
@@ -125,8 +126,10 @@ def describe_fix(failure: LastInstall) -> Text:
 
 
 CLEAN = Text("no package is half configured")
-UNREADABLE = Text("Cannot read the package state of {node}", code="packages.unreadable")
-RUNNING = Text("apt or dpkg is running on {node}", code="packages.dpkg-running")
+UNREADABLE = Text(
+    "Cannot read the package state of {node}", code="packages.unreadable", traits=FindingTrait.READ_FAILED
+)
+RUNNING = Text("apt or dpkg is running on {node}", code="packages.dpkg-running", traits=FindingTrait.OTHER_WORK)
 WAIT = Text("Let the installation finish, then try again")
 UNFINISHED = Text("{node} has an unfinished installation and must not reboot: {what}", code="packages.unfinished")
 REPAIR = Text("To finish the installation: {suggestion}").suggest("updates repair {node}")

@@ -9,6 +9,7 @@ from dataclasses import replace
 from bot.cluster.packages.efi_boot import GRUB, SYSTEMD_BOOT, UNREADABLE, EfiBoot, Loader
 from bot.cluster.packages.transaction import PackageChange
 from bot.core.action import Finding, PerNode, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -93,7 +94,11 @@ def _fill(text: Text, node: NodeName, loader: Loader) -> Text:
     return text.format(node=node, device=loader.device, path=loader.path)
 
 
-_NOT_CHECKED = Text("Not checked: which boot loader the firmware of {node} starts", code="packages.loader-not-checked")
+_NOT_CHECKED = Text(
+    "Not checked: which boot loader the firmware of {node} starts",
+    code="packages.loader-not-checked",
+    traits=FindingTrait.NOT_CHECKED,
+)
 _CANNOT_READ = Text("Cannot read {path} on {device}")
 _OUTDATED = Text(
     "{node} may not boot: its firmware starts a GRUB that updates did not renew ({path} on {device})",

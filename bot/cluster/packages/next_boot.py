@@ -12,6 +12,7 @@ from bot.cluster.packages.facts import BootFacts
 from bot.cluster.packages.loader_check import check_loader
 from bot.cluster.packages.transaction import PackageChange
 from bot.core.action import Finding, Severity, Step, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName, abbreviate
 from bot.core.overrides import BOOT, DKMS, AcceptedRisks, accepts
@@ -196,7 +197,11 @@ CHECK_ESPS = Text("Check the ESPs")
 VERIFY_ESPS = Text("Check that kernel {kernel} is on the ESPs")
 MODULES_INSTALLED = Text("DKMS modules are installed for {kernel}")
 IMAGES_PRESENT = Text("the next kernel, {kernel}, has its initrd")
-NOT_CHECKED = Text("The DKMS modules and the boot loader of {node} were not checked", code="packages.boot-not-checked")
+NOT_CHECKED = Text(
+    "The DKMS modules and the boot loader of {node} were not checked",
+    code="packages.boot-not-checked",
+    traits=FindingTrait.NOT_CHECKED,
+)
 MODULES_MISSING = Text(
     "Kernel {kernel} would boot on {node} without the DKMS {n:module|modules} {modules}", code="packages.dkms"
 )

@@ -312,21 +312,31 @@ _OR_HA_RULE = Text("{fix}. Or keep the guests off that node with a strict HA rul
 NOT_CHECKED = Text(
     "Not checked: whether the targets have the storages, bridges, processor and devices for {guests}. {why}",
     code="placement.not-checked",
+    traits=FindingTrait.NOT_CHECKED,
 )
 _NOT_COMPARED = Text(
     "Not checked: whether the targets have the VLANs and the QEMU version for {guests}. {why}",
     code="placement.not-compared",
 )
 _HARDWARE_UNREAD = Text(
-    "Not checked: hardware faults on {nodes}. See {suggestion}", code="placement.hardware-not-checked"
+    "Not checked: hardware faults on {nodes}. See {suggestion}",
+    code="placement.hardware-not-checked",
+    traits=FindingTrait.NOT_CHECKED,
 ).suggest("status")
 _RAW_OPTIONS_UNREAD = Text(
     "Not checked: devices, mounts and CPU types in the guests' lxc and args options. {why}",
     code="placement.raw-options-not-checked",
+    traits=FindingTrait.NOT_CHECKED,
 )
-_OVS_UNREAD = Text("Not checked: the VLANs of Open vSwitch on {nodes}. {why}", code="placement.ovs-not-checked")
+_OVS_UNREAD = Text(
+    "Not checked: the VLANs of Open vSwitch on {nodes}. {why}",
+    code="placement.ovs-not-checked",
+    traits=FindingTrait.NOT_CHECKED,
+)
 _DISKS_UNREAD = Text(
-    "Not checked: whether the targets hold newer disks of {guests}. {why}", code="placement.disks-not-checked"
+    "Not checked: whether the targets hold newer disks of {guests}. {why}",
+    code="placement.disks-not-checked",
+    traits=FindingTrait.NOT_CHECKED,
 )
 UNCHECKED_CODES = frozenset(
     text.code
@@ -349,12 +359,12 @@ REBALANCES = Text(
 _REBALANCES_CONTAINERS = Text(
     "HA's load balancer may move these containers during and after the run, which restarts them: {guests}",
     code="placement.ha-rebalances-containers",
-    traits=FindingTrait.MOVES_GUESTS,
+    traits=FindingTrait.MOVES_GUESTS | FindingTrait.DOWNTIME,
 )
 _BALANCER_UNREAD = Text(
     "Not checked: whether HA's load balancer is on, which would restart containers. {why}",
     code="placement.balancer-not-checked",
-    traits=FindingTrait.MOVES_GUESTS,
+    traits=FindingTrait.MOVES_GUESTS | FindingTrait.NOT_CHECKED,
 )
 PAUSE_BALANCER = Text(
     "To prevent this, turn off auto-rebalance for those resources in Datacenter > HA (Proxmox VE 9.2), or "
@@ -368,6 +378,7 @@ DROPS_CONNECTIONS = Text(
 _FIREWALL_UNREAD = Text(
     "Not checked: whether the firewall filters these VMs. If so, they may lose their open connections: {guests}",
     code="placement.firewall-not-checked",
+    traits=FindingTrait.NOT_CHECKED,
 )
 MEMORY_LIMITS = Text(
     "{target} has {free} of memory free. The arriving guests need about {needed} now, but may use up to {limits}",

@@ -10,6 +10,7 @@ from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.model import ClusterModel
 from bot.cluster.placement.start_needs import arrival_obstacle, refuse_arrivals
 from bot.core.action import Finding, Severity, Subject, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.overrides import REPLICATION
@@ -83,6 +84,7 @@ _HA_OVERWRITES = Text(
     "HA may then migrate {guest} to {target}. That overwrites its disks there, which may hold the only copy of newer "
     "data ({detail})",
     code="placement.ha-overwrites-newer-disks",
+    traits=FindingTrait.LOSES_DATA,
 )
 _KEEP_AWAY = Text(
     "Copy what you need from those disks first. Until then, keep the job disabled, and {sid} out of HA or ignored by it"

@@ -185,7 +185,7 @@ def _describe_guest(model: ClusterModel, sid: str, targets: Mapping[str, Sequenc
 _RESTARTS = Text(
     "HA may then stop these containers and restart them on another node: {details}",
     code="placement.ha-restarts-guests",
-    traits=FindingTrait.MOVES_GUESTS | FindingTrait.MOVES_BY_RULE,
+    traits=FindingTrait.MOVES_GUESTS | FindingTrait.MOVES_BY_RULE | FindingTrait.DOWNTIME,
 )
 _MIGRATES = Text(
     "HA may then migrate these VMs live: {details}",
@@ -205,7 +205,7 @@ _MOVES_STOPPED = Text(
 _NOT_CHECKED = Text(
     "Not checked: whether HA then moves other guests. {why}",
     code="placement.ha-not-checked",
-    traits=FindingTrait.MOVES_GUESTS,
+    traits=FindingTrait.MOVES_GUESTS | FindingTrait.NOT_CHECKED,
 )
 _TO = Text("{guest} to {target}")
 _BY_RULE = Text("{guest} to {target} ({n:rule|rules} {rules})")

@@ -1,13 +1,18 @@
 """Why guests cannot migrate. {guests} lists each guest with its details."""
 
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 
 FAILED = Text("These VMs have stopped with an error and should not migrate: {guests}", code="evacuate.guest-failed")
-STATE_UNKNOWN = Text("Guest status is unknown: {guests}", code="evacuate.guest-status-unknown")
-LOCKED = Text("Locked guests cannot migrate: {guests}", code="evacuate.guest-locked")
+STATE_UNKNOWN = Text(
+    "Guest status is unknown: {guests}", code="evacuate.guest-status-unknown", traits=FindingTrait.READ_FAILED
+)
+LOCKED = Text("Locked guests cannot migrate: {guests}", code="evacuate.guest-locked", traits=FindingTrait.SETTLES)
 HIBERNATED = Text("Hibernated VMs cannot migrate: {guests}", code="evacuate.guest-hibernated")
 PRECONDITIONS_UNKNOWN = Text(
-    "Cannot check the migration preconditions of {guests}", code="evacuate.preconditions-unknown"
+    "Cannot check the migration preconditions of {guests}",
+    code="evacuate.preconditions-unknown",
+    traits=FindingTrait.READ_FAILED,
 )
 DEVICES = Text("These guests use local devices on {node}: {guests}", code="evacuate.local-devices")
 MOUNTS = Text("These guests have local mount points on {node}: {guests}", code="evacuate.local-mounts")

@@ -10,6 +10,7 @@ from bot.cluster.placement.model import ClusterModel
 from bot.cluster.placement.obstacles import too_few_cpus
 from bot.cluster.placement.start_needs import arrival_obstacle, start_doubt, start_obstacle
 from bot.cluster.pve.guests.needs import Disk
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 from bot.core.overrides import NETWORK, NO_START
@@ -221,6 +222,7 @@ _OVERWRITES_NEWER_DISKS = Text(
     "Migrating these guests overwrites their disks on the target, which may hold the only copy of changes from before "
     "a recovery: {guests}",
     code="placement.overwrites-newer-disks",
+    traits=FindingTrait.LOSES_DATA,
 )
 # Without a job, the copy gets an unused name (pve-storage 9.1.26, ZFSPoolPlugin.pm: volume_import). A job deletes the
 # replicas whose names the configuration lacks (pve-manager 9.3.1, pvesr.pm: prepare_local_job).

@@ -8,6 +8,7 @@ from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.model import ClusterModel
 from bot.cluster.pve.resources import QEMU
 from bot.core.action import Finding, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import NodeName
 
@@ -106,6 +107,7 @@ _MAY_ARRIVE = Text("{guest} may be moved to a node that cannot run it. {why}", c
 NOT_CHECKED = Text(
     "Not checked: hardware virtualization and the guests' host paths on {nodes}. {why}",
     code="placement.needs-not-checked",
+    traits=FindingTrait.NOT_CHECKED,
 )
 ENABLE_KVM = Text(
     "Enable Intel VT-x or AMD-V in the node's firmware, or nested virtualization if the node is a VM. "

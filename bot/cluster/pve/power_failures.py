@@ -8,6 +8,7 @@ from bot.cluster.pve.tasks.migrations import find_migration_parts
 from bot.cluster.pve.tasks.names import suggest_log
 from bot.cluster.pve.tasks.operations import BY_TYPE, HA_REQUESTS, SHUTDOWN, START, STOP
 from bot.core.action import Finding, PerNode, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.times.ages import format_age
@@ -55,4 +56,8 @@ def quote_failure(task: TaskEntry, error: str, age_s: int, node: NodeName) -> Fi
     return Finding(Severity.WARNING, text, suggest_log(task), subject=Subject((node,), (int(task.id),)))
 
 
-_FAILED = Text("{task} failed on {node} {age}: “{error}”", code="guest.task-failed")
+_FAILED = Text(
+    "{task} failed on {node} {age}: “{error}”",
+    code="guest.task-failed",
+    traits=FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_GUESTS,
+)

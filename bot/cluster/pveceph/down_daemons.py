@@ -10,6 +10,7 @@ from bot.cluster.pveceph.health_detail import PATIENT
 from bot.cluster.pveceph.maps import CephOsdMap
 from bot.cluster.pveceph.osds import OsdStates
 from bot.core.action import NOT_QUERIED, FactGroup, Finding, FollowupReads, PerNode, Severity, Subject, followups_in
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -69,6 +70,14 @@ def _are_all_up(status: CephStatus) -> bool:
     return bool(status.health) and status.osds_up == status.osds and status.monitors_up == status.monitors
 
 
-_NOT_CHECKED = Text("Cannot check whether Ceph's OSDs and monitors are up again", code="ceph.daemons-not-checked")
-_STILL_DOWN = Text("Ceph's {daemons} on {node} {n:is|are} still down", code="ceph.daemons-still-down")
+_NOT_CHECKED = Text(
+    "Cannot check whether Ceph's OSDs and monitors are up again",
+    code="ceph.daemons-not-checked",
+    traits=FindingTrait.ABOUT_CEPH | FindingTrait.NOT_CHECKED | FindingTrait.OUTAGE_IF_PROBLEM,
+)
+_STILL_DOWN = Text(
+    "Ceph's {daemons} on {node} {n:is|are} still down",
+    code="ceph.daemons-still-down",
+    traits=FindingTrait.ABOUT_CEPH | FindingTrait.OUTAGE_IF_PROBLEM,
+)
 _INSPECT = Text("On {node}, check the service and its disk: `{log_command}`").suggest_log("systemctl status {unit}")

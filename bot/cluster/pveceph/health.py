@@ -12,6 +12,7 @@ from bot.cluster.pveceph.harm import harm_rank
 from bot.cluster.pveceph.health_detail import PATIENT, RETRY_S, CephHealthDetail
 from bot.core.action import CommandResult, Finding, Json, ParseError, PerNode, Severity, Subject
 from bot.core.command_patterns import CommandPattern
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.masks import Masks
 from bot.core.names import abbreviate
@@ -353,12 +354,15 @@ def status_to_json(status: CephStatus) -> Json:
 UNRESPONSIVE = Text(
     "Ceph did not respond within {seconds} s. If its monitors have lost quorum, guests on Ceph storage can hang",
     code="ceph.unresponsive",
+    traits=FindingTrait.DATA_RISK | FindingTrait.IMPACT_GUESTS,
 )
 CHECK_MONITORS = Text("On the Ceph nodes, check `ceph status` and `{log_command}`").suggest_log(
     "systemctl status 'ceph-mon@*' 'ceph-mgr@*'"
 )
-ERROR = Text("Ceph error {check}: {message}", code="ceph.error")
-WARNING = Text("Ceph warning {check}: {message}", code="ceph.warning")
+ERROR = Text(
+    "Ceph error {check}: {message}", code="ceph.error", traits=FindingTrait.DATA_RISK | FindingTrait.IMPACT_GUESTS
+)
+WARNING = Text("Ceph warning {check}: {message}", code="ceph.warning", traits=FindingTrait.IMPACT_RECOVERY)
 _PGS_BLOCKED = Text(
     "{n} Ceph placement {n:group serves|groups serve} no I/O, so guests can hang ({check}: {message})"
 ).with_code(WARNING.code)
@@ -389,14 +393,20 @@ _HOSTS_DOWN = Text("No OSD is up on {hosts}")
 _OUT_OF_QUORUM = Text("Out of quorum: {monitors}")
 NOTICE = Text("Ceph reports {check}: {message}", code="ceph.notice")
 INSECURE_KEYS = Text(
-    "Ceph's authentication can be bypassed (CVE-2025-30156). Ceph reports {check}: {message}", code="ceph.insecure-keys"
+    "Ceph's authentication can be bypassed (CVE-2025-30156). Ceph reports {check}: {message}",
+    code="ceph.insecure-keys",
+    traits=FindingTrait.MINOR,
 )
 _MIGRATE_KEYS = Text(
     "Update all nodes and restart their Ceph daemons. Then migrate the keys as Proxmox's administration guide describes, "
     "with /usr/share/pve-manager/migrations/pve-cephx-rotate-service-keys (pve-manager 9.2.19 or later). "
     "Reboots remain allowed"
 )
-SEE_DETAIL = Text("For the details, run {suggestion}", code="ceph.see-detail").suggest("ceph")
+SEE_DETAIL = Text(
+    "For the details, run {suggestion}",
+    code="ceph.see-detail",
+    traits=FindingTrait.ABOUT_CEPH | FindingTrait.OUTAGE_IF_PROBLEM,
+).suggest("ceph")
 SYNC_CLOCK = Text("Check time synchronization on {nodes}, then on the other monitors: `timedatectl`")
 SYNC_MONITOR_CLOCKS = Text("Check time synchronization on the monitors' nodes: `timedatectl`")
 SUMMARY = Text("{health}: {osds_up}/{osds} OSDs up, {monitors_up}/{monitors} monitors in quorum")
@@ -405,6 +415,7 @@ _NO_CONF = Text("Cannot read ceph.conf")
 CONF_UNREADABLE = Text(
     "Ceph cannot read ceph.conf, so its state is unknown and guests on Ceph storage may fail to start",
     code="ceph.conf-unreadable",
+    traits=FindingTrait.NOT_CHECKED,
 )
 REPAIR_CONF = Text(
     "Correct /etc/pve/ceph.conf, and check that /etc/ceph/ceph.conf links to it. `ceph-conf -L` tests it"

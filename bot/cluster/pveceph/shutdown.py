@@ -20,6 +20,7 @@ from bot.core.action import (
     blocker,
 )
 from bot.core.command_patterns import NODE_NAME, CommandPattern
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.masks import NO_SECRETS, Masks
 from bot.core.names import NodeName, truncate
@@ -214,31 +215,65 @@ def _advise_on_warnings(detail: str) -> Text:
     return SEE_DETAIL
 
 
-NOT_CHECKED = Text("Cannot check whether Ceph depends on {node}: {why}", code="ceph.stop-not-checked")
-NO_RESPONSE = Text(
-    "Ceph does not respond (`{detail}`), so stopping {node} may be unsafe", code="ceph.stop-unresponsive"
+NOT_CHECKED = Text(
+    "Cannot check whether Ceph depends on {node}: {why}",
+    code="ceph.stop-not-checked",
+    traits=FindingTrait.READ_FAILED | FindingTrait.ABOUT_CEPH | FindingTrait.NOT_CHECKED,
 )
-ERRORS = Text("Ceph errors make it unsafe to stop {node}: {detail}", code="ceph.stop-errors")
-WARNINGS = Text("Ceph warnings may make it unsafe to stop {node}: {detail}", code="ceph.stop-warnings")
+NO_RESPONSE = Text(
+    "Ceph does not respond (`{detail}`), so stopping {node} may be unsafe",
+    code="ceph.stop-unresponsive",
+    traits=FindingTrait.SETTLES | FindingTrait.ABOUT_CEPH,
+)
+ERRORS = Text(
+    "Ceph errors make it unsafe to stop {node}: {detail}", code="ceph.stop-errors", traits=FindingTrait.ABOUT_CEPH
+)
+WARNINGS = Text(
+    "Ceph warnings may make it unsafe to stop {node}: {detail}",
+    code="ceph.stop-warnings",
+    traits=FindingTrait.SETTLES | FindingTrait.ABOUT_CEPH,
+)
 FIX_OR_MUTE = Text("See `ceph health detail`. To accept this for 4 hours: `{command}`")
 UNSET_FLAGS = Text("Find out why these flags were set. Once that work is finished: `{command}`")
 DEGRADED = Text(
     "Ceph has less redundancy without {offline} ({checks}), but stays available without {node} too",
     code="ceph.stop-degraded",
+    traits=FindingTrait.ABOUT_CEPH,
 )
 _OWN_OSDS_DOWN = Text(
     "{osds} on {node} {n:is|are} already down, and will not be awaited. Ceph stays available without {node}, but "
     "another failure may block I/O",
     code="ceph.stop-own-osds-down",
+    traits=FindingTrait.SETTLES | FindingTrait.ABOUT_CEPH,
 )
-IO_PAUSE = Text("Guests' I/O on Ceph can pause for several seconds when OSDs stop and start", code="ceph.io-pause")
+IO_PAUSE = Text(
+    "Guests' I/O on Ceph can pause for several seconds when OSDs stop and start",
+    code="ceph.io-pause",
+    traits=FindingTrait.CAUTION | FindingTrait.ABOUT_CEPH,
+)
 _REPAIR_OSDS = Text("Nothing is recovering. First start or replace the OSDs that are down: {osds}")
-TOLERATED = Text("Ceph reports health checks that do not make a restart unsafe: {checks}", code="ceph.stop-tolerated")
-NOT_OK_TO_STOP = Text("Ceph needs the daemons on {node}: {detail}", code="ceph.not-ok-to-stop")
+TOLERATED = Text(
+    "Ceph reports health checks that do not make a restart unsafe: {checks}",
+    code="ceph.stop-tolerated",
+    traits=FindingTrait.ABOUT_CEPH,
+)
+NOT_OK_TO_STOP = Text(
+    "Ceph needs the daemons on {node}: {detail}",
+    code="ceph.not-ok-to-stop",
+    traits=FindingTrait.SETTLES | FindingTrait.ABOUT_CEPH,
+)
 ADD_REDUNDANCY = Text("Start or add daemons on other nodes first. Each pool must keep min_size replicas")
-NOT_CLEAN = Text("Ceph placement groups are not clean: {detail}", code="ceph.pgs-not-clean")
+NOT_CLEAN = Text(
+    "Ceph placement groups are not clean: {detail}",
+    code="ceph.pgs-not-clean",
+    traits=FindingTrait.OTHER_WORK | FindingTrait.ABOUT_CEPH,
+)
 AWAIT_RECOVERY = Text("Wait for recovery: `ceph status`")
-BULK_RESTART = Text("Proxmox VE is restarting Ceph daemons (config-key {detail})", code="ceph.bulk-restart")
+BULK_RESTART = Text(
+    "Proxmox VE is restarting Ceph daemons (config-key {detail})",
+    code="ceph.bulk-restart",
+    traits=FindingTrait.OTHER_WORK | FindingTrait.ABOUT_CEPH,
+)
 AWAIT_TASK = Text("Wait for that task. An abandoned lock expires after 4 hours")
 _OBSTACLES = {
     "no response": (NO_RESPONSE, CHECK_MONITORS),

@@ -6,6 +6,7 @@ from bot.cluster.quorum.quorumtool import QuorumView
 from bot.cluster.quorum.views import ClusterViews
 from bot.cluster.quorum.votes import failure_tolerance
 from bot.core.action import Finding, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -115,10 +116,21 @@ def describe_sides(views: ClusterViews) -> dict[str, str]:
     return {"heard": ", ".join(views.known_nodes), "unheard": ", ".join(views.unknown_nodes)}
 
 
-BLOCKED = Text("Quorum is lost: /etc/pve is read-only, so guests cannot be started or changed", code="quorum.blocked")
+BLOCKED = Text(
+    "Quorum is lost: /etc/pve is read-only, so guests cannot be started or changed",
+    code="quorum.blocked",
+    traits=FindingTrait.ABOUT_MEMBERSHIP
+    | FindingTrait.CAUSED_BY_PLANNED_OUTAGE
+    | FindingTrait.OUTAGE_IF_PROBLEM
+    | FindingTrait.IMPACT_QUORUM,
+)
 BLOCKED_ON_REACHABLE = Text(
     "Without quorum on {heard}, /etc/pve is read-only there, so guests cannot be started or changed",
     code="quorum.blocked-on-reachable-nodes",
+    traits=FindingTrait.ABOUT_MEMBERSHIP
+    | FindingTrait.CAUSED_BY_PLANNED_OUTAGE
+    | FindingTrait.OUTAGE_IF_PROBLEM
+    | FindingTrait.IMPACT_QUORUM,
 )
 FIND_OUT = Text("First check {unheard} at the console: unreachable nodes may still be quorate and running guests")
 SEE_EXPECTED = Text("Bring missing nodes back first. For vote counts: {suggestion}").suggest("expected")
@@ -133,7 +145,14 @@ _CANNOT_REJOIN = Text(
     "{nodes} {n:is|are} standalone and cannot vote. Once {n:it is|they are} off, see how to restore quorum: "
     "`{suggestion}`"
 ).suggest("expected", has_button=False)
-NO_MARGIN = Text("One more failure would lose quorum", code="quorum.no-margin")
+NO_MARGIN = Text(
+    "One more failure would lose quorum",
+    code="quorum.no-margin",
+    traits=FindingTrait.ABOUT_MEMBERSHIP
+    | FindingTrait.CAUSED_BY_PLANNED_OUTAGE
+    | FindingTrait.OUTAGE_IF_PROBLEM
+    | FindingTrait.IMPACT_QUORUM_MARGIN,
+)
 BRING_BACK = Text("Do not stop any node. Bring the missing nodes back online")
 _STOP_NONE_UNTIL = Text("Do not stop any node until {nodes} {n:has|have} rejoined")
 _STOP_NO_OTHER = Text("Do not stop any other node until {nodes} {n:has|have} rejoined")
@@ -142,11 +161,16 @@ FORCED = Text(
     "Quorum is forced: corosync expects {expected} of the {configured} configured votes. If cut off, {nodes} could "
     "start guests twice (split brain)",
     code="quorum.forced",
+    traits=FindingTrait.ABOUT_MEMBERSHIP
+    | FindingTrait.DATA_RISK
+    | FindingTrait.OUTAGE_IF_PROBLEM
+    | FindingTrait.IMPACT_REDUNDANCY,
 )
 _LOWERED = Text(
     "The members have a real majority again. Until more nodes rejoin, {needed} of the {configured} configured votes "
     "are still enough for quorum",
     code="quorum.lowered",
+    traits=FindingTrait.ABOUT_MEMBERSHIP | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_REDUNDANCY,
 )
 END_FORCED = Text(
     "The expected votes rise again as the missing nodes rejoin: start them one at a time, connected to the cluster network, "
@@ -155,16 +179,35 @@ END_FORCED = Text(
 ONE_MORE_VOTE = Text("All nodes are online. Add a QDevice or a node to tolerate a failure: {suggestion}").suggest(
     "help qdevice"
 )
-OFFLINE = Text("{node} is offline: it is not in the corosync membership", code="node.offline")
+OFFLINE = Text(
+    "{node} is offline: it is not in the corosync membership",
+    code="node.offline",
+    traits=FindingTrait.NODE_ABSENT
+    | FindingTrait.ABOUT_MEMBERSHIP
+    | FindingTrait.NODE_SILENT
+    | FindingTrait.CAUSED_BY_SHUTDOWN
+    | FindingTrait.RESTATES_ABSENCE
+    | FindingTrait.CAUSED_BY_PLANNED_OUTAGE
+    | FindingTrait.OUTAGE
+    | FindingTrait.IMPACT_NODE_DOWN,
+)
 POWER = Text("Check power and network on {node}. For its guests: {suggestion}").suggest("impact {node}")
 _RESTORE_LOGIN = Text(
     "{node} answers over SSH, but the bot cannot log in. Check pve-cluster and corosync at its console. If it was "
     "reinstalled, enroll it again with `pve-cluster-bot init`. For its guests: {suggestion}"
 ).suggest("impact {node}")
-QDEVICE_NOT_VOTING = Text("The QDevice is not voting", code="quorum.qdevice-vote-missing")
+QDEVICE_NOT_VOTING = Text(
+    "The QDevice is not voting",
+    code="quorum.qdevice-vote-missing",
+    traits=FindingTrait.ABOUT_MEMBERSHIP
+    | FindingTrait.ABOUT_QDEVICE_VOTE
+    | FindingTrait.OUTAGE_IF_PROBLEM
+    | FindingTrait.IMPACT_REDUNDANCY,
+)
 _NOT_VOTING_FOR = Text("The QDevice is not voting for {nodes}").with_code(QDEVICE_NOT_VOTING.code)
 SEE_QDEVICE = Text("See why: {suggestion}").suggest("qdevice status")
 WAITS_FOR_ALL = Text(
     "After a start, corosync waits for all nodes to be online once before it grants quorum (wait_for_all, implied by two_node)",
     code="quorum.waiting-for-all",
+    traits=FindingTrait.ABOUT_MEMBERSHIP | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_REDUNDANCY,
 )

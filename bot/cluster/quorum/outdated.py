@@ -11,6 +11,7 @@ from bot.cluster.quorum.forced import can_gain_quorum
 from bot.cluster.quorum.views import ClusterViews
 from bot.core import overrides
 from bot.core.action import Finding, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName, format_list
 
@@ -107,6 +108,7 @@ _MISSED_RECOVERY = Text(
     "{nodes} {n:has|have} missed {change}. With quorum, that side would start these guests a second time, or from "
     "outdated disks: {guests}",
     code="quorum.outdated-nodes",
+    traits=FindingTrait.ABOUT_MEMBERSHIP | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_REDUNDANCY,
 )
 _MISSED_QUORUM = Text(
     "{nodes} {n:has|have} missed {change}. With quorum, that side would start guests from an outdated /etc/pve"
@@ -120,7 +122,11 @@ _STOP_FIRST = Text(
     "The current /etc/pve is on {node}. Keep corosync stopped on {source} until {node} is back: {suggestion}"
 ).suggest("corosync stop --node {source}")
 _POWER_OFF_FIRST = Text("The current /etc/pve is on {node}. Keep {source} powered off until {node} is back")
-_UNREAD = Text("Cannot check whether these nodes have missed a recovery: {why}", code="quorum.record-unread")
+_UNREAD = Text(
+    "Cannot check whether these nodes have missed a recovery: {why}",
+    code="quorum.record-unread",
+    traits=FindingTrait.ABOUT_MEMBERSHIP | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_REDUNDANCY,
+)
 _QUORUM_THERE = Text("The current /etc/pve is on {nodes}. Restore quorum there first: {suggestion}").suggest(
     "diagnose quorum"
 )

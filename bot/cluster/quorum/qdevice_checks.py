@@ -7,6 +7,7 @@ from bot.cluster.quorum import qdevice_votes
 from bot.cluster.quorum.qdevice import QdeviceDaemon, QdeviceLog
 from bot.cluster.quorum.views import ClusterViews, errors_by_node
 from bot.core.action import NOT_QUERIED, Finding, PerNode, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -127,28 +128,49 @@ def format_device_votes(device: Device) -> Text:
 ODD_NODE_COUNT = Text(
     "{nodes} nodes is an odd number: the QDevice ({votes}) becomes nearly a single point of failure",
     code="qdevice.odd-node-count",
+    traits=FindingTrait.IMPACT_REDUNDANCY,
 )
 REMOVE_IT = Text("Add a node, or remove the QDevice: {suggestion}").suggest("qdevice remove")
-DAEMON_UNKNOWN = Text("Cannot read the corosync-qdevice status on {node}: {why}", code="qdevice.daemon-unknown")
+DAEMON_UNKNOWN = Text(
+    "Cannot read the corosync-qdevice status on {node}: {why}",
+    code="qdevice.daemon-unknown",
+    traits=FindingTrait.CAUSED_BY_SHUTDOWN
+    | FindingTrait.RESTATES_ABSENCE
+    | FindingTrait.NOT_CHECKED
+    | FindingTrait.IMPACT_REDUNDANCY,
+)
 HOST_IN_CLUSTER = Text(
-    "The QDevice host {host} is the node {node}: its vote fails together with that node", code="qdevice.host-in-cluster"
+    "The QDevice host {host} is the node {node}: its vote fails together with that node",
+    code="qdevice.host-in-cluster",
+    traits=FindingTrait.IMPACT_REDUNDANCY,
 )
 MOVE_OUT = Text("Move qnetd to a machine outside the cluster")
-NO_PACKAGE = Text("The package corosync-qdevice is not installed on {node}", code="qdevice.package-missing")
+NO_PACKAGE = Text(
+    "The package corosync-qdevice is not installed on {node}",
+    code="qdevice.package-missing",
+    traits=FindingTrait.IMPACT_REDUNDANCY,
+)
 INSTALL = Text("On {node}: apt install corosync-qdevice")
 DAEMON_OFF = Text(
-    "corosync-qdevice is not running on {node}: the QDevice's vote is not counted there", code="qdevice.daemon-stopped"
+    "corosync-qdevice is not running on {node}: the QDevice's vote is not counted there",
+    code="qdevice.daemon-stopped",
+    traits=FindingTrait.CAUSED_BY_SHUTDOWN | FindingTrait.IMPACT_REDUNDANCY,
 )
 START = (
     Text("Run `{suggestion}` (in a shell on {node}: systemctl enable --now corosync-qdevice)")
     .suggest("daemon start corosync-qdevice --node {target}", has_button=False)
     .format(target="NODE")
 )
-UNCONNECTED = Text("{node} has no connection to qnetd on {host} ({state})", code="qdevice.disconnected")
+UNCONNECTED = Text(
+    "{node} has no connection to qnetd on {host} ({state})",
+    code="qdevice.disconnected",
+    traits=FindingTrait.IMPACT_REDUNDANCY,
+)
 DROPPED = Text(
     "qnetd on {host} accepts the connection from {node} and then drops it, probably because their certificates no longer "
     "match: “{line}”",
     code="qdevice.connection-dropped",
+    traits=FindingTrait.IMPACT_REDUNDANCY,
 )
 SET_UP_AGAIN = Text(
     "Confirm it with journalctl -u corosync-qnetd on that host. To issue new certificates, run {suggestion}, then "

@@ -19,6 +19,7 @@ from bot.cluster.quorum.quorumtool import QdeviceVotes, QuorumView
 from bot.cluster.quorum.views import ClusterViews
 from bot.cluster.quorum.votes import min_expected_votes, suggest_expected, votes_needed
 from bot.core.action import Finding, PerNode, Severity, Subject, blocker, inconclusive_blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -180,6 +181,7 @@ BLOCKS_QUORUM = Text(
     "No number of expected votes restores quorum by itself: corosync also expects the votes of the QDevice, which is "
     "not voting. Even at the lowest setting, {needed} votes are needed; present: {votes}",
     code="qdevice.blocks-quorum",
+    traits=FindingTrait.CAUSED_BY_PLANNED_OUTAGE | FindingTrait.IMPACT_REDUNDANCY,
 )
 BRING_BACK = Text("Bring back the missing nodes or the QDevice")
 FORCE_QUORUM = Text(
@@ -189,6 +191,7 @@ FORCE_QUORUM = Text(
 VOTE_DENIED = Text(
     "qnetd is connected to {nodes} but withholds its vote. Another partition may be running with that vote",
     code="qdevice.vote-denied",
+    traits=FindingTrait.IMPACT_QUORUM,
 )
 LIST_CLIENTS = Text(
     "Run `corosync-qnetd-tool -l` on the QDevice host to see which nodes have the vote. If the failure has just "
@@ -197,26 +200,37 @@ LIST_CLIENTS = Text(
 MEMBER_UNREACHABLE = Text(
     "{node} is a member but does not answer the bot. The QDevice's votes must be set on every member",
     code="qdevice.member-unreachable",
+    traits=FindingTrait.NODE_ABSENT | FindingTrait.IMPACT_REDUNDANCY,
 )
 REPAIR_ACCESS = Text("Restore the bot's SSH access to {node}")
 STATE_UNKNOWN = Text(
-    "Cannot read the quorum status and corosync.conf of every member", code="qdevice.restore-state-unknown"
+    "Cannot read the quorum status and corosync.conf of every member",
+    code="qdevice.restore-state-unknown",
+    traits=FindingTrait.NOT_CHECKED | FindingTrait.IMPACT_REDUNDANCY,
 )
 DIAGNOSE = Text("Find the cause: {suggestion}").suggest("diagnose")
-NOT_CONFIGURED = Text("No QDevice is configured", code="qdevice.not-configured")
+NOT_CONFIGURED = Text("No QDevice is configured", code="qdevice.not-configured", traits=FindingTrait.IMPACT_REDUNDANCY)
 NOTHING_TO_RESTORE = Text(
     "The QDevice's votes are not suspended, and corosync-qdevice runs on every member",
     code="qdevice.nothing-to-restore",
+    traits=FindingTrait.IMPACT_REDUNDANCY,
 )
 WOULD_LOSE_QUORUM = Text(
     "Restoring the QDevice's votes now would lose quorum: {needed} needed, {votes} present",
     code="qdevice.restore-loses-quorum",
+    traits=FindingTrait.IMPACT_REDUNDANCY,
 )
 NODES_FIRST = Text("Bring back {nodes} first, then run `qdevice restore`")
 REMOVE_DEVICE = Text("The remaining nodes cannot keep quorum with this QDevice: {suggestion}").suggest("qdevice remove")
-SUSPENDED = Text("The QDevice's votes are suspended on {nodes}", code="qdevice.votes-suspended")
+SUSPENDED = Text(
+    "The QDevice's votes are suspended on {nodes}",
+    code="qdevice.votes-suspended",
+    traits=FindingTrait.ABOUT_QDEVICE_VOTE | FindingTrait.IMPACT_REDUNDANCY,
+)
 NOT_COUNTED = Text(
-    "The QDevice's votes are not counted on {nodes}: corosync-qdevice is down there", code="qdevice.votes-not-counted"
+    "The QDevice's votes are not counted on {nodes}: corosync-qdevice is down there",
+    code="qdevice.votes-not-counted",
+    traits=FindingTrait.ABOUT_QDEVICE_VOTE | FindingTrait.IMPACT_REDUNDANCY,
 )
 RESTORE = Text("Restore them: {suggestion}").suggest("qdevice restore")
 _DEVICE_FIRST = Text("Bring back the QDevice on {host} first: a node that rejoins without it can cost quorum")

@@ -20,6 +20,7 @@ from bot.cluster.quorum.reinstalled import describe_new_host_key, describe_stand
 from bot.cluster.work import Work
 from bot.core.action import Finding, ParseError, PerNode, Severity, Subject
 from bot.core.bmc import BmcState
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.silence import is_reader_error
@@ -509,29 +510,79 @@ def _check_inventory(views: ClusterViews) -> list[Finding]:
 
 
 _ORDER = (Severity.BAD, Severity.WARNING, Severity.UNKNOWN, Severity.NOTE, Severity.GOOD)
-UNREACHABLE = Text("{node} does not respond: {why}", code="node.unreachable")
-MEMBER_UNREACHABLE = Text("{node} is online but does not respond to the bot: {why}", code="node.member-unreachable")
+UNREACHABLE = Text(
+    "{node} does not respond: {why}",
+    code="node.unreachable",
+    traits=FindingTrait.NODE_ABSENT
+    | FindingTrait.ABOUT_MEMBERSHIP
+    | FindingTrait.NODE_SILENT
+    | FindingTrait.RESTATES_ABSENCE
+    | FindingTrait.NOT_CHECKED,
+)
+MEMBER_UNREACHABLE = Text(
+    "{node} is online but does not respond to the bot: {why}",
+    code="node.member-unreachable",
+    traits=FindingTrait.NODE_ABSENT
+    | FindingTrait.ABOUT_MEMBERSHIP
+    | FindingTrait.NOT_CHECKED
+    | FindingTrait.IMPACT_REDUNDANCY,
+)
 REPORTED_BY_PEERS = Text("Its state is shown as reported by the other nodes")
-COROSYNC_STOPPED = Text("{node} responds, but corosync is not running", code="corosync.stopped")
+COROSYNC_STOPPED = Text(
+    "{node} responds, but corosync is not running",
+    code="corosync.stopped",
+    traits=FindingTrait.ABOUT_MEMBERSHIP
+    | FindingTrait.CAUSED_BY_SHUTDOWN
+    | FindingTrait.OUTAGE_IF_PROBLEM
+    | FindingTrait.IMPACT_PART_OF_NODE,
+)
 READ_LOG = Text("See why: {suggestion}").suggest("corosync log {node}")
 OTHER_PARTITION = Text(
-    "{node} runs corosync in another partition: the two sides do not see each other", code="quorum.other-partition"
+    "{node} runs corosync in another partition: the two sides do not see each other",
+    code="quorum.other-partition",
+    traits=FindingTrait.ABOUT_MEMBERSHIP | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_PART_OF_NODE,
 )
 CHECK_LINKS = Text("See the links: {suggestion}").suggest("links status")
 SPLIT_BRAIN = Text(
-    "Two partitions are quorate at once: guests may run twice on the same disks", code="quorum.split-brain"
+    "Two partitions are quorate at once: guests may run twice on the same disks",
+    code="quorum.split-brain",
+    traits=FindingTrait.ABOUT_MEMBERSHIP
+    | FindingTrait.DATA_RISK
+    | FindingTrait.OUTAGE_IF_PROBLEM
+    | FindingTrait.IMPACT_WHOLE_CLUSTER,
 )
 STOP_GUESTS = Text("Choose one side, stop the guests on the other, then power it off")
 NO_PMXCFS = Text(
-    "The cluster file system (pmxcfs) is not running on {node}: /etc/pve is not mounted", code="pmxcfs.not-mounted"
+    "The cluster file system (pmxcfs) is not running on {node}: /etc/pve is not mounted",
+    code="pmxcfs.not-mounted",
+    traits=FindingTrait.ABOUT_MEMBERSHIP
+    | FindingTrait.CAUSED_BY_SHUTDOWN
+    | FindingTrait.OUTAGE_IF_PROBLEM
+    | FindingTrait.IMPACT_PART_OF_NODE,
 )
 NODES_UNKNOWN = Text(
-    "The cluster's nodes are unknown: no responding member can read /etc/pve", code="node.list-unknown"
+    "The cluster's nodes are unknown: no responding member can read /etc/pve",
+    code="node.list-unknown",
+    traits=FindingTrait.ABOUT_MEMBERSHIP | FindingTrait.NOT_CHECKED,
 )
 START_PMXCFS = FIND_PMXCFS_REPAIR
-READ_ONLY = Text("/etc/pve is read-only on {node}, although corosync is quorate", code="pmxcfs.read-only")
+READ_ONLY = Text(
+    "/etc/pve is read-only on {node}, although corosync is quorate",
+    code="pmxcfs.read-only",
+    traits=FindingTrait.ABOUT_MEMBERSHIP
+    | FindingTrait.CAUSED_BY_SHUTDOWN
+    | FindingTrait.OUTAGE_IF_PROBLEM
+    | FindingTrait.IMPACT_PART_OF_NODE,
+)
 WAIT_FOR_PMXCFS = RESTART_IF_READ_ONLY
-DISAGREE = Text("The nodes do not agree on {what}: {views}", code="quorum.nodes-disagree")
+DISAGREE = Text(
+    "The nodes do not agree on {what}: {views}",
+    code="quorum.nodes-disagree",
+    traits=FindingTrait.ABOUT_MEMBERSHIP
+    | FindingTrait.DATA_RISK
+    | FindingTrait.OUTAGE_IF_PROBLEM
+    | FindingTrait.IMPACT_REDUNDANCY,
+)
 _SOME_LACK_QUORUM = Text("{nodes} {n:has|have} no quorum, unlike the other members").with_code(DISAGREE.code)
 QUORATE = Text("whether there is quorum")
 EXPECTED = Text("the expected votes")
@@ -540,20 +591,38 @@ MEMBERS = Text("the membership (node IDs)")
 VERSION = Text("the version of corosync.conf")
 ASK_AGAIN = Text("Try again in a few seconds. If it persists: {suggestion}").suggest("links status")
 OLD_VERSION = Text("Do not restart corosync on a node until its corosync.conf is up to date")
-NOT_CONFIGURED = Text("{node} belongs to the cluster, but is missing from the bot's config", code="node.not-configured")
-NOT_IN_CLUSTER = Text("{node} is configured here, but is not a node of {cluster}", code="node.not-a-member")
+NOT_CONFIGURED = Text(
+    "{node} belongs to the cluster, but is missing from the bot's config",
+    code="node.not-configured",
+    traits=FindingTrait.ABOUT_MEMBERSHIP,
+)
+NOT_IN_CLUSTER = Text(
+    "{node} is configured here, but is not a node of {cluster}",
+    code="node.not-a-member",
+    traits=FindingTrait.ABOUT_MEMBERSHIP,
+)
 UNCONFIGURE = Text("This is expected for a spare host that is off. Otherwise, check the name in config.toml")
-UNJOINED = Text("{node} is a standalone host and has not joined {cluster}", code="node.standalone")
+UNJOINED = Text(
+    "{node} is a standalone host and has not joined {cluster}",
+    code="node.standalone",
+    traits=FindingTrait.ABOUT_MEMBERSHIP,
+)
 JOIN = Text("Add it with `join`. To check the prerequisites: {suggestion}").suggest("diagnose join {node}")
 PMXCFS_HANGS = Text(
     "The cluster file system (pmxcfs) hangs on {node}: reads of /etc/pve time out while other commands work",
     code="pmxcfs.unresponsive",
+    traits=FindingTrait.ABOUT_MEMBERSHIP | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_PART_OF_NODE,
 )
 RESTART_PMXCFS = FIND_PMXCFS_REPAIR
 PMXCFS_OFFLINE = Text(
     "The cluster file system (pmxcfs) is down on {node}: the node is a corosync member, but offline in the other "
     "nodes' /etc/pve/.members. {why}",
     code="pmxcfs.offline",
+    traits=FindingTrait.NODE_ABSENT
+    | FindingTrait.ABOUT_MEMBERSHIP
+    | FindingTrait.CAUSED_BY_SHUTDOWN
+    | FindingTrait.OUTAGE_IF_PROBLEM
+    | FindingTrait.IMPACT_PART_OF_NODE,
 )
 KEYS_GONE = Text("SSH logins fail because root's keys are stored in /etc/pve")
 _CONSOLE_THEN_COPY = Text(

@@ -17,6 +17,7 @@ from bot.cluster.recent_evidence.subjects import EvidenceRequest
 from bot.cluster.task_failures.findings import advise_debug_start
 from bot.core.action import CodeBlock, Finding, Json, Report, Severity
 from bot.core.attachments import NavButton
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts
 from bot.core.names import abbreviate
 from bot.core.times.ages import format_age
@@ -149,8 +150,14 @@ _OMITTED = Text("… and {n} older {n:error|errors} in the journal")
 _TASK_LOG = Text("Task log", context="button")
 _JOURNAL = Text("Journal", context="button")
 _HISTORY = Text("History", context="button")
-_NOT_CHECKED = Text("{nodes}: errors in the journal not checked: {why}", code="evidence.not-checked")
-_UPGRADES_NOT_CHECKED = Text("{nodes}: package upgrades not checked: {why}", code="evidence.upgrades-not-checked")
+_NOT_CHECKED = Text(
+    "{nodes}: errors in the journal not checked: {why}", code="evidence.not-checked", traits=FindingTrait.NOT_CHECKED
+)
+_UPGRADES_NOT_CHECKED = Text(
+    "{nodes}: package upgrades not checked: {why}",
+    code="evidence.upgrades-not-checked",
+    traits=FindingTrait.NOT_CHECKED,
+)
 _CUT = Text("{node} logs too many errors to read them all. Some from {age} or earlier are missing", code="evidence.cut")
 _WITHHELD = {
     TASKS: Text(

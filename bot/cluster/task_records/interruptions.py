@@ -15,6 +15,7 @@ from bot.cluster.task_records.descriptions import describe_actor
 from bot.cluster.task_records.evidence import TaskMarkers, TaskUnits
 from bot.cluster.task_records.facts import RELATED_WITHIN_S, TaskFacts
 from bot.core.action import Finding, PerNode, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 from bot.core.times.spans import format_rough
@@ -172,6 +173,7 @@ INTERRUPTED = Text("{guest} on {node} was {how} {n} times in the last {span}, by
 NOT_CHECKED = Text(
     "Guest {vmid} was stopped or restarted {n} times in a day. Not checked whether a program did that: {why}",
     code="guest.interruptions-not-checked",
+    traits=FindingTrait.NOT_CHECKED,
 )
 _FIX = Text("If that is not intended, correct or stop whatever starts these tasks. See {suggestion}").suggest(
     "history {vmid}"

@@ -10,6 +10,7 @@ from bot.commands.delegation.admission import Admission, KnownGuest
 from bot.commands.delegation.guests import PooledGuest
 from bot.core.action import Finding, Severity, blocker
 from bot.core.delegation import DELEGATION_KEY
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, UserError, join_texts, verbatim
 from bot.core.plan import Plan
 
@@ -90,7 +91,7 @@ def _describe_guests(guests: Sequence[KnownGuest]) -> Text:
     return join_texts(descriptions, "; ")
 
 
-_DELEGATED = Text("Delegated to {group}: {guests}", code="policy.delegated")
+_DELEGATED = Text("Delegated to {group}: {guests}", code="policy.delegated", traits=FindingTrait.CAUTION)
 _IN_POOL = Text("in pool {pool}")
 _WITH_TAGS = Text("with the {n:tag|tags} {tags}")
 _LEFT_POOL = Text("Guest {id} is no longer in pool {pool}", code="delegation.left-pool")

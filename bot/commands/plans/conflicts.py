@@ -7,6 +7,7 @@ from bot.cluster.changes.approved_guests import ApprovedGuest, ApprovedGuests
 from bot.cluster.operations.moved_guests import find_moved_guests
 from bot.commands.rollout.effects import RolloutSchedule
 from bot.core.action import Finding, Severity
+from bot.core.finding_traits import FindingTrait
 from bot.core.guest_selector import guest_type
 from bot.core.i18n import Text
 from bot.core.plan import Plan
@@ -75,4 +76,5 @@ _AVOID = Text("Take the snapshot afterwards, or make a backup instead")
 _OVERLAPS = Text(
     "Rollout {id} (from {moment}) would wait for this backup, and may then not finish in its window",
     code="guest.backup-overlaps-rollout",
+    traits=FindingTrait.NEVER_MERGED,
 )

@@ -11,6 +11,7 @@ from bot.commands.cluster_access import LoadedMeasures
 from bot.commands.plans.step_commands import cuts_power
 from bot.core.action import Finding, PerNode, Severity
 from bot.core.bmc import BmcState, Power
+from bot.core.finding_traits import FindingTrait, declare_traits
 from bot.core.i18n import Text, UserError, join_texts
 from bot.core.names import NodeName
 from bot.core.node_access import BmcClient
@@ -62,3 +63,4 @@ def _describe(states: dict[NodeName, BmcState]) -> Finding:
 _ALL_ON = Text("{nodes} are on ({source})")
 _ON = Text("{node} is on ({source})")
 _CHANGING = Text("{node} is powering on or off ({source})")
+declare_traits("power.evidence", FindingTrait.CAUTION | FindingTrait.NEVER_MERGED)

@@ -12,6 +12,7 @@ from bot.commands.reads.fact_fields import get_field, per_node_fields
 from bot.commands.reads.read_log import OutputDigest, log_read
 from bot.commands.reads.shared_reads import Answer, Read
 from bot.core.action import CommandResult, NodeUnreachableError, ParseError, PerNode, RemoteCommand
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.read_list import RefusedReadError
@@ -182,4 +183,8 @@ def _digest(call: RemoteCommand, output: Output) -> OutputDigest:
 
 
 UNPARSABLE_OUTPUT = Text("cannot parse the output of `{command}`: {error}")
-OUTPUT_TOO_LARGE = Text("the output of `{command}` is too large for the bot to read", code="ssh.output-too-large")
+OUTPUT_TOO_LARGE = Text(
+    "the output of `{command}` is too large for the bot to read",
+    code="ssh.output-too-large",
+    traits=FindingTrait.SSH_INCONCLUSIVE,
+)

@@ -26,6 +26,7 @@ from bot.core.action import (
     Severity,
 )
 from bot.core.bmc import BmcState, Power
+from bot.core.finding_traits import FindingTrait, declare_traits
 from bot.core.i18n import Text, join_texts, suggest
 from bot.core.introspect import argument_value
 from bot.core.names import NodeName
@@ -171,17 +172,33 @@ def _insert(report: Report, additions: Sequence[Finding]) -> Report:
     return replace(report, findings=(*report.findings[:1], *new, *report.findings[1:]))
 
 
-_RECOVER = Text("If {node} is frozen, cut its power and start its guests elsewhere", code="remedy.recover")
-_RESTORE_QUORUM = Text("If {node} is frozen, cut its power and restore quorum", code="remedy.expected")
-_CYCLE = Text("To restart a frozen {node}, which kills any guest that still runs there", code="remedy.power-cycle")
-_POWER_OFF = Text("If {node} is frozen, cut its power", code="remedy.power-off")
+_RECOVER = Text(
+    "If {node} is frozen, cut its power and start its guests elsewhere",
+    code="remedy.recover",
+    traits=FindingTrait.WAY_OUT,
+)
+_RESTORE_QUORUM = Text(
+    "If {node} is frozen, cut its power and restore quorum", code="remedy.expected", traits=FindingTrait.WAY_OUT
+)
+_CYCLE = Text(
+    "To restart a frozen {node}, which kills any guest that still runs there",
+    code="remedy.power-cycle",
+    traits=FindingTrait.WAY_OUT,
+)
+_POWER_OFF = Text("If {node} is frozen, cut its power", code="remedy.power-off", traits=FindingTrait.WAY_OUT)
 _BY_HAND = Text(
     "The bot cannot offer you a power cut of {node}. If it is frozen, use its BMC or its power button",
     code="remedy.by-hand",
+    traits=FindingTrait.WAY_OUT,
 )
-_SEE_GUESTS = Text("To see which guests are down with {node}, and how to recover them", code="remedy.impact")
-_FIND_QUORUM = Text("{node} may be working out of the bot's reach", code="remedy.diagnose")
-_MAY_BOOT = Text("{node} may be starting or shutting down", code="remedy.may-boot")
+_SEE_GUESTS = Text(
+    "To see which guests are down with {node}, and how to recover them",
+    code="remedy.impact",
+    traits=FindingTrait.WAY_OUT,
+)
+_FIND_QUORUM = Text("{node} may be working out of the bot's reach", code="remedy.diagnose", traits=FindingTrait.WAY_OUT)
+_MAY_BOOT = Text("{node} may be starting or shutting down", code="remedy.may-boot", traits=FindingTrait.WAY_OUT)
 _CONSOLE_FIRST = Text("First check its console. Only if it is frozen, use `power cycle {node}`")
 # Without the node, which `impact` refuses once it has been removed.
 _IF_DOWN = Text("If {node} is down or frozen, see how to recover its guests: {suggestion}").suggest("impact")
+declare_traits("remedy.evidence", FindingTrait.WAY_OUT)

@@ -20,6 +20,7 @@ from bot.commands.reads.gather import FactCollector
 from bot.commands.rollout.format import list_nodes
 from bot.commands.rollout.schedule import find_schedule, find_skipped_nodes
 from bot.core.action import Finding, Severity
+from bot.core.finding_traits import FindingTrait
 from bot.core.guest_selector import guest_type
 from bot.core.i18n import Text
 from bot.core.names import NodeName
@@ -172,6 +173,7 @@ _HALTS = Text(
 _HALTS_IF_LATE = Text(
     "Rollout {id} may start from {moment}. If this change runs after that rollout has begun, it halts it",
     code="rollout.halted-by-late-change",
+    traits=FindingTrait.CAUTION,
 )
 _EXCEEDS_SCOPE = Text(
     "Rollout {id} will halt at {node} if {guest} is running there by then: {why}", code="rollout.exceeds-scope"
@@ -184,8 +186,12 @@ _CONTINUES = Text(
     code="rollout.continues",
 )
 _SKIPS = Text(
-    "This rollout will skip {nodes} if rollout {id} ({words}) has done its work there first", code="rollout.will-skip"
+    "This rollout will skip {nodes} if rollout {id} ({words}) has done its work there first",
+    code="rollout.will-skip",
+    traits=FindingTrait.CAUTION | FindingTrait.SKIPS_NODES,
 )
 _OTHER_SKIPS = Text(
-    "The later rollout {id} ({words}) will skip {nodes} if this one has done its work there", code="rollout.other-skips"
+    "The later rollout {id} ({words}) will skip {nodes} if this one has done its work there",
+    code="rollout.other-skips",
+    traits=FindingTrait.CAUTION | FindingTrait.SKIPS_NODES,
 )

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from typing import Protocol
 
 from bot.core.bmc import BmcError, BmcEvent, Power
+from bot.core.finding_traits import FindingTrait
 from bot.core.hardware_id import HardwareId
 from bot.core.i18n import Text
 from bot.core.names import NodeName, Secret, truncate
@@ -93,6 +94,7 @@ class Session(Protocol):
 UNREACHABLE = Text(
     "The BMC of {node} cannot be reached at {address} ({why}). The bot's host needs a route to it",
     code="bmc.unreachable",
+    traits=FindingTrait.NODE_ABSENT,
 )
 TIMEOUT = Text("The BMC of {node} does not respond at {address}", code="bmc.timeout")
 LOGIN_REFUSED = Text(

@@ -10,6 +10,7 @@ from bot.connectors.ssh.certificates import key_type, plain_key
 from bot.connectors.ssh.login import Login
 from bot.connectors.ssh.messages import unreachable_error
 from bot.connectors.ssh.transport import CERTIFICATE_SUFFIX
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 
 # Message numbers and flags of the agent protocol, as in paramiko 5.1 agent.py.
@@ -66,12 +67,18 @@ def _request(login: Login, request: bytes, expected: bytes) -> paramiko.Message:
     return paramiko.Message(reply[1:])
 
 
-NO_SOCKET = Text("Cannot find ssh-agent: set SSH_AUTH_SOCK, or agent_socket in [ssh]", code="ssh.agent-not-configured")
+NO_SOCKET = Text(
+    "Cannot find ssh-agent: set SSH_AUTH_SOCK, or agent_socket in [ssh]",
+    code="ssh.agent-not-configured",
+    traits=FindingTrait.SSH_INCONCLUSIVE,
+)
 UNAVAILABLE = Text(
     "Cannot reach ssh-agent at {path} ({error}): check that it runs as the same user as the bot",
     code="ssh.agent-unavailable",
+    traits=FindingTrait.SSH_INCONCLUSIVE,
 )
 REFUSED = Text(
     "ssh-agent at {path} refused the request: run it as the bot's user, and add the key without `-c` or `-h`",
     code="ssh.agent-refused",
+    traits=FindingTrait.SSH_INCONCLUSIVE,
 )

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 
 from bot.connectors.ssh.pmxcfs_gate import SkippedReadError
 from bot.core.action import CommandResult, NodeUnreachableError, RemoteCommand
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 
 Answer = CommandResult | NodeUnreachableError
@@ -75,4 +76,4 @@ def _best_answer(entry: _Entry) -> Answer:
     return entry.previous.answer.result() if entry.previous else NodeUnreachableError(UNFINISHED)
 
 
-UNFINISHED = Text("the node has not answered yet", code="ssh.read-unfinished")
+UNFINISHED = Text("the node has not answered yet", code="ssh.read-unfinished", traits=FindingTrait.SSH_SILENCE)

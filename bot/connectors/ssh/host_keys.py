@@ -13,6 +13,7 @@ from bot.connectors.ssh.login import Login
 from bot.connectors.ssh.messages import KNOWN_HOSTS_UNREADABLE, init_command, unreachable_error
 from bot.connectors.ssh.transport import CERTIFICATE_SUFFIX
 from bot.core.action import NodeUnreachableError
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.units import SECOND_US
 from bot.services.clock import system_time_us
@@ -214,25 +215,30 @@ UNKNOWN = Text(
     "The host key of {host} port {port} is unknown, so nothing was sent. It offers {offered} ({type}). "
     "Compare it on the node's console (`{console}`), then {accept}",
     code="ssh.host-key-unknown",
+    traits=FindingTrait.SSH_ANSWERED | FindingTrait.HOST_KEY_REJECTED,
 )
 CHANGED = Text(
     "The host key of {host} port {port} has changed, so nothing was sent. Expected {expected}, offered "
     "{offered} ({type}). This could be a man-in-the-middle attack. Check the key on the node's console "
     "(`{console}`). Only if it matches, {accept}",
     code="ssh.host-key-changed",
+    traits=FindingTrait.SSH_ANSWERED | FindingTrait.HOST_KEY_REJECTED,
 )
 REVOKED = Text(
     "The host key {offered} ({type}) of {host} port {port} is marked @revoked in {known_hosts}, so nothing was sent. "
     "Give the node a new host key, then {accept}",
     code="ssh.host-key-revoked",
+    traits=FindingTrait.SSH_ANSWERED | FindingTrait.HOST_KEY_REJECTED,
 )
 AUTHORITY_REVOKED = Text(
     "The host certificate of {host} port {port} is signed by {authority}, which is marked @revoked in {known_hosts}. "
     "Nothing was sent. Sign the host key with a trusted authority",
     code="ssh.host-authority-revoked",
+    traits=FindingTrait.SSH_INCONCLUSIVE,
 )
 CERTIFICATE_INVALID = Text(
     "The host certificate of {host} port {port} {problem}. Nothing was sent. Compare its key {offered} on the "
     "host's console (`{console}`), then issue a new certificate with `ssh-keygen -s CA -h -I NAME -n {host} KEY.pub`",
     code="ssh.host-certificate-invalid",
+    traits=FindingTrait.SSH_INCONCLUSIVE,
 )

@@ -17,6 +17,7 @@ from bot.connectors.ssh import agent, messages
 from bot.connectors.ssh.certificates import SshCertificate, key_type, plain_key
 from bot.connectors.ssh.login import Login
 from bot.connectors.ssh.messages import unreachable_error
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.units import SECOND_US
 from bot.services.clock import system_time_us
@@ -106,9 +107,18 @@ def _parse_private_key(content: bytes) -> paramiko.PKey:
 BOM_NOT_ALLOWED = Text("the file starts with a byte-order mark (BOM); save it as UTF-8 without BOM")
 ENCRYPTED = Text("protected by a passphrase")
 UNKNOWN_FORMAT = Text("not an Ed25519, ECDSA or RSA private key")
-AGENT_EMPTY = Text("ssh-agent has no keys or is locked: add the bot's key with `ssh-add`", code="ssh.agent-empty")
+AGENT_EMPTY = Text(
+    "ssh-agent has no keys or is locked: add the bot's key with `ssh-add`",
+    code="ssh.agent-empty",
+    traits=FindingTrait.SSH_INCONCLUSIVE,
+)
 NO_PUBLIC_KEY = Text(
     "Cannot read a public key for {key}. With agent = true, set key to the .pub file of a key in ssh-agent",
     code="ssh.public-key-unreadable",
+    traits=FindingTrait.SSH_INCONCLUSIVE,
 )
-NOT_IN_AGENT = Text("ssh-agent does not hold the key {key}: add it with `ssh-add`", code="ssh.agent-key-missing")
+NOT_IN_AGENT = Text(
+    "ssh-agent does not hold the key {key}: add it with `ssh-add`",
+    code="ssh.agent-key-missing",
+    traits=FindingTrait.SSH_INCONCLUSIVE,
+)

@@ -14,6 +14,7 @@ from bot.connectors.ssh.login import Login
 from bot.connectors.ssh.persistent import PersistentConnection
 from bot.connectors.ssh.transport import ERRORS
 from bot.core.action import NodeUnreachableError
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import truncate
 
@@ -62,17 +63,24 @@ def _connect_through(
     raise NodeUnreachableError(text.format(jump=jump.host, host=host, port=port))
 
 
-JUMP_FAILED = Text("Cannot use jump host {jump}, so {host} was not contacted. {why}", code="ssh.jump-host-failed")
+JUMP_FAILED = Text(
+    "Cannot use jump host {jump}, so {host} was not contacted. {why}",
+    code="ssh.jump-host-failed",
+    traits=FindingTrait.SSH_INCONCLUSIVE,
+)
 PROHIBITED = Text(
     "Jump host {jump} does not allow forwarding to {host} port {port}: check AllowTcpForwarding and PermitOpen "
     "in its sshd_config, and the key's options in authorized_keys",
     code="ssh.jump-forwarding-prohibited",
+    traits=FindingTrait.SSH_INCONCLUSIVE,
 )
 NOT_CONNECTED = Text(
     "Jump host {jump} cannot connect to {host} port {port} ({error}): check that the node is on, and its address",
     code="ssh.jump-connect-failed",
+    traits=FindingTrait.SSH_SILENCE,
 )
 TIMED_OUT = Text(
     "{host} port {port} did not answer jump host {jump} within {limit} s: check that the node is on, and the firewall",
     code="ssh.jump-connect-timeout",
+    traits=FindingTrait.SSH_SILENCE,
 )

@@ -14,6 +14,7 @@ from bot.approvals.request import State
 from bot.commands.rollout.status import SCHEDULED_ICON, STARTS
 from bot.core.action import Cell, Finding, Json, Report, Severity, Table
 from bot.core.attachments import NavButton
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts, per_language, verbatim
 from bot.core.names import truncate
 from bot.ledger.formats.csv_export import format_time, text_line
@@ -311,7 +312,9 @@ INHERITED = Text("{names} (in request {request})")
 # An event covers only the problems that changed, and others of the same incident may remain.
 _INCIDENT_LABELS = {BEGAN: Text("Problem detected"), RESOLVED: Text("Alert ended")}
 _HAD_REPORTED = Text("It had reported: “{problem}”")
-_NO_NODE = Text("There is no node “{word}” in the config", code="history.unknown-node")
+_NO_NODE = Text(
+    "There is no node “{word}” in the config", code="history.unknown-node", traits=FindingTrait.UNKNOWN_NODE
+)
 _NOTHING_YET = Text("No matches so far, but older history has not been searched", code="history.no-rows-yet")
 _NOTHING_OLDER = Text("No older changes or incidents match", code="history.no-older-rows")
 _SINCE = Text("Period: since {since} ({zone})", code="history.since")

@@ -19,6 +19,7 @@ from bot.cluster.work import Run, Work
 from bot.commands.syntax.parser import Command
 from bot.core.action import Finding, Report, Severity, Step
 from bot.core.bmc import powered_on, was_not_needed
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, UserError
 from bot.core.names import ClusterName, NodeName, abbreviate
 from bot.core.units import SECOND_US
@@ -293,5 +294,9 @@ _RETURN = Text("Request {id} powered it off. To power it on and put it back in s
 _PLANNED = Text("{nodes} {n:was|were} powered off as planned. For the way back: {suggestion}").suggest("status")
 _NOT_POWERED_OFF = Text("Request {id} has not powered off {node}")
 _RAN_AFTERWARDS = Text("{node} was running after its power-off request {id} had ended")
-IN_PROGRESS = Text("{node} is drained for request {id}, which is still running", code="node.drained-for-run")
+IN_PROGRESS = Text(
+    "{node} is drained for request {id}, which is still running",
+    code="node.drained-for-run",
+    traits=FindingTrait.IMPACT_RECOVERY,
+)
 _RESOLVE_FIRST = Text("The outcome of request {id} is unknown. Resolve it first: {suggestion}").suggest("requests {id}")

@@ -9,6 +9,7 @@ from bot.cluster.health.nodes.power import reading_of
 from bot.cluster.operations.outage.record import OUTAGE_KEY
 from bot.cluster.parsing.results import worst_severity
 from bot.core.action import Finding, Report, Severity
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, suggest
 from bot.core.names import NodeName
 from bot.core.wording.suggestion import Suggestion
@@ -119,6 +120,7 @@ RETURNED = "returned"
 _POWERED_OFF = Text(
     "Request {id} powered off the cluster as planned. Silence does not prove that a node is off",
     code="cluster.powered-off",
+    traits=FindingTrait.OUTAGE,
 )
 _POWERED_OFF_WITH_BMCS = Text("Request {id} powered off the cluster as planned")
 _NOT_RETURNED = Text("The nodes had come back after request {id}, but `return --all` has not finished")

@@ -13,6 +13,7 @@ from bot.cluster.health.headlines import states
 from bot.cluster.impact.outlook import describe_outlook
 from bot.commands.rollout.status import STARTS, label_state, scheduled_start_us
 from bot.core.action import Finding, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts, per_language
 from bot.core.names import truncate
 from bot.core.times.parsing import TIMESTAMP_PATTERN, format_timestamp
@@ -225,11 +226,21 @@ _STALE = Text("The last check is out of date", code="overview.stale")
 _SINGLE_HOST = Text("Standalone host", code="overview.standalone")
 _SINCE = Text("{text} (since {moment})")
 _STRANDED = Text("The state of {n} {n:guest|guests} on {node} is unknown", code="overview.guests-stranded")
-_REBOOT_UNKNOWN = Text("Need for a reboot unknown on {n} {n:node|nodes}", code="overview.reboot-unknown")
-_NO_USAGE = Text("CPU and memory are not known for every node", code="overview.usage-unknown")
-_NO_STORAGE = Text("Storage usage is not known for every node", code="overview.storage-unknown")
-_NO_GUESTS = Text("The state of some guests is unknown", code="overview.guests-unknown")
-_NOT_READ_HOURLY = Text("Updates and tasks not checked yet", code="overview.updates-unknown")
+_REBOOT_UNKNOWN = Text(
+    "Need for a reboot unknown on {n} {n:node|nodes}", code="overview.reboot-unknown", traits=FindingTrait.NOT_CHECKED
+)
+_NO_USAGE = Text(
+    "CPU and memory are not known for every node", code="overview.usage-unknown", traits=FindingTrait.NOT_CHECKED
+)
+_NO_STORAGE = Text(
+    "Storage usage is not known for every node", code="overview.storage-unknown", traits=FindingTrait.NOT_CHECKED
+)
+_NO_GUESTS = Text(
+    "The state of some guests is unknown", code="overview.guests-unknown", traits=FindingTrait.NOT_CHECKED
+)
+_NOT_READ_HOURLY = Text(
+    "Updates and tasks not checked yet", code="overview.updates-unknown", traits=FindingTrait.NOT_CHECKED
+)
 _OLD_SNAPSHOTS = Text("{n} {n:snapshot is|snapshots are} older than {days} days", code="overview.old-snapshots")
 _MORE_REQUESTS = Text("… and {n} more open {n:request|requests}", code="overview.more-requests")
 PENDING_CODES = frozenset({_NOT_READ.code, _NOT_READ_HOURLY.code})

@@ -12,6 +12,7 @@ from bot.actions.certs.facts import current_votes
 from bot.cluster.certs.acme import DEFAULT_ACCOUNT, DIGEST_COMMAND, SLOTS, STANDALONE, NodeAcme
 from bot.cluster.changes import guards
 from bot.core.action import Finding, Json, Report, Severity, Step, Votes, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, suggest
 from bot.core.names import NodeName
 
@@ -148,7 +149,9 @@ def failure_report(args: Args, before: Facts, after: Facts, _number: int) -> Rep
 
 SUMMARY = Text("Set the ACME domains of {node} to {domains} (plugin {plugin})")
 TITLE = Text("Update the node config of {node}")
-REPLACES = Text("This replaces the current domains of {node}: {domains}", code="acme.domains-replaced")
+REPLACES = Text(
+    "This replaces the current domains of {node}: {domains}", code="acme.domains-replaced", traits=FindingTrait.CAUTION
+)
 PORT_80 = Text(
     "Without --plugin, validation uses HTTP: port 80 of {node} must be reachable from the internet",
     code="acme.http-challenge",

@@ -16,6 +16,7 @@ from bot.cluster.changes import guards
 from bot.cluster.health.nodes.renewals import REPAIR_FIRST, failed_orders
 from bot.cluster.task_failures.findings import quote_failures
 from bot.core.action import Finding, Json, Report, Severity, Step, Votes, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, suggest
 from bot.core.names import NodeName
 
@@ -175,6 +176,7 @@ REPLACED = Text(
 AUTO_RENEWAL = Text(
     "pve-daily-update.timer renews the certificate before it expires. CAs rate-limit orders",
     code="acme.automatic-renewal",
+    traits=FindingTrait.INFORMATIONAL,
 )
 UNDO = Text("On {node}: pvenode acme cert revoke. Port 8006 then serves pve-ssl.pem again")
 ORDERED = Text("{node} serves its new ACME certificate on port 8006")

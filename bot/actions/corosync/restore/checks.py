@@ -17,6 +17,7 @@ from bot.cluster.quorum.fingerprints import COMPARE_COPIES, check_shared_copy
 from bot.cluster.quorum.outdated import refuse_outdated
 from bot.core import overrides
 from bot.core.action import Finding, Severity, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 
 
@@ -194,6 +195,7 @@ _KEYS_DIFFER = Text(
 _STANDALONE = Text(
     "No corosync.conf was found in the pmxcfs database of {node}. It may have been reinstalled or reset",
     code="corosync.restore-standalone",
+    traits=FindingTrait.WRONG_IF_REINSTALLED,
 )
 _OTHER_CLUSTER = Text(
     "{node} belongs to another cluster, named {cluster}: either the name, or both its authkey and its CA differ",

@@ -16,6 +16,7 @@ from bot.cluster.quorum.quorumtool import QuorumView
 from bot.cluster.quorum.rival_check import require_no_rivals
 from bot.cluster.quorum.votes import as_votes
 from bot.core.action import Finding, Json, Report, Severity, Step, Votes, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.wording.suggestion import Suggestion
@@ -240,7 +241,9 @@ def _quorum_finding(facts: Facts) -> Iterator[Finding]:
 
 NOT_RUNNING = Text("corosync is not running on {node}", code="corosync.restart-not-running")
 NODES_OFFLINE = Text(
-    "A restart requires all nodes to be online. Offline: {nodes}", code="corosync.restart-node-offline"
+    "A restart requires all nodes to be online. Offline: {nodes}",
+    code="corosync.restart-node-offline",
+    traits=FindingTrait.NODE_ABSENT,
 )
 LOSES_QUORUM = Text(
     "Restarting corosync on {node} would lose quorum: {left} {left:vote|votes} left, {needed} needed",
@@ -267,6 +270,7 @@ MANUAL_FIX = Text(
 MARGIN = Text(
     "During each restart, at least {least} of {present} votes {least:remains|remain}, {needed} needed",
     code="corosync.restart-quorum-margin",
+    traits=FindingTrait.CAUTION,
 )
 ONE_BY_ONE = Text(
     "Order: {nodes}. Each node must rejoin with a writable /etc/pve, or the remaining restarts are skipped.",
@@ -275,6 +279,7 @@ ONE_BY_ONE = Text(
 GUESTS_KEEP_RUNNING = Text(
     "Guests keep running; /etc/pve is read-only for a few seconds on the restarting node",
     code="corosync.restart-guest-impact",
+    traits=FindingTrait.CAUTION,
 )
 
 QUORATE = Text(
@@ -291,7 +296,7 @@ ALL_ONLINE = Text(
 NOT_REJOINED = Text("{nodes} did not fully rejoin the cluster")
 NOT_RESTARTED = Text("corosync did not restart on {nodes}")
 RESTARTED = Text("Restarted and rejoined: {nodes}", code="corosync.restart-completed-nodes")
-UNTOUCHED = Text("Not restarted: {nodes}", code="corosync.restart-skipped-nodes")
+UNTOUCHED = Text("Not restarted: {nodes}", code="corosync.restart-skipped-nodes", traits=FindingTrait.CAUTION)
 CONTINUE_LATER = Text("Once all nodes are online, restart these one at a time")
 STOPPED = Text("The restart stopped at {node}: corosync is not running; check the log, then start it")
 ISOLATED = Text("The restart stopped at {node}: corosync is running but has not rejoined the cluster")

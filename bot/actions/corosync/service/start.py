@@ -33,6 +33,7 @@ from bot.cluster.quorum.votes import (
 )
 from bot.core import overrides
 from bot.core.action import Finding, FollowupReads, Json, Report, Severity, Step, Votes, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -312,6 +313,7 @@ ALREADY_RUNNING = Text("corosync is already running on {node}", code="corosync.s
 NO_CONF = Text(
     "{node} is not in a cluster: corosync cannot start without /etc/corosync/corosync.conf",
     code="corosync.start-conf-missing",
+    traits=FindingTrait.WRONG_IF_REINSTALLED,
 )
 _LOST_CONF = Text("{node} has no /etc/corosync/corosync.conf: corosync cannot start there").with_code(NO_CONF.code)
 OTHER_CLUSTER = Text(
@@ -338,7 +340,9 @@ COPY_CONF = Text(
     "cluster: {suggestion}"
 ).suggest("help reset")
 KEEPS_QUORUM = Text(
-    "The cluster will have {present} {present:vote|votes}, {needed} needed", code="corosync.start-keeps-quorum"
+    "The cluster will have {present} {present:vote|votes}, {needed} needed",
+    code="corosync.start-keeps-quorum",
+    traits=FindingTrait.INFORMATIONAL,
 )
 GAINS_QUORUM = Text(
     "The cluster will regain quorum: {present} {present:vote|votes}, {needed} needed. Guests set to start at "

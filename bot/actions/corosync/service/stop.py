@@ -21,6 +21,7 @@ from bot.cluster.quorum.quorumtool import QuorumView
 from bot.cluster.quorum.rival_check import require_no_rivals
 from bot.cluster.quorum.votes import as_votes, votes_without
 from bot.core.action import Finding, Json, Report, Severity, Step, Votes, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 
 TIMEOUT_S = 120  # systemd kills a hanging unit after 90 s
@@ -215,7 +216,9 @@ RELEASE_WATCHDOG = Text(
     "immediately in maintenance mode: {suggestion}"
 ).suggest("maintenance enter {node}")
 KEEPS_QUORUM = Text(
-    "The other nodes keep quorum: {left} {left:vote|votes} left, {needed} needed", code="corosync.stop-keeps-quorum"
+    "The other nodes keep quorum: {left} {left:vote|votes} left, {needed} needed",
+    code="corosync.stop-keeps-quorum",
+    traits=FindingTrait.INFORMATIONAL,
 )
 _SPLIT_BRAIN = Text(
     "Split brain: the partition of {others} is quorate too. Continue only to give up the side of {node}",

@@ -11,6 +11,7 @@ from bot.actions.guest.backup.facts import NodeBackup
 from bot.actions.guest.backup.job_settings import source_jobs
 from bot.actions.guest.facts import Selected
 from bot.core.action import Finding, Json, Severity
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 
 _KEY = "skipped_hooks"
@@ -55,9 +56,11 @@ def _labels(guests: Iterable[Selected]) -> str:
 _SKIPS = Text(
     "The hook script {script} does not run for this backup, so the copy of {guests} may be inconsistent",
     code="guest.backup-no-hook",
+    traits=FindingTrait.CAUTION | FindingTrait.NEVER_MERGED,
 )
 _SKIPPED = Text(
     "The hook script {script} did not run for this backup, so the copy of {guests} may be inconsistent",
     code="guest.backup-hook-skipped",
+    traits=FindingTrait.NEVER_MERGED,
 )
 _RUN_JOB = Text("A backup from Proxmox VE runs the script, and may prune older backups").with_web_link()

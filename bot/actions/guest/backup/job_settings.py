@@ -16,6 +16,7 @@ from bot.cluster.parsing.property_string import parse_boolean, parse_properties
 from bot.cluster.pve.resources import LXC, QEMU
 from bot.cluster.pve.vzdump_jobs import EXCLUDE_PATH, VzdumpJob
 from bot.core.action import Finding, Severity
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.output.redact import MASK
 
@@ -150,12 +151,17 @@ def _find_differences(backup: NodeBackup, guest: Selected, job: VzdumpJob, optio
 
 
 _DIFFERS = Text(
-    "Unlike job {job}, the backup on {nodes} does not use: {settings}", code="guest.backup-differs-from-job"
+    "Unlike job {job}, the backup on {nodes} does not use: {settings}",
+    code="guest.backup-differs-from-job",
+    traits=FindingTrait.CAUTION | FindingTrait.NEVER_MERGED,
 )
 _EXCLUDES_PATHS = Text(
-    "Like the job, the container backups on {nodes} leave out {paths}", code="guest.backup-excludes-paths"
+    "Like the job, the container backups on {nodes} leave out {paths}",
+    code="guest.backup-excludes-paths",
+    traits=FindingTrait.CAUTION | FindingTrait.NEVER_MERGED,
 )
 _HIDDEN = Text(
     "Not checked: the mode, retention and limits of job {job}, which the read-only login hides",
     code="guest.backup-job-hidden",
+    traits=FindingTrait.CAUTION | FindingTrait.NEVER_MERGED,
 )

@@ -14,6 +14,7 @@ from bot.cluster.backups.protected import REMOVE_ON_SERVER
 from bot.cluster.parsing.property_string import parse_boolean
 from bot.cluster.pve.vzdump_jobs import VzdumpJob, VzdumpJobs
 from bot.core.action import Finding, Severity, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.output.redact import MASK
 from bot.core.overrides import RETENTION
@@ -110,6 +111,7 @@ def _count_protected(backup: NodeBackup, guest: Selected) -> int:
 _PROTECTED = Text(
     "Nothing is pruned. The new backup of {guests} is protected, so it displaces no other and stays until it is removed",
     code="guest.backup-protected",
+    traits=FindingTrait.CAUTION | FindingTrait.NEVER_MERGED,
 )
 _REMOVE = Text(
     "To remove it later, in Proxmox VE: storage {storage}, Backups, Change Protection, then Remove"
@@ -117,11 +119,13 @@ _REMOVE = Text(
 _UNPROTECTED = Text(
     "Nothing is pruned. The new backup of {guests} displaces no other on {storage}, so it is not protected",
     code="guest.backup-kept",
+    traits=FindingTrait.CAUTION | FindingTrait.NEVER_MERGED,
 )
 _DISPLACES = Text(
     "The retention on {storage} would delete another backup of {guests} early, because the new one cannot be "
     "protected: {why}",
     code="guest.backup-displaces",
+    traits=FindingTrait.NEVER_MERGED,
 )
 _UNSUPPORTED = Text("a storage of type {type} is not known to support that")
 _AT_LIMIT = Text("max-protected-backups is {limit}, which allows no more for {guests}")

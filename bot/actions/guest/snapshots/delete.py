@@ -31,6 +31,7 @@ from bot.cluster.task_failures.rollbacks import find_failed_rollbacks, may_be_on
 from bot.core import overrides
 from bot.core.action import Finding, Report, Severity, Step, Subcommand, blocker
 from bot.core.claims import Claims
+from bot.core.finding_traits import FindingTrait
 from bot.core.guest_selector import GuestList
 from bot.core.i18n import Text
 from bot.core.units import HOUR_S
@@ -151,10 +152,12 @@ _NO_UNDO = Text("A deleted snapshot cannot be restored")
 _LOST = Text(
     "{guest} can no longer be rolled back to its state of {time}. Its current data is not affected",
     code="guest.deletes-snapshot",
+    traits=FindingTrait.LOSES_DATA,
 )
 _AFTER_FAILED_ROLLBACK = Text(
     "The last rollback of {guest} failed. If it stopped halfway, this snapshot may be the only intact copy of the disks",
     code="guest.delsnapshot-after-failed-rollback",
+    traits=FindingTrait.LOSES_DATA,
 )
 _CHECK_FIRST = Text("Repeat the rollback, or check the guest's data first. To see the error: {suggestion}").suggest(
     "tasks {vmid}"
@@ -162,6 +165,7 @@ _CHECK_FIRST = Text("Repeat the rollback, or check the guest's data first. To se
 _BLOCKS = Text(
     "{guest} is blocked while QEMU removes the snapshot from {volumes}. For a large qcow2 image, that can take minutes",
     code="guest.delsnapshot-blocks",
+    traits=FindingTrait.DOWNTIME,
 )
 _MERGES = Text("The snapshot's data is merged into {volumes}, which can take long", code="guest.snapshot-merges")
 _NEEDED = Text(

@@ -15,6 +15,7 @@ from bot.cluster.pve.guests.needs import Disk
 from bot.cluster.pve.resources import LXC
 from bot.cluster.pve.storage.snapshot_support import SnapshotMethod
 from bot.core.action import Finding, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 
 _FREEZE_KEYS = ("freeze-fs", "freeze-fs-on-backup", "guest-fsfreeze")
@@ -90,8 +91,14 @@ def check_health(subject: GuestWithSnapshots, findings: Sequence[Finding]) -> li
     return check_dependencies(guest.facts.health, needs, said=findings)
 
 
-_PAUSES = Text("{guest} pauses for a moment while the snapshot is taken", code="guest.snapshot-pause")
-_FREEZES = Text("{guest} is frozen for a moment while the snapshot is taken", code="guest.snapshot-freeze")
+_PAUSES = Text(
+    "{guest} pauses for a moment while the snapshot is taken", code="guest.snapshot-pause", traits=FindingTrait.CAUTION
+)
+_FREEZES = Text(
+    "{guest} is frozen for a moment while the snapshot is taken",
+    code="guest.snapshot-freeze",
+    traits=FindingTrait.CAUTION,
+)
 _AGENT_FREEZES = Text(
     "The guest agent freezes the file systems of {guest} meanwhile", code="guest.snapshot-agent-freeze"
 )
@@ -108,6 +115,7 @@ _SAVES_RAM = Text(
 _BLOCKS = Text(
     "{guest} is paused while QEMU writes the snapshot into {volumes}. For a large qcow2 image, that can take minutes",
     code="guest.snapshot-blocks",
+    traits=FindingTrait.DOWNTIME,
 )
 _NO_MIGRATION = Text(
     "{guest} cannot migrate until the snapshot is deleted, because of {volumes}", code="guest.snapshot-pins-guest"

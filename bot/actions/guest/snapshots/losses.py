@@ -7,6 +7,7 @@ from bot.cluster.backups.facts import BackupFacts
 from bot.cluster.backups.latest import latest_backup
 from bot.cluster.pve.guests.snapshots import Snapshot
 from bot.core.action import Finding, Severity, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import truncate
 from bot.core.output.redact import redact_log
@@ -89,32 +90,54 @@ def _find_other_users(subject: GuestWithSnapshots, snapshot: Snapshot) -> list[s
     return sorted(guest_label(user.id, user.name) for user in users if user.id != guest.id)
 
 
-_LOST = Text("Everything that {guest} has written since {time} is lost", code="guest.rollback-loses-data")
+_LOST = Text(
+    "Everything that {guest} has written since {time} is lost",
+    code="guest.rollback-loses-data",
+    traits=FindingTrait.LOSES_DATA,
+)
 _BACKUP = Text("Last backup: {age}, on {storage}")
 _OLDER_BACKUP = Text("The last backup is older than the snapshot: {age}, on {storage}")
 _EXCLUDED = Text("Backups leave out {disks}")
 _NO_BACKUP = Text("The guest has no backup")
 _BACKUP_UNKNOWN = Text("The last backup is unknown. {why}")
-_REVERTS = Text("These settings revert: {options}", code="guest.rollback-reverts")
-_DETACHES = Text("These newer disks are detached, and kept as unused disks: {volumes}", code="guest.rollback-detaches")
-_DROPS_PENDING = Text("Pending changes are discarded: {options}", code="guest.rollback-drops-pending")
-_SHARED = Text("Other guests use these disks too, and lose the same data: {guests}", code="guest.rollback-shared-disks")
+_REVERTS = Text("These settings revert: {options}", code="guest.rollback-reverts", traits=FindingTrait.LOSES_DATA)
+_DETACHES = Text(
+    "These newer disks are detached, and kept as unused disks: {volumes}",
+    code="guest.rollback-detaches",
+    traits=FindingTrait.LOSES_DATA,
+)
+_DROPS_PENDING = Text(
+    "Pending changes are discarded: {options}", code="guest.rollback-drops-pending", traits=FindingTrait.LOSES_DATA
+)
+_SHARED = Text(
+    "Other guests use these disks too, and lose the same data: {guests}",
+    code="guest.rollback-shared-disks",
+    traits=FindingTrait.LOSES_DATA,
+)
 _BOOTS = Text(
     "{guest} is stopped at once, without a shutdown, and is down until it has booted again",
     code="guest.rollback-downtime",
+    traits=FindingTrait.DOWNTIME,
 )
 _RESUMES = Text(
     "{guest} is stopped at once, without a shutdown, and is down until its saved RAM is loaded",
     code="guest.rollback-ram-downtime",
+    traits=FindingTrait.DOWNTIME,
 )
-_STARTS = Text("The snapshot has RAM, so the rollback starts {guest}, which is stopped", code="guest.rollback-starts")
+_STARTS = Text(
+    "The snapshot has RAM, so the rollback starts {guest}, which is stopped",
+    code="guest.rollback-starts",
+    traits=FindingTrait.DOWNTIME,
+)
 _STAYS_DOWN = Text(
     "{guest} is stopped at once, without a shutdown, and stays down until someone repairs and starts it",
     code="guest.rollback-stays-down",
+    traits=FindingTrait.DOWNTIME,
 )
 _SLOW_ON_CEPH = Text(
     "Ceph rolls back all {size} of the disks while the guest is down. That takes minutes, or hours for large disks",
     code="guest.rollback-slow",
+    traits=FindingTrait.DOWNTIME,
 )
 _CHANGE = Text("{key} ({now} → {saved})")
 _UNSET = Text("not set")

@@ -10,6 +10,7 @@ from bot.cluster.pve.storage.snapshot_support import is_thick
 from bot.cluster.pve.storage.storages import Storage
 from bot.cluster.room import Verdict, Write
 from bot.core.action import Finding, Severity, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.overrides import SPACE, AcceptedRisks, accepts
 
@@ -123,4 +124,5 @@ _TIGHT = Text(
 _FILLED = Text(
     "The thin pool of {storage} on {node} has filled up or failed. {guest} cannot write, and its last writes may be lost",
     code="guest.pool-filled",
+    traits=FindingTrait.IMPACT_GUESTS,
 )

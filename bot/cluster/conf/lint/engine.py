@@ -17,6 +17,7 @@ RULES: tuple[LintRule, ...] = (
     *links.RULES,
     *quorum.RULES,
 )
+MESSAGE_MODULES = (values, totem, nodes, links, quorum)
 _ORDER = (Severity.BAD, Severity.UNKNOWN, Severity.WARNING, Severity.NOTE, Severity.GOOD)
 
 
@@ -60,3 +61,4 @@ BOM = Text(
     code="conf.byte-order-mark",
 )
 BOM_FIX = Text("Save it as UTF-8 without BOM")
+ENGINE_CODES = ("conf.syntax-error", NOT_LISTED.code, BOM.code)

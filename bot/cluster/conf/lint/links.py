@@ -7,6 +7,7 @@ from bot.cluster.conf.lint.issue import LintIssue, LintRule
 from bot.cluster.conf.model import interface_link, node_addresses
 from bot.cluster.conf.parser import Section
 from bot.core.action import Severity
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import truncate
 
@@ -130,7 +131,9 @@ MISSING_FIX = Text("Give every node a `ringN_addr` for every link")
 TOO_HIGH = Text("link {link} is out of range: the maximum is 7", code="conf.link-number-too-high")
 TOO_HIGH_FIX = Text("Use ring0_addr to ring7_addr")
 ONE_LINK = Text(
-    "only one link is configured: if it fails, quorum is lost and HA nodes are fenced", code="conf.single-link"
+    "only one link is configured: if it fails, quorum is lost and HA nodes are fenced",
+    code="conf.single-link",
+    traits=FindingTrait.CAUTION | FindingTrait.MINOR,
 )
 ONE_LINK_FIX = Text(
     "Add `ring{link}_addr` to every node and `interface {{ linknumber: {link} }}` to totem; it is applied live, without a restart"
@@ -151,7 +154,9 @@ RINGNUMBER_FIX = Text("Rename `ringnumber` to `linknumber`")
 SAME_NUMBER = Text("link {link} already has an interface section in line {line}", code="conf.duplicate-linknumber")
 SAME_NUMBER_FIX = Text("Merge the two sections")
 UNUSED = Text(
-    "there is an interface section for link {link}, on which no node has an address", code="conf.unused-interface"
+    "there is an interface section for link {link}, on which no node has an address",
+    code="conf.unused-interface",
+    traits=FindingTrait.MINOR,
 )
 UNUSED_FIX = Text("Add `ring{link}_addr` to every node or remove the section")
 LONE_PRIORITY = Text(

@@ -6,6 +6,7 @@ from bot.cluster.conf.lint.issue import LintIssue, LintRule, line_of
 from bot.cluster.conf.model import compute_timeouts
 from bot.cluster.conf.parser import Section, Setting
 from bot.core.action import Severity
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 
 LOWEST_TOKEN_MS, HIGHEST_TOKEN_MS = 1000, 20_000
@@ -187,6 +188,7 @@ WATCHDOG_FIX = Text("Set `token_coefficient: 125` (the Proxmox VE default for ne
 UNNEEDED_TUNING = Text(
     "`{key}` is {value} instead of {default}: this outdated tuning does not help on a slow network",
     code="conf.unneeded-tuning",
+    traits=FindingTrait.MINOR,
 )
 REMOVE_TUNING = Text("Remove `{key}`; if the network is slow, change `token` only")
 TOO_SHORT = Text("`{key}` is {ms} ms: corosync refuses less than {least}", code="conf.timeout-too-short")

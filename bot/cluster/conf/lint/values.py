@@ -7,6 +7,7 @@ from bot.cluster.conf.lint.issue import LintIssue, LintRule
 from bot.cluster.conf.parser import Section, Setting
 from bot.cluster.conf.schema import CHOICES, NUMBER_RANGES, OBSOLETE, QUORUM, SECTIONS, known_keys, sections_of
 from bot.core.action import Severity
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import truncate
 
@@ -133,7 +134,7 @@ EMPTY_FIX = Text("Give `{key}` a value or remove the line")
 TAIL_COMMENT = Text("corosync reads the comment as part of the value of `{key}`", code="conf.comment-after-value")
 TAIL_COMMENT_FIX = Text("Put the comment on a line of its own, beginning with #")
 UNKNOWN_KEY = Text("unknown key `{key}`: corosync silently ignores it", code="conf.unknown-key")
-OBSOLETE_KEY = Text("`{key}` is obsolete: corosync 3 ignores it", code="conf.obsolete-key")
+OBSOLETE_KEY = Text("`{key}` is obsolete: corosync 3 ignores it", code="conf.obsolete-key", traits=FindingTrait.MINOR)
 MISPLACED = Text("`{key}` belongs in {section} and has no effect in {here}", code="conf.misplaced-key")
 MOVE = Text("Move `{key}` to {section}, or remove it")
 TWO_NODE_RISK = Text(

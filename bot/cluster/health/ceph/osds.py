@@ -14,6 +14,7 @@ from bot.cluster.pveceph.health import CephStatus, cluster_status
 from bot.cluster.pveceph.health_detail import PATIENT
 from bot.cluster.pveceph.osds import OsdStates
 from bot.core.action import Finding, PerNode, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName, abbreviate
 from bot.core.times.ages import format_age
@@ -127,7 +128,11 @@ CHECK = declare(
     Topic("osds", Text("Ceph OSDs"), _reads, unknown=_unknown),
     reads=(Read(OsdStates, _states_query), Read(OsdHosts, _hosts_query), *MARGIN_READS),
     status=InStatus.ALL,
-    rollout=InRollout.IGNORE,  # an OSD that fails during a rollout raises OSD_DOWN first
+    rollout=InRollout.IGNORE,
+    traits=FindingTrait.ABOUT_CEPH
+    | FindingTrait.DATA_RISK
+    | FindingTrait.OUTAGE_IF_PROBLEM
+    | FindingTrait.IMPACT_RECOVERY,  # an OSD that fails during a rollout raises OSD_DOWN first
     alerts=(
         Alert(
             "osd-down",

@@ -7,6 +7,7 @@ from bot.cluster.health.facts import Facts
 from bot.cluster.pveceph import health
 from bot.cluster.pveceph.followups import detail_query
 from bot.cluster.pveceph.health_detail import CephHealthDetail
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, verbatim
 
 CEPH = "ceph"
@@ -33,6 +34,7 @@ CHECK = declare(
     reads=(Read(CephHealthDetail, lambda facts: detail_query(facts.ceph, facts.ceph_retry_query)),),
     status=InStatus.ALL,
     rollout=InRollout.HALT,
+    traits=FindingTrait.ABOUT_CEPH | FindingTrait.OUTAGE_IF_PROBLEM,
     rollout_for={
         **dict.fromkeys((health.WARNING.code, health.UNRESPONSIVE.code), InRollout.WAIT),
         health.INSECURE_KEYS.code: InRollout.IGNORE,  # an update raises it, and the cure needs all nodes updated

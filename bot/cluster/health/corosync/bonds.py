@@ -5,6 +5,7 @@ from collections.abc import Iterator, Mapping
 from bot.cluster.health.evidence import with_evidence
 from bot.cluster.health.facts import Facts, link_interfaces
 from bot.core.action import Finding, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -58,6 +59,7 @@ BALANCING_BOND = Text(
     "Link {link} uses a load-balancing bond on {nodes}: a silent NIC failure can break the membership and "
     "make HA fence healthy nodes",
     code="network.bond-load-balancing",
+    traits=FindingTrait.MINOR,
 )
 BOND_FIX = Text(
     "Use a dedicated NIC: {suggestion}. To change the bond instead, disarm HA. Then, one node at a time and from "
@@ -70,6 +72,7 @@ SLOW_LACP = Text(
     "Link {link} uses an LACP bond at the slow rate on {nodes}: failover from a silently failed NIC takes 90 s, but HA "
     "fences nodes after about 60 s",
     code="network.bond-lacp-slow",
+    traits=FindingTrait.MINOR,
 )
 LACP_FIX = Text(
     "Disarm HA if it is armed. Then, one node at a time and from its console: set bond-lacp-rate fast in "

@@ -9,6 +9,7 @@ from bot.cluster.health.facts import Facts
 from bot.cluster.links.state import SLOW_US, LinkPair, common_subject
 from bot.cluster.parsing.journal import LogLine
 from bot.core.action import Finding, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.units import SECOND_US
@@ -90,6 +91,7 @@ CONGESTED = Text(
     "Link {link} is congested at {nodes}: {ms} ms latency, with retransmits or token timeouts in the last minutes. A membership "
     "change can fail, and HA then fences nodes",
     code="link.congested",
+    traits=FindingTrait.CAN_FAIL_CHANGE,
 )
 RELIEVE = Text(
     "Stop or limit backups, migrations and replication on that network, and restart no node until it is quiet. "
@@ -98,10 +100,12 @@ RELIEVE = Text(
 TOKEN_TIMEOUTS = Text(
     "corosync's token was late several times in the last {minutes} min on {nodes}: the membership is unstable",
     code="link.token-timeouts",
+    traits=FindingTrait.CAN_FAIL_CHANGE,
 )
 RETRANSMITTING = Text(
     "corosync has kept retransmitting in the last {minutes} min: packets are lost, or a node is overloaded",
     code="link.retransmitting",
+    traits=FindingTrait.CAN_FAIL_CHANGE,
 )
 FIND_LOSS = Text(
     "Check the load of the nodes and of corosync's network before you restart a node: {suggestion}"

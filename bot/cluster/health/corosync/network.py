@@ -5,10 +5,20 @@ from dataclasses import replace
 
 from bot.cluster.conf.model import link_port
 from bot.cluster.corosync import show
-from bot.cluster.health.corosync import bonds, congestion, link_causes
+from bot.cluster.health.corosync import bonds, congestion, link_causes, link_ports
 from bot.cluster.health.corosync import log_report as corosync_log
 from bot.cluster.health.corosync.restarts import without_restart_losses
-from bot.cluster.health.declaration import EVERYWHERE, Alert, InRollout, InStatus, OnCard, Topic, declare, members
+from bot.cluster.health.declaration import (
+    EVERYWHERE,
+    Alert,
+    InRollout,
+    InStatus,
+    OnCard,
+    Topic,
+    codes_in,
+    declare,
+    members,
+)
 from bot.cluster.health.evidence import ORDER, with_evidence
 from bot.cluster.health.facts import Facts, failed_pairs
 from bot.cluster.host.network.reachability import Ping, PingResult
@@ -17,6 +27,7 @@ from bot.cluster.links.failover_log import mark_link_tests
 from bot.cluster.links.state import LinkPair, common_subject
 from bot.cluster.parsing import results
 from bot.core.action import Finding, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 
@@ -204,6 +215,7 @@ CHECK = declare(
     Topic("network", Text("network probes and bonds"), lambda facts: (facts.paths, facts.bonds, facts.lacp)),
     status=InStatus.CAUSES,
     rollout=InRollout.HALT,
+    traits=FindingTrait.ABOUT_NETWORK | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_REDUNDANCY,
     rollout_for=dict.fromkeys(_SLOW, InRollout.WAIT),
     is_on_cards=True,
     on_card=OnCard(warnings=(*_SLOW, "link.mtu-discovery-stalled")),
@@ -251,6 +263,7 @@ CHECK = declare(
             resolved=Text("Link {link} is no longer congested"),
         ),
     ),
-    without_alert=("link.*", "network.*"),
+    without_alert=(UDP_BLOCKED.code,),
+    passes_on=codes_in(checks, bonds, congestion, link_causes, link_ports),
     advice=(checks.FLAPS.code,),
 )

@@ -5,6 +5,7 @@ from collections.abc import Iterator
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.guests import copies as guest_copies
 from bot.core.action import Finding, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName, abbreviate
 
@@ -60,6 +61,7 @@ def _stop_commands(running: dict[int, str]) -> str:
 RETURNED = Text(
     "{node} was removed from {cluster}, but is running with the cluster's configuration and can start its guests",
     code="node.removed-returned",
+    traits=FindingTrait.ABOUT_MEMBERSHIP | FindingTrait.DATA_RISK | FindingTrait.IMPACT_WHOLE_CLUSTER,
 )
 RESET = Text("Make it standalone: {suggestion}. Or power it off until it is reinstalled").suggest("reset {node}")
 STOP_AND_RESET = Text(

@@ -4,6 +4,7 @@ from collections.abc import Iterator
 
 from bot.cluster.health.facts import Facts
 from bot.core.action import Finding, Severity
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 
 
@@ -18,6 +19,8 @@ def check_power_loss(facts: Facts) -> Iterator[Finding]:
 
 
 NO_POWER = Text(
-    "The whole cluster is down: all {n} nodes are powered off, according to their BMCs", code="cluster.no-power"
+    "The whole cluster is down: all {n} nodes are powered off, according to their BMCs",
+    code="cluster.no-power",
+    traits=FindingTrait.IMPACT_WHOLE_CLUSTER,
 )
 _CHECK_SUPPLY = Text("No guest is running. Check the power supply before you start the nodes")

@@ -9,7 +9,7 @@ from bot.cluster.ha import watchdog
 from bot.cluster.ha.status import Ha
 from bot.cluster.health.corosync import membership, outsiders
 from bot.cluster.health.corosync.service import STARTING
-from bot.cluster.health.declaration import Alert, InRollout, InStatus, OnCard, Topic, declare
+from bot.cluster.health.declaration import Alert, InRollout, InStatus, OnCard, Topic, codes_in, declare
 from bot.cluster.health.evidence import with_evidence
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.inquorate_guests import WAITING
@@ -28,6 +28,7 @@ from bot.cluster.quorum.quorumtool import QuorumView
 from bot.cluster.quorum.views import ClusterViews
 from bot.cluster.quorum.votes import suggest_expected
 from bot.core.action import Finding, Severity
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName
 from bot.core.units import SECOND_US
@@ -132,6 +133,10 @@ NO_QUORUM = Text(
     "No quorum on {nodes}: {votes} of {expected} votes, {needed} needed. /etc/pve is read-only there, so "
     "guests cannot be started or changed",
     code="quorum.lost",
+    traits=FindingTrait.ABOUT_MEMBERSHIP
+    | FindingTrait.CAUSED_BY_PLANNED_OUTAGE
+    | FindingTrait.OUTAGE_IF_PROBLEM
+    | FindingTrait.IMPACT_QUORUM,
 )
 REPAIR = Text(
     "Still reachable: {nodes}. Restore corosync there as described below. Do not use `expected` while they "
@@ -141,7 +146,9 @@ ONLY_IF_OFF = Text("{find_out}. Bring them back online. Only if they will stay p
     "expected {n}"
 )
 ARMED = Text(
-    "HA is armed on {nodes}: nodes are fenced after {seconds} s without quorum", code="ha.armed-without-quorum"
+    "HA is armed on {nodes}: nodes are fenced after {seconds} s without quorum",
+    code="ha.armed-without-quorum",
+    traits=FindingTrait.CAUSED_BY_PLANNED_OUTAGE | FindingTrait.OUTAGE_IF_PROBLEM,
 )
 ARMED_FIX = Text(
     "Restore quorum first. If a node keeps rebooting, set its HA resources to `ignored` once the cluster is quorate"
@@ -169,5 +176,6 @@ CHECK = declare(
             resolved=Text("No removed node is seen running with the cluster's configuration"),
         ),
     ),
-    without_alert=(*membership.WITHOUT_ALERT, NO_QUORUM.code, ARMED.code, "qdevice.*"),
+    without_alert=(*membership.WITHOUT_ALERT, NO_QUORUM.code, ARMED.code),
+    passes_on=codes_in(qdevice_checks, qdevice_votes),
 )

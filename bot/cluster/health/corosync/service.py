@@ -4,16 +4,19 @@ import re
 from collections.abc import Iterator
 
 from bot.cluster.conf import files
-from bot.cluster.conf.lint.engine import lint
-from bot.cluster.corosync.log_messages import match_corosync_message
+from bot.cluster.conf.lint.engine import ENGINE_CODES, MESSAGE_MODULES, lint
+from bot.cluster.corosync.log_messages import COROSYNC_MESSAGES, match_corosync_message
+from bot.cluster.corosync.show import NOT_LOADED
 from bot.cluster.health.corosync import network
-from bot.cluster.health.declaration import InRollout, InStatus, Topic, declare
+from bot.cluster.health.declaration import InRollout, InStatus, Topic, codes_in, declare
 from bot.cluster.health.evidence import log_evidence, unit_evidence, with_evidence
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.pmxcfs import ALSO_ENABLE, explain_outage
 from bot.cluster.host.services import COROSYNC, Service
 from bot.cluster.parsing.journal import LogLine, lines_after
+from bot.cluster.quorum.views import NO_PMXCFS
 from bot.core.action import Finding, Severity, Subject
+from bot.core.finding_traits import FindingTrait, declare_traits
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 
@@ -129,7 +132,12 @@ def _fix_command(facts: Facts, text: str | None) -> str:
 
 
 STOPPED = Text(
-    "corosync is not running on {node}: the node is out of the cluster and has no quorum", code="corosync.not-running"
+    "corosync is not running on {node}: the node is out of the cluster and has no quorum",
+    code="corosync.not-running",
+    traits=FindingTrait.ABOUT_MEMBERSHIP
+    | FindingTrait.CAUSED_BY_SHUTDOWN
+    | FindingTrait.OUTAGE_IF_PROBLEM
+    | FindingTrait.IMPACT_PART_OF_NODE,
 )
 START = Text("corosync was stopped cleanly. Start it with `corosync start --node {node}` (systemctl start corosync)")
 UNMASK = Text(
@@ -152,6 +160,11 @@ INSPECT = (
 )
 LINT_ISSUE = Text("corosync.conf on {nodes}, line {line}: {what}")
 
+_LOG_CODES = tuple(message.meaning.code for message in COROSYNC_MESSAGES)
+_CONF_CODES = (*codes_in(files, *MESSAGE_MODULES), *ENGINE_CODES)
+for _code in _CONF_CODES:
+    declare_traits(_code, FindingTrait.ABOUT_COROSYNC_CONF | FindingTrait.IMPACT_REDUNDANCY)
+
 _TOPIC = Topic(
     "corosync",
     Text("corosync (state, configuration, log)"),
@@ -165,7 +178,8 @@ CHECK = declare(
     status=InStatus.CAUSES,
     rollout=InRollout.HALT,
     is_on_cards=True,
-    without_alert=("conf.*", "corosync.*", "pmxcfs.*"),
+    without_alert=(STOPPED.code,),
+    passes_on=(*_CONF_CODES, NOT_LOADED.code, NO_PMXCFS.code),
 )
 LOG_CHECK = declare(
     "corosync-log",
@@ -173,6 +187,7 @@ LOG_CHECK = declare(
     _TOPIC,
     status=InStatus.STORED,
     rollout=InRollout.HALT,
-    without_alert=("corosync.log-*",),
-    advice=("corosync.log-*",),
+    traits=FindingTrait.FROM_COROSYNC_LOG | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.PAST,
+    passes_on=_LOG_CODES,
+    advice=_LOG_CODES,
 )

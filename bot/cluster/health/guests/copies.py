@@ -17,6 +17,7 @@ from bot.cluster.health.facts import Facts
 from bot.cluster.pve.guests.processes import GuestProcesses
 from bot.cluster.pve.resources import LXC
 from bot.core.action import Finding, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName, abbreviate
 
@@ -130,6 +131,7 @@ RUNS_TWICE = Text(
     "{n} {n:guest runs|guests run} twice, on {node} and on the node with the config, which corrupts disks on shared "
     "storage: {guests}",
     code="guest.runs-twice",
+    traits=FindingTrait.IMPACT_WHOLE_CLUSTER,
 )
 STOP_COPIES = Text(
     "Kill the copies on {node} now, without a shutdown that would write to their disks: `{commands}`. Do not use qm "
@@ -139,6 +141,7 @@ MISPLACED = Text(
     "{n} {n:guest runs|guests run} on {node}, but the config is on another node, where a start would make a second "
     "copy: {guests}",
     code="guest.runs-without-config",
+    traits=FindingTrait.IMPACT_CONFIGURATION,
 )
 _SHUT_DOWN = Text(
     "Shut down each copy from inside the guest before it is started elsewhere; qm and pct cannot reach it. As a last "
@@ -155,6 +158,11 @@ CHECK = declare(
     ),
     status=InStatus.ALL,
     rollout=InRollout.HALT,
+    traits=FindingTrait.ABOUT_GUEST
+    | FindingTrait.SECOND_COPY
+    | FindingTrait.DATA_RISK
+    | FindingTrait.OUTAGE_IF_PROBLEM
+    | FindingTrait.IMPACT_GUESTS,
     is_on_cards=True,
     alerts=(
         Alert("twice", {(): (RUNS_TWICE,)}, unknown=_unknown, resolved=Text("No guest runs twice")),

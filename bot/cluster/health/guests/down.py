@@ -33,6 +33,7 @@ from bot.cluster.pve.guests.index import GuestIndex
 from bot.cluster.pve.guests.sightings import guest_name
 from bot.cluster.pve.tasks.history import TaskEntry, TaskHistory, TaskLogs
 from bot.core.action import Finding, PerNode, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.times.ages import format_age
@@ -211,6 +212,7 @@ _LEFT_DOWN = Text(
 _STOPPED = Text(
     "{guest} is down on {node}, although it is set to start at boot. It may have been shut down from inside",
     code="guest.stopped-without-task",
+    traits=FindingTrait.CAUSED_BY_SHUTDOWN,
 ).format(vmid=0)
 _NO_RECORDED_START = Text(
     "{guest} is down on {node}, although it is set to start at boot. It may have been shut down from inside, or never started"
@@ -255,6 +257,7 @@ CHECK = declare(
     reads=(EXITS_READ, Read(KernelLog), *should_resume.READS),
     status=InStatus.ALL,
     rollout=InRollout.HALT,
+    traits=FindingTrait.ABOUT_GUEST | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_GUESTS,
     # A reboot also tries the guests that were already unable to start, and checks by itself that the others are back.
     rollout_for=dict.fromkeys(
         (_START_FAILED.code, _LEFT_DOWN.code, _STOPPED.code, MEANT_TO_BE_OFF.code, RESTARTED_BY_HA.code),

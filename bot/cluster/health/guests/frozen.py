@@ -10,6 +10,7 @@ from bot.cluster.pve.guests.addresses import AddressGap
 from bot.cluster.pve.guests.exits import GuestExits
 from bot.cluster.pve.guests.index import GuestEntry
 from bot.core.action import Finding, PerNode
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 
 
@@ -44,6 +45,7 @@ CHECK = declare(
     reads=(down.EXITS_READ,),
     status=InStatus.ALL,
     rollout=InRollout.IGNORE,
+    traits=FindingTrait.ABOUT_GUEST | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_GUESTS,
     without_alert=(freeze.MAY_BE_FROZEN.code,),
     alerts=(
         Alert(

@@ -10,6 +10,7 @@ from bot.cluster.task_records import interruptions
 from bot.cluster.task_records.evidence import TaskMarkers, TaskUnits
 from bot.cluster.task_records.facts import TaskFacts
 from bot.core.action import Finding, PerNode
+from bot.core.finding_traits import FindingTrait
 from bot.core.names import NodeName
 
 
@@ -49,5 +50,6 @@ CHECK = declare(
     reads=(Read(TaskHistory), Read(TaskUnits, _unit_reads), Read(TaskMarkers, _marker_reads)),
     status=InStatus.STORED,
     rollout=InRollout.IGNORE,
+    traits=FindingTrait.ABOUT_GUEST | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_GUESTS,
     without_alert=(interruptions.INTERRUPTED.code, interruptions.NOT_CHECKED.code),
 )

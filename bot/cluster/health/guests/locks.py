@@ -13,6 +13,7 @@ from bot.cluster.pve.tasks.activity import RecentTasks
 from bot.cluster.pve.tasks.history import TaskHistory
 from bot.cluster.work import LOCKS_OF_COPIES, Work
 from bot.core.action import Finding, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName, abbreviate
 from bot.core.units import HOUR_S
@@ -154,10 +155,15 @@ _OLD = Text(
     "Guest {vmid} on {node} has been locked ({lock}) for over {hours} h. The lock blocks backups, snapshots and migrations",
     code="guest.long-locked",
 )
-_OF_RUN = Text("Guest {vmid} is locked ({lock}) while request {id} runs: {summary}", code="guest.locked-by-request")
+_OF_RUN = Text(
+    "Guest {vmid} is locked ({lock}) while request {id} runs: {summary}",
+    code="guest.locked-by-request",
+    traits=FindingTrait.ABOUT_GUEST | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_GUESTS,
+)
 _OF_UNKNOWN_RUN = Text(
     "Guest {vmid} on {node} is locked ({lock}) by request {id}, whose outcome is unknown. Its step may still be running",
     code="guest.locked-by-unknown-request",
+    traits=FindingTrait.NOT_CHECKED,
 )
 _RESOLVE = Text("Leave the lock in place, and resolve the request first: {suggestion}").suggest("requests {id}")
 _CLEAR = Text("Check on {node} that the operation has ended, then run `{tool} unlock {vmid}`")
@@ -204,6 +210,7 @@ CHECK = declare(
     ),
     status=InStatus.STORED,
     rollout=InRollout.IGNORE,
+    traits=FindingTrait.ABOUT_GUEST | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_GUESTS,
     alerts=(
         Alert(
             "backup-lock",

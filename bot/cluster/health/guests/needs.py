@@ -12,6 +12,7 @@ from bot.cluster.pve.resources import QEMU
 from bot.cluster.pve.tasks.operations import START
 from bot.cluster.pve.usage import ClusterUsage
 from bot.core.action import Finding, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.guest_selector import guest_type
 from bot.core.i18n import Text
 from bot.core.names import NodeName, abbreviate
@@ -92,9 +93,20 @@ _CONTAINERS_ONLY = Text(
     "{node} has no hardware virtualization (KVM), because {why}. It cannot take over the other nodes' VMs",
     code="node.containers-only",
 )
-_NO_START = Text("{kind} {vmid} cannot start on {node}: {paths}", code="guest.host-path-missing")
+_NO_START = Text(
+    "{kind} {vmid} cannot start on {node}: {paths}",
+    code="guest.host-path-missing",
+    traits=FindingTrait.ABOUT_GUEST | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_GUESTS,
+)
 _NO_RESTART = Text("{kind} {vmid} runs on {node}, but cannot start there again: {paths}").with_code(_NO_START.code)
-_PATH_UNKNOWN = Text("{kind} {vmid} on {node}: {paths}. Its mount may hang", code="guest.host-path-not-checked")
+_PATH_UNKNOWN = Text(
+    "{kind} {vmid} on {node}: {paths}. Its mount may hang",
+    code="guest.host-path-not-checked",
+    traits=FindingTrait.ABOUT_GUEST
+    | FindingTrait.NOT_CHECKED
+    | FindingTrait.OUTAGE_IF_PROBLEM
+    | FindingTrait.IMPACT_GUESTS,
+)
 _CREATE_AT_BOOT = Text("{fix}. A path under /run, /tmp or /dev/shm is lost at boot, unless tmpfiles.d creates it")
 CHECK = declare(
     "guest-needs",

@@ -22,6 +22,7 @@ from bot.cluster.pve.guests.needs import GuestConfigs, GuestNeeds
 from bot.cluster.pve.pools import ThinPools, ZfsPools
 from bot.cluster.pve.storage.storages import Storage
 from bot.core.action import Finding, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName, abbreviate
 from bot.core.wording.evidence_links import guest_report, link_evidence
@@ -173,7 +174,11 @@ def _config_reads(facts: Facts) -> dict[NodeName, tuple[str, ...]]:
     return {node: GuestConfigs.argv(node) for node in nodes if node in facts.members.by_node}
 
 
-IO_ERROR = Text("{n:VM|VMs} {guests} on {node} {n:is|are} paused by a disk error (io-error)", code="guest.io-error")
+IO_ERROR = Text(
+    "{n:VM|VMs} {guests} on {node} {n:is|are} paused by a disk error (io-error)",
+    code="guest.io-error",
+    traits=FindingTrait.DATA_RISK,
+)
 _IO_ERROR_ON = Text(
     "{n:VM|VMs} {guests} on {node} {n:is|are} paused by a disk error on {storages} (io-error)"
 ).with_code(IO_ERROR.code)
@@ -207,6 +212,10 @@ CHECK = declare(
     reads=(Read(GuestConfigs, _config_reads),),
     status=InStatus.ALL,
     rollout=InRollout.HALT,
+    traits=FindingTrait.ABOUT_GUEST
+    | FindingTrait.ONLY_FOR_ITS_GUESTS
+    | FindingTrait.OUTAGE_IF_PROBLEM
+    | FindingTrait.IMPACT_GUESTS,
     is_on_cards=True,
     on_card=OnCard(for_guests=(IO_ERROR.code, FAILED.code)),
     alerts=(

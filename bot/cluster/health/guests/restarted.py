@@ -6,6 +6,7 @@ from bot.cluster.health.facts import Facts
 from bot.cluster.host.logs.kernel_log import OomKill
 from bot.cluster.pve.guests.exits import GuestExit, GuestExits
 from bot.core.action import Finding, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.guest_selector import guest_type
 from bot.core.i18n import Text
 from bot.core.names import NodeName
@@ -73,7 +74,9 @@ def _describe_deaths(deaths: Sequence[GuestExit], now_s: int, *, is_ha: bool) ->
 
 
 DIED_EARLIER = Text(
-    "{kind} {vmid} died on {node} {when}, and is running again. The journal says “{line}”", code="guest.died-earlier"
+    "{kind} {vmid} died on {node} {when}, and is running again. The journal says “{line}”",
+    code="guest.died-earlier",
+    traits=FindingTrait.RESTART,
 )
 _DIED_UNDER_HA = Text(
     "{kind} {vmid} died on {node} {when}, and HA started it again. The journal says “{line}”"

@@ -22,6 +22,7 @@ from bot.cluster.pve.tasks.history import BACKUP, CONSOLE_TYPES, TaskEntry, Task
 from bot.cluster.pve.tasks.names import log_command, short_name
 from bot.cluster.pve.usage import ClusterUsage
 from bot.core.action import Finding, PerNode, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 from bot.core.times.ages import format_age
@@ -143,6 +144,7 @@ CHECK = declare(
     ),
     status=InStatus.STORED,
     rollout=InRollout.IGNORE,
+    traits=FindingTrait.IMPACT_UPKEEP,
     alerts=(
         Alert(
             "stuck-task",

@@ -7,6 +7,7 @@ from bot.cluster.health.facts import Facts
 from bot.cluster.placement.ha_disks import PROVIDE_DISKS, find_nodes_without_disks
 from bot.cluster.pve.guests.needs import GuestConfigs
 from bot.core.action import Finding, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName, abbreviate
 
@@ -56,6 +57,7 @@ _WITHOUT_DISKS = Text(
     "HA may recover these resources to nodes without their disks, where they stay down or start on old volumes: "
     "{resources}",
     code="ha.disks-not-everywhere",
+    traits=FindingTrait.OUTAGE_IF_PROBLEM,
 )
 
 CHECK = declare(

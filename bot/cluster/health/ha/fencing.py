@@ -10,6 +10,7 @@ from bot.cluster.health.evidence import is_recurring
 from bot.cluster.health.facts import Facts
 from bot.cluster.host.logs.previous_boot import PreviousBoot
 from bot.core.action import Finding, PerNode, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts
 from bot.core.names import abbreviate
 from bot.core.times.ages import format_age
@@ -71,7 +72,9 @@ def _describe_series(span_us: int) -> Text:
     return _REPEATED_WITHIN.format(hours=hours) if span_us < WARN_US else REPEATED.format(days=ceil(hours / 24))
 
 
-FENCED = Text("{node} was fenced at {at}", code="ha.node-fenced")
+FENCED = Text(
+    "{node} was fenced at {at}", code="ha.node-fenced", traits=FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.RESTART
+)
 _AGE_AND_TIME = Text("{age} ({at})")
 _FENCED_AGO = Text("{node} was fenced {when}")
 _REPEATED_WITHIN = Text("{node} was fenced {times} times in {hours} h")

@@ -16,6 +16,7 @@ from bot.cluster.health.task_reads import by_node_clocks, recent_tasks, without_
 from bot.cluster.pve.tasks.activity import RecentTasks
 from bot.cluster.pve.tasks.history import TaskEntry, TaskHistory, TaskLogs
 from bot.core.action import Finding, PerNode, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.times.ages import format_age
@@ -180,6 +181,7 @@ def _unknown(facts: Facts) -> Iterator[str]:
 _LOOP = Text(
     "HA keeps trying to migrate guest {vmid} away from {node}. {n} attempts have failed, the first {age}: “{error}”",
     code="ha.migration-loop",
+    traits=FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_UPKEEP,
 )
 _DOWN = Text(
     "{kind} {vmid} is down while HA keeps trying to migrate it away from {node}. "

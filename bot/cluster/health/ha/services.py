@@ -34,6 +34,7 @@ from bot.cluster.host.cluster_units import LRM
 from bot.cluster.host.services import CRM, WATCHDOG_MUX
 from bot.cluster.pve.guests.needs import NODES_DIR
 from bot.core.action import Finding, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import NodeName, abbreviate
 
@@ -238,29 +239,48 @@ def _move_command(sid: str, owner: str, node: str) -> str:
 ONE_LINK = Text(
     "HA is armed on {nodes} and corosync has only one link: a network outage of {seconds} s fences all these nodes",
     code="ha.single-link",
+    traits=FindingTrait.OUTAGE_IF_PROBLEM,
 )
 ONE_LINK_FIX = Text("Add a second link on a separate network: {suggestion}").suggest("help links")
-DISARMED = Text("HA is {state}: no recovery, migration or fencing until it is armed again", code="diagnose.ha-disarmed")
+DISARMED = Text(
+    "HA is {state}: no recovery, migration or fencing until it is armed again",
+    code="diagnose.ha-disarmed",
+    traits=FindingTrait.ABOUT_ALL_HA_RESOURCES | FindingTrait.CAUSED_BY_PLANNED_OUTAGE,
+)
 _STOPPED_RESOURCES = Text(
     "{n} HA {n:guest is|guests are} stopped but should run, and disarmed HA starts no guest: {services}",
     code="ha.guests-stopped",
+    traits=FindingTrait.ABOUT_HA_RESOURCE | FindingTrait.CAUSED_BY_PLANNED_OUTAGE | FindingTrait.OUTAGE_IF_PROBLEM,
 )
-_AWAITING_START = Text("{n} HA {n:guest is|guests are} stopped but should run: {services}", code="ha.awaiting-start")
+_AWAITING_START = Text(
+    "{n} HA {n:guest is|guests are} stopped but should run: {services}",
+    code="ha.awaiting-start",
+    traits=FindingTrait.ABOUT_HA_RESOURCE | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_GUESTS,
+)
 _WITHOUT_LRM = Text(
     "{services} {n:is|are} down: HA is waiting for pve-ha-lrm on {node}, which no longer updates its status",
     code="ha.service-without-lrm",
+    traits=FindingTrait.ABOUT_HA_RESOURCE
+    | FindingTrait.CAUSED_BY_SHUTDOWN
+    | FindingTrait.OUTAGE_IF_PROBLEM
+    | FindingTrait.IMPACT_GUESTS,
 )
 _AWAIT_START = Text("HA normally starts a guest within three minutes. If it does not, check {suggestion}").suggest(
     "tasks"
 )
 _END_COPY_FIRST = Text("The guest still runs on {node}. Do not clear the error until that copy has stopped")
-IN_MAINTENANCE = Text("{node} is in maintenance mode: HA places no guests on it", code="ha.left-in-maintenance")
+IN_MAINTENANCE = Text(
+    "{node} is in maintenance mode: HA places no guests on it",
+    code="ha.left-in-maintenance",
+    traits=FindingTrait.ABOUT_HA_RESOURCE | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_UPKEEP,
+)
 LRM_EVIDENCE = Text("{node}: {written}; HA resources: {sids}")
 WRITTEN = Text("lrm_status written {ago} s ago")
 OLD_COROSYNC = Text(
     "HA is armed, and this corosync version can hang /etc/pve on all nodes when one returns with an old "
     "corosync.conf: {shown}",
     code="corosync.outdated-with-ha",
+    traits=FindingTrait.ABOUT_MEMBERSHIP | FindingTrait.OUTAGE_IF_PROBLEM,
 )
 UPGRADE = Text("Fixed in 3.1.10-pve3. Update one node at a time: {suggestion}").suggest("help update")
 NEEDS_PVE_9 = Text(
@@ -270,6 +290,7 @@ STUCK = Text(
     "HA has stopped for the whole cluster: it must recover guests from {node}, but their configuration was moved to "
     "another node: {guests}",
     code="ha.config-moved",
+    traits=FindingTrait.DATA_RISK | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_CONFIGURATION,
 )
 WILL_STICK = Text(
     "HA will stop for the whole cluster when it fences {node}: the configuration of these HA guests was moved to "

@@ -9,6 +9,7 @@ from bot.cluster.ha.selection import HaScheduler
 from bot.cluster.measures import TemporaryHaState
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import Finding, Severity, Subject, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, suggest
 from bot.core.overrides import UNCHECKED
 from bot.core.wording.evidence_links import guest_report, link_evidence
@@ -92,6 +93,7 @@ def _label(entry: TemporaryHaState) -> str:
 NOT_RESTORED = Text(
     "Request {id} did not finish, and left HA resource {sid}{name} in state {state}. {effect}",
     code="ha.service-not-restored",
+    traits=FindingTrait.ABOUT_HA_RESOURCE | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_GUESTS,
 )
 _UNPROTECTED = Text("HA does not restart or recover the guest")
 _KEPT_OFF = Text("HA keeps the guest off")
@@ -116,4 +118,5 @@ _HALF_ROLLED_BACK = Text(
     "The rollback of {guest} to {name} did not finish. Unless it was repeated by hand, the disks may be partly "
     "rolled back",
     code="guest.half-rolled-back",
+    traits=FindingTrait.ABOUT_GUEST | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_GUESTS,
 )

@@ -12,6 +12,7 @@ from bot.cluster.parsing.masks import COMMENT
 from bot.cluster.parsing.perl_read import perl_read
 from bot.cluster.parsing.sections import match_line, split_sections
 from bot.core.action import CommandResult, Finding, Severity
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts
 from bot.core.masks import Masks
 from bot.core.names import NodeName
@@ -182,5 +183,6 @@ CHECK = declare_per_node(
     parts=("bond",),
     resolved=Text("{bond} on {node} no longer lacks a port"),
     rollout=InRollout.WAIT,
+    traits=FindingTrait.ABOUT_NETWORK | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_REDUNDANCY,
     grace_s=STARTUP_S,
 )

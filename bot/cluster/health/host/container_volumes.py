@@ -8,6 +8,7 @@ from bot.cluster.health.facts import Facts
 from bot.cluster.health.host.kernel_log import fault_evidence
 from bot.cluster.host.logs.kernel_log import KernelLog
 from bot.core.action import Finding, PerNode, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -33,7 +34,14 @@ def _may_be_container_on(facts: Facts, node: NodeName, vmid: int) -> bool:
     return guest is not None and guest.kind == "lxc" and guest.node == node
 
 
-_ERRORS = Text("The file system of CT {vmid} on {node} has errors ({volume})", code="guest.file-system-errors")
+_ERRORS = Text(
+    "The file system of CT {vmid} on {node} has errors ({volume})",
+    code="guest.file-system-errors",
+    traits=FindingTrait.ABOUT_GUEST
+    | FindingTrait.DATA_RISK
+    | FindingTrait.OUTAGE_IF_PROBLEM
+    | FindingTrait.IMPACT_GUESTS,
+)
 _READ_ONLY = Text("The file system of CT {vmid} on {node} has errors and was made read-only ({volume})").with_code(
     _ERRORS.code
 )

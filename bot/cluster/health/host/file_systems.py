@@ -12,6 +12,7 @@ from bot.cluster.health.nodes.watchdog_reset import WATCHDOG_READ, announce_rese
 from bot.cluster.host.file_systems import CHECK_DISK, FREE_INODES, FREE_SPACE, FileSystem, FileSystems
 from bot.cluster.host.root_disk import FULL_INODES
 from bot.core.action import Finding, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -87,7 +88,9 @@ def _near_full(facts: Facts) -> Iterator[tuple[str, str]]:
 
 
 _FULL = Text(
-    "{mount} on {node} is full ({percent}% used, {mib} MiB free), so {consequence}", code="disk.file-system-full"
+    "{mount} on {node} is full ({percent}% used, {mib} MiB free), so {consequence}",
+    code="disk.file-system-full",
+    traits=FindingTrait.DATA_RISK | FindingTrait.IMPACT_PART_OF_NODE,
 )
 _ALMOST_FULL = Text(
     "{mount} on {node} is full ({percent}% used, {mib} MiB free). Once root has used the rest, {consequence}"
@@ -95,11 +98,16 @@ _ALMOST_FULL = Text(
 _NO_INODES = Text(
     "{mount} on {node} has run out of inodes ({free} of {total} free), so {consequence}",
     code="disk.file-system-inodes-full",
+    traits=FindingTrait.DATA_RISK | FindingTrait.IMPACT_PART_OF_NODE,
 )
 _LAST_INODES = Text(
     "{mount} on {node} has almost run out of inodes ({free} of {total} free). Without any, {consequence}"
 ).with_code(_NO_INODES.code)
-_READ_ONLY = Text("{mount} on {node} is read-only, so {consequence}", code="disk.file-system-read-only")
+_READ_ONLY = Text(
+    "{mount} on {node} is read-only, so {consequence}",
+    code="disk.file-system-read-only",
+    traits=FindingTrait.DATA_RISK | FindingTrait.IMPACT_PART_OF_NODE,
+)
 _LOW = Text("{mount} on {node} is low on space ({percent}% used, {mib} MiB free)", code="disk.file-system-low")
 _INODES_LOW = Text("{mount} on {node} is low on inodes ({free} of {total} free)", code="disk.file-system-inodes-low")
 _KEY = ("node", "mount")
@@ -110,6 +118,7 @@ CHECK = declare(
     reads=(Read(FileSystems), WATCHDOG_READ),
     status=InStatus.ALL,
     rollout=InRollout.HALT,
+    traits=FindingTrait.IMPACT_REDUNDANCY,
     is_on_cards=True,
     alerts=(
         Alert(

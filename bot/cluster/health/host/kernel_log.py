@@ -10,6 +10,7 @@ from bot.cluster.host.logs.kernel_log import WINDOW_H, FaultKind, HardwareFault,
 from bot.cluster.pve.remedies import io_error_remedy
 from bot.cluster.pve.storage.storages import Storage
 from bot.core.action import Finding, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName, abbreviate
 from bot.core.times.parsing import format_timestamp
@@ -68,23 +69,39 @@ def _out_of_memory(node: NodeName, kills: list[OomKill], *, is_exact: bool) -> F
 _ON_NODE = Text("The kernel of {node} logged {fault}").format(device="", kind="")  # for the keys of alerts
 _REPORTED = Text("The kernel of {node} reports {fault}").format(device="", kind="")
 _OF_DEVICES = {
-    FaultKind.DISK: _ON_NODE.with_code("hardware.disk-errors"),
-    FaultKind.FILE_SYSTEM: _ON_NODE.with_code("hardware.file-system-errors"),
-    FaultKind.NIC: _ON_NODE.with_code("hardware.nic-hangs"),
-    FaultKind.MEMORY: _ON_NODE.with_code("hardware.memory-errors"),
-    FaultKind.MACHINE_CHECK: _ON_NODE.with_code("hardware.machine-check"),
-    FaultKind.LOST_DEVICE: _ON_NODE.with_code("hardware.device-lost"),
-    FaultKind.CONTROLLER: _ON_NODE.with_code("hardware.controller-faults"),
-    FaultKind.PCIE: _ON_NODE.with_code("hardware.pcie-errors"),
+    FaultKind.DISK: _ON_NODE.with_code(
+        "hardware.disk-errors", traits=FindingTrait.DATA_RISK | FindingTrait.IMPACT_GUESTS
+    ),
+    FaultKind.FILE_SYSTEM: _ON_NODE.with_code(
+        "hardware.file-system-errors", traits=FindingTrait.DATA_RISK | FindingTrait.IMPACT_GUESTS
+    ),
+    FaultKind.NIC: _ON_NODE.with_code("hardware.nic-hangs", traits=FindingTrait.IMPACT_GUESTS),
+    FaultKind.MEMORY: _ON_NODE.with_code(
+        "hardware.memory-errors", traits=FindingTrait.DATA_RISK | FindingTrait.IMPACT_GUESTS
+    ),
+    FaultKind.MACHINE_CHECK: _ON_NODE.with_code(
+        "hardware.machine-check", traits=FindingTrait.DATA_RISK | FindingTrait.IMPACT_GUESTS
+    ),
+    FaultKind.LOST_DEVICE: _ON_NODE.with_code(
+        "hardware.device-lost", traits=FindingTrait.DATA_RISK | FindingTrait.IMPACT_GUESTS
+    ),
+    FaultKind.CONTROLLER: _ON_NODE.with_code(
+        "hardware.controller-faults", traits=FindingTrait.DATA_RISK | FindingTrait.IMPACT_GUESTS
+    ),
+    FaultKind.PCIE: _ON_NODE.with_code("hardware.pcie-errors", traits=FindingTrait.IMPACT_GUESTS),
 }
 _OF_KERNEL = {
-    FaultKind.OOPS: _ON_NODE.with_code("node.kernel-oops"),
-    FaultKind.LOCKUP: _ON_NODE.with_code("node.kernel-lockup"),
+    FaultKind.OOPS: _ON_NODE.with_code("node.kernel-oops", traits=FindingTrait.IMPACT_GUESTS),
+    FaultKind.LOCKUP: _ON_NODE.with_code("node.kernel-lockup", traits=FindingTrait.IMPACT_GUESTS),
     FaultKind.HUNG_TASK: _ON_NODE.with_code("node.hung-tasks"),
 }
 _OF_ARRAYS = {
-    FaultKind.DEGRADED_ARRAY: _REPORTED.with_code("hardware.raid-degraded"),
-    FaultKind.STOPPED_ARRAY: _REPORTED.with_code("hardware.raid-stopped"),
+    FaultKind.DEGRADED_ARRAY: _REPORTED.with_code(
+        "hardware.raid-degraded", traits=FindingTrait.DATA_RISK | FindingTrait.IMPACT_GUESTS
+    ),
+    FaultKind.STOPPED_ARRAY: _REPORTED.with_code(
+        "hardware.raid-stopped", traits=FindingTrait.DATA_RISK | FindingTrait.IMPACT_GUESTS
+    ),
 }
 _LOGGED = _OF_DEVICES | _OF_KERNEL | _OF_ARRAYS
 UNSTABLE_KERNEL = (_LOGGED[FaultKind.OOPS].code, _LOGGED[FaultKind.LOCKUP].code)
@@ -135,7 +152,9 @@ _FIND_DISK = Text("On {node}, ls -l /sys/block shows the disk on {device}. Check
 _CHECK_BACKING = Text("Check the storage behind /dev/{device} on {node}, and the backups of the guests that use it")
 _FIND_NIC = Text("On {node}, lspci -k -s {device} shows the NIC and its driver. Look for a driver or firmware update")
 _OUT_OF_MEMORY = Text(
-    "{node} ran out of memory, and its kernel killed {processes}, last at {at}: {names}", code="node.out-of-memory"
+    "{node} ran out of memory, and its kernel killed {processes}, last at {at}: {names}",
+    code="node.out-of-memory",
+    traits=FindingTrait.RESTART,
 )
 _PROCESSES = Text("{n} {n:process|processes}")
 _MORE_PROCESSES = Text("at least {n} {n:process|processes}")

@@ -17,6 +17,7 @@ from bot.cluster.pve.networks import ConfiguredNetworks
 from bot.cluster.pve.storage.storages import Storages
 from bot.cluster.pveceph.conf import hosts_of
 from bot.core.action import Finding, PerNode, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName, abbreviate
 
@@ -137,6 +138,7 @@ MTU_DIFFERS = Text(
     "{odd}, but {others} {n:has|have} {usual} on {subnet} ({uses}). Large packets can be lost there, which stalls "
     "transfers",
     code="network.mtu-differs",
+    traits=FindingTrait.ABOUT_NETWORK | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_REDUNDANCY,
 )
 CHECK = declare(
     "mtus",

@@ -14,6 +14,7 @@ from bot.cluster.health.node_health import STARTUP_S
 from bot.cluster.host.logs.kernel_log import scsi_disk_name
 from bot.cluster.parsing.sections import build_read, match_line, split_sections
 from bot.core.action import CommandResult, Finding, ParseError, Severity
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts
 from bot.core.masks import NO_SECRETS, Masks
 from bot.core.names import NodeName, abbreviate
@@ -146,5 +147,6 @@ CHECK = declare_per_node(
     _DOWN,
     resolved=Text("No multipath map on {node} lacks a path"),
     rollout=InRollout.WAIT,
+    traits=FindingTrait.DATA_RISK | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_GUESTS,
     grace_s=STARTUP_S,
 )

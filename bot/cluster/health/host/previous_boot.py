@@ -10,6 +10,7 @@ from bot.cluster.health.facts import Facts
 from bot.cluster.health.nodes.past_outages import WAS_OFF, check_outage
 from bot.cluster.host.logs.previous_boot import REPORTED_S, PreviousBoot
 from bot.core.action import Finding, Severity
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 from bot.core.times.ages import format_age
@@ -120,7 +121,9 @@ _READ_REQUEST = (
     .suggest_log("journalctl -b -1 -e")
 )
 _AGE_AND_TIME = Text("{age} ({at})")
-_RESTARTED = Text("{node} restarted {when} without shutting down. {cause}", code="node.unclean-restart")
+_RESTARTED = Text(
+    "{node} restarted {when} without shutting down. {cause}", code="node.unclean-restart", traits=FindingTrait.RESTART
+)
 _POWERED_ON = Text("Request {id} powered on {node} {when}, after it had gone down unexpectedly. {cause}")
 _LOGGED = Text("Before that, it logged “{line}”")
 _RESET_REASON = Text("When it booted again, it logged “{line}”")

@@ -11,6 +11,7 @@ from bot.cluster.pve.ceph import Ceph
 from bot.cluster.pveceph import health as ceph_health
 from bot.cluster.quorum.checks import NO_MARGIN, STOP_NO_NODE
 from bot.core.action import Finding, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 from bot.core.units import SECOND_US
@@ -113,6 +114,8 @@ def _placement_query(facts: Facts) -> dict[NodeName, tuple[str, ...]]:
 
 CEPH_PLACEMENT = Read(Ceph, _placement_query)
 POWERED_OFF = Text(
-    "{node} was powered off as planned. Its silence does not prove that it is off", code="node.powered-off"
+    "{node} was powered off as planned. Its silence does not prove that it is off",
+    code="node.powered-off",
+    traits=FindingTrait.IMPACT_NODE_DOWN,
 )
 _RETURN = Text("Once {node} is powered on, run `{suggestion}`").suggest("return {node}", has_button=False)

@@ -2,15 +2,16 @@
 
 from collections.abc import Iterator
 
-from bot.cluster.certs import checks, faults
+from bot.cluster.certs import ca_checks, checks, faults
 from bot.cluster.certs.checks import check_certificates
 from bot.cluster.certs.facts import NODE, Certificates
-from bot.cluster.health.declaration import Alert, InRollout, InStatus, Topic, declare, unread
+from bot.cluster.health.declaration import Alert, InRollout, InStatus, Topic, codes_in, declare, unread
 from bot.cluster.health.evidence import with_evidence
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.nodes.renewals import explain_expiry, failed_orders
 from bot.cluster.health.task_reads import tasks_of
 from bot.core.action import Finding, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -74,7 +75,9 @@ def _check_names(facts: Facts, node: NodeName, certs: Certificates) -> Iterator[
 
 
 NOT_SERVED = Text(
-    "{node} serves no certificate on port 8006: the web interface and the API are down", code="cert.not-served"
+    "{node} serves no certificate on port 8006: the web interface and the API are down",
+    code="cert.not-served",
+    traits=FindingTrait.CAUSED_BY_SHUTDOWN,
 )
 START = Text("On {node}: {log_command}; systemctl restart pveproxy").suggest_log("systemctl status pveproxy")
 ERROR_EVIDENCE = Text("{node}, at its own address: {why}")
@@ -112,6 +115,7 @@ CHECK = declare(
     Topic("web", Text("certificate on port 8006"), lambda facts: (facts.served,)),
     status=InStatus.CAUSES,
     rollout=InRollout.HALT,
+    traits=FindingTrait.MINOR,
     command="certs status",
     alerts=(
         Alert(
@@ -159,5 +163,6 @@ CHECK = declare(
             resolved=Text("The cluster CA no longer has a missing or unusable file"),
         ),
     ),
-    without_alert=("cert.*",),
+    without_alert=(NOT_SERVED.code, STALE_SERVED.code, NOT_YET_VALID.code, NAME_MISSING.code),
+    passes_on=codes_in(checks, ca_checks, faults),
 )

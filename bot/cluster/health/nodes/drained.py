@@ -9,6 +9,7 @@ from bot.cluster.health.facts import Facts
 from bot.cluster.health.nodes.absence import CEPH_PLACEMENT
 from bot.cluster.pve.run_record import IF_ENDED, RunRecord
 from bot.core.action import Finding, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName, abbreviate
 
@@ -84,7 +85,11 @@ def _can_return(facts: Facts, node: NodeName, record: RunRecord) -> bool:
     return problem is None and not ha.disarm
 
 
-DRAINED = Text("{node} is still drained for an update or reboot: {changes}", code="node.left-drained")
+DRAINED = Text(
+    "{node} is still drained for an update or reboot: {changes}",
+    code="node.left-drained",
+    traits=FindingTrait.CAUSED_BY_ABSENCE | FindingTrait.IMPACT_RECOVERY,
+)
 _DRAINED_FOR_POWEROFF = Text("{node} is still drained for a power-off: {changes}")
 _RETURN = Text("If that request has ended and the node is to stay on, return it to service: {suggestion}").suggest(
     "return {node}"

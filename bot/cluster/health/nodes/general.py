@@ -26,6 +26,7 @@ from bot.cluster.host.network.addresses import Addresses
 from bot.cluster.host.network.resolver import NAME_LOOPBACK, NAME_NOT_LOCAL, NAME_UNKNOWN, OwnName
 from bot.cluster.host.services import CRM
 from bot.core.action import Finding, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName
 from bot.core.units import SECOND_US
@@ -135,10 +136,12 @@ HOSTNAME_EVIDENCE = Text("pmxcfs and joins resolve the host name to find the nod
 AHEAD = Text(
     "The clock of {node} is {seconds} s ahead of the bot's: certificate checks, logins and joins may fail",
     code="node.clock-ahead",
+    traits=FindingTrait.MINOR,
 )
 BEHIND = Text(
     "The clock of {node} is {seconds} s behind the bot's: certificate checks, logins and joins may fail",
     code="node.clock-behind",
+    traits=FindingTrait.MINOR,
 )
 CLOCK_FIX = Text(
     "On {node}: chronyc tracking, then repair the time source. If the node has HA resources, disarm HA before systemctl "
@@ -148,10 +151,12 @@ BOT_CLOCK_FIX = Text("The nodes agree with each other, so check the clock of the
 STALE_NODE_DIR = Text(
     "/etc/pve/nodes/{name} is left over from a removed node, which still appears in the web interface",
     code="node.leftover-directory",
+    traits=FindingTrait.MINOR,
 )
 ORPHANED_JOBS = Text(
     "Replication jobs target {name}, which is not a cluster member: {jobs}. The web interface cannot remove them",
     code="node.leftover-replication",
+    traits=FindingTrait.DATA_RISK,
 )
 
 NAMES_CHECK = declare(

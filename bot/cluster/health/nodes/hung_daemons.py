@@ -7,6 +7,7 @@ from bot.cluster.health.facts import Facts
 from bot.cluster.health.node_health import IMPACT
 from bot.cluster.host.daemon_probe import WAIT_S, DaemonProbe, DaemonProcess
 from bot.core.action import Finding, Severity
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.units import SECOND_US
@@ -80,6 +81,7 @@ CHECK = declare_per_node(
     # A restart must not resolve the alert before the daemon has answered.
     is_conclusive=lambda probe: not any(map(_is_starting, probe.by_name.values())),
     rollout=InRollout.WAIT,
+    traits=FindingTrait.CAUSED_BY_SHUTDOWN | FindingTrait.IMPACT_REDUNDANCY,
     rollout_for={_SUSPENDED.code: InRollout.HALT},
     without_alert=(_STARTING.code,),
 )

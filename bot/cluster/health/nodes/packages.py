@@ -12,6 +12,7 @@ from bot.cluster.packages.dpkg import UNFINISHED, check_dpkg
 from bot.cluster.packages.essentials import NO_META, REMOVED, EssentialPackages, check_essentials
 from bot.cluster.quorum.views import format_by_value
 from bot.core.action import Finding, PerNode, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName, abbreviate
 from bot.core.units import SECOND_US
@@ -71,6 +72,7 @@ def check_major_versions(versions: PerNode[PveVersion]) -> Iterator[Finding]:
 MIXED_MAJORS = Text(
     "The nodes run different major versions of Proxmox VE ({versions}): migration to an older version can fail",
     code="node.mixed-major-versions",
+    traits=FindingTrait.MINOR,
 )
 FINISH_UPGRADE = Text(
     "Major versions should differ only during an upgrade. Finish it on {nodes}, following Proxmox's upgrade guide"
@@ -78,6 +80,7 @@ FINISH_UPGRADE = Text(
 END_OF_SUPPORT = Text(
     "Support for Proxmox VE {major} ended in {month}: it gets no more security updates on {nodes}",
     code="node.end-of-support",
+    traits=FindingTrait.MINOR,
 )
 _UPGRADE = Text("Upgrade to Proxmox VE {next}, following Proxmox's upgrade guide")
 

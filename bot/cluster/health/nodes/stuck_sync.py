@@ -8,6 +8,7 @@ from bot.cluster.health.nodes.file_repairs import restore_corosync
 from bot.cluster.health.nodes.service_repairs import Repair, protect_newer_disks, restart_pmxcfs
 from bot.cluster.quorum.views import PMXCFS_HANGS, pmxcfs_outages
 from bot.core.action import Finding, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.units import SECOND_US
@@ -59,7 +60,9 @@ def _hung_members(facts: Facts) -> list[NodeName]:
 
 
 SYNC_STUCK = Text(
-    "/etc/pve is blocked on {nodes}: pmxcfs began to synchronize and has not finished", code="pmxcfs.sync-stuck"
+    "/etc/pve is blocked on {nodes}: pmxcfs began to synchronize and has not finished",
+    code="pmxcfs.sync-stuck",
+    traits=FindingTrait.ABOUT_MEMBERSHIP | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_CONFIGURATION,
 )
 _WAITS_FOR_GONE = Text(
     "/etc/pve is blocked on {nodes}: pmxcfs waits for {gone}, which has left but is still in corosync's process group"

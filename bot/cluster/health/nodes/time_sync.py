@@ -8,6 +8,7 @@ from bot.cluster.health.declaration import InRollout, declare_per_node
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.node_health import STARTUP_S
 from bot.core.action import CommandResult, Finding, ParseError, Severity
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.masks import NO_SECRETS, Masks
 from bot.core.names import NodeName
@@ -51,7 +52,9 @@ def _check(_facts: Facts, node: NodeName, sync: TimeSync) -> Iterator[Finding]:
 
 
 _NOT_SYNCHRONIZED = Text(
-    "The clock of {node} is not synchronized, so it will drift from the others", code="node.clock-not-synchronized"
+    "The clock of {node} is not synchronized, so it will drift from the others",
+    code="node.clock-not-synchronized",
+    traits=FindingTrait.MINOR,
 )
 _CHECK_SOURCES = Text("On {node}, chronyc sources shows which time servers answer")
 _START = Text(

@@ -18,6 +18,7 @@ from bot.cluster.host.cluster_units import RRDCACHED
 from bot.cluster.host.services import COROSYNC, DAEMONS, HA_UNITS, PMXCFS
 from bot.cluster.host.unit_faults import UnitFault, UnitFaults
 from bot.core.action import Finding, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName, abbreviate
 from bot.core.times.ages import format_age
@@ -202,15 +203,31 @@ def _unknown(facts: Facts) -> Iterator[str]:
             yield node
 
 
-_FAILED = Text("{unit} has failed on {node} ({result})", code="unit.failed")
+_FAILED = Text(
+    "{unit} has failed on {node} ({result})",
+    code="unit.failed",
+    traits=FindingTrait.ABOUT_UNIT | FindingTrait.CAUSED_BY_SHUTDOWN | FindingTrait.IMPACT_UPKEEP,
+)
 _FAILED_WITH = Text("{unit} failed on {node} {age}: “{line}”").with_code(_FAILED.code)
-_NOT_STARTED = Text("{unit} is enabled on {node}, but has not started since the boot", code="unit.not-started")
+_NOT_STARTED = Text(
+    "{unit} is enabled on {node}, but has not started since the boot",
+    code="unit.not-started",
+    traits=FindingTrait.ABOUT_UNIT | FindingTrait.CAUSED_BY_SHUTDOWN | FindingTrait.IMPACT_UPKEEP,
+)
 _DROPPED = Text("systemd did not start {unit} on {node}: “{line}”").with_code(_NOT_STARTED.code)
-_STOPPED = Text("{unit} is stopped on {node}, although pmxcfs uses it to store usage graphs", code="unit.stopped")
+_STOPPED = Text(
+    "{unit} is stopped on {node}, although pmxcfs uses it to store usage graphs",
+    code="unit.stopped",
+    traits=FindingTrait.ABOUT_UNIT | FindingTrait.CAUSED_BY_SHUTDOWN | FindingTrait.IMPACT_REDUNDANCY,
+)
 _CRASHED = Text(
     "{unit} has exited on {node}, although systemd lists it as active. pmxcfs uses it to store usage graphs"
 ).with_code(_STOPPED.code)
-_OTHERS = Text("Failed systemd {n:unit|units} on {node}: {units}", code="unit.others-failed")
+_OTHERS = Text(
+    "Failed systemd {n:unit|units} on {node}: {units}",
+    code="unit.others-failed",
+    traits=FindingTrait.ABOUT_UNIT | FindingTrait.CAUSED_BY_SHUTDOWN | FindingTrait.IMPACT_UPKEEP,
+)
 _HELD_UP = Text("Not started as a result: {units}")
 _ALSO_DOWN = Text("Also not running: {units}")
 _SEE_LOG = Text("On {node}: {log_command}").suggest_log("journalctl -u {unit}")

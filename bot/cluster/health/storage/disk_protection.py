@@ -5,6 +5,7 @@ from collections.abc import Iterable, Sequence
 from bot.cluster.changes.recorded_harm import MAX_JOBS
 from bot.cluster.measures import NewerDisk, OpenMeasures
 from bot.core.action import Finding, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName, abbreviate
 from bot.core.wording.guest_label import guest_label
@@ -46,10 +47,16 @@ def _name_guests(disks: Iterable[NewerDisk]) -> str:
     return abbreviate([guest_label(disk.guest, disk.name) for disk in disks])
 
 
-_AT_RISK = Text("The next sync overwrites the newer disks of {guests} on {node}", code="recovery.disks-at-risk")
+_AT_RISK = Text(
+    "The next sync overwrites the newer disks of {guests} on {node}",
+    code="recovery.disks-at-risk",
+    traits=FindingTrait.DATA_RISK | FindingTrait.IMPACT_RECOVERY,
+)
 _KEEP = Text("To keep the newer disks: {suggestion}").suggest("replication disable {jobs}")
 OVERWRITTEN = Text(
-    "Replication has overwritten the newer disks of {guests} on {node}", code="recovery.disks-overwritten"
+    "Replication has overwritten the newer disks of {guests} on {node}",
+    code="recovery.disks-overwritten",
+    traits=FindingTrait.DATA_RISK | FindingTrait.IMPACT_RECOVERY,
 )
 _MOVED_BACK = Text(
     "The move back to {node} has overwritten the newer disks of {guests}, unless you moved only the config"

@@ -6,6 +6,7 @@ from bot.cluster.health.declaration import EVERYWHERE, Alert, InRollout, InStatu
 from bot.cluster.measures import DiskCheck, NewerDisk
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import Finding, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts
 from bot.core.wording.guest_label import guest_label
 
@@ -48,6 +49,7 @@ OUTDATED = Text(
     "Guest {vmid}{name} has used outdated disks since its recovery ({origin}). It is on {node}, and its newer data is on "
     "{holders}",
     code="recovery.outdated-disks",
+    traits=FindingTrait.ONLY_FOR_ITS_GUESTS,
 )
 _DISABLE_FIRST = Text("First disable the replication to those disks ({jobs})")
 # Without /pve-cluster, so that it gets no button.
@@ -59,6 +61,7 @@ _UNCHECKED = Text(
     "Not checked: whether guest {guest} has current disks on {node} after its recovery from {source}. Its volumes could "
     "not be listed",
     code="recovery.disks-not-checked",
+    traits=FindingTrait.DATA_RISK | FindingTrait.NOT_CHECKED,
 )
 _CHECK_DATA = Text("Check the guest's data, and keep the disks of {source}")
 
@@ -73,7 +76,8 @@ CHECK = declare(
         unknown=lambda facts: [EVERYWHERE] if facts.views.measures.unread else [],
     ),
     status=InStatus.ALL,
-    rollout=InRollout.IGNORE,  # the placement model refuses the migrations to newer disks
+    rollout=InRollout.IGNORE,
+    traits=FindingTrait.IMPACT_RECOVERY,  # the placement model refuses the migrations to newer disks
     is_on_cards=True,
     on_card=OnCard(for_guests=(OUTDATED.code,)),
     without_alert=(_UNCHECKED.code,),

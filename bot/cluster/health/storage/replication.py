@@ -21,6 +21,7 @@ from bot.cluster.health.facts import Facts
 from bot.cluster.pve.remedies import replication_remedy
 from bot.cluster.pve.storage.replication import JobState, ReplicationJob
 from bot.core.action import Finding, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName, abbreviate
 from bot.core.times.ages import format_age
@@ -247,6 +248,7 @@ _OVERWRITES_ON_RECONNECT = Text(
     "If HA has recovered guests on {nodes}, replication overwrites their newer disks on this side once the network is "
     "repaired. To keep that data, first run `pvesr disable JOB` at the console there. Jobs: {jobs}",
     code="replication.overwrites-on-reconnect",
+    traits=FindingTrait.LOSES_DATA | FindingTrait.DATA_RISK,
 )
 OVERDUE = Text(
     "Replication {n:job|jobs} {jobs} from {source} to {target} {n:is|are} overdue. Last success: {last}",
@@ -269,6 +271,7 @@ CHECK = declare(
     ),
     status=InStatus.ALL,
     rollout=InRollout.WAIT,
+    traits=FindingTrait.CAN_FAIL_CHANGE | FindingTrait.ONLY_FOR_ITS_GUESTS | FindingTrait.IMPACT_REDUNDANCY,
     is_on_cards=True,
     on_card=OnCard(warnings=("replication.",), for_guests=("replication.",)),
     alerts=(

@@ -29,6 +29,7 @@ from bot.cluster.pve.storage.storages import Storage
 from bot.cluster.pve.usage import StorageUsage
 from bot.cluster.room import METADATA_FULL_PERCENT
 from bot.core.action import Finding, PerNode, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName, abbreviate
 from bot.core.wording.evidence_links import link_evidence
@@ -398,7 +399,11 @@ def _unknown_states(facts: Facts) -> set[NodeName]:
     return unknown | starting | _without_config(facts) | facts.health.unavailable
 
 
-INACTIVE = Text("Storage {storage} is inactive on {node}: {impact}", code="storage.inactive")
+INACTIVE = Text(
+    "Storage {storage} is inactive on {node}: {impact}",
+    code="storage.inactive",
+    traits=FindingTrait.CAUSED_BY_SHUTDOWN | FindingTrait.DATA_RISK,
+)
 NO_GUESTS = Text("guests with disks on it cannot run there")
 # By default, QEMU pauses a VM only if a write finds no space, and passes on other errors (block-backend.c, blk_new).
 _CHECK_GUESTS = Text("Afterwards, check the guests that kept running on it: their file systems may be read-only")
@@ -424,9 +429,12 @@ _HINTS = {
 FULL = Text(
     "Storage {storage} is full on {node} ({percent}% used, {free} free): writes to it can fail",
     code="storage.full",
+    traits=FindingTrait.DATA_RISK,
 )
 NEARLY_FULL = Text(
-    "Storage {storage} is nearly full on {node} ({percent}% used, {free} free)", code="storage.nearly-full"
+    "Storage {storage} is nearly full on {node} ({percent}% used, {free} free)",
+    code="storage.nearly-full",
+    traits=FindingTrait.DATA_RISK,
 )
 ALLOCATED = Text(
     "Storage {storage} on {node} has {free} left for new disks ({percent}% allocated)", code="storage.allocated"
@@ -435,21 +443,37 @@ _SEE_SNAPSHOTS = Text("{advice}. To list its snapshots: {suggestion}").suggest("
 METADATA_FULL = Text(
     "The metadata of thin pool {pool} on {node} is {percent}% full: at 100%, its guests can no longer write",
     code="storage.thin-metadata-full",
+    traits=FindingTrait.DATA_RISK,
 )
 METADATA_LOW = Text(
-    "The metadata of thin pool {pool} on {node} is {percent}% full", code="storage.thin-metadata-nearly-full"
+    "The metadata of thin pool {pool} on {node} is {percent}% full",
+    code="storage.thin-metadata-nearly-full",
+    traits=FindingTrait.DATA_RISK,
 )
 GROW_METADATA = Text("On {node}, if vgs shows free space: lvextend --poolmetadatasize +1G {pool}")
-THIN_FAILED = Text("Thin pool {pool} on {node} has failed or is read-only", code="storage.thin-pool-failed")
+THIN_FAILED = Text(
+    "Thin pool {pool} on {node} has failed or is read-only",
+    code="storage.thin-pool-failed",
+    traits=FindingTrait.DATA_RISK,
+)
 INSPECT_THIN = Text(
     "On {node}, see lvs -a and {log_command}. Back up its guests before a repair or a reboot"
 ).suggest_log("journalctl -k")
-ZFS_DEGRADED = Text("ZFS pool {pool} on {node} is DEGRADED: it has lost redundancy", code="storage.zfs-degraded")
-ZFS_FAILED = Text("ZFS pool {pool} on {node} is {state}: its data is unavailable", code="storage.zfs-failed")
+ZFS_DEGRADED = Text(
+    "ZFS pool {pool} on {node} is DEGRADED: it has lost redundancy",
+    code="storage.zfs-degraded",
+    traits=FindingTrait.DATA_RISK,
+)
+ZFS_FAILED = Text(
+    "ZFS pool {pool} on {node} is {state}: its data is unavailable",
+    code="storage.zfs-failed",
+    traits=FindingTrait.DATA_RISK,
+)
 ZFS_FIX = Text("On {node}, zpool status -v {pool} names the failed devices")
 ZFS_DATA_ERRORS = Text(
     "ZFS pool {pool} on {node} has permanent data errors: some of its data cannot be read",
     code="storage.zfs-data-errors",
+    traits=FindingTrait.DATA_RISK,
 )
 _RESTORE = Text(
     "On {node}, zpool status -v {pool} names the damaged volumes and files. Check the disks, and restore that data "
@@ -459,12 +483,17 @@ ZFS_DEVICE_ERRORS = Text(
     "ZFS pool {pool} on {node} has read, write or checksum errors on {devices}. No data is known to be lost, but a "
     "disk may be failing",
     code="storage.zfs-device-errors",
+    traits=FindingTrait.DATA_RISK,
 )
 _CHECK_DEVICES = Text(
     "On {node}, zpool status {pool} shows the counts. Check the disks with smartctl, and their cables. Then replace "
     "the disk, or reset the counts with zpool clear {pool}"
 )
-ZFS_HUNG = Text("ZFS does not respond on {node}: a disk or pool may hang", code="storage.zfs-unresponsive")
+ZFS_HUNG = Text(
+    "ZFS does not respond on {node}: a disk or pool may hang",
+    code="storage.zfs-unresponsive",
+    traits=FindingTrait.DATA_RISK,
+)
 _SEE_KERNEL_LOG = Text("On {node}, {log_command} shows disk errors and blocked tasks").suggest_log("journalctl -k")
 _NO_RESPONSE = Text("zpool status does not respond")
 
@@ -489,6 +518,10 @@ CHECK = declare(
     status=InStatus.ALL,
     advice=(ALLOCATED.code,),
     rollout=InRollout.HALT,
+    traits=FindingTrait.CAN_FAIL_CHANGE
+    | FindingTrait.ONLY_FOR_ITS_NODES
+    | FindingTrait.OUTAGE_IF_PROBLEM
+    | FindingTrait.IMPACT_GUESTS,
     rollout_for=dict.fromkeys((STARTING.code, ZFS_HUNG.code), InRollout.WAIT),
     is_on_cards=True,
     on_card=OnCard(warnings=("storage.",), for_nodes=("storage.",)),

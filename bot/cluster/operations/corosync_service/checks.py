@@ -22,6 +22,7 @@ from bot.cluster.operations.corosync_service.facts import Facts
 from bot.cluster.quorum.restore_offer import with_restore_offer
 from bot.cluster.quorum.views import errors_by_node
 from bot.core.action import Finding, ParseError, PerNode, Severity, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName
 from bot.core.output.redact import redact
@@ -183,42 +184,77 @@ def difference_values(one: TotemDifference) -> dict[str, str | Text]:
     }
 
 
-NO_SUCH_NODE = Text("This cluster has no node “{node}”. Nodes: {known}", code="corosync.service-unknown-node")
-UNREACHABLE = Text("{node} does not respond: {why}", code="corosync.service-node-unreachable")
-NOT_CONFIGURED = Text(
-    "{node} is a cluster member but is missing from the bot's config", code="corosync.service-node-not-configured"
+NO_SUCH_NODE = Text(
+    "This cluster has no node “{node}”. Nodes: {known}",
+    code="corosync.service-unknown-node",
+    traits=FindingTrait.UNKNOWN_NODE | FindingTrait.ABOUT_MEMBERSHIP,
 )
-OTHER_HOST = Text("The host configured as {node} is named {host}", code="corosync.service-hostname-mismatch")
-MASKED = Text("corosync is masked on {node}: systemd will not start it", code="corosync.service-masked")
+UNREACHABLE = Text(
+    "{node} does not respond: {why}",
+    code="corosync.service-node-unreachable",
+    traits=FindingTrait.NODE_ABSENT | FindingTrait.READ_FAILED | FindingTrait.ABOUT_MEMBERSHIP,
+)
+NOT_CONFIGURED = Text(
+    "{node} is a cluster member but is missing from the bot's config",
+    code="corosync.service-node-not-configured",
+    traits=FindingTrait.ABOUT_MEMBERSHIP,
+)
+OTHER_HOST = Text(
+    "The host configured as {node} is named {host}",
+    code="corosync.service-hostname-mismatch",
+    traits=FindingTrait.ABOUT_MEMBERSHIP,
+)
+MASKED = Text(
+    "corosync is masked on {node}: systemd will not start it",
+    code="corosync.service-masked",
+    traits=FindingTrait.ABOUT_MEMBERSHIP,
+)
 CONF_REJECTED = Text(
-    "corosync would not start on {node} with its current config: {why}", code="corosync.service-conf-rejected"
+    "corosync would not start on {node} with its current config: {why}",
+    code="corosync.service-conf-rejected",
+    traits=FindingTrait.ABOUT_MEMBERSHIP,
 )
 LINT_ERROR = Text(
-    "corosync would read an invalid corosync.conf at startup: {what}", code="corosync.service-conf-invalid"
+    "corosync would read an invalid corosync.conf at startup: {what}",
+    code="corosync.service-conf-invalid",
+    traits=FindingTrait.ABOUT_MEMBERSHIP,
 )
 COPIES_DIFFER = Text(
     "The copies of corosync.conf differ, and each node starts with its own: {finding}",
     code="corosync.service-conf-mismatch",
+    traits=FindingTrait.ABOUT_MEMBERSHIP,
 )
 CHANGING = Text(
-    "Another change to corosync.conf is in progress: {node} has {what}", code="corosync.service-conf-locked"
+    "Another change to corosync.conf is in progress: {node} has {what}",
+    code="corosync.service-conf-locked",
+    traits=FindingTrait.ABOUT_MEMBERSHIP,
 )
 INCOMPATIBLE_SETTING = Text(
     "{node} runs with totem.{key} {runs}, but its file has {file}. A node started with this file could not "
     "communicate with the others.",
     code="corosync.service-incompatible-setting",
+    traits=FindingTrait.ABOUT_MEMBERSHIP,
 )
 OTHER_SOCKET = Text(
     "corosync on {node} is not listening on {address}, port {port}, as configured for link {link}. A node "
     "started with this config could not reach it there.",
     code="corosync.service-socket-mismatch",
+    traits=FindingTrait.ABOUT_MEMBERSHIP,
 )
-NOT_KNOWN = Text("Cannot check {what} on {node}: {why}", code="corosync.service-read-failed")
+NOT_KNOWN = Text(
+    "Cannot check {what} on {node}: {why}",
+    code="corosync.service-read-failed",
+    traits=FindingTrait.READ_FAILED | FindingTrait.ABOUT_MEMBERSHIP,
+)
 
 NONE = Text("(none)")
 TAKES_EFFECT = Text(
-    "A pending change to totem.{key} takes effect at startup: {runs} → {file}", code="corosync.setting-applied-at-start"
+    "A pending change to totem.{key} takes effect at startup: {runs} → {file}",
+    code="corosync.setting-applied-at-start",
+    traits=FindingTrait.ABOUT_MEMBERSHIP,
 )
 LOADED_CONF_UNKNOWN = Text(
-    "{node} does not respond, so its running config is unknown", code="corosync.runtime-settings-unknown"
+    "{node} does not respond, so its running config is unknown",
+    code="corosync.runtime-settings-unknown",
+    traits=FindingTrait.ABOUT_MEMBERSHIP,
 )

@@ -11,6 +11,7 @@ from bot.cluster.links.args import host_to_enroll, links_from_args
 from bot.cluster.operations.create.facts import Args, Facts, link_addresses, planned_links
 from bot.cluster.quorum.views import format_by_value
 from bot.core.action import Finding, PerNode, Severity, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.wording.enrollment import enroll_new_host
@@ -176,8 +177,12 @@ def _notes(args: Args, facts: Facts) -> Iterator[Finding]:
     yield Finding(Severity.NOTE, NAME_PERMANENT.format(name=args.name))
 
 
-NO_SUCH_NODE = Text("This cluster has no node “{node}” in config.toml. Nodes: {known}", code="create.unknown-node")
-UNREACHABLE = Text("{node} does not respond: {why}", code="create.node-unreachable")
+NO_SUCH_NODE = Text(
+    "This cluster has no node “{node}” in config.toml. Nodes: {known}",
+    code="create.unknown-node",
+    traits=FindingTrait.UNKNOWN_NODE,
+)
+UNREACHABLE = Text("{node} does not respond: {why}", code="create.node-unreachable", traits=FindingTrait.NODE_ABSENT)
 READ_FAILED = Text("Cannot read {what} on {node}: {why}", code="create.read-failed")
 HOSTNAME_MISMATCH = Text("The host configured as {node} is named {host}", code="create.hostname-mismatch")
 ALREADY_MEMBER = Text("{node} is already in cluster {cluster}", code="create.already-member")
@@ -233,7 +238,9 @@ CLOCK_OFF = Text("The clocks of {node} and {other} differ by {seconds} s", code=
 BOT = Text("the bot")
 SET_CLOCKS = Text("Use the same time servers on both: chronyc tracking")
 PEER_UNREACHABLE = Text(
-    "{node} does not respond and was not checked as a future member: {why}", code="create.peer-unreachable"
+    "{node} does not respond and was not checked as a future member: {why}",
+    code="create.peer-unreachable",
+    traits=FindingTrait.NODE_ABSENT,
 )
 PVE_DIFFERS = Text("Proxmox VE versions differ: {versions}", code="create.pve-version-mismatch")
 COROSYNC_DIFFERS = Text("corosync versions differ: {versions}", code="create.corosync-version-mismatch")
@@ -242,12 +249,15 @@ OLD_COROSYNC = Text(
     "{node} has corosync {version}: before 3.1.10-pve3, a node returning with an outdated corosync.conf can "
     "hang /etc/pve on all nodes and, with HA, get them fenced",
     code="create.corosync-outdated",
+    traits=FindingTrait.CAUTION | FindingTrait.OPTIONAL_ADVICE,
 )
 GUESTS = Text(
     "{node} keeps its {guests}, without interruption. Nodes that join later must have none.", code="create.guests-kept"
 )
 NAME_PERMANENT = Text(
-    "The name {name} can never be changed and must be unique on the network", code="create.name-permanent"
+    "The name {name} can never be changed and must be unique on the network",
+    code="create.name-permanent",
+    traits=FindingTrait.CAUTION,
 )
 PRIORITY_0 = Text(
     "pvecm ignores priority 0, so link {link} gets the default priority of 1", code="create.zero-priority-ignored"

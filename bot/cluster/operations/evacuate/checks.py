@@ -34,6 +34,7 @@ from bot.cluster.pve.guests import protected
 from bot.cluster.pve.resources import LXC
 from bot.core import overrides
 from bot.core.action import Finding, Severity, Subject, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import NodeName, format_list
 from bot.core.wording.sizes import format_bytes
@@ -352,6 +353,7 @@ FREE_MEMORY = Text("Stop some guests, or exclude them with --keep. If you gave -
 HEADROOM = Text(
     "{target} gets {guests} and has {left} of {memory} left (allocated: {promised}, {given} of {cpus} CPUs)",
     code="evacuate.target-capacity",
+    traits=FindingTrait.INFORMATIONAL,
 )
 OVERCOMMITTED = Text(
     "{target} gets {guests} and is overcommitted: {promised} of {memory} allocated ({left} free at current "
@@ -363,7 +365,11 @@ KEPT_GUESTS = Text("These guests stay on {node} and stop if it shuts down: {gues
 TOO_MANY_GUESTS = Text(
     "This request migrates only {most} of {count} guests. Run it again for the rest", code="evacuate.guest-limit"
 )
-DOWNTIME = Text("Containers restart and are down while they migrate: {guests}", code="evacuate.container-restart")
+DOWNTIME = Text(
+    "Containers restart and are down while they migrate: {guests}",
+    code="evacuate.container-restart",
+    traits=FindingTrait.DOWNTIME,
+)
 NEEDS_DEVICE = Text(
     "These containers use devices or paths of their node. If the target lacks them, they fail to start or run without them: {guests}",
     code="evacuate.device-required",
@@ -382,11 +388,13 @@ UNKNOWN_SIZE = Text(
 REPLICA_UNVERIFIED = Text(
     "The replication state is unavailable. Without a replica on the target, these guests' disks are copied in full: {guests}",
     code="evacuate.replica-not-checked",
+    traits=FindingTrait.SETTLES | FindingTrait.NOT_CHECKED,
 )
 CHECK_REPLICATION = Text("On {node}: pvesr status")
 SETTINGS_UNREAD = Text(
     "Not checked: bandwidth limits, replication state and containers' unused volumes. {why}",
     code="evacuate.settings-not-checked",
+    traits=FindingTrait.CAUTION | FindingTrait.NOT_CHECKED,
 )
 REPLICATION_REVERSES = Text(
     "These guests migrate to their replication target, then replicate back to {node}: {guests}",
@@ -394,7 +402,9 @@ REPLICATION_REVERSES = Text(
 )
 BY_HA = Text("HA migrates these guests, and each step waits for it: {guests}", code="evacuate.ha-managed")
 NOT_IN_MAINTENANCE = Text(
-    "{node} is not in maintenance: HA or an admin may start guests on it again", code="evacuate.not-in-maintenance"
+    "{node} is not in maintenance: HA or an admin may start guests on it again",
+    code="evacuate.not-in-maintenance",
+    traits=FindingTrait.CAUTION,
 )
 RUN_FIRST = Text("First: {suggestion}").suggest("{line:words}")
 

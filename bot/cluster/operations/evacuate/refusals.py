@@ -1,19 +1,33 @@
 """The refusal messages of `evacuate` and the drain, including those of the placement model."""
 
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 
-NO_SUCH_NODE = Text("Cluster {cluster} has no node “{node}”. Nodes: {known}", code="evacuate.unknown-node")
+NO_SUCH_NODE = Text(
+    "Cluster {cluster} has no node “{node}”. Nodes: {known}",
+    code="evacuate.unknown-node",
+    traits=FindingTrait.UNKNOWN_NODE,
+)
 NODE_OFFLINE = Text(
     "{node} is offline or does not respond. Its guests can only be recovered, not migrated",
     code="evacuate.node-offline",
+    traits=FindingTrait.NODE_ABSENT,
 )
-NO_QUORUM = Text("Guests cannot migrate without quorum ({votes} of {needed} required votes)", code="evacuate.no-quorum")
+NO_QUORUM = Text(
+    "Guests cannot migrate without quorum ({votes} of {needed} required votes)",
+    code="evacuate.no-quorum",
+    traits=FindingTrait.NO_QUORUM,
+)
 READ_ONLY = Text(
     "/etc/pve is still read-only on {node}, although corosync is quorate", code="evacuate.pmxcfs-read-only"
 )
-NOT_KNOWN = Text("Cannot read {what} on {node}: {why}", code="evacuate.read-failed")
-NO_SUCH_TARGET = Text("Target {target} must be another node of {cluster}", code="evacuate.unknown-target")
-TARGET_NOT_ONLINE = Text("Target {target} is offline", code="evacuate.target-offline")
+NOT_KNOWN = Text("Cannot read {what} on {node}: {why}", code="evacuate.read-failed", traits=FindingTrait.READ_FAILED)
+NO_SUCH_TARGET = Text(
+    "Target {target} must be another node of {cluster}",
+    code="evacuate.unknown-target",
+    traits=FindingTrait.UNKNOWN_NODE,
+)
+TARGET_NOT_ONLINE = Text("Target {target} is offline", code="evacuate.target-offline", traits=FindingTrait.NODE_ABSENT)
 TARGET_IN_MAINTENANCE = Text("Target {target} is in maintenance", code="evacuate.target-in-maintenance")
 NO_TARGETS = Text("No other node can take the guests of {node}", code="evacuate.no-targets")
 NO_SUCH_GUEST = Text("--keep lists guests that are not on {node}: {guests}", code="evacuate.unknown-guest")
@@ -22,7 +36,7 @@ NO_GUESTS = Text("{node} has no guests to migrate", code="evacuate.no-guests")
 # Refusals about guests: {guests} lists each guest with its details.
 HA_DISARMED = Text("HA is disarmed and cannot migrate {guests}", code="evacuate.ha-disarmed")
 HA_ERROR = Text("HA cannot migrate these guests in their current state: {guests}", code="evacuate.ha-service-state")
-HA_MOVES = Text("HA is already migrating {guests}", code="evacuate.ha-migrating")
+HA_MOVES = Text("HA is already migrating {guests}", code="evacuate.ha-migrating", traits=FindingTrait.OTHER_WORK)
 HA_PINNED = Text(
     "HA rules allow no other available node, so these guests stay on {node} during maintenance: {guests}",
     code="evacuate.ha-pinned",

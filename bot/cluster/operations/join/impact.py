@@ -12,6 +12,7 @@ from bot.cluster.conf.parser import Section
 from bot.cluster.links.args import links_from_args
 from bot.cluster.operations.join.state import JoinState, votes_after_join
 from bot.core.action import Finding, Severity
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 
 
@@ -119,12 +120,14 @@ def _warn_token_timeout(joining: JoinState) -> Iterator[Finding]:
 REPLACED = Text(
     "All of /etc/pve on {node} is replaced: storage.cfg, users, tokens, jobs, firewall, ACME, certificates",
     code="join.config-replaced",
+    traits=FindingTrait.LOSES_DATA | FindingTrait.OPTIONAL_ADVICE,
 )
 BACKUP = Text("pvecm saves /var/lib/pve-cluster/backup/config-….sql.gz first; restoring is manual")
 NO_PASSWORD = Text("Joining over SSH with temporary trust, since no root_password is configured", code="join.over-ssh")
 QUORUM_GAP = Text(
     "Quorum is lost while {node} joins ({present} of {needed} votes needed), and stays lost if the join fails",
     code="join.temporary-quorum-loss",
+    traits=FindingTrait.DOWNTIME | FindingTrait.QUORUM_GAP,
 )
 QUORUM_GAP_FIX = Text("Normally about 6 s. With HA armed, nodes are fenced after 60 s")
 EVEN = Text(
@@ -139,8 +142,12 @@ ODD = Text(
 KEYS_REPLACED = Text("These SSH keys will lose access to {node}: {names}", code="join.ssh-keys-replaced")
 KEEP_KEYS = Text("To keep them, add them to /root/.ssh/authorized_keys on {member} first")
 NOT_CONFIGURED = Text("Member {node} is not in config.toml and was not checked", code="join.peer-not-configured")
-UNREACHABLE = Text("{node} does not respond: {why}", code="join.peer-unreachable")
-OTHER_MINOR = Text("{node} runs Proxmox VE {version}, but {other} runs {theirs}", code="join.minor-version-mismatch")
+UNREACHABLE = Text("{node} does not respond: {why}", code="join.peer-unreachable", traits=FindingTrait.NODE_ABSENT)
+OTHER_MINOR = Text(
+    "{node} runs Proxmox VE {version}, but {other} runs {theirs}",
+    code="join.minor-version-mismatch",
+    traits=FindingTrait.CAUTION,
+)
 OTHER_COROSYNC = Text(
     "{node} runs corosync {version}, but {other} runs {theirs}", code="join.corosync-version-mismatch"
 )
@@ -151,6 +158,7 @@ SET_PRIORITY = Text("To change it for all nodes, afterwards: {suggestion}").sugg
 TOKEN_TIMEOUT_HIGH = Text(
     "With {node}, failure detection takes up to {seconds} s; the HA watchdog fences nodes after 60 s",
     code="join.token-timeout-high",
+    traits=FindingTrait.OPTIONAL_ADVICE,
 )
 _CERTIFICATE_LOST = Text(
     "The join discards the custom certificate of {node} ({file}, issuer {issuer})", code="join.custom-certificate-lost"

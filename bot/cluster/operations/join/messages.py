@@ -3,6 +3,7 @@
 from typing import Any
 
 from bot.core.action import Finding, PerNode, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.wording.suggestion import Suggestion
@@ -15,8 +16,12 @@ def require_fact(node: NodeName, asked: PerNode[Any], what: Text) -> list[Findin
     return [blocker(READ_FAILED.format(node=node, what=what, why=asked.errors[node]), CHECK_NODE.format(node=node))]
 
 
-NOT_LISTED = Text("This cluster has no node “{node}” in config.toml. Nodes: {known}", code="join.unknown-node")
-NODE_UNREACHABLE = Text("{node} does not respond: {why}", code="join.node-unreachable")
+NOT_LISTED = Text(
+    "This cluster has no node “{node}” in config.toml. Nodes: {known}",
+    code="join.unknown-node",
+    traits=FindingTrait.UNKNOWN_NODE,
+)
+NODE_UNREACHABLE = Text("{node} does not respond: {why}", code="join.node-unreachable", traits=FindingTrait.NODE_ABSENT)
 HOSTNAME_MISMATCH = Text("The host configured as {node} is named {host}", code="join.hostname-mismatch")
 NO_CLUSTER = Text("No other reachable node is in a cluster: there is nothing to join", code="join.no-cluster")
 NOT_A_MEMBER = Text(
@@ -25,8 +30,12 @@ NOT_A_MEMBER = Text(
 NO_ADDRESS = Text(
     "No IP address found for {member} in /etc/pve/.members or corosync.conf", code="join.member-address-unknown"
 )
-MEMBER_UNREACHABLE = Text("Cannot join through {node}, which does not respond: {why}", code="join.member-unreachable")
-NO_QUORUM = Text("{node} has no quorum, so no node can join", code="join.no-quorum")
+MEMBER_UNREACHABLE = Text(
+    "Cannot join through {node}, which does not respond: {why}",
+    code="join.member-unreachable",
+    traits=FindingTrait.NODE_ABSENT,
+)
+NO_QUORUM = Text("{node} has no quorum, so no node can join", code="join.no-quorum", traits=FindingTrait.NO_QUORUM)
 LOSES_QUORUM = Text(
     "Joining {node} resets any lowered expected votes and would lose quorum: {present} of {expected} votes, "
     "{needed} needed",
@@ -34,7 +43,11 @@ LOSES_QUORUM = Text(
 )
 DISAGREE = Text("The nodes report different memberships: {views}", code="join.membership-mismatch")
 READ_ONLY = Text("/etc/pve cannot be written on {node} yet, although corosync has quorum", code="join.pmxcfs-read-only")
-NAME_TAKEN = Text("Cluster {cluster} already has a node named {node}", code="join.name-taken")
+NAME_TAKEN = Text(
+    "Cluster {cluster} already has a node named {node}",
+    code="join.name-taken",
+    traits=FindingTrait.WRONG_IF_REINSTALLED,
+)
 INTERFACES = Text(
     "The interface sections in corosync.conf ({numbers}) do not match the nodes' links ({links}), so Proxmox "
     "VE rejects joins",
@@ -48,7 +61,11 @@ COROSYNC_RUNS = Text("corosync is running on {node}", code="join.corosync-runnin
 OTHER_MAJOR = Text(
     "{node} runs Proxmox VE {version}, a different major version from {others}", code="join.major-version-mismatch"
 )
-PORT_CLOSED = Text("{node} cannot reach TCP port {port} on {member} ({address}): {how}", code="join.port-unreachable")
+PORT_CLOSED = Text(
+    "{node} cannot reach TCP port {port} on {member} ({address}): {how}",
+    code="join.port-unreachable",
+    traits=FindingTrait.NODE_ABSENT,
+)
 LINK_MISSING = Text("{node} has no address in {network}, the network of link {link}", code="join.link-address-missing")
 LINK_AMBIGUOUS = Text(
     "{node} has several addresses in {network}, the network of link {link}: {addresses}",

@@ -12,6 +12,7 @@ from bot.cluster.operations.join.state import JoinState
 from bot.cluster.operations.join.trust import key_comment
 from bot.cluster.quorum.quorumtool import QuorumView
 from bot.core.action import CodeBlock, Finding, Json, PerNode, Report, Severity
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, suggest
 from bot.core.introspect import format_line
 
@@ -373,6 +374,7 @@ LINK_DOWN = Text("Link {link} between {node} and {others} is not connected", cod
 MAY_BE_BEHIND = Text(
     "{node} does not respond ({why}) and cannot rejoin if its corosync.conf lacks {new}",
     code="join.result-peer-unreachable",
+    traits=FindingTrait.NODE_ABSENT,
 )
 COPY_CONF = Text(
     "Only while {node} is outside the cluster: run `{suggestion}`. Without a quorate member, copy "

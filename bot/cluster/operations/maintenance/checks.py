@@ -12,6 +12,7 @@ from bot.cluster.parsing.results import no_answer_finding
 from bot.cluster.quorum.standalone import NO_HA
 from bot.cluster.quorum.views import NODES_UNKNOWN
 from bot.core.action import Finding, PerNode, Severity, blocker, inconclusive_blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 
 
@@ -85,12 +86,16 @@ def manager_notes(facts: Facts) -> Iterator[Finding]:
 NO_VIEW = Text(
     "The cluster state is unknown: corosync is not running on any reachable node", code="maintenance.no-corosync"
 )
-NO_SUCH_NODE = Text("This cluster has no node “{node}”. Nodes: {known}", code="maintenance.unknown-node")
+NO_SUCH_NODE = Text(
+    "This cluster has no node “{node}”. Nodes: {known}",
+    code="maintenance.unknown-node",
+    traits=FindingTrait.UNKNOWN_NODE,
+)
 NO_QUORUM = Text(
     "HA accepts no commands without quorum ({present} of {needed} required votes)", code="maintenance.quorum-required"
 )
 NO_WRITABLE_NODE = Text("/etc/pve is not writable on any reachable member", code="maintenance.no-writable-node")
-NOT_KNOWN = Text("Cannot read {what} from any node", code="maintenance.facts-missing")
+NOT_KNOWN = Text("Cannot read {what} from any node", code="maintenance.facts-missing", traits=FindingTrait.READ_FAILED)
 DISARMED = Text("HA is {state} and ignores this command until it is rearmed", code="maintenance.armed-ha-required")
 TOO_OLD = Text(
     "{nodes}: maintenance mode requires pve-ha-manager 3.6.0 (Proxmox VE 7.4) or later", code="maintenance.unsupported"

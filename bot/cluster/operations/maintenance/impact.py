@@ -19,6 +19,7 @@ from bot.cluster.pveceph import shutdown
 from bot.cluster.quorum.rival_check import check_rivals
 from bot.cluster.quorum.votes import as_votes, votes_without
 from bot.core.action import Finding, Severity, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName, format_list
 from bot.core.overrides import MEMORY, SPACE
@@ -360,9 +361,15 @@ def format_guest(guest: Resource) -> str:
 
 NO_SERVICES = Text("The cluster has no HA resources, so maintenance migrates nothing", code="maintenance.no-services")
 NOTHING_MOVES = Text("{node} has no HA resources to migrate", code="maintenance.nothing-moves")
-MOVES = Text("HA migrates {services} to {others}, and back after maintenance", code="maintenance.services-move")
+MOVES = Text(
+    "HA migrates {services} to {others}, and back after maintenance",
+    code="maintenance.services-move",
+    traits=FindingTrait.CAUTION,
+)
 DOWNTIME = Text(
-    "Containers restart and are down while they migrate, both ways: {services}", code="maintenance.restarts-containers"
+    "Containers restart and are down while they migrate, both ways: {services}",
+    code="maintenance.restarts-containers",
+    traits=FindingTrait.DOWNTIME,
 )
 UNMANAGED_GUESTS = Text(
     "HA does not migrate these guests running on {node}: {guests}", code="maintenance.running-guests-stay"
@@ -403,18 +410,25 @@ TOO_LITTLE_MEMORY = Text(
 )
 MAKE_ROOM = Text("Shut down nonessential guests on this node or the targets")
 ENOUGH_MEMORY = Text(
-    "The guests need up to {needed} of memory; {free} is free on {others}", code="maintenance.memory-sufficient"
+    "The guests need up to {needed} of memory; {free} is free on {others}",
+    code="maintenance.memory-sufficient",
+    traits=FindingTrait.INFORMATIONAL,
 )
 KEEPS_QUORUM = Text(
     "{node} keeps its vote. If it is powered off: {now} → {after} {after:vote|votes}, {needed} needed, "
     "tolerates {failures}",
     code="maintenance.quorum-kept",
+    traits=FindingTrait.CAUTION,
 )
 LOSES_QUORUM = Text(
     "If {node} is powered off, quorum is lost: {now} → {after} {after:vote|votes}, {needed} needed",
     code="maintenance.quorum-at-risk",
 )
-CEPH_OK_TO_STOP = Text("Ceph stays available if {node} is powered off", code="maintenance.ceph-ok-to-stop")
+CEPH_OK_TO_STOP = Text(
+    "Ceph stays available if {node} is powered off",
+    code="maintenance.ceph-ok-to-stop",
+    traits=FindingTrait.INFORMATIONAL,
+)
 RESTORE_NODES_FIRST = Text("Bring other nodes online first: {suggestion}").suggest("status")
 PERSISTS = Text(
     "{node} stays in maintenance across reboots until you end it. The bot sends reminders in this thread",
@@ -423,6 +437,7 @@ PERSISTS = Text(
 ONE_WAY = Text(
     "HA moves these services to {others}. Their options or rules keep them there after the maintenance: {services}",
     code="maintenance.services-move-one-way",
+    traits=FindingTrait.CAUTION,
 )
 NO_FAILBACK = Text(
     "These services stay where they are. Their state, options or rules keep HA from moving them back to {node}: {services}",

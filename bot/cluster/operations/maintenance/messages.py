@@ -1,5 +1,6 @@
 """Messages shared by the `maintenance` subcommands: fixes, fact names and column titles."""
 
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, suggest
 from bot.core.names import NodeName
 
@@ -27,6 +28,7 @@ MASTER = Text(
 LRM_STALE = Text(
     "pve-ha-lrm on {nodes} has not updated its status for over a minute: it is stopped, or the clocks differ",
     code="maintenance.lrm-stale",
+    traits=FindingTrait.SETTLES,
 )
 CHECK_LRM = Text("On these nodes: {log_command}").suggest_log("systemctl status pve-ha-lrm pve-ha-crm")
 NODE = Text("Node")

@@ -27,6 +27,7 @@ from bot.core.action import (
     ProtectedGuests,
     Severity,
 )
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName, format_list
 from bot.core.supplied_facts import OpenOutage
@@ -138,7 +139,7 @@ def find_leftovers(outage: Outage, facts: Facts) -> Iterator[Finding]:
 
 
 _SILENT = Text("These nodes do not respond: {nodes}", code="outage.nodes-silent")
-_NO_QUORUM = Text("The nodes that respond have no quorum", code="outage.no-quorum")
+_NO_QUORUM = Text("The nodes that respond have no quorum", code="outage.no-quorum", traits=FindingTrait.NO_QUORUM)
 _OUTSIDE = Text("These nodes respond, but have not joined the cluster: {nodes}", code="outage.nodes-outside")
 _GUESTS_DOWN = Text("These guests ran before, and are not known to run now: {guests}", code="outage.guests-down")
 _DISARMED = Text("HA has not been rearmed, so it recovers no guest", code="outage.ha-disarmed")

@@ -45,6 +45,7 @@ from bot.core.action import (
     blocker,
 )
 from bot.core.bmc import BmcState
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName, format_list
 from bot.core.preconditions import precondition
@@ -426,7 +427,11 @@ _PEERS_IN_SERVICE = rf"""away=$(printf '%s\n' "$ha" |
     s/^service [^ ]* \(([^,]*), {FENCE}\).*/HA is fencing \1/p' | sort -u)
 [ -z "$away" ] || {{ echo "$away" >&2; exit 1; }}"""
 
-NODES_OFFLINE = Text("The cluster cannot spare a node while these are offline: {nodes}", code="reboot.nodes-offline")
+NODES_OFFLINE = Text(
+    "The cluster cannot spare a node while these are offline: {nodes}",
+    code="reboot.nodes-offline",
+    traits=FindingTrait.NODE_ABSENT,
+)
 RESTORE_NODES = Text("Bring the offline nodes back, or remove them from the cluster")
 OFFLINE_TOLERATED = Text(
     "Offline: {nodes}. Quorum holds without {node} too, with {after} {after:vote|votes} and {needed} needed",
@@ -448,11 +453,23 @@ END_MAINTENANCE = (
     .suggest("return {node}")
     .format(maintenance_command=Suggestion("maintenance leave {node}", has_button=False))
 )
-PEER_STOPPING = Text("{node} is shutting down or restarting its HA services", code="reboot.peer-stopping")
-LINK_DOWN = Text("Link {link} is down, which reduces redundancy: {pairs}", code="reboot.link-down")
-READ_FAILED = Text("Cannot check whether {node} can be taken out of service: {why}", code="reboot.read-failed")
+PEER_STOPPING = Text(
+    "{node} is shutting down or restarting its HA services", code="reboot.peer-stopping", traits=FindingTrait.SETTLES
+)
+LINK_DOWN = Text(
+    "Link {link} is down, which reduces redundancy: {pairs}", code="reboot.link-down", traits=FindingTrait.SETTLES
+)
+READ_FAILED = Text(
+    "Cannot check whether {node} can be taken out of service: {why}",
+    code="reboot.read-failed",
+    traits=FindingTrait.READ_FAILED,
+)
 BACKUPS_UNKNOWN = Text("The backup schedule was not checked: {why}", code="reboot.backup-schedule-unknown")
-TASKS_RUNNING = Text("Tasks are running that must not be interrupted: {tasks}", code="reboot.tasks-running")
+TASKS_RUNNING = Text(
+    "Tasks are running that must not be interrupted: {tasks}",
+    code="reboot.tasks-running",
+    traits=FindingTrait.OTHER_WORK,
+)
 AWAIT_TASKS = Text("Try again when these tasks have finished")
 _CHECK_OLD_TASKS = Text(
     "The oldest has run for {hours} h. Before you wait, see whether it is stuck: {suggestion}"
@@ -460,7 +477,9 @@ _CHECK_OLD_TASKS = Text(
 BACKUP_SOON = Text(
     "A backup starts within an hour and may hold up this run or miss guests: {jobs}", code="reboot.backup-soon"
 )
-CLOCK_SKEW = Text("The clock of {node} differs from the bot's by {seconds} s", code="reboot.clock-skew")
+CLOCK_SKEW = Text(
+    "The clock of {node} differs from the bot's by {seconds} s", code="reboot.clock-skew", traits=FindingTrait.SETTLES
+)
 SYNC_CLOCKS = Text("Check time synchronization on both hosts")
 NETWORK_PENDING = Text(
     "The reboot applies pending network changes ({path}), which may cut {node} off",

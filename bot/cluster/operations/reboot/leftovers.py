@@ -10,6 +10,7 @@ from bot.cluster.operations.reboot.facts import Facts
 from bot.cluster.packages.dpkg import check_dpkg
 from bot.cluster.pve.run_record import RunRecord
 from bot.core.action import Finding, Json, Severity, Step, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName, format_list
 from bot.core.overrides import AcceptedRisks
@@ -227,11 +228,23 @@ def format_ids(ids: list[int]) -> str:
     return format_list([str(vmid) for vmid in sorted(ids)])
 
 
-NO_SUCH_NODE = Text("No node “{node}” is configured for this cluster. Nodes: {known}", code="reboot.no-such-node")
-RECORDS_UNKNOWN = Text("Cannot check /etc/pve for unfinished updates and reboots", code="reboot.records-unknown")
-OFFLINE = Text("{node} is unreachable or has dropped out of the cluster", code="reboot.not-back")
+NO_SUCH_NODE = Text(
+    "No node “{node}” is configured for this cluster. Nodes: {known}",
+    code="reboot.no-such-node",
+    traits=FindingTrait.UNKNOWN_NODE,
+)
+RECORDS_UNKNOWN = Text(
+    "Cannot check /etc/pve for unfinished updates and reboots",
+    code="reboot.records-unknown",
+    traits=FindingTrait.READ_FAILED,
+)
+OFFLINE = Text(
+    "{node} is unreachable or has dropped out of the cluster", code="reboot.not-back", traits=FindingTrait.NODE_ABSENT
+)
 CHECK_CONSOLE = Text("Check its console, then run {suggestion}").suggest("diagnose")
-NO_QUORUM = Text("Guests cannot migrate or start without quorum", code="return.no-quorum")
+NO_QUORUM = Text(
+    "Guests cannot migrate or start without quorum", code="return.no-quorum", traits=FindingTrait.NO_QUORUM
+)
 OTHER_UNFINISHED = Text("{node} is still drained for an update or reboot", code="reboot.other-unfinished")
 ONE_AT_A_TIME = Text("Wait for that request, or return the node to service if it has ended: {suggestion}").suggest(
     "return {node}"

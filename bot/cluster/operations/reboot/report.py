@@ -24,6 +24,7 @@ from bot.cluster.pve.run_record import RunRecord
 from bot.cluster.pveceph.down_daemons import check_daemons_up
 from bot.cluster.quorum.checks import check_qdevice_after_boot
 from bot.core.action import Finding, Json, Report, Severity, Table
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, UserError, suggest
 from bot.core.names import NodeName, format_list
 from bot.core.rollout import is_caveat
@@ -309,7 +310,9 @@ IMMINENT = Text(
     "{node} is about to reboot: its timer was already armed. Continue once it is back", code="reboot.imminent"
 )
 _KERNEL_UNREAD = Text(
-    "Not checked: kernel faults on {node} since its reboot. See {suggestion}", code="reboot.kernel-not-checked"
+    "Not checked: kernel faults on {node} since its reboot. See {suggestion}",
+    code="reboot.kernel-not-checked",
+    traits=FindingTrait.NOT_CHECKED,
 ).suggest("status")
 NOT_REBOOTED = Text("{node} has not rebooted", code="reboot.not-happened")
 NO_STATUS = Text("Cannot check which guests run on {node}", code="reboot.guest-status-unknown")

@@ -5,20 +5,25 @@ from collections.abc import Sequence
 from bot.cluster.health import registry
 from bot.cluster.health.declaration import InRollout
 from bot.core.action import Finding, Severity
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 
-BACKUP_DUE = Text("A backup is about to start: {jobs}", code="rollout.backup-due")
-REFRESHING = Text("{node} is refreshing its package lists", code="rollout.lists-refreshing")
+BACKUP_DUE = Text("A backup is about to start: {jobs}", code="rollout.backup-due", traits=FindingTrait.OTHER_WORK)
+REFRESHING = Text(
+    "{node} is refreshing its package lists", code="rollout.lists-refreshing", traits=FindingTrait.OTHER_WORK
+)
 HOST_CLOCK = Text(
     "The clock of the bot's host shows {time}, when no node may start. Check the time there with timedatectl, and run "
     "pve-cluster-bot check",
     code="rollout.host-clock",
+    traits=FindingTrait.SETTLES,
 )
 NODE_CLOCK = Text(
     "The clock of {node} shows {time}, when no node may start. Compare it with the bot's: {suggestion}",
     code="rollout.node-clock",
+    traits=FindingTrait.SETTLES,
 ).suggest("nodes")
-UNREAD = Text("Cannot check {node}: {why}", code="rollout.read-failed")
+UNREAD = Text("Cannot check {node}: {why}", code="rollout.read-failed", traits=FindingTrait.READ_FAILED)
 
 # Other work, which ends by itself.
 _BUSY = frozenset(

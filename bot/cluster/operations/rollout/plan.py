@@ -22,6 +22,7 @@ from bot.cluster.pve.run_record import unfinished_runs
 from bot.cluster.pveceph.shutdown import IO_PAUSE
 from bot.core import overrides
 from bot.core.action import Finding, Json, Severity, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.introspect import format_line
 from bot.core.names import NodeName, format_list
@@ -378,7 +379,7 @@ QUORUM_HOLDS = Text(
 CURRENT = Text("Left out, with nothing to install: {nodes}", code="rollout.nodes-current")
 _REBOOTED = Text("Left out as already rebooted: {nodes}", code="rollout.nodes-rebooted")
 _NONE_LEFT = Text("No node is left to reboot", code="rollout.none-left")
-OFFLINE = Text("Left out as offline: {nodes}", code="rollout.nodes-offline")
+OFFLINE = Text("Left out as offline: {nodes}", code="rollout.nodes-offline", traits=FindingTrait.NODE_ABSENT)
 NOT_MEMBERS = Text("Left out as not in the cluster: {nodes}", code="rollout.not-members")
 CEPH_RECOVERS = Text(
     "Ceph's placement groups are not clean. Each node waits until they are", code="rollout.ceph-recovering"

@@ -17,6 +17,7 @@ from bot.cluster.pve.resources import LXC
 from bot.cluster.pve.tasks.history import BACKUP, DIRECTORY, TaskEntry
 from bot.core.action import CommandResult, Finding, ParseError, Severity, Subject
 from bot.core.command_patterns import TASK_LOG, CommandPattern
+from bot.core.finding_traits import FindingTrait
 from bot.core.guest_selector import guest_type
 from bot.core.i18n import Text
 from bot.core.masks import Masks
@@ -252,10 +253,12 @@ FROZEN = Text(
 _NOT_FROZEN = Text(
     "{guest} was not frozen, so this copy is only crash-consistent, as after a power cut: “{line}”",
     code="guest.freeze-failed",
+    traits=FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_GUESTS,
 )
 _FREEZE_DISABLED = Text(
     "{guest} is not set up for a freeze by the guest agent, so this copy is only crash-consistent: “{line}”",
     code="guest.freeze-disabled",
+    traits=FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_GUESTS,
 )
 _ENDS_WITH_NEXT_TASK = Text(
     "The bot cannot see a thaw by hand, and reports this until the container's next start, snapshot or backup"

@@ -40,6 +40,7 @@ from bot.cluster.pve.migration import GuestConditions, MoveConditions
 from bot.cluster.pve.resources import LXC, Resource
 from bot.core import overrides
 from bot.core.action import Finding, Json, PerNode, Severity, Step, Subject, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.introspect import format_line
 from bot.core.names import NodeName, format_list
@@ -419,7 +420,9 @@ STANDALONE = Text(
 )
 NO_OTHER_NODE = Text("--to does not apply: {node} is a standalone host", code="guests.no-other-node")
 ORDER_UNKNOWN = Text(
-    "Not checked: the start and shutdown order, so the guests go by VMID. {why}", code="guests.order-not-checked"
+    "Not checked: the start and shutdown order, so the guests go by VMID. {why}",
+    code="guests.order-not-checked",
+    traits=FindingTrait.NOT_CHECKED,
 )
 CANNOT_SHUT_DOWN = Text(
     "These guests cannot shut down cleanly in their current state: {guests}", code="guests.cannot-shut-down"
@@ -430,7 +433,11 @@ FREE_MEMORY = Text("Add targets with --to, or shut guests down with --shutdown")
 CAN_SHUT_DOWN = Text(
     "Guests that cannot migrate can be shut down and started again afterwards", code="guests.shutdown-possible"
 )
-SHUT_DOWN = Text("These guests are shut down, and started again afterwards: {guests}", code="guests.shutdown")
+SHUT_DOWN = Text(
+    "These guests are shut down, and started again afterwards: {guests}",
+    code="guests.shutdown",
+    traits=FindingTrait.DOWNTIME,
+)
 _HA_MIGRATES = Text("HA migrates these VMs live: {guests}", code="guests.ha-migrates")
 HA_CHOOSES = Text(
     "HA may choose a node that is excluded by --to or lacks the guest's storage or replica: {guests}",
@@ -440,5 +447,9 @@ ADD_RULE = Text("Restrict the nodes with an HA rule")
 ONBOOT = Text(
     "These stopped guests have onboot set and will start with the node: {guests}", code="guests.start-at-boot"
 )
-ONBOOT_UNKNOWN = Text("Not checked: whether stopped guests start at boot", code="guests.onboot-not-checked")
+ONBOOT_UNKNOWN = Text(
+    "Not checked: whether stopped guests start at boot",
+    code="guests.onboot-not-checked",
+    traits=FindingTrait.NOT_CHECKED,
+)
 HA_DRAINS = Text("Wait for HA to drain {node}")

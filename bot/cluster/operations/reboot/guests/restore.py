@@ -32,6 +32,7 @@ from bot.cluster.placement.transfer import returning_disks
 from bot.cluster.pve.guests import protected
 from bot.cluster.pve.resources import LXC, QEMU, Resource
 from bot.core.action import Finding, Json, Severity, Step, Subject, blocker, inconclusive_blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName, format_list
 from bot.core.overrides import AcceptedRisks
@@ -488,7 +489,11 @@ class Restore:
 
 STRANDED = Text("These guests cannot be restored now and are skipped: {guests}", code="guests.return-skipped")
 _HA_MIGRATES_BACK = Text("HA migrates these VMs back: {guests}", code="guests.ha-migrates-back")
-RESTARTS = Text("These guests ran before and are stopped now. They are started again: {guests}", code="guests.restart")
+RESTARTS = Text(
+    "These guests ran before and are stopped now. They are started again: {guests}",
+    code="guests.restart",
+    traits=FindingTrait.DOWNTIME,
+)
 STAYS_UNFINISHED = Text(
     "These guests are down in HA's error state. The rest is restored, but the run stays unfinished: {guests}",
     code="guests.ha-error",
