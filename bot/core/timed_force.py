@@ -20,7 +20,3 @@ def is_cancellable_force(step: Step) -> bool:
 def was_force_cancelled(step_output: str) -> bool:
     """Return whether the step has left a guest running that it would otherwise have forced off."""
     return CANCELLED_MARK in step_output.splitlines()
-
-
-def can_cancel_force(argv: tuple[str, ...]) -> bool:
-    return argv[3:4] == ("shut-down-or-force",) and CANCEL_FORCE in argv[2]

@@ -8,10 +8,12 @@ from unittest.mock import patch
 
 from bot.actions.guest.backup.scripts import START as START_BACKUP
 from bot.approvals.staleness import stale_reason
-from bot.cluster.backups.running import TASKS_KEY, find_upid, follows_task
+from bot.cluster.backups.running import TASKS_KEY
 from bot.cluster.pve.combined_reads import ask_combined
 from bot.core.action import Severity
+from bot.core.probe_arguments import find_upid
 from bot.demo.cluster import guard, probes
+from bot.services.execution.background import follows_task
 from tests.actions.patch_day.harness import PatchDay
 from tests.support.perl_tools import TOOL_NAMES
 from tests.support.script_node import ScriptNode

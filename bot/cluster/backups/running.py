@@ -1,17 +1,11 @@
-"""The backups that the bot has started: how a run follows their tasks."""
+"""The backups that the bot has started: what the output of their tasks says."""
 
 import re
 from dataclasses import dataclass
 
-from bot.core.action import Step
-from bot.core.step_ticket import BACKGROUND_WAIT_NAME
-
-"""The name of a wait that runs in the background. Its probe also gets the UPID and, after a Stop, the word `STOP`."""
-STOP = "stop"
 # The runner adds these to the preconditions for the final report, which reads them through `ApprovedGuests`.
 TASKS_KEY = "backup_tasks"
 STOPPED_NODES_KEY = "stopped_nodes"
-_STARTED = re.compile(r"^started task (UPID:[\w.-]+(?::[0-9A-F]{8,9}){3}:vzdump:\d*:root@pam:)$", re.MULTILINE)
 # pve-manager 9.2.11, API2/VZDump.pm; pve-common 9.2.1, RESTEnvironment.pm and Cmd.pm.
 _INTERRUPTED = re.compile(r"interrupted by signal|received interrupt|got signal 15")
 
@@ -50,13 +44,3 @@ class BackupTask:
     def error(self, vmid: int) -> str:
         match = re.search(rf"^ERROR: Backup of VM {vmid} failed - (.*)", self.output, re.MULTILINE)
         return match[1] if match else ""
-
-
-def follows_task(step: Step) -> bool:
-    return step.wait and step.argv[3:4] == (BACKGROUND_WAIT_NAME,)
-
-
-def find_upid(output: str) -> str:
-    """Return the task that a step started, or "" if its output names none."""
-    match = _STARTED.search(output)
-    return match[1] if match else ""

@@ -6,6 +6,7 @@ from operator import attrgetter
 from typing import Any
 
 from bot.actions.return_node.failback import GIVEN_UP_KEY, JOBS_KEY, LEFT_KEY, MOVING_KEY
+from bot.approvals.lost_step import switches_power_off
 from bot.approvals.request import NEVER_RAN, Progress, Request, State, StepRun
 from bot.cluster.changes.approved_guests import ApprovedGuests
 from bot.cluster.measures import (
@@ -21,7 +22,7 @@ from bot.cluster.measures import (
 from bot.cluster.operations.outage.record import OUTAGE_KEY
 from bot.core import overrides
 from bot.core.action import Step
-from bot.core.bmc import BmcCommand, Power, was_not_needed
+from bot.core.bmc import was_not_needed
 from bot.core.legacy.plans import accepts_without_subject, overwrites_without_accept
 from bot.core.names import NodeName
 from bot.core.plan import Plan
@@ -244,10 +245,6 @@ def apply_failback(measures: OpenMeasures, request: Request) -> OpenMeasures:
     synced = {(int(job.partition("-")[0]), approved["node"]) for job in approved[JOBS_KEY]}
     disks = (disk for disk in measures.newer_disks if not (disk.is_given_up and (disk.guest, disk.node) in synced))
     return _without_recovered(replace(measures, newer_disks=tuple(disks)), approved[MOVING_KEY])
-
-
-def switches_power_off(step: Step) -> bool:
-    return step.on_bmc and not step.wait and BmcCommand.of(step).power is Power.OFF
 
 
 def is_power_cut(step: Step, run: StepRun) -> bool:

@@ -12,9 +12,9 @@ import pytest
 from bot.actions.guest.backup import scripts
 from bot.actions.guest.backup.reads import BackupArchive, GuestArchives
 from bot.cluster.backups.listing import MARKER
-from bot.cluster.backups.running import STOP, find_upid
 from bot.cluster.pve.guests.freeze import FreezeLog
 from bot.core.action import NOT_YET, ParseError
+from bot.core.probe_arguments import STOP, find_upid
 from bot.core.step_ticket import BACKGROUND_WAIT_NAME
 from tests.support.script_sandbox import Sandbox
 

@@ -7,6 +7,7 @@ from bot.cluster.ha.live_status import READ_HA
 from bot.cluster.operations.evacuate.scripts import SERVICE_STATE, START_TIMEOUT_S
 from bot.cluster.operations.guests.scripts import OWN_SCOPE, REPORT_NOT_SHUT_DOWN, SHUTDOWN_COMMAND, START_COMMAND
 from bot.cluster.pve.guests.state import GUEST_PID, GUEST_STATUS, IS_STOPPED, QUICK_POLL_S
+from bot.core.probe_arguments import HAND_OVER
 from bot.core.script_files import load_script
 from bot.core.step_ticket import NODE_RUNTIME_DIR, TICKET_VARIABLE
 from bot.core.timed_force import CANCEL_FORCE, CANCELLED_MARK
@@ -15,8 +16,6 @@ STOP_NAME, RESET_NAME = "force-guest-off", "reset-vm"
 STOP_COMMAND, RESET_COMMAND = '"$tool" stop "$id"', 'qm reset "$id"'
 NONE = "none"
 """The argument for an HA resource, an earlier reset or a requested state that does not exist."""
-HAND_OVER = "hand-over"
-"""With this further argument, either script only ends the guest's pending shutdown or reboot task."""
 
 _FORCE_FUNCTIONS = load_script(
     __name__,

@@ -4,9 +4,9 @@ from dataclasses import replace
 
 from bot.actions.guest.backup import scripts
 from bot.actions.guest.backup.reads import VzdumpDefaults
-from bot.cluster.backups.running import STOP
 from bot.cluster.pve.vzdump_jobs import parse_arguments
 from bot.core.action import NOT_YET
+from bot.core.probe_arguments import STOP
 from bot.core.step_ticket import BACKGROUND_WAIT_NAME
 from bot.demo.cluster.backup_log import ARCHIVE_GIB, GUEST_S, INTERRUPTED, POWER_LOST, log_lines
 from bot.demo.cluster.handlers.guests import backup_lists as backups

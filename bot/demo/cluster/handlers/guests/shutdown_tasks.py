@@ -66,6 +66,6 @@ def answer_handover(host: HostContext, words: Argv) -> ProcessOutput:
 
 
 def end_if_asked(state: ClusterState, probe: Argv) -> ClusterState:
-    if not force.can_hand_over(probe):
+    if probe[3:4] not in {(force.STOP_NAME,), (force.RESET_NAME,)}:
         return state
     return replace(state, shutdown_tasks=state.shutdown_tasks - {_vmid_in(probe)})

@@ -3,7 +3,8 @@
 from collections.abc import Callable
 from dataclasses import replace
 
-from bot.core.timed_force import CANCELLED_MARK, can_cancel_force
+from bot.cluster.operations.guests.force import TIMED_NAME
+from bot.core.timed_force import CANCELLED_MARK
 from bot.demo.cluster.handlers.guests.power import not_shut_down
 from bot.demo.cluster.host import Argv, HostContext
 from bot.demo.cluster.model.state import ClusterState
@@ -64,6 +65,6 @@ def answer_cancel(host: HostContext, words: Argv) -> ProcessOutput:
 
 
 def cancel_if_asked(state: ClusterState, probe: Argv) -> ClusterState:
-    if not can_cancel_force(probe):
+    if probe[3:4] != (TIMED_NAME,):
         return state
     return _disarm(state, int(probe[5]))
