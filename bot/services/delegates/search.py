@@ -15,7 +15,6 @@ from bot.services.overview.state import GuestMatch
 
 _MAX_AGE_US = 30 * SECOND_US  # one read serves the keystrokes of a search
 _WAIT_S = 1.5  # Slack waits 3 s for the options
-_READ_THREADS = 4
 
 
 @dataclass
@@ -26,7 +25,6 @@ class DelegateSearch:
     now_us: Callable[[], int]
     _reads: dict[tuple[ClusterName, Grant], tuple[int, Future[str]]] = field(default_factory=dict)
     _lock: Lock = field(default_factory=Lock)
-    _pool: ThreadPoolExecutor = field(default_factory=lambda: ThreadPoolExecutor(_READ_THREADS, "delegate-search"))
 
     def find_guests(self, who: User, query: str, limit: int) -> list[GuestMatch]:
         """Offer to ask a cluster that has not answered in time."""
@@ -43,7 +41,9 @@ class DelegateSearch:
         with self._lock:
             started_us, read = self._reads.get((name, grant), (0, None))
             if read is None or (read.done() and self.now_us() - started_us > _MAX_AGE_US):
-                read = self._pool.submit(self._list_guests, who, name)
+                thread = ThreadPoolExecutor(1, "delegate-search")
+                read = thread.submit(self._list_guests, who, name)
+                thread.shutdown(wait=False)  # it ends with the read, so a reload leaves none behind
                 self._reads[name, grant] = (self.now_us(), read)
             return read
 
