@@ -147,11 +147,9 @@ class RequestNotices:
             return self._waiting(request).report_decision()
         worst = find_worst_finding(request)
         notice = _build_notice(request, worst)
-        # A copy that exists only for its language does not replace the message that others get.
-        has_copy = request.requester.user in places and self._language_of(request.requester.user) == self.language
         # If the card is in the requester's direct messages, the report already arrives there.
         is_seen = request.state in {State.SUCCEEDED, State.FAILED} and request.channel == request.requester.user
-        is_seen |= request.state is State.SUCCEEDED and _is_card_enough(request, has_copy=has_copy)
+        is_seen |= request.state is State.SUCCEEDED and self._is_success_seen(request, places)
         persons = _user_ids([request.requester.user]) if not is_seen else []
         if request.state is State.INDETERMINATE:
             persons += _user_ids(places)
@@ -162,6 +160,13 @@ class RequestNotices:
         here = () if is_reported else (self._build_thread_notice(request, thread, notice),)
         shown = screen_request(request) if is_delegated(request.plan) else request
         return (*here, *(self._build_direct_result(shown, user) for user in dict.fromkeys(persons)))
+
+    def _is_success_seen(self, request: Request, places: Sequence[str]) -> bool:
+        user = request.requester.user
+        if user in places and is_delegated(request.plan):
+            return False  # a delegate cannot open the thread that has the report
+        # A copy that exists only for its language does not replace the message that others get.
+        return _is_card_enough(request, has_copy=user in places and self._language_of(user) == self.language)
 
     def _build_direct_result(self, request: Request, user: str) -> OutboundMessage:
         """Give the card's outcome and next steps. Once one of those is outdated, the card replaces the message."""
