@@ -6,6 +6,7 @@ from dataclasses import dataclass, field, replace
 from typing import Self
 
 from bot.approvals.messages import Interaction, InteractionType
+from bot.approvals.other_guests import screen_request
 from bot.approvals.outcomes import find_worst_finding, with_result
 from bot.approvals.repository import RequestRepository
 from bot.approvals.request import OPEN, Request, State
@@ -28,7 +29,7 @@ from bot.core.identity import User
 from bot.core.names import ClusterName, truncate
 from bot.core.times.parsing import format_timestamp
 from bot.services.approval_service import ApprovalService, describe_missing
-from bot.services.delegates.requests import find_team_requests, newest_first, screen_queue, view_request
+from bot.services.delegates.requests import TeamRequests, newest_first, screen_queue, view_request
 from bot.services.waits import snapshot_freeze
 from bot.services.waits.status import load_status
 from bot.services.waits.wording import queue_findings, queue_rows, start_limit_rows
@@ -103,8 +104,9 @@ class RequestsHandler:
 
     def _find_of_team(self, which: str | None, who: User, clusters: Sequence[str]) -> list[Request]:
         states = {PENDING: frozenset({State.PENDING}), MINE: frozenset(State)}.get(which or "", OPEN)
-        requests = find_team_requests(self.requests, self.approvals.rules, who, clusters, states)
-        return [request for request in requests if which != MINE or request.person == who.person]
+        team = TeamRequests(self.requests, self.approvals.rules, self.delegations, who, clusters)
+        requests = team.find(states, MAX_LISTED + 1, person=who.person if which == MINE else None)
+        return [screen_request(request) for request in requests]
 
     def _find(self, which: str | None, who: User, closed: Collection[str]) -> list[Request]:
         """Fetch one more request than is shown, to detect truncation."""

@@ -1,13 +1,16 @@
 """The requests that a delegate sees: those that their team made under a delegation."""
 
-from collections.abc import Collection, Iterable
-from dataclasses import replace
+from collections.abc import Collection, Iterable, Sequence
+from dataclasses import dataclass, replace
+from functools import partial
+from itertools import islice
 
 from bot.approvals.other_guests import WITHHELD, OwnGuests, is_delegated, screen_request
 from bot.approvals.repository import RequestRepository
 from bot.approvals.request import Request, State
 from bot.approvals.requirements import can_view
 from bot.commands.policy import VISIBILITY_ACTION
+from bot.core.delegation import Delegation, find_grant
 from bot.core.i18n import UserError
 from bot.core.identity import User
 from bot.services.approval_service import PolicySource
@@ -44,15 +47,34 @@ def view_request(rules: PolicySource, who: User, request: Request) -> Request:
     return request
 
 
-def find_team_requests(
-    requests: RequestRepository, rules: PolicySource, who: User, clusters: Iterable[str], states: Collection[State]
-) -> list[Request]:
-    """Return the team's requests as a delegate may read them, newest first."""
-    visible = []
-    for cluster in clusters:
-        candidates = requests.find(states, cluster=cluster, limit=MAX_SEARCHED, with_children=False)
-        visible += [screen_request(request) for request in candidates if is_of_team(rules, who, request)]
-    return newest_first(visible)
+@dataclass(frozen=True)
+class TeamRequests:
+    """Finds the requests of a delegate's team on these clusters. The database leaves out those of other groups."""
+
+    requests: RequestRepository
+    rules: PolicySource
+    delegations: Sequence[Delegation]
+    who: User
+    clusters: Collection[str]
+
+    def find(self, states: Collection[State], limit: int, *, person: str | None = None) -> list[Request]:
+        """Return the newest as they are stored. Decide from these, and show only their `screen_request`."""
+        newest = []
+        for cluster in self.clusters:
+            newest += self._find_on(cluster, states, limit, person)
+        return newest_first(newest)[:limit]
+
+    def _find_on(self, cluster: str, states: Collection[State], limit: int, person: str | None) -> list[Request]:
+        grant = find_grant(self.who, cluster, self.delegations)
+        groups = frozenset[str]().union(*(delegation.groups for delegation in grant.delegations))
+        search = partial(self.requests.find, states, person=person, cluster=cluster, delegated_to=groups)
+        is_visible = partial(is_of_team, self.rules, self.who)
+
+        candidates = search(limit=limit)
+        visible = list(filter(is_visible, candidates))
+        if len(visible) < len(candidates) == limit:  # a group that shares some guests may have others of its own
+            return list(islice(filter(is_visible, search(limit=MAX_SEARCHED)), limit))
+        return visible
 
 
 def newest_first(requests: Iterable[Request]) -> list[Request]:

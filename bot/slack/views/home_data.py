@@ -1,11 +1,12 @@
 """Loading of the stored data that a user may see on the Home tab. No node is contacted."""
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Collection, Iterable
 from dataclasses import dataclass, replace
 from functools import partial
 
 from bot.approvals.decisions import BreakGlassPolicy, decide
 from bot.approvals.messages import Interaction, InteractionType
+from bot.approvals.other_guests import screen_request
 from bot.approvals.repository import RequestRepository
 from bot.approvals.request import OPEN, Request, State
 from bot.commands import policy
@@ -19,13 +20,13 @@ from bot.core.identity import Account, User
 from bot.core.names import ClusterName
 from bot.services.approval_service import CurrentPolicyView, PolicySource, may_request
 from bot.services.audit.service import AuditService, RecentEvents
-from bot.services.delegates.requests import find_team_requests, has_access
+from bot.services.delegates.requests import TeamRequests, has_access
 from bot.services.history.service import HistoryService
 from bot.services.monitoring.repository import SnapshotRepository
 from bot.services.monitoring.snapshot import CERTS, LINKS, STATUS, HealthSnapshot
 from bot.services.monitoring.snoozes import Snooze
 from bot.services.overview.service import OverviewService
-from bot.services.requests_command import find_own, is_listed
+from bot.services.requests_command import MAX_LISTED, find_own, is_listed
 
 DIAGNOSE = "diagnose"
 WIZARD = "wizard"
@@ -33,6 +34,7 @@ COMMANDS = (DIAGNOSE, STATUS, LINKS, CERTS, WIZARD)
 WAITING_MAX, ROLLOUTS_MAX = 10, 3
 OWN_REQUESTS_MAX, EVENTS_MAX = 3, 3
 EXECUTED_STATES = (State.SUCCEEDED, State.FAILED, State.ABORTED, State.RECONCILED)
+_UNDECIDED_STATES = (State.PENDING, State.INDETERMINATE)
 AWAITED_INTERACTIONS = frozenset(
     {InteractionType.APPROVE, InteractionType.DID, InteractionType.DID_NOT, InteractionType.REVIEW}
 )
@@ -132,22 +134,29 @@ class HomeLoader:
         if not granted:
             return data
         closed = [name for name in granted if not has_access(self.workflow, who, name)]
-        requests = find_team_requests(self.requests, self.workflow, who, closed, frozenset(State))
-        glass, at_us = self.glass(), self.requests.clock_us()
-        offers = self._with_interactions((request for request in requests if request.is_open), who, at_us, glass)
-        waiting = [offer for offer in offers if offer.deeds & AWAITED_INTERACTIONS]
-        known = {offer.request.id for offer in waiting}
-        own_requests = [request for request in requests if request.person == who.person and request.id not in known]
-        own_requests.sort(key=lambda request: not request.is_open)
-        mine = self._with_interactions(own_requests[:OWN_REQUESTS_MAX], who, at_us, glass)
+        waiting, mine = self._load_team_requests(who, closed)
         delegated = tuple(name for name in granted if self.workflow.delegates.find_limit(who, name))
         return replace(
             data,
-            waiting=(*data.waiting, *waiting)[:WAITING_MAX],
-            mine=(*data.mine, *mine),
+            waiting=(*data.waiting, *map(_for_delegate, waiting))[:WAITING_MAX],
+            mine=(*data.mine, *map(_for_delegate, mine)),
             can_find_guests=data.can_find_guests or bool(delegated),
             delegated=delegated,
         )
+
+    def _load_team_requests(self, who: User, clusters: Collection[str]) -> tuple[list[ActionableRequest], ...]:
+        """Return the team's requests awaiting the user's decision, and the user's other requests, as they are stored."""
+        team = TeamRequests(self.requests, self.workflow, self.workflow.delegations, who, clusters)
+        glass, at_us = self.glass(), self.requests.clock_us()
+        offers = self._with_interactions(team.find(_UNDECIDED_STATES, MAX_LISTED), who, at_us, glass)
+        waiting = [offer for offer in offers if offer.deeds & AWAITED_INTERACTIONS][:WAITING_MAX]
+
+        known = {offer.request.id for offer in waiting}
+        own_requests = []
+        for states in (OPEN, frozenset(State) - OPEN):
+            own_requests += team.find(states, OWN_REQUESTS_MAX + len(known), person=who.person)
+        mine = [request for request in own_requests if request.id not in known][:OWN_REQUESTS_MAX]
+        return waiting, self._with_interactions(mine, who, at_us, glass)
 
     def _load(self, who: User, *, is_opened: bool) -> HomeData:
         snapshots = self.snapshots.last()
@@ -233,6 +242,11 @@ class HomeLoader:
 
     def _may_run(self, who: User, line: str, cluster: ClusterName | None = None) -> bool:
         return policy.is_authorized(who, parse(line, self.workflow.actions), cluster, self.workflow.rules)
+
+
+def _for_delegate(offer: ActionableRequest) -> ActionableRequest:
+    """Replace the request after the decisions on it, which need the plan that was hashed."""
+    return replace(offer, request=screen_request(offer.request))
 
 
 def _is_allowed(
