@@ -89,6 +89,7 @@ def answer_message(
     track: CollectorHook | None,
 ) -> Response:
     """Answer a message as a slash command. `topic` is that of its thread, if it is in one."""
+    processor = processor.for_user(who)
     if topic and _needs_cluster(processor, command.line, command.channel):
         answer = _answer_in_thread(processor, command, who, topic, track)
     else:
@@ -127,7 +128,8 @@ def _list_candidates(
     default = processor.chooser.find(None, command.channel)
     if set(topic.answered) - {default}:
         return [*dict.fromkeys((*topic.answered, *processor.clusters))]
-    return ()
+    is_only_cluster = len(processor.chooser.preferred) == 1  # of a delegate
+    return [*processor.chooser.preferred] if is_only_cluster else ()
 
 
 def _answer_read_or_ask(
@@ -148,6 +150,7 @@ def answer_typed(
     processor: CommandProcessor, command: InboundCommand, who: User, track: CollectorHook | None
 ) -> Response:
     """Answer a command's line. A change is only offered if further lines follow: they may say "not now", or `--dry-run`."""
+    processor = processor.for_user(who)
     if command.left_out and not command.line:
         return Response(command.line, refusal=_NO_COMMAND)
     if not command.has_further_lines:
@@ -190,7 +193,7 @@ def _needs_cluster(processor: CommandProcessor, line: str, channel: str | None) 
 def _ask_for_cluster(processor: CommandProcessor, line: str, who: User, candidates: Sequence[ClusterName]) -> Response:
     visible = [name for name in candidates if processor.chooser.is_known_to(who, name)]
     if not visible:
-        return Response(line, refusal=NO_ACCESS)
+        return Response(line, refusal=processor.chooser.adapt_refusal(NO_ACCESS, who))
     offers = tuple(f"{line} --cluster {name}" for name in visible[:MAX_OFFERS])
     return Response(line, refusal=WHICH_CLUSTER.format(known=", ".join(visible)), offers=offers)
 

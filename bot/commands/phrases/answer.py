@@ -21,9 +21,12 @@ from bot.commands.result import Response, describe_unused
 from bot.commands.syntax import parser
 from bot.commands.syntax.known_names import KnownNames
 from bot.core.action import Finding, Report, Severity
+from bot.core.guest_selector import UNKNOWN_ID, UNKNOWN_NAME
 from bot.core.i18n import Text, UserError, join_texts
 from bot.core.identity import User
 from bot.core.names import ClusterName
+
+_IN_GUEST_DETAILS = frozenset({"tasks", "backups"})  # the details have a guest's failed tasks and its last backup
 
 
 def answer_line(
@@ -33,17 +36,18 @@ def answer_line(
 
     Only a valid command creates a request, or an exact order for one guest.
     """
+    processor = processor.for_user(who)
     response = processor.process(line, who, channel, track)
     asker = _Asker(processor, who, channel, split_words(line))
     if not _may_be_phrase(processor, response, channel):
-        return asker.locator.complete_command(asker.with_overview(response), line)
+        return asker.with_other_delegations(asker.locator.complete_command(asker.with_overview(response), line))
     guest_names = cache(asker.guest_names)
     meaning = asker.interpret(line, guest_names, is_command=response.action is not None)
     is_about_guest = response.refusal is not None and response.refusal.code.startswith("guest.")
     if meaning and response.action and is_about_guest and not _is_understood(meaning):
         meaning = None  # `guests stopped` is a phrase, but `guests build` may name a guest
     answer = asker.answer(response, meaning, track) if meaning else response
-    answer = asker.locator.complete_phrase(answer, line, guest_names)
+    answer = asker.with_other_delegations(asker.locator.complete_phrase(answer, line, guest_names))
     return replace(answer, outputs=(*asker.outputs, *answer.outputs))
 
 
@@ -51,6 +55,7 @@ def answer_script_line(
     processor: CommandProcessor, line: str, who: User, channel: str | None = None, track: CollectorHook | None = None
 ) -> Response:
     """Process a line from the shell. A phrase stays refused, so that a script's typo fails, but gets a suggestion."""
+    processor = processor.for_user(who)
     response = processor.process(line, who, channel, track)
     asker = _Asker(processor, who, channel)
     response = asker.locator.complete_command(response, line)
@@ -136,11 +141,29 @@ class _Asker:
             return replace(self.processor.process("overview", self.who, self.channel), is_resolved=True)
         return replace(response, offers=("overview",)) if lacks_cluster or may_mean_all else response
 
+    def with_other_delegations(self, response: Response) -> Response:
+        """Name a delegate's other clusters if this one lacks the guest. No stored list tells which guests are theirs."""
+        refusal = response.refusal
+        report = response.report
+        is_unknown = refusal is not None and refusal.code in {UNKNOWN_ID.code, UNKNOWN_NAME.code}
+        is_empty = response.action == "guests" and report is not None and report.data.get("guests") == []
+        if not (is_unknown or is_empty):
+            return response
+        delegated = [name for name in self.processor.clusters if self.processor.delegates.find_limit(self.who, name)]
+        others = [name for name in delegated if name != response.cluster]
+        if not others or response.cluster not in delegated:
+            return response
+        advice = _ALSO_DELEGATED.format(clusters=", ".join(others))
+        offers = tuple(f"guests --cluster {name}" for name in others[:MAX_OFFERS])
+        refusal = refusal and join_texts((refusal, advice), "\n").with_code(refusal.code)
+        report = report and replace(report, next=(*report.next, advice))
+        return replace(response, refusal=refusal, report=report, offers=offers)
+
     def guest_names(self, cluster: ClusterName | None) -> Collection[str] | None:
         """Return the names that the phrase may use. Words of the vocabulary cost a read only if they may be names."""
         default = self.processor.chooser.known_names(self.channel).default
         here = cluster or default
-        watched = {name.lower() for name in self.processor.known_guests(here).values()} if here else set()
+        watched = {name.lower() for name in self._known_guests(here).values()} if here else set()
         concepts = {concept for word in self.words for concept in concepts_of(word) or ()}
         is_history = "who" in concepts and not concepts.isdisjoint({"switched", "start", "stop", "restart", "migrate"})
         foreign = self._watched_names() if cluster is None and (default is None or is_history) else []
@@ -149,6 +172,10 @@ class _Asker:
             return foreign
         names = self._read_names(cluster)
         return [*foreign, *(names or ())] if foreign else names
+
+    def _known_guests(self, cluster: ClusterName) -> Mapping[int, str]:
+        """Return the watch's list, or nothing for a delegate: it has every team's guests, and no pools or tags."""
+        return {} if self.processor.delegates.find_limit(self.who, cluster) else self.processor.known_guests(cluster)
 
     def _watched_guests(self) -> dict[ClusterName, Mapping[int, str]]:
         readable = (name for name in self.processor.clusters if self._may_run(f"guests --cluster {name}"))
@@ -194,7 +221,7 @@ class _Asker:
             return None
         here = self.processor.chooser.known_names(self.channel).default
         homes = [name for name, guests in self._watched_guests().items() if int(vmid) in guests]
-        if here and not self.processor.known_guests(here):
+        if here and not self._known_guests(here):
             self._read_names(None)
         if here in homes or any(vmid in vmids for vmids in self.vmids.values()):
             return here
@@ -203,7 +230,7 @@ class _Asker:
     def answer(self, refused: Response, meaning: Interpretation, track: CollectorHook | None) -> Response:
         offers, denial = self.allowed(tuple(map(self._with_vmid, meaning.offers)))
         if meaning.reads:
-            return self._run(refused, meaning, offers, track)
+            return self._run(refused, self._for_delegate(meaning), offers, track)
         if not offers:
             return Response(refused.line, refusal=meaning.note or denial)
         if meaning.is_exact:
@@ -214,6 +241,17 @@ class _Asker:
         if meaning.is_for_all_clusters and (here := self.processor.chooser.known_names(self.channel).default):
             question = join_texts((question, _ONE_CLUSTER.format(cluster=here)), " ")
         return Response(refused.line, refusal=meaning.note or question, offers=offers)
+
+    def _for_delegate(self, meaning: Interpretation) -> Interpretation:
+        """Answer from a guest's details, if the user is a delegate and may run none of the phrase's reads."""
+        if not meaning.guest_details or self.allowed(meaning.reads)[0]:
+            return meaning
+        command = self._parse(meaning.guest_details)
+        if not self.processor.delegates.opens(self.who, command, self.processor.cluster_name(command, self.channel)):
+            return meaning
+        is_covered = not meaning.limits and self._parse(meaning.reads[0]).action.name in _IN_GUEST_DETAILS
+        limits = () if is_covered else (_MAY_NOT_ANSWER,)
+        return replace(meaning, reads=(meaning.guest_details,), limits=limits)
 
     def _find_better_recovery(self, offers: tuple[str, ...]) -> Response | None:
         """Return the refusal of the offered `recover`, if that leads on with a fence or a forced quorum."""
@@ -323,7 +361,7 @@ class _Asker:
             self.processor.delegates.authorize(self.who, command, cluster)
             self.processor.check_window(command, self.who, self.channel)
         except UserError as refused:
-            return refused.text
+            return self.processor.chooser.adapt_refusal(refused.text, self.who)
         return None
 
 
@@ -360,6 +398,7 @@ def _without_ok(report: Report, unused: tuple[str, ...]) -> Report:
 CHOOSE = Text("Nothing was run. Did you mean {n:this command|one of these commands}?")
 _CHOOSE_SNAPSHOT = Text("To choose the snapshot, press “{button}”")
 _ONE_CLUSTER = Text("This covers only {cluster}, not every cluster.")
+_ALSO_DELEGATED = Text("Your team may also have guests on {clusters}. To use one, add --cluster with its name.")
 _NOT_WHETHER = Text("This report does not say whether the change is possible or safe.")
 _NO_LOGS = Text("The log was not read. This report shows the health checks instead.")
 _MAY_NOT_ANSWER = Text("This report may not answer your question.")

@@ -80,6 +80,7 @@ class Interpretation:
         asks_whether: Whether the phrase asks if a change could be made, which only a dry run or `impact` answers.
         is_for_all_clusters: Whether the phrase is about every cluster, whatever its commands cover.
         is_exact: Whether the one offer is so plainly what was ordered that Slack runs it without asking.
+        guest_details: The read that shows the phrase's only guest. It answers a delegate who may not run `reads`.
     """
 
     reads: tuple[str, ...] = ()
@@ -96,6 +97,7 @@ class Interpretation:
     asks_whether: bool = False
     is_for_all_clusters: bool = False
     is_exact: bool = False
+    guest_details: str = ""
 
 
 def interpret(
@@ -147,7 +149,8 @@ def _choose_meaning(
     meaning = meaning and _without_unrelated_read(meaning, reading, names_change=_names_change(named, actions))
     if named[0] != RUN_ACTION and _may_mean_declared_command(text, meaning, actions):
         meaning = matcher.point_to_run_list(meaning or Interpretation())
-    return meaning and replace(meaning, is_for_all_clusters=reading.has("fleet"))
+    guest_details = matcher.find_guest_details() if is_about_one_guest else ""
+    return meaning and replace(meaning, is_for_all_clusters=reading.has("fleet"), guest_details=guest_details)
 
 
 def _is_no_prose(text: str) -> bool:
@@ -375,6 +378,9 @@ class _Matcher:
         offers = (*self._lines((f"{RUN_ACTION} {LIST_SUBCOMMAND}",)), *meaning.offers)[:MAX_OFFERS]
         note = join_texts((meaning.note, _SEE_RUN_LIST), " ") if meaning.note else None
         return replace(meaning, offers=offers, note=note)
+
+    def find_guest_details(self) -> str:
+        return "".join(self._lines(("guests GUEST",))[:1])
 
     def _fallback(self) -> Interpretation:
         return Interpretation(offers=self._lines(("status", "diagnose", "help")), note=rules.NO_MATCH)

@@ -31,7 +31,7 @@ def needs_links(response: Response) -> bool:
 
 def add_links(processor: CommandProcessor, response: Response, typed: str, who: User, channel: str | None) -> Response:
     """Link to the report's own target, or else to the guest or node that was typed, or else to the cluster."""
-    known = processor.chooser.known_names(channel)
+    known = processor.for_user(who).chooser.known_names(channel)
     name = response.cluster or _named_cluster(typed, known) or known.default
     if name is None:
         return response

@@ -49,7 +49,7 @@ def resolve_filters(which: ListArgs, cluster: str | None, asker: Caller, memory:
     if cluster is not None:
         _require_same(given.get("cluster"), cluster)
         given["cluster"] = cluster
-    since_us, until_us = _window(given, asker.calendar)
+    since_us, until_us = resolve_period(given, asker.calendar)
     query = AuditQuery(
         actors=resolve_person("who", given.get("who"), asker, memory),
         outcomes=_outcomes(given.get("outcome"), memory),
@@ -149,7 +149,8 @@ def _filter_by_type(query: AuditQuery, word: str | None, values: FilterValues) -
     return replace(query, kinds=kinds, actions=actions)
 
 
-def _window(given: Mapping[str, str], calendar: Calendar) -> tuple[int | None, int | None]:
+def resolve_period(given: Mapping[str, str], calendar: Calendar) -> tuple[int | None, int | None]:
+    """Return the times of the `since` and `until` filters. Raise `UserError` if they make no period."""
     since_us = parse_since(given["since"], calendar) if "since" in given else None
     until_us = parse_time_range(given["until"], calendar).end_us if "until" in given else None
     if since_us is not None and since_us > calendar.to_us(calendar.now):

@@ -2,11 +2,13 @@
 
 from collections.abc import Sequence
 from dataclasses import dataclass
+from zoneinfo import ZoneInfo
 
 from bot.approvals.other_guests import OwnGuests, screen_request
 from bot.approvals.outcomes import with_result
 from bot.approvals.repository import RequestRepository
 from bot.approvals.request import Request, State, Verdict
+from bot.approvals.requirements import NO_ACCESS
 from bot.commands.pipeline import LocalHandler
 from bot.commands.processor import CommandProcessor
 from bot.commands.result import LocalChange
@@ -17,7 +19,8 @@ from bot.core.delegation import find_grant
 from bot.core.i18n import Text, UserError, join_texts
 from bot.core.identity import User
 from bot.core.names import ClusterName
-from bot.core.times.parsing import format_timestamp
+from bot.core.times.parsing import Calendar, format_timestamp
+from bot.services.delegates.history_filters import Selection, parse_selection
 from bot.services.delegates.requests import MAX_SEARCHED, is_of_team, newest_first
 from bot.services.history.action import PageArgs
 
@@ -33,11 +36,14 @@ class DelegateHistory:
     full_history: LocalHandler
 
     def answer(self, command: Command, who: User, channel: str | None) -> Report | Text | LocalChange:
-        if not self.processor.delegates.opens(who, command, command.cluster):
+        delegates = self.processor.delegates
+        if not delegates.opens(who, command, command.cluster):
+            if delegates.opens(who, command, None):  # only a delegation has admitted them, for another cluster
+                raise UserError(NO_ACCESS)
             return self.full_history(command, who, channel)
         args: PageArgs = command.args
-        if args.public or args.before or len(args.filters) > 1 or any(word.is_filter for word in args.filters):
-            raise UserError(_ONLY_BY_GUEST)
+        calendar = Calendar.at(self.processor.now_us(), ZoneInfo(self.processor.zone_of(who)))
+        selection = parse_selection(args, calendar)
 
         requests: list[Request] = []
         findings: list[Finding] = []
@@ -47,20 +53,22 @@ class DelegateHistory:
             except UserError:
                 own = OwnGuests()
                 findings.append(Finding(Severity.UNKNOWN, _UNREAD.format(cluster=name)))
-            requests += self._find_requests(who, name, own)
-        selected = [request for request in newest_first(requests) if _is_selected(request, args, who)]
-        return _build_report(selected, args, findings)
+            requests += self._find_requests(who, name, own, selection)
+        return _build_report(newest_first(requests), selection, findings)
 
     def _list_clusters(self, command: Command, who: User) -> list[ClusterName]:
         if command.cluster:
             return [self.processor.chooser.choose(command.cluster, None, who).name]
         return [name for name in self.processor.clusters if find_grant(who, name, self.processor.delegations)]
 
-    def _find_requests(self, who: User, cluster: ClusterName, own: OwnGuests) -> list[Request]:
-        candidates = self.requests.find(frozenset(State), cluster=cluster, limit=MAX_SEARCHED, with_children=False)
-        return [
-            request for request in candidates if _is_about(request, own) or is_of_team(self.processor, who, request)
-        ]
+    def _find_requests(self, who: User, cluster: ClusterName, own: OwnGuests, selection: Selection) -> list[Request]:
+        visible = []
+        for request in self.requests.find(frozenset(State), cluster=cluster, limit=MAX_SEARCHED, with_children=False):
+            if not selection.matches(request, who):
+                continue
+            if _is_about(request, own) or is_of_team(self.processor, who, request):
+                visible.append(request)
+        return visible
 
 
 def _is_about(request: Request, own: OwnGuests) -> bool:
@@ -70,20 +78,16 @@ def _is_about(request: Request, own: OwnGuests) -> bool:
     return request.plan.action == "guest" and bool(changed.vmids) and is_own
 
 
-def _is_selected(request: Request, args: PageArgs, who: User) -> bool:
-    guests = OwnGuests.of_plan(request.plan)
-    words = {*map(str, guests.vmids), *guests.names}
-    people = {request.person, *(vote.person for vote in request.votes_for(Verdict.APPROVE))}
-    return all(word.lower() in words for word in args.filters) and (who.person in people or not args.mine)
-
-
-def _build_report(requests: Sequence[Request], args: PageArgs, findings: Sequence[Finding]) -> Report:
+def _build_report(requests: Sequence[Request], selection: Selection, findings: Sequence[Finding]) -> Report:
     rows = tuple(_describe(screen_request(request)) for request in requests[:_MAX_ROWS])
-    headline = _HEADLINE if rows else _NONE
-    if args.filters and not rows:
-        headline = _NONE_OF_GUEST.format(word=args.filters[0])
+    if rows:
+        headline = _HEADLINE
+    elif selection != Selection(selection.guest):
+        headline = _NO_MATCH
+    else:
+        headline = _NONE_OF_GUEST.format(word=selection.guest) if selection.guest else _NONE
     more = (_MORE.format(shown=len(rows), n=len(requests)),) if len(rows) < len(requests) else ()
-    return Report(Severity.NOTE, headline, rows, tuple(findings), next=more)
+    return Report(Severity.NOTE, headline, rows, (*findings, Finding(Severity.NOTE, _ONLY_REQUESTS)), next=more)
 
 
 def _describe(request: Request) -> tuple[Text, Cell]:
@@ -98,7 +102,11 @@ def _describe(request: Request) -> tuple[Text, Cell]:
 _HEADLINE = Text("Changes to your guests, newest first")
 _NONE = Text("No changes to your guests were requested")
 _NONE_OF_GUEST = Text("No changes were requested for a guest “{word}”")
-_ONLY_BY_GUEST = Text("The history of your guests takes only one VMID or name, and --mine")
+_NO_MATCH = Text("No matching changes were requested")
+_ONLY_REQUESTS = Text(
+    "Only requests to the bot are listed. For changes made in Proxmox VE or by HA, ask an operator.",
+    code="delegation.history-of-requests",
+)
 _UNREAD = Text(
     "The guests of {cluster} could not be read, so only your team's own requests are listed",
     code="delegation.history-incomplete",

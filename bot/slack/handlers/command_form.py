@@ -119,7 +119,10 @@ class CommandFormHandler:
 
         def authorize() -> tuple[User, FormChoices]:
             who = self.who(account)
-            return who, self._authorized_choices(command, who, channel)
+            try:
+                return who, self._authorized_choices(command, who, channel)
+            except UserError as refused:
+                raise UserError(self.workflow.chooser.adapt_refusal(refused.text, who)) from refused
 
         try:
             who, choices = await modal.load(authorize)
@@ -235,7 +238,7 @@ class CommandFormHandler:
         if not get_type_hints(command.subcommand.facts):
             return FormChoices(told=readable, calendar=calendar_of(who, self.receiver.now_us()))
         try:
-            cluster = self.workflow.chooser.choose(command.cluster, channel, who)
+            cluster = self.workflow.for_user(who).chooser.choose(command.cluster, channel, who)
         except UserError:
             if command.cluster or not readable:
                 raise
