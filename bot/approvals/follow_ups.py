@@ -3,7 +3,6 @@
 from collections.abc import Sequence
 from typing import Any
 
-from bot.approvals.offers import as_offered
 from bot.approvals.request import REVIEW_WAIVED, Request
 from bot.core.plan import Plan
 from bot.core.units import MINUTE_US
@@ -13,16 +12,18 @@ FOLLOW_UP_US = 15 * MINUTE_US
 
 def is_follow_up(request: Request, use: Request, at_us: int, all_uses: Sequence[Request]) -> bool:
     """Return whether the card of `use` has just offered this command, and nobody has taken up that offer yet."""
-    if not use.waits_for_review or use.ended_us is None or not use.ended_us <= at_us < use.ended_us + FOLLOW_UP_US:
+    if not use.waits_for_review or use.ended_us is None:
+        return False
+    if not use.ended_us <= at_us < use.ended_us + FOLLOW_UP_US:
         return False
     if (request.person, request.cluster) != (use.person, use.cluster):
         return False
-    command = as_offered(request.plan)
-    if all(step.command != command for step in use.next_steps) or not _has_same_subject(request.plan, use.plan):
+    is_offered = any(step.repeats(request.plan) for step in use.next_steps)
+    if not is_offered or not _has_same_subject(request.plan, use.plan):
         return False
     for other in all_uses:
         is_later = other.id != use.id and (other.approved_us or 0) >= use.ended_us
-        if is_later and other.reviewed_by != REVIEW_WAIVED and as_offered(other.plan) == command:
+        if is_later and other.reviewed_by != REVIEW_WAIVED and other.plan.command == request.plan.command:
             return False
     return True
 

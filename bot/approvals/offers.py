@@ -1,20 +1,17 @@
 """What a finished request still offers. Its next steps end when they are done, overtaken or a day old."""
 
-import re
 from dataclasses import replace
 
 from bot.approvals.next_steps import NextStep
 from bot.approvals.repository import QueueEntry
 from bot.approvals.request import Request, State
+from bot.core.claims import vmid_of
 from bot.core.plan import Plan
 from bot.core.units import HOUR_US
 
 OFFER_US = 24 * HOUR_US  # the bot does not learn of a step that was taken in Proxmox VE
 REPEATABLE = frozenset({State.EXPIRED, State.SUPERSEDED, State.FAILED, State.ABORTED})
-_KEEP_GUEST_STATE = frozenset({"backup", "delsnapshot", "snapshot", "unlock"})
 _CHANGE_NODE_STATE = frozenset({"evacuate", "maintenance", "poweroff", "reboot", "recover", "remove", "return"})
-_NAMED_VMIDS = re.compile(r"guest \S+ ([\d,]+)(?: |$)")
-_EXPLANATION = re.compile(r" --(?:cluster|reason|ticket)[ =].*", re.DOTALL)
 
 
 def offers_end_us(request: Request) -> int | None:
@@ -29,14 +26,6 @@ def without_old_offers(request: Request, now_us: int) -> Request:
     return replace(request, next_steps=()) if end_us is not None and end_us <= now_us else request
 
 
-def as_offered(plan: Plan) -> str:
-    """Return the command line with a guest's VMID in place of its name."""
-    words = plan.line.split()
-    if plan.action == "guest" and "vmid" in plan.preconditions:
-        words[2] = str(plan.preconditions["vmid"])
-    return " ".join(words)
-
-
 def after_later_run(earlier: Request, later: Request) -> Request:
     """Return a finished request without what the later run has done or outdated."""
     is_overtaken = _overtakes(later, earlier)
@@ -46,7 +35,7 @@ def after_later_run(earlier: Request, later: Request) -> Request:
 
 def _overtakes(later: Request, earlier: Request) -> bool:
     """Return whether the earlier result no longer describes its guest or node."""
-    if _command_of(later.plan) == _command_of(earlier.plan):
+    if later.plan.command and later.plan.command == earlier.plan.command:
         return True
     node = later.plan.preconditions.get("node")
     if earlier.plan.scope:  # a halted rollout offers the return of its last node
@@ -54,27 +43,23 @@ def _overtakes(later: Request, earlier: Request) -> bool:
     if not earlier.may_have_begun:
         return False
     if earlier.plan.action == "guest":
-        is_same_kind = earlier.plan.subcommand == later.plan.subcommand or (
-            _changes_state(earlier) and _changes_state(later)
-        )
-        return is_same_kind and not QueueEntry.of(earlier).guests.isdisjoint(QueueEntry.of(later).guests)
+        shares_guest = not QueueEntry.of(earlier).guests.isdisjoint(QueueEntry.of(later).guests)
+        return shares_guest and _is_same_kind(earlier.plan, later.plan)
     is_same_node = node is not None and node == earlier.plan.preconditions.get("node")
     return is_same_node and later.plan.action in _CHANGE_NODE_STATE
 
 
-def _is_obsolete(step: NextStep, later: Request, *, is_overtaken: bool) -> bool:
-    if _EXPLANATION.sub("", step.command) == _command_of(later.plan):
+def _is_same_kind(first: Plan, second: Plan) -> bool:
+    if first.subcommand == second.subcommand:
         return True
-    named = _NAMED_VMIDS.match(step.command)
-    if named is None:
+    return not first.guest_effect.keeps_state and not second.guest_effect.keeps_state
+
+
+def _is_obsolete(step: NextStep, later: Request, *, is_overtaken: bool) -> bool:
+    if step.repeats(later.plan):
+        return True
+    if step.parsed is None or step.parsed.action != "guest" or not step.parsed.guests:
         return is_overtaken
-    changed = {key.partition("@")[0] for key in QueueEntry.of(later).guests}
-    return (is_overtaken or _changes_state(later)) and not changed.isdisjoint(named[1].split(","))
-
-
-def _changes_state(request: Request) -> bool:
-    return request.plan.action != "guest" or request.plan.subcommand not in _KEEP_GUEST_STATE
-
-
-def _command_of(plan: Plan) -> str:
-    return _EXPLANATION.sub("", as_offered(plan))
+    changed = {vmid_of(key) for key in QueueEntry.of(later).guests}
+    changes_state = is_overtaken or not later.plan.guest_effect.keeps_state
+    return changes_state and not changed.isdisjoint(step.parsed.guests)

@@ -31,6 +31,7 @@ from bot.core.claims import Claims, ClaimType, guest_key
 from bot.core.errors import BotError
 from bot.core.events import Event, EventType, text_detail
 from bot.core.i18n import Text, UserError
+from bot.core.parsed_command import GuestEffect
 from bot.core.plan import Plan
 from bot.core.run_result import RESULT_KEY
 
@@ -165,7 +166,7 @@ class QueueEntry:
         forced = urgent.plan.claims
         if self.state is not State.APPROVED or forced is None:
             return False
-        if forced.type is not ClaimType.FORCE or urgent.plan.subcommand != "shutdown":
+        if forced.type is not ClaimType.FORCE or urgent.plan.guest_effect is not GuestEffect.STOPS:
             return False
         if self.claims is None:  # such as `return` or `ha set`
             return bool(self.guests & forced.guests)

@@ -51,6 +51,17 @@ _HARMLESS_WARNINGS = frozenset(
         "guest.snapshot-pins-guest",
         "placement.drops-connections",
         "placement.ha-rebalances",  # only VMs, which migrate live
+        # A node is left out, or the change may fail without harm.
+        "node.step-may-fail",
+        "pmxcfs.backup-database-only",
+        "pmxcfs.backup-skipped",
+        "updates.node-skipped",
+        # What the requester asked for.
+        "audit.export-to-channel",
+        "replication.replicas-age",
+        # HA may overwrite newer disks whether or not their job is disabled.
+        "power.failback-deferred",
+        "power.failback-overwrites",
         # What a shutdown or a reboot is for. Only a delegation lets the requester confirm those.
         "guest.shutdown-downtime",
         "guest.reboot-downtime",

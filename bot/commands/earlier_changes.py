@@ -11,11 +11,11 @@ from bot.core.action import Finding, Severity
 from bot.core.claims import ClaimType
 from bot.core.guest_selector import guest_type
 from bot.core.i18n import Text
+from bot.core.parsed_command import GuestEffect
 from bot.core.plan import Plan
 from bot.core.wording.guest_label import guest_label
 
 _RUNNING, _STOPPED = "running", "stopped"
-_DISK_COMMANDS = frozenset({"snapshot", "delsnapshot", "backup"})
 _POWER_KEYS = ("guest_status", "pending_options", "by_ha")
 _DRAINS = frozenset({"evacuate", "reboot", "update", "poweroff"})
 
@@ -77,13 +77,14 @@ def _effects_of_drain(ahead: Plan, plan: Plan, guest: ApprovedGuest) -> Iterator
 
 def _effects_of_guest_change(ahead: Plan, changed: ApprovedGuest, plan: Plan, guest: ApprovedGuest) -> Iterator[Text]:
     label = _label(guest)
-    if ahead.subcommand == "migrate" and changed.target != guest.node:
+    effect = ahead.guest_effect
+    if effect is GuestEffect.MOVES and changed.target != guest.node:
         yield _MOVES.format(guest=label, node=str(changed.target))
-    elif ahead.subcommand == "shutdown" and guest.status != _STOPPED and not _outlasts_shutdown(plan):
+    elif effect is GuestEffect.STOPS and guest.status != _STOPPED and not _outlasts_shutdown(plan):
         yield _STOPS.format(guest=label)
-    elif ahead.subcommand in {"start", "resume"} and guest.status != _RUNNING:
+    elif effect is GuestEffect.STARTS and guest.status != _RUNNING:
         yield _STARTS.format(guest=label)
-    elif ahead.subcommand in {"reboot", "rollback"} and changed.pid and guest.pid is not None and not _is_forced(plan):
+    elif effect is GuestEffect.RESTARTS and changed.pid and guest.pid is not None and not _is_forced(plan):
         yield _RESTARTS.format(guest=label)
     elif ahead.subcommand == "delsnapshot" and plan.subcommand != "snapshot" and changed.snapshot == guest.snapshot:
         yield _DELETES.format(guest=label, name=guest.snapshot)
@@ -97,17 +98,18 @@ def _effects_on_drain(ahead: Plan, plan: Plan) -> Iterator[Text]:
     moved = find_moved_guests(plan)
     if plan.action not in _DRAINS or plan.parent or not moved:
         return
+    effect = ahead.guest_effect
     for guest in _guests_of(ahead):
-        if ahead.subcommand == "migrate" and (guest.vmid in moved or guest.target == node):
+        if effect is GuestEffect.MOVES and (guest.vmid in moved or guest.target == node):
             yield _MOVES.format(guest=_label(guest), node=str(guest.target))
-        elif ahead.subcommand == "shutdown" and guest.vmid in moved:
+        elif effect is GuestEffect.STOPS and guest.vmid in moved:
             yield _STOPS.format(guest=_label(guest))
-        elif ahead.subcommand == "start" and guest.node == node:
+        elif effect is GuestEffect.STARTS and guest.node == node:
             yield _STARTS.format(guest=_label(guest))
 
 
 def _only_touches_disks(plan: Plan) -> bool:
-    return plan.action == "guest" and plan.subcommand in _DISK_COMMANDS
+    return plan.guest_effect is GuestEffect.USES_DISKS
 
 
 def _outlasts_shutdown(plan: Plan) -> bool:

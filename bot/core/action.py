@@ -24,6 +24,7 @@ from bot.core.legacy.steps import infer_intent
 from bot.core.menus import MenuSpec
 from bot.core.names import NodeName, truncate
 from bot.core.output.redact import redact
+from bot.core.parsed_command import GuestEffect, ParsedCommand
 from bot.core.step_intents import StepIntent
 from bot.core.traits import Trait
 
@@ -406,6 +407,7 @@ class Report:
         is_final: Whether this result of a change cannot improve, so that the bot does not wait for `Change.settle_s`.
         web_target: What to link to in Proxmox VE. It is not shown or stored.
         links: Those links, in the result of a run. The processor fills them in. A reply has `Response.links`.
+        parsed_commands: In the result of a run, what its commands mean. The processor fills them in.
     """
 
     level: Severity
@@ -433,6 +435,7 @@ class Report:
     is_final: bool = field(default=False, kw_only=True, compare=False, repr=False)
     web_target: WebTarget | None = field(default=None, kw_only=True, compare=False, repr=False)
     links: tuple[WebLink, ...] = field(default=(), kw_only=True, compare=False, repr=False)
+    parsed_commands: Mapping[str, ParsedCommand] = field(default_factory=dict, kw_only=True, compare=False, repr=False)
 
     @property
     def refers_to_web(self) -> bool:
@@ -618,6 +621,9 @@ class Subcommand[A, F]:
         help: What `help ACTION SUBCOMMAND` explains. By default, that is the action's help.
         examples: Its command lines for `help`, without /pve-cluster.
         traits: What shared code has to know about it, besides its action's traits.
+        effect: What it does to the guests that it is given.
+        button_label: The label of a button that gives it only a guest. By default, a button shows its command.
+        force_label: The same, with `--force`.
     """
 
     name: str
@@ -637,6 +643,9 @@ class Subcommand[A, F]:
     examples: tuple[str, ...] = ()
     traits: Trait = Trait.NONE
     help: Text | None = None
+    effect: GuestEffect = GuestEffect.UNDECLARED
+    button_label: Text | None = None
+    force_label: Text | None = None
 
     @property
     def forms(self) -> tuple[Subcommand[Any, Any], ...]:

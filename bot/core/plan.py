@@ -12,7 +12,9 @@ from bot.core.effects import Effects, derive_effects
 from bot.core.events import canonical
 from bot.core.guest_profile import GuestProfile
 from bot.core.i18n import Text, join_texts, literal
+from bot.core.legacy.guest_effects import find_guest_effect
 from bot.core.names import NodeName
+from bot.core.parsed_command import GuestEffect, ParsedCommand
 from bot.core.preconditions import DescribedShell, Description, with_descriptions
 from bot.core.rollout import ChildLink, Scope
 from bot.core.step_intents import decode_intent, encode_intent
@@ -51,6 +53,7 @@ class Plan:
         guests: For a plan without claims, the VMIDs that it changes. It keeps its order among their other changes.
         profiles: The guests that it affects, for its approvers. They are no preconditions.
         accepted: The words that the requester passed to `--accept`.
+        command: What `line` means. Up to 0.11.0, plans did not store it.
     """
 
     cluster: str
@@ -74,6 +77,11 @@ class Plan:
     guests: frozenset[int] = field(default=frozenset(), kw_only=True)
     profiles: tuple[GuestProfile, ...] = field(default=(), kw_only=True)
     accepted: tuple[str, ...] = field(default=(), kw_only=True)
+    command: ParsedCommand | None = field(default=None, kw_only=True)
+
+    @property
+    def guest_effect(self) -> GuestEffect:
+        return self.command.effect if self.command else find_guest_effect(self.action, self.subcommand)
 
     @property
     def effects(self) -> Effects:
@@ -176,6 +184,8 @@ def _encode_plan(plan: Plan) -> dict[str, Json]:
         document["profiles"] = [profile.to_json() for profile in plan.profiles]
     if plan.accepted:
         document["accepted"] = [*plan.accepted]
+    if plan.command:
+        document["command"] = plan.command.to_json()
     return document
 
 
@@ -269,6 +279,8 @@ def _decode_plan(document: dict[str, Any]) -> Plan:
     fields["guests"] = frozenset(document.get("guests", ()))
     fields["profiles"] = tuple(map(GuestProfile.from_json, document.get("profiles", ())))
     fields["accepted"] = tuple(document.get("accepted", ()))
+    if "command" in document:
+        fields["command"] = ParsedCommand.from_json(document["command"])
     if "scope" in document:
         fields["scope"] = Scope.from_json(document["scope"])
     if "parent" in document:

@@ -49,6 +49,8 @@ class Night:
     ("line", "events"),
     [
         ("guest reboot 200", f"press {OFFER}"),
+        ("guest reboot 200", f"type {OFFER} --cluster test"),
+        ("guest reboot 200", "type guest reboot --force vm:200 --reason hung"),
         ("guest reboot 200", "wait 600; type guest reboot guest200 --force"),
         ("ha set vm:202 --state stopped", "press guest shutdown 202 --force"),
     ],
@@ -103,4 +105,6 @@ def test_an_offer_covers_no_other_person_cluster_or_guest():
         assert not is_follow_up(other, first, first.ended_us, [first])
     for line in ("guest reboot 202 --force", "daemon restart pvestatd --node pve03"):
         other = go_on(night.drill, f"type {line}").request
-        assert not is_follow_up(other, replace(first, next_steps=(NextStep(line),)), first.ended_us, [first])
+        assert not is_follow_up(
+            other, replace(first, next_steps=(NextStep(line, parsed=other.plan.command),)), first.ended_us, [first]
+        )

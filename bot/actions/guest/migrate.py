@@ -29,6 +29,7 @@ from bot.core.claims import Claims
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, suggest
 from bot.core.names import NodeName
+from bot.core.parsed_command import GuestEffect
 
 _Moves = tuple[tuple[Guest, NodeName], ...]
 
@@ -242,6 +243,7 @@ _FIXES = {
 
 SUBCOMMAND = Subcommand(
     name="migrate",
+    effect=GuestEffect.MOVES,
     summary=Text("Migrate a guest to another node"),
     form_title=Text("Migrate a guest"),
     help=Text(

@@ -18,6 +18,7 @@ from bot.core.action import Finding, FollowupReads, Report, Severity, Step, Subc
 from bot.core.claims import Claims, ClaimType
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
+from bot.core.parsed_command import GuestEffect
 from bot.core.step_intents import ShutDownGuest
 
 _MARGIN_S = 120
@@ -161,6 +162,9 @@ BY_HA = Text(
 
 SUBCOMMAND = Subcommand(
     name="reboot",
+    effect=GuestEffect.RESTARTS,
+    button_label=Text("Reboot", context="button"),
+    force_label=Text("Force reset", context="button"),
     summary=Text("Reboot a guest"),
     form_title=Text("Reboot a guest"),
     help=Text(

@@ -28,7 +28,9 @@ from bot.core.bmc import BmcState
 from bot.core.guest_selector import GuestList
 from bot.core.i18n import Text
 from bot.core.overrides import AcceptedRisks
+from bot.core.parsed_command import GuestEffect
 from bot.core.script_files import load_script
+from bot.core.wording import guest_buttons
 from bot.core.wording.evidence_links import guest_report
 
 SCRIPT_NAME = "resume-vm"
@@ -214,6 +216,8 @@ _STILL_PAUSED = Text("{guest} is paused by a disk error. It keeps its data while
 
 SUBCOMMAND = Subcommand(
     name="resume",
+    effect=GuestEffect.STARTS,
+    button_label=guest_buttons.RESUME,
     summary=Text("Resume a paused VM"),
     form_title=Text("Resume a VM"),
     help=Text("Continues a VM that someone or a disk error has paused, without loss of data."),

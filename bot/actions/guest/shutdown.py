@@ -27,6 +27,8 @@ from bot.core.action import Finding, FollowupReads, Json, Report, Severity, Step
 from bot.core.claims import Claims, ClaimType
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, suggest
+from bot.core.parsed_command import GuestEffect
+from bot.core.wording import guest_buttons
 
 _SETTLE_S = 60  # HA takes up to three rounds to record a resource that it has taken back as stopped
 
@@ -156,6 +158,9 @@ STARTS_AT_BOOT = Text("The guest starts again when {node} boots (onboot)", code=
 
 SUBCOMMAND = Subcommand(
     name="shutdown",
+    effect=GuestEffect.STOPS,
+    button_label=Text("Shut down", context="button"),
+    force_label=guest_buttons.FORCE_OFF,
     summary=Text("Shut a guest down"),
     form_title=Text("Shut down a guest"),
     help=Text(

@@ -54,6 +54,8 @@ from bot.core.finding_traits import FindingTrait
 from bot.core.guest_selector import GuestList
 from bot.core.i18n import Text, suggest
 from bot.core.overrides import AcceptedRisks
+from bot.core.parsed_command import GuestEffect
+from bot.core.wording import guest_buttons
 from bot.core.wording.sizes import format_bytes
 
 _TIMEOUT_S = 600
@@ -277,6 +279,8 @@ _MEMORY_UNREAD = Text("Not checked: whether {node} has enough free memory for {g
 
 SUBCOMMAND = Subcommand(
     name="start",
+    effect=GuestEffect.STARTS,
+    button_label=guest_buttons.START,
     summary=Text("Start a guest"),
     form_title=Text("Start a guest"),
     help=Text(

@@ -6,6 +6,7 @@ from bot.actions.guest.reads import config_path
 from bot.cluster.operations.evacuate import refusals
 from bot.core.action import Finding, Report, Severity, Step, Subcommand, blocker
 from bot.core.i18n import Text
+from bot.core.parsed_command import GuestEffect
 from bot.core.preconditions import precondition
 
 
@@ -79,6 +80,8 @@ OTHER_SOFTWARE = Text("If other software backs up this guest, check that it is i
 
 SUBCOMMAND = Subcommand(
     name="unlock",
+    effect=GuestEffect.CHANGES_CONFIG,
+    button_label=Text("Unlock", context="button"),
     summary=Text("Clear a stale backup lock"),
     form_title=Text("Unlock a guest"),
     help=Text("Clears only a backup lock, and only while no backup of the guest is running."),

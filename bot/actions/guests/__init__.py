@@ -23,6 +23,7 @@ ACTION = Action(
     subcommands=(
         Subcommand(
             name="guests",
+            button_label=Text("Details"),
             summary=SUMMARY,
             examples=(
                 "guests",

@@ -10,6 +10,7 @@ from bot.approvals.requirements import (
 )
 from bot.approvals.routine import with_verdict
 from bot.commands.plans.formatting import abridge_packages, describe_timeout, format_packages, format_steps
+from bot.commands.plans.parsed_commands import reduce_command
 from bot.commands.policy import risk_of
 from bot.commands.rollout.plan import show_scope
 from bot.commands.syntax.parser import Command
@@ -61,6 +62,7 @@ def build_plan(
     findings = run_checks(command, facts) if findings is None else findings
     must_type = requirements.typed or any(finding.question for finding in findings)
     steps = change.plan(args, facts)
+    preconditions = change.preconditions(args, facts)
     accepted = argument_value(args, "accept")
     return Plan(
         cluster=cluster,
@@ -72,7 +74,7 @@ def build_plan(
         steps=steps,
         guests=frozenset(change.guests(args, facts)),
         undo=change.undo(args, facts),
-        preconditions=change.preconditions(args, facts),
+        preconditions=preconditions,
         findings=findings,
         before=before,
         after=after,
@@ -80,6 +82,7 @@ def build_plan(
         statement=join_questions(change.statement(args, facts), findings),
         claims=change.claims(args, facts, steps),
         accepted=accepted.risks if accepted else (),
+        command=reduce_command(command, cluster, preconditions),
     )
 
 

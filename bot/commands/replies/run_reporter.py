@@ -9,13 +9,13 @@ from bot.actions.run import report_result
 from bot.cluster.operations.failed_moves import lead_with_outage
 from bot.cluster.operations.rollout.child import ChildFacts
 from bot.commands.plans import planner
+from bot.commands.plans.parsed_commands import with_parsed_offers
 from bot.commands.plans.stored_commands import StoredCommands
 from bot.commands.policy import Rule
 from bot.commands.reads.collectors import CollectorFactory, gather_facts
 from bot.commands.replies.powered_off import PoweredOff
 from bot.commands.replies.suggestions import add_suggestions
 from bot.commands.rollout.child import with_newer_packages
-from bot.commands.syntax.parser import Command
 from bot.core.action import FollowupReads, Report
 from bot.core.declared_command import RUN_ACTION
 from bot.core.names import ClusterName
@@ -59,7 +59,7 @@ class RunReporter:
             report = with_newer_packages(report, approved, after)
         report = PoweredOff.read(collector, collector.verdicts(after)).explain_result(report, approved, before)
         report = cluster.web_interface.link_result(report, approved)
-        return self._with_buttons(report, command, cluster.name)
+        return self._with_buttons(report, approved, cluster.name)
 
     def failure_report(self, approved: Plan, before: Any, number: int) -> Report | None:
         """Describe the state left by unsuccessful step `number`, or return None if the action has no such report."""
@@ -75,7 +75,7 @@ class RunReporter:
         report = PoweredOff.read(collector, collector.verdicts(after)).explain_failure(report, approved, before)
         report = cluster.web_interface.link_result(report, approved)
         report = planner.with_last_step(report, approved, number)
-        return self._with_buttons(report, command, cluster.name)
+        return self._with_buttons(report, approved, cluster.name)
 
     def settle_s(self, approved: Plan) -> int:
         """Return how long the cluster may take to settle; 0 if the command or cluster no longer exists."""
@@ -109,7 +109,7 @@ class RunReporter:
         report = change.watch(command.args, facts)
         if report is None:
             return None
-        return self._with_buttons(report, command, cluster.name)
+        return self._with_buttons(report, approved, cluster.name)
 
     def reminder_key(self, approved: Plan) -> str | None:
         """Return the plan's reminder key; None if it has none, or its command or cluster no longer exists."""
@@ -133,7 +133,8 @@ class RunReporter:
         report = reminder.remind(command.args, facts)
         if report is None:
             return None
-        return self._with_buttons(report, command, cluster.name)
+        return self._with_buttons(report, approved, cluster.name)
 
-    def _with_buttons(self, report: Report, command: Command, cluster: ClusterName) -> Report:
-        return add_suggestions(report, self.commands.actions, self.rules, cluster, source=command.action.name)
+    def _with_buttons(self, report: Report, approved: Plan, cluster: ClusterName) -> Report:
+        report = add_suggestions(report, self.commands.actions, self.rules, cluster, source=approved.action)
+        return with_parsed_offers(report, approved, self.commands.actions)

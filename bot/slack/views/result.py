@@ -1,16 +1,15 @@
 """A finished request's next steps, as its card, its direct message, its thread and the Home tab show them."""
 
-import re
 from dataclasses import replace
 
 from bot.approvals.next_steps import NextStep
-from bot.approvals.offers import as_offered
 from bot.approvals.request import Progress, Request, State
 from bot.commands.plans.step_commands import is_scripted
+from bot.commands.replies.guest_labels import find_guest_label
 from bot.commands.replies.suggestions import carry_reason_and_ticket
 from bot.core.action import Json, Report, Severity
 from bot.core.i18n import Language, Text
-from bot.core.wording.guest_buttons import BACK_UP, FORCE_OFF, RESUME, SNAPSHOT, START
+from bot.core.parsed_command import GuestEffect
 from bot.core.wording.slash_command import slash_command
 from bot.slack.views import block_kit
 from bot.slack.views.block_kit import COMMAND_ACTION_ID, Block
@@ -18,11 +17,6 @@ from bot.slack.views.button_labels import clarify_buttons
 from bot.slack.views.phases import find_phases
 
 _TASK_LOG_COMMAND = "tasks log "
-# A further argument would be hidden by a label in words, so such a command keeps its own.
-_GUEST_COMMAND = re.compile(
-    r"(?P<verb>guests|guest \w+) (?P<guest>[^-\s]\S*)(?P<force> --force)?(?: --(?:cluster |ticket=|reason=).*)?",
-    re.DOTALL,
-)
 
 
 def render_overtaken(request: Request, language: Language) -> list[Block]:
@@ -80,23 +74,19 @@ def _name_button(part: Block, request: Request, language: Language) -> Block:
 
 def _label_command(line: str, request: Request) -> Text | None:
     """Name the guest too, unless the request is about that guest alone."""
-    is_one_guest = request.plan.action == "guest" and "vmid" in request.plan.preconditions
     if line.startswith(_TASK_LOG_COMMAND):
         return _TASK_LOG if request.plan.action == "guest" else None
-    command = _GUEST_COMMAND.fullmatch(line)
-    label = _LABELS.get(command["verb"] + (command["force"] or "")) if command else None
-    if command is None or label is None:
+    label = find_guest_label(line, request.plan)
+    if label is None:
         return None
-    if is_one_guest and command["guest"] in {str(request.plan.preconditions["vmid"]), request.plan.line.split()[2]}:
-        return label
-    return _FOR_GUEST.format(label=label, guest=command["guest"])
+    return label.text if label.is_for_plan else _FOR_GUEST.format(label=label.text, guest=label.guests)
 
 
 def may_repeat(request: Request) -> bool:
     """Return whether Request again would pass, and is not a next step already."""
     if request.overtaken_by or (request.result and not request.result.is_repeatable):
         return False
-    return all(step.command != as_offered(request.plan) for step in request.next_steps)
+    return not any(step.repeats(request.plan) for step in request.next_steps)
 
 
 def may_undo(request: Request) -> bool:
@@ -106,8 +96,8 @@ def may_undo(request: Request) -> bool:
         return True
     if request.overtaken_by:
         return False
-    if request.state is State.SUCCEEDED and request.plan.subcommand == "shutdown" and request.next_steps:
-        return not any(step.command.startswith("guest start ") for step in request.next_steps)  # that is the Undo
+    if request.state is State.SUCCEEDED and request.plan.guest_effect is GuestEffect.STOPS and request.next_steps:
+        return not any(step.starts_guest for step in request.next_steps)  # that is the Undo
     if request.state is State.SUCCEEDED:
         return not find_phases(request.plan)  # their undo explains how to recover from an interruption
     if not request.may_have_begun or (request.did is False and last is not None and last.number == 0):
@@ -130,15 +120,3 @@ def _has_changed_enough(request: Request) -> bool:
 _TASK_LOG = Text("Task log")
 _OVERTAKEN = Text("Outdated by the later request {id}")
 _FOR_GUEST = Text("{label}: {guest}")
-_LABELS = {
-    "guests": Text("Details"),
-    "guest start": START,
-    "guest resume": RESUME,
-    "guest shutdown": Text("Shut down", context="button"),
-    "guest shutdown --force": FORCE_OFF,
-    "guest reboot": Text("Reboot", context="button"),
-    "guest reboot --force": Text("Force reset", context="button"),
-    "guest unlock": Text("Unlock", context="button"),
-    "guest snapshot": SNAPSHOT,
-    "guest backup": BACK_UP,
-}

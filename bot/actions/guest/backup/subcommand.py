@@ -13,9 +13,11 @@ from bot.cluster.pve.vzdump_jobs import EXCLUDE_PATH
 from bot.core.action import Change, Json, Step, Subcommand, Votes
 from bot.core.claims import Claims
 from bot.core.i18n import Text, join_texts
+from bot.core.parsed_command import GuestEffect
 from bot.core.step_intents import FollowBackup
 from bot.core.step_ticket import BACKGROUND_WAIT_NAME
 from bot.core.units import DAY_S
+from bot.core.wording import guest_buttons
 
 _FOLLOW_S = 7 * DAY_S
 # These override vzdump.conf and the storage (pve-manager 9.2.11, VZDump.pm). With `--remove 0` alone, vzdump fails
@@ -118,6 +120,8 @@ _UNDO = Text("A finished backup can be removed in Proxmox VE, or on Proxmox Back
 
 SUBCOMMAND: Subcommand[Args, Facts] = Subcommand(
     name="backup",
+    effect=GuestEffect.USES_DISKS,
+    button_label=guest_buttons.BACK_UP,
     summary=Text("Back up guests now, without pruning"),
     form_title=Text("Back up a guest"),
     help=Text(

@@ -34,10 +34,12 @@ from bot.core.guest_selector import GuestList
 from bot.core.i18n import Text, join_texts, suggest
 from bot.core.names import truncate
 from bot.core.overrides import AcceptedRisks
+from bot.core.parsed_command import GuestEffect
 from bot.core.step_intents import SnapshotGuest
 from bot.core.times.parsing import local_time
 from bot.core.times.zones import find_zone
 from bot.core.units import SECOND_US
+from bot.core.wording import guest_buttons
 
 SCRIPT_NAME, RAM_SCRIPT_NAME = "snapshot-guest", "snapshot-guest-with-ram"
 _COMMAND = '"$tool" snapshot "$id" "$name" --description "$description"'
@@ -231,6 +233,8 @@ _NO_RAM = Text("{guest} is stopped, so the snapshot has no RAM", code="guest.no-
 
 _SUBCOMMAND = Subcommand(
     name="snapshot",
+    effect=GuestEffect.USES_DISKS,
+    button_label=guest_buttons.SNAPSHOT,
     summary=Text("Take a snapshot of a guest"),
     form_title=Text("Take a snapshot"),
     help=Text(

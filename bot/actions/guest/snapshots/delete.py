@@ -34,6 +34,7 @@ from bot.core.claims import Claims
 from bot.core.finding_traits import FindingTrait
 from bot.core.guest_selector import GuestList
 from bot.core.i18n import Text
+from bot.core.parsed_command import GuestEffect
 from bot.core.units import HOUR_S
 
 SCRIPT_NAME = "delete-snapshot"
@@ -175,6 +176,7 @@ _NEEDED = Text(
 
 _SUBCOMMAND = Subcommand(
     name="delsnapshot",
+    effect=GuestEffect.USES_DISKS,
     summary=Text("Delete a snapshot of a guest"),
     form_title=Text("Delete a snapshot"),
     help=Text("The guest keeps its current data, but can no longer be rolled back to the snapshot."),

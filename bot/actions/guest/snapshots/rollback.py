@@ -41,6 +41,7 @@ from bot.core.action import Finding, FollowupReads, Json, Report, Severity, Step
 from bot.core.claims import Claims
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName, format_list
+from bot.core.parsed_command import GuestEffect
 from bot.core.step_intents import RollBackGuest
 from bot.core.wording.evidence_links import guest_report, link_evidence
 
@@ -433,6 +434,7 @@ _REPLICA_STALE = Text(
 
 SUBCOMMAND = Subcommand(
     name="rollback",
+    effect=GuestEffect.RESTARTS,
     summary=Text("Roll a guest back to a snapshot"),
     form_title=Text("Roll back a guest"),
     help=Text(
