@@ -11,6 +11,7 @@ from dataclasses import dataclass, replace
 from bot.approvals.repository import QueueEntry
 from bot.approvals.request import State
 from bot.core.claims import ClaimType, conflicts, find_crowded_nodes, overrules
+from bot.core.plan import Plan
 from bot.core.units import SECOND_US
 
 MAX_ORDINARY_RUNS = 4  # per cluster, so that its slow guests leave workers for the other clusters
@@ -96,6 +97,19 @@ def check_claim(line: Sequence[QueueEntry], target: QueueEntry) -> Turn:
         return replace(turn, passed=tuple(sorted(passed, key=_queue_order)))
     earlier = [entry for entry in waiting if _is_earlier_change(entry, target)]
     return replace(turn, ahead=(*turn.ahead, *sorted(earlier, key=_queue_order)))
+
+
+def find_ended(line: Sequence[QueueEntry], target: QueueEntry, plan: Plan) -> list[QueueEntry]:
+    """Return the requests that the target's plan would end: the runs that it stops, and some that it passes.
+
+    A passed request is superseded if it could undo the plan. So is a list that no longer fits one of its guests.
+    """
+    turn = check_claim(line, target)
+    ended = list(turn.overruled)
+    for entry in turn.passed:
+        if entry.may_undo(plan) or not entry.guests <= target.guests:
+            ended.append(entry)
+    return ended
 
 
 def check_holders(line: Sequence[QueueEntry], target: QueueEntry) -> Turn:

@@ -111,6 +111,7 @@ class QueueEntry:
     """The request fields needed to determine execution order.
 
     Attributes:
+        person: Its requester.
         claims: Its plan's claims, with the steps that are running or may yet run.
         unclaimed_guests: The guests that a plan without claims changes.
         started_steps: The numbers of the steps that may be running.
@@ -122,6 +123,7 @@ class QueueEntry:
     state: State
     approved_us: int | None
     not_before_us: int | None
+    person: str = field(default="", kw_only=True)
     is_background: bool = field(default=False, kw_only=True)
     is_child: bool = field(default=False, kw_only=True)
     claims: Claims | None = field(default=None, kw_only=True)
@@ -143,6 +145,7 @@ class QueueEntry:
             request.state,
             request.approved_us,
             request.not_before_us,
+            person=request.person,
             is_background=request.is_background,
             is_child=bool(request.parent_id),
             claims=claims.with_steps(started if is_halted else started | unsent) if claims else None,
@@ -161,12 +164,12 @@ class QueueEntry:
         """A pending request counts as the latest approval. A rollout's child gives way to every other request."""
         return (self.is_child, self.state is State.PENDING, self.approved_us or 0, self.id)
 
-    def may_undo(self, urgent: Request) -> bool:
+    def may_undo(self, urgent: Plan) -> bool:
         """Return whether this waiting request could start a guest that the urgent one forces off."""
-        forced = urgent.plan.claims
+        forced = urgent.claims
         if self.state is not State.APPROVED or forced is None:
             return False
-        if forced.type is not ClaimType.FORCE or urgent.plan.guest_effect is not GuestEffect.STOPS:
+        if forced.type is not ClaimType.FORCE or urgent.guest_effect is not GuestEffect.STOPS:
             return False
         if self.claims is None:  # such as `return` or `ha set`
             return bool(self.guests & forced.guests)

@@ -12,6 +12,7 @@ from bot.core.claims import ClaimType
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.plan import Plan
+from bot.core.step_intents import MigrateByHa, MigrateGuest, MigrationMode, TimedForce
 
 _MIGRATE = ("guest", "migrate")
 # Any other warning needs a second person, unless a health check has added it as context.
@@ -116,7 +117,7 @@ def _find_delegate_objection(plan: Plan) -> Text | None:
         return None
     if plan.effects.accepted:
         return _ACCEPTS_RISK
-    if plan.claims and plan.claims.type is ClaimType.FORCE:
+    if _may_force(plan):
         return _FORCES
     # A live migration is harmless to an operator, but a delegate does not decide alone on another guest.
     if any(finding.has(FindingTrait.MOVES_GUESTS) for finding in plan.findings):
@@ -149,12 +150,18 @@ def _migrates_live(plan: Plan) -> bool:
 
 
 def _is_live_migration(step: Step) -> bool:
-    match step.argv:
-        case ("qm", "migrate", *options) | ("sh", "-c", _, "migrate-replicated", "qm", *options):
-            return "--online" in options
-        case ("sh", "-c", _, "move-by-ha", _, *services):
-            return all(service.startswith("vm:") for service in services)
+    match step.intent:
+        case MigrateGuest(mode=MigrationMode.LIVE):
+            return True
+        case MigrateByHa(sids=sids):
+            return all(sid.startswith("vm:") for sid in sids)
     return False
+
+
+def _may_force(plan: Plan) -> bool:
+    if plan.claims and plan.claims.type is ClaimType.FORCE:
+        return True
+    return any(isinstance(step.intent, TimedForce) for step in plan.steps)
 
 
 _ROUTINE = Text("The policy treats this change as routine", code="policy.routine")

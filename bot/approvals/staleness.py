@@ -16,7 +16,7 @@ from bot.approvals.team_limits import describe_new_reach
 from bot.core.action import Finding, Json, Step
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
-from bot.core.legacy.plans import list_moved_guests
+from bot.core.legacy.plans import has_same_unattributed_question, list_moved_guests
 from bot.core.plan import Plan, join_questions
 
 _NO_TITLE = Text("")
@@ -82,8 +82,15 @@ def _is_unanswered(finding: Finding, approved: Plan) -> bool:
     if finding.question is None:
         return False
     shown = [earlier for earlier in approved.findings if earlier.code == finding.code]
-    asked = {earlier.question.render("en") for earlier in shown if earlier.question}
-    return finding.question.render("en") not in asked if asked else not shown
+    asked = [earlier for earlier in shown if earlier.question]
+    if not asked:
+        return not shown
+    return not any(_asks_the_same(earlier, finding) for earlier in asked)
+
+
+def _asks_the_same(earlier: Finding, finding: Finding) -> bool:
+    """The questions of one code differ only in the nodes that they are about."""
+    return earlier.subject.nodes == finding.subject.nodes or has_same_unattributed_question(earlier, finding)
 
 
 def _describe_new_hosts(approved: Plan, now: Plan) -> Text | None:

@@ -1,8 +1,9 @@
 """What a command has to know about the bot's earlier requests."""
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Protocol
 
+from bot.approvals.repository import QueueEntry
 from bot.approvals.request import Request
 from bot.commands.cluster import Cluster
 from bot.commands.rollout.effects import RolloutSchedule
@@ -26,6 +27,9 @@ class RequestHistory(Protocol):
     def load_schedule(self, cluster: ClusterName, /) -> RolloutSchedule:
         """Return the approved rollouts and changes."""
 
+    def load_queue(self) -> Sequence[QueueEntry]:
+        """Return the approved and running requests."""
+
     def mark(self, command: Command, cluster: ClusterName, report: Report, /) -> Report:
         """Add the rollouts, recoveries and open runs that explain a read's report."""
 
@@ -44,6 +48,9 @@ class EmptyHistory:
 
     def load_schedule(self, _cluster: ClusterName, /) -> RolloutSchedule:
         return RolloutSchedule()
+
+    def load_queue(self) -> Sequence[QueueEntry]:
+        return ()
 
     def mark(self, _command: Command, _cluster: ClusterName, report: Report, /) -> Report:
         return report

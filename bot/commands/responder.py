@@ -190,7 +190,7 @@ class _Session:
         self, response: Response, command: Command, observation: Observation, admission: Admission | None
     ) -> Response:
         if command.subcommand.change:
-            response = self.responder.proposer.propose(response, command, observation, admission)
+            response = self.responder.proposer.propose(response, command, self.user, observation, admission)
         else:
             response = replace(response, report=self._build_report(command, observation))
         if response.report is None:

@@ -1,10 +1,10 @@
 """Tell commands about the earlier requests in the database."""
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 
-from bot.approvals.repository import RequestRepository
+from bot.approvals.repository import QueueEntry, RequestRepository
 from bot.approvals.request import Request
 from bot.commands.cluster import Cluster
 from bot.commands.rollout.effects import RolloutSchedule, load_schedule
@@ -41,6 +41,9 @@ class StoredRequestHistory:
 
     def load_schedule(self, cluster: ClusterName) -> RolloutSchedule:
         return load_schedule(self.requests, cluster)
+
+    def load_queue(self) -> Sequence[QueueEntry]:
+        return self.requests.line()
 
     def mark(self, command: Command, cluster: ClusterName, report: Report) -> Report:
         report = rollout_note.with_rollout(self.requests, command, cluster, report)

@@ -179,7 +179,8 @@ def test_a_protected_guest_stays_protected():
         ("guest reboot 100 --force", TEAM),
         ("guest reboot 100 --force --timeout 30", TEAM),
         ("guest shutdown 100,200 --force", TEAM),
-        ("guest start 101 --accept memory", TEAM),
+        ("guest start 101 --accept memory", "operators"),
+        ("guest shutdown 100 --accept no-start", TEAM),
         ("guest migrate 102 pve02", TEAM),
     ],
 )

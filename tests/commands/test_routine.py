@@ -17,7 +17,7 @@ from bot.commands.replies.approval_summary import check_routine
 from bot.commands.replies.help import examples_of, with_help
 from bot.commands.syntax.parser import parse
 from bot.config.loader import ConfigError
-from bot.core.action import Finding, Severity
+from bot.core.action import Finding, Severity, as_context
 from bot.core.bmc import Power
 from bot.core.i18n import verbatim
 from bot.core.plan import parse_plan
@@ -227,13 +227,24 @@ def test_a_protected_vm_migrates_live():
         (Severity.WARNING, "evacuate.older-target", False),
         (Severity.WARNING, "evacuate.disks-copied", True),
         (Severity.WARNING, "guest.migration-failed-before", True),
-        (Severity.WARNING, "tasks.unresolved", True),
+        (Severity.WARNING, "pause.downtime", False),
+        (Severity.UNKNOWN, "ha.added-later", False),
+        (Severity.WARNING, "", False),
     ],
 )
 def test_findings_decide(level, code, expected, monkeypatch):
     monkeypatch.setattr("tests.support.plan_findings.is_classified", lambda _finding: True)  # one code is made up
     plan = replace(propose(MIGRATE).plan, findings=(Finding(level, verbatim("").with_code(code)),))
     assert is_routine(with_verdict(plan, None)) is expected
+
+
+@pytest.mark.parametrize("code", ["tasks.unresolved", "link.down"])
+def test_a_health_warning_stays_routine(code, monkeypatch):
+    monkeypatch.setattr("tests.support.plan_findings.is_classified", lambda _finding: True)
+    warning = Finding(Severity.WARNING, verbatim("").with_code(code))
+    plan = propose(MIGRATE).plan
+    assert is_routine(with_verdict(replace(plan, findings=tuple(as_context([warning]))), None))
+    assert not is_routine(with_verdict(replace(plan, findings=(warning,)), None))
 
 
 def test_every_step_must_be_a_live_migration():
@@ -301,15 +312,20 @@ def test_a_reload_only_tightens_an_open_request():
 
 
 @pytest.mark.parametrize(
-    ("line", "before", "after"),
-    [("guest start 101", nodes_in, lambda: nodes_in(ONE_OFF)), ("replication disable 133-0", sample_site, healthy)],
+    ("line", "before", "after", "why"),
+    [
+        ("guest start 101", nodes_in, lambda: nodes_in(ONE_OFF), "pve03"),
+        ("replication disable 133-0", sample_site, healthy, "knows of no newer disks"),
+    ],
 )
-def test_the_verdict_is_taken_again_before_the_run(line, before, after):
+def test_the_verdict_is_taken_again_before_the_run(line, before, after, why):
     proposal = propose(line, before())
     stored = parse_plan(proposal.plan.text)
     assert stale_reason(stored, processor(before()).replanner.replan(stored, proposal.requirements).plan) is None
     fresh = processor(after(), load_measures=record_of(TAKEN)).replanner.replan(stored, proposal.requirements).plan
-    assert stale_reason(stored, fresh).code == "policy.no-longer-routine"
+    reason = stale_reason(stored, fresh)
+    assert reason.code == "policy.no-longer-routine"
+    assert why in reason.render("en")
 
 
 @pytest.mark.parametrize(("vmid", "needs"), [(100, "the requester"), (102, "operators")])

@@ -14,6 +14,7 @@ from bot.store import verify_database
 from tests.drills.drill import play
 from tests.drills.open_measures_helpers import go_on
 from tests.support.builders import ALICE, BOB
+from tests.support.rollout_harness import CLUSTER
 
 OFFER = "guest reboot 200 --force"
 
@@ -49,7 +50,7 @@ class Night:
     ("line", "events"),
     [
         ("guest reboot 200", f"press {OFFER}"),
-        ("guest reboot 200", f"type {OFFER} --cluster test"),
+        ("guest reboot 200", f"type {OFFER} --cluster {CLUSTER}"),
         ("guest reboot 200", "type guest reboot --force vm:200 --reason hung"),
         ("guest reboot 200", "wait 600; type guest reboot guest200 --force"),
         ("ha set vm:202 --state stopped", "press guest shutdown 202 --force"),

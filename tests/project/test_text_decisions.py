@@ -65,8 +65,9 @@ ALLOWED = {
         "cluster/changes/conf_update.py:_check_lint": 1,
         "cluster/conf/offline_edit.py:apply_settings": 1,
     },
-    "tells whether the approvers saw the same question, whatever it is": {
-        "commands/plans/planner.py:_is_unanswered": 1,
+    "reads a plan that an earlier release stored without subjects": {
+        "core/legacy/plans.py:has_same_unattributed_question": 1,
+        "core/legacy/plans.py:list_moved_guests": 1,
     },
     "translates, or reads an answer in the user's language": {
         "cli/init/prompts.py:confirm": 1,

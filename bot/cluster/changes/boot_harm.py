@@ -101,11 +101,13 @@ def _describe_forced(node: NodeName, views: ClusterViews) -> Finding:
         text = _FORCED_BESIDE_UNKNOWN.format(node=node, others=", ".join(unverified)).with_code(_FORCED.code)
         fix = _ONE_AT_A_TIME
         question = _ATTEST_OFF.format(nodes=", ".join(unverified))
+        subject = Subject((node, *unverified))
     else:
         text = _FORCED.format(node=node)
         fix = _CHECK_LINKS.format(node=node)
         question = _ATTEST_LINKS.format(node=node)
-    return replace(blocker(text, fix, override=overrides.QUORUM), question=question)
+        subject = Subject((node,))
+    return replace(blocker(text, fix, override=overrides.QUORUM), question=question, subject=subject)
 
 
 def _find_second_quorum(node: NodeName, views: ClusterViews) -> list[NodeName] | None:

@@ -4,6 +4,9 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 
+from bot.approvals.queue import find_ended
+from bot.approvals.repository import QueueEntry
+from bot.approvals.request import State
 from bot.approvals.requirements import ApprovalRequirements
 from bot.commands.cluster import Cluster
 from bot.commands.plans import broken_nodes, planner
@@ -16,6 +19,7 @@ from bot.commands.rollout.window import is_rollout
 from bot.commands.syntax.parser import Command
 from bot.core.action import Finding, Severity, Step
 from bot.core.bmc import powered_on
+from bot.core.claims import EndedRun
 from bot.core.i18n import Text, UserError
 from bot.core.names import ClusterName, NodeName
 from bot.core.plan import Host, Plan
@@ -67,6 +71,15 @@ class PlanBuilder:
         load_schedule = partial(self.history.load_schedule, cluster)
         plan = with_backup_overlap(plan, load_schedule)
         return with_snapshot_conflicts(plan, load_schedule)
+
+    def with_ended_runs(self, plan: Plan, requester: str) -> Plan:
+        """Record which requests an urgent plan would end, if it were approved now."""
+        if plan.claims is None or not plan.claims.is_urgent:
+            return plan
+        target = QueueEntry("", plan.cluster, State.PENDING, None, None, claims=plan.claims)
+        entries = find_ended(self.history.load_queue(), target, plan)
+        runs = tuple(EndedRun(entry.id, is_own=entry.person == requester) for entry in entries)
+        return replace(plan, claims=replace(plan.claims, ended_runs=runs))
 
     def _find_hosts(self, command: Command, observation: Observation, steps: Sequence[Step]) -> dict[NodeName, Host]:
         """Return the login and host key of each node that runs a step or a guard."""

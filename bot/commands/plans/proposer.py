@@ -27,6 +27,7 @@ from bot.commands.rollout.effects import with_rollout_effects
 from bot.commands.syntax.parser import Command
 from bot.core.action import Finding, Report
 from bot.core.delegation import Delegation
+from bot.core.identity import User
 from bot.core.names import ClusterName
 from bot.core.plan import Plan
 
@@ -45,7 +46,7 @@ class Proposer:
     mark: ReportMarker
 
     def propose(
-        self, response: Response, command: Command, observation: Observation, admission: Admission | None
+        self, response: Response, command: Command, user: User, observation: Observation, admission: Admission | None
     ) -> Response:
         """Propose a change to a cluster. Raise `UserError` if it cannot be planned."""
         cluster = observation.cluster
@@ -64,6 +65,7 @@ class Proposer:
             return _refuse(response, command, plan.findings)
 
         plan = self.builder.with_conflicts(plan, cluster.name)
+        plan = self.builder.with_ended_runs(plan, user.person)
         plan = self._judge(plan, command, facts, admission)
         requirements = requirements_of(plan, command, self.rules, self.delegations)
 
@@ -74,7 +76,7 @@ class Proposer:
         plan = with_guest_profiles(plan, facts, cluster.load_profiles)
         schedule = self.builder.history.load_schedule(cluster.name)
         plan = with_rollout_effects(plan, requirements, schedule, facts, collector)
-        # A delegated team cannot approve the plan if one of these last findings names another guest.
+        # A delegated team cannot approve the plan if it may not read one of these last findings.
         return _offer(response, command, plan, requirements_of(plan, command, self.rules, self.delegations))
 
     def propose_local(self, response: Response, command: Command, change: LocalChange) -> Response:

@@ -48,3 +48,10 @@ def accepts_without_subject(plan: Plan, node: str, vmid: int) -> bool:
     if any(finding.override and finding.subject != Subject() for finding in plan.findings):
         return False
     return not {node, str(vmid)}.isdisjoint(plan.line.replace(",", " ").split())
+
+
+def has_same_unattributed_question(stored: Finding, fresh: Finding) -> bool:
+    """Return whether a finding that was stored without its subject, as up to 0.11.0, asked what the fresh one does."""
+    if stored.subject.nodes or stored.question is None or fresh.question is None:
+        return False
+    return stored.question.render("en") == fresh.question.render("en")

@@ -187,7 +187,10 @@ class Runner:
 
         # Only now is it certain enough that an emergency will run, to stop other runs for it.
         if request.state is State.APPROVED and self._may_overrule(request):
-            stop_overruled(self.requests, request)
+            refusal = stop_overruled(self.requests, request)
+            if refusal:
+                self._end_unclaimed(request, outcomes.transition_for_unstarted(request, refusal))
+                return
 
         if recheck.child:
             claimed = self._claim(request, recheck.child.earlier, None)  # `after_claim` looks for other runs instead

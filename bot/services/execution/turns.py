@@ -1,8 +1,9 @@
 """Check for runs in a request's way, and end the changes that an emergency or a forced stop overrules."""
 
+from collections.abc import Sequence
 from functools import partial
 
-from bot.approvals.queue import check_claim, check_holders
+from bot.approvals.queue import check_claim, check_holders, find_ended
 from bot.approvals.repository import (
     BOT,
     OVERRULED_BY_KEY,
@@ -14,7 +15,9 @@ from bot.approvals.repository import (
     request_event,
 )
 from bot.approvals.request import Request, State, Transition, Trigger
+from bot.approvals.team_limits import may_team_approve
 from bot.core.events import EventType
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 
 
@@ -33,20 +36,37 @@ def is_behind_run(requests: RequestRepository, request: Request) -> bool:
     return any(entry.state is State.RUNNING for entry in turn.ahead)
 
 
-def stop_overruled(requests: RequestRepository, request: Request) -> None:
-    """Record a Stop on each run that the request overrules. It must have passed its rechecks."""
+def stop_overruled(requests: RequestRepository, request: Request) -> Text | None:
+    """Record a Stop on each run that the request overrules. It must have passed its rechecks.
+
+    If it may not end one of them, stop none, and return why.
+    """
     line = requests.line()
     if not any(entry.id == request.id for entry in line):  # cancelled during the rechecks
-        return
-    for entry in check_holders(line, QueueEntry.of(request)).runs_to_stop(request.id):
+        return None
+    target = QueueEntry.of(request)
+    refusal = _refuse_foreign_end(request, find_ended(line, target, request.plan))
+    if refusal:
+        return refusal
+    for entry in check_holders(line, target).runs_to_stop(request.id):
         requests.change(entry.id, partial(_stop_update, request))
+    return None
+
+
+def _refuse_foreign_end(request: Request, ended: Sequence[QueueEntry]) -> Text | None:
+    """A plan that needed no operator named no run of another person. Such a run has come in its way since."""
+    if request.is_break_glass or not may_team_approve(request.plan):
+        return None
+    if any(entry.person != request.person for entry in ended):
+        return _ENDS_FOREIGN_RUN
+    return None
 
 
 def supersede_passed(requests: RequestRepository, urgent: Request) -> None:
     """End the requests that a claimed one has passed and that could undo it. None of them can claim meanwhile."""
     passed_ids = load_passed_ids(requests, urgent)
     for entry in requests.line() if passed_ids else ():
-        if entry.id in passed_ids and entry.may_undo(urgent):
+        if entry.id in passed_ids and entry.may_undo(urgent.plan):
             requests.change(entry.id, partial(_supersede_update, urgent))
 
 
@@ -79,4 +99,9 @@ _PASSED_BY_FORCE = Text(
     "The forced stop {id} went ahead of this request, which could start the guest again. "
     "Submit it again if it is still needed",
     code="request.passed-by-force",
+)
+_ENDS_FOREIGN_RUN = Text(
+    "This change would now end another person's request, which needs an operator's approval. Submit it again",
+    code="delegation.ends-other-request",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )

@@ -191,7 +191,7 @@ def _passed_rows(request: Request, status: QueueStatus, name: Callable[[OtherCha
     label = _WILL_PASS if is_forecast else _PASSED
     rows: list[tuple[Text, Cell]] = []
     for other in status.passed[:MAX_NAMED]:
-        is_dropped = is_forecast and other.entry.may_undo(request)
+        is_dropped = is_forecast and other.entry.may_undo(request.plan)
         rows.append((label, _TO_BE_SUPERSEDED.format(change=name(other)) if is_dropped else name(other)))
     if rest := [other.entry.id for other in status.passed[MAX_NAMED:]]:
         rows.append((label, _OTHERS.format(n=len(rest), ids=", ".join(rest[:_MAX_IDS]))))

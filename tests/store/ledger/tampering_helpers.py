@@ -42,7 +42,7 @@ def case(engine: Engine) -> Case:
     requests.change(
         "r1", lambda _now, _us: RequestUpdate(moved=Transition(Trigger.CLAIM, fields={"fence": 1, "owner": "me"}))
     )
-    for progress, more in ((Progress.STARTED, {}), (Progress.DONE, {"exit": 0, "said": "done", "finished_us": 9})):
+    for progress, more in ((Progress.STARTED, {}), (Progress.DONE, {"exit": 0, "output": "done", "finished_us": 9})):
         step = StepRun(1, progress, 1, "boot-1", started_us=7, **more)  # type: ignore[arg-type]  # by name
         requests.change("r1", lambda _now, _us, step=step: RequestUpdate(step=step))  # type: ignore[misc]  # bound in the loop
     requests.change("r1", lambda _now, _us: RequestUpdate(moved=Transition(Trigger.SUCCEED)))
