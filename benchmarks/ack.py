@@ -35,11 +35,13 @@ from bot.core.names import Secret
 from bot.demo.slack.http_transport import FORM, signature_headers
 from bot.services.approval_service import ApprovalService
 from bot.services.clock import now_us
-from bot.services.inbox_worker import CommandHandler, InboxWorker
+from bot.services.command_handler import CommandHandler
+from bot.services.inbox_worker import InboxWorker
 from bot.slack.api.client import async_client, new_app
 from bot.slack.api.settings import SlackSettings
 from bot.slack.handlers.buttons import ButtonHandler, register_button_handlers
-from bot.slack.handlers.commands import CommandReceiver, register_command_handlers
+from bot.slack.handlers.commands import CommandReceiver
+from bot.slack.handlers.listeners import register_command_handlers
 from bot.slack.handlers.recorder import InboxRecorder
 from bot.slack.outbound.replies import build_replies
 from tests.support.processors import make_processor

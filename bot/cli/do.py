@@ -37,7 +37,7 @@ from bot.core.names import truncate
 from bot.core.output.redact import redact
 from bot.core.units import SECOND_US
 from bot.services.clock import now_us
-from bot.services.inbox_worker import HandledCommand
+from bot.services.command_intake import HandledCommand
 from bot.store import StorageError
 lazy from bot.app.factories import approvals
 lazy from bot.cli.recording import open_recording

@@ -11,6 +11,9 @@ Listener = Callable[[Text], object]
 INTERVAL_S = 30
 WORKING_AFTER_S = 1.7  # Leaves time to show the notice within 2 s.
 WORKING = Text("Still working on this command…")
+MAY_STILL_RUN = Text(
+    "The bot could not confirm this in time, but it may still run. Wait a minute for a reply before you try again."
+)
 _listener: ContextVar[Listener | None] = ContextVar("progress_listener", default=None)
 
 

@@ -2,6 +2,7 @@
 
 from dataclasses import dataclass, replace
 
+from bot.approvals.messages import InboundCommand
 from bot.approvals.repository import RequestRepository
 from bot.approvals.request import OPEN, Request, State
 from bot.approvals.staleness import stale_reason
@@ -13,6 +14,7 @@ from bot.commands.rollout.status import label_state
 from bot.commands.syntax import parser
 from bot.core.i18n import Text, UserError
 from bot.core.identity import User
+from bot.core.introspect import argument_value
 
 _MAX_OPEN = 10_000
 
@@ -25,7 +27,7 @@ class DuplicateSearch:
     workflow: CommandProcessor
     user: User
 
-    def build_check(self, new: Request, typed_line: str, *, has_glass: bool) -> DuplicateCheck:
+    def build_check(self, new: Request, command: InboundCommand, *, has_glass: bool) -> DuplicateCheck:
         open_requests = tuple(self.requests.find(OPEN, cluster=new.cluster, limit=_MAX_OPEN))
         check = DuplicateCheck(
             new,
@@ -33,10 +35,15 @@ class DuplicateSearch:
             open_requests,
             self.workflow.actions,
             has_glass=has_glass,
-            has_own_end="until" in typed_line.lower(),
+            has_own_end=new.is_rollout and self._gives_end(command),
         )
         outdated = frozenset(other.id for other in check.list_identical() if self._is_outdated(other, new))
         return replace(check, outdated=outdated)
+
+    def _gives_end(self, rollout: InboundCommand) -> bool:
+        """Read the line as it was typed. The plan's line always has `--until`."""
+        line = self.workflow.resolve_line(rollout.line, rollout.channel)
+        return bool(argument_value(parser.parse(line, self.workflow.actions).args, "until"))
 
     def find_running(self, blocked: Response) -> Request | None:
         """Return the run of a command that a check has blocked, as it may well have seen that run's own effects."""

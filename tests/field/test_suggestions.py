@@ -78,7 +78,7 @@ HARMLESS = {
     "bot/cluster/operations/join/report.py": ("Only while {node} is outside the cluster",),
     "bot/cluster/quorum/rival_check.py": ("stop corosync-qdevice` on {rivals}",),  # they already lack quorum
     "bot/commands/plans/clocks.py": ("On both {node}",),  # the node is ahead, so its clock steps back
-    "bot/services/inbox_worker.py": ("Evacuate the node",),
+    "bot/services/command_replies.py": ("Evacuate the node",),
 }
 MOVES_CONFIG = re.compile(r"mv /etc/pve/nodes/([^/]+)/(?:qemu-server|lxc)/(\w+)\.conf")
 UNREAD = (".read-failed", "corosync.service-read-failed", "daemon.watchdog-unknown")

@@ -34,7 +34,8 @@ from bot.services.inbox_worker import Inbox, InboxWorker
 from bot.slack.api.client import async_client, new_app
 from bot.slack.api.settings import SlackSettings
 from bot.slack.api.socket_mode import SocketConnection
-from bot.slack.handlers.commands import CommandReceiver, register_command_handlers
+from bot.slack.handlers.commands import CommandReceiver
+from bot.slack.handlers.listeners import register_command_handlers
 from bot.slack.handlers.recorder import InboxRecorder
 from bot.slack.outbound.replies import build_replies
 from bot.store import SqlInbox

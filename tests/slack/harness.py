@@ -42,9 +42,10 @@ from bot.slack.api.directory import SlackDirectory
 from bot.slack.api.settings import Group, SlackSettings
 from bot.slack.handlers.buttons import ButtonHandler, register_button_handlers
 from bot.slack.handlers.command_form import CommandFormHandler, register_form_handlers
-from bot.slack.handlers.commands import CommandReceiver, register_command_handlers
+from bot.slack.handlers.commands import CommandReceiver
 from bot.slack.handlers.conf_editor import ConfEditor, register_editor_handlers
 from bot.slack.handlers.dry_run import DryRunDetails, register_dry_run_handler
+from bot.slack.handlers.listeners import register_command_handlers
 from bot.slack.handlers.messages import MessageHandler, register_message_handlers
 from bot.slack.handlers.modal_window import PLACEHOLDER
 from bot.slack.handlers.recorder import InboxRecorder

@@ -10,7 +10,7 @@ import re
 import pytest
 
 from bot.approvals.request import State
-from bot.slack.handlers.commands import ANYTHING
+from bot.slack.handlers.listeners import ANYTHING
 from bot.store import SqlOutbox
 from tests.slack.action_probes import DECIDED, PROBES, run_probe
 from tests.slack.private_bot import (

@@ -6,7 +6,8 @@ from threading import Barrier
 import pytest
 
 from bot.approvals.request import OPEN
-from bot.services.inbox_worker import CommandHandler, InboxWorker
+from bot.services.command_handler import CommandHandler
+from bot.services.inbox_worker import InboxWorker
 from bot.slack.outbound.replies import build_replies
 from bot.store import SqlInbox, SqlOutbox
 from tests.services.waits.duplicates_helpers import REBOOT, command

@@ -4,7 +4,8 @@ from collections.abc import Callable
 from typing import Any, cast
 
 from bot.commands.processor import CommandProcessor
-from bot.services.inbox_worker import CommandHandler, Directory
+from bot.services.command_handler import CommandHandler
+from bot.services.command_intake import Directory
 
 
 class Unused:

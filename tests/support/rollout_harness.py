@@ -30,11 +30,11 @@ from bot.demo.cluster.model.state import ClusterState, Power
 from bot.demo.cluster.simulated import SimulatedCluster
 from bot.demo.cluster.workloads import with_shared_disks
 from bot.services.approval_service import ApprovalService
+from bot.services.command_handler import CommandHandler
 from bot.services.execution.children import FreshPlans
 from bot.services.execution.cluster_support import support_for
 from bot.services.execution.runner import Runner
 from bot.services.execution.step_monitor import StepMonitor
-from bot.services.inbox_worker import CommandHandler
 from bot.services.lost_steps import LostSteps
 from bot.services.request_history import StoredRequestHistory
 from bot.services.request_timers import RequestTimers

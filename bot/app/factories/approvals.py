@@ -44,6 +44,8 @@ from bot.services.audit.action import NAME as AUDIT
 from bot.services.audit.service import AuditService
 from bot.services.backup_records import with_backup_records
 from bot.services.clock import monotonic_us, now_us
+from bot.services.command_handler import CommandHandler
+from bot.services.command_intake import HandledCommand, store_handled
 from bot.services.delegates.history import DelegateHistory
 from bot.services.execution import resumption
 from bot.services.execution.cluster_support import support_for
@@ -53,7 +55,6 @@ from bot.services.execution.runner import Runner
 from bot.services.execution.step_monitor import StepMonitor
 from bot.services.history.action import NAME as HISTORY
 from bot.services.history.service import HistoryService
-from bot.services.inbox_worker import CommandHandler, HandledCommand, store_handled
 from bot.services.lost_steps import LostSteps
 from bot.services.monitoring import guest_profiles
 from bot.services.monitoring.post_run import INTERVAL_S, DriftCheck, Reminders, ReminderSchedule
@@ -479,7 +480,7 @@ def run_shell_command(
         else:
             repository.file(handled.filing, handled.event)
 
-    return store_handled(done, record)
+    return store_handled(done, record, handler.show_duplicate)
 
 
 def build_shell_repository(config: Config, engine: Engine) -> store.SqlRequestRepository:

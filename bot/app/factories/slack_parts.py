@@ -23,10 +23,11 @@ from bot.services.delegates.requests import has_access
 from bot.slack.handlers.app_home import HomePublisher, register_home_handler
 from bot.slack.handlers.buttons import ButtonHandler, register_button_handlers
 from bot.slack.handlers.command_form import CommandFormHandler, register_form_handlers
-from bot.slack.handlers.commands import CommandReceiver, register_command_handlers
+from bot.slack.handlers.commands import CommandReceiver
 from bot.slack.handlers.conf_editor import ConfEditor, register_editor_handlers
 from bot.slack.handlers.dry_run import DryRunDetails, register_dry_run_handler
 from bot.slack.handlers.guest_search import register_search_handler
+from bot.slack.handlers.listeners import register_command_handlers
 from bot.slack.handlers.messages import MessageHandler, register_message_handlers
 from bot.slack.handlers.selftest import SelfTest, register_selftest_handler
 from bot.slack.handlers.wizard.controller import Wizard

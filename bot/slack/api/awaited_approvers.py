@@ -10,7 +10,7 @@ from bot.approvals.waiting import is_awaited, waits_for_others
 from bot.core.i18n import Text, UserError, join_texts, verbatim
 from bot.core.names import truncate
 from bot.services.approval_service import PolicySource
-from bot.services.inbox_worker import MAX_DIRECT_MESSAGES
+from bot.services.request_intake import MAX_DIRECT_MESSAGES
 from bot.services.request_timers import CardLocator
 from bot.slack.api.directory import ENOUGH_APPROVERS, DirectorySnapshot, SlackDirectory
 

@@ -20,8 +20,8 @@ from bot.commands import policy
 from bot.core.i18n import Text, UserError
 from bot.core.identity import Account, User
 from bot.services.approval_service import ApprovalService, describe_missing
+from bot.services.command_replies import TOO_LONG
 from bot.services.delegates.requests import has_access, screen_queue, view_request
-from bot.services.inbox_worker import TOO_LONG
 from bot.services.waits.status import load_status_for
 from bot.slack.api.errors import CALL_ERRORS
 from bot.slack.handlers.commands import AFTER_ACK_TIMEOUT_S, LANGUAGE_TIMEOUT_S, CommandReceiver

@@ -17,13 +17,13 @@ from bot.commands.syntax.message_text import MessageText, split_message
 from bot.commands.syntax.tokenizer import MAX_LINE_LENGTH, remove_markup, truncate_line
 from bot.core.i18n import Text, UserError
 from bot.core.identity import Account, MembershipStatus, User
+from bot.core.progress import MAY_STILL_RUN
 from bot.core.units import MINUTE_US, SECOND_US
 from bot.core.wording.slash_command import strip_command_name
 from bot.slack.api.directory import SLACKBOT
 from bot.slack.api.errors import CALL_ERRORS
 from bot.slack.handlers.commands import AFTER_ACK_TIMEOUT_S, CommandReceiver, with_left_out
 from bot.slack.views.block_kit import escape
-from bot.slack.views.modals import MAY_STILL_RUN
 
 log = structlog.get_logger()
 Body = dict[str, Any]

@@ -2,22 +2,38 @@
 
 from dataclasses import replace
 from hashlib import sha256
-from typing import Any
+from typing import Any, Protocol
 
 from bot.approvals.messages import InboundCommand, Interaction, InteractionType
 from bot.approvals.request import Request
-from bot.commands.syntax.tokenizer import tokenize, truncate_line
+from bot.commands.syntax.parser import split_line
+from bot.commands.syntax.tokenizer import truncate_line
 from bot.core.identity import Account
-from bot.slack.views.block_kit import clean
-from bot.slack.views.modals import SUBMIT_LABELS, RequestMetadata
+from bot.core.output.control_characters import UNSAFE_CHARACTERS
 
 VALUE_MAX = 200
 DOUBLE_CLICK_S = 10  # clicks within one such interval create one request
+FORM_INTERACTIONS = frozenset(
+    {InteractionType.APPROVE, InteractionType.EXPLAIN, InteractionType.CANNOT_TELL, InteractionType.BREAK_GLASS}
+)
+
+
+class ShownRequest(Protocol):
+    """The request and plan that a modal showed. The approval service checks both again."""
+
+    @property
+    def request_id(self) -> str: ...
+    @property
+    def plan_hash(self) -> str: ...
+    @property
+    def confirm(self) -> str: ...
+    @property
+    def channel(self) -> str: ...
 
 
 def value_of(action: dict[str, Any]) -> str:
     """Return a card button's sanitized value, normally `REQUEST HASH`."""
-    return clean(str(action.get("value") or ""))[:VALUE_MAX]
+    return _read_value(action)[:VALUE_MAX]
 
 
 def parse_click(body: dict[str, Any], action: dict[str, Any], now_us: int) -> InboundCommand:
@@ -31,17 +47,17 @@ def parse_click(body: dict[str, Any], action: dict[str, Any], now_us: int) -> In
 
 
 def parse_submission(
-    body: dict[str, Any], view: dict[str, Any], meant: RequestMetadata, values: dict[str, str], now_us: int
+    body: dict[str, Any], view: dict[str, Any], shown: ShownRequest, values: dict[str, str], now_us: int
 ) -> InboundCommand:
     """Parse a submitted request modal. Raise `ValueError` if that kind of modal cannot be submitted."""
     kind = view["callback_id"].removeprefix("form/")
-    if kind not in SUBMIT_LABELS:
+    if kind not in FORM_INTERACTIONS:
         raise ValueError(kind)
     interaction_type = InteractionType(kind)
     if interaction_type is InteractionType.CANNOT_TELL:  # the power cut that the form showed, if any
-        values = {**values, "typed": meant.confirm}
-    act = Interaction(interaction_type, meant.request_id, "modal", meant.plan_hash, **values)
-    return command_from_form(body, view, f"{interaction_type} {meant.request_id}", now_us, meant.channel, act)
+        values = {**values, "typed": shown.confirm}
+    act = Interaction(interaction_type, shown.request_id, "modal", shown.plan_hash, **values)
+    return command_from_form(body, view, f"{interaction_type} {shown.request_id}", now_us, shown.channel, act)
 
 
 def command_from_form(
@@ -74,19 +90,21 @@ def form_thread(view: dict[str, Any]) -> str:
 
 def parse_resubmit(body: dict[str, Any], action: dict[str, Any], request: Request, now_us: int) -> InboundCommand:
     """Repeat a request's command in the clicking user's name, to be planned again. A double click counts once."""
-    moment = int(float(action["action_ts"])) // DOUBLE_CLICK_S
-    key = _dedup_key("again", body["user"]["id"], request.id, str(moment))
-    named = any(word.partition("=")[0].lower() in {"--cluster", "-cluster"} for word in tokenize(request.plan.line))
-    line = request.plan.line if named or not request.cluster else f"{request.plan.line} --cluster {request.cluster}"
+    interval = _click_interval(action)
+    key = _dedup_key("again", body["user"]["id"], request.id, interval)
+    line = request.plan.line
+    _tokens, named_cluster = split_line(line)
+    if request.cluster and named_cluster is None:
+        line = f"{line} --cluster {request.cluster}"
     return _build_command(body, key, line, now_us, None)
 
 
 def parse_command_button(body: dict[str, Any], action: dict[str, Any], now_us: int) -> InboundCommand:
     """Parse the command of a button or of a menu's option as if the user had typed it. A double click counts once."""
     pressed = action.get("selected_option") or action
-    line = truncate_line(clean(str(pressed.get("value") or "")))
-    moment = int(float(action["action_ts"])) // DOUBLE_CLICK_S
-    key = _dedup_key("ask", body["user"]["id"], channel_of(body) or "", line, str(moment))
+    line = truncate_line(_read_value(pressed))
+    interval = _click_interval(action)
+    key = _dedup_key("ask", body["user"]["id"], channel_of(body) or "", line, interval)
     return _build_command(body, key, line, now_us, None)
 
 
@@ -95,20 +113,20 @@ def parse_page_button(body: dict[str, Any], action: dict[str, Any], now_us: int)
 
     The new page replaces the old one only if that message is ephemeral.
     """
-    line = truncate_line(clean(str(action.get("value") or "")))
+    line = truncate_line(_read_value(action))
     container = body.get("container", {})
     key = _dedup_key(
         "turn", body["user"]["id"], container.get("message_ts", ""), action["action_id"], action["action_ts"]
     )
-    is_own = bool(container.get("is_ephemeral"))
-    return replace(_build_command(body, key, line, now_us, None), replaces=is_own)
+    is_ephemeral = bool(container.get("is_ephemeral"))
+    return replace(_build_command(body, key, line, now_us, None), replaces=is_ephemeral)
 
 
 def parse_share_button(body: dict[str, Any], action: dict[str, Any], now_us: int) -> InboundCommand:
     """Parse a press of Share, whose value is `REPORT LINE`. A double click counts once."""
     report, _, line = value_of(action).partition(" ")
-    moment = int(float(action["action_ts"])) // DOUBLE_CLICK_S
-    key = _dedup_key("share", body["user"]["id"], report, str(moment))
+    interval = _click_interval(action)
+    key = _dedup_key("share", body["user"]["id"], report, interval)
     return replace(_build_command(body, key, f"share {line}", now_us, None), shares=report or "unknown")
 
 
@@ -118,10 +136,13 @@ def account_of(body: dict[str, Any]) -> Account:
     `user.team_id` is the user's own workspace, also over Slack Connect. On Enterprise Grid it is an arbitrary one of
     their workspaces (slackapi/bolt-js#1875), so `team.id` is used there. Membership is decided by users.info.
     """
-    user, team = body["user"], body.get("team") or {}
+    user = body["user"]
     enterprise = (body.get("enterprise") or {}).get("id") or ""
-    home, here = user.get("team_id") or "", team.get("id") or ""
-    return Account((here or home) if enterprise else (home or here), user["id"], enterprise)
+    home_team = user.get("team_id") or ""
+    current_team = (body.get("team") or {}).get("id") or ""
+    if enterprise:
+        return Account(current_team or home_team, user["id"], enterprise)
+    return Account(home_team or current_team, user["id"], enterprise)
 
 
 def _build_command(
@@ -158,6 +179,14 @@ def thread_of(body: dict[str, Any]) -> str:
     container = body.get("container") or {}
     thread = container.get("thread_ts") or (body.get("message") or {}).get("thread_ts") or ""
     return "" if thread == container.get("message_ts") else str(thread)
+
+
+def _read_value(element: dict[str, Any]) -> str:
+    return UNSAFE_CHARACTERS.sub("\N{REPLACEMENT CHARACTER}", str(element.get("value") or ""))
+
+
+def _click_interval(action: dict[str, Any]) -> str:
+    return str(int(float(action["action_ts"])) // DOUBLE_CLICK_S)
 
 
 def _dedup_key(*words: str) -> str:

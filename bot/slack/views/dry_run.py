@@ -14,7 +14,7 @@ from bot.core.action import Finding, Json, Severity
 from bot.core.i18n import Language, Text
 from bot.core.overrides import end_with_safe_way
 from bot.core.plan import Plan
-from bot.services.inbox_worker import TOO_LONG
+from bot.services.command_replies import TOO_LONG
 from bot.slack.views import block_kit, modals
 from bot.slack.views.block_kit import Block, Object, plain
 from bot.slack.views.finding_order import is_harmless, rank_risk

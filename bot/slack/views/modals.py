@@ -14,6 +14,7 @@ from bot.core.action import Finding, Json, Severity
 from bot.core.free_text import require_short
 from bot.core.i18n import Language, Text, UserError
 from bot.core.plan import Plan
+from bot.core.progress import MAY_STILL_RUN
 from bot.core.times.parsing import format_timestamp
 from bot.core.wording.slash_command import slash_command
 from bot.services.waits.status import QueueStatus
@@ -305,9 +306,6 @@ EMPTY = Text("This field is required")
 WHY = Text("Reason")
 NOT_DONE = Text("Nothing was done")
 _NOT_CONFIRMED = Text("Not confirmed yet")
-MAY_STILL_RUN = Text(
-    "The bot could not confirm this in time, but it may still run. Wait a minute for a reply before you try again."
-)
 ANSWER = Text("Your answer")
 EXECUTE = Text("Time to start after approval")
 REQUEST = Text("Request")

@@ -29,8 +29,8 @@ from bot.core.plan import Plan
 from bot.core.step_ticket import NODE_STATE_DIR, ticket_id, unit_name
 from bot.core.times.parsing import format_timestamp
 from bot.core.units import SECOND_US
+from bot.services.command_replies import TOO_LONG
 from bot.services.execution.step_monitor import reports_silence
-from bot.services.inbox_worker import TOO_LONG
 from bot.services.waits import snapshot_freeze
 from bot.services.waits.status import OtherChange, QueueStatus
 from bot.services.waits.wording import expiry_rows, queue_rows, start_limit_rows

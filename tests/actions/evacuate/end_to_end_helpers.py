@@ -14,10 +14,11 @@ from bot.core.plan import Host
 from bot.core.step_ticket import StepStatus
 from bot.services.approval_service import ApprovalService
 from bot.services.clock import now_us
+from bot.services.command_handler import CommandHandler
 from bot.services.execution.cluster_support import support_for
 from bot.services.execution.runner import Runner
 from bot.services.execution.step_monitor import StepMonitor
-from bot.services.inbox_worker import CommandHandler, InboxWorker
+from bot.services.inbox_worker import InboxWorker
 from bot.slack.outbound.notices import RequestNotices
 from bot.slack.outbound.replies import build_replies
 from bot.slack.views.modals import fits_in_modal

@@ -13,7 +13,7 @@ from bot.commands.policy import Rule
 from bot.core.events import EventType
 from bot.core.i18n import UserError
 from bot.demo.cluster.model.state import Power
-from bot.services.inbox_worker import store_handled
+from bot.services.command_intake import store_handled
 from bot.store import SqlLedger
 from tests.services.waits.duplicates_helpers import REBOOT, ask, reply
 from tests.support.builders import ALICE, BOB, CAROL
@@ -104,7 +104,9 @@ def test_request_stored_during_the_planning_is_shown(site):
     first = site.submit(REBOOT)
     ledger = SqlLedger(site.engine, site.clock)
     stored = store_handled(
-        late, lambda done: site.bot.requests.file(done.filing, done.event) if done.filing else ledger.record(done.event)
+        late,
+        lambda done: site.bot.requests.file(done.filing, done.event) if done.filing else ledger.record(done.event),
+        site.bot.handler.show_duplicate,
     )
     assert (stored.filing, stored.answer.duplicate.request.id) == (None, first)
     assert stored.event.kind is EventType.REQUEST_REFUSED
@@ -126,6 +128,12 @@ def test_request_stored_during_the_planning_is_shown(site):
 def test_other_arguments_are_no_duplicate(site, first, second):
     site.submit(first)
     assert shown(site, second) is None
+
+
+def test_reason_is_not_taken_for_a_rollouts_end(site):
+    first = site.submit("update --all --until 23:00")
+    assert shown(site, "update --all") == first.id
+    assert shown(site, 'update --all --reason "cannot wait until Monday"') == first.id
 
 
 def test_dry_run_is_no_duplicate(site):

@@ -16,7 +16,7 @@ from bot.core.i18n import UserError
 from bot.core.identity import Account, MembershipStatus
 from bot.demo.slack.people import BOT_USER, ENTERPRISE, PARTNER, SLACKBOT, TEAM, Channel, Person
 from bot.demo.slack.server import LocalSlack
-from bot.services.inbox_worker import HandledCommand
+from bot.services.command_intake import HandledCommand
 from bot.slack.api.client import sync_client
 from bot.slack.api.directory import SlackDirectory
 from bot.slack.api.lookup_cache import CACHE_TTL_US

@@ -13,7 +13,8 @@ from bot.core.names import Secret
 from bot.demo.slack.server import LocalSlack
 from bot.services.clock import now_us
 from bot.slack.api.socket_mode import SocketConnection
-from bot.slack.handlers.commands import CommandReceiver, register_command_handlers
+from bot.slack.handlers.commands import CommandReceiver
+from bot.slack.handlers.listeners import register_command_handlers
 from bot.store import SqlInbox
 from tests.demo.slack.helpers import sim, until
 from tests.slack.bot_helpers import BlockingInbox, app_on, make_receiver, over_socket, send_concurrently

@@ -12,7 +12,8 @@ from sqlalchemy import Engine
 
 from bot.demo.slack.server import LocalSlack
 from bot.services.clock import now_us
-from bot.slack.handlers.commands import CommandReceiver, register_command_handlers
+from bot.slack.handlers.commands import CommandReceiver
+from bot.slack.handlers.listeners import register_command_handlers
 from bot.store import SqlInbox
 from tests.demo.slack.helpers import Person, sim
 from tests.slack.bot_helpers import (

@@ -23,8 +23,9 @@ from bot.core.identity import Account, MembershipStatus, User
 from bot.core.names import ClusterName
 from bot.demo.slack.server import LocalSlack
 from bot.services.clock import now_us
-from bot.slack.handlers.commands import CommandReceiver, register_command_handlers
+from bot.slack.handlers.commands import CommandReceiver
 from bot.slack.handlers.conf_editor import CALLBACK_ID, CONF, REASON, ConfEditor, register_editor_handlers
+from bot.slack.handlers.listeners import register_command_handlers
 from bot.slack.handlers.recorder import InboxRecorder
 from bot.slack.views.block_kit import COMMAND_ACTION_ID
 from bot.store import SqlInbox

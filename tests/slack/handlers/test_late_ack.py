@@ -7,10 +7,11 @@ import pytest
 from slack_bolt.request.async_request import AsyncBoltRequest
 
 from bot.core.i18n import verbatim
+from bot.core.progress import MAY_STILL_RUN
 from bot.services.clock import now_us
-from bot.slack.handlers.commands import register_command_handlers
+from bot.slack.handlers.listeners import register_command_handlers
 from bot.slack.handlers.messages import MessageHandler, register_message_handlers
-from bot.slack.views.modals import MAY_STILL_RUN, render_error_modal
+from bot.slack.views.modals import render_error_modal
 from bot.store import SqlInbox
 from bot.store.db.errors import StorageError
 from tests.demo.slack.helpers import until

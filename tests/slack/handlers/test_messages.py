@@ -6,7 +6,7 @@ from contextlib import asynccontextmanager
 from bot.core.i18n import UserError, verbatim
 from bot.demo.slack.people import PARTNER
 from bot.services.clock import now_us
-from bot.slack.handlers.commands import register_command_handlers
+from bot.slack.handlers.listeners import register_command_handlers
 from bot.slack.handlers.messages import MessageHandler, register_message_handlers
 from bot.store import SqlInbox
 from bot.store.db.errors import StorageError
