@@ -4,7 +4,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from bot.approvals.other_guests import OwnGuests
+from bot.approvals.own_guests import OwnGuests
 from bot.approvals.request import Request
 from bot.approvals.requirements import ApprovalRequirements
 from bot.commands.reads.read_log import OutputDigest

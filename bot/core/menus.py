@@ -1,7 +1,7 @@
 """The values that a form offers for an argument, where those depend on the cluster's state."""
 
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any
 
 from bot.core.i18n import Text
@@ -12,10 +12,16 @@ TypedArguments = Mapping[str, Any]
 
 @dataclass(frozen=True)
 class Menu:
-    """The label of each possible value, in display order. `hint` says what was left out, and why."""
+    """The label of each possible value, in display order.
+
+    Attributes:
+        hint: What was left out, and why.
+        delegate_hint: The same, in words that tell only of the chosen guests. Delegates never read `hint`.
+    """
 
     labels: Mapping[str, Text]
     hint: Text | None = None
+    delegate_hint: Text | None = field(default=None, compare=False)
 
 
 @dataclass(frozen=True, kw_only=True)

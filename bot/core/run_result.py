@@ -8,6 +8,7 @@ from dataclasses import dataclass, field, replace
 from typing import Any
 
 from bot.core.action import Finding, Json, Report, Severity
+from bot.core.finding_traits import FindingTrait, declare_traits
 from bot.core.i18n import Text, literal, per_language
 from bot.core.names import truncate
 
@@ -20,6 +21,11 @@ TASK_FAILED = "guest.task-failed"
 _WORST_FIRST = (Severity.BAD, Severity.WARNING, Severity.UNKNOWN, Severity.NOTE, Severity.GOOD)
 _ALARMING = frozenset({Severity.BAD, Severity.WARNING, Severity.UNKNOWN})
 _MAX_LENGTH = 400
+# The codes of a failure report's headline, which says in what state the run has left its own nodes or guests.
+_LEFT_PROBLEM = "request.left-problem"
+_LEFT_STATE = "request.left-state"
+declare_traits(_LEFT_PROBLEM, FindingTrait.SHOWN_TO_DELEGATES)
+declare_traits(_LEFT_STATE, FindingTrait.SHOWN_TO_DELEGATES)
 
 
 @dataclass(frozen=True)
@@ -86,9 +92,9 @@ def summarize_failure(report: Report) -> RunResult | None:
     """Count the headline as a finding, because the reason for the failure names only a step."""
     worst = find_worst(report.findings)
     if report.level is Severity.BAD and not (worst and worst.level is Severity.BAD):
-        code = "request.left-problem"
+        code = _LEFT_PROBLEM
     elif report.level is Severity.WARNING and (worst is None or worst.code == TASK_FAILED):
-        code = "request.left-state"
+        code = _LEFT_STATE
     else:
         return summarize_report(report)
     result = _build_result(report, Finding(report.level, report.headline.with_code(code)))

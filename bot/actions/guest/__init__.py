@@ -11,6 +11,7 @@ from bot.actions.guest.lists.subcommands import with_lists
 from bot.actions.guest.snapshots import rollback
 from bot.actions.guest.snapshots.create import SnapshotList
 from bot.actions.guest.snapshots.delete import DeletionList
+from bot.actions.guest.subjects import with_subjects
 from bot.cluster.operations.ha_effects import with_ha_effects
 from bot.core.action import Action
 from bot.core.i18n import Text
@@ -20,24 +21,25 @@ _MIGRATE = with_ha_effects(with_lists(MigrationList), "guest migrate", lambda _a
 _ROLLBACK = with_ha_effects(
     with_emergencies(rollback.SUBCOMMAND), "guest rollback", lambda _args, facts: facts.ha_facts
 )
+_SUBCOMMANDS = (
+    with_subjects(with_ha_effects(with_lists(StartList), "guest start", lambda _args, facts: facts.ha_facts)),
+    with_subjects(with_ha_effects(with_lists(ShutdownList), "guest shutdown", lambda _args, facts: facts.ha_facts)),
+    with_subjects(with_lists(RebootList)),
+    with_subjects(with_lists(ResumeList)),
+    menus.with_target_menu(with_subjects(_MIGRATE)),
+    with_subjects(with_emergencies(unlock.SUBCOMMAND)),
+    with_subjects(with_lists(SnapshotList)),
+    with_subjects(replace(_ROLLBACK, menu=menus.ROLLBACK_POINTS)),
+    with_subjects(replace(with_lists(DeletionList), menu=menus.SNAPSHOTS)),
+    with_subjects(replace(backup.SUBCOMMAND, menu=menus.STORAGES)),
+)
 
 ACTION = Action(
     name="guest",
     group="guests",
     summary=Text("Start, stop, migrate, snapshot or back up a guest"),
     traits=Trait.WAITS_FOR_GUESTS,
-    subcommands=(
-        with_ha_effects(with_lists(StartList), "guest start", lambda _args, facts: facts.ha_facts),
-        with_ha_effects(with_lists(ShutdownList), "guest shutdown", lambda _args, facts: facts.ha_facts),
-        with_lists(RebootList),
-        with_lists(ResumeList),
-        menus.with_target_menu(_MIGRATE),
-        with_emergencies(unlock.SUBCOMMAND),
-        with_lists(SnapshotList),
-        replace(_ROLLBACK, menu=menus.ROLLBACK_POINTS),
-        replace(with_lists(DeletionList), menu=menus.SNAPSHOTS),
-        replace(backup.SUBCOMMAND, menu=menus.STORAGES),
-    ),
+    subcommands=_SUBCOMMANDS,
     help=Text(
         "GUEST is the VMID or name of a VM or container. Each subcommand has its own help, such as `help guest "
         "reboot`.\n"

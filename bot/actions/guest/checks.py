@@ -16,7 +16,7 @@ from bot.cluster.operations.evacuate.checks import COMMAND, STATUS, WAIT, WHERE_
 from bot.cluster.operations.start_check import check_own_start
 from bot.cluster.placement.obstacles import host_obstacle
 from bot.cluster.pve.usage import FAILED_STATES
-from bot.core.action import Finding, Severity, blocker
+from bot.core.action import Finding, Severity, as_context, blocker
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.wording.evidence_links import guest_report, link_evidence
@@ -76,7 +76,7 @@ def _next_command(guest: Selected) -> str:
 
 def _describe_node(guest: Selected) -> list[Finding]:
     """Add the state of all guests on a node without quorum, as far as it was read. The refusal has the advice."""
-    return [replace(finding, fix=None) for finding in guest.facts.inquorate.check(guest.views, guest.node)]
+    return as_context(replace(finding, fix=None) for finding in guest.facts.inquorate.check(guest.views, guest.node))
 
 
 def check_lock(guest: Selected) -> Iterator[Finding]:

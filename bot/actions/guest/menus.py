@@ -15,6 +15,7 @@ from bot.cluster.pve.storage.snapshot_support import find_newer_blockers
 from bot.cluster.pve.storage.space import StorageSpace
 from bot.cluster.room import Verdict, Write
 from bot.core.action import AnySubcommand, Change, Finding, FollowupReads
+from bot.core.delegate_findings import screen_findings
 from bot.core.guest_selector import GuestList
 from bot.core.i18n import Text, UserError, join_texts, verbatim
 from bot.core.menus import Menu, MenuSpec, TypedArguments
@@ -60,13 +61,13 @@ def _label_snapshots(subject: GuestWithSnapshots, snapshots: Iterable[Snapshot])
 def _list_deletable(typed: TypedArguments, facts: Facts) -> Menu:
     subject = _select_snapshots(typed, facts)
     labels = _label_snapshots(subject, reversed(subject.listed.snapshots))
-    return Menu(labels, None if labels else _NO_SNAPSHOTS.format(guest=subject.guest.label))
+    return _build_menu(labels, None if labels else _NO_SNAPSHOTS.format(guest=subject.guest.label))
 
 
 def _list_rollback_points(typed: TypedArguments, facts: Facts) -> Menu:
     subject = _select_snapshots(typed, facts)
     if not subject.listed.snapshots:
-        return Menu({}, _NO_SNAPSHOTS.format(guest=subject.guest.label))
+        return _build_menu({}, _NO_SNAPSHOTS.format(guest=subject.guest.label))
     possible, reasons = [], []
     for snapshot in reversed(subject.listed.snapshots):
         if is_incomplete(subject, snapshot):
@@ -75,7 +76,7 @@ def _list_rollback_points(typed: TypedArguments, facts: Facts) -> Menu:
             reasons.append(_NOT_NEWEST)
         else:
             possible.append(snapshot)
-    return Menu(_label_snapshots(subject, possible), _join_reasons(reasons))
+    return _build_menu(_label_snapshots(subject, possible), _join_reasons(reasons))
 
 
 def with_target_menu(migrate: AnySubcommand) -> AnySubcommand:
@@ -88,16 +89,18 @@ def with_target_menu(migrate: AnySubcommand) -> AnySubcommand:
     def list_targets(typed: TypedArguments, facts: Facts) -> Menu:
         guests = [select(Args(selector), facts) for selector in typed["guest"].selectors]
         homes = {guest.node for guest in guests}
-        labels, reasons = {}, []
+        labels, refusals = {}, []
         for node in sorted(guests[0].views.ids):
             if homes == {node}:
                 continue
             refusal = _first_refusal(change.check(replace(parse(typed), node=NodeName(node)), facts))
             if refusal:
-                reasons.append(refusal)
+                refusals.append(refusal)
             else:
                 labels[str(node)] = verbatim(node)
-        return Menu(labels, _join_reasons(reasons))
+        hint = _join_reasons(refusal.text for refusal in refusals)
+        screened = screen_findings(refusals, {guest.id for guest in guests})
+        return Menu(labels, hint, _join_reasons(refusal.text for refusal in screened))
 
     def followup_reads(typed: TypedArguments, facts: Facts) -> FollowupReads:
         return migrate.followup_reads(parse(typed), facts)
@@ -105,8 +108,8 @@ def with_target_menu(migrate: AnySubcommand) -> AnySubcommand:
     return replace(migrate, menu=MenuSpec(argument="node", build=list_targets, followup_reads=followup_reads))
 
 
-def _first_refusal(findings: Iterable[Finding]) -> Text | None:
-    return next((finding.text for finding in findings if finding.blocks), None)
+def _first_refusal(findings: Iterable[Finding]) -> Finding | None:
+    return next((finding for finding in findings if finding.blocks), None)
 
 
 def _storage_reads(typed: TypedArguments, facts: backup.Facts) -> FollowupReads:
@@ -130,7 +133,7 @@ def _list_storages(typed: TypedArguments, facts: backup.Facts) -> Menu:
         if room.verdict is Verdict.NO_ROOM and not accepts(typed.get("accept"), SPACE):
             reasons.append(room.describe())
             labels = {id_: label for id_, label in labels.items() if id_ not in room.storages}
-    return Menu(labels, _join_reasons(reasons) or (None if labels else _NO_STORAGE))
+    return _build_menu(labels, _join_reasons(reasons) or (None if labels else _NO_STORAGE))
 
 
 def _label_storages(task: backup.NodeBackup) -> Mapping[str, Text]:
@@ -142,6 +145,11 @@ def _label_storages(task: backup.NodeBackup) -> Mapping[str, Text]:
             pool = task.pools.find(task.node, id_)
             labels[id_] = _STORAGE.format(storage=id_, free=format_bytes(pool.free)) if pool else verbatim(id_)
     return labels
+
+
+def _build_menu(labels: Mapping[str, Text], hint: Text | None) -> Menu:
+    """Build a menu whose hint is about the guest's own snapshots, or about storages."""
+    return Menu(labels, hint, delegate_hint=hint)
 
 
 def _join_reasons(reasons: Iterable[Text]) -> Text | None:

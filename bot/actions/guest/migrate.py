@@ -7,6 +7,7 @@ from functools import cached_property
 from bot.actions.guest import binding, checks, claims, outcome
 from bot.actions.guest.facts import Facts, MigrateArgs, Selected, select, state_reads
 from bot.actions.guest.reads import STOPPED
+from bot.actions.guest.subjects import name_guests
 from bot.cluster.health.changes import Dependencies, check_dependencies
 from bot.cluster.operations import failed_moves
 from bot.cluster.operations.evacuate import checks as evacuate
@@ -83,8 +84,8 @@ def check(args: MigrateArgs, facts: Facts, earlier: _Moves = ()) -> list[Finding
     if not evac.leaving:
         return [blocker(JUST_MOVED.format(guest=guest.label, node=guest.node))]
     plan = place_guests(evac)
-    findings = [*_check_placement(guest, plan), *_describe(guest, plan)]
     ids = tuple(mover.id for mover in evac.leaving)
+    findings = name_guests([*_check_placement(guest, plan), *_describe(guest, plan)], ids)
     needs = Dependencies(guest.node, guests=ids, storages=plan.storages, targets=plan.receivers)
     return overrides.with_offer(
         [*findings, *check_dependencies(facts.health, needs, said=findings)], "guest migrate", args

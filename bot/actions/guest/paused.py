@@ -16,7 +16,7 @@ from bot.cluster.health.guests.paused import (
 )
 from bot.cluster.pve.guests.volumes import CURRENT, VolumeKind, VolumeState
 from bot.cluster.pve.usage import RESUMABLE_STATES, ClusterUsage
-from bot.core.action import Finding, FollowupReads, Severity
+from bot.core.action import Finding, FollowupReads, Severity, Subject
 from bot.core.i18n import Text, join_texts
 
 # QEMU's states during and after a migration or a snapshot with RAM, and that of a stopped VM during its backup.
@@ -78,13 +78,15 @@ def offer_after_deletion(before: Selected, after: Selected) -> Iterator[Finding]
     if not vmids:
         return
     values = {"n": len(vmids), "vmid": ",".join(map(str, vmids)), "guests": ", ".join(map(str, vmids))}
+    subject = Subject((before.node,), tuple(vmids))
     if shortages := after.volumes.find(CURRENT, VolumeKind.DISK, *UNWRITABLE):
         storage = shortages[0].storage
         command = f"storage {storage} --node {before.node}"
-        yield Finding(Severity.NOTE, _STILL_WAITING.format(**values, storage=storage), command=command)
+        yield Finding(Severity.NOTE, _STILL_WAITING.format(**values, storage=storage), command=command, subject=subject)
     else:
         command = f"guest resume {values['vmid']}"
-        yield Finding(Severity.NOTE, _WAITING.format(**values), _RESUME_NOW.format(**values), command=command)
+        fix = _RESUME_NOW.format(**values)
+        yield Finding(Severity.NOTE, _WAITING.format(**values), fix, command=command, subject=subject)
 
 
 def _list_disk_errors(guest: Selected) -> list[int]:

@@ -2,12 +2,14 @@
 
 import re
 from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
 
 from bot.actions.guests.care import describe_addresses, describe_last_backup, describe_snapshots
 from bot.actions.guests.facts import UNKNOWN, Facts, ListedGuest
 from bot.actions.guests.space import check_storages, describe_file_systems
 from bot.actions.guests.usage import cpu_percent
 from bot.cluster.parsing.property_string import parse_boolean, parse_properties
+from bot.cluster.placement.volumes import find_borrowed_volumes
 from bot.cluster.pve.guests.needs import Disk, GuestNeeds
 from bot.cluster.pve.resources import LXC
 from bot.cluster.pve.storage.replication import ReplicationJob
@@ -29,6 +31,8 @@ _GATEWAY_FAMILIES = {"gw": "IPv4", "gw6": "IPv6"}
 def describe_guest(guest: ListedGuest, facts: Facts, *, show_all: bool) -> Report:
     configs, replication = facts.configs.by_node.get(guest.source), facts.replication.by_node.get(guest.source)
     needs = configs.by_id.get(guest.id, GuestNeeds()) if configs else None
+    if needs and facts.visible.guests is not None:
+        needs = replace(needs, disks=tuple(_without_other_owners(disk, guest.id) for disk in needs.disks))
     jobs = [job.as_run_from(guest.node) for job in replication.jobs if job.guest == guest.id] if replication else []
     details: dict[str, Json] = {
         "disks": [_disk_to_json(disk) for disk in _disks(needs)] if needs else None,
@@ -150,6 +154,15 @@ def _describe_settings(
 
 def _disks(needs: GuestNeeds) -> list[Disk]:
     return [disk for disk in needs.disks if disk.is_attached and not disk.is_cdrom and not disk.is_cloudinit]
+
+
+def _without_other_owners(disk: Disk, vmid: int) -> Disk:
+    """Leave out the VMID of a linked clone's template, or of the guest from which the volume is borrowed."""
+    if find_borrowed_volumes(vmid, [disk]):
+        return replace(disk, volume=f"{disk.storage}:…" if disk.storage else "…")
+    if disk.is_linked:
+        return replace(disk, volume=f"{disk.storage}:…{disk.volume.removeprefix(disk.base)}")
+    return disk
 
 
 def _describe_disk(disk: Disk) -> Text:

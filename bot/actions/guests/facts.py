@@ -1,6 +1,6 @@
 """The arguments and facts of `guests`, and the guests that they describe."""
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import KW_ONLY, dataclass, field, replace
 from functools import cached_property
 from typing import Self
@@ -43,7 +43,8 @@ from bot.cluster.pve.vzdump_jobs import PoolMembers, VzdumpJobs
 from bot.cluster.room import Pools
 from bot.cluster.task_failures.tasks import FailureFacts
 from bot.cluster.task_records.evidence import TaskMarkers, TaskUnits
-from bot.core.action import NOT_QUERIED, FollowupReads, PerNode, ProtectedGuests, followups_in
+from bot.core.action import NOT_QUERIED, Finding, FollowupReads, PerNode, ProtectedGuests, as_context, followups_in
+from bot.core.delegate_findings import screen_findings
 from bot.core.guest_selector import GuestSelector, guest_type
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName, truncate
@@ -230,6 +231,12 @@ class Facts(ListingFacts):
             listings=self.listings,
             neighbors=self.neighbors,
         )
+
+    def screen(self, findings: Iterable[Finding]) -> list[Finding]:
+        """Return the findings as the reader may see them, before they decide a report's level, headline and buttons."""
+        if self.visible.guests is None:
+            return [*findings]
+        return [*screen_findings(as_context(findings), {vmid for _node, vmid in self.visible.guests})]
 
     def has_list(self, source: NodeName) -> bool:
         metrics = self.base.metrics.by_node.get(source)

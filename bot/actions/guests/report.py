@@ -62,9 +62,9 @@ def _report_guests(
     problems = failed_tasks.without_restated([*_find_problems(args, facts, guests)])
     if args.guest is not None and len(guests) == 1:
         guest = guests[0]
-        return _report_guest(
-            args, facts, guest, everyone, [*check_frozen(guest, facts), *problems, *find_causes(guest, facts)]
-        )
+        problems = [*check_frozen(guest, facts), *problems, *find_causes(guest, facts)]
+        return _report_guest(args, facts, guest, everyone, facts.screen(problems))
+    problems = facts.screen(problems)
     if not guests:
         hints = tuple(_list_choices(args, everyone))
         return with_problems(
@@ -93,6 +93,7 @@ def _report_guest(
     args: GuestsArgs, facts: Facts, guest: ListedGuest, everyone: Sequence[ListedGuest], problems: Sequence[Finding]
 ) -> Report:
     details = describe_guest(guest, facts, show_all=args.all)
+    details = replace(details, findings=tuple(facts.screen(details.findings)))
     problems = without_ruled_out_start(problems)
     graph = () if guest.is_template else (graph_button(details_line(guest, facts)),)
     buttons = (*graph, *change_buttons(guest, everyone, facts, problems))
@@ -125,7 +126,7 @@ def _find_problems(args: GuestsArgs, facts: Facts, guests: Sequence[ListedGuest]
     uses_ha = any(guest.ha_state for guest in guests)
     checked = registry.run(_CHECKS, with_damage_reads(facts))
     kept_down = find_guests_kept_down(facts.health, facts.tasks, facts.failures.logs)
-    for finding in (*checked, *kept_down, *find_halted_vms(facts.health, _configs_by_node(facts))):
+    for finding in (*checked, *kept_down, *find_halted_vms(facts.health, _configs_by_node(facts), facts.visible)):
         # A standalone host has VMIDs of its own.
         is_elsewhere = not others.isdisjoint(finding.subject.nodes)
         is_listed = not is_elsewhere and not vmids.isdisjoint(finding.subject.guests)
@@ -138,7 +139,7 @@ def _find_problems(args: GuestsArgs, facts: Facts, guests: Sequence[ListedGuest]
     yield from _check_volumes(facts, [guest for guest in guests if guest.kind == "lxc"])
     yield from _check_locks(facts, [guest for guest in guests if guest.lock])
     yield from _check_tasks(args, facts, guests)
-    yield from _check_nodes(facts, {*nodes, *filter(None, [args.node])})
+    yield from _check_nodes(facts, guests, {*nodes, *filter(None, [args.node])})
     yield from facts.check_reads(
         guests=(facts.base.metrics,),
         ha=(facts.ha, facts.lrm, facts.resources, facts.rules),
@@ -158,13 +159,22 @@ def _configs_by_node(facts: Facts) -> dict[NodeName, Mapping[int, GuestNeeds]]:
     return by_node
 
 
-def _check_nodes(facts: Facts, nodes: set[str]) -> Iterator[Finding]:
+def _check_nodes(facts: Facts, guests: Sequence[ListedGuest], nodes: set[str]) -> Iterator[Finding]:
     """Say what a node without quorum reports about its guests, instead of calling their state unknown."""
-    for finding in facts.inquorate.check(facts.base.views):
+    for finding in _check_inquorate(facts, guests):
         if not nodes.isdisjoint(finding.subject.nodes):
             level = Severity.WARNING if finding.level is Severity.NOTE else finding.level
             yield replace(finding, level=level, command="diagnose quorum")
     yield from facts.check_sources(nodes - facts.inquorate_guests.keys())
+
+
+def _check_inquorate(facts: Facts, guests: Sequence[ListedGuest]) -> Iterator[Finding]:
+    if facts.visible.guests is None:
+        yield from facts.inquorate.check(facts.base.views)
+        return
+    for node, inquorate in facts.inquorate_guests.items():
+        if vmids := {guest.id for guest in guests if guest.node == node}:
+            yield inquorate.describe_guests(vmids)
 
 
 def _check_tasks(args: GuestsArgs, facts: Facts, guests: Sequence[ListedGuest]) -> Iterator[Finding]:

@@ -36,7 +36,7 @@ def report_snapshots(
 ) -> Report:
     if not facts.space.index.by_node.keys() >= set(sources):
         unread = Report(Severity.UNKNOWN, _NOT_CHECKED, next=(_ONE_GUEST,), data={"snapshots": None})
-        return with_problems(unread, explain_snapshots((), facts.space))
+        return with_problems(unread, facts.screen(explain_snapshots((), facts.space)))
     snapshots = sorted(_select(args, facts, sources, guests), key=lambda snapshot: snapshot.taken_s)
     listing = Report(Severity.GOOD, _headline(snapshots))
     listing = with_snapshots(listing, snapshots, facts.space, facts.health, show_all=args.all)
@@ -47,7 +47,7 @@ def report_snapshots(
     )
     if not facts.member and args.node is None:
         problems += tuple(facts.check_reads(guests=(facts.members,)))  # a standalone host that is off
-    return with_problems(listing, problems, show_all=args.all)
+    return with_problems(listing, facts.screen(problems), show_all=args.all)
 
 
 def _select(

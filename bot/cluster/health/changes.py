@@ -119,7 +119,11 @@ def check_failures(
         for failure in unresolved
         if (failure.operation, failure.vmid) not in quoted and _relies_on(needs, failure)
     ]
-    findings = [finding for finding in describe_failures(failures) if not _is_elsewhere(finding, facts, needs.node)]
+    # The plan's own guests come first and by themselves, so that another's failure neither hides nor alters theirs.
+    of_own_guests = [failure for failure in failures if failure.vmid in needs.guests]
+    of_others = [failure for failure in failures if failure.vmid not in needs.guests]
+    described = (*describe_failures(of_own_guests), *describe_failures(of_others))
+    findings = [finding for finding in described if not _is_elsewhere(finding, facts, needs.node)]
     return findings[:_MAX_FAILURES]
 
 

@@ -3,7 +3,7 @@
 This only informs. Such a node can regain quorum and start its guests at any time, so no guard may rely on it.
 """
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from bot.cluster.ha.config import HaResources
@@ -47,6 +47,15 @@ class InquorateGuests:
 
     def is_waiting(self, vmid: int) -> bool:
         return any(guest.id == vmid for guest in self.waiting)
+
+    def describe_guests(self, vmids: Collection[int]) -> Finding:
+        """Report on these guests alone, for someone who may see no others."""
+        waiting = [guest for guest in self.waiting if guest.id in vmids]
+        if waiting:
+            text = WAITING.format(guests=_name_guests(waiting), n=len(waiting), node=self.node)
+            return Finding(Severity.BAD, text, subject=Subject((self.node,), tuple(guest.id for guest in waiting)))
+        text = _NO_QUORUM.format(node=self.node)
+        return Finding(Severity.WARNING, text, subject=Subject((self.node,), tuple(sorted(vmids))))
 
     def to_json(self) -> Json:
         return {
@@ -249,6 +258,7 @@ WITHOUT_QUORUM = Text(
     code="guest.node-without-quorum",
     traits=FindingTrait.ABOUT_GUEST | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_GUESTS,
 )
+_NO_QUORUM = Text("{node} has no quorum").with_code(WITHOUT_QUORUM.code)
 _UNDECIDED = Text("{guests} on {node} {n:is|are} set to start at boot but not running, and cannot start without quorum")
 _RUNNING = Text("{guests} still {n:runs|run} on {node}, without quorum")
 _DO_NOT_FORCE = Text("Do not force quorum on {node}, and do not start its guests elsewhere while it is up")

@@ -7,10 +7,12 @@ from bot.cluster.pve.tasks.operations import MIGRATE, START
 from bot.cluster.task_failures.findings import describe_failures
 from bot.cluster.task_failures.tasks import FailureFacts, TaskFailure
 from bot.core.action import Finding
+from bot.core.finding_traits import FindingTrait, declare_traits
 from bot.core.i18n import Text
 from bot.core.units import DAY_S
 
 FAILED_BEFORE = "guest.migration-failed-before"
+declare_traits(FAILED_BEFORE, FindingTrait.SHOWN_TO_DELEGATES)
 _MAX_FINDINGS = 5
 
 FailedTargets = Mapping[tuple[int, str], TaskFailure]

@@ -8,6 +8,7 @@ from typing import Any
 from bot.actions.run import report_result
 from bot.cluster.operations.failed_moves import lead_with_outage
 from bot.cluster.operations.rollout.child import ChildFacts
+from bot.commands.delegation.departures import with_departures
 from bot.commands.plans import planner
 from bot.commands.plans.parsed_commands import with_parsed_offers
 from bot.commands.plans.stored_commands import StoredCommands
@@ -75,7 +76,8 @@ class RunReporter:
         report = PoweredOff.read(collector, collector.verdicts(after)).explain_failure(report, approved, before)
         report = cluster.web_interface.link_result(report, approved)
         report = planner.with_last_step(report, approved, number)
-        return self._with_buttons(report, approved, cluster.name)
+        report = self._with_buttons(report, approved, cluster.name)
+        return with_departures(report, approved, collector)
 
     def settle_s(self, approved: Plan) -> int:
         """Return how long the cluster may take to settle; 0 if the command or cluster no longer exists."""

@@ -72,7 +72,9 @@ def _render_compact_steps(plan: Plan, language: Language) -> list[Block]:
 def _step_title(plan: Plan, number: int, step: Step) -> Text:
     if step.on_bmc:
         return describe_timeout(_BMC_STEP_TITLE.format(number=number, title=step.title), step)
-    host = plan.hosts[step.on]
+    host = plan.hosts.get(step.on)
+    if host is None:  # a delegate's copy
+        return describe_timeout(STEP.format(number=number, title=step.title, node=step.on), step)
     where = STEP_TITLE.format(number=number, title=step.title, login=host.login, node=step.on, key=host.fingerprint)
     return describe_timeout(where, step)
 

@@ -18,6 +18,7 @@ from bot.cluster.pve.tasks.history import BACKUP, TaskEntry
 from bot.cluster.pve.tasks.names import log_command
 from bot.core.action import Finding, Json, Report, Severity
 from bot.core.bmc import Power
+from bot.core.finding_traits import FindingTrait, declare_traits
 from bot.core.i18n import Text, join_texts
 from bot.core.run_result import STOPPED_KEY, worst_level
 from bot.core.wording.sizes import format_bytes
@@ -106,7 +107,7 @@ def _conclude(done: Sequence[Text], total: int, findings: Sequence[Finding]) -> 
         headline = _FAILED_AND_UNVERIFIED.format(failed=failed, total=total, n=unknown)
     else:
         headline = _UNVERIFIED.format(n=unknown)
-    notes = [Finding(Severity.NOTE, done_text.with_code("guest.backup-partly-done"))] if done else []
+    notes = [Finding(Severity.NOTE, done_text.with_code(_PARTLY_DONE_CODE))] if done else []
     return Report(Severity.BAD if failed else Severity.UNKNOWN, headline, findings=(*findings, *notes))
 
 
@@ -153,6 +154,8 @@ def _check_leftovers(guest: Selected, task: BackupTask | None) -> Iterator[Findi
         yield from (replace(finding, level=Severity.WARNING, blocks=False) for finding in checks.check_lock(guest))
 
 
+_PARTLY_DONE_CODE = "guest.backup-partly-done"
+declare_traits(_PARTLY_DONE_CODE, FindingTrait.SHOWN_TO_DELEGATES)
 _ARCHIVE = Text("{guest} to {storage} ({size})")
 _PROTECTED_ARCHIVE = Text("{guest} to {storage} ({size}, protected)")
 _UNLISTED_ARCHIVE = Text("{guest} to {storage}")

@@ -12,10 +12,17 @@ from bot.actions.guest.lists.request import ListRequest
 from bot.actions.guest.side_effects import is_done, with_side_effects
 from bot.cluster.changes.approved_guests import ApprovedGuest, ApprovedGuests
 from bot.core.action import Finding, Json, Report, Severity
+from bot.core.finding_traits import FindingTrait, declare_traits
 from bot.core.guest_selector import guest_type
 from bot.core.i18n import Text, suggest
 from bot.core.introspect import argument_value, format_line
 from bot.core.wording.guest_label import guest_label
+
+# These quote the headline of one guest's result, and that of the finished guests.
+_NOT_DONE_CODE = "guest.not-done"
+_DONE_CODE = "guest.list-done"
+declare_traits(_NOT_DONE_CODE, FindingTrait.SHOWN_TO_DELEGATES)
+declare_traits(_DONE_CODE, FindingTrait.SHOWN_TO_DELEGATES)
 
 
 def report(kind: type[ListRequest], args: Any, before: Facts, after: Facts, failed_step: int | None = None) -> Report:
@@ -44,7 +51,7 @@ def report(kind: type[ListRequest], args: Any, before: Facts, after: Facts, fail
                 continue
             # Its own report would blame it for a step that it never got, and offer force.
             result = account_for(outcome.conclude(part.guest, outcome.CURRENT_STATE, is_done=False), part.guest)
-        findings.append(Finding(Severity.WARNING, (result.summary or result.headline).with_code("guest.not-done")))
+        findings.append(Finding(Severity.WARNING, (result.summary or result.headline).with_code(_NOT_DONE_CODE)))
         web_target = web_target or result.web_target
         logs += result.next if part.guest.state else ()
         if result.summary:  # a side effect has become its headline
@@ -58,7 +65,7 @@ def report(kind: type[ListRequest], args: Any, before: Facts, after: Facts, fail
         level = Severity.GOOD if failed_step is None else Severity.WARNING
         return with_side_effects(Report(level, done_text, data=data, is_final=True), side_effects)
     if done:
-        findings.append(Finding(Severity.NOTE, done_text.with_code("guest.list-done")))
+        findings.append(Finding(Severity.NOTE, done_text.with_code(_DONE_CODE)))
     level = Severity.BAD if failed_step is None else Severity.WARNING
     if all(part.guest.state is None for part in left):
         level = Severity.UNKNOWN

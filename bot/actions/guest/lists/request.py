@@ -10,6 +10,7 @@ from bot.actions.guest import checks, copies, reboot, shutdown, timed_force
 from bot.actions.guest import claims as guest_claims
 from bot.actions.guest.facts import Facts, Selected
 from bot.actions.guest.lists.parts import GuestPart, format_labels, split
+from bot.actions.guest.subjects import name_guests
 from bot.cluster.changes.approved_guests import LIST_KEY
 from bot.core import overrides
 from bot.core.action import AnySubcommand, Finding, Json, Severity, Step, Votes
@@ -109,7 +110,7 @@ def _merge_findings(parts: Iterable[GuestPart]) -> list[Finding]:
     """Combine the guests' findings, so that each is stated once and names the guests that it is about."""
     alike: dict[Hashable, list[tuple[GuestPart, Finding]]] = {}
     for part in parts:
-        for finding in part.check():
+        for finding in name_guests(part.check(), [part.guest.id]):
             if finding.code != CAN_ACCEPT.code:  # its command would leave out the other guests
                 alike.setdefault(_merge_key(finding), []).append((part, finding))
     return [_merge(*zip(*group, strict=True)) for group in alike.values()]

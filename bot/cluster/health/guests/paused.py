@@ -25,6 +25,7 @@ from bot.core.action import Finding, Severity, Subject
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName, abbreviate
+from bot.core.supplied_facts import VisibleGuests
 from bot.core.wording.evidence_links import guest_report, link_evidence
 
 IO_ERROR_STATE = "io-error"
@@ -88,12 +89,14 @@ def _find_fault(facts: Facts, node: NodeName, id_: str, storage: Storage) -> Tex
 
 def check(facts: Facts) -> Iterator[Finding]:
     configs = {node: read.by_id for node, read in facts.read(GuestConfigs).by_node.items()}
-    return find_halted_vms(facts, configs)
+    return find_halted_vms(facts, configs, VisibleGuests())
 
 
-def find_halted_vms(facts: Facts, configs: Mapping[NodeName, Mapping[int, GuestNeeds]]) -> Iterator[Finding]:
+def find_halted_vms(
+    facts: Facts, configs: Mapping[NodeName, Mapping[int, GuestNeeds]], visible: VisibleGuests
+) -> Iterator[Finding]:
     """Yield one finding per node and state. A node that publishes no status is reported by other checks."""
-    for (node, state), vmids in _group_halted(facts).items():
+    for (node, state), vmids in _group_halted(facts, visible).items():
         values = {"node": node, "state": state, "n": len(vmids), "guests": _list(vmids)}
         subject = Subject((node,), tuple(vmids))
         if state != IO_ERROR_STATE:
@@ -108,11 +111,11 @@ def find_halted_vms(facts: Facts, configs: Mapping[NodeName, Mapping[int, GuestN
         yield link_evidence(finding, guest_report(vmids[0], node if node in facts.standalone_hosts else ""))
 
 
-def _group_halted(facts: Facts) -> dict[tuple[NodeName, str], list[int]]:
+def _group_halted(facts: Facts, visible: VisibleGuests) -> dict[tuple[NodeName, str], list[int]]:
     groups: dict[tuple[NodeName, str], list[int]] = {}
     for node, usage in facts.usage_by_node.items():
         for vmid, guest in usage.guests.items() if usage.is_current(node) else ():
-            if guest.node == node and guest.has_failed:
+            if guest.node == node and guest.has_failed and visible.includes(node, vmid):
                 groups.setdefault((node, guest.state), []).append(vmid)
     return {key: sorted(vmids) for key, vmids in groups.items()}
 
@@ -170,7 +173,7 @@ def _list(vmids: Sequence[int]) -> str:
 
 
 def _config_reads(facts: Facts) -> dict[NodeName, tuple[str, ...]]:
-    nodes = [node for node, state in _group_halted(facts) if state == IO_ERROR_STATE]
+    nodes = [node for node, state in _group_halted(facts, VisibleGuests()) if state == IO_ERROR_STATE]
     return {node: GuestConfigs.argv(node) for node in nodes if node in facts.members.by_node}
 
 

@@ -7,6 +7,7 @@ from bot.cluster.operations.evacuate.facts import Evacuation, Guest
 from bot.cluster.placement.obstacles import departure_obstacles, migration_obstacle
 from bot.cluster.pve.guests import protected
 from bot.cluster.pve.resources import LXC
+from bot.core.delegate_findings import for_delegates
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -74,4 +75,4 @@ def would_fail_back(evac: Evacuation, guest: Guest, target: NodeName) -> bool:
     )
 
 
-BY_RULE = Text("{target}: excluded by HA rule {rule}")
+BY_RULE = for_delegates(Text("{target}: excluded by HA rule {rule}"), Text("{target}: excluded by an HA rule"))
