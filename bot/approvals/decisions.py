@@ -35,6 +35,7 @@ from bot.approvals.requirements import (
 from bot.approvals.stop_reply import describe_stop
 from bot.approvals.timers import quiet_until_us
 from bot.approvals.waiting import waits_for_others
+from bot.core.finding_traits import FindingTrait
 from bot.core.free_text import require_short
 from bot.core.i18n import Text, UserError
 from bot.core.identity import MembershipStatus, User, check_membership
@@ -567,8 +568,14 @@ STOPPING = Text("The request stops before its next step. The current step cannot
 BREAK_GLASS_USED = Text("Break-glass used. The request is approved, and an alert was sent.")
 BREAK_GLASS_BY = Text("Break-glass by {name}{because}")
 REVIEWED = Text("Reviewed: break-glass can be used again")
-CONFIRMED_RAN = Text("{names} confirmed that the step ran")
-CONFIRMED_NOT_RUN = Text("{names} confirmed that the step did not run")
+CONFIRMED_RAN = Text(
+    "{names} confirmed that the step ran", code="request.confirmed-ran", traits=FindingTrait.SHOWN_TO_DELEGATES
+)
+CONFIRMED_NOT_RUN = Text(
+    "{names} confirmed that the step did not run",
+    code="request.confirmed-not-run",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
 _COULD_NOT_TELL = Text("The step may have run: {names} could not tell. {basis}", code="request.may-have-run")
 _CUT_ADMITTED = Text(
     "{names} let request {id} cut the power of the step's node. Other changes wait until the step is over. {basis}",

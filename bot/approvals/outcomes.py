@@ -8,6 +8,7 @@ from bot.approvals.request import Progress, Request, State, StepRun, Transition,
 from bot.approvals.step_output import first_error, last_message, quotable_output
 from bot.approvals.timers import transition_for_missed_start
 from bot.core.action import NOT_YET, Finding, Report, Severity
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.output.failure_cause import without_label
 from bot.core.run_result import STOPPED_KEY, RunResult, summarize_failure, summarize_report
@@ -215,7 +216,9 @@ LAST_OUTPUT = Text("{why}\nLast output: {line}")
 STEP_FAILED = Text("{title}: step {number} on {node} failed with exit code {exit}.")
 STEP_MARKER_MISSING = Text("{title}: step {number} on {node} exited with code {exit} but did not report success.")
 STEP_TOO_SLOW = Text("{title}: step {number} on {node} was killed or timed out.")
-STEP_REFUSED = Text("{title}: {node} refused step {number}, so it never ran. A precondition failed.")
+STEP_REFUSED = Text(
+    "{title}: {node} refused step {number}, so it never ran. A precondition failed.", code="request.step-refused"
+)
 _STEP_TOO_LATE = Text(
     "{title}: {node} refused step {number}, so it never ran. It arrived too late, or the node's clock is ahead."
 )
@@ -228,7 +231,9 @@ STEP_UNKNOWN = Text(
     "The bot cannot tell whether step {number} ran on {node}. It follows the step again as soon as {node} can show its "
     "status. Otherwise, check the node and answer on the card, or press “Cannot tell” if it is down."
 )
-STOPPED = Text("Stopped by {name} before step {number}")
+STOPPED = Text(
+    "Stopped by {name} before step {number}", code="request.stopped-before-step", traits=FindingTrait.SHOWN_TO_DELEGATES
+)
 CLUSTER_REMOVED_MID_STEP = Text(
     "{cluster} is no longer configured, so the bot cannot tell whether step {number} ran. Check {node}, then "
     "confirm on the card."

@@ -8,6 +8,7 @@ from dataclasses import asdict, dataclass, field, replace
 from typing import Any
 
 from bot.core.events import canonical
+from bot.core.finding_traits import FindingTrait
 from bot.core.free_text import require_short
 from bot.core.i18n import Text, UserError, verbatim
 from bot.core.identity import MembershipStatus, User
@@ -257,10 +258,20 @@ RESTRICTED_TO = Text("{needed} (only members of: {groups})")
 AND = Text("{one} and {other}")
 CONTAINS_SECRET = Text(
     "Your input appears to contain a password, token or key, which would stay in the audit log permanently. "
-    "Remove it and try again."
+    "Remove it and try again.",
+    code="request.contains-secret",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
-REASON_REQUIRED = Text('The policy requires a reason: add --reason "…"', code="policy.reason-required")
-TICKET_REQUIRED = Text("The policy requires a ticket matching {pattern}: add --ticket …", code="policy.ticket-required")
+REASON_REQUIRED = Text(
+    'The policy requires a reason: add --reason "…"',
+    code="policy.reason-required",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
+TICKET_REQUIRED = Text(
+    "The policy requires a ticket matching {pattern}: add --ticket …",
+    code="policy.ticket-required",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
 NO_ACCESS = Text(
     "You have no access to this cluster. Access comes from a policy rule or from its private channel, never from a "
     "public channel. Ask an operator for access.",

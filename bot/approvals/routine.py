@@ -7,8 +7,9 @@ from dataclasses import replace
 
 from bot.approvals.delegation_record import record_of
 from bot.approvals.team_limits import may_team_approve
-from bot.core.action import Finding, Severity, Step
+from bot.core.action import Finding, Severity, Step, Subject
 from bot.core.claims import ClaimType
+from bot.core.delegate_findings import screen_findings
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.plan import Plan
@@ -91,7 +92,9 @@ def with_verdict(plan: Plan, objection_of_change: Text | None) -> Plan:
     """Add a note that says whether the plan of a command that can be routine is so and, if not, why."""
     objection = _find_delegate_objection(plan) or objection_of_change or _find_objection(plan)
     text = _NOT_ROUTINE.format(why=objection) if objection else _ROUTINE
-    return replace(plan, findings=(*plan.findings, Finding(Severity.NOTE, text)))
+    record = record_of(plan)
+    subject = Subject(guests=tuple(sorted(record.vmids))) if record else Subject()
+    return replace(plan, findings=(*plan.findings, Finding(Severity.NOTE, text, subject=subject)))
 
 
 def describe_lapse(approved: Plan, now: Plan) -> Text | None:
@@ -105,7 +108,8 @@ def _explain_verdict(plan: Plan) -> object:
     """Quote the risk itself, if the requester may read it. Otherwise repeat the reason of the verdict."""
     risks = [finding for finding in plan.findings if _needs_second_person(finding)]
     if risks and _find_delegate_objection(plan) is None:
-        return risks[0].text
+        record = record_of(plan)
+        return (screen_findings(risks, record.vmids) if record else risks)[0].text
     for finding in plan.findings:
         if finding.code == _NOT_ROUTINE.code:
             return finding.text.values["why"]
@@ -164,8 +168,12 @@ def _may_force(plan: Plan) -> bool:
     return any(isinstance(step.intent, TimedForce) for step in plan.steps)
 
 
-_ROUTINE = Text("The policy treats this change as routine", code="policy.routine")
-_NOT_ROUTINE = Text("Not routine, so it needs approval: {why}", code="policy.not-routine")
+_ROUTINE = Text(
+    "The policy treats this change as routine", code="policy.routine", traits=FindingTrait.SHOWN_TO_DELEGATES
+)
+_NOT_ROUTINE = Text(
+    "Not routine, so it needs approval: {why}", code="policy.not-routine", traits=FindingTrait.SHOWN_TO_DELEGATES
+)
 _NOT_LIVE = Text("a guest restarts or migrates offline")
 _ACCEPTS_RISK = Text("it accepts a risk with --accept")
 _FORCES = Text("a guest may be forced off")
@@ -175,4 +183,5 @@ _HAS_RISK = Text("the checks cannot rule out harm to a guest or its data")
 _NO_LONGER_ROUTINE = Text(
     "This change is no longer routine, so it needs approval: {why}. Submit the request again",
     code="policy.no-longer-routine",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )

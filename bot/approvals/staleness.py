@@ -3,6 +3,7 @@
 from collections.abc import Mapping
 from dataclasses import replace
 
+from bot.approvals.own_guests import quote_finding
 from bot.approvals.requirements import (
     ApprovalRequirements,
     ReadOnlyRequirements,
@@ -14,6 +15,7 @@ from bot.approvals.routine import describe_lapse
 from bot.approvals.stale_preconditions import describe_changes
 from bot.approvals.team_limits import describe_new_reach
 from bot.core.action import Finding, Json, Step
+from bot.core.delegate_findings import for_delegates
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.legacy.plans import has_same_unattributed_question, list_moved_guests
@@ -54,10 +56,10 @@ def describe_policy_change(current: ApprovalRequirements | None) -> Text:
     return POLICY_CHANGED
 
 
-def _describe_blocker(_approved: Plan, now: Plan) -> Text | None:
+def _describe_blocker(approved: Plan, now: Plan) -> Text | None:
     for finding in now.findings:
         if finding.blocks:
-            return FORBIDDEN.format(finding=finding.text)
+            return quote_finding(approved, FORBIDDEN, finding)
     return None
 
 
@@ -137,11 +139,23 @@ def _changed_keys(first: Mapping[str, Json], second: Mapping[str, Json]) -> list
     return sorted((first.keys() ^ second.keys()) | {key for key in both if first[key] != second[key]})
 
 
-FORBIDDEN = Text("A check now blocks this change: {finding}")
-CHANGED = Text("Preconditions have changed since the request was made: {what}")
-HOST_CHANGED = Text("The SSH login or host key differs from the approved plan: {nodes}")
+FORBIDDEN = Text(
+    "A check now blocks this change: {finding}", code="request.now-blocked", traits=FindingTrait.SHOWN_TO_DELEGATES
+)
+CHANGED = Text(
+    "Preconditions have changed since the request was made: {what}",
+    code="request.preconditions-changed",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
+HOST_CHANGED = Text(
+    "The SSH login or host key differs from the approved plan: {nodes}",
+    code="request.host-changed",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
 STEPS_CHANGED = Text(
-    "The commands would no longer be the approved ones: the cluster or the bot's version changed. Submit the request again"
+    "The commands would no longer be the approved ones: the cluster or the bot's version changed. Submit the request again",
+    code="request.steps-changed",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 _UNSECURED = Text(
     "Changes are off, because the audit log has no key or no rule names who may request this one. "
@@ -151,16 +165,28 @@ READ_ONLY_SETUP = Text(
     "The bot is read-only and starts no changes. Use --dry-run to see a plan. To enable changes, its administrator "
     "runs `pve-cluster-bot init --no-read-only` on the bot's host, with sudo if the bot is a service.",
     code="policy.read-only",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
-POLICY_CHANGED = Text("The policy or the cluster's config has changed since the request was made. Submit it again.")
+POLICY_CHANGED = Text(
+    "The policy or the cluster's config has changed since the request was made. Submit it again.",
+    code="request.policy-changed",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
 _NEEDS_STATEMENT = Text(
-    "The bot can no longer verify a condition itself, so the approver has to. Submit the request again"
+    "The bot can no longer verify a condition itself, so the approver has to. Submit the request again",
+    code="request.needs-statement",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
-_MOVES_OTHER_GUESTS = Text(
-    "The change now affects a guest that its card did not name. {finding}. Submit the request again",
-    code="request.moves-other-guests",
+_MOVES_OTHER_GUESTS = for_delegates(
+    Text(
+        "The change now affects a guest that its card did not name. {finding}. Submit the request again",
+        code="request.moves-other-guests",
+    ),
+    Text("The change now affects a guest that its card did not name. Submit the request again"),
 )
 _REDECLARED = Text("The command was edited in the config after this request. Submit a new request.")
 _CLAIMS_MORE = Text(
-    "The change now affects further guests, nodes or storages. Submit the request again", code="request.claims-grown"
+    "The change now affects further guests, nodes or storages. Submit the request again",
+    code="request.claims-grown",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )

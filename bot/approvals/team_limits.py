@@ -1,7 +1,8 @@
 """Decide from its effects whether a delegated plan is the team's own affair, or needs an operator."""
 
 from bot.approvals.delegation_record import record_of
-from bot.approvals.other_guests import names_other_guests
+from bot.approvals.own_guests import can_team_read
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.plan import Plan
 
@@ -14,7 +15,7 @@ def stays_within_team(plan: Plan) -> bool:
 
 def may_team_approve(plan: Plan) -> bool:
     """Nobody approves a plan that they cannot read in full."""
-    return stays_within_team(plan) and not names_other_guests(plan)
+    return stays_within_team(plan) and can_team_read(plan)
 
 
 def describe_new_reach(approved: Plan, now: Plan) -> Text | None:
@@ -27,4 +28,5 @@ def describe_new_reach(approved: Plan, now: Plan) -> Text | None:
 _REACHES_FURTHER = Text(
     "The change may now affect other guests, so it needs an operator's approval. Submit the request again",
     code="delegation.reaches-further",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )

@@ -9,6 +9,7 @@ from dataclasses import dataclass, replace
 from enum import Enum, auto
 
 from bot.core.action import Finding, Severity, Subject, blocker
+from bot.core.delegate_findings import for_delegates
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName, truncate
@@ -150,23 +151,32 @@ class Fitness:
             yield Finding(Severity.WARNING, _BLOCKS_PEERS.format(**values))
 
 
-_HA_CANNOT_ACT = Text(
-    "{fault}. HA cannot start, stop or move guests there",
-    code="node.ha-cannot-act",
-    traits=FindingTrait.SETTLES | FindingTrait.ABOUT_MEMBERSHIP,
+_HA_CANNOT_ACT = for_delegates(
+    Text(
+        "{fault}. HA cannot start, stop or move guests there",
+        code="node.ha-cannot-act",
+        traits=FindingTrait.SETTLES | FindingTrait.ABOUT_MEMBERSHIP,
+    ),
+    Text("The guest's node has a fault that keeps this change from running safely. An operator can see which"),
 )
-_CANNOT_RELEASE = Text(
-    "{fault}. Its guests cannot be started, stopped or moved",
-    code="node.cannot-release-guests",
-    traits=FindingTrait.ABOUT_MEMBERSHIP,
+_CANNOT_RELEASE = for_delegates(
+    Text(
+        "{fault}. Its guests cannot be started, stopped or moved",
+        code="node.cannot-release-guests",
+        traits=FindingTrait.ABOUT_MEMBERSHIP,
+    ),
+    Text("The guest's node has a fault that keeps this change from running safely. An operator can see which"),
 )
 _CANNOT_RECEIVE = Text(
     "{fault}. No guest can move there", code="node.cannot-receive-guests", traits=FindingTrait.ABOUT_MEMBERSHIP
 )
-_HA_MAY_CHOOSE = Text(
-    "{fault}. HA may still choose {node} for {services}, and then fail to start the guest",
-    code="node.broken-ha-target",
-    traits=FindingTrait.SETTLES | FindingTrait.ABOUT_MEMBERSHIP,
+_HA_MAY_CHOOSE = for_delegates(
+    Text(
+        "{fault}. HA may still choose {node} for {services}, and then fail to start the guest",
+        code="node.broken-ha-target",
+        traits=FindingTrait.SETTLES | FindingTrait.ABOUT_MEMBERSHIP,
+    ),
+    Text("HA may choose a node that has a fault, and then fail to start the guest"),
 )
 _CANNOT_DISARM = Text(
     "{fault}. HA cannot finish disarming without {node}",

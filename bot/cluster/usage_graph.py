@@ -10,6 +10,7 @@ from statistics import fmean
 from bot.cluster.pve.rrd_history import MINUTES, RrdHistory, Series, merge_peaks, merge_series
 from bot.core.action import Finding, Json, PerNode, Report, Severity
 from bot.core.attachments import COMMENT, Attachment, NavButton, picture_attachment
+from bot.core.delegate_findings import READ_FAILED, for_delegates
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Language, Text, join_texts, per_language
 from bot.core.silence import is_reader_error
@@ -228,12 +229,15 @@ _GRAPH, _DETAILS = Text("Graph"), Text("Details")
 _HEADLINE = Text("{subject}: the last 24 hours")
 _NO_DATA = Text("Proxmox VE has no statistics of {subject} for the last 24 hours")
 _NOT_CHECKED = Text("The statistics of {subject} were not checked")
-_NOT_READ = Text("{node}: statistics not checked: {why}", code="graph.not-checked", traits=FindingTrait.NOT_CHECKED)
+_NOT_READ = for_delegates(
+    Text("{node}: statistics not checked: {why}", code="graph.not-checked", traits=FindingTrait.NOT_CHECKED),
+    READ_FAILED,
+)
 _SUMMARY = Text("average {mean}, peak {peak}")
 _WITH_CURRENT = Text("now {current}, {summary}")
 _PEAK_TIME = Text("{summary} ({age})")
 _ROUGH_PEAK_TIME = Text("{summary} (about {age})")
-_ENDS_EARLY = Text("No data for the last {duration}", code="graph.ends-early")
+_ENDS_EARLY = Text("No data for the last {duration}", code="graph.ends-early", traits=FindingTrait.SHOWN_TO_DELEGATES)
 _PAIR = Text("{name}: {value}")
 _GAPS = Text("Without data")
 _SPAN = Text("Last 24 hours. Grey: no data")

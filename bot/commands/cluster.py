@@ -10,13 +10,16 @@ from bot.commands.cluster_access import ApiReader, LoadedMeasures, NodeReader, S
 from bot.commands.reads.backup_neighbors import Neighbor
 from bot.commands.reads.followups import BACKGROUND
 from bot.commands.reads.gather import FactCollector
+from bot.core.finding_traits import FindingTrait
 from bot.core.guest_profile import GuestProfile
 from bot.core.i18n import Text, UserError
 from bot.core.names import ClusterName, NodeName
 from bot.core.node_access import BmcClient, StepExecutor
 from bot.core.supplied_facts import BackupExemptions
 
-_READ_ONLY = Text("Cluster {cluster} is read-only")
+_READ_ONLY = Text(
+    "Cluster {cluster} is read-only", code="policy.cluster-read-only", traits=FindingTrait.SHOWN_TO_DELEGATES
+)
 
 
 @dataclass(frozen=True)

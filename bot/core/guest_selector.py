@@ -127,25 +127,25 @@ _TOO_MANY = Text(
 UNKNOWN_ID = Text(
     "This cluster has no guest {id}. To list its guests: {suggestion}",
     code="guest.unknown-id",
-    traits=FindingTrait.UNKNOWN_GUEST | FindingTrait.BAD_GUEST_ARGUMENT,
+    traits=FindingTrait.UNKNOWN_GUEST | FindingTrait.BAD_GUEST_ARGUMENT | FindingTrait.SHOWN_TO_DELEGATES,
 ).suggest("guests")
 UNKNOWN_NAME = Text(
     "No guest is named “{word}”. To list the guests: {suggestion}",
     code="guest.unknown-name",
-    traits=FindingTrait.UNKNOWN_GUEST | FindingTrait.BAD_GUEST_ARGUMENT,
+    traits=FindingTrait.UNKNOWN_GUEST | FindingTrait.BAD_GUEST_ARGUMENT | FindingTrait.SHOWN_TO_DELEGATES,
 ).suggest("guests")
 SIMILAR = Text(
     "No guest is named “{word}”. Similar names:\n{guests}",
     code="guest.similar-names",
-    traits=FindingTrait.UNKNOWN_GUEST | FindingTrait.BAD_GUEST_ARGUMENT,
+    traits=FindingTrait.UNKNOWN_GUEST | FindingTrait.BAD_GUEST_ARGUMENT | FindingTrait.SHOWN_TO_DELEGATES,
 )
 AMBIGUOUS = Text(
     "{n} guests are named “{word}”. Use the VMID:\n{guests}",
     code="guest.ambiguous-name",
-    traits=FindingTrait.BAD_GUEST_ARGUMENT,
+    traits=FindingTrait.BAD_GUEST_ARGUMENT | FindingTrait.SHOWN_TO_DELEGATES,
 )
 WRONG_TYPE = Text(
     "{word} has the wrong prefix for this guest:\n{guests}",
     code="guest.wrong-type",
-    traits=FindingTrait.BAD_GUEST_ARGUMENT,
+    traits=FindingTrait.BAD_GUEST_ARGUMENT | FindingTrait.SHOWN_TO_DELEGATES,
 )

@@ -5,6 +5,7 @@ from dataclasses import replace
 from typing import Any, ClassVar, Self
 
 from bot.core.action import Finding, Severity
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, UserError
 from bot.core.introspect import format_command
 from bot.core.names import truncate
@@ -125,7 +126,9 @@ def end_with_safe_way(findings: Sequence[Finding]) -> list[Finding]:
 UNKNOWN_RISK = Text("“{word}” is not a risk that --accept knows: {risks}")
 ACCEPTED = Text("Overridden with --accept {risk}: {finding}")
 CAN_ACCEPT = Text(
-    "If you know that it is safe, you can override this. Approvers see the override", code="risk.can-accept"
+    "If you know that it is safe, you can override this. Approvers see the override",
+    code="risk.can-accept",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 ACCEPT_WITH = Text("To override: {command}")
 _SAFE_WAY = Text("The safe way needs no override", code="risk.safe-way")

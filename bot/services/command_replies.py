@@ -6,8 +6,9 @@ from dataclasses import dataclass, replace
 from functools import partial
 
 from bot.approvals import decisions
+from bot.approvals.delegate_views import screen_plan
 from bot.approvals.messages import InboundCommand
-from bot.approvals.other_guests import is_delegated, screen_plan
+from bot.approvals.own_guests import is_delegated
 from bot.approvals.request import Request
 from bot.approvals.requirements import ApproverQuota, describe_approvers
 from bot.commands.phrases.answer import answer_script_line

@@ -5,8 +5,8 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Self
 
+from bot.approvals.delegate_views import screen_request
 from bot.approvals.messages import Interaction, InteractionType
-from bot.approvals.other_guests import screen_request
 from bot.approvals.outcomes import find_worst_finding, with_result
 from bot.approvals.repository import RequestRepository
 from bot.approvals.request import OPEN, Request, State

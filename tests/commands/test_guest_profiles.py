@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from bot.app.factories.approvals import with_polled_guests
-from bot.approvals.other_guests import screen_plan
+from bot.approvals.delegate_views import screen_plan
 from bot.approvals.request import State
 from bot.approvals.staleness import stale_reason
 from bot.cluster.backups.listing import BackupListings

@@ -32,8 +32,6 @@ ALLOWED = {
     },
     "looks for a command, a name or the marks of a list or diff, never for prose": {
         "approvals/next_steps.py:_list_closing_steps": 1,
-        "approvals/other_guests.py:admits": 4,
-        "approvals/other_guests.py:mask": 1,
         "commands/replies/log_advice.py:logs_for_advice": 1,
         "commands/replies/preliminary.py:preliminary": 1,
         "commands/replies/suggestions.py:extract_command": 1,

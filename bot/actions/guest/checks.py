@@ -164,12 +164,12 @@ def boot_warnings(guest: Selected) -> list[Finding]:
 NO_QUORUM = Text(
     "Guests cannot be changed without quorum ({votes} of {needed} required votes)",
     code="guest.no-quorum",
-    traits=FindingTrait.NO_QUORUM,
+    traits=FindingTrait.NO_QUORUM | FindingTrait.SHOWN_TO_DELEGATES,
 )
 NODE_OFFLINE = Text(
     "{guest} is on {node}, which is offline or does not respond. Unless {node} is off, the guest may still run there",
     code="guest.node-offline",
-    traits=FindingTrait.NODE_ABSENT,
+    traits=FindingTrait.NODE_ABSENT | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _NODE_OUTSIDE = Text("{guest} is on {node}, which is up but has no quorum. The guest may still run there")
 _RUNS_OUTSIDE = Text("{guest} is running on {node}, which is up but has no quorum")
@@ -177,15 +177,25 @@ _STOPPED_OUTSIDE = Text("{guest} cannot start on {node}, which is up but has no 
 _WAITS_OUTSIDE = Text("{guest} waits for quorum: {node} starts it once it has rejoined")
 _REJOIN = Text("{advice}. Find the cause: {suggestion}").suggest("diagnose quorum")
 WHICH_STATE = Text("the guest's status")
-TEMPLATE = Text("{guest} is a template, which never runs", code="guest.template")
-HIBERNATED = Text("{guest} is hibernated. Starting it resumes it and clears its lock", code="guest.hibernated")
+TEMPLATE = Text(
+    "{guest} is a template, which never runs", code="guest.template", traits=FindingTrait.SHOWN_TO_DELEGATES
+)
+HIBERNATED = Text(
+    "{guest} is hibernated. Starting it resumes it and clears its lock",
+    code="guest.hibernated",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
 BACKUP_RUNNING = Text(
     "{guest} is locked, and a backup that may include it is running on {node}",
     code="guest.backup-running",
-    traits=FindingTrait.NEVER_MERGED,
+    traits=FindingTrait.NEVER_MERGED | FindingTrait.SHOWN_TO_DELEGATES,
 )
-STALE_LOCK = Text("{guest} has a backup lock, but no backup is running", code="guest.stale-lock")
-LOCKED = Text("{guest} is locked ({lock})", code="guest.locked")
+STALE_LOCK = Text(
+    "{guest} has a backup lock, but no backup is running",
+    code="guest.stale-lock",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
+LOCKED = Text("{guest} is locked ({lock})", code="guest.locked", traits=FindingTrait.SHOWN_TO_DELEGATES)
 WAIT_FOR_TASK = Text("Wait for the task to finish. See {suggestion}").suggest("tasks")
 SEE_TASKS = (
     Text("Check {suggestion}. If the task has failed, clean up and unlock the guest in Proxmox VE")
@@ -196,8 +206,10 @@ _REPEAT_ROLLBACK = Text(
     "If {suggestion} shows that the rollback has ended, run `{tool} unlock {vmid}` on {node}. Then request the rollback "
     "again, before you start the guest or delete a snapshot"
 ).suggest("tasks {vmid}")
-FAILED = Text("{guest} has halted with an error ({status})", code="guest.halted")
-PAUSED = Text("{guest} is paused ({status})", code="guest.paused")
+FAILED = Text(
+    "{guest} has halted with an error ({status})", code="guest.halted", traits=FindingTrait.SHOWN_TO_DELEGATES
+)
+PAUSED = Text("{guest} is paused ({status})", code="guest.paused", traits=FindingTrait.SHOWN_TO_DELEGATES)
 _BY_STATUS = {
     "paused": Text("{guest} is paused").with_code(PAUSED.code),
     "io-error": Text("{guest} is paused by a disk error (io-error)").with_code(FAILED.code),
@@ -207,20 +219,40 @@ RESUME = (
     .suggest("tasks {id}")
     .with_web_link()
 )
-HA_DISARMED = Text("HA manages {guest} and is disarmed, so it would not act", code="guest.ha-disarmed")
+HA_DISARMED = Text(
+    "HA manages {guest} and is disarmed, so it would not act",
+    code="guest.ha-disarmed",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
 REARM = Text("Once the work that needed this is done: {suggestion}").suggest("ha arm")
 _HA_WILL_START = Text(
-    "Once HA is armed, it starts {guest} again: the requested state stays {state}", code="guest.ha-will-start"
+    "Once HA is armed, it starts {guest} again: the requested state stays {state}",
+    code="guest.ha-will-start",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 _HA_WILL_STOP = Text(
-    "Once HA is armed, it stops {guest} again: the requested state stays {state}", code="guest.ha-will-stop"
+    "Once HA is armed, it stops {guest} again: the requested state stays {state}",
+    code="guest.ha-will-stop",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
-HA_ERROR = Text("{guest} is in HA's error state", code="guest.ha-error")
+HA_ERROR = Text("{guest} is in HA's error state", code="guest.ha-error", traits=FindingTrait.SHOWN_TO_DELEGATES)
 CLEAR_ERROR = Text(
     "Fix the cause on {node}, then clear the error: `{suggestion}` restarts the guest, and `--state stopped` "
     "leaves it off"
 ).suggest("ha set {sid} --state started", has_button=False)
-HA_BUSY = Text("HA is still working on {guest} (state: {state})", code="guest.ha-busy")
-LRM_STALE = Text("HA manages {guest}, but pve-ha-lrm on {node} is not reporting", code="guest.ha-lrm-stale")
-PENDING = Text("The start applies pending changes to: {options}", code="guest.pending-changes")
-MAY_NOT_START = Text("{guest} may fail to start. {why}", code="guest.may-not-start")
+HA_BUSY = Text(
+    "HA is still working on {guest} (state: {state})", code="guest.ha-busy", traits=FindingTrait.SHOWN_TO_DELEGATES
+)
+LRM_STALE = Text(
+    "HA manages {guest}, but pve-ha-lrm on {node} is not reporting",
+    code="guest.ha-lrm-stale",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
+PENDING = Text(
+    "The start applies pending changes to: {options}",
+    code="guest.pending-changes",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
+MAY_NOT_START = Text(
+    "{guest} may fail to start. {why}", code="guest.may-not-start", traits=FindingTrait.SHOWN_TO_DELEGATES
+)

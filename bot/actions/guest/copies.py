@@ -14,6 +14,8 @@ from bot.cluster.quorum.second_copy import (
 )
 from bot.core.action import Finding, PerNode, Severity, blocker
 from bot.core.bmc import BmcState
+from bot.core.delegate_findings import for_delegates
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.overrides import UNCHECKED
@@ -102,13 +104,24 @@ def _check_last_guests(guest: Selected, node: NodeName) -> Text | None:
     return MAY_HAVE_BEEN_THERE if guest.id in last_guests else None
 
 
-NOT_CHECKED = Text("Not checked: whether the guest is running on {nodes}", code="guest.copy-not-checked")
+NOT_CHECKED = Text(
+    "Not checked: whether the guest is running on {nodes}",
+    code="guest.copy-not-checked",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
 CONFIRM_OFF = Text("If the guest was recovered from there, approve only if that node is powered off")
-_MAY_RUN_ELSEWHERE = Text(
-    "{guest} may be running on {node}, and a second copy would corrupt its disks. {why}", code="guest.may-run-elsewhere"
+_MAY_RUN_ELSEWHERE = for_delegates(
+    Text(
+        "{guest} may be running on {node}, and a second copy would corrupt its disks. {why}",
+        code="guest.may-run-elsewhere",
+    ),
+    Text("The guest may be running on another node, and a second copy would corrupt its disks"),
 )
 _STOP_THERE = Text("{node} is on. Power it off, or check at its console that the guest does not run there")
-_NOT_RULED_OUT = Text("Not checked: whether {guest} also runs on {node}. {why}", code="guest.copy-not-ruled-out")
+_NOT_RULED_OUT = for_delegates(
+    Text("Not checked: whether {guest} also runs on {node}. {why}", code="guest.copy-not-ruled-out"),
+    Text("Not checked: whether the guest also runs on another node"),
+)
 _RUNS_UNREAD = Text("That node is running, but the bot cannot read its processes")
 _NOT_OBSERVED = Text("The bot did not see which guests that node had when it went silent")
 _STILL_CONFIGURED = Text(

@@ -9,6 +9,7 @@ from bot.actions.guest.reads import RUNNING, STOPPED
 from bot.actions.guest.side_effects import is_done
 from bot.cluster.changes.approved_guests import ApprovedGuest, Emergency, EmergencyType
 from bot.core.action import AnySubcommand, Finding, Report, Severity
+from bot.core.delegate_findings import for_delegates
 from bot.core.i18n import Text
 from bot.core.wording.guest_label import guest_label
 
@@ -63,5 +64,11 @@ def _explains(emergency: Emergency, guest: Selected) -> bool:
 
 
 _FINISHED = Text("The steps for {guest} succeeded before a later request took over")
-_HAS_ACTED = Text("Guest {guest} was then affected by request {id}: `{line}`", code="guest.later-emergency")
-_WILL_ACT = Text("Guest {guest} is left to request {id}: `{line}`", code="guest.left-to-emergency")
+_HAS_ACTED = for_delegates(
+    Text("Guest {guest} was then affected by request {id}: `{line}`", code="guest.later-emergency"),
+    Text("A later request has taken over"),
+)
+_WILL_ACT = for_delegates(
+    Text("Guest {guest} is left to request {id}: `{line}`", code="guest.left-to-emergency"),
+    Text("A later request has taken over"),
+)

@@ -26,6 +26,7 @@ from bot.cluster.pve.vzdump_jobs import PoolMembers
 from bot.cluster.quorum.views import ClusterViews
 from bot.cluster.work import GuestWork, Operation
 from bot.core.action import NOT_QUERIED, FollowupReads, PerNode, followups_in
+from bot.core.finding_traits import FindingTrait
 from bot.core.guest_selector import GuestList, GuestSelector, guest_type, resolve_guest
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName, Number
@@ -313,4 +314,8 @@ def start_reads(args: Args, facts: Facts) -> FollowupReads:
 
 TIMEOUT_TOO_LONG = Text("--timeout can be at most {most} seconds")
 NO_GUEST_LIST = Text("No node listed its guests: {why}")
-SHARED_ID = Text("Several hosts have a guest {id}: {nodes}. Use the guest's name")
+SHARED_ID = Text(
+    "Several hosts have a guest {id}: {nodes}. Use the guest's name",
+    code="guest.shared-vmid",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)

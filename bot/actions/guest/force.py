@@ -337,50 +337,83 @@ _NOT_RESET = Text("{node} has recorded no reset of {guest}")
 _LOSES_DATA = Text(
     "Unsaved data in {guest} is lost, as in a power cut. Its file systems and databases may need repair",
     code="guest.force-loses-data",
-    traits=FindingTrait.LOSES_DATA,
+    traits=FindingTrait.LOSES_DATA | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _STAYS_OFF = Text(
     "{guest} is down until someone starts it. A pending shutdown or reboot is cancelled",
     code="guest.force-downtime",
-    traits=FindingTrait.DOWNTIME,
+    traits=FindingTrait.DOWNTIME | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _BOOTS = Text(
     "{guest} is down until it has booted. A pending shutdown or reboot is cancelled",
     code="guest.reset-downtime",
-    traits=FindingTrait.DOWNTIME,
+    traits=FindingTrait.DOWNTIME | FindingTrait.SHOWN_TO_DELEGATES,
 )
-_HA_KEEPS_OFF = Text("HA's requested state of {guest} becomes stopped", code="guest.force-ha-stopped")
+_HA_KEEPS_OFF = Text(
+    "HA's requested state of {guest} becomes stopped",
+    code="guest.force-ha-stopped",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
 _HA_MAY_RESUME = Text(
     "HA ignores {guest} now. If HA manages it again before the run, its requested state becomes stopped",
     code="guest.force-ha-ignored",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
-_CLEARS_ERROR = Text("This also clears HA's error state of {guest}", code="guest.force-clears-error")
+_CLEARS_ERROR = Text(
+    "This also clears HA's error state of {guest}",
+    code="guest.force-clears-error",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
 _CANCELS_HA_STOP = Text(
     "HA has been asked to stop {guest}. That is cancelled: the requested state becomes started",
     code="guest.reset-cancels-ha-stop",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
-_RESUMES = Text("{guest} is paused ({status}), and is resumed after the reset", code="guest.reset-resumes")
+_RESUMES = Text(
+    "{guest} is paused ({status}), and is resumed after the reset",
+    code="guest.reset-resumes",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
 _MAY_HALT_AGAIN = Text(
     "{guest} has halted with an error ({status}). Unless the cause is fixed, it halts again",
     code="guest.reset-may-halt",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 _STAYS_PENDING = Text(
-    "A reset does not apply the pending changes of {guest}: {options}", code="guest.reset-keeps-pending"
+    "A reset does not apply the pending changes of {guest}: {options}",
+    code="guest.reset-keeps-pending",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
-_CONTAINER = Text("{guest} cannot be reset: only a VM can", code="guest.reset-container")
+_CONTAINER = Text(
+    "{guest} cannot be reset: only a VM can", code="guest.reset-container", traits=FindingTrait.SHOWN_TO_DELEGATES
+)
 _REBOOT_INSTEAD = Text("{reboot} restarts it cleanly. If that fails, run `{stop}`, then `{start}`")
-_NO_MONITOR = Text("The QEMU monitor of {guest} does not answer, so it cannot be reset", code="guest.reset-no-monitor")
+_NO_MONITOR = Text(
+    "The QEMU monitor of {guest} does not answer, so it cannot be reset",
+    code="guest.reset-no-monitor",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
 _STOP_AND_START = Text("Run `{stop}`, then `{start}`")
 _MIGRATING = Text(
-    "A migration has paused {guest} ({status}). It may be running on another node", code="guest.reset-migrating"
+    "A migration has paused {guest} ({status}). It may be running on another node",
+    code="guest.reset-migrating",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 _WENT_DOWN = Text(
-    "{guest} has shut down since the request, so it was not reset. To start it: `{start}`", code="guest.reset-too-late"
+    "{guest} has shut down since the request, so it was not reset. To start it: `{start}`",
+    code="guest.reset-too-late",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 _AWAITS_BACKUP = Text(
-    "{guest} cannot be forced until its backup has ended or is stopped", code="guest.force-awaits-backup"
+    "{guest} cannot be forced until its backup has ended or is stopped",
+    code="guest.force-awaits-backup",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
-_AWAITS_SNAPSHOT = Text("{guest} cannot be forced until its snapshot has ended", code="guest.force-awaits-snapshot")
+_AWAITS_SNAPSHOT = Text(
+    "{guest} cannot be forced until its snapshot has ended",
+    code="guest.force-awaits-snapshot",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
 _HUNG_SNAPSHOT = Text(
     "Check {suggestion}. If the snapshot hangs, end any stuck fsfreeze hook inside the VM. Do not stop the task: "
     "the VM could freeze later. As a last resort, which loses unsaved data, {stop}. "

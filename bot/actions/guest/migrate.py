@@ -223,15 +223,27 @@ NOT_MOVED = Text("{guest} did not reach its target: it is on {node}")
 _START_FAILED = Text("Guest {vmid} failed to start on {target}. {guest} is on {node} with status {status}")
 _MOVED_AND_STOPPED = Text("{guest} has moved to {node}, but failed to start there and is stopped")
 PARTNERS_MISSING = Text("{guest} is on {node}, but not all guests of its HA affinity rule are running there")
-ALREADY_THERE = Text("{guest} is already on {node}", code="guest.already-on-node")
-STANDALONE = Text("{node} is not in a cluster, so its guests cannot migrate", code="guest.standalone")
-JUST_MOVED = Text("{guest} has just left {node}. Try again", code="guest.just-moved")
+ALREADY_THERE = Text(
+    "{guest} is already on {node}", code="guest.already-on-node", traits=FindingTrait.SHOWN_TO_DELEGATES
+)
+STANDALONE = Text(
+    "{node} is not in a cluster, so its guests cannot migrate",
+    code="guest.standalone",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
+JUST_MOVED = Text(
+    "{guest} has just left {node}. Try again", code="guest.just-moved", traits=FindingTrait.SHOWN_TO_DELEGATES
+)
 MOVES_ALONG = Text(
     "An HA affinity rule makes these guests migrate too: {guests}",
     code="guest.moves-along",
-    traits=FindingTrait.MOVES_GUESTS,
+    traits=FindingTrait.MOVES_GUESTS | FindingTrait.SHOWN_TO_DELEGATES,
 )
-LIVE = Text("Live migration pauses these VMs briefly at the switchover: {guests}", code="guest.live-migration")
+LIVE = Text(
+    "Live migration pauses these VMs briefly at the switchover: {guests}",
+    code="guest.live-migration",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
 CHANGE_RULE = Text("Change the HA rule or group in Datacenter > HA first")
 # These replace the fixes that name options of `evacuate`.
 _FIXES = {

@@ -14,6 +14,7 @@ from bot.cluster.pve.tasks.history import TaskHistory
 from bot.cluster.pve.tasks.names import suggest_log
 from bot.cluster.quorum.votes import as_votes
 from bot.core.action import Change, Finding, Json, Report, Severity, Votes
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 
 SETTLE_S = 30
@@ -114,5 +115,11 @@ UNKNOWN = Text("Cannot read the status of {guest} on {node}")
 CURRENT_STATE = Text("{guest} is on {node} with status {status}")
 _STATES = {STOPPED: Text("{guest} is stopped on {node}"), RUNNING: Text("{guest} is running on {node}")}
 HA_DISAGREES = Text("{guest} is stopped on {node}, but HA has not recorded it as stopped")
-HA_MAY_ACT = Text("HA manages {guest} and may still act on it", code="guest.ha-may-act")
-DOWN = Text("{guest} was running before the request and is now stopped", code="guest.down")
+HA_MAY_ACT = Text(
+    "HA manages {guest} and may still act on it", code="guest.ha-may-act", traits=FindingTrait.SHOWN_TO_DELEGATES
+)
+DOWN = Text(
+    "{guest} was running before the request and is now stopped",
+    code="guest.down",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)

@@ -17,6 +17,7 @@ from bot.cluster.health.guests.paused import (
 from bot.cluster.pve.guests.volumes import CURRENT, VolumeKind, VolumeState
 from bot.cluster.pve.usage import RESUMABLE_STATES, ClusterUsage
 from bot.core.action import Finding, FollowupReads, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts
 
 # QEMU's states during and after a migration or a snapshot with RAM, and that of a stopped VM during its backup.
@@ -99,9 +100,19 @@ def _list_disk_errors(guest: Selected) -> list[int]:
 _RESUME_NOW = Text("To continue without loss of data: {suggestion}").suggest("guest resume {vmid}")
 _REPAIR_FIRST = Text("{why}: {suggestion}. {resume}").suggest("{line:words}")
 _FIND_CAUSE = Text("Find the cause: {suggestion}. {resume}").suggest("diagnose")
-_ONLY_PAUSED = Text("{guest} is only paused. Resuming it would keep its data", code="guest.only-paused")
+_ONLY_PAUSED = Text(
+    "{guest} is only paused. Resuming it would keep its data",
+    code="guest.only-paused",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
 _ONLY_PAUSED_BY = Text(
     "{guest} is only paused, by a disk error on {storages}. Resuming it would keep its data"
 ).with_code(_ONLY_PAUSED.code)
-_WAITING = Text("A disk error had paused {n:VM|VMs} {guests}", code="guest.waits-for-resume")
-_STILL_WAITING = Text("{storage} still has no room for the paused {n:VM|VMs} {guests}", code="guest.waits-for-space")
+_WAITING = Text(
+    "A disk error had paused {n:VM|VMs} {guests}", code="guest.waits-for-resume", traits=FindingTrait.SHOWN_TO_DELEGATES
+)
+_STILL_WAITING = Text(
+    "{storage} still has no room for the paused {n:VM|VMs} {guests}",
+    code="guest.waits-for-space",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)

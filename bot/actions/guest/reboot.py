@@ -149,15 +149,23 @@ STEP = Text("Reboot {guest} and wait for its new process")
 DONE = Text("{guest} has restarted and is running on {node}")
 NOT_RESTARTED = Text("{guest} did not restart: the same process is still running on {node}")
 NO_UNDO = Text("A reboot cannot be undone")
-NOT_RUNNING = Text("{guest} is stopped, so it cannot be rebooted", code="guest.not-running")
+NOT_RUNNING = Text(
+    "{guest} is stopped, so it cannot be rebooted", code="guest.not-running", traits=FindingTrait.SHOWN_TO_DELEGATES
+)
 DOWNTIME = Text(
     "{guest} is down until it has booted. If it does not shut down within {seconds} s, the run fails; it is not powered off",
     code="guest.reboot-downtime",
-    traits=FindingTrait.DOWNTIME,
+    traits=FindingTrait.DOWNTIME | FindingTrait.SHOWN_TO_DELEGATES,
 )
-HA_RELEASES = Text("HA ignores the container until it has restarted", code="guest.ha-reboot-ignored")
+HA_RELEASES = Text(
+    "HA ignores the container until it has restarted",
+    code="guest.ha-reboot-ignored",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
 BY_HA = Text(
-    "HA starts the VM again, which takes a little longer", code="guest.ha-reboot", traits=FindingTrait.DOWNTIME
+    "HA starts the VM again, which takes a little longer",
+    code="guest.ha-reboot",
+    traits=FindingTrait.DOWNTIME | FindingTrait.SHOWN_TO_DELEGATES,
 )
 
 SUBCOMMAND = Subcommand(

@@ -25,6 +25,7 @@ from bot.core.action import (
     blocker,
 )
 from bot.core.bmc import BmcState
+from bot.core.finding_traits import FindingTrait
 from bot.core.guest_selector import GuestList
 from bot.core.i18n import Text
 from bot.core.overrides import AcceptedRisks
@@ -185,34 +186,58 @@ SUMMARY = Text("Resume {guest} on {node}")
 NO_UNDO = Text("Pause the VM in Proxmox VE")
 _STEP = Text("Resume {guest}")
 _POOLS_WORK = Text("no thin pool under its disks is full or has failed")
-_STOPPED = Text("{guest} is stopped, not paused", code="guest.resume-stopped")
-_CONTAINER = Text("{guest} is a container. Only a VM can be resumed", code="guest.resume-container")
+_STOPPED = Text("{guest} is stopped, not paused", code="guest.resume-stopped", traits=FindingTrait.SHOWN_TO_DELEGATES)
+_CONTAINER = Text(
+    "{guest} is a container. Only a VM can be resumed",
+    code="guest.resume-container",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
 _NO_MONITOR = Text(
     "The QEMU monitor of {guest} does not answer, so it cannot be resumed. Its storage may hang",
     code="guest.resume-no-monitor",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
-_NOT_PAUSED = Text("{guest} is running, not paused", code="guest.not-paused")
+_NOT_PAUSED = Text("{guest} is running, not paused", code="guest.not-paused", traits=FindingTrait.SHOWN_TO_DELEGATES)
 _BY_TASK = Text(
     "{guest} is in a state that a migration, backup or snapshot leaves ({status}). The bot does not resume it: "
     "it may run on another node, or be meant to stay off",
     code="guest.paused-by-task",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
-_HALTED = Text("{guest} has halted ({status}), and resuming does not repair that", code="guest.resume-halted")
+_HALTED = Text(
+    "{guest} has halted ({status}), and resuming does not repair that",
+    code="guest.resume-halted",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
 _WOULD_PAUSE = Text(
-    "{guest} would pause again, because it still cannot write to {storages}", code="guest.resume-storage"
+    "{guest} would pause again, because it still cannot write to {storages}",
+    code="guest.resume-storage",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
-_CONTINUES = Text("{guest} continues where it was paused", code="guest.resume-continues")
+_CONTINUES = Text(
+    "{guest} continues where it was paused", code="guest.resume-continues", traits=FindingTrait.SHOWN_TO_DELEGATES
+)
 _REPEATS_WRITES = Text(
     "{guest} continues, and repeats the writes that failed. Not full or offline now: {storages}",
     code="guest.resume-repeats-writes",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
-_MAY_PAUSE = Text("{guest} may pause again when it writes. {why}", code="guest.resume-may-pause")
+_MAY_PAUSE = Text(
+    "{guest} may pause again when it writes. {why}",
+    code="guest.resume-may-pause",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
 _STORAGE_UNCHECKED = Text(
     "Not checked: whether the disks of {guest} work again. If they do not, it pauses again",
     code="guest.resume-storage-not-checked",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 _UNCONFIRMED = Text("The QEMU monitor of {guest} on {node} does not answer, so the VM may not be running")
-_STILL_PAUSED = Text("{guest} is paused by a disk error. It keeps its data while it waits", code="guest.still-paused")
+_STILL_PAUSED = Text(
+    "{guest} is paused by a disk error. It keeps its data while it waits",
+    code="guest.still-paused",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
 
 SUBCOMMAND = Subcommand(
     name="resume",

@@ -139,22 +139,30 @@ def _failure_report(args: ShutdownArgs, before: Facts, after: Facts, number: int
 
 SUMMARY = Text("Shut down {guest} on {node}")
 DONE = Text("{guest} is stopped on {node}")
-ALREADY_STOPPED = Text("{guest} is already stopped", code="guest.already-stopped")
+ALREADY_STOPPED = Text(
+    "{guest} is already stopped", code="guest.already-stopped", traits=FindingTrait.SHOWN_TO_DELEGATES
+)
 KEEP_STOPPED = Text("HA is about to start it. To prevent that: {suggestion}").suggest("ha set {sid} --state stopped")
 DOWNTIME = Text(
     "{guest} is down until someone starts it. If it does not shut down within {seconds} s, the run fails; it is not powered off",
     code="guest.shutdown-downtime",
-    traits=FindingTrait.DOWNTIME,
+    traits=FindingTrait.DOWNTIME | FindingTrait.SHOWN_TO_DELEGATES,
 )
 WAITS_TWICE = Text(
-    "For a container, Proxmox VE waits twice the timeout of {seconds} s, plus 5 s", code="guest.container-timeout"
+    "For a container, Proxmox VE waits twice the timeout of {seconds} s, plus 5 s",
+    code="guest.container-timeout",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 BY_HA = Text(
     "HA would force a power-off after its timeout, so it ignores the guest during the shutdown. The requested state then becomes stopped",
     code="guest.ha-shutdown",
-    traits=FindingTrait.DOWNTIME,
+    traits=FindingTrait.DOWNTIME | FindingTrait.SHOWN_TO_DELEGATES,
 )
-STARTS_AT_BOOT = Text("The guest starts again when {node} boots (onboot)", code="guest.starts-at-boot")
+STARTS_AT_BOOT = Text(
+    "The guest starts again when {node} boots (onboot)",
+    code="guest.starts-at-boot",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
 
 SUBCOMMAND = Subcommand(
     name="shutdown",

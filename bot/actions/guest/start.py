@@ -50,6 +50,7 @@ from bot.core.action import (
 )
 from bot.core.bmc import BmcState
 from bot.core.claims import Claims
+from bot.core.delegate_findings import for_delegates
 from bot.core.finding_traits import FindingTrait
 from bot.core.guest_selector import GuestList
 from bot.core.i18n import Text, suggest
@@ -255,27 +256,51 @@ def _with_cause(result: Report, guest: Selected) -> Report:
 
 SUMMARY = Text("Start {guest} on {node}")
 STARTED = Text("{guest} is running on {node}")
-ALREADY_RUNNING = Text("{guest} is already running on {node}", code="guest.already-running")
+ALREADY_RUNNING = Text(
+    "{guest} is already running on {node}", code="guest.already-running", traits=FindingTrait.SHOWN_TO_DELEGATES
+)
 RUNS_ELSEWHERE = Text(
     "{guest} is running on {nodes}, although its configuration is on {node}. A second copy would corrupt its disks",
     code="guest.runs-elsewhere",
-    traits=FindingTrait.SECOND_COPY,
+    traits=FindingTrait.SECOND_COPY | FindingTrait.SHOWN_TO_DELEGATES,
 )
 STOP_COPY = Text(
     "Unless it is migrating, shut that copy down from inside the guest first. If a failed migration left it, see {suggestion}"
 ).suggest("diagnose")
-BY_HA = Text("HA starts {guest} and keeps it running: its requested state becomes started", code="guest.ha-start")
-ARMS_WATCHDOG = Text(
-    "With an active HA resource, {node} resets {seconds} s after losing quorum", code="guest.arms-watchdog"
+BY_HA = Text(
+    "HA starts {guest} and keeps it running: its requested state becomes started",
+    code="guest.ha-start",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
-IN_MAINTENANCE = Text("{node} is in maintenance, so {guest} may soon be stopped again", code="guest.in-maintenance")
-HA_LEAVES = Text("{node} is in maintenance, so HA may move {guest} to another node", code="guest.ha-leaves-node")
-LOW_MEMORY = Text("{node} has {free} of memory free, and {guest} may use up to {most}", code="guest.low-memory")
+ARMS_WATCHDOG = Text(
+    "With an active HA resource, {node} resets {seconds} s after losing quorum",
+    code="guest.arms-watchdog",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
+IN_MAINTENANCE = Text(
+    "{node} is in maintenance, so {guest} may soon be stopped again",
+    code="guest.in-maintenance",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
+HA_LEAVES = Text(
+    "{node} is in maintenance, so HA may move {guest} to another node",
+    code="guest.ha-leaves-node",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
+LOW_MEMORY = for_delegates(
+    Text("{node} has {free} of memory free, and {guest} may use up to {most}", code="guest.low-memory"),
+    Text("The node may not have enough free memory if the guests use all of theirs"),
+)
 _AFTER_FAILED_ROLLBACK = Text(
     "The last rollback of {guest} failed. If it stopped halfway, repeat it before you start the guest",
     code="guest.start-after-failed-rollback",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
-_MEMORY_UNREAD = Text("Not checked: whether {node} has enough free memory for {guest}", code="guest.memory-not-checked")
+_MEMORY_UNREAD = Text(
+    "Not checked: whether {node} has enough free memory for {guest}",
+    code="guest.memory-not-checked",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
 
 SUBCOMMAND = Subcommand(
     name="start",

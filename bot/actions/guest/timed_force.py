@@ -110,31 +110,61 @@ _REBOOT_STEP = Text("Shut down {guest}, force it off if it still runs after {sec
 LOSES_DATA = Text(
     "{guest} is forced off if it has not shut down after {seconds} s. Unsaved data is then lost, as in a power cut",
     code="guest.timed-force-loses-data",
-    traits=FindingTrait.LOSES_DATA,
+    traits=FindingTrait.LOSES_DATA | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _NEEDS_LONGER = Text(
     "The startup settings of {guest} allow it {seconds} s to shut down, so it may be forced off although it is healthy",
     code="guest.timed-force-early",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 STAYS_OFF = Text(
-    "{guest} is down until someone starts it", code="guest.timed-shutdown-downtime", traits=FindingTrait.DOWNTIME
+    "{guest} is down until someone starts it",
+    code="guest.timed-shutdown-downtime",
+    traits=FindingTrait.DOWNTIME | FindingTrait.SHOWN_TO_DELEGATES,
 )
-BOOTS = Text("{guest} is down until it has booted", code="guest.timed-reboot-downtime", traits=FindingTrait.DOWNTIME)
-HA_RELEASES = Text("HA ignores the guest until it has restarted", code="guest.timed-reboot-ignored")
+BOOTS = Text(
+    "{guest} is down until it has booted",
+    code="guest.timed-reboot-downtime",
+    traits=FindingTrait.DOWNTIME | FindingTrait.SHOWN_TO_DELEGATES,
+)
+HA_RELEASES = Text(
+    "HA ignores the guest until it has restarted",
+    code="guest.timed-reboot-ignored",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
 RESTARTED = Text("{guest} was forced off, and is running again on {node}")
 _WAS_FORCED = Text(
     "{guest} had not shut down after {seconds} s, so its power was cut. Its file systems and databases may need repair",
     code="guest.was-forced",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
-_WAS_CLEAN = Text("{guest} shut down in time, and was not forced off", code="guest.was-not-forced")
-_STOPPED_TOO_LATE = Text("The Stop did not reach {node} in time to spare {guest}", code="guest.force-stopped-too-late")
-_SPARED = Text("{guest} was not forced off, because the request was stopped", code="guest.force-cancelled")
+_WAS_CLEAN = Text(
+    "{guest} shut down in time, and was not forced off",
+    code="guest.was-not-forced",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
+_STOPPED_TOO_LATE = Text(
+    "The Stop did not reach {node} in time to spare {guest}",
+    code="guest.force-stopped-too-late",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
+_SPARED = Text(
+    "{guest} was not forced off, because the request was stopped",
+    code="guest.force-cancelled",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
 _SPARED_MAY_STOP = Text(
     "{guest} was not forced off, because the request was stopped. It may still shut down, and then stays off",
     code="guest.force-cancelled-may-stop",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 _SPARED_HA_MAY_START = Text(
     "{guest} was not forced off, because the request was stopped. If it still shuts down, HA may start it again",
     code="guest.force-cancelled-ha",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
-_NOT_KNOWN = Text("Cannot tell whether {guest} shut down cleanly or was forced off", code="guest.force-unknown")
+_NOT_KNOWN = Text(
+    "Cannot tell whether {guest} shut down cleanly or was forced off",
+    code="guest.force-unknown",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)

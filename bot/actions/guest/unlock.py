@@ -5,6 +5,7 @@ from bot.actions.guest.facts import BACKUP_LOCK, HIBERNATED_LOCK, Args, Facts, S
 from bot.actions.guest.reads import config_path
 from bot.cluster.operations.evacuate import refusals
 from bot.core.action import Finding, Report, Severity, Step, Subcommand, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.parsed_command import GuestEffect
 from bot.core.preconditions import precondition
@@ -67,15 +68,26 @@ STILL_LOCKED = Text("{guest} on {node} is still locked")
 NO_UNDO = Text("Nothing to undo: the next backup sets its own lock")
 IDLE = Text("no backup that may include it is running")
 WHICH_TASKS = Text("the running backups")
-NOT_LOCKED = Text("{guest} is not locked", code="guest.not-locked")
+NOT_LOCKED = Text("{guest} is not locked", code="guest.not-locked", traits=FindingTrait.SHOWN_TO_DELEGATES)
 OTHER_LOCK = Text(
     "{guest} is locked ({lock}). The bot clears only backup locks, because other operations may have left changes half done",
     code="guest.other-lock",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
-_IN_BACKUP = Text("{guest} is locked until the backup of request {id} ends", code="guest.in-backup")
-_IN_USE = Text("Request {id} is working on {guest}, and releases its own lock", code="guest.in-request")
+_IN_BACKUP = Text(
+    "{guest} is locked until the backup of request {id} ends",
+    code="guest.in-backup",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
+_IN_USE = Text(
+    "Request {id} is working on {guest}, and releases its own lock",
+    code="guest.in-request",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
 _SEE_REQUEST = Text("To see its progress or stop it: {suggestion}").suggest("requests {id}")
-NO_BACKUP = Text("No backup task on {node} includes {guest}", code="guest.no-backup-task")
+NO_BACKUP = Text(
+    "No backup task on {node} includes {guest}", code="guest.no-backup-task", traits=FindingTrait.SHOWN_TO_DELEGATES
+)
 OTHER_SOFTWARE = Text("If other software backs up this guest, check that it is idle")
 
 SUBCOMMAND = Subcommand(

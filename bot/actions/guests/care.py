@@ -10,6 +10,7 @@ from bot.cluster.pve.guests.addresses import AddressGap
 from bot.cluster.pve.guests.snapshots import Snapshot
 from bot.cluster.pve.tasks.history import BACKUP
 from bot.core.action import Cell, Finding, Json, Severity
+from bot.core.delegate_findings import READ_FAILED, for_delegates
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import NodeName, abbreviate
@@ -159,24 +160,26 @@ _CONTAINER_SILENT = Text("unknown, the container does not respond")
 _NODE_SILENT = Text("unknown, the bot cannot ask {node}")
 _HALTED = Text("unknown while the VM is paused or halted")
 _LOCKED = Text("not checked while the VM is locked")
-_ADDRESSES_NOT_CHECKED = Text(
-    "IP addresses not checked: {why}", code="guest.addresses-not-checked", traits=FindingTrait.IMPACT_GUESTS
+_ADDRESSES_NOT_CHECKED = for_delegates(
+    Text("IP addresses not checked: {why}", code="guest.addresses-not-checked", traits=FindingTrait.IMPACT_GUESTS),
+    READ_FAILED,
 )
 _BACKUP, _BACKUP_OR_NEWER = Text("{age}, on {storage}"), Text("{age}, on {storage}; there may be a newer one")
 _CACHED = Text("{value} (listed {n} min ago)")
 _NO_BACKUP = Text("none", context="feminine")
-_BACKUPS_NOT_CHECKED = Text(
-    "Backups not checked: {why}", code="guest.backups-not-checked", traits=FindingTrait.IMPACT_GUESTS
+_BACKUPS_NOT_CHECKED = for_delegates(
+    Text("Backups not checked: {why}", code="guest.backups-not-checked", traits=FindingTrait.IMPACT_GUESTS), READ_FAILED
 )
 _CORRUPT = Text(
     "The newest backup of guest {vmid} on {storage} failed verification",
     code="guest.backup-corrupt",
-    traits=FindingTrait.IMPACT_GUESTS,
+    traits=FindingTrait.IMPACT_GUESTS | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _SEE_BACKUPS = Text("See: {suggestion}").suggest("backups {vmid}")
 _NO_SNAPSHOT = Text("none")
 _WITH_RAM, _UNFINISHED = Text("with RAM"), Text("unfinished")
 _OLDER = Text("{n} older (add --all)")
-_SNAPSHOTS_NOT_CHECKED = Text(
-    "Snapshots not checked: {why}", code="guest.snapshots-not-checked", traits=FindingTrait.IMPACT_GUESTS
+_SNAPSHOTS_NOT_CHECKED = for_delegates(
+    Text("Snapshots not checked: {why}", code="guest.snapshots-not-checked", traits=FindingTrait.IMPACT_GUESTS),
+    READ_FAILED,
 )

@@ -220,6 +220,6 @@ REPLICATED_TO, TAGS, POOL = Text("Replicates to"), Text("Tags"), Text("Pool")
 _SEVERAL_GATEWAYS = Text(
     "{keys} each set a default {family} gateway, so replies can leave by the wrong interface",
     code="guest.several-gateways",
-    traits=FindingTrait.IMPACT_GUESTS,
+    traits=FindingTrait.IMPACT_GUESTS | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _KEEP_ONE_GATEWAY = Text("Unless the guest has routing rules of its own, keep only one gateway")

@@ -10,6 +10,7 @@ from bot.cluster.pve.guests.index import GuestEntry
 from bot.cluster.pve.resources import QEMU
 from bot.cluster.pve.tasks.history import BACKUP, TaskEntry
 from bot.core.action import Finding, FollowupReads, Severity
+from bot.core.delegate_findings import READ_FAILED, for_delegates
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName
@@ -92,8 +93,11 @@ def _find_failed_thaw(guest: ListedGuest, facts: Facts) -> tuple[TaskEntry | Non
     return None, ()
 
 
-_NOT_CHECKED = Text(
-    "Not checked: whether a snapshot or backup left the guest frozen: {why}",
-    code="guest.thaw-not-checked",
-    traits=FindingTrait.IMPACT_GUESTS,
+_NOT_CHECKED = for_delegates(
+    Text(
+        "Not checked: whether a snapshot or backup left the guest frozen: {why}",
+        code="guest.thaw-not-checked",
+        traits=FindingTrait.IMPACT_GUESTS,
+    ),
+    READ_FAILED,
 )

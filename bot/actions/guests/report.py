@@ -28,6 +28,7 @@ from bot.cluster.pve.guests.needs import GuestNeeds
 from bot.cluster.task_failures.findings import describe_failures
 from bot.cluster.usage_graph import graph_button, report_graph
 from bot.core.action import Cell, Finding, Json, PerNode, Report, Severity, Table
+from bot.core.delegate_findings import READ_FAILED, for_delegates
 from bot.core.finding_traits import FindingTrait
 from bot.core.guest_selector import guest_type
 from bot.core.i18n import Text, join_texts
@@ -292,10 +293,16 @@ NONE = Text("There are no guests")
 NO_MATCH = Text("No guest matches")
 TAGS = Text("Tags in use: {names}")
 POOLS = Text("Pools with guests: {names}")
-NO_INDEX = Text("Tags and locks were not read: {why}", code="guest.tags-not-read", traits=FindingTrait.IMPACT_GUESTS)
-NO_POOLS_READ = Text("Pools were not read: {why}", code="guest.pools-not-read", traits=FindingTrait.IMPACT_GUESTS)
-NO_CONFIG = Text(
-    "Disks and devices were not read: {why}", code="guest.config-not-read", traits=FindingTrait.IMPACT_GUESTS
+NO_INDEX = for_delegates(
+    Text("Tags and locks were not read: {why}", code="guest.tags-not-read", traits=FindingTrait.IMPACT_GUESTS),
+    READ_FAILED,
+)
+NO_POOLS_READ = for_delegates(
+    Text("Pools were not read: {why}", code="guest.pools-not-read", traits=FindingTrait.IMPACT_GUESTS), READ_FAILED
+)
+NO_CONFIG = for_delegates(
+    Text("Disks and devices were not read: {why}", code="guest.config-not-read", traits=FindingTrait.IMPACT_GUESTS),
+    READ_FAILED,
 )
 UNREADABLE = Text("Cannot read the list of guests")
 NO_TAGS = Text("Cannot read the guests' tags")

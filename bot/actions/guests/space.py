@@ -15,6 +15,7 @@ from bot.cluster.pve.resources import LXC
 from bot.cluster.pve.storage.backup_server import ServerSpace
 from bot.cluster.pve.storage.space import StorageSpace
 from bot.core.action import Finding, FollowupReads, Json, Severity, Subject
+from bot.core.delegate_findings import READ_FAILED, for_delegates
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import NodeName, abbreviate
@@ -116,12 +117,13 @@ _FILE_SYSTEMS, _ROOT_DISK = Text("File systems"), Text("Root disk")
 _USE, _MOUNT = Text("{percent}% of {total}"), Text("{mount} at {use}")
 _NOT_CHECKED = Text("not checked", context="guest detail")
 _NO_SIZES = Text("unknown, the guest agent reports no sizes")
-_NOT_READ = Text(
-    "File systems not checked: {why}", code="guest.file-systems-not-checked", traits=FindingTrait.IMPACT_GUESTS
+_NOT_READ = for_delegates(
+    Text("File systems not checked: {why}", code="guest.file-systems-not-checked", traits=FindingTrait.IMPACT_GUESTS),
+    READ_FAILED,
 )
 _FULL = Text(
     "{n:File system|File systems} {mounts} in VM {vmid} {n:is|are} full: writes can fail",
     code="guest.file-system-full",
-    traits=FindingTrait.IMPACT_GUESTS,
+    traits=FindingTrait.IMPACT_GUESTS | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _MAKE_ROOM = Text("Delete files in the VM, or enlarge its disk in Proxmox VE and then the file system")

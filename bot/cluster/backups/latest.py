@@ -5,6 +5,7 @@ from dataclasses import dataclass, replace
 
 from bot.cluster.backups.facts import BackupFacts, Location
 from bot.cluster.backups.listing import Listing
+from bot.core.delegate_findings import READ_FAILED, for_delegates
 from bot.core.finding_traits import FindingTrait
 from bot.core.guest_profile import GuestProfile
 from bot.core.i18n import Text
@@ -107,16 +108,19 @@ def listing_age_note(facts: BackupFacts) -> Text | None:
 
 
 NO_GUESTS = Text("the guest's configuration could not be read")
-UNLISTED = Text(
-    "Cannot list the backups on {storage}: {why}", code="backup.not-listed", traits=FindingTrait.NOT_CHECKED
+UNLISTED = for_delegates(
+    Text("Cannot list the backups on {storage}: {why}", code="backup.not-listed", traits=FindingTrait.NOT_CHECKED),
+    READ_FAILED,
 )
 AMBIGUOUS = Text(
     "The backups on {storage} may be another cluster's, which uses the same namespace and VMID",
     code="backup.ambiguous",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 MAY_BE_AMBIGUOUS = Text(
     "The backups on {storage} may be another cluster's, which uses the same server and VMID. Update the reader of "
     "every cluster, so that the bot can compare their namespaces",
     code="backup.namespace-masked",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 CACHED = Text("Backups were listed {n} min ago", code="backup.cached-listing")

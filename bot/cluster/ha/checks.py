@@ -12,6 +12,7 @@ from bot.cluster.ha.status import ERROR, FENCE, MAINTENANCE, RECOVERY, Ha, Lrms
 from bot.cluster.host.clock import Clock
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import NOT_QUERIED, Finding, PerNode, Severity, Subject
+from bot.core.delegate_findings import for_delegates
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName, format_list
@@ -291,7 +292,8 @@ IN_ERROR = Text(
     traits=FindingTrait.ABOUT_HA_RESOURCE
     | FindingTrait.ONLY_FOR_ITS_GUESTS
     | FindingTrait.OUTAGE_IF_PROBLEM
-    | FindingTrait.IMPACT_GUESTS,
+    | FindingTrait.IMPACT_GUESTS
+    | FindingTrait.SHOWN_TO_DELEGATES,
 )
 CLEAR_ERROR = Text(
     "Fix the cause on {node}, then clear the error and start the guest: `{suggestion}`. To move it to another "
@@ -309,12 +311,18 @@ _CLEAR_LATER = Text("The error can be cleared once the cluster has quorum, and H
 LRM_STALE = Text(
     "pve-ha-lrm on {node} has not updated its status for over a minute, and its watchdog is armed",
     code="ha.lrm-stale",
-    traits=FindingTrait.CAUSED_BY_SHUTDOWN | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_REDUNDANCY,
+    traits=FindingTrait.CAUSED_BY_SHUTDOWN
+    | FindingTrait.OUTAGE_IF_PROBLEM
+    | FindingTrait.IMPACT_REDUNDANCY
+    | FindingTrait.SHOWN_TO_DELEGATES,
 )
 LRM_NOT_READ = Text(
     "pve-ha-lrm on {node} was not checked: its lrm_status was missing or empty",
     code="ha.lrm-not-checked",
-    traits=FindingTrait.NOT_CHECKED | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_REDUNDANCY,
+    traits=FindingTrait.NOT_CHECKED
+    | FindingTrait.OUTAGE_IF_PROBLEM
+    | FindingTrait.IMPACT_REDUNDANCY
+    | FindingTrait.SHOWN_TO_DELEGATES,
 )
 CHECK_LRM = (
     Text("On {node}: {log_command}; compare the clocks: {suggestion}. If one is stopped: `{daemon_command}`")
@@ -329,7 +337,8 @@ MASTER_STALE = Text(
     traits=FindingTrait.ABOUT_ALL_HA_RESOURCES
     | FindingTrait.CAUSED_BY_PLANNED_OUTAGE
     | FindingTrait.OUTAGE_IF_PROBLEM
-    | FindingTrait.IMPACT_GUESTS,
+    | FindingTrait.IMPACT_GUESTS
+    | FindingTrait.SHOWN_TO_DELEGATES,
 )
 MASTER_MISSING = Text(
     "HA resources are configured, but no pve-ha-crm has become master yet. No guest is recovered until one does",
@@ -337,7 +346,8 @@ MASTER_MISSING = Text(
     traits=FindingTrait.ABOUT_ALL_HA_RESOURCES
     | FindingTrait.CAUSED_BY_PLANNED_OUTAGE
     | FindingTrait.OUTAGE_IF_PROBLEM
-    | FindingTrait.IMPACT_GUESTS,
+    | FindingTrait.IMPACT_GUESTS
+    | FindingTrait.SHOWN_TO_DELEGATES,
 )
 CHECK_CRM = (
     Text(
@@ -357,7 +367,8 @@ MASTER_OFFLINE = Text(
     | FindingTrait.CAUSED_BY_ABSENCE
     | FindingTrait.CAUSED_BY_PLANNED_OUTAGE
     | FindingTrait.OUTAGE_IF_PROBLEM
-    | FindingTrait.IMPACT_GUESTS,
+    | FindingTrait.IMPACT_GUESTS
+    | FindingTrait.SHOWN_TO_DELEGATES,
 )
 AWAIT_TAKEOVER = Text("The takeover takes about two minutes. Then check {suggestion}").suggest("ha status")
 MASTER_STARTING = Text(
@@ -366,23 +377,30 @@ MASTER_STARTING = Text(
     traits=FindingTrait.ABOUT_ALL_HA_RESOURCES
     | FindingTrait.CAUSED_BY_PLANNED_OUTAGE
     | FindingTrait.OUTAGE_IF_PROBLEM
-    | FindingTrait.IMPACT_GUESTS,
+    | FindingTrait.IMPACT_GUESTS
+    | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _AWAIT_MASTER = Text("Wait for the previous master's lock to expire, then check {suggestion}").suggest("ha status")
 _BEFORE_ARMING = Text("Before arming HA, bring {nodes} back or make sure that the power is off there")
-NODE_OFFLINE = Text(
-    "{node} is offline, and its HA services have not been recovered: {services}",
-    code="ha.service-node-offline",
-    traits=FindingTrait.NODE_ABSENT
-    | FindingTrait.ABOUT_HA_RESOURCE
-    | FindingTrait.CAUSED_BY_PLANNED_OUTAGE
-    | FindingTrait.OUTAGE_IF_PROBLEM
-    | FindingTrait.IMPACT_GUESTS,
+NODE_OFFLINE = for_delegates(
+    Text(
+        "{node} is offline, and its HA services have not been recovered: {services}",
+        code="ha.service-node-offline",
+        traits=FindingTrait.NODE_ABSENT
+        | FindingTrait.ABOUT_HA_RESOURCE
+        | FindingTrait.CAUSED_BY_PLANNED_OUTAGE
+        | FindingTrait.OUTAGE_IF_PROBLEM
+        | FindingTrait.IMPACT_GUESTS,
+    ),
+    Text("HA has not yet started or recovered {n:guest|guests} {vmids}"),
 )
-IN_FENCE = Text(
-    "HA is waiting to fence {node} before it can recover {services}",
-    code="ha.service-fence",
-    traits=FindingTrait.ABOUT_HA_RESOURCE | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_GUESTS,
+IN_FENCE = for_delegates(
+    Text(
+        "HA is waiting to fence {node} before it can recover {services}",
+        code="ha.service-fence",
+        traits=FindingTrait.ABOUT_HA_RESOURCE | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_GUESTS,
+    ),
+    Text("HA has not yet started or recovered {n:guest|guests} {vmids}"),
 )
 AWAIT_FENCING = Text(
     "Fencing {node} and recovery normally take two to three minutes. Do not start or move the guests by hand. "
@@ -392,26 +410,35 @@ NEEDS_MASTER = Text(
     "Recovery needs a working HA master, so repair that first. Do not move the guests off {node} by hand"
 )
 FROZEN = Text("HA does not recover services while they are frozen or it is disarmed. Bring {node} back")
-IN_RECOVERY = Text(
-    "{node} was fenced, and HA has not found a recovery node for {services}",
-    code="ha.service-recovery",
-    traits=FindingTrait.ABOUT_HA_RESOURCE | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_GUESTS,
+IN_RECOVERY = for_delegates(
+    Text(
+        "{node} was fenced, and HA has not found a recovery node for {services}",
+        code="ha.service-recovery",
+        traits=FindingTrait.ABOUT_HA_RESOURCE | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_GUESTS,
+    ),
+    Text("HA has not yet started or recovered {n:guest|guests} {vmids}"),
 )
 CHECK_RECOVERY = (
     Text("If this persists, bring {node} back, or check the HA rules and {log_command} on the master")
     .suggest_log("journalctl -u pve-ha-crm")
     .format(is_for_any_node=True)
 )
-RECOVERY_BLOCKED = Text(
-    "Recovery of {services} from {node} is blocked: HA rules or groups ({rules}) exclude every available node",
-    code="ha.recovery-blocked",
-    traits=FindingTrait.ABOUT_HA_RESOURCE | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_GUESTS,
+RECOVERY_BLOCKED = for_delegates(
+    Text(
+        "Recovery of {services} from {node} is blocked: HA rules or groups ({rules}) exclude every available node",
+        code="ha.recovery-blocked",
+        traits=FindingTrait.ABOUT_HA_RESOURCE | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_GUESTS,
+    ),
+    Text("HA has not yet started or recovered {n:guest|guests} {vmids}"),
 )
 WIDEN_RULE = Text("The guests stay down until {node} is back or you allow another node under Datacenter > HA")
 STANDBY_STALE = Text(
     "pve-ha-lrm on {node} last updated its status {age}. HA cannot start guests on that node",
     code="ha.standby-lrm-stale",
-    traits=FindingTrait.CAUSED_BY_SHUTDOWN | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_RECOVERY,
+    traits=FindingTrait.CAUSED_BY_SHUTDOWN
+    | FindingTrait.OUTAGE_IF_PROBLEM
+    | FindingTrait.IMPACT_RECOVERY
+    | FindingTrait.SHOWN_TO_DELEGATES,
 )
 
 START_COROSYNC = Text("Start corosync: {suggestion}").suggest("corosync start --node {node}")

@@ -48,7 +48,8 @@ _LEFT = Text(
     traits=FindingTrait.ABOUT_HA_RESOURCE
     | FindingTrait.ONLY_FOR_ITS_GUESTS
     | FindingTrait.OUTAGE_IF_PROBLEM
-    | FindingTrait.IMPACT_GUESTS,
+    | FindingTrait.IMPACT_GUESTS
+    | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _BRING_BACK = Text("Bring {holder} back. If it is lost, the guest needs a replica or a backup")
 _MOVE_CONFIG = Text(

@@ -199,5 +199,7 @@ def _not_checked(facts: CardFacts, needs: Dependencies) -> list[Finding]:
 
 MAY_FENCE = Text("HA is armed, so no node can be taken down until the network is stable")
 NOT_CHECKED = Text(
-    "Not checked on every node: {topics}. See {suggestion}", code="health.not-checked", traits=FindingTrait.NOT_CHECKED
+    "Not checked on every node: {topics}. See {suggestion}",
+    code="health.not-checked",
+    traits=FindingTrait.NOT_CHECKED | FindingTrait.SHOWN_TO_DELEGATES,
 ).suggest("diagnose")

@@ -5,6 +5,7 @@ from collections.abc import Collection, Iterator, Mapping
 from bot.cluster.health.reads import Reads, reader_finding
 from bot.cluster.health.registry import TOPICS
 from bot.core.action import Finding, Severity, Subject
+from bot.core.delegate_findings import READ_FAILED, for_delegates
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
@@ -44,10 +45,12 @@ def check_names(checks: Collection[str]) -> Text:
     return join_texts((CHECKS[check] for check in checks), ", ")
 
 
-FAILED = Text("{node}: {check} not checked: {why}", code="node.check-failed", traits=FindingTrait.NOT_CHECKED)
+FAILED = for_delegates(
+    Text("{node}: {check} not checked: {why}", code="node.check-failed", traits=FindingTrait.NOT_CHECKED), READ_FAILED
+)
 REFUSED = Text(
     "{nodes}: not checked, because sudo does not allow the commands: {checks}",
     code="node.not-checked",
-    traits=FindingTrait.NOT_CHECKED,
+    traits=FindingTrait.NOT_CHECKED | FindingTrait.SHOWN_TO_DELEGATES,
 )
 ALLOW = Text("`pve-cluster-bot check` names the command that sets up a read-only login with every check")

@@ -12,6 +12,7 @@ from bot.cluster.pve.guests.index import GuestEntry, GuestIndex
 from bot.cluster.pve.guests.processes import GuestProcesses
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import NOT_QUERIED, FactGroup, Finding, FollowupReads, Json, PerNode, Severity, Subject
+from bot.core.delegate_findings import for_delegates
 from bot.core.finding_traits import FindingTrait
 from bot.core.guest_selector import guest_type
 from bot.core.i18n import Text, join_texts
@@ -244,19 +245,25 @@ def _describe_cluster(assessed: Sequence[InquorateGuests]) -> Finding | None:
     )
 
 
-WAITING = Text(
-    "{guests} {n:is|are} down: {node} has booted without quorum, and starts {n:it|them} once it has rejoined",
-    code="guest.waits-for-quorum",
-    traits=FindingTrait.ABOUT_GUEST
-    | FindingTrait.ONLY_FOR_ITS_GUESTS
-    | FindingTrait.OUTAGE_IF_PROBLEM
-    | FindingTrait.IMPACT_GUESTS,
+WAITING = for_delegates(
+    Text(
+        "{guests} {n:is|are} down: {node} has booted without quorum, and starts {n:it|them} once it has rejoined",
+        code="guest.waits-for-quorum",
+        traits=FindingTrait.ABOUT_GUEST
+        | FindingTrait.ONLY_FOR_ITS_GUESTS
+        | FindingTrait.OUTAGE_IF_PROBLEM
+        | FindingTrait.IMPACT_GUESTS,
+    ),
+    Text("{n:Guest|Guests} {vmids} on {nodes} {n:is|are} down, and {n:starts|start} once quorum is back"),
 )
 _ALL_WAITING = Text("{guests} on {node} {n:is|are} down, and {n:starts|start} once quorum is back")
-WITHOUT_QUORUM = Text(
-    "No guest is running on {node}, which has no quorum",
-    code="guest.node-without-quorum",
-    traits=FindingTrait.ABOUT_GUEST | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_GUESTS,
+WITHOUT_QUORUM = for_delegates(
+    Text(
+        "No guest is running on {node}, which has no quorum",
+        code="guest.node-without-quorum",
+        traits=FindingTrait.ABOUT_GUEST | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_GUESTS,
+    ),
+    Text("Without quorum on {nodes}, {n:guest|guests} {vmids} cannot be started, stopped or moved"),
 )
 _NO_QUORUM = Text("{node} has no quorum").with_code(WITHOUT_QUORUM.code)
 _UNDECIDED = Text("{guests} on {node} {n:is|are} set to start at boot but not running, and cannot start without quorum")

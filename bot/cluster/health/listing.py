@@ -156,20 +156,25 @@ def _problem_to_json(finding: Finding) -> Json:
     }
 
 
-NO_SUCH_NODE = Text("This cluster has no node “{node}”. Nodes: {known}")
+NO_SUCH_NODE = Text(
+    "This cluster has no node “{node}”. Nodes: {known}",
+    code="listing.unknown-node",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
 NO_QUORUM = Text(
     "{node} has no quorum, so this view of the cluster may be outdated",
     code="listing.no-quorum",
-    traits=FindingTrait.NO_QUORUM,
+    traits=FindingTrait.NO_QUORUM | FindingTrait.SHOWN_TO_DELEGATES,
 )
 OFFLINE = Text(
     "{nodes} {n:is|are} offline: the state of guests, storage and jobs there is unknown",
     code="listing.node-offline",
-    traits=FindingTrait.NODE_ABSENT,
+    traits=FindingTrait.NODE_ABSENT | FindingTrait.SHOWN_TO_DELEGATES,
 )
 NOT_PUBLISHING = Text(
     "No current status from pvestatd on {nodes}: the state of guests and storage there is unknown",
     code="listing.no-status",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 MORE_PROBLEMS = Text("{n} more {n:finding|findings}: add --all")
 MORE_ROWS = Text("Showing {shown} of {n}, problems first. Narrow the list with {narrow}, or add --all")

@@ -25,6 +25,6 @@ def reader_finding(errors: Mapping[NodeName, Text], checks: Text | None = None) 
 NO_READER = Text(
     "{nodes}: not checked, because the reader is missing or outdated: {checks}",
     code="node.reader-outdated",
-    traits=FindingTrait.ABOUT_MEMBERSHIP,
+    traits=FindingTrait.ABOUT_MEMBERSHIP | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _SOME = Text("some reads failed")

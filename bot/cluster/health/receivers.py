@@ -140,5 +140,5 @@ _SEE_ALL = Text("See them all: {suggestion}").suggest("status --all")
 _NOT_CHECKED = Text(
     "Not checked on the nodes that receive guests: {topics}",
     code="health.targets-not-checked",
-    traits=FindingTrait.NOT_CHECKED,
+    traits=FindingTrait.NOT_CHECKED | FindingTrait.SHOWN_TO_DELEGATES,
 )

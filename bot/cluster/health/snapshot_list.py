@@ -10,6 +10,7 @@ from bot.cluster.health.storage.snapshot_room import FREE_FIRST
 from bot.cluster.health.storage.snapshots import BlockedMigration, ListedSnapshot, SnapshotFacts, SnapshotOrigin
 from bot.core.action import Cell, Finding, Json, Report, Severity, Subject, Table
 from bot.core.attachments import NavButton
+from bot.core.delegate_findings import READ_FAILED, for_delegates
 from bot.core.finding_traits import FindingTrait
 from bot.core.guest_selector import MAX_SELECTED, guest_type
 from bot.core.i18n import Text, join_texts, verbatim
@@ -168,29 +169,44 @@ _DELETE_ANOTHER = Text("To delete another: /pve-cluster guest delsnapshot GUEST 
 _LEFTOVER = Text(
     "A replication snapshot of guest {vmid} holds {size} on {node}, and its job is gone",
     code="storage.leftover-snapshot",
-    traits=FindingTrait.DATA_RISK | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_GUESTS,
+    traits=FindingTrait.DATA_RISK
+    | FindingTrait.OUTAGE_IF_PROBLEM
+    | FindingTrait.IMPACT_GUESTS
+    | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _DESTROY = Text("Proxmox VE does not list that snapshot. If its data is not needed, run on {node}: `{commands}`")
 _NEEDS_ROOM = Text(
     "{n} {n:snapshot|snapshots} cannot be deleted on a full storage, because QEMU writes before it frees their space",
     code="storage.deletion-needs-room",
-    traits=FindingTrait.DATA_RISK | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_GUESTS,
-)
-_NOT_READ = Text(
-    "Snapshots not checked: {why}",
-    code="storage.snapshots-not-checked",
     traits=FindingTrait.DATA_RISK
-    | FindingTrait.NOT_CHECKED
     | FindingTrait.OUTAGE_IF_PROBLEM
-    | FindingTrait.IMPACT_GUESTS,
+    | FindingTrait.IMPACT_GUESTS
+    | FindingTrait.SHOWN_TO_DELEGATES,
 )
-_ZFS_NOT_READ = Text(
-    "The ZFS snapshots on {node} and their sizes were not read: {why}",
-    code="storage.sizes-not-read",
-    traits=FindingTrait.DATA_RISK | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_GUESTS,
+_NOT_READ = for_delegates(
+    Text(
+        "Snapshots not checked: {why}",
+        code="storage.snapshots-not-checked",
+        traits=FindingTrait.DATA_RISK
+        | FindingTrait.NOT_CHECKED
+        | FindingTrait.OUTAGE_IF_PROBLEM
+        | FindingTrait.IMPACT_GUESTS,
+    ),
+    READ_FAILED,
 )
-_JOBS_NOT_READ = Text(
-    "The replication jobs were not read: {why}",
-    code="storage.jobs-not-read",
-    traits=FindingTrait.DATA_RISK | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_GUESTS,
+_ZFS_NOT_READ = for_delegates(
+    Text(
+        "The ZFS snapshots on {node} and their sizes were not read: {why}",
+        code="storage.sizes-not-read",
+        traits=FindingTrait.DATA_RISK | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_GUESTS,
+    ),
+    READ_FAILED,
+)
+_JOBS_NOT_READ = for_delegates(
+    Text(
+        "The replication jobs were not read: {why}",
+        code="storage.jobs-not-read",
+        traits=FindingTrait.DATA_RISK | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_GUESTS,
+    ),
+    READ_FAILED,
 )

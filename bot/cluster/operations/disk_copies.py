@@ -125,7 +125,7 @@ _MAY_BE_DAMAGED = Text(
     "The disks of guest {vmid} may be damaged: {storage} on {node} is full, which an offline migration does not notice. "
     "Proxmox VE has deleted the originals",
     code="guest.copied-to-full-pool",
-    traits=FindingTrait.IMPACT_GUESTS,
+    traits=FindingTrait.IMPACT_GUESTS | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _RESTORE = Text(
     "Free space in the pool. Then restore a backup, unless you can verify the guest's data: {suggestion}"

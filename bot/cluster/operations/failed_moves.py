@@ -161,7 +161,7 @@ def _recent_failure(histories: PerNode[TaskHistory], vmid: int, types: Collectio
 _MAY_KEEP_COPIES = Text(
     "A target that went down during the migration of guest {vmid} keeps the partial copies as unused volumes",
     code="guest.copies-may-remain",
-    traits=FindingTrait.IMPACT_GUESTS,
+    traits=FindingTrait.IMPACT_GUESTS | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _KEEP_STOPPED = Text("Do not start the guest until its disks are verified or restored")
 _SEE_DIAGNOSE = Text("Once that node is back, {suggestion} names them").suggest("diagnose")

@@ -4,6 +4,7 @@ from collections.abc import Callable, Collection, Iterable
 from dataclasses import replace
 
 from bot.core.action import Finding, PerNode, Severity, Subject
+from bot.core.delegate_findings import READ_FAILED, for_delegates
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName
@@ -43,8 +44,11 @@ def worst_severity(levels: Iterable[Severity], *, answered: bool = True) -> Seve
     return next((level for level in _WORST_FIRST if level in severities), Severity.GOOD)
 
 
-NO_ANSWER = Text(
-    "{node}: no response. {why}",
-    code="node.no-answer",
-    traits=FindingTrait.ABOUT_MEMBERSHIP | FindingTrait.NODE_SILENT | FindingTrait.NOT_CHECKED,
+NO_ANSWER = for_delegates(
+    Text(
+        "{node}: no response. {why}",
+        code="node.no-answer",
+        traits=FindingTrait.ABOUT_MEMBERSHIP | FindingTrait.NODE_SILENT | FindingTrait.NOT_CHECKED,
+    ),
+    READ_FAILED,
 )

@@ -16,6 +16,7 @@ from bot.cluster.placement.model import ClusterModel
 from bot.cluster.placement.obstacles import host_obstacle, identity_obstacle, migration_obstacle
 from bot.cluster.placement.transfer import inflates
 from bot.core.action import Finding, Severity, Subject, blocker
+from bot.core.delegate_findings import READ_FAILED, for_delegates
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import NodeName, format_list
@@ -309,34 +310,49 @@ def check_return(
 
 
 _OR_HA_RULE = Text("{fix}. Or keep the guests off that node with a strict HA rule or a restricted group")
-NOT_CHECKED = Text(
-    "Not checked: whether the targets have the storages, bridges, processor and devices for {guests}. {why}",
-    code="placement.not-checked",
-    traits=FindingTrait.NOT_CHECKED,
+NOT_CHECKED = for_delegates(
+    Text(
+        "Not checked: whether the targets have the storages, bridges, processor and devices for {guests}. {why}",
+        code="placement.not-checked",
+        traits=FindingTrait.NOT_CHECKED,
+    ),
+    READ_FAILED,
 )
-_NOT_COMPARED = Text(
-    "Not checked: whether the targets have the VLANs and the QEMU version for {guests}. {why}",
-    code="placement.not-compared",
+_NOT_COMPARED = for_delegates(
+    Text(
+        "Not checked: whether the targets have the VLANs and the QEMU version for {guests}. {why}",
+        code="placement.not-compared",
+    ),
+    READ_FAILED,
 )
 _HARDWARE_UNREAD = Text(
     "Not checked: hardware faults on {nodes}. See {suggestion}",
     code="placement.hardware-not-checked",
-    traits=FindingTrait.NOT_CHECKED,
+    traits=FindingTrait.NOT_CHECKED | FindingTrait.SHOWN_TO_DELEGATES,
 ).suggest("status")
-_RAW_OPTIONS_UNREAD = Text(
-    "Not checked: devices, mounts and CPU types in the guests' lxc and args options. {why}",
-    code="placement.raw-options-not-checked",
-    traits=FindingTrait.NOT_CHECKED,
+_RAW_OPTIONS_UNREAD = for_delegates(
+    Text(
+        "Not checked: devices, mounts and CPU types in the guests' lxc and args options. {why}",
+        code="placement.raw-options-not-checked",
+        traits=FindingTrait.NOT_CHECKED,
+    ),
+    READ_FAILED,
 )
-_OVS_UNREAD = Text(
-    "Not checked: the VLANs of Open vSwitch on {nodes}. {why}",
-    code="placement.ovs-not-checked",
-    traits=FindingTrait.NOT_CHECKED,
+_OVS_UNREAD = for_delegates(
+    Text(
+        "Not checked: the VLANs of Open vSwitch on {nodes}. {why}",
+        code="placement.ovs-not-checked",
+        traits=FindingTrait.NOT_CHECKED,
+    ),
+    READ_FAILED,
 )
-_DISKS_UNREAD = Text(
-    "Not checked: whether the targets hold newer disks of {guests}. {why}",
-    code="placement.disks-not-checked",
-    traits=FindingTrait.NOT_CHECKED,
+_DISKS_UNREAD = for_delegates(
+    Text(
+        "Not checked: whether the targets hold newer disks of {guests}. {why}",
+        code="placement.disks-not-checked",
+        traits=FindingTrait.NOT_CHECKED,
+    ),
+    READ_FAILED,
 )
 UNCHECKED_CODES = frozenset(
     text.code
@@ -374,15 +390,19 @@ DROPS_CONNECTIONS = Text(
     "These firewalled VMs may lose their open connections, because only a migration outside HA on Proxmox VE 9 or "
     "later carries the firewall's state over: {guests}",
     code="placement.drops-connections",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 _FIREWALL_UNREAD = Text(
     "Not checked: whether the firewall filters these VMs. If so, they may lose their open connections: {guests}",
     code="placement.firewall-not-checked",
-    traits=FindingTrait.NOT_CHECKED,
+    traits=FindingTrait.NOT_CHECKED | FindingTrait.SHOWN_TO_DELEGATES,
 )
-MEMORY_LIMITS = Text(
-    "{target} has {free} of memory free. The arriving guests need about {needed} now, but may use up to {limits}",
-    code="placement.memory-limits",
+MEMORY_LIMITS = for_delegates(
+    Text(
+        "{target} has {free} of memory free. The arriving guests need about {needed} now, but may use up to {limits}",
+        code="placement.memory-limits",
+    ),
+    Text("The node may not have enough free memory if the guests use all of theirs"),
 )
 NO_SPACE_BACK = Text("{target} has no room for the return of {guests}: {why}", code="placement.return-no-space")
 _USE_DISCARD = Text("With discard=on, a thin disk stays thin in a live migration")

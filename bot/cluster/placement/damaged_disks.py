@@ -7,6 +7,7 @@ from bot.cluster.pve.guests.needs import GuestConfigs
 from bot.cluster.pve.tasks.history import TaskEntry, TaskHistory
 from bot.cluster.room import Pools
 from bot.core.action import Finding, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -88,7 +89,11 @@ def find_failures(
     return failures
 
 
-_ON_FULL_POOL = Text("The disks of guest {vmid} may be damaged: {storage} on {node} is full", code=CODE)
+_ON_FULL_POOL = Text(
+    "The disks of guest {vmid} may be damaged: {storage} on {node} is full",
+    code=CODE,
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
 _STARTED_NOWHERE = Text(
     "The disks of guest {vmid} may be damaged: it did not start on {first} or on {node} after they were copied"
 ).with_code(CODE)

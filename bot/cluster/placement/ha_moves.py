@@ -84,7 +84,7 @@ _HA_OVERWRITES = Text(
     "HA may then migrate {guest} to {target}. That overwrites its disks there, which may hold the only copy of newer "
     "data ({detail})",
     code="placement.ha-overwrites-newer-disks",
-    traits=FindingTrait.LOSES_DATA,
+    traits=FindingTrait.LOSES_DATA | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _KEEP_AWAY = Text(
     "Copy what you need from those disks first. Until then, keep the job disabled, and {sid} out of HA or ignored by it"

@@ -15,6 +15,7 @@ from bot.cluster.placement.ha_moves import refuse_overwrite
 from bot.cluster.placement.model import ClusterModel
 from bot.cluster.pve.guests.protected import check_migration
 from bot.core.action import Finding, Severity, Subject
+from bot.core.delegate_findings import for_delegates
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
@@ -182,25 +183,37 @@ def _describe_guest(model: ClusterModel, sid: str, targets: Mapping[str, Sequenc
     return text.format(guest=model.label_of(sid), target=destination, rules=", ".join(names), n=len(names))
 
 
-_RESTARTS = Text(
-    "HA may then stop these containers and restart them on another node: {details}",
-    code="placement.ha-restarts-guests",
-    traits=FindingTrait.MOVES_GUESTS | FindingTrait.MOVES_BY_RULE | FindingTrait.DOWNTIME,
+_RESTARTS = for_delegates(
+    Text(
+        "HA may then stop these containers and restart them on another node: {details}",
+        code="placement.ha-restarts-guests",
+        traits=FindingTrait.MOVES_GUESTS | FindingTrait.MOVES_BY_RULE | FindingTrait.DOWNTIME,
+    ),
+    Text("HA may then stop {n:container|containers} {vmids} and restart {n:it|them} on another node"),
 )
-_MIGRATES = Text(
-    "HA may then migrate these VMs live: {details}",
-    code="placement.ha-migrates-guests",
-    traits=FindingTrait.MOVES_GUESTS | FindingTrait.MOVES_BY_RULE,
+_MIGRATES = for_delegates(
+    Text(
+        "HA may then migrate these VMs live: {details}",
+        code="placement.ha-migrates-guests",
+        traits=FindingTrait.MOVES_GUESTS | FindingTrait.MOVES_BY_RULE,
+    ),
+    Text("HA may then move {n:guest|guests} {vmids} to another node"),
 )
-_RECOVERS = Text(
-    "HA may then recover these guests from a failed node: {details}",
-    code="placement.ha-recovers-guests",
-    traits=FindingTrait.MOVES_GUESTS,
+_RECOVERS = for_delegates(
+    Text(
+        "HA may then recover these guests from a failed node: {details}",
+        code="placement.ha-recovers-guests",
+        traits=FindingTrait.MOVES_GUESTS,
+    ),
+    Text("HA may then move {n:guest|guests} {vmids} to another node"),
 )
-_MOVES_STOPPED = Text(
-    "HA may move these guests while they are not running: {details}",
-    code="placement.ha-moves-stopped-guests",
-    traits=FindingTrait.MOVES_GUESTS,
+_MOVES_STOPPED = for_delegates(
+    Text(
+        "HA may move these guests while they are not running: {details}",
+        code="placement.ha-moves-stopped-guests",
+        traits=FindingTrait.MOVES_GUESTS,
+    ),
+    Text("HA may then move {n:guest|guests} {vmids} to another node"),
 )
 _NOT_CHECKED = Text(
     "Not checked: whether HA then moves other guests. {why}",

@@ -10,6 +10,7 @@ from bot.cluster.placement.model import ClusterModel
 from bot.cluster.placement.obstacles import too_few_cpus
 from bot.cluster.placement.start_needs import arrival_obstacle, start_doubt, start_obstacle
 from bot.cluster.pve.guests.needs import Disk
+from bot.core.delegate_findings import for_delegates
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
@@ -171,58 +172,80 @@ def is_vendor_specific(cpu: str) -> bool:
 
 
 NO_BRIDGE = Text(
-    "The target lacks a bridge or VNet, so these guests cannot start there: {guests}", code="placement.bridge-missing"
+    "The target lacks a bridge or VNet, so these guests cannot start there: {guests}",
+    code="placement.bridge-missing",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 NO_VLAN = Text(
     "These guests would lose their network on the target, or fail to start there: {guests}",
     code="placement.vlan-missing",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 OLDER_QEMU = Text(
     "These VMs cannot run on a target with a QEMU older than their machine version: {guests}",
     code="placement.qemu-too-old",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
-FAULTY_TARGET = Text(
-    "These guests may move to a node with a hardware or kernel fault: {guests}. {why}",
-    code="placement.target-hardware-fault",
+FAULTY_TARGET = for_delegates(
+    Text(
+        "These guests may move to a node with a hardware or kernel fault: {guests}. {why}",
+        code="placement.target-hardware-fault",
+    ),
+    Text("The target has a hardware or kernel fault"),
 )
 FAULTS_LOGGED = Text("The kernel of {target} logged {faults}")
 CANNOT_START = Text(
     "The target's processor is insufficient, so these VMs cannot start there: {guests}",
     code="placement.cpu-insufficient",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 OTHER_CPU = Text(
-    "Live migration to a different processor may fail or crash these VMs: {guests}", code="placement.cpu-differs"
+    "Live migration to a different processor may fail or crash these VMs: {guests}",
+    code="placement.cpu-differs",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 OLDER_TARGET = Text(
-    "Live migration from {node} to an older Proxmox VE may fail: {guests}", code="evacuate.older-target"
+    "Live migration from {node} to an older Proxmox VE may fail: {guests}",
+    code="evacuate.older-target",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 MAY_REJECT_CONFIG = Text(
     "{node} refuses to migrate these guests if the older Proxmox VE on the target cannot parse their configuration: {guests}",
     code="placement.config-check",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 _NO_SNIPPET = Text(
     "A hook script or cloud-init file was not found on the target, so these guests may fail to start there: {guests}",
     code="placement.snippet-missing",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 _INACTIVE_STORAGE = Text(
     "A storage is inactive on the target, so these containers cannot start there: {guests}",
     code="placement.storage-inactive",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
-_UNMET_NEED = Text("These guests may fail to start on the target: {guests}", code="placement.start-in-doubt")
+_UNMET_NEED = Text(
+    "These guests may fail to start on the target: {guests}",
+    code="placement.start-in-doubt",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
 _SHUTS_DOWN = Text(
-    "A shutdown is scheduled or under way on the target of these guests: {guests}", code="placement.target-shuts-down"
+    "A shutdown is scheduled or under way on the target of these guests: {guests}",
+    code="placement.target-shuts-down",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 # A migration runs the job even if it is disabled (qemu-server 9.2.6, QemuMigrate.pm; pve-container 6.1.10, Migrate.pm).
 RUNS_DISABLED_JOB = Text(
     "Migrating these guests runs a disabled replication job, which overwrites or deletes their disks on the target. "
     "After a recovery, those may hold the only copy of newer data: {guests}",
     code="placement.runs-disabled-job",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 _OVERWRITES_NEWER_DISKS = Text(
     "Migrating these guests overwrites their disks on the target, which may hold the only copy of changes from before "
     "a recovery: {guests}",
     code="placement.overwrites-newer-disks",
-    traits=FindingTrait.LOSES_DATA,
+    traits=FindingTrait.LOSES_DATA | FindingTrait.SHOWN_TO_DELEGATES,
 )
 # Without a job, the copy gets an unused name (pve-storage 9.1.26, ZFSPoolPlugin.pm: volume_import). A job deletes the
 # replicas whose names the configuration lacks (pve-manager 9.3.1, pvesr.pm: prepare_local_job).
@@ -230,6 +253,7 @@ _LEAVES_NEWER_DISKS = Text(
     "These guests use outdated disks. A migration copies those beside the newer disks on the target, and replication "
     "then deletes the newer replicas: {guests}",
     code="placement.leaves-newer-disks",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 DATA_LOSS_CODES = frozenset({RUNS_DISABLED_JOB.code, _OVERWRITES_NEWER_DISKS.code, _LEAVES_NEWER_DISKS.code})
 OUTAGE_CODES = frozenset({NO_BRIDGE.code, NO_VLAN.code, _NO_SNIPPET.code, _INACTIVE_STORAGE.code})

@@ -11,6 +11,7 @@ from bot.cluster.placement.model import ClusterModel
 from bot.cluster.pve.guests.needs import Disk
 from bot.cluster.room import COPY_MARGIN, Room, Verdict, Write
 from bot.core.action import Finding, Severity, Subject, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 from bot.core.overrides import SPACE
@@ -196,20 +197,30 @@ def check_ha_arrivals(model: ClusterModel, arrivals: Arrivals) -> Iterator[Findi
 
 
 _HA_FILLS = Text(
-    "HA may copy the disks of {guests} to {target}, which has no room: {why}", code="placement.ha-no-space"
+    "HA may copy the disks of {guests} to {target}, which has no room: {why}",
+    code="placement.ha-no-space",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 _KEEP_HA_AWAY = Text("Or keep these guests off that node with a strict HA rule or a restricted group")
 _COUNTS_INACTIVE = Text(
     "{why}. Inactive volumes count in full. To measure them, run on {node}: `lvchange -ay -K {volumes}`"
 )
-TIGHT = Text("Little space is left after the migration: {why}", code="placement.storage-tight")
+TIGHT = Text(
+    "Little space is left after the migration: {why}",
+    code="placement.storage-tight",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
 MAY_FILL = Text(
     "The thin volumes could not be measured. If they are full of data, they do not fit: {why}",
     code="evacuate.storage-overcommitted",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 _MEASURED_LATER = Text("The step tries to measure them again, and stops unless they fit. `--accept space` skips that")
-UNKNOWN = Text("Not checked: whether the disks fit. {why}", code="placement.space-unknown")
+UNKNOWN = Text(
+    "Not checked: whether the disks fit. {why}", code="placement.space-unknown", traits=FindingTrait.SHOWN_TO_DELEGATES
+)
 _DESTROYS = Text(
     "If the thin pool fills up during the copy, Proxmox VE does not notice, and destroys the disks of {guests}",
     code="placement.copy-may-destroy",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )

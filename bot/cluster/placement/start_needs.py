@@ -8,6 +8,7 @@ from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.model import ClusterModel
 from bot.cluster.pve.resources import QEMU
 from bot.core.action import Finding, Severity, Subject
+from bot.core.delegate_findings import READ_FAILED, for_delegates
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import NodeName
@@ -101,13 +102,24 @@ def _fix_for(obstacle: Text) -> Text:
 _NO_KVM = Text("{target}: no hardware virtualization (KVM), because {why}")
 _ON_NODE = Text("{target}: {paths}")
 _UNLESS_HOOK = Text("{target}: {paths}, unless the guest's hook script provides that")
-CANNOT_START = Text("{guest} cannot start. {why}", code="guest.cannot-start")
-_MAY_NOT_START = Text("{guest} may lack what it needs to start. {why}", code="guest.start-in-doubt")
-_MAY_ARRIVE = Text("{guest} may be moved to a node that cannot run it. {why}", code="placement.cannot-run")
-NOT_CHECKED = Text(
-    "Not checked: hardware virtualization and the guests' host paths on {nodes}. {why}",
-    code="placement.needs-not-checked",
-    traits=FindingTrait.NOT_CHECKED,
+CANNOT_START = Text("{guest} cannot start. {why}", code="guest.cannot-start", traits=FindingTrait.SHOWN_TO_DELEGATES)
+_MAY_NOT_START = Text(
+    "{guest} may lack what it needs to start. {why}",
+    code="guest.start-in-doubt",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
+_MAY_ARRIVE = Text(
+    "{guest} may be moved to a node that cannot run it. {why}",
+    code="placement.cannot-run",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
+NOT_CHECKED = for_delegates(
+    Text(
+        "Not checked: hardware virtualization and the guests' host paths on {nodes}. {why}",
+        code="placement.needs-not-checked",
+        traits=FindingTrait.NOT_CHECKED,
+    ),
+    READ_FAILED,
 )
 ENABLE_KVM = Text(
     "Enable Intel VT-x or AMD-V in the node's firmware, or nested virtualization if the node is a VM. "

@@ -9,6 +9,7 @@ from bot.cluster.placement.start_needs import doubt_start, refuse_start
 from bot.cluster.pve.guests.volumes import CURRENT, GuestVolumes, VolumeFault, VolumeKind, VolumeState
 from bot.cluster.pve.resources import LXC, Resource
 from bot.core.action import Finding, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, verbatim
 
 ABSENT = (VolumeState.MISSING, VolumeState.NO_STORAGE)
@@ -66,7 +67,11 @@ _FAULTS = {
     VolumeState.UNKNOWN: Text("{path} ({key}) is on a storage that is not active or does not answer"),
 }
 _PROVIDE = Text("Provide the file again, or run on {node}: {commands}")
-_MISSING = Text("{guest} lacks {n:a disk|disks} on {node}: {volumes}", code="guest.volume-missing")
+_MISSING = Text(
+    "{guest} lacks {n:a disk|disks} on {node}: {volumes}",
+    code="guest.volume-missing",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
 _FIND_DATA = Text(
     "Delete none of its snapshots: they may be the only copy. If a rollback has failed, request it again to see the "
     "repair. Otherwise look for the data on the guest's previous node, or restore a backup to a new VMID"

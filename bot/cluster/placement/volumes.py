@@ -11,6 +11,8 @@ from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.model import ClusterModel
 from bot.cluster.pve.guests.needs import Disk
 from bot.cluster.pve.resources import LXC
+from bot.core.delegate_findings import for_delegates
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.wording.guest_label import guest_label
 
@@ -110,24 +112,34 @@ def describe_borrowers(model: ClusterModel, guest: Guest) -> str:
     return ", ".join(details)
 
 
-_FOREIGN = Text(
-    "Proxmox VE does not migrate a local volume that belongs to another guest or to none: {guests}",
-    code="placement.foreign-volume",
+_FOREIGN = for_delegates(
+    Text(
+        "Proxmox VE does not migrate a local volume that belongs to another guest or to none: {guests}",
+        code="placement.foreign-volume",
+    ),
+    Text("A volume that is shared with another guest or a template keeps the guest on its node"),
 )
-IN_USE = Text(
-    "Other guests use local volumes of {guests}. A migration moves those volumes away, so those guests would lose writes or fail to start",
-    code="placement.volume-in-use",
+IN_USE = for_delegates(
+    Text(
+        "Other guests use local volumes of {guests}. A migration moves those volumes away, so those guests would lose writes or fail to start",
+        code="placement.volume-in-use",
+    ),
+    Text("A volume that is shared with another guest or a template keeps the guest on its node"),
 )
 _STORAGE_SETTING = Text(
     "These guests cannot migrate because their storage does not list a content type or node that they need: {guests}",
     code="placement.storage-setting",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 _STORAGE_TYPE = Text(
-    "Proxmox VE cannot migrate local volumes on this type of storage: {guests}", code="placement.storage-type"
+    "Proxmox VE cannot migrate local volumes on this type of storage: {guests}",
+    code="placement.storage-type",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 _ALIASED = Text(
     "These guests cannot migrate because they refer to one volume through two storages: {guests}",
     code="placement.aliased-volume",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 FIXES = {
     _FOREIGN.code: Text("Detach the volume from this guest and remove its unused entry, or keep the guest on its node"),

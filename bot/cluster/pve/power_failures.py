@@ -59,5 +59,5 @@ def quote_failure(task: TaskEntry, error: str, age_s: int, node: NodeName) -> Fi
 _FAILED = Text(
     "{task} failed on {node} {age}: “{error}”",
     code="guest.task-failed",
-    traits=FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_GUESTS,
+    traits=FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_GUESTS | FindingTrait.SHOWN_TO_DELEGATES,
 )

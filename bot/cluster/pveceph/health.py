@@ -12,6 +12,7 @@ from bot.cluster.pveceph.harm import harm_rank
 from bot.cluster.pveceph.health_detail import PATIENT, RETRY_S, CephHealthDetail
 from bot.core.action import CommandResult, Finding, Json, ParseError, PerNode, Severity, Subject
 from bot.core.command_patterns import CommandPattern
+from bot.core.delegate_findings import for_delegates
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.masks import Masks
@@ -351,18 +352,27 @@ def status_to_json(status: CephStatus) -> Json:
     return {"health": status.health, "checks": [check.code for check in status.checks], **status.figures}
 
 
-UNRESPONSIVE = Text(
-    "Ceph did not respond within {seconds} s. If its monitors have lost quorum, guests on Ceph storage can hang",
-    code="ceph.unresponsive",
-    traits=FindingTrait.DATA_RISK | FindingTrait.IMPACT_GUESTS,
+UNRESPONSIVE = for_delegates(
+    Text(
+        "Ceph did not respond within {seconds} s. If its monitors have lost quorum, guests on Ceph storage can hang",
+        code="ceph.unresponsive",
+        traits=FindingTrait.DATA_RISK | FindingTrait.IMPACT_GUESTS,
+    ),
+    Text("Ceph reports a fault. An operator can see which"),
 )
 CHECK_MONITORS = Text("On the Ceph nodes, check `ceph status` and `{log_command}`").suggest_log(
     "systemctl status 'ceph-mon@*' 'ceph-mgr@*'"
 )
-ERROR = Text(
-    "Ceph error {check}: {message}", code="ceph.error", traits=FindingTrait.DATA_RISK | FindingTrait.IMPACT_GUESTS
+ERROR = for_delegates(
+    Text(
+        "Ceph error {check}: {message}", code="ceph.error", traits=FindingTrait.DATA_RISK | FindingTrait.IMPACT_GUESTS
+    ),
+    Text("Ceph reports a fault. An operator can see which"),
 )
-WARNING = Text("Ceph warning {check}: {message}", code="ceph.warning", traits=FindingTrait.IMPACT_RECOVERY)
+WARNING = for_delegates(
+    Text("Ceph warning {check}: {message}", code="ceph.warning", traits=FindingTrait.IMPACT_RECOVERY),
+    Text("Ceph reports a fault. An operator can see which"),
+)
 _PGS_BLOCKED = Text(
     "{n} Ceph placement {n:group serves|groups serve} no I/O, so guests can hang ({check}: {message})"
 ).with_code(WARNING.code)
@@ -412,10 +422,13 @@ SYNC_MONITOR_CLOCKS = Text("Check time synchronization on the monitors' nodes: `
 SUMMARY = Text("{health}: {osds_up}/{osds} OSDs up, {monitors_up}/{monitors} monitors in quorum")
 NOT_RESPONDING = Text("Not responding")
 _NO_CONF = Text("Cannot read ceph.conf")
-CONF_UNREADABLE = Text(
-    "Ceph cannot read ceph.conf, so its state is unknown and guests on Ceph storage may fail to start",
-    code="ceph.conf-unreadable",
-    traits=FindingTrait.NOT_CHECKED,
+CONF_UNREADABLE = for_delegates(
+    Text(
+        "Ceph cannot read ceph.conf, so its state is unknown and guests on Ceph storage may fail to start",
+        code="ceph.conf-unreadable",
+        traits=FindingTrait.NOT_CHECKED,
+    ),
+    Text("Ceph reports a fault. An operator can see which"),
 )
 REPAIR_CONF = Text(
     "Correct /etc/pve/ceph.conf, and check that /etc/ceph/ceph.conf links to it. `ceph-conf -L` tests it"

@@ -7,6 +7,8 @@ from bot.cluster.pve.tasks.names import log_command, short_name
 from bot.cluster.pve.tasks.operations import REFRESH
 from bot.cluster.task_failures.tasks import TaskFailure, without_numbers
 from bot.core.action import Finding, Severity, Subject
+from bot.core.delegate_findings import for_delegates
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName, abbreviate
 from bot.core.output.failure_cause import lacks_hook_message, without_details
@@ -90,7 +92,14 @@ def quote_failures(failures: Sequence[TaskFailure]) -> Text:
     )
 
 
-UNRESOLVED = Text("{task} failed {n} times {where}, most recently {age}: “{error}”", code="tasks.unresolved")
+UNRESOLVED = for_delegates(
+    Text(
+        "{task} failed {n} times {where}, most recently {age}: “{error}”",
+        code="tasks.unresolved",
+        traits=FindingTrait.SHOWN_TO_DELEGATES,
+    ),
+    Text("A Proxmox VE task has failed on a node or storage that the change uses"),
+)
 _FAILED_ONCE = Text("{task} failed {where} {age}: “{error}”").with_code(UNRESOLVED.code)
 _ON = Text("on {nodes}")
 _BETWEEN = Text("from {nodes} to {target}")

@@ -15,6 +15,7 @@ from bot.cluster.task_records.descriptions import describe_actor
 from bot.cluster.task_records.evidence import TaskMarkers, TaskUnits
 from bot.cluster.task_records.facts import RELATED_WITHIN_S, TaskFacts
 from bot.core.action import Finding, PerNode, Severity, Subject
+from bot.core.delegate_findings import READ_FAILED, for_delegates
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
@@ -169,11 +170,18 @@ def _list_actors(records: Iterable[TaskRecord]) -> list[Text]:
     return [actors[0] for actors in sorted(by_name.values(), key=len, reverse=True)[:_MAX_ACTORS]]
 
 
-INTERRUPTED = Text("{guest} on {node} was {how} {n} times in the last {span}, by {actors}", code="guest.interrupted")
-NOT_CHECKED = Text(
-    "Guest {vmid} was stopped or restarted {n} times in a day. Not checked whether a program did that: {why}",
-    code="guest.interruptions-not-checked",
-    traits=FindingTrait.NOT_CHECKED,
+INTERRUPTED = Text(
+    "{guest} on {node} was {how} {n} times in the last {span}, by {actors}",
+    code="guest.interrupted",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
+NOT_CHECKED = for_delegates(
+    Text(
+        "Guest {vmid} was stopped or restarted {n} times in a day. Not checked whether a program did that: {why}",
+        code="guest.interruptions-not-checked",
+        traits=FindingTrait.NOT_CHECKED,
+    ),
+    READ_FAILED,
 )
 _FIX = Text("If that is not intended, correct or stop whatever starts these tasks. See {suggestion}").suggest(
     "history {vmid}"

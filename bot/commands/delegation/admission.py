@@ -7,6 +7,7 @@ from typing import Protocol
 from bot.approvals.delegation_record import DelegatedGuest, DelegationRecord, find_terms, select_delegations
 from bot.commands.syntax.parser import Command
 from bot.core.delegation import Delegation, Grant, find_grant
+from bot.core.finding_traits import FindingTrait
 from bot.core.guest_selector import GuestList, GuestSelector, NamedGuest, resolve_guest
 from bot.core.i18n import Text, UserError
 from bot.core.identity import User
@@ -119,9 +120,12 @@ def _record_guest(guest: KnownGuest, delegations: Sequence[Delegation]) -> Deleg
 
 
 _NOT_FOR_GUEST = Text(
-    "Your delegation does not include “{action}” for {guest}. Ask an operator.", code="delegation.not-for-guest"
+    "Your delegation does not include “{action}” for {guest}. Ask an operator.",
+    code="delegation.not-for-guest",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 _SEVERAL_TEAMS = Text(
     "These guests are delegated to different groups. Make one request for each group's guests.",
     code="delegation.several-groups",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )

@@ -8,7 +8,7 @@ from bot.cluster.changes import guards, guest_guards
 from bot.cluster.changes.approved_guests import ApprovedGuest, ApprovedGuests
 from bot.commands.delegation.admission import Admission, KnownGuest
 from bot.commands.delegation.guests import PooledGuest
-from bot.core.action import Finding, Severity, blocker
+from bot.core.action import Finding, Severity, Subject, blocker
 from bot.core.delegation import DELEGATION_KEY
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, UserError, join_texts, verbatim
@@ -25,8 +25,9 @@ def with_admission(plan: Plan, admission: Admission) -> Plan:
     for guest in ApprovedGuests.from_stored(plan.preconditions).guests:
         if (guest.vmid, guest.node) not in admitted:
             raise UserError(_JUST_CHANGED)
-    note = _DELEGATED.format(group=admission.record.group, guests=_describe_guests(admission.guests))
-    return with_record(replace(plan, findings=(Finding(Severity.NOTE, note), *plan.findings)), admission.record)
+    text = _DELEGATED.format(group=admission.record.group, guests=_describe_guests(admission.guests))
+    note = Finding(Severity.NOTE, text, subject=Subject(guests=tuple(guest.id for guest in admission.guests)))
+    return with_record(replace(plan, findings=(note, *plan.findings)), admission.record)
 
 
 def with_record(plan: Plan, record: DelegationRecord) -> Plan:
@@ -91,9 +92,21 @@ def _describe_guests(guests: Sequence[KnownGuest]) -> Text:
     return join_texts(descriptions, "; ")
 
 
-_DELEGATED = Text("Delegated to {group}: {guests}", code="policy.delegated", traits=FindingTrait.CAUTION)
+_DELEGATED = Text(
+    "Delegated to {group}: {guests}",
+    code="policy.delegated",
+    traits=FindingTrait.CAUTION | FindingTrait.SHOWN_TO_DELEGATES,
+)
 _IN_POOL = Text("in pool {pool}")
 _WITH_TAGS = Text("with the {n:tag|tags} {tags}")
-_LEFT_POOL = Text("Guest {id} is no longer in pool {pool}", code="delegation.left-pool")
-_LOST_TAG = Text("Guest {id} no longer has the tag {tag}", code="delegation.lost-tag")
-_JUST_CHANGED = Text("A guest has just been renamed or moved. Try again.", code="delegation.guest-changed")
+_LEFT_POOL = Text(
+    "Guest {id} is no longer in pool {pool}", code="delegation.left-pool", traits=FindingTrait.SHOWN_TO_DELEGATES
+)
+_LOST_TAG = Text(
+    "Guest {id} no longer has the tag {tag}", code="delegation.lost-tag", traits=FindingTrait.SHOWN_TO_DELEGATES
+)
+_JUST_CHANGED = Text(
+    "A guest has just been renamed or moved. Try again.",
+    code="delegation.guest-changed",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)

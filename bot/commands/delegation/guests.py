@@ -7,6 +7,7 @@ from bot.cluster.pve.vzdump_jobs import PoolMembers
 from bot.cluster.quorum.membership import Membership
 from bot.commands.reads.gather import FactCollector
 from bot.core.action import NodeUnreachableError, PerNode
+from bot.core.delegate_findings import READ_FAILED, for_delegates
 from bot.core.guest_selector import guest_type
 from bot.core.i18n import Text
 from bot.core.names import NodeName
@@ -59,4 +60,4 @@ def _list_guests(facts: _Facts, node: NodeName) -> list[PooledGuest]:
     return [PooledGuest(**vars(entry), pool=pools.get(entry.id, "")) for entry in entries]
 
 
-_UNREAD = Text("Cannot read the guests' pools and tags: {why}", code="delegation.not-read")
+_UNREAD = for_delegates(Text("Cannot read the guests' pools and tags: {why}", code="delegation.not-read"), READ_FAILED)

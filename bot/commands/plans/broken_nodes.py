@@ -9,6 +9,7 @@ from bot.cluster.operations.corosync_service.checks import NOT_KNOWN
 from bot.commands.syntax.parser import Command
 from bot.core.action import Finding, Step
 from bot.core.bmc import powered_on
+from bot.core.delegate_findings import for_delegates
 from bot.core.i18n import Text
 from bot.core.introspect import argument_value
 from bot.core.names import NodeName
@@ -105,7 +106,16 @@ def _without_wrong_advice(finding: Finding, fault: NodeFault) -> Finding:
     return replace(finding, fix=None, command="") if has_new_name else finding
 
 
-_CANNOT_RUN = Text("{fault}. This change cannot run there", code="node.cannot-run-step")
-_MAY_FAIL = Text("{fault}. Root can still write to it, but this change may fail", code="node.step-may-fail")
+_CANNOT_RUN = for_delegates(
+    Text("{fault}. This change cannot run there", code="node.cannot-run-step"),
+    Text("The guest's node has a fault that keeps this change from running safely. An operator can see which"),
+)
+_MAY_FAIL = for_delegates(
+    Text("{fault}. Root can still write to it, but this change may fail", code="node.step-may-fail"),
+    Text("The guest's node has a fault that keeps this change from running safely. An operator can see which"),
+)
 _MAY_NEED_FILES = Text("{fault}. This change may fail").with_code(_MAY_FAIL.code)
-_CAUSE = Text("{node} needs repair. {fault}", code="node.needs-repair")
+_CAUSE = for_delegates(
+    Text("{node} needs repair. {fault}", code="node.needs-repair"),
+    Text("The guest's node has a fault that keeps this change from running safely. An operator can see which"),
+)

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from bot.cluster.host.clock import Clock
 from bot.commands.reads.gather import FactCollector
 from bot.core.action import NOT_QUERIED, Finding, PerNode, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.step_ticket import START_WITHIN_S
@@ -18,6 +19,7 @@ CLOCK_AHEAD = Text(
     "The clock of {node} is {seconds} s ahead of the bot's. Steps expire after {limit} s, so the node would "
     "reject them.",
     code="node.clock-ahead-of-bot",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 SET_CLOCK = Text("On both {node} and the bot's host, run: chronyc tracking; systemctl restart chrony")
 

@@ -7,6 +7,7 @@ from bot.cluster.changes.approved_guests import ApprovedGuest, ApprovedGuests
 from bot.cluster.operations.moved_guests import find_moved_guests
 from bot.commands.rollout.effects import RolloutSchedule
 from bot.core.action import Finding, Severity
+from bot.core.delegate_findings import for_delegates
 from bot.core.finding_traits import FindingTrait
 from bot.core.guest_selector import guest_type
 from bot.core.i18n import Text
@@ -62,13 +63,19 @@ def with_backup_overlap(plan: Plan, load_schedule: Callable[[], RolloutSchedule]
     return replace(plan, findings=(*findings, *plan.findings))
 
 
-_BREAKS_ROLLOUT = Text(
-    "This snapshot would halt rollout {id} (from {moment}), which has to migrate {guest} off {node}",
-    code="guest.snapshot-breaks-rollout",
+_BREAKS_ROLLOUT = for_delegates(
+    Text(
+        "This snapshot would halt rollout {id} (from {moment}), which has to migrate {guest} off {node}",
+        code="guest.snapshot-breaks-rollout",
+    ),
+    Text("This snapshot would block an approved migration of the guest"),
 )
-_BREAKS_CHANGE = Text(
-    "This snapshot would block the approved request {id} ({words}), which has to migrate {guest}",
-    code="guest.snapshot-breaks-request",
+_BREAKS_CHANGE = for_delegates(
+    Text(
+        "This snapshot would block the approved request {id} ({words}), which has to migrate {guest}",
+        code="guest.snapshot-breaks-request",
+    ),
+    Text("This snapshot would block an approved migration of the guest"),
 )
 _AVOID = Text("Take the snapshot afterwards, or make a backup instead")
 
@@ -76,5 +83,5 @@ _AVOID = Text("Take the snapshot afterwards, or make a backup instead")
 _OVERLAPS = Text(
     "Rollout {id} (from {moment}) would wait for this backup, and may then not finish in its window",
     code="guest.backup-overlaps-rollout",
-    traits=FindingTrait.NEVER_MERGED,
+    traits=FindingTrait.NEVER_MERGED | FindingTrait.SHOWN_TO_DELEGATES,
 )

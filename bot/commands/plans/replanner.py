@@ -25,11 +25,16 @@ from bot.commands.syntax import parser
 from bot.commands.syntax.parser import Command
 from bot.commands.verdicts import Halt, Ready, Skip, Wait
 from bot.core.action import Finding
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, UserError
 from bot.core.plan import Plan
 
 _CLUSTER_REMOVED = Text("Cluster {name} is no longer configured")
-_BEHIND_OWN_WORK = Text("Waiting for an earlier request to release its guests", code="request.behind-own-work")
+_BEHIND_OWN_WORK = Text(
+    "Waiting for an earlier request to release its guests",
+    code="request.behind-own-work",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
 
 
 @dataclass(frozen=True)

@@ -169,11 +169,12 @@ def _label(guest: Guest) -> str:
 _HALTS = Text(
     "This change halts rollout {id}. Its remaining nodes will need a new request and approval: {nodes}",
     code="rollout.halted-by-change",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 _HALTS_IF_LATE = Text(
     "Rollout {id} may start from {moment}. If this change runs after that rollout has begun, it halts it",
     code="rollout.halted-by-late-change",
-    traits=FindingTrait.CAUTION,
+    traits=FindingTrait.CAUTION | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _EXCEEDS_SCOPE = Text(
     "Rollout {id} will halt at {node} if {guest} is running there by then: {why}", code="rollout.exceeds-scope"
@@ -184,6 +185,7 @@ _COPY = Text("copying its local disks was not approved")
 _CONTINUES = Text(
     "Rollout {id} continues after this change, provided that its remaining nodes stay within the approved scope",
     code="rollout.continues",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 _SKIPS = Text(
     "This rollout will skip {nodes} if rollout {id} ({words}) has done its work there first",

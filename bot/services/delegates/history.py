@@ -4,8 +4,9 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from zoneinfo import ZoneInfo
 
-from bot.approvals.other_guests import OwnGuests, screen_request
+from bot.approvals.delegate_views import screen_request
 from bot.approvals.outcomes import with_result
+from bot.approvals.own_guests import OwnGuests
 from bot.approvals.repository import RequestRepository
 from bot.approvals.request import Request, State, Verdict
 from bot.approvals.requirements import NO_ACCESS

@@ -2,7 +2,7 @@
 
 from dataclasses import dataclass
 
-from bot.approvals.other_guests import OwnGuests
+from bot.approvals.own_guests import OwnGuests
 from bot.approvals.request import Request, Verdict, Vote
 from bot.core.i18n import Text, UserError
 from bot.core.identity import User

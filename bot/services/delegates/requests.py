@@ -5,11 +5,13 @@ from dataclasses import dataclass, replace
 from functools import partial
 from itertools import islice
 
-from bot.approvals.other_guests import WITHHELD, OwnGuests, is_delegated, screen_request
+from bot.approvals.delegate_views import screen_request
+from bot.approvals.own_guests import OwnGuests, is_delegated
 from bot.approvals.repository import RequestRepository
 from bot.approvals.request import Request, State
 from bot.approvals.requirements import can_view
 from bot.commands.policy import VISIBILITY_ACTION
+from bot.core.delegate_findings import screen_text
 from bot.core.delegation import Delegation, find_grant
 from bot.core.i18n import UserError
 from bot.core.identity import User
@@ -89,5 +91,5 @@ def screen_queue(status: QueueStatus, request: Request) -> QueueStatus:
         ahead=tuple(replace(other, request=None) for other in status.ahead),
         overruled=tuple(replace(other, request=None) for other in status.overruled),
         passed=tuple(replace(other, request=None) for other in status.passed),
-        last_failure=failure if OwnGuests.of_plan(request.plan).admits(failure) else WITHHELD,
+        last_failure=failure and screen_text(failure, OwnGuests.of_plan(request.plan).vmids),
     )

@@ -6,6 +6,7 @@ from bot.approvals.decisions import has_enough_approvers
 from bot.approvals.request import Request, Verdict
 from bot.approvals.requirements import can_view
 from bot.approvals.staleness import describe_policy_change
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.identity import check_membership
 from bot.services.approval_service import LookupFactory, PolicySource, UserDirectory, requester_error
@@ -38,5 +39,13 @@ def approval_error(
     return NOT_ENOUGH.format(names=", ".join(vote.name for vote in votes))
 
 
-NO_LONGER = Text("Approver {name} is no longer authorized. Submit a new request.")
-NOT_ENOUGH = Text("The approvals ({names}) no longer satisfy the policy. Submit a new request.")
+NO_LONGER = Text(
+    "Approver {name} is no longer authorized. Submit a new request.",
+    code="request.approver-invalid",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
+NOT_ENOUGH = Text(
+    "The approvals ({names}) no longer satisfy the policy. Submit a new request.",
+    code="request.approvals-invalid",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)

@@ -1,5 +1,6 @@
 """Hold back an arrival whose node has lost the free memory by which the queue admitted it."""
 
+from bot.core.delegate_findings import for_delegates
 from bot.core.i18n import Text, UserError
 from bot.core.plan import Plan
 from bot.services.waits.failed_attempts import MEMORY_CODE
@@ -12,7 +13,10 @@ def require_memory(fresh: Plan) -> None:
         raise UserError(_MEMORY_TAKEN.format(nodes=", ".join(nodes)))
 
 
-_MEMORY_TAKEN = Text(
-    "The free memory of {nodes} may not suffice while other guests are starting or migrating there",
-    code=MEMORY_CODE,
+_MEMORY_TAKEN = for_delegates(
+    Text(
+        "The free memory of {nodes} may not suffice while other guests are starting or migrating there",
+        code=MEMORY_CODE,
+    ),
+    Text("Waiting for another request, which may take the memory that this one needs"),
 )

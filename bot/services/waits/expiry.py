@@ -6,6 +6,7 @@ from bot.approvals.repository import BOT, QueueEntry, RequestRepository, Request
 from bot.approvals.request import WITH_RESULT, Request, State
 from bot.core.claims import conflicts
 from bot.core.events import EventType
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.units import MINUTE_US
 from bot.services.waits.status import OtherChange, load_status
@@ -55,5 +56,11 @@ def _find_last_blocker(requests: RequestRepository, request: Request) -> OtherCh
 
 _FAILED = Text("{missed}. The last attempt to start it failed: {error}")
 _AT_LIMIT = Text("{missed}. It waited behind {n} changes, the most that run at once")
-_BEHIND = Text("{missed}. It waited behind {change}")
-_BEHIND_UNKNOWN = Text("{missed}. It waited behind {change}, whose outcome was unknown")
+_BEHIND = Text(
+    "{missed}. It waited behind {change}", code="request.expired-behind", traits=FindingTrait.SHOWN_TO_DELEGATES
+)
+_BEHIND_UNKNOWN = Text(
+    "{missed}. It waited behind {change}, whose outcome was unknown",
+    code="request.expired-behind-unknown",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)

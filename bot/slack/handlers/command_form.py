@@ -7,7 +7,6 @@ from typing import Any, get_type_hints
 import structlog
 from slack_bolt.async_app import AsyncAck, AsyncApp, AsyncRespond
 
-from bot.approvals.other_guests import OwnGuests
 from bot.cluster.conf.model import CorosyncConf, newest_conf
 from bot.cluster.host.network.addresses import Addresses
 from bot.cluster.links.node_args import NodeAddress
@@ -17,6 +16,7 @@ from bot.commands.reads.gather import FactCollector
 from bot.commands.syntax import link_owner, parser
 from bot.commands.syntax.parser import Command, IncompleteCommandError
 from bot.core.action import NOT_QUERIED, PerNode
+from bot.core.delegate_findings import screen_text
 from bot.core.guest_selector import GuestList, resolve_guest
 from bot.core.i18n import Text, UserError
 from bot.core.identity import Account, User
@@ -208,7 +208,6 @@ class CommandFormHandler:
             selected = [resolve_guest(selector, guests) for selector in GuestList(begun.args["guest"]).selectors]
         except UserError as error:
             return replace(choices, notice=error.text)
-        own = OwnGuests.of(guests)
         vmids = type(begun.args["guest"])(",".join(str(guest.id) for guest in selected))
         label = guest_label(selected[0].id, selected[0].name) if len(selected) == 1 else str(begun.args["guest"])
         if spec is None:
@@ -216,8 +215,8 @@ class CommandFormHandler:
         try:
             menu = self.workflow.load_menu(spec, replace(begun, args={**begun.args, "guest": vmids}), cluster)
         except UserError as error:
-            return replace(choices, notice=own.screen(error.text))
-        menu = replace(menu, hint=menu.hint and own.screen(menu.hint))
+            return replace(choices, notice=screen_text(error.text))
+        menu = replace(menu, hint=menu.delegate_hint)
         return replace(choices, guest=label, menus={spec.argument: menu})
 
     async def on_guest_chosen(self, body: Body, view: Body, line: str, channel: str) -> None:

@@ -9,9 +9,10 @@ from functools import partial
 import structlog
 from slack_sdk.web.async_client import AsyncWebClient
 
+from bot.approvals.delegate_views import screen_request
 from bot.approvals.messages import OutboundMessage
 from bot.approvals.offers import offers_end_us, without_old_offers
-from bot.approvals.other_guests import is_delegated, screen_request
+from bot.approvals.own_guests import is_delegated
 from bot.approvals.queue import Turn
 from bot.approvals.repository import Card, CardRepository, CorruptRequestError, QueueEntry, RequestRepository
 from bot.approvals.request import Request, State

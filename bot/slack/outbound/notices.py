@@ -4,11 +4,12 @@ import re
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 
+from bot.approvals.delegate_views import screen_outcome, screen_request
 from bot.approvals.labels import is_done_with_warning, with_severity
 from bot.approvals.lost_step import describe_guest_lock
 from bot.approvals.messages import OutboundMessage, as_follower
-from bot.approvals.other_guests import is_delegated, screen_outcome, screen_request
 from bot.approvals.outcomes import find_worst_finding, has_task_report
+from bot.approvals.own_guests import is_delegated
 from bot.approvals.reminders import Reminder
 from bot.approvals.request import Progress, Request, State, Verdict
 from bot.approvals.timers import TimerType

@@ -5,7 +5,7 @@ from dataclasses import dataclass, replace
 
 from bot.approvals.labels import STATE_ICONS, STATE_LABELS
 from bot.approvals.messages import CARD_LINK_KEY, REVISION_KEY, OutboundMessage
-from bot.approvals.other_guests import is_delegated
+from bot.approvals.own_guests import is_delegated
 from bot.approvals.request import Request, State, Verdict
 from bot.approvals.waiting import waits_for_others
 from bot.core.action import Finding, Json, Severity

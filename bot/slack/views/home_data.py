@@ -5,8 +5,8 @@ from dataclasses import dataclass, replace
 from functools import partial
 
 from bot.approvals.decisions import BreakGlassPolicy, decide
+from bot.approvals.delegate_views import screen_request
 from bot.approvals.messages import Interaction, InteractionType
-from bot.approvals.other_guests import screen_request
 from bot.approvals.repository import RequestRepository
 from bot.approvals.request import OPEN, Request, State
 from bot.commands import policy

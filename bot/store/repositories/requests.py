@@ -752,7 +752,7 @@ def decode_request(row: Row[Any], votes: Iterable[Row[Any]], steps: Iterable[Row
         "state": State(row.state),
         "requester": Account(**json.loads(row.requester)),
         "demand": requirements.parse_requirements(row.demand),
-        "why": literal(**json.loads(row.why)) if row.why else None,
+        "why": _decode_text(row.why) if row.why else None,
         "next_steps": decode_next_steps(values.get("next_steps")),
         "votes": tuple(_decode_vote(vote) for vote in votes),
         "steps": tuple(_decode_step(step) for step in steps),
@@ -762,10 +762,21 @@ def decode_request(row: Row[Any], votes: Iterable[Row[Any]], steps: Iterable[Row
     return request
 
 
+def _encode_text(text: Text) -> str:
+    """Keep the code, which says whether a delegate may read it."""
+    stored = {"en": text.render("en"), "fr": text.render("fr")}
+    return json.dumps(stored | {"code": text.code} if text.code else stored)
+
+
+def _decode_text(document: str) -> Text:
+    stored = json.loads(document)
+    return literal(stored["en"], stored["fr"]).with_code(stored.get("code", ""))
+
+
 def _encode_value(value: object) -> Any:
     match value:
         case Text():
-            return json.dumps({"en": value.render("en"), "fr": value.render("fr")})
+            return _encode_text(value)
         case Account():
             return _encode_account(value)
         case requirements.ApprovalRequirements():

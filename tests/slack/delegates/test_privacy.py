@@ -4,11 +4,11 @@ import re
 
 import pytest
 
-from bot.approvals.other_guests import WITHHELD
 from bot.approvals.repository import RequestUpdate
 from bot.approvals.request import State, Transition, Trigger
 from bot.commands.replies.help import declared_examples
 from bot.core.action import Finding, Report, Severity
+from bot.core.delegate_findings import WITHHELD
 from bot.core.i18n import verbatim
 from bot.core.run_result import RunResult
 from bot.store import SqlOutbox

@@ -22,6 +22,7 @@ from bot.cluster.pve.usage import FAILED_STATES
 from bot.cluster.pve.vzdump_jobs import CRON_FILE
 from bot.core import overrides
 from bot.core.action import Finding, Severity, blocker
+from bot.core.delegate_findings import READ_FAILED, for_delegates
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 
@@ -203,12 +204,12 @@ _WHICH_SETTINGS = Text("the backup settings")
 _BUSY = Text(
     "Another backup is running on {node}, and this one does not queue behind it",
     code="guest.backup-node-busy",
-    traits=FindingTrait.NEVER_MERGED,
+    traits=FindingTrait.NEVER_MERGED | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _PROTECTED = Text(
     "{guest} is protected, and a backup would suspend it: its storage cannot take snapshots",
     code="guest.backup-suspends-protected",
-    traits=FindingTrait.NEVER_MERGED,
+    traits=FindingTrait.NEVER_MERGED | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _UNPROTECT = Text(
     "Back it up in Proxmox VE, or remove it from protected_guests in the bot's configuration"
@@ -216,99 +217,109 @@ _UNPROTECT = Text(
 _CHOOSE = Text("Choose a storage with --storage. For backups, {node} has: {storages}")
 _NO_STORAGE = Text("No storage on {node} holds backups. Add one in Proxmox VE").with_web_link()
 _NO_JOB = Text(
-    "No backup job gives a storage for {guests}", code="guest.backup-no-job", traits=FindingTrait.NEVER_MERGED
+    "No backup job gives a storage for {guests}",
+    code="guest.backup-no-job",
+    traits=FindingTrait.NEVER_MERGED | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _SEVERAL_STORAGES = Text(
     "The jobs of {guests} use different storages, and {node} runs one backup task at a time",
     code="guest.backup-several-storages",
-    traits=FindingTrait.NEVER_MERGED,
+    traits=FindingTrait.NEVER_MERGED | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _UNUSABLE = Text(
     "{node} has no enabled storage {storage} that holds backups",
     code="guest.backup-storage-unusable",
-    traits=FindingTrait.NEVER_MERGED,
+    traits=FindingTrait.NEVER_MERGED | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _INACTIVE = Text(
-    "Storage {storage} is not active on {node}", code="guest.backup-storage-inactive", traits=FindingTrait.NEVER_MERGED
+    "Storage {storage} is not active on {node}",
+    code="guest.backup-storage-inactive",
+    traits=FindingTrait.NEVER_MERGED | FindingTrait.SHOWN_TO_DELEGATES,
 )
-_NOT_LISTED = Text(
-    "Cannot list the backups on {storage}, so the result may be impossible to verify: {why}",
-    code="guest.backup-not-listed",
-    traits=FindingTrait.NEVER_MERGED,
+_NOT_LISTED = for_delegates(
+    Text(
+        "Cannot list the backups on {storage}, so the result may be impossible to verify: {why}",
+        code="guest.backup-not-listed",
+        traits=FindingTrait.NEVER_MERGED,
+    ),
+    READ_FAILED,
 )
 _MIXES = Text(
     "The backup of {guests} on {storage} can be mistaken for another cluster's, which uses the same namespace and VMID",
     code="guest.backup-shared-vmid",
-    traits=FindingTrait.NEVER_MERGED,
+    traits=FindingTrait.NEVER_MERGED | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _SCHEDULE_UNKNOWN = Text(
     "Cannot tell when job {job} ({schedule}) runs next. It would wait for this backup",
     code="guest.backup-schedule-unknown",
-    traits=FindingTrait.NEVER_MERGED,
+    traits=FindingTrait.NEVER_MERGED | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _OVERLAPS = Text(
     "Job {job} starts in {n} min, and may have to wait on {node} for this backup. By default, it fails after 3 h",
     code="guest.backup-overlaps-job",
-    traits=FindingTrait.NEVER_MERGED,
+    traits=FindingTrait.NEVER_MERGED | FindingTrait.SHOWN_TO_DELEGATES,
 )
 
 
 _SETTINGS_UNKNOWN = Text(
     "Not checked: FUSE, hook script and PCI devices of {guests}",
     code="guest.backup-settings-unknown",
-    traits=FindingTrait.NEVER_MERGED,
+    traits=FindingTrait.NEVER_MERGED | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _JOB = Text("Job {job}")
 _STOP_MODE = Text(
     "{source} uses stop mode, but this backup does not stop {guests}. "
     "A running guest may be frozen instead, and its copy may be inconsistent",
     code="guest.backup-stop-mode",
-    traits=FindingTrait.NEVER_MERGED,
+    traits=FindingTrait.NEVER_MERGED | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _FUSE = Text(
     "{guests} may use FUSE (fuse=1), so the backup's freeze can cause a deadlock",
     code="guest.backup-fuse",
-    traits=FindingTrait.NEVER_MERGED,
+    traits=FindingTrait.NEVER_MERGED | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _SUSPENDS = Text(
     "The backup suspends {guests} while changed files are copied, because the storage cannot take snapshots",
     code="guest.backup-suspends",
-    traits=FindingTrait.NEVER_MERGED,
+    traits=FindingTrait.NEVER_MERGED | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _FREEZES = Text(
     "The backup freezes {guests} for a moment, to take a snapshot",
     code="guest.backup-freezes",
-    traits=FindingTrait.CAUTION | FindingTrait.NEVER_MERGED,
+    traits=FindingTrait.CAUTION | FindingTrait.NEVER_MERGED | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _RUNS_HOOK = Text(
     "The backup starts {guests} in a paused state, which runs the hook script {script}",
     code="guest.backup-runs-hook",
-    traits=FindingTrait.NEVER_MERGED,
+    traits=FindingTrait.NEVER_MERGED | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _CLAIMS_PCI = Text(
     "The backup starts {guests} in a paused state, which takes PCI devices from the host ({devices}). "
     "It fails if another VM uses them",
     code="guest.backup-claims-pci",
-    traits=FindingTrait.NEVER_MERGED,
+    traits=FindingTrait.NEVER_MERGED | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _EXCLUDED = Text(
     "The backup of {guests} leaves out {disks}",
     code="guest.backup-excludes-disks",
-    traits=FindingTrait.CAUTION | FindingTrait.NEVER_MERGED,
+    traits=FindingTrait.CAUTION | FindingTrait.NEVER_MERGED | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _NO_DISKS = Text(
     "The backup of {guests} holds no data: it leaves out {disks}",
     code="guest.backup-without-disks",
-    traits=FindingTrait.NEVER_MERGED,
+    traits=FindingTrait.NEVER_MERGED | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _RESETS_BITMAP = Text(
     "The next scheduled backup of {guests} reads the whole disks, because this one goes to another datastore or "
     "namespace and resets the dirty bitmap",
     code="guest.backup-resets-bitmap",
-    traits=FindingTrait.NEVER_MERGED,
+    traits=FindingTrait.NEVER_MERGED | FindingTrait.SHOWN_TO_DELEGATES,
 )
-_THAWS_UNKNOWN = Text(
-    "Whether an earlier task has left a guest on {node} frozen was not checked: {why}",
-    code="guest.backup-thaws-unknown",
-    traits=FindingTrait.NEVER_MERGED,
+_THAWS_UNKNOWN = for_delegates(
+    Text(
+        "Whether an earlier task has left a guest on {node} frozen was not checked: {why}",
+        code="guest.backup-thaws-unknown",
+        traits=FindingTrait.NEVER_MERGED,
+    ),
+    READ_FAILED,
 )

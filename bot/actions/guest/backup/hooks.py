@@ -56,11 +56,11 @@ def _labels(guests: Iterable[Selected]) -> str:
 _SKIPS = Text(
     "The hook script {script} does not run for this backup, so the copy of {guests} may be inconsistent",
     code="guest.backup-no-hook",
-    traits=FindingTrait.CAUTION | FindingTrait.NEVER_MERGED,
+    traits=FindingTrait.CAUTION | FindingTrait.NEVER_MERGED | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _SKIPPED = Text(
     "The hook script {script} did not run for this backup, so the copy of {guests} may be inconsistent",
     code="guest.backup-hook-skipped",
-    traits=FindingTrait.NEVER_MERGED,
+    traits=FindingTrait.NEVER_MERGED | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _RUN_JOB = Text("A backup from Proxmox VE runs the script, and may prune older backups").with_web_link()

@@ -153,15 +153,15 @@ def _find_differences(backup: NodeBackup, guest: Selected, job: VzdumpJob, optio
 _DIFFERS = Text(
     "Unlike job {job}, the backup on {nodes} does not use: {settings}",
     code="guest.backup-differs-from-job",
-    traits=FindingTrait.CAUTION | FindingTrait.NEVER_MERGED,
+    traits=FindingTrait.CAUTION | FindingTrait.NEVER_MERGED | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _EXCLUDES_PATHS = Text(
     "Like the job, the container backups on {nodes} leave out {paths}",
     code="guest.backup-excludes-paths",
-    traits=FindingTrait.CAUTION | FindingTrait.NEVER_MERGED,
+    traits=FindingTrait.CAUTION | FindingTrait.NEVER_MERGED | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _HIDDEN = Text(
     "Not checked: the mode, retention and limits of job {job}, which the read-only login hides",
     code="guest.backup-job-hidden",
-    traits=FindingTrait.CAUTION | FindingTrait.NEVER_MERGED,
+    traits=FindingTrait.CAUTION | FindingTrait.NEVER_MERGED | FindingTrait.SHOWN_TO_DELEGATES,
 )

@@ -18,6 +18,7 @@ from bot.cluster.pve.tasks.history import BACKUP, TaskEntry
 from bot.cluster.pve.tasks.names import log_command
 from bot.core.action import Finding, Json, Report, Severity
 from bot.core.bmc import Power
+from bot.core.delegate_findings import for_delegates
 from bot.core.finding_traits import FindingTrait, declare_traits
 from bot.core.i18n import Text, join_texts
 from bot.core.run_result import STOPPED_KEY, worst_level
@@ -169,19 +170,39 @@ _TASK_FAILED = Text("The task on {node} failed before it had backed up {guest}: 
 _NODE_LOST = Text(
     "{node} stopped answering during the backup, and {guest} has left it. Do not rely on this backup",
     code="guest.backup-node-lost",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 _POWER_LOST = Text("{is_off}. Do not rely on this backup of {guest}")
-_GONE = Text("{n} of the guests no longer {n:exists|exist}", code="guest.backup-guest-gone")
-_NOT_STARTED = Text("The backup of {guest} was not started on {node}", code="guest.backup-not-started")
-_FAILED = Text("The backup of {guest} failed: {why}", code="guest.backup-failed")
-_MAY_RUN = Text("The bot did not see the task on {node} end. It may still back up {guest}", code="guest.backup-may-run")
+_GONE = Text(
+    "{n} of the guests no longer {n:exists|exist}",
+    code="guest.backup-guest-gone",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
+_NOT_STARTED = Text(
+    "The backup of {guest} was not started on {node}",
+    code="guest.backup-not-started",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
+_FAILED = Text(
+    "The backup of {guest} failed: {why}", code="guest.backup-failed", traits=FindingTrait.SHOWN_TO_DELEGATES
+)
+_MAY_RUN = Text(
+    "The bot did not see the task on {node} end. It may still back up {guest}",
+    code="guest.backup-may-run",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
 _NOT_ASKED = Text("its node or the storage is not available")
-_NOT_VERIFIED = Text(
-    "vzdump finished the backup of {guest}, but {storage} could not be listed to confirm it: {why}",
-    code="guest.backup-not-verified",
+_NOT_VERIFIED = for_delegates(
+    Text(
+        "vzdump finished the backup of {guest}, but {storage} could not be listed to confirm it: {why}",
+        code="guest.backup-not-verified",
+    ),
+    Text("vzdump finished the backup, but its storage could not be listed to confirm it"),
 )
 _MISSING = Text(
-    "Storage {storage} does not list the backup that this task made of {guest}", code="guest.backup-missing"
+    "Storage {storage} does not list the backup that this task made of {guest}",
+    code="guest.backup-missing",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 _NOT_FOLLOWED = Text("The bot has seen no new backup, and follows no task on {nodes}")
 _SEE_TASKS = Text("To see whether one ran: {suggestion}").suggest("tasks")

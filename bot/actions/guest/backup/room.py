@@ -15,6 +15,7 @@ from bot.cluster.pve.storage.storages import Storage
 from bot.cluster.room import Pools, Room, Verdict, Write
 from bot.core.action import Finding, Severity, blocker
 from bot.core.claims import Claims
+from bot.core.delegate_findings import READ_FAILED, for_delegates
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts
 from bot.core.overrides import SPACE, accepts
@@ -189,12 +190,23 @@ _ARCHIVES = Text("the backup")
 _WITH_RUNNING = Text("the backup and those running on {nodes}")
 _COPY = Text("the backup's temporary copy")
 _FLEECING = Text("the backup's fleecing images")
-_NO_ROOM = Text("There is no room for {what}: {why}", code="guest.backup-no-space", traits=FindingTrait.NEVER_MERGED)
-_TIGHT = Text(
-    "There is little room for {what}: {why}", code="guest.backup-crowds-storage", traits=FindingTrait.NEVER_MERGED
+_NO_ROOM = Text(
+    "There is no room for {what}: {why}",
+    code="guest.backup-no-space",
+    traits=FindingTrait.NEVER_MERGED | FindingTrait.SHOWN_TO_DELEGATES,
 )
-_UNKNOWN = Text(
-    "Not checked: the room for the backup. {why}", code="guest.backup-space-unknown", traits=FindingTrait.NEVER_MERGED
+_TIGHT = Text(
+    "There is little room for {what}: {why}",
+    code="guest.backup-crowds-storage",
+    traits=FindingTrait.NEVER_MERGED | FindingTrait.SHOWN_TO_DELEGATES,
+)
+_UNKNOWN = for_delegates(
+    Text(
+        "Not checked: the room for the backup. {why}",
+        code="guest.backup-space-unknown",
+        traits=FindingTrait.NEVER_MERGED,
+    ),
+    READ_FAILED,
 )
 _CHOOSE_ANOTHER = Text("--storage chooses another storage")
 _MAY_BE_S3 = Text("If the datastore is on S3, these figures are only those of its local cache")
@@ -202,16 +214,16 @@ _GRANT_AUDIT = Text("On Proxmox Backup Server, give the storage's user or token 
 _RUNNING_UNKNOWN = Text(
     "Not checked: the space that the backups running on {nodes} need on {storage}",
     code="guest.backup-running-unknown",
-    traits=FindingTrait.NEVER_MERGED,
+    traits=FindingTrait.NEVER_MERGED | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _COPIES = Text(
     "A temporary copy of all files of {guests} is written to {place}",
     code="guest.backup-temporary-copy",
-    traits=FindingTrait.CAUTION | FindingTrait.NEVER_MERGED,
+    traits=FindingTrait.CAUTION | FindingTrait.NEVER_MERGED | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _COPY_UNCHECKED = Text(
     "Not checked: whether the temporary copy fits in {place}",
     code="guest.backup-tmpdir-unknown",
-    traits=FindingTrait.NEVER_MERGED,
+    traits=FindingTrait.NEVER_MERGED | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _SET_TMPDIR = Text("Set tmpdir to a directory with more space, in the job or in /etc/vzdump.conf on {node}")

@@ -12,6 +12,7 @@ from bot.cluster.operations.evacuate.plan import RUN
 from bot.cluster.placement.capacity import Intake
 from bot.cluster.placement.messages import format_guests
 from bot.core.action import Finding, Severity
+from bot.core.delegate_findings import for_delegates
 from bot.core.i18n import Text, suggest
 from bot.core.wording.sizes import format_bytes
 
@@ -95,6 +96,9 @@ class RebootList(_ForcibleList):
         return reboot.NO_UNDO
 
 
-_LOW_MEMORY = Text(
-    "{node} has {free} of memory free, and {guests} may together use up to {most}", code="guest.low-memory-together"
+_LOW_MEMORY = for_delegates(
+    Text(
+        "{node} has {free} of memory free, and {guests} may together use up to {most}", code="guest.low-memory-together"
+    ),
+    Text("The node may not have enough free memory if the guests use all of theirs"),
 )

@@ -139,7 +139,9 @@ def _suggest(args: Any, parts: Sequence[GuestPart]) -> Text:
 
 
 _LEFT = Text("{done} of {total} done. Left: {guests}")
-_NOT_FOUND = Text("No node lists these guests now: {guests}", code="guest.not-listed")
+_NOT_FOUND = Text(
+    "No node lists these guests now: {guests}", code="guest.not-listed", traits=FindingTrait.SHOWN_TO_DELEGATES
+)
 _CONTINUE = Text("To continue: {command}")
 _WITHOUT = Text("To leave out {guests}: {command}")
 _FIND_CAUSE = Text("Find the cause: {suggestion}").suggest("diagnose")

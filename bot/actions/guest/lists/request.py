@@ -15,6 +15,7 @@ from bot.cluster.changes.approved_guests import LIST_KEY
 from bot.core import overrides
 from bot.core.action import AnySubcommand, Finding, Json, Severity, Step, Votes
 from bot.core.claims import Claims
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import NodeName
 from bot.core.overrides import CAN_ACCEPT
@@ -143,7 +144,9 @@ def _merge(parts: Sequence[GuestPart], findings: Sequence[Finding]) -> Finding:
     return replace(first, text=text, subject=replace(first.subject, guests=tuple(vmids)))
 
 
-_SKIPPED = Text("Skipped, because they need no change: {guests}", code="guest.skipped")
+_SKIPPED = Text(
+    "Skipped, because they need no change: {guests}", code="guest.skipped", traits=FindingTrait.SHOWN_TO_DELEGATES
+)
 
 
 _ABOUT = Text("{guests}: {finding}")

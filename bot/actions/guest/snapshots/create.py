@@ -30,6 +30,7 @@ from bot.cluster.pve.usage import FAILED_STATES
 from bot.core import overrides
 from bot.core.action import Finding, FollowupReads, Json, Report, Severity, Step, Subcommand, blocker, followups_in
 from bot.core.claims import Claims
+from bot.core.finding_traits import FindingTrait
 from bot.core.guest_selector import GuestList
 from bot.core.i18n import Text, join_texts, suggest
 from bot.core.names import truncate
@@ -215,21 +216,40 @@ _SUMMARY = Text("Take snapshot {name} of {guest} on {node}")
 _DONE = Text("{guest} has the new snapshot {name}")
 _NOT_TAKEN = Text("Snapshot {name} of {guest} was not taken")
 _INCOMPLETE = Text("Snapshot {name} of {guest} is incomplete, and cannot be rolled back to")
-_NAME_RESERVED = Text("Proxmox VE reserves the snapshot name {name}. Choose another", code="guest.snapshot-reserved")
+_NAME_RESERVED = Text(
+    "Proxmox VE reserves the snapshot name {name}. Choose another",
+    code="guest.snapshot-reserved",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
 _NAME_USED = Text(
-    "{guest} already has a snapshot {name}, taken {time}. Choose another name", code="guest.snapshot-exists"
+    "{guest} already has a snapshot {name}, taken {time}. Choose another name",
+    code="guest.snapshot-exists",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 _UNSUPPORTED = Text(
     "Proxmox VE cannot take a snapshot of {guest}, because these volumes do not support it: {volumes}",
     code="guest.snapshot-unsupported",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 _SUPPORT_UNKNOWN = Text(
-    "Not checked: whether the storage plugin can take a snapshot of {volumes}", code="guest.snapshot-not-checked"
+    "Not checked: whether the storage plugin can take a snapshot of {volumes}",
+    code="guest.snapshot-not-checked",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
-_CONTAINER_RAM = Text("{guest} is a container, whose RAM cannot be saved", code="guest.container-ram")
-_DEVICE_RAM = Text("The RAM of {guest} cannot be saved because of {devices}", code="guest.device-ram")
+_CONTAINER_RAM = Text(
+    "{guest} is a container, whose RAM cannot be saved",
+    code="guest.container-ram",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
+_DEVICE_RAM = Text(
+    "The RAM of {guest} cannot be saved because of {devices}",
+    code="guest.device-ram",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
 _WITHOUT_RAM = Text("Leave out --ram")
-_NO_RAM = Text("{guest} is stopped, so the snapshot has no RAM", code="guest.no-ram")
+_NO_RAM = Text(
+    "{guest} is stopped, so the snapshot has no RAM", code="guest.no-ram", traits=FindingTrait.SHOWN_TO_DELEGATES
+)
 
 _SUBCOMMAND = Subcommand(
     name="snapshot",

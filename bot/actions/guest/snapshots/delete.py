@@ -153,12 +153,12 @@ _NO_UNDO = Text("A deleted snapshot cannot be restored")
 _LOST = Text(
     "{guest} can no longer be rolled back to its state of {time}. Its current data is not affected",
     code="guest.deletes-snapshot",
-    traits=FindingTrait.LOSES_DATA,
+    traits=FindingTrait.LOSES_DATA | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _AFTER_FAILED_ROLLBACK = Text(
     "The last rollback of {guest} failed. If it stopped halfway, this snapshot may be the only intact copy of the disks",
     code="guest.delsnapshot-after-failed-rollback",
-    traits=FindingTrait.LOSES_DATA,
+    traits=FindingTrait.LOSES_DATA | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _CHECK_FIRST = Text("Repeat the rollback, or check the guest's data first. To see the error: {suggestion}").suggest(
     "tasks {vmid}"
@@ -166,12 +166,17 @@ _CHECK_FIRST = Text("Repeat the rollback, or check the guest's data first. To se
 _BLOCKS = Text(
     "{guest} is blocked while QEMU removes the snapshot from {volumes}. For a large qcow2 image, that can take minutes",
     code="guest.delsnapshot-blocks",
-    traits=FindingTrait.DOWNTIME,
+    traits=FindingTrait.DOWNTIME | FindingTrait.SHOWN_TO_DELEGATES,
 )
-_MERGES = Text("The snapshot's data is merged into {volumes}, which can take long", code="guest.snapshot-merges")
+_MERGES = Text(
+    "The snapshot's data is merged into {volumes}, which can take long",
+    code="guest.snapshot-merges",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
 _NEEDED = Text(
     "Proxmox VE keeps snapshot {name} until replication job {job} has run, because the job may need it",
     code="guest.snapshot-needed",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 
 _SUBCOMMAND = Subcommand(

@@ -92,35 +92,48 @@ def check_health(subject: GuestWithSnapshots, findings: Sequence[Finding]) -> li
 
 
 _PAUSES = Text(
-    "{guest} pauses for a moment while the snapshot is taken", code="guest.snapshot-pause", traits=FindingTrait.CAUTION
+    "{guest} pauses for a moment while the snapshot is taken",
+    code="guest.snapshot-pause",
+    traits=FindingTrait.CAUTION | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _FREEZES = Text(
     "{guest} is frozen for a moment while the snapshot is taken",
     code="guest.snapshot-freeze",
-    traits=FindingTrait.CAUTION,
+    traits=FindingTrait.CAUTION | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _AGENT_FREEZES = Text(
-    "The guest agent freezes the file systems of {guest} meanwhile", code="guest.snapshot-agent-freeze"
+    "The guest agent freezes the file systems of {guest} meanwhile",
+    code="guest.snapshot-agent-freeze",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
-_FUSE = Text("{guest} may use FUSE (fuse=1), so the snapshot's freeze can deadlock it", code="guest.snapshot-fuse")
+_FUSE = Text(
+    "{guest} may use FUSE (fuse=1), so the snapshot's freeze can deadlock it",
+    code="guest.snapshot-fuse",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
 _IGNORES_OPTION = Text(
     "{guest} has freeze-fs-on-backup=0, but before qemu-server 9.1.5 a snapshot freezes it anyway. "
     "A freeze that hangs can block the VM for an hour",
     code="guest.snapshot-ignores-freeze-option",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 _SAVES_RAM = Text(
     "{guest} runs slower while its RAM is saved, and pauses at the end. A busy VM can pause for minutes",
     code="guest.snapshot-ram",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 _BLOCKS = Text(
     "{guest} is paused while QEMU writes the snapshot into {volumes}. For a large qcow2 image, that can take minutes",
     code="guest.snapshot-blocks",
-    traits=FindingTrait.DOWNTIME,
+    traits=FindingTrait.DOWNTIME | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _NO_MIGRATION = Text(
-    "{guest} cannot migrate until the snapshot is deleted, because of {volumes}", code="guest.snapshot-pins-guest"
+    "{guest} cannot migrate until the snapshot is deleted, because of {volumes}",
+    code="guest.snapshot-pins-guest",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 _NO_LIVE_MIGRATION = Text(
     "{guest} cannot migrate while it runs until the snapshot is deleted, because of {volumes}",
     code="guest.snapshot-no-live-migration",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )

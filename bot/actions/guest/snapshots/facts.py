@@ -21,6 +21,7 @@ from bot.cluster.room import Pools
 from bot.cluster.work import Operation
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, Json, PerNode, Report, Severity, blocker, followups_in
 from bot.core.bmc import BmcState
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts
 from bot.core.names import truncate
 from bot.core.overrides import AcceptedRisks
@@ -213,11 +214,17 @@ def require_snapshot(snapshot: Snapshot) -> str:
     return precondition(_SAME_SNAPSHOT.format(name=snapshot.name), line)
 
 
-_DESCRIPTION = Text("The snapshot's description: “{words}”", code="guest.snapshot-description")
+_DESCRIPTION = Text(
+    "The snapshot's description: “{words}”", code="guest.snapshot-description", traits=FindingTrait.SHOWN_TO_DELEGATES
+)
 _UNLISTED = Text("Cannot read the snapshots of {guest}")
 _LISTED = Text("{name} ({age})")
 _WHICH_SNAPSHOTS = Text("the guest's snapshots")
 _WHICH_STORAGES = Text("the storage configuration")
-_NO_SNAPSHOTS = Text("{guest} has no snapshots", code="guest.no-snapshots")
-_UNKNOWN = Text("{guest} has no snapshot {name}. It has: {snapshots}", code="guest.unknown-snapshot")
+_NO_SNAPSHOTS = Text("{guest} has no snapshots", code="guest.no-snapshots", traits=FindingTrait.SHOWN_TO_DELEGATES)
+_UNKNOWN = Text(
+    "{guest} has no snapshot {name}. It has: {snapshots}",
+    code="guest.unknown-snapshot",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
 _SAME_SNAPSHOT = Text("snapshot {name} has not been replaced")

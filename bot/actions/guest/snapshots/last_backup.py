@@ -9,6 +9,7 @@ from bot.cluster.backups.latest import Backup, explain_ambiguity, latest_backup,
 from bot.cluster.backups.listing import BackupListings
 from bot.cluster.changes.approved_guests import ApprovedGuests
 from bot.core.action import Finding, FollowupReads, Json, blocker, followups_in
+from bot.core.delegate_findings import READ_FAILED, for_delegates
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.times.parsing import format_timestamp
@@ -50,9 +51,12 @@ def check(facts: BackupFacts, vmid: int, rechecked: ApprovedGuests) -> Iterator[
     yield blocker(_VANISHED.format(time=format_timestamp(approved.at_s * SECOND_US), storage=str(location), why=why))
 
 
-_VANISHED = Text(
-    "The backup of {time} on {storage}, which the card named, was not found again: {why}",
-    code="guest.backup-vanished",
-    traits=FindingTrait.NEVER_MERGED,
+_VANISHED = for_delegates(
+    Text(
+        "The backup of {time} on {storage}, which the card named, was not found again: {why}",
+        code="guest.backup-vanished",
+        traits=FindingTrait.NEVER_MERGED,
+    ),
+    READ_FAILED,
 )
 _GONE = Text("it was removed, or has failed verification")

@@ -93,21 +93,27 @@ def _find_other_users(subject: GuestWithSnapshots, snapshot: Snapshot) -> list[s
 _LOST = Text(
     "Everything that {guest} has written since {time} is lost",
     code="guest.rollback-loses-data",
-    traits=FindingTrait.LOSES_DATA,
+    traits=FindingTrait.LOSES_DATA | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _BACKUP = Text("Last backup: {age}, on {storage}")
 _OLDER_BACKUP = Text("The last backup is older than the snapshot: {age}, on {storage}")
 _EXCLUDED = Text("Backups leave out {disks}")
 _NO_BACKUP = Text("The guest has no backup")
 _BACKUP_UNKNOWN = Text("The last backup is unknown. {why}")
-_REVERTS = Text("These settings revert: {options}", code="guest.rollback-reverts", traits=FindingTrait.LOSES_DATA)
+_REVERTS = Text(
+    "These settings revert: {options}",
+    code="guest.rollback-reverts",
+    traits=FindingTrait.LOSES_DATA | FindingTrait.SHOWN_TO_DELEGATES,
+)
 _DETACHES = Text(
     "These newer disks are detached, and kept as unused disks: {volumes}",
     code="guest.rollback-detaches",
-    traits=FindingTrait.LOSES_DATA,
+    traits=FindingTrait.LOSES_DATA | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _DROPS_PENDING = Text(
-    "Pending changes are discarded: {options}", code="guest.rollback-drops-pending", traits=FindingTrait.LOSES_DATA
+    "Pending changes are discarded: {options}",
+    code="guest.rollback-drops-pending",
+    traits=FindingTrait.LOSES_DATA | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _SHARED = Text(
     "Other guests use these disks too, and lose the same data: {guests}",
@@ -117,27 +123,27 @@ _SHARED = Text(
 _BOOTS = Text(
     "{guest} is stopped at once, without a shutdown, and is down until it has booted again",
     code="guest.rollback-downtime",
-    traits=FindingTrait.DOWNTIME,
+    traits=FindingTrait.DOWNTIME | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _RESUMES = Text(
     "{guest} is stopped at once, without a shutdown, and is down until its saved RAM is loaded",
     code="guest.rollback-ram-downtime",
-    traits=FindingTrait.DOWNTIME,
+    traits=FindingTrait.DOWNTIME | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _STARTS = Text(
     "The snapshot has RAM, so the rollback starts {guest}, which is stopped",
     code="guest.rollback-starts",
-    traits=FindingTrait.DOWNTIME,
+    traits=FindingTrait.DOWNTIME | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _STAYS_DOWN = Text(
     "{guest} is stopped at once, without a shutdown, and stays down until someone repairs and starts it",
     code="guest.rollback-stays-down",
-    traits=FindingTrait.DOWNTIME,
+    traits=FindingTrait.DOWNTIME | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _SLOW_ON_CEPH = Text(
     "Ceph rolls back all {size} of the disks while the guest is down. That takes minutes, or hours for large disks",
     code="guest.rollback-slow",
-    traits=FindingTrait.DOWNTIME,
+    traits=FindingTrait.DOWNTIME | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _CHANGE = Text("{key} ({now} → {saved})")
 _UNSET = Text("not set")

@@ -39,6 +39,7 @@ from bot.cluster.pve.storage.snapshot_support import REPLICATION_PREFIX, VolumeS
 from bot.core import overrides
 from bot.core.action import Finding, FollowupReads, Json, Report, Severity, Step, Subcommand, blocker, followups_in
 from bot.core.claims import Claims
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName, format_list
 from bot.core.parsed_command import GuestEffect
@@ -393,7 +394,11 @@ _MAY_BE_DONE = Text(
     "The rollback of {guest} to {name} did not complete, but its disks may already be rolled back. "
     "The guest has status {status}"
 )
-_LEFT_STOPPED = Text("HA keeps {guest} stopped until someone starts it", code="guest.rollback-left-stopped")
+_LEFT_STOPPED = Text(
+    "HA keeps {guest} stopped until someone starts it",
+    code="guest.rollback-left-stopped",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
 _HALF_DONE = Text(
     "The rollback of {guest} to {name} did not finish, so only some of its disks may be rolled back. "
     "Repeat the rollback before you start the guest"
@@ -404,25 +409,40 @@ _CANNOT_START = Text("{guest} cannot start with the settings of snapshot {name}.
 _REPAIR = Text(
     "Once rolled back, the guest stays stopped. Before you start it, run on {node}: {commands}",
     code="guest.rollback-repair",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 _NO_UNDO = Text("A rollback cannot be undone")
 _INCOMPLETE = Text(
-    "Snapshot {name} of {guest} is incomplete, and cannot be rolled back to", code="guest.snapshot-incomplete"
+    "Snapshot {name} of {guest} is incomplete, and cannot be rolled back to",
+    code="guest.snapshot-incomplete",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 _NOT_NEWEST = Text(
     "The storage of {guest} can roll back only to its newest snapshot, and these are newer than {name}: {newer}",
     code="guest.newer-snapshots",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 _KEEPS_NEWER = Text("The bot deletes no snapshot to make a rollback possible. Delete them first, or restore a backup")
 _WHICH_ZFS = Text("the ZFS snapshots")
 _IS_NEWEST = Text("the snapshot is the newest on its ZFS volumes")
-_BY_HA = Text("HA keeps the guest stopped during the rollback, and runs it afterwards", code="guest.rollback-by-ha")
-_STAYS_IN_ERROR = Text("{guest} stays stopped, in HA's error state", code="guest.stays-in-ha-error")
-_REPLICATED = Text("Job {job} then rolls back the replica on {node} too", code="guest.rollback-replica")
+_BY_HA = Text(
+    "HA keeps the guest stopped during the rollback, and runs it afterwards",
+    code="guest.rollback-by-ha",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
+_STAYS_IN_ERROR = Text(
+    "{guest} stays stopped, in HA's error state", code="guest.stays-in-ha-error", traits=FindingTrait.SHOWN_TO_DELEGATES
+)
+_REPLICATED = Text(
+    "Job {job} then rolls back the replica on {node} too",
+    code="guest.rollback-replica",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
 _NOT_REPLICATED = Text(
     "The replica on {node} is not rolled back until job {job} runs, because {why}. "
     "A recovery from it would undo the rollback",
     code="guest.rollback-replica-stale",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 _JOB_DISABLED = Text("the job is disabled or being removed")
 _TARGET_OFFLINE = Text("{node} is offline")
@@ -430,6 +450,7 @@ _TARGET_NEWER = Text("{node} may have newer disks")
 _REPLICA_STALE = Text(
     "A replica may still hold the data from before the rollback, and a recovery would bring that back",
     code="guest.rollback-not-replicated",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 
 SUBCOMMAND = Subcommand(

@@ -10,6 +10,7 @@ from bot.cluster.pve.storage.snapshot_support import is_thick
 from bot.cluster.pve.storage.storages import Storage
 from bot.cluster.room import Verdict, Write
 from bot.core.action import Finding, Severity, blocker
+from bot.core.delegate_findings import READ_FAILED, for_delegates
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.overrides import SPACE, AcceptedRisks, accepts
@@ -110,19 +111,25 @@ def check_filled_pools(subject: GuestWithSnapshots, snapshot: Snapshot | None) -
             yield Finding(Severity.BAD, text, room.advise())
 
 
-_NO_ROOM = Text("There is no room for the snapshot: {why}", code="guest.snapshot-no-space")
+_NO_ROOM = Text(
+    "There is no room for the snapshot: {why}", code="guest.snapshot-no-space", traits=FindingTrait.SHOWN_TO_DELEGATES
+)
 _NO_STATE_VOLUMES = Text(
     "The RAM of {guest} would be saved on {storage}, which does not allow VM state volumes",
     code="guest.snapshot-no-state-storage",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 _CHOOSE_STATE_STORAGE = Text("Leave out --ram, or choose another VM State storage in the VM's options")
-_UNKNOWN = Text("Not checked: the room for the snapshot. {why}", code="guest.space-not-checked")
+_UNKNOWN = for_delegates(
+    Text("Not checked: the room for the snapshot. {why}", code="guest.space-not-checked"), READ_FAILED
+)
 _TIGHT = Text(
     "There is little room for the snapshot, which grows with every write: {why}",
     code="guest.snapshot-crowds-storage",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 _FILLED = Text(
     "The thin pool of {storage} on {node} has filled up or failed. {guest} cannot write, and its last writes may be lost",
     code="guest.pool-filled",
-    traits=FindingTrait.IMPACT_GUESTS,
+    traits=FindingTrait.IMPACT_GUESTS | FindingTrait.SHOWN_TO_DELEGATES,
 )

@@ -37,6 +37,8 @@ from bot.cluster.pve.remedies import space_remedy
 from bot.cluster.pve.storage.snapshot_support import SnapshotMethod, find_newer_blockers, has_tpm_in_chain
 from bot.cluster.pve.storage.storages import Storage
 from bot.core.action import Finding, Severity, blocker
+from bot.core.delegate_findings import READ_FAILED, for_delegates
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts
 from bot.core.overrides import SPACE, UNCHECKED, AcceptedRisks, accepts
 from bot.core.silence import is_reader_error
@@ -324,12 +326,21 @@ _SHORTAGES = {
 _LOSES_DISK = Text(
     "{why}. A rollback deletes each disk before it creates the new one, so the guest could be left without its disk",
     code="guest.pool-full",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 _STOPS_HALFWAY = Text(
-    "{why}. The rollback could stop halfway, and leave the guest locked and down", code="guest.rollback-cannot-write"
+    "{why}. The rollback could stop halfway, and leave the guest locked and down",
+    code="guest.rollback-cannot-write",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
-_NO_NEW_SNAPSHOT = Text("{why}. The snapshot would fail", code="guest.snapshot-pool-full")
-_NO_DELETION = Text("{why}. The deletion could fail, and leave the guest locked", code="guest.delsnapshot-cannot-write")
+_NO_NEW_SNAPSHOT = Text(
+    "{why}. The snapshot would fail", code="guest.snapshot-pool-full", traits=FindingTrait.SHOWN_TO_DELEGATES
+)
+_NO_DELETION = Text(
+    "{why}. The deletion could fail, and leave the guest locked",
+    code="guest.delsnapshot-cannot-write",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
 _WRITES_FIRST = Text("{storage} on {node} is almost full, and QEMU writes to it before it frees the snapshot's space")
 _FIRST = Text("Fix that first. {fix}. Keep all snapshots of this guest")
 _KEEP = Text("{fix}. Keep snapshot {name}")
@@ -343,31 +354,45 @@ _RECREATE_BY_HAND = Text(
     "the storage"
 )
 _WHICH_VOLUMES = Text("the guest's volumes")
-_NOT_CHECKED = Text("Not checked: the guest's volumes and the room for them. {why}", code="guest.volumes-not-checked")
+_NOT_CHECKED = for_delegates(
+    Text("Not checked: the guest's volumes and the room for them. {why}", code="guest.volumes-not-checked"), READ_FAILED
+)
 _NOT_LISTED = Text(
     "{node} cannot list the snapshots of {volumes}. If a disk or its snapshot is gone, Proxmox VE stops halfway and "
     "leaves the guest locked",
     code="guest.snapshot-not-listed",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 _LIST_BY_HAND = Text("To see why, run on {node}: `{command}`")
-_UNAVAILABLE = Text("A disk of the snapshot is unavailable on {node}: {why}", code="guest.volume-unavailable")
+_UNAVAILABLE = Text(
+    "A disk of the snapshot is unavailable on {node}: {why}",
+    code="guest.volume-unavailable",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
 _SEE_STORAGE = Text("See {suggestion}").suggest("storage")
-SNAPSHOT_MISSING = Text("Snapshot {name} of {guest} no longer exists on {datasets}", code="guest.snapshot-missing")
+SNAPSHOT_MISSING = Text(
+    "Snapshot {name} of {guest} no longer exists on {datasets}",
+    code="guest.snapshot-missing",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
 _CHOOSE_ANOTHER = Text("Choose another snapshot, or restore a backup")
 _FORCE = Text("To delete what is left of it, run on {node}: `{tool} delsnapshot {vmid} {name} --force`")
 _OLD_MACHINE = Text(
     "{guest} runs with machine version {machine}, but snapshots in a volume chain need 10.0 while the VM runs",
     code="guest.machine-too-old",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 _STOP_OR_UPGRADE = Text("Shut the VM down first, or raise its machine version and restart it")
 _TPM_IN_USE = Text(
     "Proxmox VE cannot delete snapshot {name} while {guest} runs: it is the newest in the volume chain of the TPM state",
     code="guest.tpm-in-chain",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 _TPM_UNSUPPORTED = Text(
     "{guest} has its TPM state in a volume chain, and the qemu-server on {node} changes its snapshots only while it "
     "is stopped",
     code="guest.tpm-needs-update",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 _STOP = Text("Shut the VM down first")
 _STOP_OR_UPDATE = Text("Shut the VM down first, or update qemu-server to 9.1.9")

@@ -17,6 +17,7 @@ from bot.cluster.health.facts import Facts
 from bot.cluster.pve.guests.processes import GuestProcesses
 from bot.cluster.pve.resources import LXC
 from bot.core.action import Finding, Severity, Subject
+from bot.core.delegate_findings import for_delegates
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName, abbreviate
@@ -127,21 +128,31 @@ def _unknown(facts: Facts) -> Iterator[str]:
     yield from without_ha_view(facts)
 
 
-RUNS_TWICE = Text(
-    "{n} {n:guest runs|guests run} twice, on {node} and on the node with the config, which corrupts disks on shared "
-    "storage: {guests}",
-    code="guest.runs-twice",
-    traits=FindingTrait.IMPACT_WHOLE_CLUSTER,
+RUNS_TWICE = for_delegates(
+    Text(
+        "{n} {n:guest runs|guests run} twice, on {node} and on the node with the config, which corrupts disks on shared "
+        "storage: {guests}",
+        code="guest.runs-twice",
+        traits=FindingTrait.IMPACT_WHOLE_CLUSTER,
+    ),
+    Text(
+        "A process of {n:guest|guests} {vmids} runs on another node than the one with the config. A second copy corrupts disks on shared storage"
+    ),
 )
 STOP_COPIES = Text(
     "Kill the copies on {node} now, without a shutdown that would write to their disks: `{commands}`. Do not use qm "
     "stop or pct stop: HA would stop the other copy. Then check the guests' file systems"
 )
-MISPLACED = Text(
-    "{n} {n:guest runs|guests run} on {node}, but the config is on another node, where a start would make a second "
-    "copy: {guests}",
-    code="guest.runs-without-config",
-    traits=FindingTrait.IMPACT_CONFIGURATION,
+MISPLACED = for_delegates(
+    Text(
+        "{n} {n:guest runs|guests run} on {node}, but the config is on another node, where a start would make a second "
+        "copy: {guests}",
+        code="guest.runs-without-config",
+        traits=FindingTrait.IMPACT_CONFIGURATION,
+    ),
+    Text(
+        "A process of {n:guest|guests} {vmids} runs on another node than the one with the config. A second copy corrupts disks on shared storage"
+    ),
 )
 _SHUT_DOWN = Text(
     "Shut down each copy from inside the guest before it is started elsewhere; qm and pct cannot reach it. As a last "

@@ -194,7 +194,9 @@ def _declare_alert(kind: str, *texts: Text, delay_s: int = 0) -> Alert:
     )
 
 
-_CRASHED = Text("{kind} {vmid} on {node} is down: it crashed {age}", code="guest.died")
+_CRASHED = Text(
+    "{kind} {vmid} on {node} is down: it crashed {age}", code="guest.died", traits=FindingTrait.SHOWN_TO_DELEGATES
+)
 _HOST_MEMORY = Text("{kind} {vmid} is down: the kernel killed it {age} because {node} ran out of memory").with_code(
     _CRASHED.code
 )
@@ -204,25 +206,39 @@ _MEMORY_LIMIT = Text("{kind} {vmid} on {node} is down: the kernel killed it {age
 _MEMORY = Text("{kind} {vmid} on {node} is down: the kernel killed it {age} for lack of memory").with_code(
     _CRASHED.code
 )
-_START_FAILED = Text("{guest} is down on {node}: its last start failed", code="guest.start-failed").format(vmid=0)
+_START_FAILED = Text(
+    "{guest} is down on {node}: its last start failed",
+    code="guest.start-failed",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+).format(vmid=0)
 _TASK_ERROR = Text("{at}: “{error}”")
 _LEFT_DOWN = Text(
-    "{guest} is down on {node}: it should run after request {id}, which did not succeed", code="guest.left-down"
+    "{guest} is down on {node}: it should run after request {id}, which did not succeed",
+    code="guest.left-down",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 ).format(vmid=0)
 _STOPPED = Text(
     "{guest} is down on {node}, although it is set to start at boot. It may have been shut down from inside",
     code="guest.stopped-without-task",
-    traits=FindingTrait.CAUSED_BY_SHUTDOWN,
+    traits=FindingTrait.CAUSED_BY_SHUTDOWN | FindingTrait.SHOWN_TO_DELEGATES,
 ).format(vmid=0)
 _NO_RECORDED_START = Text(
     "{guest} is down on {node}, although it is set to start at boot. It may have been shut down from inside, or never started"
 ).with_code(_STOPPED.code)
 _NOT_STARTED = Text("{guest} is set to start at boot, but has not run since {node} booted").with_code(_STOPPED.code)
-_PAUSED = Text("{guest} is paused on {node}, although it should run", code="guest.paused-without-task").format(vmid=0)
+_PAUSED = Text(
+    "{guest} is paused on {node}, although it should run",
+    code="guest.paused-without-task",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+).format(vmid=0)
 _ASLEEP = Text("{guest} on {node} has put itself to sleep, although it should run").with_code(_PAUSED.code)
 _LEFT_PAUSED = Text("{guest} is paused on {node} ({state}), although it should run").with_code(_PAUSED.code)
 _PAUSED_BY_STATE = {"paused": _PAUSED, "suspended": _ASLEEP}
-MEANT_TO_BE_OFF = Text("{guest} on {node} is meant to be off until it next runs. {note}", code="guest.meant-to-be-off")
+MEANT_TO_BE_OFF = Text(
+    "{guest} on {node} is meant to be off until it next runs. {note}",
+    code="guest.meant-to-be-off",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
 
 _FREE_MEMORY = Text("Free memory on {node} or move a guest to another node")
 _RAISE_LIMIT = Text("Raise its memory limit")

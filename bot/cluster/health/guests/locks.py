@@ -13,6 +13,7 @@ from bot.cluster.pve.tasks.activity import RecentTasks
 from bot.cluster.pve.tasks.history import TaskHistory
 from bot.cluster.work import LOCKS_OF_COPIES, Work
 from bot.core.action import Finding, Severity, Subject
+from bot.core.delegate_findings import for_delegates
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName, abbreviate
@@ -144,26 +145,32 @@ STALE_LOCK = Text(
     "{n:Guest|Guests} {guests} on {node} {n:is|are} locked for a backup, but no backup task is running. "
     "The lock prevents starts, migrations and further backups",
     code="guest.stale-backup-lock",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 UNLOCK = Text("To clear {n:the|the first} lock: {suggestion}").suggest("guest unlock {vmid}")
 _STALE = Text(
     "Guest {vmid} on {node} is locked ({lock}), but no task is working on it. The lock blocks backups, snapshots and "
     "migrations",
     code="guest.left-locked",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 _OLD = Text(
     "Guest {vmid} on {node} has been locked ({lock}) for over {hours} h. The lock blocks backups, snapshots and migrations",
     code="guest.long-locked",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
-_OF_RUN = Text(
-    "Guest {vmid} is locked ({lock}) while request {id} runs: {summary}",
-    code="guest.locked-by-request",
-    traits=FindingTrait.ABOUT_GUEST | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_GUESTS,
+_OF_RUN = for_delegates(
+    Text(
+        "Guest {vmid} is locked ({lock}) while request {id} runs: {summary}",
+        code="guest.locked-by-request",
+        traits=FindingTrait.ABOUT_GUEST | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_GUESTS,
+    ),
+    Text("Guest {vmids} is locked while a request runs"),
 )
 _OF_UNKNOWN_RUN = Text(
     "Guest {vmid} on {node} is locked ({lock}) by request {id}, whose outcome is unknown. Its step may still be running",
     code="guest.locked-by-unknown-request",
-    traits=FindingTrait.NOT_CHECKED,
+    traits=FindingTrait.NOT_CHECKED | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _RESOLVE = Text("Leave the lock in place, and resolve the request first: {suggestion}").suggest("requests {id}")
 _CLEAR = Text("Check on {node} that the operation has ended, then run `{tool} unlock {vmid}`")

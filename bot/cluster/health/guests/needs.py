@@ -12,6 +12,7 @@ from bot.cluster.pve.resources import QEMU
 from bot.cluster.pve.tasks.operations import START
 from bot.cluster.pve.usage import ClusterUsage
 from bot.core.action import Finding, Severity, Subject
+from bot.core.delegate_findings import for_delegates
 from bot.core.finding_traits import FindingTrait
 from bot.core.guest_selector import guest_type
 from bot.core.i18n import Text
@@ -83,8 +84,9 @@ def _check_paths(facts: Facts, node: NodeName, support: GuestSupport, usage: Clu
             yield Finding(Severity.WARNING, text, fix, subject=subject)
 
 
-_NO_KVM = Text(
-    "{node} has no hardware virtualization (KVM), because {why}. {guests} cannot start there", code="node.no-kvm"
+_NO_KVM = for_delegates(
+    Text("{node} has no hardware virtualization (KVM), because {why}. {guests} cannot start there", code="node.no-kvm"),
+    Text("{nodes} has no hardware virtualization (KVM), so {n:VM|VMs} {vmids} cannot start there"),
 )
 _NO_KVM_FOR_HA = Text(
     "{node} has no hardware virtualization (KVM), because {why}. HA may still move {guests} there"
@@ -96,7 +98,10 @@ _CONTAINERS_ONLY = Text(
 _NO_START = Text(
     "{kind} {vmid} cannot start on {node}: {paths}",
     code="guest.host-path-missing",
-    traits=FindingTrait.ABOUT_GUEST | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_GUESTS,
+    traits=FindingTrait.ABOUT_GUEST
+    | FindingTrait.OUTAGE_IF_PROBLEM
+    | FindingTrait.IMPACT_GUESTS
+    | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _NO_RESTART = Text("{kind} {vmid} runs on {node}, but cannot start there again: {paths}").with_code(_NO_START.code)
 _PATH_UNKNOWN = Text(
@@ -105,7 +110,8 @@ _PATH_UNKNOWN = Text(
     traits=FindingTrait.ABOUT_GUEST
     | FindingTrait.NOT_CHECKED
     | FindingTrait.OUTAGE_IF_PROBLEM
-    | FindingTrait.IMPACT_GUESTS,
+    | FindingTrait.IMPACT_GUESTS
+    | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _CREATE_AT_BOOT = Text("{fix}. A path under /run, /tmp or /dev/shm is lost at boot, unless tmpfiles.d creates it")
 CHECK = declare(

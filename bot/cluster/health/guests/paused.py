@@ -22,6 +22,7 @@ from bot.cluster.pve.guests.needs import GuestConfigs, GuestNeeds
 from bot.cluster.pve.pools import ThinPools, ZfsPools
 from bot.cluster.pve.storage.storages import Storage
 from bot.core.action import Finding, Severity, Subject
+from bot.core.delegate_findings import for_delegates
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName, abbreviate
@@ -177,10 +178,13 @@ def _config_reads(facts: Facts) -> dict[NodeName, tuple[str, ...]]:
     return {node: GuestConfigs.argv(node) for node in nodes if node in facts.members.by_node}
 
 
-IO_ERROR = Text(
-    "{n:VM|VMs} {guests} on {node} {n:is|are} paused by a disk error (io-error)",
-    code="guest.io-error",
-    traits=FindingTrait.DATA_RISK,
+IO_ERROR = for_delegates(
+    Text(
+        "{n:VM|VMs} {guests} on {node} {n:is|are} paused by a disk error (io-error)",
+        code="guest.io-error",
+        traits=FindingTrait.DATA_RISK | FindingTrait.SHOWN_TO_DELEGATES,
+    ),
+    Text("{n:VM|VMs} {vmids} on {nodes} {n:has|have} halted with an error"),
 )
 _IO_ERROR_ON = Text(
     "{n:VM|VMs} {guests} on {node} {n:is|are} paused by a disk error on {storages} (io-error)"
@@ -203,7 +207,14 @@ _WORKS_AGAIN = Text("{storage} works again")
 _FULL = Text("{storage} is full on {node}")
 _INACTIVE = Text("{storage} is inactive on {node}")
 _POOL_FAILED = Text("The pool of {storage} on {node} has failed or is read-only")
-FAILED = Text("{n:VM|VMs} {guests} on {node} stopped working ({state})", code="guest.failed")
+FAILED = for_delegates(
+    Text(
+        "{n:VM|VMs} {guests} on {node} stopped working ({state})",
+        code="guest.failed",
+        traits=FindingTrait.SHOWN_TO_DELEGATES,
+    ),
+    Text("{n:VM|VMs} {vmids} on {nodes} {n:has|have} halted with an error"),
+)
 RESTART = Text("Look for the cause in the VM's console and in {log_command} on {node}, then reset the VM").suggest_log(
     "journalctl -e"
 )

@@ -76,7 +76,7 @@ def _describe_deaths(deaths: Sequence[GuestExit], now_s: int, *, is_ha: bool) ->
 DIED_EARLIER = Text(
     "{kind} {vmid} died on {node} {when}, and is running again. The journal says “{line}”",
     code="guest.died-earlier",
-    traits=FindingTrait.RESTART,
+    traits=FindingTrait.RESTART | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _DIED_UNDER_HA = Text(
     "{kind} {vmid} died on {node} {when}, and HA started it again. The journal says “{line}”"
@@ -91,4 +91,5 @@ _FIND_CAUSE = (
 RESTARTED_BY_HA = Text(
     "{kind} {vmid} on {node} stopped without a task {age}, and HA started it again. It was shut down from inside or killed",
     code="guest.restarted-by-ha",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )

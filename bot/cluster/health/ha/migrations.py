@@ -181,7 +181,7 @@ def _unknown(facts: Facts) -> Iterator[str]:
 _LOOP = Text(
     "HA keeps trying to migrate guest {vmid} away from {node}. {n} attempts have failed, the first {age}: “{error}”",
     code="ha.migration-loop",
-    traits=FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_UPKEEP,
+    traits=FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_UPKEEP | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _DOWN = Text(
     "{kind} {vmid} is down while HA keeps trying to migrate it away from {node}. "

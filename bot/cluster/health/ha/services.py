@@ -34,6 +34,7 @@ from bot.cluster.host.cluster_units import LRM
 from bot.cluster.host.services import CRM, WATCHDOG_MUX
 from bot.cluster.pve.guests.needs import NODES_DIR
 from bot.core.action import Finding, Severity, Subject
+from bot.core.delegate_findings import for_delegates
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import NodeName, abbreviate
@@ -245,25 +246,36 @@ ONE_LINK_FIX = Text("Add a second link on a separate network: {suggestion}").sug
 DISARMED = Text(
     "HA is {state}: no recovery, migration or fencing until it is armed again",
     code="diagnose.ha-disarmed",
-    traits=FindingTrait.ABOUT_ALL_HA_RESOURCES | FindingTrait.CAUSED_BY_PLANNED_OUTAGE,
+    traits=FindingTrait.ABOUT_ALL_HA_RESOURCES
+    | FindingTrait.CAUSED_BY_PLANNED_OUTAGE
+    | FindingTrait.SHOWN_TO_DELEGATES,
 )
-_STOPPED_RESOURCES = Text(
-    "{n} HA {n:guest is|guests are} stopped but should run, and disarmed HA starts no guest: {services}",
-    code="ha.guests-stopped",
-    traits=FindingTrait.ABOUT_HA_RESOURCE | FindingTrait.CAUSED_BY_PLANNED_OUTAGE | FindingTrait.OUTAGE_IF_PROBLEM,
+_STOPPED_RESOURCES = for_delegates(
+    Text(
+        "{n} HA {n:guest is|guests are} stopped but should run, and disarmed HA starts no guest: {services}",
+        code="ha.guests-stopped",
+        traits=FindingTrait.ABOUT_HA_RESOURCE | FindingTrait.CAUSED_BY_PLANNED_OUTAGE | FindingTrait.OUTAGE_IF_PROBLEM,
+    ),
+    Text("HA has not yet started or recovered {n:guest|guests} {vmids}"),
 )
-_AWAITING_START = Text(
-    "{n} HA {n:guest is|guests are} stopped but should run: {services}",
-    code="ha.awaiting-start",
-    traits=FindingTrait.ABOUT_HA_RESOURCE | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_GUESTS,
+_AWAITING_START = for_delegates(
+    Text(
+        "{n} HA {n:guest is|guests are} stopped but should run: {services}",
+        code="ha.awaiting-start",
+        traits=FindingTrait.ABOUT_HA_RESOURCE | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_GUESTS,
+    ),
+    Text("HA has not yet started or recovered {n:guest|guests} {vmids}"),
 )
-_WITHOUT_LRM = Text(
-    "{services} {n:is|are} down: HA is waiting for pve-ha-lrm on {node}, which no longer updates its status",
-    code="ha.service-without-lrm",
-    traits=FindingTrait.ABOUT_HA_RESOURCE
-    | FindingTrait.CAUSED_BY_SHUTDOWN
-    | FindingTrait.OUTAGE_IF_PROBLEM
-    | FindingTrait.IMPACT_GUESTS,
+_WITHOUT_LRM = for_delegates(
+    Text(
+        "{services} {n:is|are} down: HA is waiting for pve-ha-lrm on {node}, which no longer updates its status",
+        code="ha.service-without-lrm",
+        traits=FindingTrait.ABOUT_HA_RESOURCE
+        | FindingTrait.CAUSED_BY_SHUTDOWN
+        | FindingTrait.OUTAGE_IF_PROBLEM
+        | FindingTrait.IMPACT_GUESTS,
+    ),
+    Text("HA has not yet started or recovered {n:guest|guests} {vmids}"),
 )
 _AWAIT_START = Text("HA normally starts a guest within three minutes. If it does not, check {suggestion}").suggest(
     "tasks"

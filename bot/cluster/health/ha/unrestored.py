@@ -93,7 +93,10 @@ def _label(entry: TemporaryHaState) -> str:
 NOT_RESTORED = Text(
     "Request {id} did not finish, and left HA resource {sid}{name} in state {state}. {effect}",
     code="ha.service-not-restored",
-    traits=FindingTrait.ABOUT_HA_RESOURCE | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_GUESTS,
+    traits=FindingTrait.ABOUT_HA_RESOURCE
+    | FindingTrait.OUTAGE_IF_PROBLEM
+    | FindingTrait.IMPACT_GUESTS
+    | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _UNPROTECTED = Text("HA does not restart or recover the guest")
 _KEPT_OFF = Text("HA keeps the guest off")
@@ -118,5 +121,8 @@ _HALF_ROLLED_BACK = Text(
     "The rollback of {guest} to {name} did not finish. Unless it was repeated by hand, the disks may be partly "
     "rolled back",
     code="guest.half-rolled-back",
-    traits=FindingTrait.ABOUT_GUEST | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_GUESTS,
+    traits=FindingTrait.ABOUT_GUEST
+    | FindingTrait.OUTAGE_IF_PROBLEM
+    | FindingTrait.IMPACT_GUESTS
+    | FindingTrait.SHOWN_TO_DELEGATES,
 )

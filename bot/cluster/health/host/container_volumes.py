@@ -40,7 +40,8 @@ _ERRORS = Text(
     traits=FindingTrait.ABOUT_GUEST
     | FindingTrait.DATA_RISK
     | FindingTrait.OUTAGE_IF_PROBLEM
-    | FindingTrait.IMPACT_GUESTS,
+    | FindingTrait.IMPACT_GUESTS
+    | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _READ_ONLY = Text("The file system of CT {vmid} on {node} has errors and was made read-only ({volume})").with_code(
     _ERRORS.code

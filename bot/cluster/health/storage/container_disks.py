@@ -9,6 +9,7 @@ from bot.cluster.pve.guests.needs import GuestConfigs, GuestNeeds
 from bot.cluster.pve.resources import LXC
 from bot.cluster.pve.usage import GuestStatus
 from bot.core.action import Finding, Severity, Subject
+from bot.core.delegate_findings import for_delegates
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName, abbreviate
@@ -85,10 +86,16 @@ def _is_full(guest: GuestStatus, *, is_image: bool) -> bool:
     return guest.kind == LXC and size > 0 and size - guest.disk_used <= margin
 
 
-_FULL = Text(
-    "The root {n:disk|disks} of {guests} on {node} {n:is|are} full: writes and the next start can fail",
-    code="guest.root-disk-full",
-    traits=FindingTrait.ABOUT_GUEST | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_GUESTS,
+_FULL = for_delegates(
+    Text(
+        "The root {n:disk|disks} of {guests} on {node} {n:is|are} full: writes and the next start can fail",
+        code="guest.root-disk-full",
+        traits=FindingTrait.ABOUT_GUEST
+        | FindingTrait.OUTAGE_IF_PROBLEM
+        | FindingTrait.IMPACT_GUESTS
+        | FindingTrait.SHOWN_TO_DELEGATES,
+    ),
+    Text("The root {n:disk|disks} of {n:container|containers} {vmids} {n:is|are} full"),
 )
 _MAKE_ROOM = Text(
     "Delete files in the container or, if its storage has room, enlarge the disk on {node}: "

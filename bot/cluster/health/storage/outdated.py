@@ -49,7 +49,7 @@ OUTDATED = Text(
     "Guest {vmid}{name} has used outdated disks since its recovery ({origin}). It is on {node}, and its newer data is on "
     "{holders}",
     code="recovery.outdated-disks",
-    traits=FindingTrait.ONLY_FOR_ITS_GUESTS,
+    traits=FindingTrait.ONLY_FOR_ITS_GUESTS | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _DISABLE_FIRST = Text("First disable the replication to those disks ({jobs})")
 # Without /pve-cluster, so that it gets no button.
@@ -61,7 +61,7 @@ _UNCHECKED = Text(
     "Not checked: whether guest {guest} has current disks on {node} after its recovery from {source}. Its volumes could "
     "not be listed",
     code="recovery.disks-not-checked",
-    traits=FindingTrait.DATA_RISK | FindingTrait.NOT_CHECKED,
+    traits=FindingTrait.DATA_RISK | FindingTrait.NOT_CHECKED | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _CHECK_DATA = Text("Check the guest's data, and keep the disks of {source}")
 

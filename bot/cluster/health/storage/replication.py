@@ -21,6 +21,7 @@ from bot.cluster.health.facts import Facts
 from bot.cluster.pve.remedies import replication_remedy
 from bot.cluster.pve.storage.replication import JobState, ReplicationJob
 from bot.core.action import Finding, Severity, Subject
+from bot.core.delegate_findings import for_delegates
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName, abbreviate
@@ -215,9 +216,13 @@ def _distinct_errors(lags: list[_Lag]) -> list[Text]:
     ]
 
 
-FAILING = Text(
-    "Replication {n:job|jobs} {jobs} from {source} to {target} {n:fails|fail}. Last success: {last}. Error: “{error}”",
-    code="replication.failing",
+FAILING = for_delegates(
+    Text(
+        "Replication {n:job|jobs} {jobs} from {source} to {target} {n:fails|fail}. Last success: {last}. Error: “{error}”",
+        code="replication.failing",
+        traits=FindingTrait.SHOWN_TO_DELEGATES,
+    ),
+    Text("The replication of {n:guest|guests} {vmids} fails or is overdue"),
 )
 _FAILING_DIFFERENTLY = Text(
     "Replication jobs {jobs} from {source} to {target} fail. Last success: {last}. Errors: {errors}"
@@ -250,9 +255,13 @@ _OVERWRITES_ON_RECONNECT = Text(
     code="replication.overwrites-on-reconnect",
     traits=FindingTrait.LOSES_DATA | FindingTrait.DATA_RISK,
 )
-OVERDUE = Text(
-    "Replication {n:job|jobs} {jobs} from {source} to {target} {n:is|are} overdue. Last success: {last}",
-    code="replication.overdue",
+OVERDUE = for_delegates(
+    Text(
+        "Replication {n:job|jobs} {jobs} from {source} to {target} {n:is|are} overdue. Last success: {last}",
+        code="replication.overdue",
+        traits=FindingTrait.SHOWN_TO_DELEGATES,
+    ),
+    Text("The replication of {n:guest|guests} {vmids} fails or is overdue"),
 )
 CHECK_SCHEDULER = Text("On {source}: pvesr status; {log_command}").suggest_log("systemctl status pvescheduler")
 CATCHING_UP = Text("This is normal after a node restarts: replication should catch up within minutes")

@@ -429,32 +429,34 @@ _HINTS = {
 FULL = Text(
     "Storage {storage} is full on {node} ({percent}% used, {free} free): writes to it can fail",
     code="storage.full",
-    traits=FindingTrait.DATA_RISK,
+    traits=FindingTrait.DATA_RISK | FindingTrait.SHOWN_TO_DELEGATES,
 )
 NEARLY_FULL = Text(
     "Storage {storage} is nearly full on {node} ({percent}% used, {free} free)",
     code="storage.nearly-full",
-    traits=FindingTrait.DATA_RISK,
+    traits=FindingTrait.DATA_RISK | FindingTrait.SHOWN_TO_DELEGATES,
 )
 ALLOCATED = Text(
-    "Storage {storage} on {node} has {free} left for new disks ({percent}% allocated)", code="storage.allocated"
+    "Storage {storage} on {node} has {free} left for new disks ({percent}% allocated)",
+    code="storage.allocated",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 _SEE_SNAPSHOTS = Text("{advice}. To list its snapshots: {suggestion}").suggest("{line:words}")
 METADATA_FULL = Text(
     "The metadata of thin pool {pool} on {node} is {percent}% full: at 100%, its guests can no longer write",
     code="storage.thin-metadata-full",
-    traits=FindingTrait.DATA_RISK,
+    traits=FindingTrait.DATA_RISK | FindingTrait.SHOWN_TO_DELEGATES,
 )
 METADATA_LOW = Text(
     "The metadata of thin pool {pool} on {node} is {percent}% full",
     code="storage.thin-metadata-nearly-full",
-    traits=FindingTrait.DATA_RISK,
+    traits=FindingTrait.DATA_RISK | FindingTrait.SHOWN_TO_DELEGATES,
 )
 GROW_METADATA = Text("On {node}, if vgs shows free space: lvextend --poolmetadatasize +1G {pool}")
 THIN_FAILED = Text(
     "Thin pool {pool} on {node} has failed or is read-only",
     code="storage.thin-pool-failed",
-    traits=FindingTrait.DATA_RISK,
+    traits=FindingTrait.DATA_RISK | FindingTrait.SHOWN_TO_DELEGATES,
 )
 INSPECT_THIN = Text(
     "On {node}, see lvs -a and {log_command}. Back up its guests before a repair or a reboot"

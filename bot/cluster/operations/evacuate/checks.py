@@ -34,6 +34,7 @@ from bot.cluster.pve.guests import protected
 from bot.cluster.pve.resources import LXC
 from bot.core import overrides
 from bot.core.action import Finding, Severity, Subject, blocker
+from bot.core.delegate_findings import READ_FAILED, for_delegates
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import NodeName, format_list
@@ -355,10 +356,13 @@ HEADROOM = Text(
     code="evacuate.target-capacity",
     traits=FindingTrait.INFORMATIONAL,
 )
-OVERCOMMITTED = Text(
-    "{target} gets {guests} and is overcommitted: {promised} of {memory} allocated ({left} free at current "
-    "usage; {given} of {cpus} CPUs)",
-    code="evacuate.memory-overcommitted",
+OVERCOMMITTED = for_delegates(
+    Text(
+        "{target} gets {guests} and is overcommitted: {promised} of {memory} allocated ({left} free at current "
+        "usage; {given} of {cpus} CPUs)",
+        code="evacuate.memory-overcommitted",
+    ),
+    Text("The target's memory is overcommitted after the migration"),
 )
 
 KEPT_GUESTS = Text("These guests stay on {node} and stop if it shuts down: {guests}", code="evacuate.guests-remain")
@@ -368,39 +372,58 @@ TOO_MANY_GUESTS = Text(
 DOWNTIME = Text(
     "Containers restart and are down while they migrate: {guests}",
     code="evacuate.container-restart",
-    traits=FindingTrait.DOWNTIME,
+    traits=FindingTrait.DOWNTIME | FindingTrait.SHOWN_TO_DELEGATES,
 )
 NEEDS_DEVICE = Text(
     "These containers use devices or paths of their node. If the target lacks them, they fail to start or run without them: {guests}",
     code="evacuate.device-required",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
-STOPPED = Text("Stopped guests migrate offline: {guests}", code="evacuate.offline-migration")
+STOPPED = Text(
+    "Stopped guests migrate offline: {guests}",
+    code="evacuate.offline-migration",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
 _DISKS_INFLATE = Text(
     "Thin disks without discard take up their full size after a live migration, and stay that large: {guests}",
     code="evacuate.disks-inflate",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 _ENABLE_DISCARD = Text("To keep them thin, turn on Discard for each disk and reboot the VM through Proxmox VE first")
-DISKS_COPIED = Text("Local disks ({size}) are copied over the network: {guests}", code="evacuate.disks-copied")
+DISKS_COPIED = Text(
+    "Local disks ({size}) are copied over the network: {guests}",
+    code="evacuate.disks-copied",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
 UNKNOWN_SIZE = Text(
     "These local disks of unknown size also migrate: {disks}. Free space for them was not checked; each such guest is allowed {hours} h more",
     code="evacuate.disk-size-unknown",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 REPLICA_UNVERIFIED = Text(
     "The replication state is unavailable. Without a replica on the target, these guests' disks are copied in full: {guests}",
     code="evacuate.replica-not-checked",
-    traits=FindingTrait.SETTLES | FindingTrait.NOT_CHECKED,
+    traits=FindingTrait.SETTLES | FindingTrait.NOT_CHECKED | FindingTrait.SHOWN_TO_DELEGATES,
 )
 CHECK_REPLICATION = Text("On {node}: pvesr status")
-SETTINGS_UNREAD = Text(
-    "Not checked: bandwidth limits, replication state and containers' unused volumes. {why}",
-    code="evacuate.settings-not-checked",
-    traits=FindingTrait.CAUTION | FindingTrait.NOT_CHECKED,
+SETTINGS_UNREAD = for_delegates(
+    Text(
+        "Not checked: bandwidth limits, replication state and containers' unused volumes. {why}",
+        code="evacuate.settings-not-checked",
+        traits=FindingTrait.CAUTION | FindingTrait.NOT_CHECKED,
+    ),
+    READ_FAILED,
 )
 REPLICATION_REVERSES = Text(
     "These guests migrate to their replication target, then replicate back to {node}: {guests}",
     code="evacuate.replication-reversed",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
-BY_HA = Text("HA migrates these guests, and each step waits for it: {guests}", code="evacuate.ha-managed")
+BY_HA = Text(
+    "HA migrates these guests, and each step waits for it: {guests}",
+    code="evacuate.ha-managed",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
 NOT_IN_MAINTENANCE = Text(
     "{node} is not in maintenance: HA or an admin may start guests on it again",
     code="evacuate.not-in-maintenance",

@@ -242,13 +242,17 @@ def _subject(guest: GuestEntry) -> Subject:
 NOT_THAWED = Text(
     "{guest} was not thawed, and may be unable to write. On {node}, run `{command}`. Log: “{line}”",
     code="guest.thaw-failed",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 ).format(vmid=0)  # a part of the alert's key
 MAY_BE_FROZEN = Text(
     "A snapshot or backup did not thaw {guest}. If it is still frozen, run `{command}` on {node}. Log: “{line}”",
     code="guest.may-be-frozen",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 FROZEN = Text(
-    "{guest} cannot write: its guest agent has frozen its file systems. On {node}, run `{command}`", code="guest.frozen"
+    "{guest} cannot write: its guest agent has frozen its file systems. On {node}, run `{command}`",
+    code="guest.frozen",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
 ).format(vmid=0)
 _NOT_FROZEN = Text(
     "{guest} was not frozen, so this copy is only crash-consistent, as after a power cut: “{line}”",

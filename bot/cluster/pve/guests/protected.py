@@ -3,6 +3,7 @@
 from collections.abc import Iterable, Iterator
 
 from bot.core.action import Finding, blocker
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 
 
@@ -17,8 +18,16 @@ def check_migration(protected: frozenset[int], sids: Iterable[str]) -> Iterator[
         yield blocker(RESTART.format(guests=", ".join(containers)), UNPROTECT)
 
 
-SHUTDOWN = Text("Protected guests cannot be shut down: {guests}", code="guests.protected-shutdown")
-RESTART = Text("Migration would restart these protected containers: {guests}", code="guests.protected-restart")
+SHUTDOWN = Text(
+    "Protected guests cannot be shut down: {guests}",
+    code="guests.protected-shutdown",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
+RESTART = Text(
+    "Migration would restart these protected containers: {guests}",
+    code="guests.protected-restart",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
 UNPROTECT = Text(
     "Handle these guests in Proxmox VE, or remove them from protected_guests in the bot's configuration"
 ).with_web_link()
