@@ -132,8 +132,8 @@ def test_other_arguments_are_no_duplicate(site, first, second):
 
 def test_reason_is_not_taken_for_a_rollouts_end(site):
     first = site.submit("update --all --until 23:00")
-    assert shown(site, "update --all") == first.id
-    assert shown(site, 'update --all --reason "cannot wait until Monday"') == first.id
+    assert shown(site, "update --all") == first
+    assert shown(site, 'update --all --reason "cannot wait until Monday"') == first
 
 
 def test_dry_run_is_no_duplicate(site):
