@@ -286,8 +286,6 @@ def risk_of(command: Command) -> Risk:
 
 
 def _listed_risk(command: Command) -> Risk:
-    if command.action.name == "overview" and command.subcommand.change:  # a team's own action of that name
-        return Risk.DESTRUCTIVE
     return RISKS.get((command.action.name, command.subcommand.name), Risk.DESTRUCTIVE)
 
 

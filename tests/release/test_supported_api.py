@@ -3,11 +3,14 @@
 import re
 from importlib import import_module
 
+import pytest
+
+from bot.actions import DEFINED_ELSEWHERE, load_actions
 from bot.app.factories import base
 from bot.approvals.request import State
-from bot.commands.policy import risk_of
-from bot.commands.syntax.parser import parse
-from bot.core.action import CommandResult, Risk
+from bot.commands.replies.help import with_help
+from bot.core.action import CommandResult
+from bot.core.i18n import UserError
 from tests.actions.evacuate import end_to_end_helpers as end_to_end
 from tests.release.surface import ROOT
 from tests.support.extra_action import load_with
@@ -76,9 +79,15 @@ def test_own_action_is_approved_and_run(engine, tmp_path, monkeypatch):
     assert "pvestatd is restarted" in bot.messages()[0].payload["text"]
 
 
-def test_own_overview_is_not_replaced(tmp_path, monkeypatch):
-    actions = load_with(tmp_path, "overview", ACTION_SOURCE.replace('name="statd"', 'name="overview"'))
-    monkeypatch.setattr(base, "load_actions", lambda: actions)
-    command = parse("overview pve02", base.all_actions())
-    assert command.action is actions["overview"]
-    assert risk_of(command) is Risk.DESTRUCTIVE
+@pytest.mark.parametrize(
+    ("module", "name"), [("overview", "overview"), ("team_help", "help"), ("a_team", "recover"), ("z_team", "return")]
+)
+def test_own_action_with_a_built_in_name_is_refused(tmp_path, module, name):
+    with pytest.raises(UserError) as refused:
+        load_with(tmp_path, module, ACTION_SOURCE.replace('name="statd"', f'name="{name}"'))
+    assert refused.value.text.code == "action.name-taken"
+    assert f"bot.actions.{module}" in str(refused.value)
+
+
+def test_every_built_in_name_is_protected():
+    assert with_help(base.all_actions()).keys() - load_actions().keys() == DEFINED_ELSEWHERE
