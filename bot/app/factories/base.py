@@ -267,7 +267,6 @@ def _is_reachable_node(nodes: SshNodes, probe: SshProbe) -> bool:
 
 def all_actions() -> dict[str, Action]:
     app_actions = (requests_command.ACTION, *snooze_actions.ACTIONS, HISTORY, AUDIT, selftest.ACTION)
-    # A team may have had an action called `overview` before the bot did.
     return {OVERVIEW.name: OVERVIEW, **load_actions(), **{action.name: action for action in app_actions}}
 
 

@@ -13,7 +13,7 @@ from bot.commands.rollout.window import pinned_line
 from bot.commands.syntax import parser
 from bot.core.action import Finding, Severity
 from bot.core.claims import conflicts, guest_key
-from bot.core.i18n import Text, UserError, suggest
+from bot.core.i18n import Text, suggest
 from bot.services.waits.status import OtherChange, QueueStatus
 
 
@@ -65,10 +65,7 @@ def recover_rest_line(request: Request, status: QueueStatus) -> str:
     vmids = _find_free_guests(request, status) if request.plan.action == recover.ACTION.name else []
     if not vmids:
         return ""
-    try:
-        command = parser.parse(request.plan.line, {recover.ACTION.name: recover.ACTION})
-    except UserError:  # a team's own action of that name
-        return ""
+    command = parser.parse(request.plan.line, {recover.ACTION.name: recover.ACTION})
     # `recover` refuses an option that names a guest outside --guests. Abandoning a guest can wait.
     args = replace(command.args, guests=_join_selected(vmids, vmids), abandon=None)
     if args.start and args.start.ids:
