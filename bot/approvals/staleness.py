@@ -91,7 +91,7 @@ def _is_unanswered(finding: Finding, approved: Plan) -> bool:
 
 
 def _asks_the_same(earlier: Finding, finding: Finding) -> bool:
-    """The questions of one code differ only in the nodes that they are about."""
+    """Compare the nodes, because the questions of one code differ in nothing else."""
     return earlier.subject.nodes == finding.subject.nodes or has_same_unattributed_question(earlier, finding)
 
 

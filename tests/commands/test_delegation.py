@@ -7,10 +7,13 @@ import pytest
 from bot.approvals.requirements import REQUESTER, can_approve, can_view, describe_approvers, parse_requirements
 from bot.approvals.staleness import stale_reason
 from bot.commands import policy
+from bot.core.action import Finding, Severity, Subject
 from bot.core.delegation import DELEGABLE
+from bot.core.i18n import verbatim
 from bot.core.identity import MembershipStatus
 from bot.core.plan import parse_plan
 from bot.core.secure_setup import SecureSetup
+from bot.demo.cluster.model import thin_pools
 from bot.demo.cluster.model.state import Power
 from tests.actions.guest.ha_effects_helpers import BALANCER
 from tests.actions.patch_day.harness import PatchDay
@@ -180,7 +183,7 @@ def test_a_protected_guest_stays_protected():
         ("guest reboot 100 --force --timeout 30", TEAM),
         ("guest shutdown 100,200 --force", TEAM),
         ("guest start 101 --accept memory", "operators"),
-        ("guest shutdown 100 --accept no-start", TEAM),
+        ("guest migrate 100 pve02 --accept network", TEAM),
         ("guest migrate 102 pve02", TEAM),
     ],
 )
@@ -209,6 +212,38 @@ def test_a_confirmed_change_does_not_run_once_ha_may_move_another_guest():
     proposal = site.propose("guest shutdown 200")
     site.cluster.change(lambda state: with_files(state, {"datacenter.cfg": BALANCER}))
     assert site.recheck(proposal).code == "policy.no-longer-routine"
+
+
+def test_only_an_operator_accepts_a_full_pool():
+    guests = [
+        replace(guest, storage="local-lvm") if guest.id in {100, 300} else guest for guest in POOLED.layout.guests
+    ]
+    site = Site(CONFIG + ALONE, replace(POOLED, layout=replace(POOLED.layout, guests=tuple(guests))))
+    site.cluster.change(lambda state: thin_pools.with_free(state, "pve03", 1 << 30))
+    assert site.answer("guest migrate 100 pve03").answer.blocked
+    assert site.needs("guest migrate 100 pve03 --accept space") == "operators"
+
+    proposal = site.propose("guest migrate 100 pve03 --accept space")
+    as_in_0_11 = replace(proposal.plan, accepted=(), command=None)
+    assert site.processor.current_requirements(as_in_0_11) == proposal.requirements
+
+
+@pytest.mark.parametrize(("is_context", "expected"), [(True, CONFIRMS), (False, "operators")])
+def test_a_warning_about_another_guest_counts_only_if_the_change_causes_it(is_context, expected, monkeypatch):
+    monkeypatch.setattr("tests.support.plan_findings.is_classified", lambda _finding: True)
+    site = Site(CONFIG + ALONE)
+    plan = site.propose("guest reboot 100").plan
+    text = verbatim("").with_code("tasks.unresolved")
+    warning = Finding(Severity.WARNING, text, subject=Subject(guests=(300,)), is_context=is_context)
+    stored = parse_plan(replace(plan, findings=(*plan.findings, warning)).text)
+    assert describe_approvers(site.processor.current_requirements(stored)).render("en") == expected
+
+
+def test_a_plan_for_the_team_does_not_run_once_ha_may_move_another_guest():
+    site = Site(CONFIG, in_ha({}))
+    proposal = site.propose("guest shutdown 200")
+    site.cluster.change(lambda state: with_files(state, {"datacenter.cfg": BALANCER}))
+    assert site.recheck(proposal).code == "delegation.reaches-further"
 
 
 def test_a_guest_in_ha_is_rebooted_alone():

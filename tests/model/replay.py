@@ -176,13 +176,13 @@ class Replay:
             case _:
                 self.node.end(ENDS[step.what])
 
-    def _work(self, owner: str, hand: SteppedWorker) -> None:
+    def _work(self, owner: str, hand: SteppedWorker, request_id: str = "") -> None:
         requests = cast("RequestRepository", SteppedRepository(self.requests, hand))
         executor = cast("StepExecutor", SteppedNodes(self.node, hand))
         step_monitor = _RespondingMonitor({ClusterName(self.name): executor}, self.now_us, lambda _s: None, Secret)
         parts = (requests, self.workflow, self.people, lambda _request, _report: (), step_monitor)
         runner = Runner(*parts, lambda _s: None, owner, build_support=support_for(self.workflow))
-        runner.run(self.name)
+        runner.run(request_id or self.name)
 
     def _submit(self) -> None:
         requester = self.people.look_up_user(account("r"))

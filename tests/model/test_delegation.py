@@ -1,18 +1,24 @@
 """A delegated request on the real services, for every order of a vote, a run and something that ends the grant."""
 
 from dataclasses import dataclass, field, replace
+from functools import partial
 from itertools import permutations
 
 import pytest
 
+from bot.approvals.messages import InboundCommand, Interaction, InteractionType
 from bot.approvals.request import State, Verdict
+from bot.commands.plans.submission import build_request
 from bot.core.names import ClusterName
 from bot.demo.cluster.model.defects import NONE
 from bot.demo.cluster.simulated import SimulatedCluster
-from tests.model.fakes import FakeNode, FakePeople
+from bot.services.request_history import StoredRequestHistory
+from bot.store.db.engine import write_tx
+from bot.store.repositories.requests import insert_request
+from tests.model.fakes import FakeNode, FakePeople, account
 from tests.model.flow import Step
 from tests.model.replay import Replay
-from tests.model.stepping import IDLE
+from tests.model.stepping import IDLE, SteppedWorker
 from tests.support.delegated_cluster import (
     ALONE,
     DELEGATION,
@@ -53,7 +59,11 @@ class DelegatedReplay(Replay):
     def _submit(self):
         self.cluster = SimulatedCluster(POOLED, defects=NONE, pace=0)
         self.workflow = build_processor(SimulatedNodes(self.cluster), name=ClusterName(self.name))
+        self.workflow = replace(self.workflow, history=StoredRequestHistory(self.requests))
         self.reload(self.delegation)
+        self._submit_first()
+
+    def _submit_first(self):
         super()._submit()
 
     def reload(self, delegation):
@@ -80,6 +90,45 @@ class DelegatedReplay(Replay):
                     self.take(Step("works", "0"))
             case [person]:
                 self.take(Step("approves", person))
+
+
+@dataclass
+class ForceReplay(DelegatedReplay):
+    """r's forced shutdown of guest 100 meets an earlier reboot, whose first step never ends."""
+
+    earlier: tuple = ()  # its requester, command and approver
+
+    def _submit_first(self):
+        self.earlier_id = f"{self.name}-earlier"
+        self.workers.append(SteppedWorker(partial(self._work, "worker-2", request_id=self.earlier_id)))
+
+    def happen(self, event):
+        match event:
+            case "force":
+                Replay._submit(self)
+            case "reboot":
+                self._start_earlier()
+            case "run":
+                self._work_until(self.workers[0], lambda: self.request.state is not State.APPROVED)
+            case _:
+                super().happen(event)
+
+    def _start_earlier(self):
+        person, line, approver = self.earlier
+        user = self.people.look_up_user(account(person))
+        asked = InboundCommand(self.earlier_id, line, user.account, "slack", self.now_us(), "C1")
+        proposal = self.workflow.process(line, user, "C1").proposal
+        request = build_request(proposal, asked, user, self.earlier_id, "C1", self.now_us())
+        with write_tx(self.engine) as connection:
+            insert_request(connection, request, ("C1",), self.now_us())
+        vote = Interaction(InteractionType.APPROVE, request.id, "button", request.plan_hash)
+        self.approvals.handle(vote, account(approver))
+        self._work_until(self.workers[2], lambda: self.node.runs)
+
+    def _work_until(self, worker, condition):
+        worker.go()
+        while worker.at != IDLE and not condition():
+            worker.go()
 
 
 def play(clock, name, events, delegation=SHARED, line="guest reboot 100"):
@@ -131,3 +180,40 @@ def test_force_is_not_confirmed_alone(clock):
 def test_operators_and_the_team_can_stop_what_was_confirmed_alone(clock, person, is_stopped):
     _, runs = play(clock, "stopped", ("r", f"{person} stops", "run"), DELEGATION + ALONE)
     assert runs == (not is_stopped)
+
+
+@pytest.mark.parametrize(("risk", "approvers"), [("space", {"a"}), ("memory", {"a"}), ("network", {"a", "m"})])
+def test_only_an_operator_approves_a_risk_to_something_shared(clock, risk, approvers):
+    line = f"guest migrate 100 pve02 --accept {risk}"
+    for number, events in enumerate(permutations(("m", "a", "run"))):
+        request, runs = play(clock, f"walk{number}", ("r", *events), SHARED + ALONE, line)
+        assert runs == (not approvers.isdisjoint(events[: events.index("run")])), events
+        assert {vote.person for vote in request.votes_for(Verdict.APPROVE)} <= approvers
+
+
+@pytest.mark.parametrize("voter", ["m", "a"])
+@pytest.mark.parametrize(
+    "earlier", [("b", "guest reboot 100,300", "a"), ("m", "guest reboot 100", "a"), ("r", "guest reboot 100,200", "m")]
+)
+def test_only_an_operator_approves_ending_the_run_of_another_person(clock, earlier, voter):
+    orders = (("reboot", "force", voter), ("force", "reboot", voter), ("force", voter, "reboot"))
+    for number, events in enumerate(orders):
+        people = Teams()
+        people.groups["b"] = "operators"
+        parts = (clock.engine, clock.now_us, clock.set, f"walk{number}", UnguardedNode(), people)
+        replay = ForceReplay(*parts, "guest shutdown 100 --force", earlier=earlier)
+        try:
+            for event in events:
+                replay.happen(event)
+            if not replay.node.runs:  # the force was approved first, so the reboot waits for it
+                assert replay.requests.get(replay.earlier_id).state is State.APPROVED
+                continue
+            replay.happen("run")
+            was_ended = bool(replay.requests.get(replay.earlier_id).stop_by)
+            was_shown = events[0] == "reboot"
+            assert was_ended == (earlier[0] == "r" or (voter == "a" and was_shown)), events
+            if not (was_ended or was_shown):
+                assert replay.request.state is State.SUPERSEDED
+        finally:
+            replay.take(Step("cancels", "r"))
+            replay.close()

@@ -54,7 +54,7 @@ def stop_overruled(requests: RequestRepository, request: Request) -> Text | None
 
 
 def _refuse_foreign_end(request: Request, ended: Sequence[QueueEntry]) -> Text | None:
-    """A plan that needed no operator named no run of another person. Such a run has come in its way since."""
+    """Refuse a plan that needed no operator, if another person's run has come in its way since it was made."""
     if request.is_break_glass or not may_team_approve(request.plan):
         return None
     if any(entry.person != request.person for entry in ended):
