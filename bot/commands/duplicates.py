@@ -3,19 +3,17 @@
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
-from typing import Any
 
 from bot.approvals.delegation_record import record_of
 from bot.approvals.request import Request, State, Verdict
 from bot.approvals.requirements import REQUESTER, ApprovalRequirements, can_view, missing_approvals
 from bot.approvals.timers import first_start_us
-from bot.cluster.changes.approved_guests import ApprovedGuests
+from bot.commands.plans.parsed_commands import reduce_command
 from bot.commands.plans.submission import DuplicateRequestError
 from bot.commands.rollout.window import is_rollout
 from bot.commands.syntax import parser
 from bot.commands.syntax.parser import Command
 from bot.core.action import Action
-from bot.core.guest_selector import GuestList, GuestSelector
 from bot.core.i18n import UserError
 from bot.core.identity import MembershipStatus, User
 from bot.core.plan import Plan
@@ -143,17 +141,12 @@ def is_same_command(command: Command, request: Request, actions: Mapping[str, Ac
     return _comparable_args(command, plan) == _comparable_args(earlier, plan)
 
 
-def _comparable_args(command: Command, plan: Plan) -> dict[str, Any]:
-    """Return the arguments with the plan's guests as VMIDs, and without a rollout's times, which its scope has."""
-    vmids = {guest.name.lower(): guest.vmid for guest in ApprovedGuests.from_stored(plan.preconditions).guests}
-    values = dict(vars(command.args))
-    for name, value in values.items():
-        if isinstance(value, GuestSelector):
-            selectors = value.selectors if isinstance(value, GuestList) else (value,)
-            values[name] = [selector.id or vmids.get(selector.lower(), selector.lower()) for selector in selectors]
+def _comparable_args(command: Command, plan: Plan) -> dict[str, object]:
+    """Leave out a rollout's times, which its scope has."""
+    arguments: dict[str, object] = {**reduce_command(command, plan.cluster, plan.preconditions).arguments}
     if is_rollout(command):
-        values |= {"at": bool(command.args.at), "until": None, "zone": None}
-    return values
+        arguments |= {"at": bool(command.args.at), "until": None, "zone": None}
+    return arguments
 
 
 def _is_later(request: Request, earlier: Request) -> bool:
