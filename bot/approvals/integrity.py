@@ -27,6 +27,11 @@ class RequestEvent:
     detail: Mapping[str, Any]
     is_own: bool = True
 
+    @property
+    def changed_fields(self) -> Mapping[str, Any]:
+        """The columns of the request that were set together with the event."""
+        return self.detail.get("set") or {}
+
 
 def integrity_error(
     request: Request, events: Sequence[RequestEvent], parent_events: Sequence[RequestEvent] = ()
@@ -35,98 +40,136 @@ def integrity_error(
 
     A child has no votes, so its rollout must also agree with `parent_events`.
     """
-    if error := _submission_error(request, events):
+    error = _submission_error(request, events)
+    if error:
         return error
     if not _is_state_recorded(request, events):
         return STATE_MISMATCH
-    is_linked = request.parent_id or request.position or request.plan.parent
-    return _family_error(request, events, parent_events) if is_linked else None
+    is_child = request.parent_id or request.position or request.plan.parent
+    if is_child:
+        return _family_error(request, events, parent_events)
+    return None
 
 
 def _submission_error(request: Request, events: Sequence[RequestEvent]) -> Text | None:
     """Check what never changes: the plan, the requester, the requirements and the approvals."""
     if any(event.kind in AUTHENTICATED_EVENTS and not event.is_own for event in events):
         return INVALID_MAC
-    created = [event for event in events if event.kind == EventType.REQUEST_CREATED]
-    if len(created) != 1:
+    creations = _of_kind(events, EventType.REQUEST_CREATED)
+    if len(creations) != 1:
         return NEVER_CREATED
-    first = created[0]
-    if not (hash_plan(request.plan_text) == request.plan_hash == first.detail.get("plan_hash")):
+    if not _matches_creation(request, creations[0]):
         return PLAN_MISMATCH
-    expected = {"plan": request.plan_text, "demand": request.requirements.text, "person": request.person}
-    is_mismatch = first.actor != str(request.requester) or request.plan.cluster != request.cluster
-    if is_mismatch or any(first.detail.get(key) != value for key, value in expected.items()):
-        return PLAN_MISMATCH
-    unrecorded = [
-        vote.name for vote in request.votes_for(Verdict.APPROVE) if not _is_vote_recorded(request, vote, events)
-    ]
-    return VOTE_NOT_RECORDED.format(names=", ".join(unrecorded)) if unrecorded else None
+
+    unrecorded = []
+    for vote in request.votes_for(Verdict.APPROVE):
+        if not _is_vote_recorded(request, vote, events):
+            unrecorded.append(vote.name)
+    if unrecorded:
+        return VOTE_NOT_RECORDED.format(names=", ".join(unrecorded))
+    return None
+
+
+def _matches_creation(request: Request, creation: RequestEvent) -> bool:
+    return (
+        hash_plan(request.plan_text) == request.plan_hash
+        and creation.detail.get("plan_hash") == request.plan_hash
+        and creation.detail.get("plan") == request.plan_text
+        and creation.detail.get("demand") == request.requirements.text
+        and creation.detail.get("person") == request.person
+        and creation.actor == str(request.requester)
+        and request.plan.cluster == request.cluster
+    )
 
 
 def _family_error(child: Request, events: Sequence[RequestEvent], parent_events: Sequence[RequestEvent]) -> Text | None:
-    """Check that a child's row, plan and creation event name the same rollout, and that it was approved."""
-    parent, link = child.parent, child.plan.parent
-    if parent is None or link is None or not parent.is_rollout:
+    """Check that a child belongs to an approved rollout, and that the ledger has the state that others rely on."""
+    parent = child.parent
+    if parent is None or not _is_linked(child, parent, events):
         return LINK_MISMATCH
-    created = next(event.detail for event in events if event.kind == EventType.REQUEST_CREATED)
-    recorded = tuple(created.get(key) for key in ("parent_id", "parent_hash", "position"))
-    stored = (parent.id, parent.plan_hash, child.position)
-    is_linked = stored == recorded and stored[:2] == (link.parent_id, link.parent_hash)
-    if not is_linked or any(getattr(child, name) != getattr(parent, name) for name in INHERITED_FIELDS):
-        return LINK_MISMATCH
-    if error := _submission_error(parent, parent_events) or _activation_error(parent, parent_events):
+    error = _submission_error(parent, parent_events) or _activation_error(parent, parent_events)
+    if error:
         return error
+
     if child.state is State.APPROVED:
-        return None if parent.accepts_children and _is_state_recorded(parent, parent_events) else STATE_MISMATCH
-    if child.is_postponed:  # this lets its node start again
-        ends = (event for event in events if event.kind == STATE_EVENTS[child.state] and event.is_own)
-        return None if any((end.detail.get("set") or {}).get("did") is False for end in ends) else STATE_MISMATCH
-    # A claimed child may outlive its rollout, and its success lets the next one start.
-    is_recorded = child.state not in {State.RUNNING, State.SUCCEEDED} or _has_own(events, STATE_EVENTS[child.state])
+        is_recorded = parent.accepts_children and _is_state_recorded(parent, parent_events)
+    elif child.is_postponed:  # this lets its node start again
+        ends = _of_kind(events, STATE_EVENTS[child.state])
+        is_recorded = any(end.is_own and end.changed_fields.get("did") is False for end in ends)
+    elif child.state in {State.RUNNING, State.SUCCEEDED}:
+        # A claimed child may outlive its rollout, and its success lets the next one start.
+        is_recorded = _has_authentic(events, STATE_EVENTS[child.state])
+    else:
+        is_recorded = True
     return None if is_recorded else STATE_MISMATCH
+
+
+def _is_linked(child: Request, parent: Request, events: Sequence[RequestEvent]) -> bool:
+    """Return whether the child's row, plan and creation event all name this rollout."""
+    link = child.plan.parent
+    if link is None or not parent.is_rollout:
+        return False
+    recorded = _of_kind(events, EventType.REQUEST_CREATED)[0].detail
+    return (
+        parent.id == link.parent_id == recorded.get("parent_id")
+        and parent.plan_hash == link.parent_hash == recorded.get("parent_hash")
+        and child.position == recorded.get("position")
+        and all(getattr(child, name) == getattr(parent, name) for name in INHERITED_FIELDS)
+    )
 
 
 def _activation_error(parent: Request, events: Sequence[RequestEvent]) -> Text | None:
     """Check that a rollout was activated. Count its votes as an auditor does: by each voter's groups at the time."""
-    if not _has_own(events, EventType.REQUEST_ACTIVATED):
+    if not _has_authentic(events, EventType.REQUEST_ACTIVATED):
         return LINK_MISMATCH
-    voters = (
-        User(vote.account, vote.person, vote.name, MembershipStatus.MEMBER, "en", vote.groups)
-        for vote in parent.votes_for(Verdict.APPROVE)
-    )
-    unfilled = unfilled_quotas(parent.requirements.slots, voters, parent.person)
-    return QUOTAS_UNFILLED.format(id=parent.id) if unfilled else None
+    voters = []
+    for vote in parent.votes_for(Verdict.APPROVE):
+        voters.append(User(vote.account, vote.person, vote.name, MembershipStatus.MEMBER, "en", vote.groups))
+    if unfilled_quotas(parent.requirements.slots, voters, parent.person):
+        return QUOTAS_UNFILLED.format(id=parent.id)
+    return None
 
 
-def _has_own(history: Sequence[RequestEvent], kind: EventType) -> bool:
-    return any(event.kind == kind and event.is_own for event in history)
+def _of_kind(history: Sequence[RequestEvent], kind: EventType) -> list[RequestEvent]:
+    return [event for event in history if event.kind == kind]
+
+
+def _has_authentic(history: Sequence[RequestEvent], kind: EventType) -> bool:
+    return any(event.is_own for event in _of_kind(history, kind))
 
 
 def _is_vote_recorded(request: Request, vote: Vote, history: Sequence[RequestEvent]) -> bool:
-    wanted = (EventType.VOTE_RECORDED, Verdict.APPROVE, str(vote.account), vote.person, request.plan_hash)
-    return vote.plan_hash == request.plan_hash and any(
-        (t.kind, t.outcome, t.actor, t.detail.get("person"), t.detail.get("plan_hash")) == wanted for t in history
-    )
+    if vote.plan_hash != request.plan_hash:
+        return False
+    for event in _of_kind(history, EventType.VOTE_RECORDED):
+        is_by_voter = event.actor == str(vote.account) and event.detail.get("person") == vote.person
+        approves_plan = event.outcome == Verdict.APPROVE and event.detail.get("plan_hash") == request.plan_hash
+        if is_by_voter and approves_plan:
+            return True
+    return False
 
 
 def _is_state_recorded(request: Request, history: Sequence[RequestEvent]) -> bool:
     """Return whether the ledger has exactly this approval and step progress, and no terminal event."""
     if request.state not in {*RUNNABLE_STATES, State.ACTIVE}:
         return True
-    if request.state is State.ACTIVE and not _has_own(history, EventType.REQUEST_ACTIVATED):
+    if request.state is State.ACTIVE and not _has_authentic(history, EventType.REQUEST_ACTIVATED):
         return False
-    if request.state is State.APPROVED and any(event.kind == EventType.REQUEST_ACTIVATED for event in history):
+    if request.state is State.APPROVED and _of_kind(history, EventType.REQUEST_ACTIVATED):
         return False
-    if request.accepts_children and any((event.detail.get("set") or {}).get("stop_by") for event in history):
+    if request.accepts_children and any(event.changed_fields.get("stop_by") for event in history):
         return False
-    approved = [event.detail.get("set") or {} for event in history if event.kind == EventType.REQUEST_APPROVED]
-    steps = {(event.detail.get("step"), event.outcome) for event in history if event.kind in STEP_EVENTS}
-    return (
-        len(approved) == 1
-        and _matches_approval(request, approved[0], history)
-        and not _has_ended(history)
-        and steps >= {(step.number, step.progress) for step in request.steps if step.progress is not Progress.TODO}
-    )
+
+    approvals = _of_kind(history, EventType.REQUEST_APPROVED)
+    if len(approvals) != 1 or not _matches_approval(request, approvals[0], history):
+        return False
+    return not _has_ended(history) and _are_steps_recorded(request, history)
+
+
+def _are_steps_recorded(request: Request, history: Sequence[RequestEvent]) -> bool:
+    recorded = {(event.detail.get("step"), event.outcome) for event in history if event.kind in STEP_EVENTS}
+    stored = {(step.number, step.progress) for step in request.steps if step.progress is not Progress.TODO}
+    return stored <= recorded
 
 
 def _has_ended(history: Sequence[RequestEvent]) -> bool:
@@ -142,10 +185,11 @@ def _has_ended(history: Sequence[RequestEvent]) -> bool:
     return is_lost
 
 
-def _matches_approval(request: Request, approved: Mapping[str, Any], history: Sequence[RequestEvent]) -> bool:
-    expected = _approval_fields(approved)
+def _matches_approval(request: Request, approval: RequestEvent, history: Sequence[RequestEvent]) -> bool:
+    expected = field_values({column: approval.changed_fields.get(column) for column in APPROVAL_FIELDS})
     if _is_extension_recorded(request, history):
         del expected["execute_by_us"]
+    # The event leaves out a field that is false or unset.
     return all((value or None) == (getattr(request, name) or None) for name, value in expected.items())
 
 
@@ -154,12 +198,9 @@ def _is_extension_recorded(request: Request, history: Sequence[RequestEvent]) ->
     bound_us = (request.not_before_us or 0) + request.requirements.max_wait_s * SECOND_US
     if request.execute_by_us is None or request.execute_by_us > bound_us:
         return False
-    waits = (event for event in history if event.kind == EventType.REQUEST_WAITING and event.is_own)
-    return any(event.detail.get("set") == {"execute_by_us": request.execute_by_us} for event in waits)
-
-
-def _approval_fields(recorded: Mapping[str, Any]) -> dict[str, Any]:
-    return field_values({column: recorded.get(column) for column in APPROVAL_FIELDS})
+    extension = {"execute_by_us": request.execute_by_us}
+    waits = _of_kind(history, EventType.REQUEST_WAITING)
+    return any(event.is_own and event.changed_fields == extension for event in waits)
 
 
 APPROVAL_FIELDS = ("approved_us", "not_before_us", "execute_by_us", "by_glass")  # set by the approval

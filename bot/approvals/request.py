@@ -335,7 +335,9 @@ class Request:
         return bool(self.steps) and self.steps[0].progress not in NEVER_RAN
 
     def with_step(self, changed: StepRun | None) -> Request:
-        steps = tuple(changed if changed and changed.number == step.number else step for step in self.steps)
+        if changed is None:
+            return self
+        steps = tuple(changed if step.number == changed.number else step for step in self.steps)
         return replace(self, steps=steps)
 
     @property

@@ -125,9 +125,8 @@ class CurrentPolicyView:
         """Apply the current rules for reconciliation or review. Raise `UserError` if the requester lookup fails."""
         if request.state is not State.INDETERMINATE and not request.waits_for_review:
             return request
-        return _under_current_policy(
-            request, self.who(request.requester), self.rules.current_requirements(request.plan)
-        )
+        requester = self.who(request.requester)
+        return _under_current_policy(request, requester, self.rules.current_requirements(request.plan))
 
 
 @dataclass(frozen=True)
@@ -154,37 +153,34 @@ class ApprovalService:
     explain: Callable[[Request], tuple[OutboundMessage, ...]] = field(default=lambda _request: (), kw_only=True)
     lost_steps: StepChecker | None = field(default=None, kw_only=True)
 
-    def handle(self, act: Interaction, account: Account, channel: str | None = None) -> Text:
+    def handle(self, interaction: Interaction, account: Account, channel: str | None = None) -> Text:
         """Apply an interaction and return a confirmation. `channel` defaults to the request's.
 
         Raises:
             UserError: The interaction is refused. The refusal is recorded and the request is unchanged.
         """
         # The ledger is permanent, so redact secrets first.
-        act = replace(act, statement=redact(act.statement), reason=redact(act.reason))
-        request = self._load_request(act, account)
+        interaction = replace(interaction, statement=redact(interaction.statement), reason=redact(interaction.reason))
+        request = self._load_request(interaction, account)
         try:
-            reply = self._authorize_and_record(request, act, account, channel or request.channel)
+            reply = self._authorize_and_record(request, interaction, account, channel or request.channel)
         except UserError as refused:
-            self._record_refusal(request, act, account, refused.text)
+            self._record_refusal(request, interaction, account, refused.text)
             raise
-        if act.type is InteractionType.REVIEW and (unreviewed := self.requests.unreviewed()):
-            return _REVIEW_NEXT.format(id=unreviewed)
+        if interaction.type is InteractionType.REVIEW:
+            next_id = self.requests.unreviewed()
+            if next_id:
+                return _REVIEW_NEXT.format(id=next_id)
         return reply
 
-    def precheck(self, act: Interaction, who: User, at_us: int) -> None:
+    def precheck(self, interaction: Interaction, who: User, at_us: int) -> None:
         """Record and raise the refusal an interaction would get, before asking for more input. Decide nothing."""
-        request = self._load_request(act, who.account)
+        request = self._load_request(interaction, who.account)
         try:
-            decide(
-                _under_current_policy(request, None, self.rules.current_requirements(request.plan)),
-                act,
-                who,
-                at_us,
-                self._break_glass_policy(act),
-            )
+            current = _under_current_policy(request, None, self.rules.current_requirements(request.plan))
+            decide(current, interaction, who, at_us, self._break_glass_policy(interaction))
         except UserError as refused:
-            self._record_refusal(request, act, who.account, refused.text)
+            self._record_refusal(request, interaction, who.account, refused.text)
             raise
 
     def prepare_cannot_tell(self, click: Interaction, account: Account) -> AnswerForm:
@@ -232,8 +228,10 @@ class ApprovalService:
         """Return the conditions under which break-glass can be used now."""
         unreviewed = self.requests.unreviewed()
         first_use = self._first_use(unreviewed) if unreviewed else None
-        recent = self.requests.find(set(State), person=first_use.person, cluster=first_use.cluster) if first_use else []
-        uses = tuple(request for request in recent if request.is_break_glass)
+        uses: tuple[Request, ...] = ()
+        if first_use:
+            recent = self.requests.find(set(State), person=first_use.person, cluster=first_use.cluster)
+            uses = tuple(request for request in recent if request.is_break_glass)
         return BreakGlassPolicy(self.glass_group, unreviewed, self.glass_window_s, first_use, recent_uses=uses)
 
     def _first_use(self, id_: str) -> Request | None:
@@ -247,19 +245,17 @@ class ApprovalService:
         """Load the request. Record a refusal and raise `UserError` if it is missing or corrupt."""
         try:
             request = self.requests.get(interaction.request_id)
-        except CorruptRequestError as illegible:
-            detail = _refusal(interaction, illegible.text)
-            why = Event(EventType.VOTE_REFUSED, str(account), request_id=illegible.id, outcome="refused", detail=detail)
-            self.record(why)
+        except CorruptRequestError as error:
+            detail = _refusal(interaction, error.text)
+            event = Event(EventType.VOTE_REFUSED, str(account), request_id=error.id, outcome="refused", detail=detail)
+            self.record(event)
             raise
         if request is None:
             raise UserError(self._unknown_request(interaction, account))
         return request
 
     def _record_refusal(self, request: Request, interaction: Interaction, account: Account, why: Text) -> None:
-        self.record(
-            request_event(request, EventType.VOTE_REFUSED, str(account), "refused", **_refusal(interaction, why))
-        )
+        self.record(_refusal_event(request, interaction, account, why))
 
     def _break_glass_policy(self, interaction: Interaction) -> BreakGlassPolicy:
         if interaction.type not in _WITH_BREAK_GLASS:
@@ -279,7 +275,10 @@ class ApprovalService:
         return why
 
     def _authorize_and_record(self, request: Request, interaction: Interaction, account: Account, channel: str) -> Text:
-        involved = [request.requester, *(vote.account for vote in request.votes)] if interaction.type in COUNTED else []
+        # Slack and the nodes can be slow, so they are asked before the request is locked.
+        involved: list[Account] = []
+        if interaction.type in COUNTED:
+            involved = [request.requester, *(vote.account for vote in request.votes)]
         look_up_user = self._start_lookups(request, interaction, [account, *involved])
         who = look_up_user(account)
         requester = self._current_requester(request, interaction, who, channel, look_up_user)
@@ -293,7 +292,8 @@ class ApprovalService:
         def edit(current: Request, at_us: int) -> RequestUpdate:
             requirements = self.rules.current_requirements(current.plan)
             if _policy_changed(current, interaction, who, requirements):
-                replies.append(why := describe_policy_change(requirements))
+                why = describe_policy_change(requirements)
+                replies.append(why)
                 return _supersede_update(current, interaction, who, why)
             current = _under_current_policy(current, requester, requirements, who)
             current = self._with_statement_approvers(current, interaction, check)
@@ -314,25 +314,33 @@ class ApprovalService:
                 events=_extra_events(current, interaction, who, glass),
                 messages=self._build_messages(current, interaction, decision, awaited),
             )
-            return admit_power_cut(current, check.power_cut, update) if transition and check.power_cut else update
+            if transition and check.power_cut:
+                return admit_power_cut(current, check.power_cut, update)
+            return update
 
         while not replies:
             try:
-                self.requests.change(request.id, edit)
-            except RequestNotFoundError:
-                raise UserError(NO_SUCH_REQUEST.format(id=interaction.request_id)) from None
-            except UnreviewedBreakGlassError:  # a concurrent break-glass won
-                raise UserError(UNREVIEWED.format(id=self.requests.unreviewed())) from None
+                self._change(request, edit)
             except UnknownVotersError as newcomers:
-                if not {*newcomers.accounts} <= {*involved}:  # they voted after the groups were read
+                if not set(newcomers.accounts).issubset(involved):  # they voted after the groups were read
                     look_up_user = self._start_lookups(request, interaction, newcomers.accounts)
                 voters |= {str(voter): look_up_user(voter) for voter in newcomers.accounts}
         return replies[-1]
 
+    def _change(self, request: Request, edit: Callable[[Request, int], RequestUpdate]) -> None:
+        try:
+            self.requests.change(request.id, edit)
+        except RequestNotFoundError:
+            raise UserError(NO_SUCH_REQUEST.format(id=request.id)) from None
+        except UnreviewedBreakGlassError:  # a concurrent break-glass won
+            raise UserError(UNREVIEWED.format(id=self.requests.unreviewed())) from None
+
     def _start_lookups(self, request: Request, interaction: Interaction, accounts: Sequence[Account]) -> UserLookup:
         glass_group = self.glass_group if interaction.type in _WITH_BREAK_GLASS else ""
         request = self._with_statement_approvers(request, interaction, UNCHECKED)  # their groups may be needed
-        return self.look_up(request, accounts, glass_group) if self.look_up else self.users.look_up_user
+        if self.look_up is None:
+            return self.users.look_up_user
+        return self.look_up(request, accounts, glass_group)
 
     def _current_requester(
         self, request: Request, interaction: Interaction, who: User, channel: str, look_up_user: UserLookup
@@ -347,8 +355,9 @@ class ApprovalService:
         requester = look_up_user(request.requester)
         if interaction.type not in VOTES:
             return requester
-        if why := requester_error(request, requester, self.rules):
-            raise UserError(why)
+        error = requester_error(request, requester, self.rules)
+        if error:
+            raise UserError(error)
         return None
 
     def _build_messages(
@@ -366,8 +375,10 @@ class ApprovalService:
 
 def describe_missing(requests: RequestRepository, id_: str, otherwise: Text) -> Text:
     """Return the reply for an unknown request: that a restore may have lost it, if there was one."""
-    at_us, shown = requests.restored_us(), truncate(id_)
-    return otherwise.format(id=shown) if at_us is None else _LOST.format(id=shown, time=format_timestamp(at_us))
+    restored_us = requests.restored_us()
+    if restored_us is None:
+        return otherwise.format(id=truncate(id_))
+    return _LOST.format(id=truncate(id_), time=format_timestamp(restored_us))
 
 
 def may_request(rules: PolicySource, request: Request, user: User) -> bool:
@@ -375,15 +386,16 @@ def may_request(rules: PolicySource, request: Request, user: User) -> bool:
     return rules.current_requirements(request.plan) is not None and rules.may_ask(user, request.plan)
 
 
-def requester_error(request: Request, asker: User, rules: PolicySource) -> Text | None:
+def requester_error(request: Request, requester: User, rules: PolicySource) -> Text | None:
     """Return why the requester could no longer make this request. Raise `UserError` if that is unknown."""
-    if asker.person != request.person:
+    if requester.person != request.person:
         # Accounts were relinked, so the two-person rule can no longer be checked.
         return REQUESTER_CHANGED.format(name=request.name)
     record = record_of(request.plan)
-    has_left_team = record is not None and not check_membership(lambda who: record.group in who.groups, asker)
-    may = not has_left_team and check_membership(lambda who: rules.may_ask(who, request.plan), asker)
-    return None if may else REQUESTER_UNAUTHORIZED.format(name=request.name)
+    has_left_team = record is not None and not check_membership(lambda user: record.group in user.groups, requester)
+    if has_left_team or not check_membership(lambda user: rules.may_ask(user, request.plan), requester):
+        return REQUESTER_UNAUTHORIZED.format(name=request.name)
+    return None
 
 
 def _policy_changed(
@@ -391,15 +403,17 @@ def _policy_changed(
 ) -> bool:
     """Return whether a vote reveals a policy change. A user without access cannot supersede a request this way."""
     is_vote = interaction.type in VOTES and current.state is State.PENDING and who.is_member
-    return is_vote and requirements != current.requirements and (requirements is None or can_view(who, requirements))
+    if not is_vote or requirements == current.requirements:
+        return False
+    return requirements is None or can_view(who, requirements)
 
 
 def _under_current_policy(
     current: Request, requester: User | None, policy_requirements: ApprovalRequirements | None, who: User | None = None
 ) -> Request:
-    """Apply the current policy to a request's visibility and, if `asker` is given, to its approver quotas.
+    """Apply the current policy to a request's visibility and, if `requester` is given, to its approver quotas.
 
-    `asker` is the requester of a request being reconciled or reviewed. That falls to the current approvers, since
+    `requester` is given for a request that is being reconciled or reviewed. That falls to the current approvers, since
     the original ones may have left while other requests wait. If only the requester had to approve, any member may
     reconcile, as the requester may be away. A break-glass means that no approver was available, so it needs just
     one member to reconcile and another person to review.
@@ -411,32 +425,37 @@ def _under_current_policy(
     current = replace(current, requirements=visibility)
     if requester is None:
         return current
-    instead = ApproverQuota(MEMBER if current.state is State.INDETERMINATE else ANYONE)
-    slots = (
-        (instead,)
-        if current.is_break_glass
-        else tuple(instead if quota.group == REQUESTER else quota for quota in requirements.slots)
-    )
-    person = current.person if who and who.person == current.person else requester.person
-    return replace(current, person=person, requirements=current.requirements.with_quotas(slots))
+
+    fallback = ApproverQuota(MEMBER if current.state is State.INDETERMINATE else ANYONE)
+    quotas: tuple[ApproverQuota, ...] = (fallback,)
+    if not current.is_break_glass:
+        quotas = tuple(fallback if quota.group == REQUESTER else quota for quota in requirements.slots)
+    is_original_requester = who is not None and who.person == current.person
+    person = current.person if is_original_requester else requester.person
+    return replace(current, person=person, requirements=current.requirements.with_quotas(quotas))
 
 
 def _supersede_update(current: Request, interaction: Interaction, who: User, why: Text) -> RequestUpdate:
     """Supersede the request and record the vote as refused."""
-    error = request_event(current, EventType.VOTE_REFUSED, str(who.account), "refused", **_refusal(interaction, why))
-    return RequestUpdate(BOT, Transition(Trigger.SUPERSEDE, why), events=(error,))
+    event = _refusal_event(current, interaction, who.account, why)
+    return RequestUpdate(BOT, Transition(Trigger.SUPERSEDE, why), events=(event,))
+
+
+def _refusal_event(request: Request, interaction: Interaction, account: Account, why: Text) -> Event:
+    return request_event(request, EventType.VOTE_REFUSED, str(account), "refused", **_refusal(interaction, why))
 
 
 def _refusal(interaction: Interaction, why: Text) -> dict[str, Json]:
-    return {"deed": interaction.type, "via": interaction.via, **text_detail("why", why)}
+    return {_INTERACTION_TYPE_KEY: interaction.type, "via": interaction.via, **text_detail("why", why)}
 
 
 def _require_first_approval(current: Request, interaction: Interaction, who: User) -> None:
     """Refuse a Slack user's second approval, even if the first is stored under another workspace or person."""
-    if interaction.type is InteractionType.APPROVE and any(
-        vote.account.user == who.account.user for vote in current.votes_for(Verdict.APPROVE)
-    ):
-        raise UserError(ALREADY_VOTED)
+    if interaction.type is not InteractionType.APPROVE:
+        return
+    for vote in current.votes_for(Verdict.APPROVE):
+        if vote.account.user == who.account.user:
+            raise UserError(ALREADY_VOTED)
 
 
 def _require_known(current: Request, verdict: Verdict, voters: dict[str, User]) -> None:
@@ -447,50 +466,55 @@ def _require_known(current: Request, verdict: Verdict, voters: dict[str, User]) 
 
 
 def _transition_for(
-    current: Request, vote: Vote, voters: dict[str, User], at_us: int, check: StepCheck
+    current: Request, new_vote: Vote, voters: dict[str, User], at_us: int, check: StepCheck
 ) -> Transition | None:
-    votes = [
-        (cast_vote, voters[str(cast_vote.account)]) for cast_vote in (*current.votes_on_question(vote.verdict), vote)
-    ]
-    if vote.verdict is Verdict.CANNOT_TELL:
-        votes = [(cast, who) for cast, who in votes if cast.verdict is not vote.verdict or check.is_answered_by(cast)]
-    if vote.verdict is not Verdict.APPROVE:
-        return reconcile_transition(current, vote.verdict, _agreeing(vote.verdict, votes), step_check=check)
-    return approval_transition(current, tuple(replace(who, person=cast_vote.person) for cast_vote, who in votes), at_us)
+    """Count the votes on the new vote's question, with the voters as Slack describes them now."""
+    verdict = new_vote.verdict
+    votes = [*current.votes_on_question(verdict), new_vote]
+    if verdict is Verdict.APPROVE:
+        approvers = tuple(replace(voters[str(vote.account)], person=vote.person) for vote in votes)
+        return approval_transition(current, approvers, at_us)
+
+    if verdict is Verdict.CANNOT_TELL:  # such a vote counts only if it answers the question that is open now
+        votes = [vote for vote in votes if vote.verdict is not verdict or check.is_answered_by(vote)]
+    return reconcile_transition(current, verdict, _agreeing(verdict, votes, voters), step_check=check)
 
 
-def _agreeing(verdict: Verdict, votes: list[tuple[Vote, User]]) -> tuple[User, ...]:
+def _agreeing(verdict: Verdict, votes: list[Vote], voters: dict[str, User]) -> tuple[User, ...]:
     """Return the users whose latest vote is `verdict`, treating accounts linked since then as one person."""
-    last = {who.person: vote.verdict for vote, who in votes}
-    return tuple({who.account: who for vote, who in votes if vote.verdict is verdict is last[who.person]}.values())
+    latest_by_person = {}
+    for vote in votes:
+        voter = voters[str(vote.account)]
+        latest_by_person[voter.person] = vote.verdict
+
+    agreeing = {}
+    for vote in votes:
+        voter = voters[str(vote.account)]
+        if vote.verdict is verdict and latest_by_person[voter.person] is verdict:
+            agreeing[voter.account] = voter
+    return tuple(agreeing.values())
 
 
 def _extra_events(current: Request, interaction: Interaction, who: User, glass: BreakGlassPolicy) -> tuple[Event, ...]:
-    kinds = {
-        InteractionType.BREAK_GLASS: EventType.BREAKGLASS_OPENED,
-        InteractionType.REVIEW: EventType.BREAKGLASS_REVIEWED,
-        InteractionType.STOP: EventType.RUN_STOPPING,
-        InteractionType.EXPLAIN: EventType.REQUEST_EXPLAINED,
-        InteractionType.REMIND: EventType.REQUEST_REMINDED,
-    }
-    if interaction.type not in kinds or (
-        interaction.type is InteractionType.STOP and current.state not in {State.RUNNING, State.ACTIVE}
-    ):
+    """Return the interaction's own event, unless its vote or transition records it already."""
+    kind = _INTERACTION_EVENTS.get(interaction.type)
+    ends_before_start = interaction.type is InteractionType.STOP and current.state not in {State.RUNNING, State.ACTIVE}
+    if kind is None or ends_before_start:
         return ()
-    window = {"covered_by": glass.first_use.id} if glass.first_use else {}
-    return (
-        request_event(
-            current,
-            kinds[interaction.type],
-            str(who.account),
-            interaction.type,
-            reason=interaction.reason,
-            via=interaction.via,
-            **window,
-        ),
-    )
+    detail = {"reason": interaction.reason, "via": interaction.via}
+    if glass.first_use:
+        detail["covered_by"] = glass.first_use.id
+    return (request_event(current, kind, str(who.account), interaction.type, **detail),)
 
 
+_INTERACTION_TYPE_KEY = "deed"  # as stored in the audit log
+_INTERACTION_EVENTS = {
+    InteractionType.BREAK_GLASS: EventType.BREAKGLASS_OPENED,
+    InteractionType.REVIEW: EventType.BREAKGLASS_REVIEWED,
+    InteractionType.STOP: EventType.RUN_STOPPING,
+    InteractionType.EXPLAIN: EventType.REQUEST_EXPLAINED,
+    InteractionType.REMIND: EventType.REQUEST_REMINDED,
+}
 VOTES = frozenset({InteractionType.APPROVE, InteractionType.BREAK_GLASS})
 COUNTED = VOTES | {*ANSWERS, InteractionType.REVIEW}
 _WITH_BREAK_GLASS = frozenset({InteractionType.BREAK_GLASS, InteractionType.CANNOT_TELL})

@@ -7,7 +7,6 @@ are queried outside any lock, and a conclusion is stored only if the rollout has
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
-from itertools import takewhile
 
 import structlog
 
@@ -84,17 +83,25 @@ class _Rollout:
 
     @property
     def backoff_ends_us(self) -> int:
-        if not self.postponed or (self.postponed[0].ended_us or 0) > self.now_us:  # the bot's time was reset since
+        if not self.postponed:
             return 0
-        return (self.postponed[0].ended_us or 0) + min(RETRY_US << (len(self.postponed) - 1), _MAX_BACKOFF_US)
+        ended_us = self.postponed[0].ended_us or 0
+        if ended_us > self.now_us:
+            return 0  # the bot's time was reset since
+        backoff_us = RETRY_US << (len(self.postponed) - 1)  # doubles each time
+        return ended_us + min(backoff_us, _MAX_BACKOFF_US)
 
     @property
     def postponed_for(self) -> Text | None:
         return self.postponed[0].why if self.postponed else None
 
     @property
-    def unclaimed(self) -> Request | None:
-        return next((child for child in self.children if child.state is State.APPROVED), None)
+    def last_children(self) -> list[Request]:
+        """The last node's child, and the newest postponed one after it. The next child relies on how they ended."""
+        return [*self.children[-1:], *self.postponed[:1]]
+
+    def has_child(self, state: State) -> bool:
+        return any(child.state is state for child in self.children)
 
 
 @dataclass(frozen=True)
@@ -130,13 +137,11 @@ class RolloutService:
 
     def jobs_by_cluster(self) -> dict[str, Callable[[], None]]:
         """Return the parts of `advance_all`, which may run in parallel."""
-        parents = [
-            request
-            for request in self.requests.find((State.APPROVED, State.ACTIVE), limit=_MAX_OPEN)
-            if request.is_rollout
-        ]
+        approved = self.requests.find((State.APPROVED, State.ACTIVE), limit=_MAX_OPEN)
+        parents = [request for request in approved if request.is_rollout]
+        open_ids = {parent.id for parent in parents}
         for cache in (self._retry_us, self._children, self._leads_us):
-            for id_ in cache.keys() - {parent.id for parent in parents}:
+            for id_ in cache.keys() - open_ids:
                 cache.pop(id_, None)
                 self.failures.clear(id_)
         by_cluster: dict[str, list[Request]] = {}
@@ -149,7 +154,8 @@ class RolloutService:
             try:
                 retry_us = self._retry_us.get(parent.id)
                 is_resting = retry_us is not None and self.requests.clock_us() < retry_us
-                verdict = self._advance(self._activate(parent) if parent.state is State.APPROVED else parent)
+                current = self._activate(parent) if parent.state is State.APPROVED else parent
+                verdict = self._advance(current)
             except UserError as reason:
                 log.info("rollout is waiting", request_id=parent.id, reason=str(reason))
                 self._fail(parent, reason.text)
@@ -189,14 +195,13 @@ class RolloutService:
             self._leads_us[parent.id] = self.requests.clock_lead_us()
             return None
         stored = self._load_children(parent)
-        children, postponed = (
-            rollout_outcomes.node_runs(stored),
-            takewhile(lambda child: child.is_postponed, stored[::-1]),
-        )
-        rollout = _Rollout(parent, parent.plan.scope, children, self.requests.clock_us(), [*postponed])
-        if any(child.state is State.RUNNING for child in rollout.children):  # claimed a moment ago
+        children = rollout_outcomes.node_runs(stored)
+        rollout = _Rollout(parent, parent.plan.scope, children, self.requests.clock_us(), _list_postponed(stored))
+        if rollout.has_child(State.RUNNING):  # claimed a moment ago
             return None
-        match step := self._stored_outcome(rollout) or self._next_step(rollout):
+
+        step = self._stored_outcome(rollout) or self._next_step(rollout)
+        match step:
             case Transition() as ending:
                 result = rollout_outcomes.summarize_nodes(children)
                 self._change(parent, RequestUpdate(moved=replace(ending, result=result)))
@@ -220,48 +225,64 @@ class RolloutService:
 
     def _stored_outcome(self, rollout: _Rollout) -> Transition | None:
         """Return an end that follows from the database and the configuration alone."""
-        parent, children = rollout.parent, rollout.children
-        if ending := rollout_outcomes.transition_for_children(parent, children):
+        parent = rollout.parent
+        ending = rollout_outcomes.transition_for_children(parent, rollout.children)
+        if ending:
             return ending
         if rollout.is_complete:
             return None
-        if (current := self.workflow.current_requirements(parent.plan)) != parent.requirements:
-            return rollout_outcomes.transition_for_lapsed_approval(children, describe_policy_change(current))
-        if rollout.scope.planner_version != PLANNER_VERSION:
-            return rollout_outcomes.transition_for_lapsed_approval(children, PLANNER_CHANGED)
-        begun_us = rollout_outcomes.first_start_us(children)
-        if begun_us is not None and (other := self._intervening(rollout, begun_us)):
-            cause = self.requests.get(other)
-            why = _GUEST_FAILED if cause and concerns_failed_guest(cause) else rollout_outcomes.GAVE_WAY
-            return Transition(Trigger.FAIL, why.format(id=other))
-        return None
 
-    def _intervening(self, rollout: _Rollout, since_us: int) -> str:
-        own_id = rollout.children[-1].id if rollout.children else ""
-        return intervening_request(self.requests, rollout.parent.cluster, since_us, own_id)
+        current = self.workflow.current_requirements(parent.plan)
+        if current != parent.requirements:
+            return rollout_outcomes.transition_for_lapsed_approval(rollout.children, describe_policy_change(current))
+        if rollout.scope.planner_version != PLANNER_VERSION:
+            return rollout_outcomes.transition_for_lapsed_approval(rollout.children, PLANNER_CHANGED)
+        return self._find_intervention(rollout)
+
+    def _find_intervention(self, rollout: _Rollout) -> Transition | None:
+        """Halt a rollout that has begun, if a change that is not routine is due or has run since."""
+        begun_us = rollout_outcomes.first_start_us(rollout.children)
+        if begun_us is None:
+            return None
+        other_id = intervening_request(self.requests, rollout.parent.cluster, begun_us, rollout.children[-1].id)
+        if not other_id:
+            return None
+        other = self.requests.get(other_id)
+        if other and concerns_failed_guest(other):
+            return Transition(Trigger.FAIL, _GUEST_FAILED.format(id=other_id))
+        return Transition(Trigger.FAIL, rollout_outcomes.GAVE_WAY.format(id=other_id))
 
     def _next_step(self, rollout: _Rollout) -> Transition | Ready | Skip | Wait | None:
-        if not rollout.children and (halted_id := self.requests.find_holding_rollout(rollout.parent)):
-            return self._hold(rollout, halted_id)
+        if not rollout.children:
+            halted_id = self.requests.find_holding_rollout(rollout.parent)
+            if halted_id:
+                return self._hold(rollout, halted_id)
         return self._follow_window(rollout)
 
     def _follow_window(self, rollout: _Rollout) -> Transition | Ready | Skip | Wait | None:
-        parent, now_us = rollout.parent, rollout.now_us
-        if rollout.unclaimed or self._is_soaking(rollout):
+        parent = rollout.parent
+        now_us = rollout.now_us
+        if rollout.has_child(State.APPROVED) or self._is_soaking(rollout):
             return None
         if now_us < (parent.not_before_us or 0):
             if not self._note_lead(parent):
                 self._recheck_if_due(rollout)
             return None
         if now_us >= rollout.until_us and not rollout.is_complete:
-            is_resting = self._retry_us.get(parent.id, 0) > max(now_us, rollout.until_us + RETRY_US)
-            return None if is_resting else self._wait_for_true_end(rollout) or self._expire(rollout)
-        if now_us < rollout.backoff_ends_us and (why := rollout.postponed_for):
-            self._record_wait(parent, why)
+            return self._close_window(rollout)
+        if now_us < rollout.backoff_ends_us and rollout.postponed_for:
+            self._record_wait(parent, rollout.postponed_for)
             return None
         if now_us < self._retry_us.get(parent.id, 0):
             return None
         return self._finish(rollout) if rollout.is_complete else self._prepare_child(rollout)
+
+    def _close_window(self, rollout: _Rollout) -> Transition | Wait | None:
+        # A rest that began within the window does not delay its end.
+        retry_us = self._retry_us.get(rollout.parent.id, 0)
+        if retry_us > max(rollout.now_us, rollout.until_us + RETRY_US):
+            return None
+        return self._wait_for_true_end(rollout) or self._expire(rollout)
 
     def _hold(self, rollout: _Rollout, halted_id: str) -> Transition | None:
         """Tell the requester at once, and again when the window opens, which changes the command for the release."""
@@ -278,21 +299,23 @@ class RolloutService:
         if not rollout.soak_ends_us:
             return False
         gained_us = self.requests.clock_lead_us() - self._leads_us.get(rollout.parent.id, 0)
-        return rollout.now_us - (gained_us if gained_us > SECOND_US else 0) < rollout.soak_ends_us
+        if gained_us <= SECOND_US:
+            gained_us = 0
+        return rollout.now_us - gained_us < rollout.soak_ends_us
 
     def _wait_for_true_end(self, rollout: _Rollout) -> Wait | None:
         """Keep a rollout whose window has ended only by the bot's time, or only by its host's clock too."""
         lead_us = self.requests.clock_lead_us()
         if lead_us > MAX_LEAD_US and rollout.now_us - lead_us < rollout.until_us:
             return Wait(describe_lead(lead_us))
-        is_open = _or_wait(
-            rollout.parent, partial(self.workflow.replanner.is_window_open_on_nodes, rollout.parent.plan)
-        )
+        ask_nodes = partial(self.workflow.replanner.is_window_open_on_nodes, rollout.parent.plan)
+        is_open = _or_wait(rollout.parent, ask_nodes)
         return Wait(_HOST_AHEAD) if is_open is True else None
 
     def _expire(self, rollout: _Rollout) -> Transition:
         """End the rollout with its window, unless the last node failed its soak, which matters more."""
-        if isinstance(verdict := self._check_soak(rollout), Halt):
+        verdict = self._check_soak(rollout)
+        if isinstance(verdict, Halt):
             return rollout_outcomes.transition_for_soak(rollout.children[-1], verdict.why)
         node = rollout.scope.nodes[len(rollout.children)].node
         if verdict:
@@ -301,57 +324,86 @@ class RolloutService:
         return rollout_outcomes.transition_for_window(node, rollout.parent.why or rollout.postponed_for)
 
     def _finish(self, rollout: _Rollout) -> Transition | Wait:
-        other = foreground_request(self.requests, rollout.parent.cluster)
-        verdict = Wait(BEHIND.format(id=other)) if other else self._check_soak(rollout)
+        other_id = foreground_request(self.requests, rollout.parent.cluster)
+        verdict = Wait(BEHIND.format(id=other_id)) if other_id else self._check_soak(rollout)
+        last_child = rollout.children[-1]
         if verdict is None:
             return self._find_hidden_failure(rollout) or Transition(Trigger.SUCCEED, FINISHED)
         if isinstance(verdict, Halt):
-            return rollout_outcomes.transition_for_soak(rollout.children[-1], verdict.why)
+            return rollout_outcomes.transition_for_soak(last_child, verdict.why)
+
         is_overdue = rollout.now_us >= max(rollout.until_us, rollout.soak_ends_us + _SOAK_PATIENCE_US)
         if not is_overdue or self._wait_for_true_end(rollout):
             return verdict
-        return _halt(rollout, Halt(SOAK_UNCONFIRMED.format(why=verdict.why)), in_soak=bool(rollout.children[-1].steps))
+        why = SOAK_UNCONFIRMED.format(why=verdict.why)
+        if last_child.steps:
+            return rollout_outcomes.transition_for_soak(last_child, why)
+        return Transition(Trigger.FAIL, why)
 
     def _find_hidden_failure(self, rollout: _Rollout) -> Transition | None:
         """Halt if the last soak may have passed only because somebody started or moved a failed guest."""
         begun_us = rollout_outcomes.first_start_us(rollout.children)
-        others = [] if begun_us is None else self.requests.ran_since(rollout.parent.cluster, begun_us)
-        other = next(filter(concerns_failed_guest, others), None)
-        return Transition(Trigger.FAIL, _GUEST_FAILED.format(id=other.id)) if other else None
+        if begun_us is None:
+            return None
+        for other in self.requests.ran_since(rollout.parent.cluster, begun_us):
+            if concerns_failed_guest(other):
+                return Transition(Trigger.FAIL, _GUEST_FAILED.format(id=other.id))
+        return None
 
     def _prepare_child(self, rollout: _Rollout) -> Transition | Ready | Skip | Wait:
         parent = rollout.parent
         hours = parent.requirements.start_hours
         if not all(is_within(window, rollout.now_us) for window in hours):
             return Wait(OUTSIDE_HOURS.format(hours=" · ".join(hours)))
-        if other := self.requests.find_rollout_ahead(parent) or competing_request(self.requests, parent.cluster):
-            return Wait(BEHIND.format(id=other))
+        other_id = self.requests.find_rollout_ahead(parent) or competing_request(self.requests, parent.cluster)
+        if other_id:
+            return Wait(BEHIND.format(id=other_id))
         match self._check_approval(rollout):
             case Halt(why):
                 return rollout_outcomes.transition_for_lapsed_approval(rollout.children, why)
             case Wait() as waiting:
                 return waiting
-        plan = partial(
-            self.workflow.replanner.plan_child, parent.plan, parent.id, len(rollout.children), parent.requirements
-        )
-        objection = self._check_soak(rollout)
-        verdict = _or_wait(parent, plan) if objection is None else objection
-        if other := outdating_request(self.requests, parent.cluster, rollout.now_us):
-            return Wait(BEHIND.format(id=other))
-        return _halt(rollout, verdict, in_soak=verdict is objection) if isinstance(verdict, Halt) else verdict
+        return self._check_and_plan(rollout)
+
+    def _check_and_plan(self, rollout: _Rollout) -> Transition | Ready | Skip | Wait:
+        """Check the last node's soak, then plan the next node."""
+        soak_problem = self._check_soak(rollout)
+        verdict = soak_problem or self._plan_next_node(rollout)
+        # Another change may have caused what those reads saw.
+        other_id = outdating_request(self.requests, rollout.parent.cluster, rollout.now_us)
+        if other_id:
+            return Wait(BEHIND.format(id=other_id))
+        if not isinstance(verdict, Halt):
+            return verdict
+        if soak_problem:
+            return rollout_outcomes.transition_for_soak(rollout.children[-1], verdict.why)
+        return Transition(Trigger.FAIL, verdict.why)
+
+    def _plan_next_node(self, rollout: _Rollout) -> Ready | Skip | Wait | Halt:
+        parent = rollout.parent
+        position = len(rollout.children)
+        plan = partial(self.workflow.replanner.plan_child, parent.plan, parent.id, position, parent.requirements)
+        return _or_wait(parent, plan)
 
     def _check_approval(self, rollout: _Rollout) -> Halt | Wait | None:
         parent = rollout.parent
 
         def check() -> Halt | None:
-            events = self.requests.events(parent.id)
-            why = integrity_error(parent, events)
-            for last in (*rollout.children[-1:], *rollout.postponed[:1]):  # the next child relies on how they ended
-                why = why or integrity_error(last, self.requests.events(last.id), events)
-            why = why or approval_error(parent, self.workflow, self.users, self.look_up)
-            return Halt(why) if why else None
+            error = self._find_tampering(rollout) or approval_error(parent, self.workflow, self.users, self.look_up)
+            return Halt(error) if error else None
 
         return _or_wait(parent, check)
+
+    def _find_tampering(self, rollout: _Rollout) -> Text | None:
+        parent_events = self.requests.events(rollout.parent.id)
+        error = integrity_error(rollout.parent, parent_events)
+        if error:
+            return error
+        for child in rollout.last_children:
+            error = integrity_error(child, self.requests.events(child.id), parent_events)
+            if error:
+                return error
+        return None
 
     def _check_soak(self, rollout: _Rollout) -> Halt | Wait | None:
         """Check the node that ran last. If a skip follows it, it has passed already."""
@@ -365,11 +417,14 @@ class RolloutService:
         errors: list[Text] = []
 
         def build(parent: Request, children: Sequence[Request], at_us: int) -> NewChild | None:
-            seen = [*rollout.children[-1:], *rollout.postponed[:1]]
-            if len(children) != max((child.position + 1 for child in seen), default=0) or at_us >= rollout.until_us:
+            seen_count = max((child.position + 1 for child in rollout.last_children), default=0)
+            if len(children) != seen_count:
+                return None  # another replica was first
+            if at_us >= rollout.until_us:
                 return None
-            if why := scope_error(parent, plan, rollout.children, at_us):
-                errors.append(why)
+            error = scope_error(parent, plan, rollout.children, at_us)
+            if error:
+                errors.append(error)
                 return None
             self.fresh.add(plan, at_us)
             return NewChild(self.new_id(), plan, rollout.until_us)
@@ -389,9 +444,12 @@ class RolloutService:
         """Check a scheduled rollout once before its start, unless it was planned within that last hour."""
         parent = rollout.parent
         due_us = (parent.not_before_us or 0) - RECHECK_AHEAD_US
-        if not parent.created_us < due_us <= rollout.now_us or rollout.now_us < self._retry_us.get(parent.id, 0):
+        is_due = parent.created_us < due_us <= rollout.now_us
+        is_resting = rollout.now_us < self._retry_us.get(parent.id, 0)
+        if not is_due or is_resting:
             return
-        if rollout.now_us - self.requests.clock_lead_us() < due_us - MAX_LEAD_US:
+        host_us = rollout.now_us - self.requests.clock_lead_us()
+        if host_us < due_us - MAX_LEAD_US:
             return
         self._rest(parent)
         if self.requests.find_rollout_ahead(parent):  # its drained node would raise a false alarm
@@ -402,20 +460,27 @@ class RolloutService:
         verdict = self._check_approval(rollout) or _or_wait(parent, recheck)
         if isinstance(verdict, Wait) and rollout.now_us < due_us + _RECHECK_PATIENCE_US:
             return
-        outcome = "ok" if verdict is None else "would_fail" if isinstance(verdict, Halt) else "unknown"
-        problems = [] if verdict is None else [verdict.why]
-        seen = text_detail("seen", problems[0] if problems else None)
-        event = request_event(parent, EventType.REQUEST_RECHECKED, BOT, outcome, **seen)
-        self._change(parent, RequestUpdate(events=(event,), messages=self.render_recheck(parent, problems)))
+        self._record_recheck(parent, verdict)
+
+    def _record_recheck(self, parent: Request, verdict: Halt | Wait | None) -> None:
+        outcome = "ok"
+        problem = None
+        if verdict:
+            outcome = "would_fail" if isinstance(verdict, Halt) else "unknown"
+            problem = verdict.why
+        event = request_event(parent, EventType.REQUEST_RECHECKED, BOT, outcome, **text_detail("seen", problem))
+        messages = self.render_recheck(parent, [problem] if problem else [])
+        self._change(parent, RequestUpdate(events=(event,), messages=messages))
 
     def _note_lead(self, parent: Request) -> bool:
         """Show a lead of the bot's time on a scheduled rollout's card. Return whether that changed the rollout."""
         lead_us = self.requests.clock_lead_us()
-        return self._record_wait(parent, describe_lead(lead_us) if lead_us > MAX_LEAD_US else None) is not parent
+        why = describe_lead(lead_us) if lead_us > MAX_LEAD_US else None
+        return self._record_wait(parent, why) is not parent
 
     def _record_wait(self, parent: Request, why: Text | None, announce: Sequence[Text] = ()) -> Request:
-        """Store what the rollout waits for, if that has changed."""
-        if (why and why.render("en")) == (parent.why and parent.why.render("en")):
+        """Store what the rollout waits for, unless its card says that already."""
+        if _render(why) == _render(parent.why):
             return parent
         outcome = "waiting" if why else "continuing"
         event = request_event(parent, EventType.REQUEST_WAITING, BOT, outcome, **text_detail("why", why))
@@ -423,24 +488,38 @@ class RolloutService:
         return self._change(parent, RequestUpdate(fields={"why": why}, events=(event,), messages=messages))
 
     def _rest(self, parent: Request) -> None:
-        now_us, start_us = self.requests.clock_us(), parent.not_before_us or 0
-        self._retry_us[parent.id] = min(now_us + RETRY_US, start_us) if now_us < start_us else now_us + RETRY_US
+        now_us = self.requests.clock_us()
+        start_us = parent.not_before_us or 0
+        retry_us = now_us + RETRY_US
+        if now_us < start_us:
+            retry_us = min(retry_us, start_us)
+        self._retry_us[parent.id] = retry_us
 
     def _change(self, seen: Request, update: RequestUpdate) -> Request:
         """Apply the update unless the rollout or one of its children has changed since it was read."""
-        return self.requests.change(
-            seen.id, lambda current, _at_us: update if current.version == seen.version else None
-        )
+
+        def edit(current: Request, _at_us: int) -> RequestUpdate | None:
+            return update if current.version == seen.version else None
+
+        return self.requests.change(seen.id, edit)
+
+
+def _list_postponed(children: Sequence[Request]) -> list[Request]:
+    """Return the postponed children that follow the last node's, newest first."""
+    postponed = []
+    for child in reversed(children):
+        if not child.is_postponed:
+            break
+        postponed.append(child)
+    return postponed
 
 
 def _approval_order(parent: Request) -> tuple[int, str]:
     return parent.approved_us or 0, parent.id
 
 
-def _halt(rollout: _Rollout, verdict: Halt, *, in_soak: bool) -> Transition:
-    if in_soak:
-        return rollout_outcomes.transition_for_soak(rollout.children[-1], verdict.why)
-    return Transition(Trigger.FAIL, verdict.why)
+def _render(text: Text | None) -> str | None:
+    return text.render("en") if text else None
 
 
 def _or_wait[T](parent: Request, query: Callable[[], T]) -> T | Wait:
@@ -454,9 +533,6 @@ def _or_wait[T](parent: Request, query: Callable[[], T]) -> T | Wait:
         return Wait(INTERNAL_ERROR)
 
 
-ALREADY_ACTIVE = Text(
-    "Rollout {id} is already scheduled or running on {cluster}. Stop it or let it finish, then submit this one again."
-)
 _REPLACED = Text("Replaced by rollout {id}")
 _GUEST_FAILED = Text("Request {id} concerns a guest that may have failed because of this rollout. Find the cause first")
 BEHIND = Text("Request {id} runs first on this cluster")

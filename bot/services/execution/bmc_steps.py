@@ -50,7 +50,7 @@ class BmcStep:
         """Return what the BMC reports now, unless that is still the state which this finished step reached."""
         until_us = self.monitor.now_us() + self.monitor.pace.reconnect_s * SECOND_US
         state = self._read()
-        while isinstance(state, Text) and state.code in _PASSING_ERRORS and self.monitor.now_us() < until_us:
+        while _is_passing_error(state) and self.monitor.now_us() < until_us:
             self.monitor.sleep(self.monitor.pace.probe_s)
             state = self._read()
         return None if state is self._command.power else self._describe(state)
@@ -78,7 +78,7 @@ class BmcStep:
                 raise
             except BmcError as error:
                 has_time = self.monitor.now_us() + 2 * _RETRY_S * SECOND_US < until_us  # for a pause and an attempt
-                if error.text.code not in _PASSING_ERRORS or not has_time:
+                if not _is_passing_error(error.text) or not has_time:
                     raise
             self.monitor.sleep(_RETRY_S)
             self.check_stop()
@@ -97,14 +97,15 @@ class BmcStep:
             raise UserError(_TOO_LATE.format(seconds=self._send_within_s))
 
     def _require_same_boot(self) -> None:
-        node, approved = self._step.on, self._command.boot_id
+        node = self._step.on
         try:
             boot_id = self.monitor.executors[ClusterName(self.request.cluster)].boot_id(node)
         except NodeUnreachableError as error:
-            if not (is_silence(error.text) or self._step.guard):  # no member can tell whether it is back
+            has_witness = bool(self._step.guard)  # a member can tell whether the node is back
+            if not (is_silence(error.text) or has_witness):
                 raise
         else:
-            if boot_id != approved:
+            if boot_id != self._command.boot_id:
                 raise UserError(_CAME_BACK.format(node=node))
 
     def _run_guard(self, member: NodeName) -> None:
@@ -118,12 +119,14 @@ class BmcStep:
         """Poll, because an accepted request is not a result."""
         until_us = self.monitor.now_us() + limit_s * SECOND_US
         while True:
-            is_last, state = self.monitor.now_us() >= until_us, self._read()
+            is_last = self.monitor.now_us() >= until_us
+            state = self._read()
             if state is self._command.power:
                 return self._end(Progress.DONE, context, self._describe(state))
             if is_last:
                 is_known = state is Power.ON or state is Power.OFF
-                return self._end(Progress.FAILED if is_known else Progress.UNKNOWN, context, self._describe(state))
+                progress = Progress.FAILED if is_known else Progress.UNKNOWN
+                return self._end(progress, context, self._describe(state))
             self.monitor.sleep(self.monitor.pace.probe_s)
 
     def _confirm(self) -> StepRun:
@@ -131,7 +134,8 @@ class BmcStep:
         until_us = self.monitor.now_us() + self._left_s * SECOND_US
         try:
             while True:
-                is_last, state = self.monitor.now_us() >= until_us, read_unless_stopped(self._read, self.check_stop)
+                is_last = self.monitor.now_us() >= until_us
+                state = read_unless_stopped(self._read, self.check_stop)
                 if state is self._command.power:
                     return self._end(Progress.DONE, self._describe(state))
                 if isinstance(state, Power) or is_last:
@@ -164,7 +168,9 @@ class BmcStep:
 
     @property
     def _left_s(self) -> float:
-        return self._step.timeout_s - (self.clock_us() - (self.request.steps[self.number].started_us or 0)) / SECOND_US
+        started_us = self.request.steps[self.number].started_us or 0
+        elapsed_s = (self.clock_us() - started_us) / SECOND_US
+        return self._step.timeout_s - elapsed_s
 
     @property
     def _send_within_s(self) -> int:
@@ -180,6 +186,10 @@ class BmcStep:
         if client := self.monitor.bmcs.get(ClusterName(self.request.cluster)):
             return client
         raise BmcError(_REMOVED.format(node=self._step.on))
+
+
+def _is_passing_error(state: Power | Text) -> bool:
+    return isinstance(state, Text) and state.code in _PASSING_ERRORS
 
 
 _STATES = {

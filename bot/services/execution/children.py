@@ -1,6 +1,6 @@
 """The checks that a child of a rollout must pass between its creation and its first step."""
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass, field
 
 from bot.approvals.repository import ROLLOUT_ENDED, ClusterBusyError, RequestRepository
@@ -60,94 +60,130 @@ class ChildCheck:
 
     def before_claim(self, *, is_fresh: bool) -> Text | None:
         """Raise `UserError` if the child has to wait, or `ClusterBusyError` while another request goes first."""
-        if why := self._give_way():
-            return why
-        is_current = is_fresh and not self.requests.ran_since(self.child.cluster, self.child.created_us)
-        if is_current or self.now_us >= (self.child.execute_by_us or 0):  # the claim expires it
+        gave_way = self._give_way()
+        if gave_way:
+            return gave_way
+        if is_fresh and not self.requests.ran_since(self.child.cluster, self.child.created_us):
             return None
+        if self.now_us >= (self.child.execute_by_us or 0):
+            return None  # the claim expires it
+
         stale = self._stale_reason()
-        return self._give_way() or stale
+        return self._give_way() or stale  # another request may have become due during the reads
 
     def after_claim(self) -> Text | None:
         """Look for a request that ran in between. Only now can no further one start."""
-        if why := self._overtaken_since(first_start_us(self.earlier) or self.now_us + 1):
-            return why
-        for other in self.requests.ran_since(self.child.cluster, self.now_us + 1):
+        after_check_us = self.now_us + 1
+        begun_us = first_start_us(self.earlier) or after_check_us
+        overtaken = self._overtaken_since(begun_us)
+        if overtaken:
+            return overtaken
+        for other in self.requests.ran_since(self.child.cluster, after_check_us):
             if may_change_node_plans(other.plan):
                 return _RAN_SINCE_CHECK.format(id=other.id)
         return None
 
     def _give_way(self) -> Text | None:
         """Let any other request that is due go first. A claimed child can do so only by ending."""
-        cluster, own_id = self.child.cluster, self.child.id
-        if self.child.state is State.APPROVED:
-            if competing_request(self.requests, cluster, own_id):
-                raise ClusterBusyError(cluster)
-        elif other := _due_emergency(self.requests, cluster, own_id):
-            return GAVE_WAY.format(id=other)
+        child = self.child
+        if child.state is State.APPROVED:
+            if competing_request(self.requests, child.cluster, child.id):
+                raise ClusterBusyError(child.cluster)
+        elif other_id := _due_emergency(self.requests, child.cluster, child.id):
+            return GAVE_WAY.format(id=other_id)
+
         begun_us = first_start_us(self.earlier)
-        return None if begun_us is None else self._overtaken_since(begun_us)
+        if begun_us is None:
+            return None
+        return self._overtaken_since(begun_us)
 
     def _overtaken_since(self, since_us: int) -> Text | None:
-        other = _first_emergency(self.requests.ran_since(self.child.cluster, since_us))
-        return GAVE_WAY.format(id=other) if other else None
+        other_id = _past_emergency(self.requests, self.child.cluster, since_us)
+        return GAVE_WAY.format(id=other_id) if other_id else None
 
     def _stale_reason(self) -> Text | None:
         """Compare the plan with one that keeps its placement. Only a new plan tells whether to wait or to halt."""
-        child, parent, scope = self.child, self.parent, self.parent.plan.scope
+        child = self.child
+        parent = self.parent
         current = self.planner.replan(child.plan, parent.requirements).plan
-        why = stale_reason(child.plan, current) or _joined(plan_violations(scope, current) if scope else ())
-        if why is None and self.now_us - child.created_us <= _FRESH_US:
+        stale = stale_reason(child.plan, current)
+        if stale is None and parent.plan.scope:
+            stale = _joined(plan_violations(parent.plan.scope, current))
+        is_recent = self.now_us - child.created_us <= _FRESH_US
+        if stale is None and is_recent:
             return None
+
         verdict = self.planner.plan_child(parent.plan, parent.id, child.node_position, parent.requirements)
         if isinstance(verdict, Wait):
             raise UserError(verdict.why)
-        return verdict.why if isinstance(verdict, Halt) else why and why.with_code(OUTDATED_CODE)
+        if isinstance(verdict, Halt):
+            return verdict.why
+        return stale.with_code(OUTDATED_CODE) if stale else None
 
 
-def competing_request(requests: RequestRepository, cluster: str, own_id: str = "") -> str:
+def competing_request(requests: RequestRepository, cluster: str, child_id: str = "") -> str:
     """Return the ID of another request that holds the cluster or is ready to run on it, or an empty string."""
-    return next(_due_ids(requests, cluster, own_id), "")
+    due_ids = _due_ids(requests, cluster, child_id)
+    return due_ids[0] if due_ids else ""
 
 
 def foreground_request(requests: RequestRepository, cluster: str) -> str:
     """Like `competing_request`, but without the runs that only follow a backup."""
-    in_background = {entry.id for entry in requests.line() if entry.is_background}
-    return next((id_ for id_ in _due_ids(requests, cluster, "") if id_ not in in_background), "")
+    background_ids = {entry.id for entry in requests.line() if entry.is_background}
+    for id_ in _due_ids(requests, cluster, ""):
+        if id_ not in background_ids:
+            return id_
+    return ""
 
 
-def intervening_request(requests: RequestRepository, cluster: str, since_us: int, own_id: str) -> str:
+def intervening_request(requests: RequestRepository, cluster: str, since_us: int, child_id: str) -> str:
     """Return the ID of another request that is due on the cluster or has run there since `since_us`, if it halts."""
     # In this order, so that a run that ends between the two queries is not missed.
-    return _due_emergency(requests, cluster, own_id) or _first_emergency(requests.ran_since(cluster, since_us))
+    return _due_emergency(requests, cluster, child_id) or _past_emergency(requests, cluster, since_us)
 
 
 def outdating_request(requests: RequestRepository, cluster: str, since_us: int) -> str:
     """Return the ID of a request that is due or has run since `since_us`, and may outdate the facts read then."""
-    due = [*filter(None, map(requests.get, _due_ids(requests, cluster, "")))]
-    others = (*due, *requests.ran_since(cluster, since_us))
-    return next((other.id for other in others if may_change_node_plans(other.plan)), "")
+    due = [requests.get(id_) for id_ in _due_ids(requests, cluster, "")]
+    ended = requests.ran_since(cluster, since_us)
+    for other in (*due, *ended):
+        if other and may_change_node_plans(other.plan):
+            return other.id
+    return ""
 
 
-def _due_ids(requests: RequestRepository, cluster: str, own_id: str) -> Iterator[str]:
+def _due_ids(requests: RequestRepository, cluster: str, child_id: str) -> list[str]:
+    """Return the cluster's requests, except the child, that hold it or are ready to run."""
     now_us = requests.clock_us()
-    others = (entry for entry in requests.line() if entry.cluster == cluster and entry.id != own_id)
-    return (entry.id for entry in others if entry.state in BUSY or (entry.not_before_us or 0) <= now_us)
+    ids = []
+    for entry in requests.line():
+        is_due = entry.state in BUSY or (entry.not_before_us or 0) <= now_us
+        if is_due and entry.cluster == cluster and entry.id != child_id:
+            ids.append(entry.id)
+    return ids
 
 
-def _due_emergency(requests: RequestRepository, cluster: str, own_id: str) -> str:
-    return _first_emergency(filter(None, map(requests.get, _due_ids(requests, cluster, own_id))))
+def _due_emergency(requests: RequestRepository, cluster: str, child_id: str) -> str:
+    for id_ in _due_ids(requests, cluster, child_id):
+        other = requests.get(id_)
+        if other and halts_rollout(other):
+            return other.id
+    return ""
 
 
-def _first_emergency(others: Iterable[Request]) -> str:
-    return next((other.id for other in others if halts_rollout(other)), "")
+def _past_emergency(requests: RequestRepository, cluster: str, since_us: int) -> str:
+    for other in requests.ran_since(cluster, since_us):
+        if halts_rollout(other):
+            return other.id
+    return ""
 
 
 def scope_error(parent: Request, plan: Plan, earlier: Sequence[Request], at_us: int) -> Text | None:
     """Return why the parent does not authorize this child's plan now, or None. The parent must be locked."""
     if parent.plan.scope is None or not parent.accepts_children:
         return ROLLOUT_ENDED.format(id=parent.id)
-    return _joined(scope_violations(parent.plan.scope, plan, child_outcomes(earlier), at_us))
+    violations = scope_violations(parent.plan.scope, plan, child_outcomes(earlier), at_us)
+    return _joined(violations)
 
 
 def _joined(violations: Sequence[Text]) -> Text | None:

@@ -39,10 +39,13 @@ class LostStepWatch:
             check()
 
     def _check(self, request: Request) -> None:
-        if power_cut := self._find_completed_power_cut(request):
+        power_cut = self._find_completed_power_cut(request)
+        if power_cut:
             ended = Transition(Trigger.RECONCILE, _ENDED_BY_CUT.format(id=power_cut.id))
             self._apply(request, RequestUpdate(moved=ended))
-        elif (run := find_followable_step(request)) and self._can_follow(request, run):
+            return
+        run = find_followable_step(request)
+        if run and self._can_follow(request, run):
             self._apply(request, _resume_update(request, run))
 
     def _find_completed_power_cut(self, request: Request) -> Request | None:
@@ -80,8 +83,12 @@ class LostStepWatch:
 
 
 def _find_switched_off(request: Request) -> set[str]:
-    done = (request.plan.steps[run.number] for run in request.steps if run.progress is Progress.DONE)
-    return {step.on for step in done if switches_power_off(step)}
+    nodes: set[str] = set()
+    for run in request.steps:
+        step = request.plan.steps[run.number]
+        if run.progress is Progress.DONE and switches_power_off(step):
+            nodes.add(step.on)
+    return nodes
 
 
 def _resume_update(request: Request, run: StepRun) -> RequestUpdate:

@@ -283,9 +283,10 @@ class Runner:
                     return RequestUpdate(moved=transition_for_missed_start(current, delay))
                 if not _may_start(current, at_us, lead_us):
                     raise UserError(_NOT_YET)
-                violation = current.parent and scope_error(current.parent, current.plan, earlier, at_us)
-                if violation:
-                    return RequestUpdate(moved=outcomes.transition_for_unstarted(current, violation))
+                if current.parent:
+                    violation = scope_error(current.parent, current.plan, earlier, at_us)
+                    if violation:
+                        return RequestUpdate(moved=outcomes.transition_for_unstarted(current, violation))
             claim = Transition(Trigger.CLAIM, fields={"fence": current.fence + 1, "owner": self.owner})
             return RequestUpdate(moved=claim, checked_seq=checked_seq)
 

@@ -136,55 +136,66 @@ class StepMonitor:
         self,
         request: Request,
         number: int,
-        heard: Callable[[str], object],
+        on_output: Callable[[str], object],
         check_stop: StopCheck = lambda: None,
         age_s: float = 0,
         on_active: Callable[[], object] = lambda: None,
     ) -> StepRun:
-        """Poll a step until it ends, passing its output to `heard` whenever it grows.
+        """Poll a step until it ends, passing its output to `on_output` whenever it grows.
 
-        For a step that is never killed, `heard` is called on every poll, so that it can report the step as overdue.
+        For a step that is never killed, `on_output` is called on every poll, so that it can report the step as overdue.
         While polls keep failing, the output ends with the last error.
         `check_stop` is called only once the node is lost. `age_s` is the time since the step's recorded start, and
         `on_active` is called after each poll that finds it running.
         """
-        ticket, run = build_ticket(request, number), request.steps[number]
+        run = request.steps[number]
+        step = request.plan.steps[number]
+        ticket = build_ticket(request, number)
         until_us = self._deadline(ticket.timeout_s + self.pace.grace_s)
-        # An upgrade can keep sshd or root's authorized keys away for much of its duration.
-        grace_s = max(self.pace.grace_s, 0 if ticket.kill_on_timeout else ticket.timeout_s)
-        printed, shown, wait_s, failures = "", "", self.pace.look_s, 0
-        stop = self._stop_gate(request.plan.steps[number], check_stop, age_s)
+        grace_s = self.pace.grace_s
+        if not ticket.kill_on_timeout:
+            # An upgrade can keep sshd or root's authorized keys away for much of its duration.
+            grace_s = max(grace_s, ticket.timeout_s)
+        stop = self._stop_gate(step, check_stop, age_s)
         power = self.watch_power(request, number)
+
+        printed = ""  # by the step, as of the last poll that was answered
+        reported = ""  # to `on_output`
+        pause_s = self.pace.look_s
+        failures = 0
         while True:
             status, error = self._poll(request, ticket)
+            has_responded = status is not None
             stop.note_poll(error, is_spent=status is not None and status.spent)
-            power.note_poll(has_responded=status is not None)
+            power.note_poll(has_responded=has_responded)
             result = self._outcome(request, ticket, status, run.boot_id)
             if status is not None:
                 printed = self._combined_output(request, status)
             elif why := _find_reason_to_give_up(stop, power, POLL_FAILED.format(why=error)):
-                return replace(
-                    run, progress=Progress.UNKNOWN, output=self._with_note(request, printed or run.output, why)
-                )
+                output = self._with_note(request, printed or run.output, why)
+                return replace(run, progress=Progress.UNKNOWN, output=output)
             if result is None and self.now_us() >= until_us:
                 result = StepResult(StepOutcome.UNKNOWN)
-            is_lasting = error and (result is not None or failures >= _ROUTINE_FAILURES)
-            latest = printed
-            if is_lasting:
-                latest = self._with_note(request, printed or run.output, POLL_FAILED.format(why=error))
+
+            output = printed
+            is_error_lasting = error and (result is not None or failures >= _ROUTINE_FAILURES)
+            if is_error_lasting:
+                output = self._with_note(request, printed or run.output, POLL_FAILED.format(why=error))
             if result is not None and result.fate is not StepOutcome.ACTIVE:
-                output = latest or run.output
-                return _finished_run(replace(run, output=output), result, status, request.plan.steps[number].marker)
-            if result is not None:
+                return _finished_run(replace(run, output=output or run.output), result, status, step.marker)
+
+            if result is not None:  # the node shows that the step still runs
                 until_us = max(until_us, self._deadline(grace_s))
                 on_active()
-            if latest != shown or (status is not None and not ticket.kill_on_timeout):
-                shown = latest
-                heard(shown)
+            if output != reported or (has_responded and not ticket.kill_on_timeout):
+                reported = output
+                on_output(output)
+
             retry_s = backoff_s(failures, first_s=self.pace.silent_s, max_s=self.pace.silent_max_s)
-            self.sleep(min(retry_s if status is None else wait_s, self._seconds_until(until_us)))
-            wait_s = min(wait_s * _POLL_GROWTH, self.pace.look_max_s)
-            failures = failures + 1 if status is None else 0
+            delay_s = pause_s if has_responded else retry_s
+            self.sleep(min(delay_s, self._seconds_until(until_us)))
+            pause_s = min(pause_s * _POLL_GROWTH, self.pace.look_max_s)
+            failures = 0 if has_responded else failures + 1
 
     def _stop_gate(self, step: Step, check_stop: StopCheck, age_s: float) -> StopGate:
         grace_s = self.pace.grace_s
@@ -200,14 +211,16 @@ class StepMonitor:
         return f"{output.rstrip()}\n{self.sanitize(request, note.render(self.language))}".lstrip()
 
     def wait(
-        self, request: Request, number: int, heard: Callable[[str], object], check_stop: StopCheck, left_s: float
+        self, request: Request, number: int, on_output: Callable[[str], object], check_stop: StopCheck, left_s: float
     ) -> StepRun:
         """Repeat a wait's probe for `left_s`, but at least once. A timeout or Stop fails it without an exit code.
 
         An unplanned power-off fails it with `NOT_YET`.
         """
-        run, until_us = request.steps[number], self._deadline(left_s)
-        step, ticket = request.plan.steps[number], build_ticket(request, number)
+        run = request.steps[number]
+        step = request.plan.steps[number]
+        ticket = build_ticket(request, number)
+        until_us = self._deadline(left_s)
         is_cheap = isinstance(step.intent, AwaitHa) and step.intent.is_cheap
         began_us = self.now_us()
         last = _LastResponse() if step.on in step.disrupts else None
@@ -220,14 +233,16 @@ class StepMonitor:
                 is_last = self.now_us() >= until_us
                 exit_, output = read_unless_stopped(probe, check_stop)
                 if exit_ != NOT_YET:
-                    return replace(run, progress=Progress.FAILED if exit_ else Progress.DONE, exit=exit_, output=output)
+                    progress = Progress.FAILED if exit_ else Progress.DONE
+                    return replace(run, progress=progress, exit=exit_, output=output)
                 if output != run.output:
                     run = replace(run, output=output)
-                    heard(output)
+                    on_output(output)
                 if is_last:
                     return replace(run, progress=Progress.FAILED)
                 power.check(check_stop)
-                self._pause(check_stop, self._short_pause_s(began_us) if is_cheap else None)
+                pause_s = self._short_pause_s(began_us) if is_cheap else self.pace.probe_s
+                self._pause(check_stop, pause_s)
         except NodeOffError:
             return replace(run, progress=Progress.FAILED, exit=NOT_YET, output="")
         except RunStoppedError:
@@ -242,7 +257,8 @@ class StepMonitor:
         except NodeUnreachableError as reason:
             return None, AWAY.format(node=ticket.node, why=reason.text).render(self.language)
         output = self.sanitize(request, f"{result.stderr.rstrip()}\n{result.stdout}".strip())
-        return None if result.exit in _INTERRUPTED else result.exit, tail(output, _TASK_OUTPUT_MAX)
+        exit_ = None if result.exit in _INTERRUPTED else result.exit
+        return exit_, tail(output, _TASK_OUTPUT_MAX)
 
     def wait_out_absence(self, request: Request, number: int, check_stop: StopCheck) -> bool:
         """Wait until the result of a step that takes its node away can be read. Return False on a timeout.
@@ -251,7 +267,8 @@ class StepMonitor:
             RunStoppedError: The run was stopped while the node was away.
             NodeOffError: The node is off, which the plan does not expect.
         """
-        ticket, until_us = build_ticket(request, number), self._deadline(request.plan.absence_s(number))
+        ticket = build_ticket(request, number)
+        until_us = self._deadline(request.plan.absence_s(number))
         is_back = partial(self._probe, request, replace(ticket, argv=("true",)))
         power = self.watch_power(request, number)
         while self.now_us() < until_us:
@@ -259,7 +276,7 @@ class StepMonitor:
             power.note_poll(has_responded=status is not None)
             if status is None:
                 power.check(check_stop)
-                self._pause(check_stop)
+                self._pause(check_stop, self.pace.probe_s)
                 read_unless_stopped(is_back, check_stop)  # unlike a status read, this reconnects without a backoff
             elif status.is_active and not status.result:
                 self.sleep(self.pace.look_s)
@@ -274,7 +291,9 @@ class StepMonitor:
     def read_outcome(self, request: Request, number: int) -> StepOutcome:
         """Ask the step's node once. The outcome is unknown if it does not respond."""
         status = self._read_status(request, build_ticket(request, number))
-        return interpret_status(status, request.steps[number].boot_id).fate if status else StepOutcome.UNKNOWN
+        if status is None:
+            return StepOutcome.UNKNOWN
+        return interpret_status(status, request.steps[number].boot_id).fate
 
     def _probe(
         self, request: Request, ticket: StepTicket, last: _LastResponse | None = None, power: PowerWatch | None = None
@@ -284,7 +303,8 @@ class StepMonitor:
         try:
             result = self._executor(request).probe(ticket.node, ticket.argv, ticket.fingerprint)
         except NodeUnreachableError as reason:
-            exit_, output = NOT_YET, self._with_last(AWAY.format(node=ticket.node, why=reason.text), last)
+            exit_ = NOT_YET
+            output = self._with_last(AWAY.format(node=ticket.node, why=reason.text), last)
         else:
             exit_ = NOT_YET if result.exit in _INTERRUPTED else result.exit
             output = f"{result.stderr.rstrip()}\n{result.stdout}".strip()
@@ -295,7 +315,9 @@ class StepMonitor:
         return exit_, tail(self.sanitize(request, output), PROBE_OUTPUT_MAX)
 
     def _with_last(self, text: Text, last: _LastResponse | None) -> str:
-        return (_WITH_LAST.format(text=text, line=last.line) if last and last.line else text).render(self.language)
+        if last and last.line:
+            text = _WITH_LAST.format(text=text, line=last.line)
+        return text.render(self.language)
 
     def _probe_for_silence(self, request: Request, ticket: StepTicket, last: _LastResponse | None) -> tuple[int, str]:
         """Like `_probe`, but succeed if the node fails to respond twice in a row."""
@@ -328,12 +350,11 @@ class StepMonitor:
         is_due = request.plan.steps[ended.number].until_silent and ended.progress is Progress.UNKNOWN
         if not (is_due and self._is_silent(request, ticket)):
             return ended
-        return replace(
-            ended, progress=Progress.DONE, output=_SILENT_EARLY.format(node=ticket.node).render(self.language)
-        )
+        note = _SILENT_EARLY.format(node=ticket.node).render(self.language)
+        return replace(ended, progress=Progress.DONE, output=note)
 
-    def _pause(self, check_stop: StopCheck, seconds: float | None = None) -> None:
-        half_s = (seconds or self.pace.probe_s) / 2
+    def _pause(self, check_stop: StopCheck, seconds: float) -> None:
+        half_s = seconds / 2
         self.sleep(half_s)
         check_stop()
         self.sleep(half_s)
@@ -364,7 +385,9 @@ class StepMonitor:
         if status is None:
             return None
         result = interpret_status(status, boot_id)
-        if result.fate is not StepOutcome.NEVER and (result.fate is not StepOutcome.UNKNOWN or status.spent):
+        is_unknown_and_unspent = result.fate is StepOutcome.UNKNOWN and not status.spent
+        may_still_start = result.fate is StepOutcome.NEVER or is_unknown_and_unspent
+        if not may_still_start:
             return result
         # Void an unused ticket even if the outcome is unknown, so that a stalled worker cannot start it later.
         try:
@@ -399,10 +422,10 @@ class StepMonitor:
         If a secret can no longer be resolved it cannot be redacted, so the whole output is withheld.
         """
         try:
-            given = [self.secret(step.secret) for step in request.plan.steps if step.secret]
+            secrets = [self.secret(step.secret) for step in request.plan.steps if step.secret]
         except UserError as reason:
             return NOT_READ.format(why=reason.text).render(self.language) if printed else ""
-        output = redact_log(redact(replace_surrogates(printed), given))  # qm, pct and pvesh print their task's log
+        output = redact_log(redact(replace_surrogates(printed), secrets))  # qm, pct and pvesh print their task's log
         return _NO_TEXT.sub("\N{REPLACEMENT CHARACTER}", output)
 
     def _combined_output(self, request: Request, status: StepStatus) -> str:
@@ -417,8 +440,10 @@ class StepMonitor:
 
 
 def reports_silence(output: str) -> bool:
-    """Return whether a step's stored output ends with the note that its node does not answer."""
-    return any(STEP_UNREADABLE.starts(line, POLL_FAILED.format(why="")) for line in output.splitlines()[-_NOTE_LINES:])
+    """Return whether a step's stored output ends with the note that its node does not answer. Only cards ask."""
+    note = POLL_FAILED.format(why="")
+    last_lines = output.splitlines()[-_NOTE_LINES:]
+    return any(STEP_UNREADABLE.starts(line, note) for line in last_lines)
 
 
 def _find_reason_to_give_up(stop: StopGate, power: PowerWatch, poll_error: Text) -> Text | None:
@@ -436,7 +461,8 @@ def build_ticket(request: Request, number: int) -> StepTicket:
     """Build a ticket from the stored plan, without the secret that only `start` needs."""
     plan = request.plan
     step = plan.steps[number]
-    id_, fingerprint = ticket_id(request.id, number), plan.hosts[step.on].fingerprint
+    id_ = ticket_id(request.id, number)
+    fingerprint = plan.hosts[step.on].fingerprint
     begun_s = (request.steps[number].started_us or 0) // SECOND_US
     return StepTicket(
         id_,

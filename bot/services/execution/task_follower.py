@@ -59,24 +59,33 @@ class TaskFollower:
         return not request.stop_by and self.requests.clock_us() < ended_us + _CHECK_FOR_US
 
     def _probe(self, request: Request, number: int, upid: str) -> Request:
-        exit_, output = self.step_monitor.probe_task(request, number, upid, *([STOP] if request.stop_by else []))
+        arguments = (upid, STOP) if request.stop_by else (upid,)
+        exit_, output = self.step_monitor.probe_task(request, number, *arguments)
         run = replace(request.steps[number], output=output, finished_us=self.requests.clock_us())
-        if exit_ not in {None, NOT_YET}:
-            ended = replace(run, progress=Progress.FAILED if exit_ else Progress.DONE, exit=exit_)
-            return self._update(request, number, RequestUpdate(step=ended))
-        if exit_ == NOT_YET and output != request.steps[number].output:  # a Stop ends one guest's backup at a time
+        has_responded = exit_ is not None
+        has_new_output = output != request.steps[number].output
+
+        if has_responded and exit_ != NOT_YET:
+            progress = Progress.FAILED if exit_ else Progress.DONE
+            return self._end_wait(request, replace(run, progress=progress, exit=exit_))
+        if has_responded and has_new_output:  # a Stop ends one guest's backup at a time
             self.stopping_us.pop(request.id, None)
-        if self._is_node_off(request, number, has_responded=exit_ is not None):
+
+        if self._is_node_off(request, number, has_responded=has_responded):
+            # As for any wait whose node is off.
             note = NODE_OFF.format(node=request.plan.steps[number].on).render(self.step_monitor.language)
-            lost = replace(
-                run, progress=Progress.FAILED, exit=NOT_YET, output=note
-            )  # as for any wait whose node is off
-            return self._update(request, number, RequestUpdate(step=lost))
-        if self._gives_up(request, number) or (exit_ is None and self.support.has_node_failed(request, number)):
-            return self._update(request, number, RequestUpdate(step=replace(run, progress=Progress.FAILED)))
-        if output != request.steps[number].output:
+            return self._end_wait(request, replace(run, progress=Progress.FAILED, exit=NOT_YET, output=note))
+        if self._gives_up(request, number):
+            return self._end_wait(request, replace(run, progress=Progress.FAILED))
+        if not has_responded and self.support.has_node_failed(request, number):
+            return self._end_wait(request, replace(run, progress=Progress.FAILED))
+
+        if has_new_output:
             return self._update(request, number, RequestUpdate(heard=(number, output)))
         return request
+
+    def _end_wait(self, request: Request, ended: StepRun) -> Request:
+        return self._update(request, ended.number, RequestUpdate(step=ended))
 
     def _is_node_off(self, request: Request, number: int, *, has_responded: bool) -> bool:
         watches = self.power_watches.setdefault(request.id, {})
