@@ -15,7 +15,7 @@ from bot.approvals.request import TRANSITIONS, Progress, Request, State, StepRun
 from bot.core.action import Finding, Report, Severity, Step, Subject
 from bot.core.claims import Claims, GuestStep, vmid_of
 from bot.core.delegate_findings import WITHHELD, read_text, screen_findings, screen_text
-from bot.core.i18n import Text
+from bot.core.i18n import Text, verbatim
 from bot.core.parsed_command import ParsedCommand
 from bot.core.plan import Plan, parse_plan
 from bot.core.run_result import RunResult
@@ -89,6 +89,20 @@ def screen_request(request: Request) -> Request:
         steps=tuple(replace(step, output="") for step in request.steps),
         result=request.result and _screen_result(request.result, plan),
         next_steps=next_steps,
+    )
+
+
+def screen_list_entry(request: Request) -> Request:
+    """Return only what a list of requests shows: the summary and the result. That is far cheaper than a whole view."""
+    plan = request.plan
+    outline = Plan(plan.cluster, plan.line, plan.action, plan.subcommand, plan.risk, plan.summary, (), verbatim(""), {})
+    return replace(
+        request,
+        plan_text=outline.text,
+        why=None,
+        steps=tuple(replace(step, output="") for step in request.steps),
+        result=request.result and _screen_result(request.result, plan),
+        next_steps=(),
     )
 
 
