@@ -59,6 +59,7 @@ from bot.core.action import (
 )
 from bot.core.attachments import WebTarget
 from bot.core.bmc import Bmcs, BmcState
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Language, Text, UserError, per_language, suggest
 from bot.core.names import NodeName
 from bot.core.times.spans import format_duration
@@ -237,7 +238,7 @@ def _with_verdict(finding: Finding, facts: Facts) -> Finding:
 def _is_slow_ceph(finding: Finding) -> bool:
     """Go by Ceph's own name and message of a health check, such as SLOW_OPS."""
     quotes = (str(part.values.get(name, "")) for part in finding.text.parts() for name in ("check", "message"))
-    return finding.code.startswith("ceph.") and any("slow" in quote.lower() for quote in quotes)
+    return finding.has(FindingTrait.ABOUT_CEPH) and any("slow" in quote.lower() for quote in quotes)
 
 
 def _check_hosts(args: Args, facts: Facts, answered: list[NodeName]) -> Iterator[Finding]:
@@ -245,9 +246,9 @@ def _check_hosts(args: Args, facts: Facts, answered: list[NodeName]) -> Iterator
     checks = (*_HOST_CHECKS, *(_STORAGE_CHECKS if args.node else ()))
     advice = {code for check in checks for code in check.advice}
     for finding in registry.run(checks, facts.health):
-        hosts = ceph_faults.hosts_of(finding) if finding.code.startswith("ceph.") else ()
+        hosts = ceph_faults.hosts_of(finding) if finding.has(FindingTrait.ABOUT_CEPH) else ()
         is_here = any(node in answered for node in (*finding.subject.nodes, *hosts))
-        is_other_unit = finding.code.startswith("unit.") and not ceph_faults.is_about_ceph(finding)
+        is_other_unit = finding.has(FindingTrait.ABOUT_UNIT) and not ceph_faults.is_about_ceph(finding)
         if finding.code not in advice and not is_other_unit and (is_here or _is_slow_ceph(finding)):
             yield finding
     if args.node in answered:

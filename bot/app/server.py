@@ -14,6 +14,7 @@ from bot.app import heap
 from bot.app.container import SharedResources
 from bot.app.factories import base, database
 from bot.app.factories.base import Connect
+from bot.app.finding_traits import load_finding_traits
 from bot.app.instance import Instance
 from bot.app.schema_watch import build_stopped_app, watch_schema
 from bot.app.setup_changes import last_setup_change, watch_setup_changes
@@ -58,6 +59,7 @@ async def serve(
     Raises:
         UserError: The port or the database is unavailable.
     """
+    load_finding_traits()  # now, because an upgrade replaces the files
     set_slash_command(config.slack.command)
     signals, read = ProcessSignals.install(), again or (lambda: config)
     asyncio.get_running_loop().set_default_executor(ThreadPoolExecutor(EXECUTOR_THREADS, "beside"))

@@ -22,8 +22,10 @@ with loading_code():
 
     import typer
 
+    from bot.app.finding_traits import load_finding_traits
     from bot.app.logs import log_to_stderr
     from bot.cli.root_group import RootGroup
+    from bot.core.finding_traits import set_traits_loader
     from bot.core.i18n import UserError
 
 app = typer.Typer(
@@ -59,6 +61,7 @@ def main(argv: list[str] | None = None) -> None:
     if os.path.expanduser("~") == "~":  # noqa: PTH111 - Path raises for a user ID without a passwd entry
         os.environ["HOME"] = "/"  # slack_sdk needs one on import
     log_to_stderr()
+    set_traits_loader(load_finding_traits)
     words = sys.argv[1:] if argv is None else argv
     try:
         app(words)

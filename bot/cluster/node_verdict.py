@@ -6,14 +6,11 @@ from enum import StrEnum
 from bot.cluster.fitness import NodeFault
 from bot.core.action import Json
 from bot.core.bmc import BmcState, Power
-from bot.core.finding_traits import FindingTrait
+from bot.core.finding_traits import FindingTrait, has_trait
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 from bot.core.silence import is_silence
 from bot.core.times.parsing import format_timestamp
-
-# Errors that only a running SSH server causes.
-SSH_ANSWERS = ("ssh.host-key-", "ssh.login-refused", "ssh.sudo-", "ssh.second-factor", "ssh.publickey-disabled")
 
 
 class NodeState(StrEnum):
@@ -83,7 +80,9 @@ class NodeVerdict:
     @property
     def responds(self) -> bool:
         """Whether its SSH server answers the bot, if only with a refusal."""
-        return self.has_output or (self.ssh_error is not None and self.ssh_error.code.startswith(SSH_ANSWERS))
+        return self.has_output or (
+            self.ssh_error is not None and has_trait(self.ssh_error.code, FindingTrait.SSH_ANSWERED)
+        )
 
     @property
     def has_new_host_key(self) -> bool:

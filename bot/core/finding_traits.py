@@ -1,14 +1,15 @@
 """What a finding's code means to shared code. The `Text` that defines the code declares it, or its health check does.
 
 Plans and snapshots store only the code, so the traits are looked up by it. An unknown code has none. A module declares
-its traits when it is imported, and `bot.app.finding_traits` imports all such modules.
+its traits when it is imported, so a process imports all such modules before its first lookup (`set_traits_loader`).
 """
 
+from collections.abc import Callable
 from enum import Flag, auto
 
 
 class FindingTrait(Flag):
-    """Combine traits with `|`, as in `Text("…", code="guest.deletes-snapshot", traits=FindingTrait.LOSES_DATA)`."""
+    """Combine traits with `|`, and give them to the `Text` or the health check as `traits`."""
 
     NONE = 0
     SHOWN_TO_DELEGATES = auto()  # It tells of no guest outside its `Finding.subject`, so those guests' team may read it
@@ -98,16 +99,25 @@ class FindingTrait(Flag):
 
 
 _DECLARED: dict[str, FindingTrait] = {}
+_LOADERS: list[Callable[[], None]] = []
+
+
+def set_traits_loader(load: Callable[[], None]) -> None:
+    """Have `load` import the declarations before the first lookup. Commands that make none then start faster."""
+    _LOADERS[:] = [load]
 
 
 def declare_traits(code: str, traits: FindingTrait) -> None:
     """Add traits to a code. Call it when the module is imported, because another process may read the stored code."""
     if not code:
         raise ValueError("only a text with a code can have traits")
-    _DECLARED[code] = traits_of(code) | traits
+    _DECLARED[code] = _DECLARED.get(code, FindingTrait.NONE) | traits
 
 
 def traits_of(code: str) -> FindingTrait:
+    for load in tuple(_LOADERS):
+        load()
+        _LOADERS.clear()  # only now, so that another thread's lookup waits for the imports too
     return _DECLARED.get(code, FindingTrait.NONE)
 
 

@@ -9,9 +9,9 @@ import pytest
 import bot
 from bot.cluster.certs import ca_checks
 from bot.cluster.certs.facts import Certificates
-from bot.commands.replies.refusal_causes import NO_QUORUM, NODE_ABSENT
 from bot.commands.replies.suggestions import add_suggestions
 from bot.core.action import Report, Severity, blocker
+from bot.core.finding_traits import FindingTrait, has_trait
 from bot.core.i18n import verbatim
 from tests.support.finding_codes import record_uncoded
 
@@ -38,11 +38,14 @@ def test_codes_are_unique(declared: dict[str, list[str]]) -> None:
     assert {code: files for code, files in declared.items() if len(files) > 1} == {}
 
 
-def test_refusals_that_a_silent_node_causes_are_listed(declared):
-    assert declared.keys() >= NO_QUORUM | NODE_ABSENT
+def test_refusals_that_a_silent_node_causes_declare_it(declared):
     in_replies = {code for code in declared if not code.startswith(("check.", "slack."))}
-    assert {code for code in in_replies if code.endswith(".no-quorum")} <= NO_QUORUM
-    assert {code for code in in_replies if code.endswith(("node-unreachable", "node-offline"))} <= NODE_ABSENT
+    for suffix, trait in (
+        (".no-quorum", FindingTrait.NO_QUORUM),
+        ("node-unreachable", FindingTrait.NODE_ABSENT),
+        ("node-offline", FindingTrait.NODE_ABSENT),
+    ):
+        assert [code for code in in_replies if code.endswith(suffix) and not has_trait(code, trait)] == []
 
 
 def test_a_missing_code_is_detected(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -32,7 +32,8 @@ def test_list_has_no_stale_or_repeated_code():
 
 def test_all_advice_has_a_reason():
     logged = {message.meaning.code for message in COROSYNC_MESSAGES if message.level is not Severity.NOTE}
-    named = {code for check in registry.CHECKS for code in check.advice if not code.endswith("*")}
+    notes = {message.meaning.code for message in COROSYNC_MESSAGES} - logged
+    named = {code for check in registry.CHECKS for code in check.advice} - notes
     assert set(load_list()["advice"]) == set(filter(verdict.is_advice, scan_checks() | logged | named))
 
 

@@ -19,6 +19,7 @@ from bot.cluster.room import Pools, Verdict, Write
 from bot.cluster.task_failures.rollbacks import find_failed_rollbacks, may_be_only_copy
 from bot.core.action import Finding
 from bot.core.attachments import NavButton
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.wording.guest_buttons import BACK_UP, FORCE_OFF, RESUME, SNAPSHOT, START
@@ -50,7 +51,7 @@ def without_ruled_out_start(findings: Sequence[Finding]) -> Sequence[Finding]:
 def change_buttons(
     guest: ListedGuest, everyone: Sequence[ListedGuest], facts: Facts, findings: Sequence[Finding]
 ) -> tuple[NavButton, ...]:
-    has_second_copy = any(finding.code.startswith("guest.runs-") for finding in findings)
+    has_second_copy = any(finding.has(FindingTrait.SECOND_COPY) for finding in findings)
     is_frozen = any(finding.code in {"guest.frozen", "guest.thaw-failed"} for finding in findings)
     is_id_shared = sum(other.id == guest.id for other in everyone) > 1  # on standalone hosts
     word = guest.name.lower() if is_id_shared else str(guest.id)

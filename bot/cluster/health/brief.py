@@ -1,6 +1,5 @@
 """Select the findings for the brief form of a health report."""
 
-import re
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 
@@ -9,67 +8,10 @@ from bot.cluster.health.evidence import ceph_check_of, rank_findings, symptom_co
 from bot.cluster.health.nodes.power import reading_of
 from bot.cluster.pveceph.harm import DATA_AT_RISK
 from bot.core.action import Finding, Report, Severity
+from bot.core.finding_traits import FindingTrait, has_trait
 
 _OFFLINE = "node.offline"
 _CEPH_WARNING = "ceph.warning"
-# Code prefixes.
-_OUTAGE = (_OFFLINE, "node.listed-standalone", "cluster.powered-off")
-_OUTAGE_IF_PROBLEM = ("quorum.", "corosync.", "pmxcfs.", "link.", "network.", "ha.", "guest.", "storage.", "ceph.")
-_DATA_RISKS = (
-    "quorum.forced",
-    "quorum.split-brain",
-    "quorum.nodes-disagree",
-    "node.removed-returned",
-    "guest.runs-",
-    "guest.io-error",
-    "ha.config-moved",
-    "guest.file-system-errors",
-    "hardware.controller-faults",
-    "hardware.device-lost",
-    "hardware.raid-",
-    "hardware.disk-errors",
-    "hardware.file-system-errors",
-    "hardware.machine-check",
-    "hardware.memory-errors",
-    "storage.",
-    "disk.root-full",
-    "disk.inodes-full",
-    "disk.file-system-full",
-    "disk.file-system-inodes-full",
-    "disk.file-system-read-only",
-    "pmxcfs.write-failed",
-    "ceph.error",
-    "ceph.osd",
-    "ceph.unresponsive",
-    "node.leftover-replication",
-    "recovery.replication-",
-    "recovery.disks-",
-    "replication.overwrites-on-reconnect",
-    "backup.verification-failed",
-)
-_HARMLESS = frozenset({"storage.allocated", "storage.starting"})
-# A warning that is not listed here is not minor, so a new check is shown by default.
-_MINOR_WARNINGS = (
-    "cert.",
-    "node.clock-",
-    "node.end-of-support",
-    "node.mixed-major-versions",
-    "node.leftover-directory",
-    "conf.single-link",
-    "conf.obsolete-key",
-    "conf.unneeded-tuning",
-    "conf.unused-interface",
-    "link.no-redundancy",
-    "network.bond-lacp-slow",
-    "network.bond-load-balancing",
-    "network.no-dedicated-link",
-    "network.shared-subnet",
-    "ceph.insecure-keys",
-    "ssh.pinned-host-key-stale",
-)
-_NOT_CHECKED = re.compile(
-    r"not-checked|check-failed|unknown|unreadable|not-listed|no-statistics|not-installed|node\.(.*unreachable|no-answer)"
-)
 _SAME_RISK_MAX = 3
 
 
@@ -126,7 +68,7 @@ def is_data_risk(finding: Finding) -> bool:
 
 
 def _is_not_checked(finding: Finding) -> bool:
-    return finding.level is Severity.UNKNOWN or _NOT_CHECKED.search(finding.code) is not None
+    return finding.level is Severity.UNKNOWN or finding.has(FindingTrait.NOT_CHECKED)
 
 
 def needs_evidence(finding: Finding) -> bool:
@@ -136,7 +78,7 @@ def needs_evidence(finding: Finding) -> bool:
 
 
 def _has_data_risk(codes: Sequence[str]) -> bool:
-    return any(code.startswith(_DATA_RISKS) and code not in _HARMLESS for code in codes)
+    return any(has_trait(code, FindingTrait.DATA_RISK) for code in codes)
 
 
 def _codes(finding: Finding) -> tuple[str, ...]:
@@ -144,16 +86,19 @@ def _codes(finding: Finding) -> tuple[str, ...]:
 
 
 def _is_outage(report: Report) -> bool:
-    return report.data.get("quorate") is False or any(
-        code.startswith(_OUTAGE) or (finding.level is Severity.BAD and code.startswith(_OUTAGE_IF_PROBLEM))
-        for finding in report.findings
-        for code in _codes(finding)
-    )
+    return report.data.get("quorate") is False or any(map(_shows_outage, report.findings))
+
+
+def _shows_outage(finding: Finding) -> bool:
+    traits = [FindingTrait.OUTAGE]
+    if finding.level is Severity.BAD:
+        traits.append(FindingTrait.OUTAGE_IF_PROBLEM)
+    return any(has_trait(code, *traits) for code in _codes(finding))
 
 
 def _is_minor(finding: Finding) -> bool:
-    if finding.code.startswith("remedy."):
+    if finding.has(FindingTrait.WAY_OUT):
         return False
     if finding.level is Severity.WARNING:
-        return all(code.startswith(_MINOR_WARNINGS) for code in _codes(finding))
+        return all(has_trait(code, FindingTrait.MINOR) for code in _codes(finding))
     return finding.level is Severity.NOTE

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field, replace
 from bot.cluster.health.evidence import ORDER, evidence_of, is_recurring, rank_findings, with_evidence, without_evidence
 from bot.cluster.host.repair_advice import START_PREFIX
 from bot.core.action import Finding, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts
 
 
@@ -290,9 +291,9 @@ def _must_lead(finding: Finding) -> bool:
 def _subjects(finding: Finding) -> set[str]:
     """Return the nodes at fault. The nodes that logged a corosync message may only be its witnesses."""
     hosts = without_evidence(finding.text).values.get("hosts")
-    if finding.code.startswith("ceph.") and isinstance(hosts, tuple):
+    if finding.has(FindingTrait.ABOUT_CEPH) and isinstance(hosts, tuple):
         return set(hosts)
-    return set() if finding.code.startswith("corosync.log-") else set(finding.subject.nodes)
+    return set() if finding.has(FindingTrait.FROM_COROSYNC_LOG) else set(finding.subject.nodes)
 
 
 def _merged_subject(cause: Finding, symptoms: list[Finding]) -> Subject:

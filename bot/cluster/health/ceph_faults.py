@@ -4,6 +4,7 @@ from bot.cluster.health import registry
 from bot.cluster.health.evidence import without_evidence
 from bot.cluster.health.facts import Facts
 from bot.core.action import Finding
+from bot.core.finding_traits import FindingTrait
 
 # The others find what can stop a daemon, and `registry.run` adds that to Ceph's finding.
 _CHECKS = (*registry.HOST_CHECKS, *registry.select("nodes", "units", "ceph", "osds"))
@@ -15,8 +16,8 @@ def find_ceph_faults(facts: Facts) -> list[Finding]:
 
 def is_about_ceph(finding: Finding) -> bool:
     values = without_evidence(finding.text).values
-    is_ceph_unit = finding.code.startswith("unit.") and str(values.get("unit")).startswith("ceph-")
-    return finding.code.startswith("ceph.") or is_ceph_unit or bool(values.get("carries_ceph"))
+    is_ceph_unit = finding.has(FindingTrait.ABOUT_UNIT) and str(values.get("unit")).startswith("ceph-")
+    return finding.has(FindingTrait.ABOUT_CEPH) or is_ceph_unit or bool(values.get("carries_ceph"))
 
 
 def hosts_of(finding: Finding) -> tuple[str, ...]:

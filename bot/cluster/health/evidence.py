@@ -7,67 +7,30 @@ from bot.cluster.host.services import Service
 from bot.cluster.parsing.journal import LogLine
 from bot.cluster.pveceph.harm import DATA_AT_RISK, HOUSEKEEPING, SERVICE_AT_RISK
 from bot.core.action import Finding, Severity
+from bot.core.finding_traits import FindingTrait, has_trait
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 from bot.core.times.parsing import format_timestamp
 
 ORDER = (Severity.BAD, Severity.WARNING, Severity.UNKNOWN, Severity.NOTE, Severity.GOOD)
-_RESTARTS = ("guest.died-earlier", "ha.node-fenced", "node.unclean-restart", "node.out-of-memory")
 _RECURRING = "recurring"  # such restarts are not past, and their cause comes before the way back
-# Code prefixes, from the whole cluster to a dead node, guests and data, part of a node, redundancy, and the past.
-# Ceph's health checks share their codes, so they count by name.
+# Worst first. Ceph's health checks share their codes, so they count by name.
 _IMPACT = (
-    ("quorum.split-brain", "node.removed-returned", "guest.runs-twice", "cluster.no-power"),
-    ("quorum.lost", "quorum.blocked", "qdevice.vote-denied"),
-    ("guest.runs-without-config", "ha.config-moved", "pmxcfs.sync-stuck"),
-    ("node.offline", "node.powered-off", "node.listed-standalone"),
-    *((check,) for check in DATA_AT_RISK),
-    (
-        "ha.master-",
-        "ha.service-",
-        "ha.awaiting-start",
-        "ha.recovery-",
-        "ceph.unresponsive",
-        "ceph.error",
-        "guest.",
-        "storage.",
-        "hardware.",
-        "node.kernel-oops",
-        "node.kernel-lockup",
-    ),
-    ("quorum.no-margin",),
-    (
-        "corosync.not-running",
-        "corosync.stopped",
-        "quorum.other-partition",
-        "pmxcfs.",
-        "disk.root-full",
-        "disk.inodes-full",
-        "disk.file-system-full",
-        "disk.file-system-inodes-full",
-        "disk.file-system-read-only",
-    ),
-    *((check,) for check in SERVICE_AT_RISK),
-    (
-        "quorum.",
-        "qdevice.",
-        "conf.",
-        "link.",
-        "network.",
-        "service.",
-        "unit.stopped",
-        "disk.",
-        "ha.lrm-",
-        "node.member-unreachable",
-        "replication.",
-    ),
-    (_RECURRING,),
-    ("ceph.warning", "ceph.osd", "ha.standby-lrm-", "node.drained", "node.left-drained", "recovery."),
-    ("unit.", "tasks.stuck", "tasks.backup-stuck", "ha.migration-loop", "ha.left-in-maintenance"),
-    _RESTARTS,
+    FindingTrait.IMPACT_WHOLE_CLUSTER,
+    FindingTrait.IMPACT_QUORUM,
+    FindingTrait.IMPACT_CONFIGURATION,
+    FindingTrait.IMPACT_NODE_DOWN,
+    *DATA_AT_RISK,
+    FindingTrait.IMPACT_GUESTS,
+    FindingTrait.IMPACT_QUORUM_MARGIN,
+    FindingTrait.IMPACT_PART_OF_NODE,
+    *SERVICE_AT_RISK,
+    FindingTrait.IMPACT_REDUNDANCY,
+    _RECURRING,
+    FindingTrait.IMPACT_RECOVERY,
+    FindingTrait.IMPACT_UPKEEP,
+    FindingTrait.RESTART,
 )
-_PAST = ("link.flapping", "corosync.log-")
-_NOT_BROKEN_YET = frozenset({"cert.expiring", "cert.ca-expiring", "cert.signing-ca-expiring"})
 
 
 def with_evidence(finding: Finding, *evidence: Text) -> Finding:
@@ -126,7 +89,7 @@ def rank_findings(findings: Iterable[Finding]) -> tuple[Finding, ...]:
 
 
 def _rank(finding: Finding) -> tuple[int, int, int]:
-    code = _RECURRING if finding.code in _RESTARTS and is_recurring(finding) else finding.code
+    code = _RECURRING if finding.has(FindingTrait.RESTART) and is_recurring(finding) else finding.code
     return impact_rank(finding.level, code, symptom_codes(finding), ceph_check=ceph_check_of(finding))
 
 
@@ -137,7 +100,7 @@ def is_recurring(finding: Finding) -> bool:
 
 def ceph_check_of(finding: Finding) -> str:
     """Return Ceph's name for the health check that a finding reports, or ""."""
-    return str(without_evidence(finding.text).values.get("check", "")) if finding.code.startswith("ceph.") else ""
+    return str(without_evidence(finding.text).values.get("check", "")) if finding.has(FindingTrait.ABOUT_CEPH) else ""
 
 
 def impact_rank(level: Severity, code: str, symptoms: tuple[str, ...] = (), *, ceph_check: str) -> tuple[int, int, int]:
@@ -146,14 +109,11 @@ def impact_rank(level: Severity, code: str, symptoms: tuple[str, ...] = (), *, c
         ceph_check = "PG_AVAILABILITY"
     if code == "ha.migration-loop" and level is Severity.BAD:  # its guest is down
         code = "ha.awaiting-start"
-    codes = (code, *symptoms, ceph_check)
-    impact = next(
-        (rank for rank, kind in enumerate(_IMPACT) if any(name.startswith(kind) for name in codes)), len(_IMPACT)
-    )
-    urgency = Severity.WARNING if code in _NOT_BROKEN_YET else level
-    if code in _RESTARTS:
-        impact = _IMPACT.index(_RESTARTS)
-    if code.startswith(_PAST) or (ceph_check in HOUSEKEEPING and level is not Severity.BAD):
+    impact = _worst_impact((code, *symptoms), ceph_check)
+    urgency = Severity.WARNING if is_not_broken_yet(code) else level
+    if has_trait(code, FindingTrait.RESTART):
+        impact = _IMPACT.index(FindingTrait.RESTART)
+    if has_trait(code, FindingTrait.PAST) or (ceph_check in HOUSEKEEPING and level is not Severity.BAD):
         impact = len(_IMPACT) + 1
     # A failure that has used up the margin puts the whole cluster at risk.
     if "quorum.no-margin" in symptoms:
@@ -161,9 +121,19 @@ def impact_rank(level: Severity, code: str, symptoms: tuple[str, ...] = (), *, c
     return ORDER.index(urgency), impact, ORDER.index(level)
 
 
+def _worst_impact(codes: tuple[str, ...], ceph_check: str) -> int:
+    for rank, impact in enumerate(_IMPACT):
+        if isinstance(impact, FindingTrait):
+            if any(has_trait(code, impact) for code in codes):
+                return rank
+        elif impact in codes or ceph_check.startswith(impact):
+            return rank
+    return len(_IMPACT)
+
+
 def is_not_broken_yet(code: str) -> bool:
     """Return whether this kind of finding announces a future failure, whatever its level."""
-    return code in _NOT_BROKEN_YET
+    return has_trait(code, FindingTrait.NOT_BROKEN_YET)
 
 
 def symptom_codes(finding: Finding) -> tuple[str, ...]:

@@ -18,6 +18,7 @@ from bot.cluster.pve.config_digest import ConfigDigest
 from bot.cluster.pve.node_dirs import NodeFolders
 from bot.cluster.quorum.views import OTHER_PARTITION
 from bot.core.action import NOT_QUERIED, Finding, PerNode, Severity
+from bot.core.finding_traits import FindingTrait
 
 _IN_FULL = tuple(check for check in registry.CHECKS if check.status is InStatus.ALL)
 _CAUSES = tuple(check for check in registry.CHECKS if check.status is InStatus.CAUSES)
@@ -87,4 +88,4 @@ def _further_causes(facts: Facts, known: list[Finding], levels: Collection[Sever
 
 
 def _network_symptoms(finding: Finding) -> tuple[str, ...]:
-    return symptom_codes(finding) if finding.code.startswith(("link.", "network.")) else ()
+    return symptom_codes(finding) if finding.has(FindingTrait.ABOUT_NETWORK) else ()

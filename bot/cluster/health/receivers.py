@@ -42,7 +42,6 @@ _LEFT_OUT = registry.select(
     "certificates",  # guests migrate and run without them
 )
 _CHECKS = tuple(check for check in overview.CHECKS if check not in _LEFT_OUT)
-_HA_RESOURCE_CODES = ("ha.service-", "ha.recovery-", "ha.guests-", "ha.awaiting-start", "ha.left-in-maintenance")
 _MAX_FINDINGS = 5
 
 FROM_ALL_MEMBERS = (Addresses, FenceLog, MultipathMaps, TaskHistory)
@@ -117,7 +116,7 @@ def _concerns(finding: Finding, nodes: Collection[NodeName], facts: ReceiverFact
     named = set(finding.subject.nodes)
     if finding.code == MTU_DIFFERS.code:  # the odd one may be the node that the guests leave
         named.update(migration_nodes_of(finding))
-    if named.isdisjoint(nodes) or finding.code.startswith(_HA_RESOURCE_CODES):
+    if named.isdisjoint(nodes) or finding.has(FindingTrait.ABOUT_HA_RESOURCE):
         return False
     # The plan knows which nodes are missing. Of one that it boots, only the past is news.
     return finding.code == FENCED.code or named.isdisjoint(facts.views.missing())

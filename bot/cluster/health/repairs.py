@@ -21,6 +21,7 @@ from bot.cluster.host.services import CRM, PMXCFS
 from bot.cluster.quorum.restore_offer import find_hangs
 from bot.cluster.quorum.views import VERSION
 from bot.core.action import Finding
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 
@@ -67,7 +68,7 @@ def _advises_rejoin(finding: Finding, node: NodeName, *, is_member: bool, has_pm
 
 def _with_repair(facts: Facts, finding: Finding) -> Finding:
     """Offer the repair of the first node that has one. The next report offers that of the next node."""
-    find_repair = _REPAIRS.get(finding.code, _for_file if finding.code.startswith("conf.") else None)
+    find_repair = _REPAIRS.get(finding.code, _for_file if finding.has(FindingTrait.ABOUT_COROSYNC_CONF) else None)
     if find_repair is None:
         return finding
     for node in finding.subject.nodes or facts.views.ids:

@@ -20,7 +20,7 @@ from bot.cluster.quorum.reinstalled import describe_new_host_key, describe_stand
 from bot.cluster.work import Work
 from bot.core.action import Finding, ParseError, PerNode, Severity, Subject
 from bot.core.bmc import BmcState
-from bot.core.finding_traits import FindingTrait
+from bot.core.finding_traits import FindingTrait, has_trait
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.silence import is_reader_error
@@ -89,7 +89,8 @@ class ClusterViews:
         if local is None or local.text is not None:
             return False
         error = self.conf.errors.get(node)
-        return error is not None and not error.code.startswith("ssh.")
+        ssh_errors = (FindingTrait.SSH_SILENCE, FindingTrait.SSH_ANSWERED, FindingTrait.SSH_INCONCLUSIVE)
+        return error is not None and not has_trait(error.code, *ssh_errors)
 
     def explain_reinstalled(self, node: NodeName, guests: Collection[int] | None = None) -> Finding | None:
         """Report a missing node that is standalone or has a new host key. `guests` are those listed on it, if known."""

@@ -17,15 +17,11 @@ from bot.commands.syntax import parser
 from bot.commands.syntax.known_names import KnownNames
 from bot.commands.syntax.resolver import UNRESOLVED_NODE, resolve
 from bot.core.action import Finding, Severity
+from bot.core.finding_traits import FindingTrait, has_trait
 from bot.core.guest_selector import GuestList, GuestSelector
 from bot.core.i18n import Text, UserError, join_texts
 from bot.core.names import ClusterName, NodeName
 from bot.core.traits import Trait
-
-_NO_NODE_CODES = ("unknown-node", "no-such-node", "unknown-target", "impact.not-a-member")
-_NO_GUEST_CODES = frozenset(
-    {"guest.unknown-id", "guest.unknown-name", "guest.similar-names", "ha.unknown-guest", "tasks.no-such-guest"}
-)
 
 
 @dataclass(frozen=True)
@@ -130,11 +126,11 @@ def _messages(response: Response) -> Iterator[Text]:
 
 
 def _names_unknown(text: Text) -> bool:
-    return text.is_from(NO_SUCH_NODE) or text.code.endswith(_NO_NODE_CODES) or text.code in _NO_GUEST_CODES
+    return text.is_from(NO_SUCH_NODE) or has_trait(text.code, FindingTrait.UNKNOWN_NODE, FindingTrait.UNKNOWN_GUEST)
 
 
 def _unknown_guests(messages: Iterable[Text]) -> list[str]:
-    values = [text.values for text in messages if text.code in _NO_GUEST_CODES]
+    values = [text.values for text in messages if has_trait(text.code, FindingTrait.UNKNOWN_GUEST)]
     return [str(named[key]) for named in values for key in ("id", "vmid", "word") if key in named]
 
 

@@ -89,10 +89,10 @@ _ONLY_GUESTS = Text("Only a guest can be rolled back, to one of its snapshots.")
 _ROLL_BACK_TO = Text(
     "To roll back, name one of the guest's snapshots: /pve-cluster guest rollback GUEST SNAPSHOT",
     code="phrase.incomplete-rollback",
-)
+).format(incomplete_subcommand="rollback")
 _DELETE_WHICH = Text(
     "To delete a snapshot, name it: /pve-cluster guest delsnapshot GUEST SNAPSHOT", code="phrase.incomplete-delsnapshot"
-)
+).format(incomplete_subcommand="delsnapshot")
 
 _NO_ADDRESSES = Text("The bot does not search by address. The details of a guest show its addresses.")
 _WHO_APPROVES = Text("That depends on the change. The card of each open request names who can approve it.")

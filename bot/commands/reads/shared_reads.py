@@ -14,6 +14,7 @@ from bot.cluster.pve.config_digest import ConfigDigest
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.core.action import CommandResult, NodeUnreachableError, PerNode
+from bot.core.finding_traits import FindingTrait, has_trait
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.reads import is_cluster_wide
@@ -37,7 +38,7 @@ def has_timed_out(output: CommandResult | NodeUnreachableError) -> bool:
 
 def is_answer(output: CommandResult | NodeUnreachableError) -> bool:
     """Return whether the node responded, if only with a refusal by sudo."""
-    return isinstance(output, CommandResult) or output.text.code.startswith("ssh.sudo-")
+    return isinstance(output, CommandResult) or has_trait(output.text.code, FindingTrait.SUDO_REFUSED)
 
 
 class SharedReader:

@@ -8,28 +8,12 @@ from bot.cluster.pve.guests.index import GuestIndex
 from bot.cluster.quorum.membership import Membership
 from bot.cluster.quorum.views import ClusterViews
 from bot.commands.reads.gather import FactCollector
-from bot.commands.replies.refusal_causes import NODE_ABSENT
 from bot.commands.syntax.parser import Command
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, PerNode, Report, Severity
+from bot.core.finding_traits import FindingTrait, has_trait
 from bot.core.introspect import argument_value
 from bot.core.names import NodeName
 from bot.core.traits import Trait
-
-# The reads that would otherwise call such a node healthy, or send the user in search of a cause.
-# Their advice assumes that the node can rejoin or migrate its guests, or it names one step out of order.
-_WRONG_ADVICE = NODE_ABSENT | {
-    "corosync.restore-standalone",
-    "corosync.start-conf-missing",
-    "diagnose.join-incomplete",
-    "impact.may-still-run",
-    "join.name-taken",
-    "recover.node-answers",
-    "remove.has-guests",
-    "remove.node-answers-api",
-    "remove.node-answers-member",
-    "remove.node-answers-ssh",
-    "return.no-run",
-}
 
 
 @dataclass(frozen=True)
@@ -86,5 +70,6 @@ def explain_reinstalled(command: Command, report: Report, suspects: list[NodeNam
 
 
 def _without_wrong_advice(finding: Finding, node: NodeName) -> Finding:
-    is_wrong = finding.code in _WRONG_ADVICE and finding.text.values.get("node") == node
+    assumes_rejoin = has_trait(finding.code, FindingTrait.NODE_ABSENT, FindingTrait.WRONG_IF_REINSTALLED)
+    is_wrong = assumes_rejoin and finding.text.values.get("node") == node
     return replace(finding, fix=None, command="") if is_wrong else finding

@@ -16,7 +16,6 @@ from bot.cluster.pve.run_record import RunRecords
 from bot.cluster.quorum.forcing import advise_from_power
 from bot.commands.reads.gather import FactCollector
 from bot.commands.replies.button_check import ButtonCheck
-from bot.commands.replies.refusal_causes import NO_QUORUM, NODE_ABSENT
 from bot.core.action import (
     NOT_QUERIED,
     Finding,
@@ -52,7 +51,7 @@ def find_silent_subject(args: Any, report: Report, collector: FactCollector) -> 
     named = [node for node in silent if node in names]
     if named:
         return named[0]
-    lacks_quorum = any(finding.blocks and finding.code in NO_QUORUM for finding in report.findings)
+    lacks_quorum = any(finding.blocks and finding.has(FindingTrait.NO_QUORUM) for finding in report.findings)
     if not (lacks_quorum and collector.bmcs):
         return None
     reads = {node: BmcState.POWER for node in silent if node in collector.bmcs.configured}
@@ -158,7 +157,7 @@ def _state_verdict(report: Report, verdict: NodeVerdict) -> Iterator[Finding]:
 
 def _without_stale_advice(finding: Finding, node: NodeName, passes: Callable[[str], bool]) -> Finding:
     """Drop the advice of a refusal that knew only that the node is absent, and any that would be refused."""
-    is_absence = finding.code in NODE_ABSENT and finding.text.values.get("node") == node
+    is_absence = finding.has(FindingTrait.NODE_ABSENT) and finding.text.values.get("node") == node
     would_be_refused = bool(finding.command) and not passes(finding.command)
     if would_be_refused or (finding.blocks and is_absence):
         return replace(finding, fix=None, command="")

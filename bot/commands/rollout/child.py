@@ -20,6 +20,7 @@ from bot.commands.syntax.parser import Command
 from bot.commands.verdicts import Halt, Ready, Skip, Wait
 from bot.core import scope_check
 from bot.core.action import Finding, NodeUnreachableError, Report, blocker
+from bot.core.finding_traits import FindingTrait, has_trait
 from bot.core.i18n import Text, UserError, join_texts, verbatim
 from bot.core.introspect import format_line
 from bot.core.plan import Plan, hash_plan
@@ -203,7 +204,9 @@ def _violations(scope: Scope, plan: Plan) -> list[Finding]:
 
 
 def _as_obstacle(work: NodeScope, error: UserError) -> Finding:
-    may_pass = isinstance(error, NodeUnreachableError) and not error.text.code.startswith("ssh.host-key-")
+    may_pass = isinstance(error, NodeUnreachableError) and not has_trait(
+        error.text.code, FindingTrait.HOST_KEY_REJECTED
+    )
     return blocker(obstacles.UNREAD.format(node=work.node, why=error.text) if may_pass else error.text)
 
 

@@ -9,17 +9,10 @@ from bot.cluster.health.nodes.power import reading_of
 from bot.cluster.operations.outage.record import OUTAGE_KEY
 from bot.cluster.parsing.results import worst_severity
 from bot.core.action import Finding, Report, Severity
-from bot.core.finding_traits import FindingTrait
+from bot.core.finding_traits import FindingTrait, has_trait
 from bot.core.i18n import Text, suggest
 from bot.core.names import NodeName
 from bot.core.wording.suggestion import Suggestion
-
-# Their usual remedies, such as `expected`, `ha arm` and `recover`, would undo the planned state out of order.
-_PLANNED_STATE = (
-    *("quorum.lost", "quorum.blocked", "quorum.no-margin", "qdevice.blocks-quorum", "node.offline"),
-    *("diagnose.ha-disarmed", "ha.guests-stopped", "ha.armed-without-quorum", "ha.master-", "ha.service-node-offline"),
-)
-_SILENCE = frozenset({"node.offline", "node.unreachable", "node.no-answer"})
 
 
 @dataclass(frozen=True)
@@ -64,7 +57,9 @@ class PlannedOutage:
     def lead(self, report: Report) -> Report:
         """Headline the outage in a report of `status` or `diagnose`. The report is at least a warning."""
         finding = self.finding
-        silent = [node for other in report.findings if other.code in _SILENCE for node in other.subject.nodes]
+        silent = [
+            node for other in report.findings if other.has(FindingTrait.NODE_SILENT) for node in other.subject.nodes
+        ]
         if self.is_overtaken(silent):
             unfinished = replace(finding, text=_NOT_RETURNED.format(id=self.request.id).with_code(finding.code))
             return replace(report, findings=(*report.findings, replace(unfinished, fix=_RETURN)))
@@ -113,7 +108,7 @@ def _without_remedy(finding: Finding) -> Finding:
 
 def is_planned_state(code: str) -> bool:
     """Return whether `return --all` is the remedy for this kind of finding during an outage."""
-    return code.startswith(_PLANNED_STATE)
+    return has_trait(code, FindingTrait.CAUSED_BY_PLANNED_OUTAGE)
 
 
 RETURNED = "returned"

@@ -5,6 +5,7 @@ from dataclasses import dataclass, field, replace
 
 from bot.cluster.health.brief import select_findings
 from bot.core.action import Finding, Report
+from bot.core.finding_traits import FindingTrait
 from bot.services.monitoring.snapshot import STATUS
 from bot.services.overview.state import OverviewState
 
@@ -47,7 +48,8 @@ def _has_shortcut(state: OverviewState, finding: Finding) -> bool:
     # A log or a file shows neither the fault nor its remedy, and an old observation is no basis for a repair.
     if not isinstance(finding, Fault) or finding.command in {"", STATUS, DIAGNOSE} or state.is_stale:
         return False
-    is_elsewhere = finding.code.startswith("guest.") and finding.command.startswith("storage ")  # which lists no guests
+    # `storage` lists no guests.
+    is_elsewhere = finding.has(FindingTrait.ABOUT_GUEST) and finding.command.startswith("storage ")
     return not (is_elsewhere or finding.command.startswith(_WITHOUT_REMEDY)) and state.may_run(finding.command)
 
 

@@ -6,22 +6,21 @@ from dataclasses import replace
 from itertools import zip_longest
 from typing import NamedTuple
 
-from bot.cluster.changes.conf_update import DIFF
 from bot.commands.plans.planner import NEEDS, DryRunReport
 from bot.commands.plans.summary import fold_findings
 from bot.commands.rollout.format import describe_downtime, guest_labels
 from bot.core.action import Finding, Json, Severity
+from bot.core.finding_traits import FindingTrait, has_trait
 from bot.core.i18n import Language, Text
 from bot.core.overrides import end_with_safe_way
 from bot.core.plan import Plan
 from bot.services.command_replies import TOO_LONG
 from bot.slack.views import block_kit, modals
 from bot.slack.views.block_kit import Block, Object, plain
-from bot.slack.views.finding_order import is_harmless, rank_risk
+from bot.slack.views.finding_order import is_ordinary_note, rank_risk
 from bot.slack.views.phases import DETAILS, find_phases, render_phases
 from bot.slack.views.plan import render_plan, render_preconditions
 from bot.slack.views.request_summary import (
-    CAUTIONS,
     RISKS,
     length,
     render_diff,
@@ -66,8 +65,8 @@ def lead_findings(plan: Plan, language: Language) -> tuple[Finding, ...]:
     """Return what a card with enough room would show, in its order: the risks and cautions, then the notes."""
     risks = [finding for level in RISKS for finding in fold_findings(plan, level, language)]
     notes = fold_findings(plan, Severity.NOTE, language)
-    cautions = [note for note in notes if note.code in CAUTIONS]
-    ordinary = [note for note in notes if note.code not in {DIFF.code, *CAUTIONS} and not is_harmless(note)]
+    cautions = [note for note in notes if note.has(FindingTrait.CAUTION)]
+    ordinary = [note for note in notes if is_ordinary_note(note)]
     return (*sorted([*risks, *cautions], key=rank_risk), *ordinary)
 
 
@@ -130,7 +129,7 @@ def _select_findings(findings: Sequence[Finding], language: Language, room: int)
     """Choose the first risk of each kind, then the other findings while they fit."""
     first: dict[object, int] = {}
     for number, finding in enumerate(findings):
-        if finding.level in RISKS or finding.code in CAUTIONS or finding.code.startswith("remedy."):
+        if finding.level in RISKS or has_trait(finding.code, FindingTrait.CAUTION, FindingTrait.WAY_OUT):
             first.setdefault((finding.code or number, finding.level), number)
     sizes = [length(block_kit.finding(finding, language)) for finding in findings]
     chosen = set(first.values())

@@ -16,82 +16,20 @@ from bot.commands.plans.whole_commands import format_calls, list_calls
 from bot.commands.rollout.format import WINDOW, describe_end, summarize_scope, with_start
 from bot.commands.rollout.status import is_scheduled
 from bot.core.action import Cell, CodeBlock, Finding, Json, Severity, Step
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Language, Text, verbatim
 from bot.core.legacy.sentences import without_user_id
 from bot.core.names import abbreviate
 from bot.core.plan import Plan
 from bot.slack.views import block_kit
 from bot.slack.views.block_kit import Block, Object
-from bot.slack.views.finding_order import LOSSES, is_harmless, rank_risk
+from bot.slack.views.finding_order import is_ordinary_note, rank_risk
 from bot.slack.views.plan import UNDO
 
 RISKS = (Severity.BAD, Severity.WARNING, Severity.UNKNOWN)
 DIFF_LINES_MAX = 10
 MINUTE_FORMAT = "{date_num} {time}"
 _IRREVERSIBLE_VERBS = frozenset({"rollback", "delsnapshot"})
-_SKIPPED_NODES = ("rollout.will-skip", "rollout.other-skips")
-# Notes that state a hazard, something permanent, or the effect on guests or quorum. Like risks, they are never omitted.
-CAUTIONS = frozenset(
-    {
-        "acme.domains-replaced",
-        "ceph.io-pause",
-        "cert.ca-rolling-renewal",
-        "cert.sessions-interrupted",
-        "conf.single-link",
-        "corosync.restart-guest-impact",
-        "corosync.restart-quorum-margin",
-        "corosync.restart-skipped-nodes",
-        "create.corosync-outdated",
-        "create.name-permanent",
-        "evacuate.not-in-maintenance",
-        "evacuate.settings-not-checked",
-        "expected.raising-reduces-margin",
-        "expected.temporary",
-        "guest.backup-differs-from-job",
-        "guest.backup-excludes-disks",
-        "guest.backup-excludes-paths",
-        "guest.backup-freezes",
-        "guest.backup-job-hidden",
-        "guest.backup-kept",
-        "guest.backup-no-hook",
-        "guest.backup-protected",
-        "guest.backup-temporary-copy",
-        "guest.snapshot-freeze",
-        "guest.snapshot-pause",
-        "ha.disarm-persists",
-        "ha.starts-guest",
-        "join.minor-version-mismatch",
-        "links.active-link-changes",
-        "maintenance.quorum-kept",
-        "maintenance.services-move",
-        "maintenance.services-move-one-way",
-        "maintenance.services-return",
-        "policy.delegated",
-        "power.ceph",
-        "power.evidence",
-        "power.guests-need-onboot",
-        "power.guests-stay-down",
-        "power.ha-restarts",
-        "power.ha-restarts-unless-back",
-        "remove.only-node-of-storage",
-        "remove.qdevice-configured",
-        "node.verified-off",
-        "recover.is-off",
-        "recover.not-selected",
-        "recover.unlocks",
-        "reset.services-paused",
-        "reset.still-listed",
-        "reset.storage-config-kept",
-        "rollout.halted-by-late-change",
-        *_SKIPPED_NODES,
-    }
-)
-
-_LASTING_HAZARDS = frozenset({"remove.node-must-stay-off"})
-# Findings whose fix is only advice, which a crowded card leaves to the full plan. Other fixes may state a risk.
-OPTIONAL_ADVICE = frozenset(
-    {"build.even-votes", "create.corosync-outdated", "join.config-replaced", "join.token-timeout-high"}
-)
 
 
 def requester_rows(request: Request) -> list[tuple[Text, Cell]]:
@@ -164,9 +102,11 @@ def summarize_outcome(request: Request) -> Text | None:
 
 def render_risks(plan: Plan, language: Language, *, is_crowded: bool = False) -> list[Block]:
     """Render every risk and caution, starting with what is lost and what goes down."""
-    risks = _list_risks(plan, language)
-    shown = (replace(risk, fix=None) if is_crowded and risk.code in OPTIONAL_ADVICE else risk for risk in risks)
-    return [block for risk in shown for block in _render_risk(risk, language)]
+    blocks: list[Block] = []
+    for risk in _list_risks(plan, language):
+        omits_fix = is_crowded and risk.has(FindingTrait.OPTIONAL_ADVICE)
+        blocks += _render_risk(replace(risk, fix=None) if omits_fix else risk, language)
+    return blocks
 
 
 def render_work(plan: Plan, language: Language) -> list[Block]:
@@ -180,7 +120,9 @@ def render_first_risks(plan: Plan, language: Language, room: int) -> list[Block]
     omitted = 0
     for risk in _list_risks(plan, language):
         blocks = _render_risk(risk, language)
-        is_essential = risk.override or risk.question or risk.level is Severity.BAD or risk.code in _SKIPPED_NODES
+        is_essential = (
+            risk.override or risk.question or risk.level is Severity.BAD or risk.has(FindingTrait.SKIPS_NODES)
+        )
         if is_essential or length([*shown, *blocks]) <= room:
             shown += blocks
         else:
@@ -190,7 +132,7 @@ def render_first_risks(plan: Plan, language: Language, room: int) -> list[Block]
 
 def _list_risks(plan: Plan, language: Language) -> list[Finding]:
     risks = [finding for level in RISKS for finding in fold_findings(plan, level, language)]
-    risks += [note for note in fold_findings(plan, Severity.NOTE, language) if note.code in CAUTIONS]
+    risks += [note for note in fold_findings(plan, Severity.NOTE, language) if note.has(FindingTrait.CAUTION)]
     if _shows_quorum(plan) and any(risk.code == OFFLINE.code for risk in risks):  # together, they say the same
         risks = [risk for risk in risks if risk.code != OFFLINE_TOLERATED.code]
     return sorted(risks, key=rank_risk)
@@ -203,12 +145,12 @@ def _shows_quorum(plan: Plan) -> bool:
 def render_lasting_risks(plan: Plan, language: Language) -> list[Block]:
     """Render what still matters once a run has started: overrides by --accept, and hazards that outlive the run."""
     risks = (risk for level in RISKS for risk in fold_findings(plan, level, language))
-    lasting = (risk for risk in risks if risk.override or risk.code in _LASTING_HAZARDS)
+    lasting = (risk for risk in risks if risk.override or risk.has(FindingTrait.LASTING_HAZARD))
     return block_kit.merge_rich_text([block for risk in lasting for block in block_kit.finding(risk, language)])
 
 
 def _render_risk(risk: Finding, language: Language) -> list[Block]:
-    if risk.code in LOSSES:
+    if risk.has(FindingTrait.LOSES_DATA):
         return block_kit.bold_finding(risk, language)
     if risk.code != DIFF.code:
         return block_kit.finding(risk, language)
@@ -261,11 +203,7 @@ def render_notes(plan: Plan, language: Language, room: int | None = None) -> lis
     """Render the ordinary notes that fit in `room` characters, and count the others. Skip the harmless ones."""
     if (plan.action, plan.subcommand) == ("guest", "backup"):  # its long commands would leave no room for any
         room = None
-    notes: list[Finding] = [
-        finding
-        for finding in plan.findings
-        if finding.level is Severity.NOTE and finding.code not in {DIFF.code, *CAUTIONS} and not is_harmless(finding)
-    ]
+    notes: list[Finding] = [finding for finding in plan.findings if is_ordinary_note(finding)]
     shown: list[Block] = []
     omitted = 0
     for note in notes:

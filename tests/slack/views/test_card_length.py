@@ -2,20 +2,18 @@
 
 import re
 from dataclasses import replace
-from pathlib import Path
 
 import pytest
 
-import bot
 from bot.app.factories.base import all_actions
 from bot.approvals.request import Progress, State
 from bot.commands.plans.step_commands import changed_files, main_commands, missing_commands
 from bot.commands.plans.summary import describe_preconditions, describe_quorum, fold_findings, group_steps
+from bot.core.finding_traits import FindingTrait
 from bot.core.preconditions import UNDESCRIBED, describe
-from bot.slack.views.finding_order import _DOWNTIME, _HARMLESS, LOSSES
 from bot.slack.views.modals import fits_in_modal, render_request_modal
 from bot.slack.views.request_card import CARD_OUTPUT_MAX, render_card
-from bot.slack.views.request_summary import CAUTIONS, OPTIONAL_ADVICE, RISKS
+from bot.slack.views.request_summary import RISKS
 from tests.demo.request_cards import blocks_text
 from tests.slack.demo_plans import CREATE, JOIN, ON, SCENARIOS, demo_request
 from tests.slack.request_strategies import all_text, missing_scripts, normalize
@@ -38,9 +36,9 @@ def test_card_is_short_and_shows_every_risk(scenario, language):
     print(f"\n--- {language}: {len(text)} characters\n{text}")  # noqa: T201
     risks = [finding for level in RISKS for finding in fold_findings(request.plan, level, language)]
     assert {risk.code for risk in risks} == {one.code for one in request.plan.findings if one.level in RISKS}
-    for risk in (*risks, *(one for one in request.plan.findings if one.code in CAUTIONS)):
+    for risk in (*risks, *(one for one in request.plan.findings if one.has(FindingTrait.CAUTION))):
         assert normalize(risk.text.render(language)) in normalize(text)
-        if risk.fix and risk.code not in OPTIONAL_ADVICE:
+        if risk.fix and not risk.has(FindingTrait.OPTIONAL_ADVICE):
             assert normalize(risk.fix.render(language)) in normalize(text)
     assert len(text) <= (1_900 if (language, scenario[0]) == ("fr", "32-new") else 1_800)
 
@@ -96,14 +94,6 @@ def test_card_names_the_first_of_many_guests_and_counts_the_others():
 def test_a_long_reason_does_not_displace_cautions():
     request = replace(demo_request(("new", CREATE)), reason="why " * 250)
     assert "can never be changed" in card_text(request)
-
-
-def test_listed_finding_codes_exist():
-    source = "".join(path.read_text() for path in Path(bot.__file__).parent.rglob("*.py"))
-    source = source.replace("with_code(", "code=")
-    assert [
-        code for code in CAUTIONS | OPTIONAL_ADVICE | LOSSES | _DOWNTIME | _HARMLESS if f'code="{code}"' not in source
-    ] == []
 
 
 def test_a_manual_edit_shows_its_diff_once():
@@ -183,7 +173,7 @@ def test_ids_harmless_notes_and_unchanged_quorum_are_only_in_the_full_plan(scena
     full = normalize(all_text(render_request_modal("plan", request, "C1", "en")["blocks"]))
     for detail in (
         request.requester.user,
-        *(note.text.render("en") for note in plan.findings if note.code in _HARMLESS),
+        *(note.text.render("en") for note in plan.findings if note.has(FindingTrait.INFORMATIONAL)),
     ):
         assert normalize(detail) in full
         assert normalize(detail) not in shown

@@ -33,7 +33,10 @@ _NODE_FAULTS = (
         Text("A possible cause is the disk or controller fault on {node}"),
     ),
     (("node.out-of-memory",), Text("A possible cause is that {node} ran out of memory")),
-    (("network.nic-down", "network.bond-down"), Text("A possible cause is the network fault on {node}")),
+    (
+        ("network.nic-down", "network.bond-down", "network.bond-down-with-link"),
+        Text("A possible cause is the network fault on {node}"),
+    ),
 )
 
 
@@ -137,7 +140,7 @@ def _explain(facts: Facts, down: Finding, daemons: dict[str, str], findings: Seq
         for fault in findings:
             nodes = [node for node in fault.subject.nodes if node in daemons.values()]
             is_unrelated = fault.text.values.get("holds_ceph") is False
-            if nodes and not is_unrelated and fault.code.startswith(codes) and fault.level is not Severity.NOTE:
+            if nodes and not is_unrelated and fault.code in codes and fault.level is not Severity.NOTE:
                 return replace(down, text=extend_text(down.text, sentence.format(node=nodes[0])))
     return down
 

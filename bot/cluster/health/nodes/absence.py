@@ -11,15 +11,11 @@ from bot.cluster.pve.ceph import Ceph
 from bot.cluster.pveceph import health as ceph_health
 from bot.cluster.quorum.checks import NO_MARGIN, STOP_NO_NODE
 from bot.core.action import Finding, Severity, Subject
-from bot.core.finding_traits import FindingTrait
+from bot.core.finding_traits import FindingTrait, has_trait
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 from bot.core.units import SECOND_US
 
-_RESTATED = frozenset(
-    {"node.offline", "node.unreachable", "link.node-unreachable", "link.node-isolated", "qdevice.daemon-unknown"}
-)
-_OF_THE_NODE = frozenset({*_RESTATED, "node.left-drained", "ha.master-offline", "ha.idle-master-offline"})
 _REPLICATION = frozenset({"replication.failing", "replication.overdue"})
 
 
@@ -49,7 +45,7 @@ def expected_effects(facts: Facts, findings: Sequence[Finding], nodes: Collectio
     if not nodes:
         return []
     has_all_votes = {*facts.views.missing()} <= {*nodes} and not any(
-        finding.code.startswith(("quorum.qdevice-", "qdevice.votes-")) for finding in findings
+        finding.has(FindingTrait.ABOUT_QDEVICE_VOTE) for finding in findings
     )
     ceph_checks = _expected_ceph_checks(facts, findings, nodes)
 
@@ -61,7 +57,8 @@ def expected_effects(facts: Facts, findings: Sequence[Finding], nodes: Collectio
             return finding.text.values["check"] in ceph_checks
         if finding.code in _REPLICATION:
             return named[1] in nodes and finding.level is not Severity.BAD
-        return finding.code in _OF_THE_NODE and bool(named) and {*named} <= {*nodes}
+        is_effect = has_trait(finding.code, FindingTrait.CAUSED_BY_ABSENCE, FindingTrait.RESTATES_ABSENCE)
+        return is_effect and bool(named) and {*named} <= {*nodes}
 
     return [*filter(is_expected, findings)]
 
@@ -91,7 +88,9 @@ def count_ceph_effect(finding: Finding) -> tuple[str, int]:
 
 def _describe(facts: Facts, node: NodeName, effects: Sequence[Finding]) -> Finding:
     node_effects = [
-        effect for effect in effects if node in (effect.subject.nodes or (node,)) and effect.code not in _RESTATED
+        effect
+        for effect in effects
+        if node in (effect.subject.nodes or (node,)) and not effect.has(FindingTrait.RESTATES_ABSENCE)
     ]
     fixes = [_RETURN.format(node=node), *(STOP_NO_NODE for effect in node_effects if effect.code == NO_MARGIN.code)]
     text = POWERED_OFF.format(node=node, last_seen_s=_last_seen_s(facts, node))

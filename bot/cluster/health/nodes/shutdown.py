@@ -8,18 +8,11 @@ from bot.cluster.health.facts import Facts
 from bot.cluster.health.resolutions import describe_node
 from bot.cluster.host.unit_faults import UnitFaults
 from bot.core.action import Finding, Severity, Subject
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
 SHUTDOWN = "shutdown"
-# Proxmox VE stops pvescheduler first, then the guests, HA, its other services, corosync and /etc/pve.
-_SYMPTOMS = (
-    *("service.", "unit.", "cert.not-served", "storage.inactive", "guest.stopped-without-task", "conf.shared-copy"),
-    *("ha.lrm-stale", "ha.standby-lrm-stale", "ha.service-without-lrm"),
-    *("pmxcfs.not-mounted", "pmxcfs.read-only", "pmxcfs.offline", "pmxcfs.critical-error"),
-    *("node.offline", "corosync.stopped", "corosync.not-running", "qdevice.daemon-"),
-    *("link.corosync-stopped", "link.node-"),
-)
 
 
 def find_stopping(facts: Facts) -> list[NodeName]:
@@ -52,11 +45,14 @@ def describe_shutdowns(nodes: Iterable[NodeName]) -> Iterator[Finding]:
 
 
 def without_symptoms(stopping: Collection[NodeName], findings: Iterable[Finding]) -> list[Finding]:
-    """Drop what the shutdown of these nodes explains. Its repair would only start what systemd has just stopped."""
+    """Drop what the shutdown of these nodes explains. Its repair would only start what systemd has just stopped.
+
+    Proxmox VE stops pvescheduler first, then the guests, HA, its other services, corosync and /etc/pve.
+    """
 
     def is_symptom(finding: Finding) -> bool:
         nodes = finding.subject.nodes
-        return bool(nodes) and all(node in stopping for node in nodes) and finding.code.startswith(_SYMPTOMS)
+        return bool(nodes) and all(node in stopping for node in nodes) and finding.has(FindingTrait.CAUSED_BY_SHUTDOWN)
 
     return [finding for finding in findings if not is_symptom(finding)]
 

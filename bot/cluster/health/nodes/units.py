@@ -164,7 +164,7 @@ def merge_unit_faults(facts: Facts, findings: Sequence[Finding]) -> list[Finding
         values = finding.text.values
         if index in causes:
             merged.append(_with_causes(facts, finding, causes[index]))
-        elif not finding.code.startswith("unit.") or (values["node"], values.get("unit")) not in explained:
+        elif not finding.has(FindingTrait.ABOUT_UNIT) or (values["node"], values.get("unit")) not in explained:
             merged.append(finding)
     return merged
 

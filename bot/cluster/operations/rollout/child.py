@@ -21,6 +21,7 @@ from bot.cluster.pve.tasks.running import BackupJob, BackupJobs, Tasks
 from bot.cluster.quorum.qnetd_choice import rival_power_reads
 from bot.core import scope_check
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, PerNode, Severity, blocker
+from bot.core.finding_traits import FindingTrait, has_trait
 from bot.core.i18n import Text
 from bot.core.names import NodeName, abbreviate, format_list
 from bot.core.rollout import NodeScope, Scope
@@ -113,7 +114,7 @@ def _release_numbers(kernel: str) -> list[int]:
 def check_remaining(scope: Scope, remaining: Sequence[NodeScope], facts: ChildFacts) -> list[Finding]:
     """Check that the cluster is the approved one, and that each remaining node can still get its approved work."""
     errors = filter(None, (facts.identity.errors.get(host.node) for host in scope.hosts))
-    if changed := [blocker(why) for why in errors if why.code.startswith("ssh.host-key-")]:
+    if changed := [blocker(why) for why in errors if has_trait(why.code, FindingTrait.HOST_KEY_REJECTED)]:
         return changed
     shape = shape_of(remaining[0].node, facts)
     if shape.config_version is not None and shape != scope.shape:

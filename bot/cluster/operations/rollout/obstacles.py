@@ -1,4 +1,4 @@
-"""Tell the obstacles that a rollout waits out from those that halt it, by their codes."""
+"""Tell the obstacles that a rollout waits out from those that halt it, by their traits."""
 
 from collections.abc import Sequence
 
@@ -25,39 +25,18 @@ NODE_CLOCK = Text(
 ).suggest("nodes")
 UNREAD = Text("Cannot check {node}: {why}", code="rollout.read-failed", traits=FindingTrait.READ_FAILED)
 
-# Other work, which ends by itself.
-_BUSY = frozenset(
-    {
-        *(BACKUP_DUE.code, REFRESHING.code, "reboot.tasks-running", "packages.dpkg-running"),
-        *("evacuate.ha-migrating", "ceph.pgs-not-clean", "ceph.bulk-restart"),
-    }
-)
-_UNREAD = frozenset(
-    {
-        *(UNREAD.code, "reboot.read-failed", "reboot.records-unknown", "packages.unreadable", "packages.space-unknown"),
-        *("corosync.service-node-unreachable", "corosync.service-read-failed", "maintenance.facts-missing"),
-        *("evacuate.read-failed", "evacuate.preconditions-unknown", "evacuate.guest-status-unknown"),
-        "ceph.stop-not-checked",
-    }
-)
-# Usually an aftereffect of a reboot or of a backup. Health checks declare their own.
-_SETTLING = registry.codes_with(InRollout.WAIT) | {
-    *("ceph.stop-warnings", "ceph.not-ok-to-stop", "ceph.stop-unresponsive", "evacuate.replica-not-checked"),
-    *("evacuate.guest-locked", "reboot.peer-stopping", "reboot.link-down", "maintenance.lrm-stale"),
-    *("node.broken-ha-target", "node.ha-cannot-act", "ceph.stop-own-osds-down"),
-    *(HOST_CLOCK.code, NODE_CLOCK.code, "reboot.clock-skew"),
-}
+_HEALTH_SETTLING = registry.codes_with(InRollout.WAIT)
 
 
 def may_clear(obstacles: Sequence[Finding]) -> bool:
     """Return whether waiting may remove all the obstacles. Other work or a failed read can cause any of them."""
-    return any(_is_unread(obstacle) or obstacle.code in _BUSY for obstacle in obstacles) or all(
+    return any(_is_unread(obstacle) or _is_other_work(obstacle) for obstacle in obstacles) or all(
         map(is_transient, obstacles)
     )
 
 
 def is_transient(obstacle: Finding) -> bool:
-    return _is_unread(obstacle) or obstacle.code in _BUSY | _SETTLING or _is_backup_storage(obstacle)
+    return _is_unread(obstacle) or _is_other_work(obstacle) or _settles(obstacle) or _is_backup_storage(obstacle)
 
 
 def lasting(obstacles: Sequence[Finding]) -> list[Finding]:
@@ -65,7 +44,17 @@ def lasting(obstacles: Sequence[Finding]) -> list[Finding]:
     codes = {obstacle.code for obstacle in obstacles}
     if REFRESHING.code in codes or "packages.dpkg-running" in codes:
         return []
-    return [obstacle for obstacle in obstacles if obstacle.code not in _BUSY | (_SETTLING if codes & _BUSY else set())]
+    if not any(map(_is_other_work, obstacles)):
+        return list(obstacles)
+    return [obstacle for obstacle in obstacles if not (_is_other_work(obstacle) or _settles(obstacle))]
+
+
+def _is_other_work(obstacle: Finding) -> bool:
+    return obstacle.has(FindingTrait.OTHER_WORK)
+
+
+def _settles(obstacle: Finding) -> bool:
+    return obstacle.has(FindingTrait.SETTLES) or obstacle.code in _HEALTH_SETTLING
 
 
 def _is_backup_storage(obstacle: Finding) -> bool:
@@ -74,4 +63,4 @@ def _is_backup_storage(obstacle: Finding) -> bool:
 
 
 def _is_unread(obstacle: Finding) -> bool:
-    return obstacle.code in _UNREAD or obstacle.level is Severity.UNKNOWN
+    return obstacle.has(FindingTrait.READ_FAILED) or obstacle.level is Severity.UNKNOWN

@@ -190,7 +190,7 @@ class Rollout:
         for plan in self._nodes:
             for finding in plan.findings:
                 if finding.code == drain.CAN_SHUT_DOWN.code:
-                    ids.update(_shutdown_ids(finding.command))
+                    ids.update(finding.subject.guests)
         if not ids:
             return
         if self.args.shutdown:
@@ -322,16 +322,10 @@ def _mentions(message: str, node: str) -> bool:
     return re.search(rf"(?<![\w-]){re.escape(node)}(?![\w-])", message) is not None
 
 
-def _shutdown_ids(command: str) -> list[int]:
-    after_option = command.split("--shutdown ")[1]
-    value = after_option.split()[0]
-    return [int(vmid) for vmid in value.split(",")]
-
-
 def _is_shown(finding: Finding) -> bool:
     if finding.code in _OFFERS or finding.code in _IN_SCOPE:
         return False
-    is_caution = finding.code == IO_PAUSE.code or finding.code.endswith("not-checked")
+    is_caution = finding.code == IO_PAUSE.code or finding.has(FindingTrait.NOT_CHECKED)
     return is_caveat(finding) or bool(finding.command) or is_caution
 
 

@@ -15,6 +15,7 @@ from bot.cluster.operations.reboot.leftovers import OFFLINE
 from bot.cluster.operations.rollout.obstacles import UNREAD
 from bot.cluster.pve.tasks.running import Tasks
 from bot.core.action import Finding, FollowupReads, Json, Severity, blocker, followups_in
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.rollout import NodeScope, caveats_of
@@ -76,8 +77,8 @@ def _check_health(facts: Facts) -> Iterator[Finding]:
 
 def _keys(finding: Finding, node: NodeName) -> Iterator[str]:
     """Ceph's checks and systemd's units share a few codes, so their names count as subjects."""
-    check = finding.text.values.get("check", "") if finding.code.startswith("ceph.") else ""
-    if finding.code.startswith("unit."):
+    check = finding.text.values.get("check", "") if finding.has(FindingTrait.ABOUT_CEPH) else ""
+    if finding.has(FindingTrait.ABOUT_UNIT):
         check = finding.text.values["unit"]
     return (f"{caveat.code} {caveat.subject} {check}".rstrip() for caveat in caveats_of([finding], node))
 

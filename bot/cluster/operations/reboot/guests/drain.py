@@ -314,7 +314,8 @@ class Drain:
     def _suggest_shutdown(self, stuck: list[Guest]) -> Iterator[Finding]:
         if stuck and not self._blocks((other := self._shutting_down(stuck))._check_shutdown()):
             line = format_line(self.command, other.args)
-            yield Finding(Severity.NOTE, CAN_SHUT_DOWN, checks.COMMAND.format(line=line), command=line)
+            subject = Subject(guests=tuple(sorted(other._named)))
+            yield Finding(Severity.NOTE, CAN_SHUT_DOWN, checks.COMMAND.format(line=line), command=line, subject=subject)
 
     def _describe_impact(self) -> Iterator[Finding]:
         placement = self._placement
