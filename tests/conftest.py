@@ -14,6 +14,7 @@ import typer
 from hypothesis import settings
 from sqlalchemy import Engine
 
+from bot.app.finding_traits import load_finding_traits
 from bot.app.logs import log_to_stderr
 from bot.cli.service import layout
 from bot.core.wording.slash_command import DEFAULT_COMMAND, set_slash_command
@@ -56,6 +57,7 @@ def pytest_configure() -> None:
 
 
 def pytest_sessionstart() -> None:
+    load_finding_traits()
     share_compiled_statements()
     cache_guards()
     stretch_limits()

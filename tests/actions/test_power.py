@@ -37,7 +37,7 @@ def without_status(text):
     return json.dumps([row | {"status": "unknown"} if row.get("node") == DEAD else row for row in json.loads(text)])
 
 
-SILENT_MEMBER = (switched("on", DEAD), answering(DEAD, "", failure("ssh.timeout")))
+SILENT_MEMBER = (switched("on", DEAD), answering(DEAD, "", failure("ssh.connect-timeout")))
 REFUSALS = [
     ("power.unknown-node", "power off new09", Power.ON),
     ("power.node-healthy", OFF, Power.ON, switched("on", DEAD)),

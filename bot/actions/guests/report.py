@@ -37,7 +37,6 @@ from bot.core.wording.evidence_links import resolve_links
 from bot.core.wording.guest_label import guest_label
 
 _CHECKS = registry.select("ha", "guest-copies", "outdated-disks")
-_ABOUT_ALL_RESOURCES = ("ha.master-", "diagnose.ha-disarmed")
 
 
 def report(args: GuestsArgs, facts: Facts, _after: Facts) -> Report:
@@ -131,7 +130,7 @@ def _find_problems(args: GuestsArgs, facts: Facts, guests: Sequence[ListedGuest]
         # A standalone host has VMIDs of its own.
         is_elsewhere = not others.isdisjoint(finding.subject.nodes)
         is_listed = not is_elsewhere and not vmids.isdisjoint(finding.subject.guests)
-        if is_listed or (uses_ha and finding.code.startswith(_ABOUT_ALL_RESOURCES)):
+        if is_listed or (uses_ha and finding.has(FindingTrait.ABOUT_ALL_HA_RESOURCES)):
             yield finding
     runnable = [guest for guest in guests if not guest.is_template]
     yield from _check_exits(args, facts, runnable)

@@ -22,7 +22,7 @@ from bot.cluster.pve.tasks.operations import CERTIFICATE, DOWNLOAD, REFRESH
 from bot.cluster.task_failures.findings import describe_failures
 from bot.cluster.task_failures.tasks import TaskFailure
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, PerNode, Severity, as_context
-from bot.core.finding_traits import FindingTrait
+from bot.core.finding_traits import FindingTrait, has_trait
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 
@@ -32,12 +32,6 @@ _STATE_CHECKS = tuple(check for check in _CHECKS if check is not failed_tasks.CH
 _MAX_FAILURES = 5
 _IN_SOAK = tuple(check for check in overview.CHECKS if check.rollout is not InRollout.IGNORE or check.rollout_for)
 _UNSTABLE = frozenset({"link.congested", "link.token-timeouts"})
-_WARNINGS = tuple(prefix for check in _CHECKS for prefix in check.on_card.warnings)
-_FOR_GUESTS = tuple(prefix for check in _CHECKS for prefix in check.on_card.for_guests)
-_FOR_NODES = tuple(prefix for check in _CHECKS for prefix in check.on_card.for_nodes)
-# A refusal for a missing node or lost quorum needs no second finding about the membership.
-_MEMBERSHIP = ("quorum.", "node.", "corosync.", "pmxcfs.")
-_MEMBERSHIP_REFUSALS = ("offline", "quorum")
 
 
 @dataclass(frozen=True)
@@ -160,9 +154,9 @@ def _is_elsewhere(finding: Finding, facts: Facts, node: NodeName) -> bool:
 
 def _concerns(finding: Finding, needs: Dependencies) -> bool:
     subject = finding.subject
-    if finding.code.startswith(_FOR_GUESTS):
+    if finding.has(FindingTrait.ONLY_FOR_ITS_GUESTS):
         return not {*subject.guests}.isdisjoint(needs.guests)
-    if finding.code.startswith(_FOR_NODES) and needs.targets:
+    if finding.has(FindingTrait.ONLY_FOR_ITS_NODES) and needs.targets:
         return not {*subject.nodes}.isdisjoint((needs.node, *needs.targets))
     return True  # every change writes to /etc/pve, which depends on all members and their links
 
@@ -175,18 +169,19 @@ def _endangers_quorum(finding: Finding, node: NodeName) -> bool:
 
 
 def _is_serious(finding: Finding) -> bool:
-    is_listed = any(code.startswith(_WARNINGS) for code in (finding.code, *symptom_codes(finding)))
+    is_listed = any(has_trait(code, FindingTrait.CAN_FAIL_CHANGE) for code in (finding.code, *symptom_codes(finding)))
     return finding.level is Severity.BAD or (finding.level is Severity.WARNING and is_listed)
 
 
 def _is_said(finding: Finding, own_findings: tuple[Finding, ...]) -> bool:
-    if finding.code.startswith("ceph."):
-        return any(other.code.startswith("ceph.") and other.level is not Severity.NOTE for other in own_findings)
-    refusals = [other.code for other in own_findings if other.blocks]
-    is_refused = any(code.startswith(_MEMBERSHIP) or code.endswith(_MEMBERSHIP_REFUSALS) for code in refusals)
-    return any(other.code == finding.code for other in own_findings) or (
-        is_refused and finding.code.startswith(_MEMBERSHIP)
-    )
+    if finding.has(FindingTrait.ABOUT_CEPH):
+        return any(other.has(FindingTrait.ABOUT_CEPH) and other.level is not Severity.NOTE for other in own_findings)
+    if any(other.code == finding.code for other in own_findings):
+        return True
+    # A refusal for a missing node or lost quorum needs no second finding about the membership.
+    causes = (FindingTrait.ABOUT_MEMBERSHIP, FindingTrait.NO_QUORUM, FindingTrait.NODE_ABSENT)
+    is_refused = any(other.blocks and has_trait(other.code, *causes) for other in own_findings)
+    return is_refused and finding.has(FindingTrait.ABOUT_MEMBERSHIP)
 
 
 def _not_checked(facts: CardFacts, needs: Dependencies) -> list[Finding]:

@@ -171,21 +171,6 @@ class Alert:
 
 
 @dataclass(frozen=True)
-class OnCard:
-    """Which findings of a check the card of a change shows, by code prefix. By default, all its Problems.
-
-    Attributes:
-        warnings: The warnings that can make a migration or a membership change fail.
-        for_guests: Shown only if the plan moves, shuts down or starts one of their guests.
-        for_nodes: Shown only if they are about the plan's node, or a node that may receive its guests.
-    """
-
-    warnings: tuple[str, ...] = ()
-    for_guests: tuple[str, ...] = ()
-    for_nodes: tuple[str, ...] = ()
-
-
-@dataclass(frozen=True)
 class Check:
     """One health check. Tests fail if it yields a finding that is not in `alerts`, `without_alert` or `passes_on`.
 
@@ -199,7 +184,7 @@ class Check:
         advice: The codes that the summaries leave out, unless they are Problems. Each needs a reason in
             tests/data/report_findings.toml.
         rollout: The behaviour for all its findings, except for the codes in `rollout_for`.
-        is_on_cards: Whether the card of a change shows the findings that concern its plan, as `on_card` selects.
+        is_on_cards: Whether the card of a change shows the findings that concern its plan, as their traits select.
         command: The report that its findings belong to. For a check that `status` runs, the watch takes its alerts from
             there. For another, the summaries show the findings only to those who may read that report.
     """
@@ -218,7 +203,6 @@ class Check:
     rollout: InRollout = field(default=InRollout.HALT, kw_only=True, compare=False)
     rollout_for: Mapping[str, InRollout] = field(default_factory=dict, kw_only=True, compare=False)
     is_on_cards: bool = field(default=False, kw_only=True, compare=False)
-    on_card: OnCard = field(default=OnCard(), kw_only=True, compare=False)
     command: str = field(default="", kw_only=True, compare=False)
 
     def __post_init__(self) -> None:
@@ -256,7 +240,6 @@ class _Behaviour(TypedDict, total=False):
     advice: tuple[str, ...]
     rollout_for: Mapping[str, InRollout]
     is_on_cards: bool
-    on_card: OnCard
     command: str
 
 

@@ -8,6 +8,7 @@ from bot.cluster.pve.resources import Resources
 from bot.cluster.pve.tasks.running import BackupJobs, Tasks
 from bot.core.action import CombinedRead, CommandResult, NodeUnreachableError, RemoteCommand
 from bot.core.command_patterns import CommandPattern
+from bot.core.finding_traits import FindingTrait, has_trait
 from bot.core.names import NodeName
 
 type _Answer = CommandResult | NodeUnreachableError
@@ -58,7 +59,7 @@ def ask_combined(ask: _Ask, calls: Sequence[RemoteCommand]) -> list[_Answer]:
 
 def _is_refused(answer: _Answer) -> bool:
     """Return whether the login may not run the command, as the read-only one may not."""
-    return isinstance(answer, NodeUnreachableError) and answer.text.code.startswith("ssh.sudo-")
+    return isinstance(answer, NodeUnreachableError) and has_trait(answer.text.code, FindingTrait.SUDO_REFUSED)
 
 
 def _with_combined(answer: _Answer, read: CombinedRead) -> _Answer:

@@ -21,6 +21,7 @@ from bot.commands.result import Response, describe_unused
 from bot.commands.syntax import parser
 from bot.commands.syntax.known_names import KnownNames
 from bot.core.action import Finding, Report, Severity
+from bot.core.finding_traits import FindingTrait, has_trait
 from bot.core.guest_selector import UNKNOWN_ID, UNKNOWN_NAME
 from bot.core.i18n import Text, UserError, join_texts
 from bot.core.identity import User
@@ -43,7 +44,7 @@ def answer_line(
         return asker.with_other_delegations(asker.locator.complete_command(asker.with_overview(response), line))
     guest_names = cache(asker.guest_names)
     meaning = asker.interpret(line, guest_names, is_command=response.action is not None)
-    is_about_guest = response.refusal is not None and response.refusal.code.startswith("guest.")
+    is_about_guest = response.refusal is not None and has_trait(response.refusal.code, FindingTrait.BAD_GUEST_ARGUMENT)
     if meaning and response.action and is_about_guest and not _is_understood(meaning):
         meaning = None  # `guests stopped` is a phrase, but `guests build` may name a guest
     answer = asker.answer(response, meaning, track) if meaning else response
@@ -375,8 +376,8 @@ def _keep_section_buttons(report: Report, is_wanted: Callable[[str], bool]) -> R
 
 def _point_to_button(report: Report, note: Text) -> Text:
     """Replace the advice to type a snapshot's name if the report has a button that asks for it."""
-    prefix, _, subcommand = note.code.rpartition("-")
-    for button in report.buttons if prefix == "phrase.incomplete" else ():
+    subcommand = note.values.get("incomplete_subcommand")
+    for button in report.buttons if subcommand else ():
         if button.line.startswith(f"guest {subcommand} "):
             return _CHOOSE_SNAPSHOT.format(button=button.label)
     return note

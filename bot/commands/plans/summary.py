@@ -8,6 +8,7 @@ from dataclasses import dataclass, replace
 from bot.commands.plans.step_commands import changed_files, is_scripted, main_commands
 from bot.commands.plans.whole_commands import whole_commands
 from bot.core.action import Finding, Severity, Step, Votes
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Language, Text, join_texts, verbatim
 from bot.core.plan import Plan
 from bot.core.preconditions import Description, describe
@@ -17,8 +18,6 @@ UNFOLDED_MAX = 300  # characters of titles and commands; beyond that, repeated s
 COMMAND_MAX = 240
 LISTED_MAX = 4
 SHORT_FINDING = 100  # characters
-_QUORUM_GAPS = frozenset({"join.temporary-quorum-loss", "remove.quorum-interrupted"})
-_NEVER_MERGED = frozenset({"expected.kills-guests", "power.evidence"})  # merging would mix up the nodes' lists
 _WORD = re.compile(r"[\w-]+")
 _VALUE = re.compile(r"([\w-]+(?:[.,:]\d+)*)")
 _IPV6_OR_NUMBER = re.compile(r"(?:[0-9a-f]*:){2,}[0-9a-f]*|\d+")
@@ -101,9 +100,7 @@ def fold_findings(plan: Plan, level: Severity, language: Language) -> list[Findi
 def _merge(group: list[Finding], language: Language) -> list[Finding]:
     """Keep whole sentences, so that their grammar and commands hold."""
     first = group[0]
-    if first.code in _NEVER_MERGED or first.question:
-        return group
-    if first.code.startswith("guest.backup-"):  # these already list their guests, and each job's settings matter
+    if first.has(FindingTrait.NEVER_MERGED) or first.question:
         return group
     text = _columns([finding.text for finding in group], language)
     fix = _columns([finding.fix for finding in group if finding.fix], language)
@@ -212,7 +209,7 @@ def describe_quorum(before: Votes, after: Votes, findings: Sequence[Finding]) ->
     margin = MARGIN.format(n=after.survives) if after.survives else NO_MARGIN
     if not before.quorate:
         return GAINED.format(votes=votes, margin=margin)
-    has_gap = any(finding.code in _QUORUM_GAPS for finding in findings)
+    has_gap = any(finding.has(FindingTrait.QUORUM_GAP) for finding in findings)
     return (_REGAINED if has_gap else KEPT).format(votes=votes, margin=margin)
 
 

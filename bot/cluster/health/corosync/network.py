@@ -13,7 +13,6 @@ from bot.cluster.health.declaration import (
     Alert,
     InRollout,
     InStatus,
-    OnCard,
     Topic,
     codes_in,
     declare,
@@ -218,7 +217,6 @@ CHECK = declare(
     traits=FindingTrait.ABOUT_NETWORK | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_REDUNDANCY,
     rollout_for=dict.fromkeys(_SLOW, InRollout.WAIT),
     is_on_cards=True,
-    on_card=OnCard(warnings=(*_SLOW, "link.mtu-discovery-stalled")),
     command="links status",
     alerts=(
         Alert(

@@ -9,10 +9,9 @@ from bot.cluster.ha import watchdog
 from bot.cluster.ha.status import Ha
 from bot.cluster.health.corosync import membership, outsiders
 from bot.cluster.health.corosync.service import STARTING
-from bot.cluster.health.declaration import Alert, InRollout, InStatus, OnCard, Topic, codes_in, declare
+from bot.cluster.health.declaration import Alert, InRollout, InStatus, Topic, codes_in, declare
 from bot.cluster.health.evidence import with_evidence
 from bot.cluster.health.facts import Facts
-from bot.cluster.health.inquorate_guests import WAITING
 from bot.cluster.quorum import qdevice_checks, qdevice_votes, views
 from bot.cluster.quorum.checks import (
     FIND_OUT,
@@ -166,7 +165,6 @@ CHECK = declare(
     status=InStatus.CAUSES,
     rollout=InRollout.HALT,
     is_on_cards=True,
-    on_card=OnCard(for_guests=(WAITING.code,)),
     alerts=(
         Alert(
             "removed",

@@ -8,7 +8,6 @@ from bot.cluster.health.declaration import (
     Alert,
     InRollout,
     InStatus,
-    OnCard,
     Read,
     Topic,
     declare,
@@ -231,7 +230,6 @@ CHECK = declare(
     | FindingTrait.OUTAGE_IF_PROBLEM
     | FindingTrait.IMPACT_GUESTS,
     is_on_cards=True,
-    on_card=OnCard(for_guests=(IO_ERROR.code, FAILED.code)),
     alerts=(
         Alert(
             "io-error",

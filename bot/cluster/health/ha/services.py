@@ -15,7 +15,6 @@ from bot.cluster.health.declaration import (
     Alert,
     InRollout,
     InStatus,
-    OnCard,
     Topic,
     declare,
     node_fault_keys,
@@ -337,7 +336,6 @@ CHECK = declare(
     }
     | {NOT_RESTORED.code: InRollout.IGNORE},
     is_on_cards=True,
-    on_card=OnCard(for_guests=(checks.IN_ERROR.code,)),
     alerts=(
         Alert(
             "ha-master",

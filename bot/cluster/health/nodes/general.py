@@ -9,7 +9,6 @@ from bot.cluster.health.declaration import (
     Alert,
     InRollout,
     InStatus,
-    OnCard,
     Topic,
     declare,
     node_fault_keys,
@@ -260,7 +259,6 @@ HOST_KEYS_CHECK = declare(
     status=InStatus.STORED,
     rollout=InRollout.HALT,
     is_on_cards=True,
-    on_card=OnCard(warnings=(STALE.code,), for_nodes=("ssh.",)),
     alerts=(
         Alert("host-keys", {NODE: (STALE,)}, resolved=Text("The pinned SSH host key of {node} is no longer stale")),
     ),

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator, Sequence
 
-from bot.cluster.health.declaration import EVERYWHERE, Alert, InRollout, InStatus, OnCard, Topic, declare
+from bot.cluster.health.declaration import EVERYWHERE, Alert, InRollout, InStatus, Topic, declare
 from bot.cluster.measures import DiskCheck, NewerDisk
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import Finding, Severity, Subject
@@ -79,7 +79,6 @@ CHECK = declare(
     rollout=InRollout.IGNORE,
     traits=FindingTrait.IMPACT_RECOVERY,  # the placement model refuses the migrations to newer disks
     is_on_cards=True,
-    on_card=OnCard(for_guests=(OUTDATED.code,)),
     without_alert=(_UNCHECKED.code,),
     alerts=(
         Alert(

@@ -9,7 +9,6 @@ from bot.cluster.health.declaration import (
     Alert,
     InRollout,
     InStatus,
-    OnCard,
     Topic,
     declare,
     members,
@@ -282,7 +281,6 @@ CHECK = declare(
     rollout=InRollout.WAIT,
     traits=FindingTrait.CAN_FAIL_CHANGE | FindingTrait.ONLY_FOR_ITS_GUESTS | FindingTrait.IMPACT_REDUNDANCY,
     is_on_cards=True,
-    on_card=OnCard(warnings=("replication.",), for_guests=("replication.",)),
     alerts=(
         Alert(
             "replication",

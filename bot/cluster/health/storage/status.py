@@ -10,7 +10,6 @@ from bot.cluster.health.declaration import (
     Alert,
     InRollout,
     InStatus,
-    OnCard,
     Read,
     Topic,
     declare,
@@ -526,7 +525,6 @@ CHECK = declare(
     | FindingTrait.IMPACT_GUESTS,
     rollout_for=dict.fromkeys((STARTING.code, ZFS_HUNG.code), InRollout.WAIT),
     is_on_cards=True,
-    on_card=OnCard(warnings=("storage.",), for_nodes=("storage.",)),
     alerts=(
         Alert(
             "storage",
