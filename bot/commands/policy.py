@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
+from itertools import product
 from typing import cast
 
 from bot.approvals.requirements import ANYONE, NO_ACCESS, REQUESTER, ApprovalRequirements, ApproverQuota, is_reader
@@ -192,13 +193,17 @@ def _collect(column: Callable[[ActionPolicy], Iterable[str]]) -> frozenset[tuple
     return frozenset(names)
 
 
+def _list_named_subcommands() -> frozenset[str]:
+    names = set()
+    for (action, subcommand), risk in _list_risks().items():
+        if risk is not Risk.READ and subcommand != action:
+            names.add(f"{action} {subcommand}")
+    return frozenset(names)
+
+
 RISKS = _list_risks()
 """The risk of each (action, subcommand). An installed action adds its own."""
-NAMED_SUBCOMMANDS = frozenset(
-    f"{action} {subcommand}"
-    for (action, subcommand), risk in RISKS.items()
-    if risk is not Risk.READ and subcommand != action
-)
+NAMED_SUBCOMMANDS = _list_named_subcommands()
 """The subcommands that a rule can name. Reads share their data, so only a rule for the whole action can protect it."""
 BUILT_IN_ACTIONS = frozenset(ACTION_POLICIES)
 OPT_INS: Mapping[str, OptIn] = {action: entry.opt_in for action, entry in ACTION_POLICIES.items() if entry.opt_in}
@@ -210,7 +215,8 @@ _DISMISSALS = frozenset({("tasks", "dismiss"), ("guests", "dismiss")})
 _TASK_LOG = ("tasks", "log")
 # They show nothing of any cluster.
 _WITHOUT_CLUSTER = frozenset({("help", "help"), ("selftest", "selftest"), ("requests", "cancel")})
-_EXPORTING = frozenset({"audit", "history"})  # their only changes are exports
+_CHANGING_NO_CLUSTER = frozenset({"tasks", "guests", "audit", "history"})  # they only dismiss or export
+_FENCING = frozenset({"expected", "recover"})  # they have `--fence`
 _POWER_ON = ("power", "on")
 _DAEMON_RESTART = ("daemon", "restart")
 _PMXCFS_UNIT = "pve-cluster"  # restarting it is destructive
@@ -259,7 +265,9 @@ class Rule:
     @property
     def named_groups(self) -> frozenset[str]:
         """The groups that the rule gives a part: requesters, approvers, those it escalates to, and readers."""
-        deciders = {quota.group for quota in self.approvals} | {self.escalate_to or ANYONE}
+        deciders = {quota.group for quota in self.approvals}
+        if self.escalate_to:
+            deciders.add(self.escalate_to)
         return self.groups | self.readers | (deciders - {ANYONE})
 
 
@@ -276,17 +284,22 @@ DEFAULTS: Mapping[Risk, ApprovalRequirements] = {
 
 def risk_of(command: Command) -> Risk:
     """Return the command's risk. Accepting a harmful boot, or a possible loss of data, makes any command destructive."""
-    name = (command.action.name, command.subcommand.name)
-    if name == _DAEMON_RESTART and argument_value(command.args, "unit") == _PMXCFS_UNIT:
+    key = _key_of(command)
+    if key == _DAEMON_RESTART and argument_value(command.args, "unit") == _PMXCFS_UNIT:
         return Risk.DESTRUCTIVE
-    accepted = argument_value(command.args, "accept") if name in _RAISED_BY_ACCEPT else None
-    if accepted and (name == _POWER_ON or may_lose_data(accepted)):
-        return Risk.DESTRUCTIVE
+    if key in _RAISED_BY_ACCEPT:
+        accepted = argument_value(command.args, "accept")
+        if accepted and (key == _POWER_ON or may_lose_data(accepted)):
+            return Risk.DESTRUCTIVE
     return _listed_risk(command)
 
 
 def _listed_risk(command: Command) -> Risk:
-    return RISKS.get((command.action.name, command.subcommand.name), Risk.DESTRUCTIVE)
+    return RISKS.get(_key_of(command), Risk.DESTRUCTIVE)
+
+
+def _key_of(command: Command) -> tuple[str, str]:
+    return command.action.name, command.subcommand.name
 
 
 def full_name(action: str, subcommand: str) -> str:
@@ -298,11 +311,13 @@ def full_name(action: str, subcommand: str) -> str:
 def governing_actions(command: Command) -> tuple[str, ...]:
     """Return the actions whose rules apply. `--fence` cuts a node's power, so it also needs what `power off` needs."""
     name = full_name(command.action.name, command.subcommand.name)
-    if (command.action.name, command.subcommand.name) in _DISMISSALS:
+    if _key_of(command) in _DISMISSALS:
         return name, "snooze set"  # it silences alerts too
-    if (command.action.name, command.subcommand.name) == _TASK_LOG:
+    if _key_of(command) == _TASK_LOG:
         return name, "logs"  # a hook script can print anything into it
-    return (name, *(["power off"] if argument_value(command.args, "fence") else []))
+    if argument_value(command.args, "fence"):
+        return name, "power off"
+    return (name,)
 
 
 def requirements_for(
@@ -313,28 +328,33 @@ def requirements_for(
     A command without a cluster may disclose data from any of them, so the rules of all clusters apply to it.
     `is_routine` is the verdict on its plan, and has no effect on a command that is never routine.
     """
-    default = DEFAULTS[risk_of(command)]
-    applicable = rules if cluster else map(_for_all_clusters, rules)
-    matching = [rule for rule in applicable if _matches_command(rule, command, cluster)]
-    is_routine = is_routine and not argument_value(command.args, "accept")
+    risk = risk_of(command)
+    default = DEFAULTS[risk]
+    matching = [rule for rule in _applicable_rules(rules, cluster) if _matches_command(rule, command, cluster)]
+    if argument_value(command.args, "accept"):
+        is_routine = False
+    quotas = approver_quotas(command.action.name, command.subcommand.name, matching, risk, is_routine=is_routine)
+
+    tickets = {rule.ticket for rule in matching if rule.ticket}
+    hours = {rule.hours for rule in matching if rule.hours}
+    escalations = [rule.escalate_to for rule in matching if rule.escalate_to]
     has_start_limit = any(rule.execute_within_s for rule in matching)
+    is_scheduled = bool(argument_value(command.args, "at"))
     return replace(
         default,
-        slots=approver_quotas(
-            command.action.name, command.subcommand.name, matching, risk_of(command), is_routine=is_routine
-        ),
+        slots=quotas,
         needs_reason=any(rule.reason for rule in matching),
         typed=any(rule.typed for rule in matching),
-        tickets=tuple(sorted({rule.ticket for rule in matching if rule.ticket})),
-        hours=tuple(sorted({rule.hours for rule in matching if rule.hours})),
-        approve_within_s=min(_with_default(default.approve_within_s, (rule.approve_within_s for rule in matching))),
-        execute_within_s=min(_with_default(default.execute_within_s, (rule.execute_within_s for rule in matching))),
+        tickets=tuple(sorted(tickets)),
+        hours=tuple(sorted(hours)),
+        approve_within_s=_shortest(default.approve_within_s, [rule.approve_within_s for rule in matching]),
+        execute_within_s=_shortest(default.execute_within_s, [rule.execute_within_s for rule in matching]),
         max_wait_s=_MAX_WAIT_S if cluster and not has_start_limit else 0,
-        cooldown_s=max(rule.cooldown_s for rule in matching) if matching else 0,
-        escalate_to=next((rule.escalate_to for rule in matching if rule.escalate_to), None),
+        cooldown_s=max((rule.cooldown_s for rule in matching), default=0),
+        escalate_to=escalations[0] if escalations else None,
         seen_by=_viewer_groups(cluster, rules),
         readers=tuple(sorted(find_readers(VISIBILITY_ACTION, cluster, rules))),
-        scheduled_hours=_scheduled_hours(matching) if argument_value(command.args, "at") else (),
+        scheduled_hours=_scheduled_hours(matching) if is_scheduled else (),
     )
 
 
@@ -359,26 +379,35 @@ def approver_quotas(
 
 def _scheduled_hours(rules: Sequence[Rule]) -> tuple[str, ...]:
     """Keep the `hours` of a rule without `scheduled_hours`, so that one rule cannot loosen another."""
-    windows = {rule.scheduled_hours or rule.hours for rule in rules} - {""}
-    return tuple(sorted(windows)) if any(rule.scheduled_hours for rule in rules) else ()
+    if not any(rule.scheduled_hours for rule in rules):
+        return ()
+    windows = {rule.scheduled_hours or rule.hours for rule in rules}
+    return tuple(sorted(windows - {""}))
 
 
 def _viewer_groups(cluster: ClusterName | None, rules: Sequence[Rule]) -> tuple[tuple[str, ...], ...]:
     """Return the groups of each rule that restricts who may see the cluster's requests."""
-    restricting = (rule for rule in rules if rule.groups and _matches(rule, VISIBILITY_ACTION, Risk.READ, cluster))
-    return tuple(sorted({tuple(sorted(rule.groups)) for rule in restricting}))
+    restrictions = set()
+    for rule in rules:
+        if rule.groups and _matches(rule, VISIBILITY_ACTION, Risk.READ, cluster):
+            restrictions.add(tuple(sorted(rule.groups)))
+    return tuple(sorted(restrictions))
 
 
 def _merge_quotas(default: ApprovalRequirements, rules: Sequence[Rule]) -> tuple[ApproverQuota, ...]:
     """Take the highest count per group. Like the default, configured quotas exclude the requester."""
     counts: dict[str, int] = {}
-    for slot in (slot for rule in rules for slot in rule.approvals):
-        counts[slot.group] = max(slot.count, counts.get(slot.group, 0))
-    return tuple(ApproverQuota(group, count) for group, count in sorted(counts.items())) or default.slots
+    for rule in rules:
+        for quota in rule.approvals:
+            counts[quota.group] = max(quota.count, counts.get(quota.group, 0))
+    if not counts:
+        return default.slots
+    return tuple(ApproverQuota(group, count) for group, count in sorted(counts.items()))
 
 
-def _with_default(default: int, values: Iterable[int | None]) -> list[int]:
-    return [default, *(value for value in values if value is not None)]
+def _shortest(default_s: int, limits_s: Iterable[int | None]) -> int:
+    configured_s = [limit_s for limit_s in limits_s if limit_s is not None]
+    return min([default_s, *configured_s])
 
 
 def authorize(who: User, command: Command, cluster: ClusterName | None, rules: Sequence[Rule]) -> None:
@@ -395,7 +424,7 @@ def authorize(who: User, command: Command, cluster: ClusterName | None, rules: S
 
 def require_access(who: User, command: Command, cluster: ClusterName | None, rules: Sequence[Rule]) -> None:
     """Raise `UserError` unless the user is a full member or in the shell, and one of the command's readers."""
-    if (command.action.name, command.subcommand.name) in _WITHOUT_CLUSTER:
+    if _key_of(command) in _WITHOUT_CLUSTER:
         _require_standing(who)
     else:
         _require_reader(who, full_name(command.action.name, command.subcommand.name), cluster, rules)
@@ -423,9 +452,15 @@ def find_readers(action: str, cluster: ClusterName | None, rules: Sequence[Rule]
         return frozenset({ANYONE})
     readers: set[str] = set()
     for rule in rules:
-        if cluster is None or (_covers(rule, cluster) and (_covers_changes(rule) or _selects(rule, action))):
+        if cluster is None or _gives_access(rule, action, cluster):
             readers |= rule.named_groups
     return frozenset(readers)
+
+
+def _gives_access(rule: Rule, action: str, cluster: ClusterName) -> bool:
+    if not _covers(rule, cluster):
+        return False
+    return _covers_changes(rule) or _selects(rule, action)
 
 
 def has_any_access(who: User, cluster: ClusterName, rules: Sequence[Rule]) -> bool:
@@ -452,8 +487,11 @@ def describe_closed(closed: Mapping[ClusterName, Text], named: Text, unnamed: Te
 
 def find_operators(cluster: ClusterName, rules: Sequence[Rule]) -> frozenset[str]:
     """Return the groups to which a rule for changes gives access to the whole cluster."""
-    covering = (rule for rule in rules if _covers(rule, cluster) and _covers_changes(rule))
-    return frozenset[str]().union(*(rule.named_groups - rule.readers for rule in covering))
+    operators: set[str] = set()
+    for rule in rules:
+        if _covers(rule, cluster) and _covers_changes(rule):
+            operators |= rule.named_groups - rule.readers
+    return frozenset(operators)
 
 
 def is_open_to_channel(action: str, cluster: ClusterName, channel: str, rules: Sequence[Rule]) -> bool:
@@ -480,28 +518,37 @@ def lacks_requesters(command: Command, cluster: ClusterName | None, rules: Seque
         return False
     naming = [rule for rule in rules if rule.groups and _covers_changes(rule)]
     action = full_name(command.action.name, command.subcommand.name)
-    risks = (_listed_risk(command), risk_of(command))
     if not is_enabled(action, _listed_risk(command), cluster, rules):  # a first rule for operators may enable it too
         return not naming and is_enabled_by_groups(action, OPT_INS)
-    applicable = naming if cluster else map(_for_all_clusters, naming)
-    return not any(_matches_any(rule, [action], risks, cluster) for rule in applicable)
+    risks = (_listed_risk(command), risk_of(command))
+    return not any(_matches_any(rule, [action], risks, cluster) for rule in _applicable_rules(naming, cluster))
 
 
 def _covers_changes(rule: Rule) -> bool:
     if rule.risks == {Risk.READ}:
         return False
+    if not rule.actions:
+        return True
     actions = {name.partition(" ")[0] for name in rule.actions}
-    return not actions or not actions <= _find_reading_actions()
+    return not actions <= _find_reading_actions()
 
 
 def _find_reading_actions() -> set[str]:
-    changing = {action for (action, _), risk in RISKS.items() if risk is not Risk.READ}
-    changing -= {action for action, _ in _DISMISSALS} | _EXPORTING
-    return {action for action, _ in RISKS} - changing - {RUN_ACTION}
+    """Return the actions that change no cluster. An installed action may have added to `RISKS`."""
+    actions = set()
+    changing = {RUN_ACTION}
+    for (action, _subcommand), risk in RISKS.items():
+        actions.add(action)
+        if risk is not Risk.READ and action not in _CHANGING_NO_CLUSTER:
+            changing.add(action)
+    return actions - changing
 
 
-def _for_all_clusters(rule: Rule) -> Rule:
-    return replace(rule, clusters=frozenset())
+def _applicable_rules(rules: Sequence[Rule], cluster: ClusterName | None) -> Sequence[Rule]:
+    """Return the rules as they apply. Without a cluster, those of every cluster do."""
+    if cluster:
+        return rules
+    return [replace(rule, clusters=frozenset()) for rule in rules]
 
 
 def authorize_as_read(who: User, command: Command, cluster: ClusterName | None, rules: Sequence[Rule]) -> None:
@@ -522,15 +569,22 @@ def _authorize(who: User, action: str, risk: Risk, cluster: ClusterName | None, 
 
 def _require_groups(who: User, action: str, risk: Risk, cluster: ClusterName | None, rules: Sequence[Rule]) -> None:
     for rule in rules:
-        if rule.groups and _matches(rule, action, risk, cluster) and not who.groups & rule.groups:
+        is_excluded = bool(rule.groups) and rule.groups.isdisjoint(who.groups)
+        if is_excluded and _matches(rule, action, risk, cluster):
             raise UserError(_not_in_group(who, rule).format(action=_name_in_message(action, [rule])))
 
 
 def _name_in_message(action: str, rules: Sequence[Rule]) -> str:
     """Name the subcommand only if the rules tell those of its action apart."""
-    whole = action.partition(" ")[0]
-    is_split = any(name.startswith(f"{whole} ") for rule in rules for name in rule.actions)
-    return whole if action in NAMED_SUBCOMMANDS and not is_split else action
+    if action not in NAMED_SUBCOMMANDS:
+        return action
+    whole_action = action.partition(" ")[0]
+    for rule in rules:
+        for name in rule.actions:
+            named_action, _, subcommand = name.partition(" ")
+            if named_action == whole_action and subcommand:
+                return action
+    return whole_action
 
 
 def is_enabled(action: str, risk: Risk, cluster: ClusterName | None, rules: Sequence[Rule]) -> bool:
@@ -541,11 +595,10 @@ def is_enabled(action: str, risk: Risk, cluster: ClusterName | None, rules: Sequ
     """
     if not needs_enabling(action, risk, OPT_INS):
         return True
-    applicable = rules if cluster else map(_for_all_clusters, rules)
-    return any(
-        enables(action, rule.actions, rule.groups, OPT_INS) and _matches(rule, action, risk, cluster)
-        for rule in applicable
-    )
+    for rule in _applicable_rules(rules, cluster):
+        if enables(action, rule.actions, rule.groups, OPT_INS) and _matches(rule, action, risk, cluster):
+            return True
+    return False
 
 
 def _enabling_rule(action: str, risk: Risk) -> str:
@@ -579,32 +632,48 @@ def forbidden_clusters(
 
 
 def list_clusters(rules: Sequence[Rule], former: Collection[str]) -> list[ClusterName]:
-    names = set(former).union(*(rule.clusters for rule in rules))
+    names = set(former)
+    for rule in rules:
+        names |= rule.clusters
     return [cast("ClusterName", name) for name in sorted(names)]
 
 
 def find_requesters(command: Command, cluster: ClusterName | None, rules: Sequence[Rule]) -> frozenset[str]:
     """Return the `groups` of the rules that match the command with its arguments."""
-    return frozenset[str]().union(*(rule.groups for rule in rules if _matches_command(rule, command, cluster)))
+    groups: set[str] = set()
+    for rule in rules:
+        if _matches_command(rule, command, cluster):
+            groups |= rule.groups
+    return frozenset(groups)
 
 
 def requester_groups(action: str, subcommand: str, cluster: ClusterName | None, rules: Sequence[Rule]) -> set[str]:
     """Return the groups that `authorize` consults for a command."""
-    risk = RISKS.get((action, subcommand), Risk.DESTRUCTIVE)
-    actions = (
-        full_name(action, subcommand),
-        *(["power off"] if action in {"expected", "recover"} else []),
-        *(["snooze set"] if (action, subcommand) in _DISMISSALS else []),
-        *(["logs"] if (action, subcommand) == _TASK_LOG else []),
-    )  # see `governing_actions`
-    risks = (risk, Risk.DESTRUCTIVE) if (action, subcommand) in {*_RAISED_BY_ACCEPT, _DAEMON_RESTART} else (risk,)
-    return {group for rule in rules if _matches_any(rule, actions, risks, cluster) for group in rule.groups}
+    key = (action, subcommand)
+    actions = [full_name(action, subcommand)]  # and those that `governing_actions` can add
+    if action in _FENCING:
+        actions.append("power off")
+    if key in _DISMISSALS:
+        actions.append("snooze set")
+    if key == _TASK_LOG:
+        actions.append("logs")
+
+    risks = [RISKS.get(key, Risk.DESTRUCTIVE)]  # and the one to which `risk_of` can raise it
+    if key in _RAISED_BY_ACCEPT or key == _DAEMON_RESTART:
+        risks.append(Risk.DESTRUCTIVE)
+
+    groups: set[str] = set()
+    for rule in rules:
+        if _matches_any(rule, actions, risks, cluster):
+            groups |= rule.groups
+    return groups
 
 
 def _not_in_group(user: User, rule: Rule) -> Text:
     unknown = sorted(rule.groups & user.unknown_groups.keys())
     if unknown:
-        groups, reason = ", ".join(unknown), user.unknown_groups[unknown[0]]
+        groups = ", ".join(unknown)
+        reason = user.unknown_groups[unknown[0]]
         return permanent_group_error(groups, reason) or GROUP_UNKNOWN.format(groups=groups, reason=reason)
     return NOT_IN_GROUP.format(groups=", ".join(sorted(rule.groups)))
 
@@ -615,16 +684,19 @@ def _matches_command(rule: Rule, command: Command, cluster: ClusterName | None) 
 
 
 def _matches_any(rule: Rule, actions: Sequence[str], risks: Sequence[Risk], cluster: ClusterName | None) -> bool:
-    return any(_matches(rule, action, risk, cluster) for action in actions for risk in risks)
+    return any(_matches(rule, action, risk, cluster) for action, risk in product(actions, risks))
 
 
 def _matches(rule: Rule, action: str, risk: Risk, cluster: ClusterName | None) -> bool:
-    return _selects(rule, action) and (not rule.risks or risk in rule.risks) and _covers(rule, cluster)
+    if rule.risks and risk not in rule.risks:
+        return False
+    return _selects(rule, action) and _covers(rule, cluster)
 
 
 def _selects(rule: Rule, action: str) -> bool:
-    names = (action, _ALSO_GOVERNED_BY.get(action, action))
-    return not rule.actions or any(names_action(rule.actions, name) for name in names)
+    if not rule.actions or names_action(rule.actions, action):
+        return True
+    return action in _ALSO_GOVERNED_BY and names_action(rule.actions, _ALSO_GOVERNED_BY[action])
 
 
 def _covers(rule: Rule, cluster: ClusterName | None) -> bool:

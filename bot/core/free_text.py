@@ -37,17 +37,17 @@ _UNQUOTED_REASON = re.compile(
 
 @dataclass(frozen=True)
 class FreeTextSpan:
-    """Free text found at `line[start:end]`. `words` are its tokens for the parser; `own` is the unquoted value."""
+    """Free text found at `line[start:end]`. `words` are its tokens for the parser; `value` is the unquoted text."""
 
     words: tuple[str, ...]
-    own: str
+    value: str
     start: int
     end: int
 
 
-def require_short(*own: str) -> None:
+def require_short(*texts: str) -> None:
     """Raise `UserError` if any text is longer than `MAX_FREE_TEXT_LENGTH`."""
-    longest = max(map(len, own))
+    longest = max(map(len, texts))
     if longest > MAX_FREE_TEXT_LENGTH:
         raise UserError(TOO_LONG.format(length=longest, most=MAX_FREE_TEXT_LENGTH))
 

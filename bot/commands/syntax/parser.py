@@ -24,7 +24,6 @@ class Command:
     """A parsed command line.
 
     Attributes:
-        subcommand: The subcommand.
         cluster: The value of `--cluster`, if given.
         taken_as: Each obsolete option that was typed, paired with its current name.
     """
@@ -72,14 +71,19 @@ def parse(line: str, actions: Mapping[str, Action]) -> Command:
     except IncompleteCommandError as incomplete:
         incomplete.begun = replace(incomplete.begun, cluster=cluster)
         raise
-    shared = {word.name: values.pop(word.name) for word in common_options(subcommand) if word.name in values}
-    return Command(action, subcommand, subcommand.args(**values), cluster, **shared, taken_as=_renamed_options(rest))
+    common = {}
+    for option in common_options(subcommand):
+        if option.name in values:
+            common[option.name] = values.pop(option.name)
+    return Command(action, subcommand, subcommand.args(**values), cluster, **common, taken_as=_renamed_options(rest))
 
 
 def split_line(line: str) -> tuple[list[str], ClusterName | None]:
     """Return the tokens without /pve-cluster and `--cluster`, and the value of that option."""
     tokens = tokenize(line)
-    return _extract_cluster(tokens[1:] if tokens and is_command_name(tokens[0]) else tokens)
+    if tokens and is_command_name(tokens[0]):
+        tokens = tokens[1:]
+    return _extract_cluster(tokens)
 
 
 def is_help(tokens: list[str]) -> bool:
@@ -94,19 +98,23 @@ def _extract_cluster(tokens: list[str]) -> tuple[list[str], ClusterName | None]:
         option, equals, value = word.partition("=")
         if option.lower() not in {"--cluster", "-cluster"}:
             rest.append(word)
+        elif equals:
+            named.append(value)
         else:
-            named.append(value if equals else next(remaining, ""))
+            named.append(next(remaining, ""))
+    if not named:
+        return rest, None
     if len(named) > 1:
         raise UserError(DUPLICATE_OPTION.format(option="--cluster"))
     if named == [""]:
         raise UserError(NO_VALUE.format(option="--cluster", usage=f"{slash_command()} status --cluster NAME"))
-    return rest, ClusterName(named[0]) if named else None
+    return rest, ClusterName(named[0])
 
 
 def _help_command(tokens: list[str], actions: Mapping[str, Action], cluster: ClusterName | None) -> Command:
     if "help" not in actions:
         raise UserError(CHOICES.format(known=", ".join(actions)))
-    topics = [word for word in tokens if not word.startswith("-")]
+    topics = [word for word in tokens if not _is_option(word)]
     if topics and topics[0].lower() in _HELP_WORDS:
         topics = topics[1:]
     topics = translate_action(topics)
@@ -116,7 +124,9 @@ def _help_command(tokens: list[str], actions: Mapping[str, Action], cluster: Clu
         named = longest_match(rest, (subcommand.name for subcommand in subcommands))
         topics = [topic, named] if named else [topic]
     action = actions["help"]
-    return Command(action, action.subcommands[0], _build_args(action, action.subcommands[0], topics), cluster)
+    subcommand = action.subcommands[0]
+    values = _parse_arguments(action, subcommand, topics)
+    return Command(action, subcommand, subcommand.args(**values), cluster)
 
 
 def find_subcommand(tokens: list[str], actions: Mapping[str, Action]) -> tuple[Action, AnySubcommand, list[str]]:
@@ -124,25 +134,26 @@ def find_subcommand(tokens: list[str], actions: Mapping[str, Action]) -> tuple[A
     action, subcommand, rest = _find_by_name(tokens, actions)
     if subcommand.rollout and _asks_for_rollout(subcommand, rest):
         return action, subcommand.rollout, rest
-    if subcommand.whole_cluster and any(word.startswith("-") and normalize_option(word) == "--all" for word in rest):
+    given_options = {normalize_option(word) for word in rest if _is_option(word)}
+    if subcommand.whole_cluster and "--all" in given_options:
         return action, subcommand.whole_cluster, rest
     return action, subcommand, rest
 
 
 def _asks_for_rollout(subcommand: AnySubcommand, tokens: list[str]) -> bool:
     """Look for a rollout's option or a list. It takes commas, so that a node in an unquoted reason never joins it."""
-    with_value = {
-        parameter.option for parameter in (*options(subcommand), *common_options(subcommand)) if not parameter.is_flag
-    }
+    known = _list_options(subcommand)
     plain: list[str] = []
     remaining = iter(tokens)
     for word in remaining:
-        option = normalize_option(word) if word.startswith("-") or "=" in word else ""
+        if not _is_option(word) and "=" not in word:
+            plain.append(word)
+            continue
+        option = normalize_option(word)
         if option in ROLLOUT_OPTIONS:
             return True
-        if not option:
-            plain.append(word)
-        elif option in with_value and "=" not in word:
+        takes_value = option in known and not known[option].is_flag
+        if takes_value and "=" not in word:
             next(remaining, "")
     return bool(plain) and "," in plain[0]
 
@@ -155,32 +166,43 @@ def _find_by_name(tokens: list[str], actions: Mapping[str, Action]) -> tuple[Act
         text = NO_SUCH_ACTION.format(hint=hint) if hint else UNKNOWN_ACTION
         raise UserError(text.format(word=truncate(name), usage=slash_command()))
     subcommands = {subcommand.name: subcommand for subcommand in action.subcommands}
-    if action.name == RUN_ACTION and rest and not rest[0].startswith("-"):
+    if action.name == RUN_ACTION and _starts_with_plain_word(rest):
         return action, _find_declared(rest[0], subcommands), rest[1:]
     subcommand_name = longest_match(rest, subcommands)
     if subcommand_name:
-        return action, subcommands[subcommand_name], rest[len(subcommand_name.split()) :]
+        word_count = len(subcommand_name.split())
+        return action, subcommands[subcommand_name], rest[word_count:]
+    return action, _find_default(action, subcommands, rest), rest
+
+
+def _find_default(action: Action, subcommands: Mapping[str, AnySubcommand], rest: list[str]) -> AnySubcommand:
+    """Return the subcommand of a line that names none. Raise `UserError` if it has to name one."""
+    has_plain_word = not all(map(_is_option, rest))
+    for subcommand in action.subcommands:
+        if subcommand.is_bare and has_plain_word:
+            return subcommand
+
     first = action.subcommands[0]
-    bare = next((subcommand for subcommand in action.subcommands if subcommand.is_bare), None)
-    if bare is not None and any(not word.startswith("-") for word in rest):
-        return action, bare, rest
-    if action.name == "power" and not any(word.startswith("-") for word in rest):
+    if action.name == "power" and not any(map(_is_option, rest)):
         # `power pve04` is a question. With an option of a change, it remains short for `power on`.
-        return action, subcommands.get("status", first), rest
+        return subcommands.get("status", first)
     if action.name == "guest":  # its first subcommand is a change, which `guest web01` must not request
         raise UserError(_guest_subcommand_message(rest, subcommands))
-    if rest and not rest[0].startswith("-") and not positionals(first) and first.name != action.name:
-        candidates = [subcommand for subcommand in subcommands if subcommand.startswith(f"{rest[0].lower()} ")]
-        raise UserError(
-            _unknown_word_message(
-                " ".join(rest[:2]) if candidates else rest[0],
-                candidates or subcommands,
-                f"{slash_command()} {action.name}",
-                NO_SUCH_SUBCOMMAND,
-                changes=[candidate.name for candidate in action.subcommands if candidate.change],
-            )
-        )
-    return action, first, rest
+    expects_subcommand = not positionals(first) and first.name != action.name
+    if expects_subcommand and _starts_with_plain_word(rest):
+        raise UserError(_unknown_subcommand_message(action, rest))
+    return first
+
+
+def _unknown_subcommand_message(action: Action, rest: list[str]) -> Text:
+    names = [subcommand.name for subcommand in action.subcommands]
+    changes = [subcommand.name for subcommand in action.subcommands if subcommand.change]
+    word = rest[0]
+    longer_names = [name for name in names if name.startswith(f"{word.lower()} ")]
+    if longer_names:
+        word = " ".join(rest[:2])
+        names = longer_names
+    return _unknown_word_message(word, names, f"{slash_command()} {action.name}", NO_SUCH_SUBCOMMAND, changes)
 
 
 def _find_declared(name: str, subcommands: Mapping[str, AnySubcommand]) -> AnySubcommand:
@@ -192,7 +214,7 @@ def _find_declared(name: str, subcommands: Mapping[str, AnySubcommand]) -> AnySu
 
 def _guest_subcommand_message(rest: list[str], names: Collection[str]) -> Text:
     scope = join_texts((CHOICES.format(known=", ".join(names)), GUEST_SCOPE), " ")
-    if not rest or rest[0].startswith("-"):
+    if not _starts_with_plain_word(rest):
         return scope
     near = closest(rest[0], names, names)
     hint = DID_YOU_MEAN.format(near=near) if near else scope
@@ -201,47 +223,73 @@ def _guest_subcommand_message(rest: list[str], names: Collection[str]) -> Text:
 
 def longest_match(tokens: list[str], subcommands: Iterable[str]) -> str:
     """Return the longest subcommand name that the tokens start with, or an empty string."""
-    begins = [subcommand for subcommand in subcommands if _starts_with(tokens, subcommand.split())]
-    return max(begins, key=len, default="")
+    matches = [subcommand for subcommand in subcommands if _starts_with(tokens, subcommand.split())]
+    return max(matches, key=len, default="")
 
 
 def _starts_with(tokens: list[str], name: list[str]) -> bool:
     return len(tokens) >= len(name) and all(map(matches_keyword, tokens, name, strict=False))
 
 
-def _build_args(action: Action, subcommand: AnySubcommand, tokens: list[str]) -> Any:
-    return subcommand.args(**_parse_arguments(action, subcommand, tokens))
+def _is_option(word: str) -> bool:
+    return word.startswith("-")
+
+
+def _starts_with_plain_word(tokens: list[str]) -> bool:
+    return bool(tokens) and not _is_option(tokens[0])
+
+
+def _list_options(subcommand: AnySubcommand) -> dict[str, Parameter]:
+    return {parameter.option: parameter for parameter in (*options(subcommand), *common_options(subcommand))}
 
 
 def _parse_arguments(action: Action, subcommand: AnySubcommand, tokens: list[str]) -> dict[str, Any]:
-    known = {word.option: word for word in (*options(subcommand), *common_options(subcommand))}
+    known = _list_options(subcommand)
     parameters = positionals(subcommand)
+    values, plain = _parse_options(known, parameters, tokens, subcommand, action)
+
+    # Every declared command takes its node first, also one that can find it.
+    lacks_node = action.name == RUN_ACTION and "--node" in known and "node" not in values
+    if lacks_node and len(plain) == len(parameters) + 1:
+        values["node"] = _convert(known["--node"], plain.pop(0), subcommand, action)
+    values |= _parse_positionals(parameters, plain, subcommand, action)
+
+    for parameter in (*parameters, *known.values()):
+        if not parameter.optional and parameter.name not in values:
+            text = MISSING.format(name=parameter.metavar, usage=_usage(action, subcommand))
+            raise IncompleteCommandError(text, Command(action, subcommand, values))
+    return values
+
+
+def _parse_options(
+    known: Mapping[str, Parameter],
+    parameters: tuple[Parameter, ...],
+    tokens: list[str],
+    subcommand: AnySubcommand,
+    action: Action,
+) -> tuple[dict[str, Any], list[str]]:
+    """Return the options' values by parameter name, and the remaining tokens."""
+    takes_rest = any(parameter.takes_rest for parameter in parameters)
     values: dict[str, Any] = {}
     plain: list[str] = []
+    last_option = ""
     remaining = iter(tokens)
     for word in remaining:
-        if not word.startswith("-"):
-            plain.append(word)
-            is_surplus = len(plain) == len(parameters) + 1 and not any(parameter.takes_rest for parameter in parameters)
-            if is_surplus and list(values)[-1:] == ["reason"]:
+        if not _is_option(word):
+            is_surplus = len(plain) == len(parameters) and not takes_rest
+            if is_surplus and last_option == "reason":
                 raise UserError(_AFTER_REASON.format(word=truncate(word), usage=_usage(action, subcommand)))
+            plain.append(word)
             continue
         option, value = _find_option(word, known, action, subcommand)
         if option.name in values:
             raise UserError(DUPLICATE_OPTION.format(option=option.option))
-        values[option.name] = (
-            _parse_flag(option, value)
-            if option.is_flag
-            else _parse_option_value(option, value or next(remaining, ""), subcommand, action)
-        )
-    if action.name == RUN_ACTION and "--node" in known and "node" not in values and len(plain) == len(parameters) + 1:
-        # Every declared command takes its node first, also one that can find it.
-        values["node"] = _convert(known["--node"], plain.pop(0), subcommand, action)
-    values |= _parse_positionals(parameters, plain, subcommand, action)
-    for missing in (word for word in (*parameters, *known.values()) if not word.optional and word.name not in values):
-        text = MISSING.format(name=missing.metavar, usage=_usage(action, subcommand))
-        raise IncompleteCommandError(text, Command(action, subcommand, values))
-    return values
+        if option.is_flag:
+            values[option.name] = _parse_flag(option, value)
+        else:
+            values[option.name] = _parse_option_value(option, value or next(remaining, ""), subcommand, action)
+        last_option = option.name
+    return values, plain
 
 
 def normalize_option(word: str) -> str:
@@ -250,24 +298,29 @@ def normalize_option(word: str) -> str:
 
 
 def _renamed_options(tokens: Iterable[str]) -> tuple[tuple[str, str], ...]:
-    old = [word.partition("=")[0] for word in tokens if word.startswith("-") and normalize_option(word) in OLD_OPTIONS]
-    return tuple((word, OLD_OPTIONS[normalize_option(word)]) for word in old)
+    renamed = []
+    for word in filter(_is_option, tokens):
+        if current_name := OLD_OPTIONS.get(normalize_option(word)):
+            renamed.append((word.partition("=")[0], current_name))
+    return tuple(renamed)
 
 
 def _parse_positionals(
     parameters: tuple[Parameter, ...], plain: list[str], subcommand: AnySubcommand, action: Action
 ) -> dict[str, Any]:
     """Convert the positional tokens and return their values by parameter name."""
-    last = parameters[-1] if parameters and parameters[-1].takes_rest else None
-    single = parameters[:-1] if last else parameters
+    single = parameters
+    last = None
+    if parameters and parameters[-1].takes_rest:
+        single = parameters[:-1]
+        last = parameters[-1]
     rest = plain[len(single) :]
     if rest and last is None:
         text = TOO_MANY_NODES if subcommand.rollout else TOO_MANY
         raise UserError(text.format(word=truncate(rest[0]), usage=_usage(action, subcommand)))
-    values = {
-        parameter.name: _convert(parameter, word, subcommand, action)
-        for parameter, word in zip(single, plain, strict=False)
-    }
+    values = {}
+    for parameter, word in zip(single, plain, strict=False):
+        values[parameter.name] = _convert(parameter, word, subcommand, action)
     if last and rest:
         values[last.name] = tuple(_convert(last, word, subcommand, action) for word in rest)
     return values
@@ -277,7 +330,8 @@ def _find_option(
     word: str, known: Mapping[str, Parameter], action: Action, subcommand: AnySubcommand
 ) -> tuple[Parameter, str]:
     name, _, value = word.partition("=")
-    option = OLD_OPTIONS.get(normalize_option(word), normalize_option(word))
+    option = normalize_option(word)
+    option = OLD_OPTIONS.get(option, option)
     if (action.name, subcommand.name) == ("certs", "update") and option in {"--force", "--f"}:
         raise UserError(_USE_RENEW)
     if option not in known:
@@ -292,7 +346,7 @@ def _parse_flag(option: Parameter, value: str) -> bool:
 
 
 def _parse_option_value(option: Parameter, value: str, subcommand: AnySubcommand, action: Action) -> Any:
-    if not value or value.startswith("-"):
+    if not value or _is_option(value):
         raise UserError(NO_VALUE.format(option=option.option, usage=_usage(action, subcommand)))
     return _convert(option, value, subcommand, action)
 
@@ -321,7 +375,12 @@ def _unknown_word_message(
 ) -> Text:
     names = list(known)
     near = closest(word, names, changes)
-    hint = DID_YOU_MEAN.format(near=near) if near else CHOICES.format(known=", ".join(names)) if names else NO_CHOICES
+    if near:
+        hint = DID_YOU_MEAN.format(near=near)
+    elif names:
+        hint = CHOICES.format(known=", ".join(names))
+    else:
+        hint = NO_CHOICES
     return text.format(word=truncate(word), hint=hint, usage=usage_)
 
 

@@ -24,6 +24,7 @@ _MAILTO = re.compile(r"^(?:mailto:|tel:)")
 _BEFORE_REASON = re.compile(r"[-\u2010-\u2015]reason[\s=]+$", re.IGNORECASE)
 # Unassigned, but never drawn: reserved as Default_Ignorable_Code_Point, or noncharacters.
 _NEVER_VISIBLE = re.compile(r"[\u2065\ufdd0-\ufdef\ufff0-\ufff8\ufffe\uffff\U000e0000-\U0010ffff]")
+_REORDERING_CLASSES = frozenset({"R", "AL", "RLE", "LRE", "RLO", "LRO", "PDF", "RLI", "LRI", "FSI", "PDI"})
 _ENTITIES = (("&lt;", "<"), ("&gt;", ">"), ("&amp;", "&"))
 # iOS and macOS make one long dash of two hyphens.
 _LONG_DASHES = re.compile(r"(?<!\S)-*[\u2012-\u2015]+-*(?=\w)")
@@ -67,17 +68,20 @@ def tokenize(line: str) -> list[str]:
     """Split a line into tokens. Raise `UserError` for excess length, forbidden characters or an open quote."""
     if len(line) > MAX_LINE_LENGTH:
         marked = _TRUNCATED.search(line)
-        raise UserError(TOO_LONG.format(length=marked[1] if marked else len(line), most=MAX_LINE_LENGTH))
+        length = marked[1] if marked else len(line)
+        raise UserError(TOO_LONG.format(length=length, most=MAX_LINE_LENGTH))
     text = _as_plain_text(line)
-    tokens, at = [], 0
+    tokens: list[str] = []
+    position = 0
     spans = (*_find_log_options(text), *find_reasons(text), *find_filters(text), *find_times(text))
     for span in sorted(spans, key=lambda span: span.start):
-        if span.start < at:  # nested in the previous span
+        if span.start < position:  # nested in the previous span
             continue
-        _require_visible(span.own)  # free text is only displayed and logged
-        tokens += [*_split(text[at : span.start]), *span.words]
-        at = span.end
-    return tokens + _split(text[at:])
+        _require_visible(span.value)  # free text is only displayed and logged
+        tokens += _split(text[position : span.start])
+        tokens += span.words
+        position = span.end
+    return tokens + _split(text[position:])
 
 
 def remove_markup(line: str) -> str:
@@ -93,7 +97,9 @@ def _as_plain_text(line: str) -> str:
 
 
 def _split(text: str) -> list[str]:
-    plain = _LONG_DASHES.sub("--", strip_keyword_accents(text.translate(_ASCII_PUNCTUATION))).strip()
+    plain = text.translate(_ASCII_PUNCTUATION)
+    plain = strip_keyword_accents(plain)
+    plain = _LONG_DASHES.sub("--", plain).strip()
     _require_allowed(plain)
     try:
         return shlex.split(plain)
@@ -122,7 +128,11 @@ def _is_invisible(character: str) -> bool:
 
 
 def _normalize_whitespace(line: str) -> str:
-    return "".join(" " if unicodedata.category(c) == "Zs" else c for c in line.translate(_BLANKS))
+    characters = []
+    for character in line.translate(_BLANKS):
+        is_space = unicodedata.category(character) == "Zs"
+        characters.append(" " if is_space else character)
+    return "".join(characters)
 
 
 def _unwrap_links(line: str) -> str:
@@ -148,27 +158,20 @@ def _label(match: re.Match[str]) -> str:
 
 def _label_with_address(link: re.Match[str]) -> str:
     """Add the address unless the label already shows it, as it does when Slack made the link."""
-    label, address = _label(link), _MAILTO.sub("", link[2])
-    is_number = link[2].startswith("tel:") and re.sub(r"\D", "", label) == re.sub(r"\D", "", address)
-    is_shown = is_number or label.rstrip("/") in {address.rstrip("/"), address.partition("://")[2].rstrip("/")}
-    return label if link[1] or is_shown else f"{label} ({address})"
+    mark, target, _ = link.groups()
+    label = _label(link)
+    address = _MAILTO.sub("", target)
+    is_same_number = target.startswith("tel:") and re.sub(r"\D", "", label) == re.sub(r"\D", "", address)
+    without_scheme = address.partition("://")[2]
+    is_same_address = label.rstrip("/") in {address.rstrip("/"), without_scheme.rstrip("/")}
+    if mark or is_same_number or is_same_address:
+        return label
+    return f"{label} ({address})"
 
 
 def _character_error(character: str) -> Text:
     code = f"U+{ord(character):04X}"
-    if unicodedata.bidirectional(character) in {
-        "R",
-        "AL",
-        "RLE",
-        "LRE",
-        "RLO",
-        "LRO",
-        "PDF",
-        "RLI",
-        "LRI",
-        "FSI",
-        "PDI",
-    }:
+    if unicodedata.bidirectional(character) in _REORDERING_CLASSES:
         return RIGHT_TO_LEFT.format(code=code)
     if _is_invisible(character):
         return INVISIBLE.format(code=code)
@@ -181,22 +184,24 @@ def _strip_formatting(line: str) -> str:
     """Remove Slack's formatting marks around the whole line or around words. Reasons and quoted values keep theirs."""
     for _ in range(_NESTING_MAX):
         whole = _MARKED_LINE.fullmatch(line)
-        line = whole["inner"] if whole and _is_one_span(whole) else _strip_words(line)
+        line = whole["inner"] if whole and _is_single_span(whole) else _strip_words(line)
     return line
 
 
-def _is_one_span(whole: re.Match[str]) -> bool:
+def _is_single_span(whole: re.Match[str]) -> bool:
     """Tell `*a b*` from `*a* *b*`."""
     unquoted = re.sub(QUOTED_VALUE, "''", whole["inner"])
     return not any(whole["mark"] + separator in unquoted for separator in " ,")
 
 
 def _strip_words(line: str) -> str:
-    stripped, at = "", 0
+    stripped = ""
+    position = 0
     for reason in find_reasons(line):
-        stripped += _strip_spans(line[at : reason.start]) + line[reason.start : reason.end]
-        at = reason.end
-    return stripped + _strip_spans(line[at:])
+        stripped += _strip_spans(line[position : reason.start])
+        stripped += line[reason.start : reason.end]
+        position = reason.end
+    return stripped + _strip_spans(line[position:])
 
 
 def _strip_spans(text: str) -> str:

@@ -75,12 +75,11 @@ class SqlInbox:
             if connection.execute(query).first() is None:
                 return []
         with write_tx(self.engine) as connection:
-            rows = self._filter_authentic(
-                connection, connection.execute(query.with_for_update(skip_locked=True)).all(), now_us
-            )
+            rows = connection.execute(query.with_for_update(skip_locked=True)).all()
+            rows = self._filter_authentic(connection, rows, now_us)
             taken = [_decode_command(row) for row in rows]
             new = [command for command, row in zip(taken, rows, strict=True) if row.claimed_us is None]
-            claim = update(inbox).where(inbox.c.id.in_([a.id for a in taken]))
+            claim = update(inbox).where(inbox.c.id.in_([command.id for command in taken]))
             connection.execute(claim.values(claimed_us=now_us, claimed_by=self.owner))
             for command in new:
                 append_event(connection, _received_event(command), now_us)
@@ -117,7 +116,8 @@ class SqlInbox:
         self.leave(asked)
 
     def _encode(self, asked: InboundCommand) -> dict[str, object]:
-        key, text = _replace_surrogates(asked.key), _serialize(asked)
+        key = _replace_surrogates(asked.key)
+        text = _serialize(asked)
         stamp = self.stamp.of(f"{key}{text}")
         return {"dedupe_key": key, "asked": f"{text}\n{stamp}" if stamp else text, "at_us": asked.at_us}
 
@@ -131,8 +131,10 @@ class SqlInbox:
     def _is_authentic(self, connection: Connection, row: Row[Any]) -> bool:
         """Return whether the row has a valid MAC and does not replay an answered command."""
         text, _, stamp = str(row.asked).partition("\n")
-        is_valid = self.stamp.verify(stamp, f"{row.dedupe_key}{text}")
-        return is_valid and not (self.stamp.key and _is_answered(connection, _decode_command(row)))
+        if not self.stamp.verify(stamp, f"{row.dedupe_key}{text}"):
+            return False
+        is_replay = bool(self.stamp.key) and _is_answered(connection, _decode_command(row))
+        return not is_replay
 
     def _claimable(self, now_us: int) -> ColumnElement[bool]:
         unclaimed = or_(inbox.c.claimed_by.is_(None), inbox.c.claimed_us < now_us - DEAD_AFTER_US)
@@ -210,7 +212,8 @@ def _is_answered(connection: Connection, asked: InboundCommand) -> bool:
         return True
     since_us = asked.at_us - CLOCK_SKEW_US  # clocks of several hosts differ by seconds
     bodies = connection.execute(_SINCE, {"actor": str(asked.account), "since_us": since_us}).scalars()
-    return any(canonical({"key": asked.key})[1:-1] in body for body in bodies)
+    key_member = canonical({"key": asked.key})[1:-1]  # as the JSON of an event has it
+    return any(key_member in body for body in bodies)
 
 
 def _reject_forged(connection: Connection, row: Row[Any], now_us: int) -> None:
