@@ -98,8 +98,10 @@ class SlackDirectory:
 
     def called(self, group: str) -> GroupMembers:
         """Return a group's members for escalation. An unreadable Slack user group does not hide the other members."""
-        known, snapshot = self.settings.groups.get(group, Group()), DirectorySnapshot(self, self._used_groups())
-        names, is_complete = [*known.accounts], True
+        known = self.settings.groups.get(group, Group())
+        snapshot = DirectorySnapshot(self, self._used_groups())
+        names = [*known.accounts]
+        is_complete = True
         for usergroup in known.usergroups:
             try:
                 names += snapshot.members(usergroup)
@@ -113,11 +115,13 @@ class SlackDirectory:
                 members.append(snapshot.who(_account(name, snapshot.own_team())))
             except SlackLookupError:
                 is_complete = False
-        return GroupMembers(tuple({who.account: who for who in members}.values()), is_complete)
+        return GroupMembers(tuple(_without_repeats(members)), is_complete)
 
     def require_internal(self, channel: str) -> None:
         """Raise `UserError` unless an uncached lookup shows that the channel is internal. Used for votes."""
-        if not channel.startswith(DM_PREFIXES) and _is_shared(DirectorySnapshot(self, fresh=True).channel(channel)):
+        if channel.startswith(DM_PREFIXES):
+            return
+        if _is_shared(DirectorySnapshot(self, fresh=True).channel(channel)):
             raise UserError(SHARED_CHANNEL.format(channel=channel))
 
     def language_of(self, user: str) -> Language:
@@ -169,21 +173,37 @@ class DirectorySnapshot:
 
     def who(self, account: Account) -> User:
         self.prefetch([account])
-        user, settings = self.user(account.user), self.directory.settings
-        name = (
-            (user.get("profile") or {}).get("display_name") or user.get("real_name") or user.get("name") or account.user
-        )
-        workspaces, joined = settings.teams | {self.own_team()}, _grid_teams(user)
-        own_teams = workspaces | {*filter(None, [self._read("auth.test").get("enterprise_id")])}
+        user = self.user(account.user)
+        workspaces = self.directory.settings.teams | {self.own_team()}
+        own_teams = workspaces
+        if enterprise := self._read("auth.test").get("enterprise_id"):
+            own_teams = workspaces | {enterprise}
+        joined = _grid_teams(user)
         # Where Slack lists a user's workspaces, belonging to the organisation alone is not enough.
         standing = membership_status(user, account, workspaces if joined else own_teams)
         aliases = _account_aliases(user, account, own_teams)
-        person = next((settings.people[alias] for alias in aliases if alias in settings.people), aliases[0])
-        groups, unknown = self._groups_of(aliases) if standing is MembershipStatus.MEMBER else (frozenset[str](), {})
-        if standing is MembershipStatus.MEMBER and account.team not in workspaces and joined & workspaces:
-            account = replace(account, team=self.own_team() if self.own_team() in joined else min(joined & workspaces))
+
+        groups: frozenset[str] = frozenset()
+        unknown_groups: dict[str, str] = {}
+        if standing is MembershipStatus.MEMBER:
+            groups, unknown_groups = self._groups_of(aliases)
+            shared = joined & workspaces
+            if shared and account.team not in workspaces:
+                team = self.own_team() if self.own_team() in shared else min(shared)
+                account = replace(account, team=team)
+
+        name = _display_name(user) or account.user
         language = self.directory.remembered_language_of(account.user)
-        return User(account, person, name, standing, language, groups, unknown, str(user.get("tz") or ""))
+        zone = str(user.get("tz") or "")
+        return User(account, self._find_person(aliases), name, standing, language, groups, unknown_groups, zone)
+
+    def _find_person(self, aliases: tuple[str, ...]) -> str:
+        """Return the configured person who has one of these accounts. Any other user is a person of their own."""
+        people = self.directory.settings.people
+        for alias in aliases:
+            if alias in people:
+                return people[alias]
+        return aliases[0]
 
     def user(self, id_: str) -> Object:
         try:
@@ -255,9 +275,11 @@ class DirectorySnapshot:
                 if len(checked) > SINGLE_LOOKUPS and size and not self._listed:
                     self.list_users()
                 self.prefetch(batch)
-                people = [who for who in map(self.who, batch) if who.is_member and can_view(who, requirements)]
-                approvers += [who for who in people if slot.group == REQUESTER or matches_quota(who, slot, "")]
-        return list({who.account: who for who in approvers}.values())
+                for user in map(self.who, batch):
+                    may_decide = user.is_member and can_view(user, requirements)
+                    if may_decide and (slot.group == REQUESTER or matches_quota(user, slot, "")):
+                        approvers.append(user)
+        return _without_repeats(approvers)
 
     def _candidates(self, slot: ApproverQuota, requirements: ApprovalRequirements, channel: str) -> Iterable[Account]:
         """Return the accounts that might fill `slot`, without looking any of them up."""
@@ -291,15 +313,18 @@ class DirectorySnapshot:
             yield from self._pages("conversations.members", channel=group.channel)
 
     def _accounts_in(self, names: Iterable[str]) -> list[Account]:
-        groups = [self._group(name) for name in names]
-        listed = {account for group in groups for account in group.accounts}
-        listed |= {user for group in groups for id_ in group.usergroups for user in self.members(id_)}
-        return sorted({_account(name, self.own_team()) for name in listed}, key=str)
+        listed: set[str] = set()
+        for group in map(self._group, names):
+            listed.update(group.accounts)
+            for usergroup in group.usergroups:
+                listed.update(self.members(usergroup))
+        accounts = {_account(name, self.own_team()) for name in listed}
+        return sorted(accounts, key=str)
 
     def _groups_of(self, aliases: tuple[str, ...]) -> tuple[frozenset[str], dict[str, str]]:
         """Return the account's groups, and the error of each group whose membership could not be read."""
         ids = {name.rpartition("/")[2] for name in aliases}
-        memberships = {name for name, group in self.directory.settings.groups.items() if group.accounts & {*aliases}}
+        memberships = self._list_naming_groups(aliases)
         unknown: dict[str, str] = {}
         for name in self.groups - memberships:
             for usergroup in self._group(name).usergroups:
@@ -316,7 +341,12 @@ class DirectorySnapshot:
                         memberships.add(name)
                 except SlackLookupError as error:
                     unknown[name] = error.reason
-        return frozenset(memberships), {name: reason for name, reason in unknown.items() if name not in memberships}
+        undecided = {name: reason for name, reason in unknown.items() if name not in memberships}
+        return frozenset(memberships), undecided
+
+    def _list_naming_groups(self, aliases: tuple[str, ...]) -> set[str]:
+        groups = self.directory.settings.groups
+        return {name for name, group in groups.items() if not group.accounts.isdisjoint(aliases)}
 
     def _group(self, name: str) -> Group:
         return self.directory.settings.groups.get(name, Group())
@@ -357,6 +387,16 @@ def _retry(call: Callable[[], Any]) -> Any:
     return call()
 
 
+def _without_repeats(users: Iterable[User]) -> list[User]:
+    by_account = {user.account: user for user in users}
+    return list(by_account.values())
+
+
+def _display_name(user: Object) -> str:
+    profile = user.get("profile") or {}
+    return str(profile.get("display_name") or user.get("real_name") or user.get("name") or "")
+
+
 def _is_shared(channel: Object) -> bool:
     return any(channel.get(flag) for flag in SHARED_FLAGS)
 
@@ -392,7 +432,8 @@ def membership_status(user: Object, account: Account, own_teams: frozenset[str])
     teams = {user.get("team_id"), *joined}
     # On Enterprise Grid a payload may name any workspace of the user, or the organisation (slackapi/bolt-js#1875).
     aliases = {*teams, user["enterprise_user"].get("enterprise_id")} if joined & own_teams else set()
-    if user.get("is_stranger") or not teams & own_teams or account.team not in own_teams | aliases:
+    is_from_elsewhere = account.team not in own_teams | aliases
+    if user.get("is_stranger") or teams.isdisjoint(own_teams) or is_from_elsewhere:
         return MembershipStatus.EXTERNAL
     if any(user.get(flag) for flag in GUEST_FLAGS):
         return MembershipStatus.GUEST
