@@ -12,12 +12,12 @@ from playwright.sync_api import Browser, Locator, Page, expect, sync_playwright
 
 from bot.approvals.messages import InteractionType
 from bot.demo.slack.server import LocalSlack
+from tests.browser.helpers import RUN_MS
 from tests.demo.demo_process import Demo, running_demo
 from tests.demo.request_cards import Card, cards
 from tests.demo.slack.helpers import running_slack
-from tests.support.deadlines import scaled
 
-expect.set_options(timeout=scaled(7500))
+expect.set_options(timeout=RUN_MS)
 type Windows = Callable[..., Page]
 type Picture = Callable[[Page | Locator, str], None]
 PICTURES = Path(__file__).parents[2] / "dist" / "pictures"  # `make pictures` takes the README's from there
@@ -93,6 +93,7 @@ def windows(browser: Browser) -> Iterator[Windows]:
 
     def opened(url: str, *, toured: bool = True, **how: Any) -> Page:
         here = browser.new_context(**{"viewport": {"width": 1180, "height": 900}, "locale": "en-GB", **how})
+        here.set_default_timeout(RUN_MS)
         here.add_init_script("localStorage.tour ??= 99" if toured else "")
         page = here.new_page()
         page.on("console", lambda message: complaints.append(message.text) if message.type == "error" else None)

@@ -2,7 +2,9 @@
 
 from playwright.sync_api import Locator
 
-RUN_MS = 120_000
+from tests.support.deadlines import scaled
+
+RUN_MS = scaled(30_000)  # also the default: a reply can wait 20 s for each round of slow reads
 
 # `{{guestname}}` is not an unfilled placeholder of the bot: vzdump fills it in, in the notes of a backup.
 FLAWS = """drawn => [drawn, ...drawn.querySelectorAll("*")].flatMap(one => [

@@ -6,12 +6,12 @@ import pytest
 from playwright.sync_api import Locator, Page, expect
 
 from tests.browser.conftest import Windows, withdraw
+from tests.browser.helpers import RUN_MS
 from tests.demo.demo_process import Demo
 from tests.demo.request_cards import lose_quorum
 
 pytestmark = pytest.mark.smoke
 
-RUN_MS = 120_000
 MOST_STEPS = 40
 
 

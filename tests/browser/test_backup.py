@@ -6,11 +6,9 @@ import tomlkit
 from playwright.sync_api import expect
 
 from bot.cli.init import template
-from tests.browser.helpers import layout_problems
+from tests.browser.helpers import RUN_MS, layout_problems
 from tests.browser.page_helpers import type_line
 from tests.demo.demo_process import running_demo
-
-RUN_MS = 60_000
 
 
 def test_backup_shows_its_progress_and_its_result(windows, picture, tmp_path):

@@ -17,9 +17,10 @@ from tests.demo.demo_process import running_demo
 from tests.demo.request_cards import request_cards
 from tests.slack.demo_plans import pending_request
 from tests.support.builders import NOON_US
+from tests.support.deadlines import scaled
 
 PHONE = {"width": 390, "height": 844}
-PLAN_MS = 60_000
+PLAN_MS = scaled(30_000)
 
 
 def test_card_has_the_polled_backup_and_a_second_tap_makes_no_second_request(windows, picture, tmp_path):

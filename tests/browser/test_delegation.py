@@ -7,11 +7,12 @@ from playwright.sync_api import expect
 
 from tests.browser.helpers import layout_problems
 from tests.demo.demo_process import running_demo
+from tests.support.deadlines import scaled
 
 pytestmark = pytest.mark.smoke
 
 PHONE = {"width": 390, "height": 844}
-PATIENCE_MS = 90_000
+PATIENCE_MS = scaled(30_000)
 STAGING = re.compile(r"qemu\d01|\b[1-3]01\b")
 # All of the demo's people are in its channel, so the rule is what takes the cluster from carol.
 POLICY = """

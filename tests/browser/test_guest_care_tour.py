@@ -2,10 +2,10 @@
 
 from playwright.sync_api import expect
 
+from tests.browser.helpers import RUN_MS
 from tests.demo.demo_process import running_demo
 from tests.demo.request_cards import Card, request_cards, submit_request, until
 
-RUN_MS = 60_000
 PHONE = {"width": 390, "height": 844}
 
 

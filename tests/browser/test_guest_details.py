@@ -8,10 +8,11 @@ from playwright.sync_api import expect
 from tests.browser.helpers import layout_problems
 from tests.browser.page_helpers import type_line
 from tests.demo.charts_helpers import picture as shared_picture
+from tests.support.deadlines import scaled
 
 pytestmark = pytest.mark.smoke
 
-REPLY_MS = 60_000
+REPLY_MS = scaled(30_000)
 PHONE = {"width": 390, "height": 844}
 TOPS = "elements => elements.map(element => element.getBoundingClientRect().top)"
 

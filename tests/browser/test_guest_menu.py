@@ -8,11 +8,12 @@ from playwright.sync_api import Page, expect
 from tests.browser.helpers import layout_problems
 from tests.demo.demo_process import running_demo
 from tests.demo.request_cards import submit_request, until
+from tests.support.deadlines import scaled
 
 pytestmark = pytest.mark.smoke
 
 PHONE = {"width": 390, "height": 844}
-PATIENCE_MS = 60_000
+PATIENCE_MS = scaled(30_000)
 
 
 @dataclass

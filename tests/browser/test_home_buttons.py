@@ -19,12 +19,12 @@ def test_report_and_change_from_the_home_tab(windows, picture, tmp_path):
         page.get_by_role("button", name="App Home").click()
         page.locator('#messages .home [value="diagnose --all --cluster pve-prod"]').first.click()
         modal = page.locator("#modal")
-        expect(modal).to_contain_text("/pve-cluster diagnose --all --cluster pve-prod", timeout=60_000)
+        expect(modal).to_contain_text("/pve-cluster diagnose --all --cluster pve-prod")
         assert layout_problems(modal) == []
         picture(page, "home-answer")
 
         modal.locator('[value^="power on pve04"]').first.click()
-        expect(modal).to_contain_text("#ops", timeout=60_000)
+        expect(modal).to_contain_text("#ops")
         picture(page, "home-change")
         modal.get_by_role("button", name="Close").click()
         expect(modal).to_contain_text("/pve-cluster diagnose --all --cluster pve-prod")

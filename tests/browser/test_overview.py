@@ -117,8 +117,8 @@ def test_home_tab_shows_a_rollout_once(windows, picture, tmp_path):
         page = windows(demo.about["page"], viewport={"width": 390, "height": 2400})
         page.get_by_role("button", name="App Home").click()
         home = page.locator("#messages .home")
-        expect(home).to_contain_text("Rollouts", timeout=120_000)
-        expect(home).not_to_contain_text("Not checked yet", timeout=120_000)
+        expect(home).to_contain_text("Rollouts")
+        expect(home).not_to_contain_text("Not checked yet")
         picture(home, "overview-home-rollout")
         assert home.inner_text().count("Update ") == 1
         assert layout_problems(home) == []

@@ -9,9 +9,10 @@ from playwright.sync_api import Page, expect
 from tests.browser.conftest import Picture, Windows
 from tests.demo.demo_process import Demo, running_demo
 from tests.demo.request_cards import tickets, until
+from tests.support.deadlines import scaled
 
 PHONE = {"width": 390, "height": 844}
-RUN_MS = 180_000
+RUN_MS = scaled(45_000)
 
 
 @pytest.fixture

@@ -7,10 +7,11 @@ from playwright.sync_api import expect
 
 from tests.browser.helpers import layout_problems
 from tests.browser.page_helpers import type_line
+from tests.support.deadlines import scaled
 
 pytestmark = pytest.mark.smoke
 
-REPLY_MS = 60_000
+REPLY_MS = scaled(30_000)
 
 
 def test_symptom_keeps_the_buttons_and_an_exact_order_gives_the_card(disposable_demo, windows, picture):

@@ -2,12 +2,10 @@
 
 from playwright.sync_api import expect
 
-from tests.browser.helpers import layout_problems
+from tests.browser.helpers import RUN_MS, layout_problems
 from tests.browser.page_helpers import type_line
 from tests.demo.demo_process import running_demo
 from tests.support.doc_commands import readme_example
-
-RUN_MS = 120_000
 
 
 def test_example_shows_what_the_readme_promises(windows, picture, tmp_path):

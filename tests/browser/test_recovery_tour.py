@@ -5,10 +5,9 @@ from pathlib import Path
 from playwright.sync_api import expect
 
 from tests.browser.conftest import Picture, Windows
+from tests.browser.helpers import RUN_MS
 from tests.demo.demo_process import running_demo
 from tests.demo.recovery_flow import Team
-
-RUN_MS = 120_000
 
 
 def test_tour_recovers_and_returns_a_dead_node(windows: Windows, picture: Picture, tmp_path: Path) -> None:

@@ -2,10 +2,10 @@
 
 from playwright.sync_api import expect
 
+from tests.browser.helpers import RUN_MS
 from tests.browser.page_helpers import type_line
 from tests.demo.demo_process import running_demo
 
-RUN_MS = 120_000
 CAROL_TIME_ZONE = "Europe/Berlin"  # the audit entry uses it, so the page's clock must too
 
 

@@ -6,12 +6,10 @@ import tomlkit
 from playwright.sync_api import expect
 
 from bot.cli.init import template
-from tests.browser.helpers import layout_problems
+from tests.browser.helpers import RUN_MS, layout_problems
 from tests.browser.page_helpers import type_line
 from tests.demo.demo_process import running_demo
 from tests.demo.request_cards import messages
-
-RUN_MS = 120_000
 
 
 def test_migration_takes_one_typed_line_one_tap_and_two_messages(windows, picture, tmp_path):

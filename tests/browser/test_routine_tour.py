@@ -2,10 +2,9 @@
 
 from playwright.sync_api import expect
 
+from tests.browser.helpers import RUN_MS
 from tests.demo.demo_process import running_demo
 from tests.demo.request_cards import Card, request_cards
-
-RUN_MS = 60_000
 
 
 def test_one_tap_migrates_a_vm_but_not_a_container(windows, picture, tmp_path):

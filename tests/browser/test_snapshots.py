@@ -2,11 +2,9 @@
 
 from playwright.sync_api import expect
 
-from tests.browser.helpers import layout_problems
+from tests.browser.helpers import RUN_MS, layout_problems
 from tests.browser.page_helpers import type_line
 from tests.demo.demo_process import running_demo
-
-RUN_MS = 60_000
 
 
 def test_a_rollback_shows_its_losses_and_needs_a_second_person(windows, picture, tmp_path):

@@ -6,10 +6,10 @@ import tomlkit
 from playwright.sync_api import expect
 
 from bot.cli.init import template
+from tests.browser.helpers import RUN_MS
 from tests.browser.page_helpers import type_line
 from tests.demo.demo_process import running_demo
 
-RUN_MS = 60_000
 REPLY = "stopping the backup task"
 
 

@@ -4,12 +4,12 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.browser.conftest import Windows
+from tests.browser.helpers import RUN_MS
 from tests.browser.page_helpers import type_line
 from tests.demo.demo_process import Demo
 
 pytestmark = pytest.mark.smoke
 
-RUN_MS = 120_000
 SHOWN = {"1 of 3": "pve-cluster-bot init root@ADDRESS --name pve-new", "2 of 3": "10.20.1.11", "3 of 3": "over SSH"}
 
 

@@ -18,6 +18,7 @@ from tests.support.deadlines import scaled
 from tests.support.program import Program
 
 START_S = scaled(30)
+REPLY_S = scaled(15)
 ENGLISH = {**os.environ, "LC_ALL": "C.UTF-8"}
 
 
@@ -33,7 +34,9 @@ class Site:
         return about
 
     def sim(self, act: str, **body: Any) -> dict[str, Any]:
-        """POST to /sim/ACT, or GET when there is no body."""
+        """POST to /sim/ACT, or GET when there is no body. A reply is awaited for `REPLY_S`."""
+        if act in {"slash", "message"} or (act == "click" and "view_id" not in body):
+            body.setdefault("wait_s", REPLY_S)
         headers = {"X-Sim-Token": self.about["token"], "Content-Type": "application/json"}
         data = json.dumps(body).encode() if body else None
         with urllib.request.urlopen(
@@ -52,7 +55,7 @@ class Site:
 
     def send_command(self, text: str, user: str = "U0ALICE", channel: str = "C0OPS") -> str:
         """Send a slash command and return the replies."""
-        answer = self.sim("slash", user=user, channel=channel, text=text, wait_s=scaled(15))
+        answer = self.sim("slash", user=user, channel=channel, text=text)
         assert answer["ack"]["ok"], answer
         return "\n".join(message["text"] for message in answer["messages"])
 

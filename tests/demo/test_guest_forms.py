@@ -43,6 +43,7 @@ def demo(site):
 
 
 def reply(demo, line, user=ALICE, channel=OPS):
+    """Not for a command that opens a form: the form ends the wait, and may come before the reply."""
     return demo.sim("slash", user=user, channel=channel, text=line)["messages"][0]
 
 
@@ -115,12 +116,12 @@ def test_a_bare_command_asks_for_the_guest_and_then_offers_its_snapshots(demo):
 
 
 def test_a_guest_without_snapshots_gets_the_reason_and_no_form(demo):
-    reply(demo, "guest rollback 300")
+    demo.send_command("guest rollback 300")
     assert fields(modal_with(demo, "has no snapshots")) == {}
 
 
 def test_an_unknown_guest_can_be_corrected(demo):
-    reply(demo, "guest rollback 999")
+    demo.send_command("guest rollback 999")
     view = modal_with(demo, "999")
     assert fields(view)["guest"]["initial_value"] == "999"
 

@@ -1,8 +1,10 @@
 """One multiplier for the deadlines that a busy machine could make a correct test miss."""
 
+import inspect
 import math
 import os
-from collections.abc import Iterable
+import sys
+from collections.abc import Callable, Iterable
 from functools import cache
 from importlib import import_module
 
@@ -40,6 +42,31 @@ def stretch_limits(names: Iterable[str] = LIMITS, multiplier: float = MULTIPLIER
     for name in names:
         for module, constant in LIMITS[name]:
             setattr(import_module(module), constant, _real_value(module, constant) * multiplier)
+
+
+def stretch_demo_limits() -> None:
+    """Stretch every limit of a demo that runs in this process: its Slack's, and the bot's own before it acknowledges.
+
+    The bot's must not be stretched under a Slack that may keep the real ones.
+    """
+    from slack_bolt.async_app import AsyncApp
+
+    from bot.slack.handlers.commands import CommandReceiver
+
+    stretch_limits()
+    handlers = [module for name, module in sys.modules.items() if name.startswith("bot.slack.handlers.")]
+    for module in handlers:
+        for constant in [name for name in vars(module) if name.endswith("_TIMEOUT_S")]:
+            setattr(module, constant, scaled(getattr(module, constant)))
+    _stretch_default(CommandReceiver.__init__, "record_s")
+    _stretch_default(AsyncApp._register_listener, "ack_timeout")
+
+
+def _stretch_default(function: Callable[..., object], name: str) -> None:
+    parameters = inspect.signature(function).parameters.values()
+    defaults = {each.name: each.default for each in parameters if each.default is not each.empty}
+    defaults[name] = scaled(defaults[name])
+    function.__defaults__ = tuple(defaults.values())
 
 
 @cache

@@ -34,7 +34,6 @@ import_module("tests.support.guard_cache").cache_guards()
 # Building the tree of commands takes as long as running a short one.
 typer.main.get_command = cache(typer.main.get_command)
 list(typer.main.get_command(import_module("bot.cli").app).commands.values())  # imports each command
-# The demo's own Slack keeps the real deadlines, so its tests show that the bot meets them.
 import_module("tests.support.deadlines").stretch_limits(["api", "chart"])
 gc.freeze()
 gc.enable()

@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import Self
 
 from tests.support import bot_logs
-from tests.support.deadlines import scaled
+from tests.support.deadlines import scaled, stretch_demo_limits
 
 _RUN_S = scaled(15)
 PR_SET_PDEATHSIG = 1  # prctl(2)
@@ -91,5 +91,7 @@ def _run_child(module: str, words: tuple[str, ...], env: dict[str, str], out: Pa
     os.environ.clear()
     os.environ.update(env)
     time.tzset()
+    if (module, *words[:1]) == ("bot", "demo"):
+        stretch_demo_limits()
     sys.argv = [module, *words]
     runpy.run_module(module, run_name="__main__", alter_sys=True)
