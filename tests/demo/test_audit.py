@@ -77,13 +77,17 @@ def test_export_is_verified_without_bot(demo: Demo, done: str, tmp_path: Path) -
     assert (verified.returncode, "intact" in verified.stdout) == (0, True), verified.stderr
 
 
-def test_altered_byte_is_reported(demo: Demo, done: str) -> None:
-    """This test must run last, because it corrupts the shared ledger."""
-    database = demo.folder / "bot.db"
-    with closing(sqlite3.connect(database)) as raw:
-        (seq,) = raw.execute("SELECT seq FROM audit_event WHERE kind = 'vote.recorded' ORDER BY seq DESC").fetchone()
-    engine = open_engine(f"sqlite:///{database}")
-    without_guards(engine, f"UPDATE audit_event SET body = replace(body, 'approve', 'approvf') WHERE seq = {seq}")
-    engine.dispose()
-    text = until(lambda: demo.send_command("audit verify") or None)
+def test_altered_byte_is_reported(tmp_path: Path) -> None:
+    """It has a demo of its own, because it corrupts the ledger."""
+    database = tmp_path / "bot.db"
+    with running_demo(tmp_path) as demo:
+        demo.send_command("guest start 999")
+        with closing(sqlite3.connect(database)) as raw:
+            (seq,) = raw.execute("SELECT seq FROM audit_event WHERE body LIKE '%start 999%'").fetchone()
+        engine = open_engine(f"sqlite:///{database}")
+        without_guards(
+            engine, f"UPDATE audit_event SET body = replace(body, 'start 999', 'start 998') WHERE seq = {seq}"
+        )
+        engine.dispose()
+        text = until(lambda: demo.send_command("audit verify") or None)
     assert f"body altered at {seq}" in text
