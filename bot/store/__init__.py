@@ -4,9 +4,6 @@ Each subpackage imports only those after it: `admin` (maintenance commands), `re
 (the audit log) and `db` (connections and schema).
 """
 
-from importlib import import_module
-from typing import TYPE_CHECKING
-
 from bot.ledger.trust import LedgerIntegrityError
 from bot.store.admin.migrate import (
     CurrentSchema,
@@ -42,18 +39,9 @@ from bot.store.repositories.inbox import SqlInbox, release_claims
 from bot.store.repositories.metrics import StoreMetrics
 from bot.store.repositories.requests import ApprovalHook, SqlRequestRepository, find_corrupt_requests
 
-if TYPE_CHECKING:
-    from bot.store.repositories.snapshots import SqlSnapshotRepository
-    from bot.store.repositories.snoozes import SqlSnoozeRepository
-else:
-    # These import every health check, which `audit` and `db` commands do not need.
-    _DEFERRED = {"SqlSnapshotRepository": "snapshots", "SqlSnoozeRepository": "snoozes"}
-
-    def __getattr__(name: str) -> object:
-        if name not in _DEFERRED:
-            raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
-        return getattr(import_module(f"bot.store.repositories.{_DEFERRED[name]}"), name)
-
+# These import every health check, which `audit` and `db` commands do not need.
+lazy from bot.store.repositories.snapshots import SqlSnapshotRepository
+lazy from bot.store.repositories.snoozes import SqlSnoozeRepository
 
 __all__ = [
     "ApprovalHook",

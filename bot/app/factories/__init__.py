@@ -1,5 +1,5 @@
 """Functions that build services and their adapters from the configuration, for the server and the CLI.
 
-`_safety` gives commands and the health watch the record of open measures and the heartbeats. `serve`, the shell and the
-drills all build them there.
+`base` builds the clusters and the command processor, and `allowed_reads` the list that their reads are checked against.
+`health_watch` gives commands and the health watch the record of open measures and the heartbeats.
 """
