@@ -10,7 +10,7 @@ from bot.approvals.request import Progress, State, StepRun, Transition, Trigger
 from bot.cluster.measures import NewerDisk, Origin
 from bot.cluster.operations.guests import force
 from bot.core import overrides
-from bot.core.action import Finding, Severity, Step
+from bot.core.action import Finding, Severity, Step, Subject
 from bot.core.claims import Claims, ClaimType, GuestStep
 from bot.core.i18n import verbatim
 from bot.services.measures.record import load_record
@@ -140,6 +140,22 @@ def test_accepted_loss_is_applied_once(runs):
     assert runs.load().measures.newer_disks[0].is_given_up
     runs.edit(newer_disks=disks)
     assert not runs.load().measures.newer_disks[0].is_given_up
+
+
+@pytest.mark.parametrize(
+    ("line", "subject", "is_given_up"),
+    [
+        ("evacuate pve01", Subject(guests=(200,)), True),
+        ("corosync start --node=pve02", Subject(nodes=("pve02",)), True),
+        ("guest migrate 201 pve02", Subject(guests=(201,)), False),
+    ],
+)
+def test_accepted_loss_follows_the_finding_not_the_line(runs, line, subject, is_given_up):
+    runs.add_disk()
+    loss = replace(ACCEPTED_LOSS, subject=subject, question=TITLE)
+    runs.claim("move", Claims(ClaimType.GUEST), ("qm",), ("qm",), line=line, findings=(loss,))
+    runs.step("move", 0, Progress.DONE)
+    assert runs.load().measures.newer_disks[0].is_given_up is is_given_up
 
 
 def test_late_answer_accepts_no_loss_from_a_later_recovery(runs):
