@@ -85,6 +85,7 @@ class Run:
     summary: Text
     line: str = ""
     action: str = ""
+    subcommand: str = ""
     started_us: int = 0
     is_unknown: bool = False
     is_background: bool = False

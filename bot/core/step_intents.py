@@ -106,6 +106,7 @@ class SnapshotGuest(_Intent, frozen=True, tag="snapshot-guest"):
 
     vmid: int
     may_freeze: bool = False
+    saves_ram: bool = False
 
 
 class RollBackGuest(_Intent, frozen=True, tag="roll-back-guest"):

@@ -49,6 +49,7 @@ def describe_run(request: Request) -> Run:
         plan.summary,
         line=plan.line,
         action=plan.action,
+        subcommand=plan.subcommand,
         started_us=(request.steps[0].started_us or 0) if request.steps else 0,
         is_unknown=request.state is State.INDETERMINATE,
         is_background=request.is_background,

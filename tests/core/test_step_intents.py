@@ -56,6 +56,7 @@ def test_plan_with_a_later_releases_intent_is_refused(known, unknown):
         ("sh -c hand-over reset-vm 100 9 none started", intents.ResetVm("vm:100")),
         ("sh -c : wait-maintenance pve02 in vm:100", intents.AwaitHa(("vm:100",), source="pve02", is_cheap=False)),
         ("sh -c : recover-without-disks /etc/pve/nodes/pve02/lxc/202.conf", intents.RecoverGuest(202, True)),
+        ("sh -c : snapshot-guest-with-ram qm 100 before text", intents.SnapshotGuest(100, saves_ram=True)),
         ("pvenode wakeonlan pve02", intents.WakeOnLan("pve02")),
         # Commands that a team may declare:
         ("qm start 100", intents.SwitchGuests()),

@@ -122,8 +122,10 @@ def _read_guest_script(name: str, arguments: Sequence[str], _script: str) -> Ste
             return intents.MigrateGuest(int(vmid), _migration_mode(options))
         case "return-guest", (_, _, vmid, _, _, running_options):
             return intents.ReturnGuest(int(vmid), _migration_mode(running_options.split()))
-        case "snapshot-guest" | "snapshot-guest-with-ram", (tool, vmid, *_):
-            return intents.SnapshotGuest(int(vmid), may_freeze=(name, tool) == ("snapshot-guest", "qm"))
+        case "snapshot-guest", (tool, vmid, *_):
+            return intents.SnapshotGuest(int(vmid), may_freeze=tool == "qm")
+        case "snapshot-guest-with-ram", (_, vmid, *_):
+            return intents.SnapshotGuest(int(vmid), saves_ram=True)
         case "roll-back-guest", (_, vmid, snapshot, before, after, _, *ha):
             sid = ha[0] if ha else ""
             return intents.RollBackGuest(int(vmid), snapshot, before == "running", after == "running", sid, "ram" in ha)

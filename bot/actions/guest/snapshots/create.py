@@ -171,7 +171,7 @@ def _plan(args: _Args, facts: Facts) -> tuple[Step, ...]:
         timeout_s=_OVERDUE_S,
         key_commands=(_RAM_COMMAND if saves_ram else _COMMAND,),
         kill_on_timeout=False,
-        declares=SnapshotGuest(guest.id, may_freeze=guest.entry.kind == QEMU and not saves_ram),
+        declares=SnapshotGuest(guest.id, may_freeze=guest.entry.kind == QEMU and not saves_ram, saves_ram=saves_ram),
     )
     return (step,)
 
