@@ -13,6 +13,7 @@ from bot.core.guest_selector import guest_type
 from bot.core.i18n import Text
 from bot.core.parsed_command import GuestEffect
 from bot.core.plan import Plan
+from bot.core.step_intents import SnapshotGuest
 from bot.core.wording.guest_label import guest_label
 
 _RUNNING, _STOPPED = "running", "stopped"
@@ -113,7 +114,7 @@ def _only_touches_disks(plan: Plan) -> bool:
 
 
 def _outlasts_shutdown(plan: Plan) -> bool:
-    saves_ram = any("--vmstate" in command for step in plan.steps for command in step.key_commands)
+    saves_ram = any(isinstance(step.intent, SnapshotGuest) and step.intent.saves_ram for step in plan.steps)
     return _is_forced(plan) or (_only_touches_disks(plan) and not saves_ram)
 
 

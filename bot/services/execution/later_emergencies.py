@@ -21,11 +21,11 @@ from bot.core.plan import Plan
 from bot.services.own_work import describe_run, load_work
 
 _TYPES = {
-    "guest shutdown ": EmergencyType.STOP,
-    "guest reboot ": EmergencyType.RESET,
-    "recover ": EmergencyType.RECOVERY,
-    "power off ": EmergencyType.POWER_CUT,
-    "power cycle ": EmergencyType.POWER_CUT,
+    ("guest", "shutdown"): EmergencyType.STOP,
+    ("guest", "reboot"): EmergencyType.RESET,
+    ("recover", "recover"): EmergencyType.RECOVERY,
+    ("power", "off"): EmergencyType.POWER_CUT,
+    ("power", "cycle"): EmergencyType.POWER_CUT,
 }
 
 
@@ -69,7 +69,7 @@ def _has_finished(own: Run, guest: ApprovedGuest) -> bool:
 def _find_emergencies(urgent: Sequence[Run], guest: ApprovedGuest, node: str) -> Iterator[Emergency]:
     """Yield those that concern the guest on `node`, or a guest that HA moves along with it."""
     for run in urgent:
-        type_ = next((type_ for start, type_ in _TYPES.items() if run.line.startswith(start)), None)
+        type_ = _TYPES.get((run.action, run.subcommand))
         if type_ is None:  # `expected` and `power on` change no guest
             continue
         for vmid in (guest.vmid, *guest.partners):
