@@ -8,9 +8,10 @@ from bot.core.i18n import Text
 from bot.core.run_result import RunResult
 
 
-def with_severity(level: Severity, said: Text) -> Text:
-    """Prefix a message with its severity, for readers who cannot see the icon. Notes get no prefix."""
-    return WITH_SEVERITY.format(level=SEVERITY_LABELS[level], said=said) if level in SEVERITY_LABELS else said
+def with_severity(level: Severity, text: Text) -> Text:
+    if level not in SEVERITY_LABELS:
+        return text
+    return WITH_SEVERITY.format(level=SEVERITY_LABELS[level], text=text)
 
 
 def is_done_with_warning(state: State, result: RunResult | None) -> bool:
@@ -34,7 +35,7 @@ def state_label(state: State, result: RunResult | None, *, is_rollout: bool = Fa
 
 
 _RESULT_UNKNOWN = Text("result unknown")
-WITH_SEVERITY = Text("{level} · {said}")
+WITH_SEVERITY = Text("{level} · {text}")
 SEVERITY_LABELS: Mapping[Severity, Text] = {
     Severity.GOOD: Text("OK"),
     Severity.WARNING: Text("Warning"),

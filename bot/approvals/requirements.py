@@ -171,8 +171,11 @@ def matches_quota(who: User, slot: ApproverQuota, requester: str) -> bool:
         return False
     if slot.group == REQUESTER:
         return who.person == requester
-    is_in_group = slot.group == ANYONE or not who.groups.isdisjoint(slot.groups)
-    return slot.group == MEMBER or (who.person != requester and is_in_group)
+    if slot.group == MEMBER:
+        return True
+    if who.person == requester:
+        return False
+    return slot.group == ANYONE or not who.groups.isdisjoint(slot.groups)
 
 
 def unfilled_quotas(

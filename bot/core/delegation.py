@@ -81,5 +81,8 @@ class Grant:
 
 def find_grant(user: User, cluster: str | None, delegations: Iterable[Delegation]) -> Grant:
     """Return what the user is granted on the cluster. With None, only `bool` and `actions` are meaningful."""
-    own = (delegation for delegation in delegations if not delegation.groups.isdisjoint(user.groups))
-    return Grant(tuple(delegation for delegation in own if delegation.applies_to(cluster)))
+    granted = []
+    for delegation in delegations:
+        if delegation.applies_to(cluster) and not delegation.groups.isdisjoint(user.groups):
+            granted.append(delegation)
+    return Grant(tuple(granted))

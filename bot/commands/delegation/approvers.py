@@ -32,7 +32,7 @@ def delegate_quotas(
         if not is_unnamed and quota not in of_operators:
             delegated.append(quota)
         elif not is_alone:
-            groups = [*sorted(operators), *sorted(team)] if is_unnamed else [quota.group, *sorted(team)]
-            first, *others = dict.fromkeys(groups)
+            approvers = sorted(operators) if is_unnamed else [quota.group]
+            first, *others = dict.fromkeys([*approvers, *sorted(team)])
             delegated.append(ApproverQuota(first, quota.count, tuple(others)))
     return tuple(delegated) or (ApproverQuota(REQUESTER),)
