@@ -9,6 +9,7 @@ from typing import Any, Self, cast
 
 from bot.core.action import Finding, Json, Severity, Subject
 from bot.core.names import NodeName
+from bot.core.units import SECOND_US
 
 # Raise it when a release changes what the steps of `update` or `reboot` do. Rollouts approved before then halt.
 PLANNER_VERSION = 6
@@ -192,7 +193,10 @@ class EarlierChild:
 def soak_ends_us(scope: Scope, children: Iterable[EarlierChild]) -> int:
     """Return when the soak of the last node that ran ends, or 0 if none has run. A skipped node is no canary."""
     ran = [child.ended_us for child in children if not child.skipped]
-    return max(ran) + (scope.soak_s if len(ran) == 1 else scope.later_soak_s) * 1_000_000 if ran else 0
+    if not ran:
+        return 0
+    soak_s = scope.soak_s if len(ran) == 1 else scope.later_soak_s
+    return max(ran) + soak_s * SECOND_US
 
 
 def is_caveat(finding: Finding) -> bool:

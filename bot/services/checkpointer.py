@@ -13,7 +13,10 @@ from bot.core.i18n import Text, UserError
 from bot.ledger.checkpoint import Receipt, SignedCheckpoint, Signer
 from bot.ledger.trust import LedgerIntegrityError, require_trusted_anchor
 
-FILE, WEBHOOK, RECEIPTS = "file", "webhook", "receipts"
+FILE = "file"
+WEBHOOK = "webhook"
+RECEIPTS = "receipts"
+_BEYOND_ANY_EVENT = 2**62
 
 
 class CheckpointRepository(Protocol):
@@ -133,12 +136,13 @@ class Checkpointer:
 
     def sign_new_events(self) -> None:
         """Sign for the file, which exposes a restore. Only the first checkpoint of each interval is announced."""
+        last = self.file.last() if self.file else None
+        has_outcome = self.anchoring.has_unsigned_outcome()
 
         def announce(signed: SignedCheckpoint) -> tuple[OutboundMessage, ...]:
             is_first = last is None or last.checkpoint.at_us // self.every_us < signed.checkpoint.at_us // self.every_us
             return self.words.anchored(signed) if is_first or has_outcome else ()
 
-        last, has_outcome = self.file.last() if self.file else None, self.anchoring.has_unsigned_outcome()
         self._sign(announce, 0)
 
     def sign(self, every_us: int = 0) -> SignedCheckpoint | None:
@@ -184,9 +188,14 @@ class Checkpointer:
 
         Checkpoints signed by this process are sent even if the database claims they were delivered.
         """
-        if self.webhook is None or (number := self.anchoring.cursor_if_due(WEBHOOK)) is None:
+        if self.webhook is None:
             return False
-        waiting = self.checkpoints.since(min([number, *(unposted - 1 for unposted in self._unposted)]), 1)
+        delivered = self.anchoring.cursor_if_due(WEBHOOK)
+        if delivered is None:
+            return False
+        if self._unposted:
+            delivered = min(delivered, min(self._unposted) - 1)
+        waiting = self.checkpoints.since(delivered, 1)
         for signed in waiting:
             self._post(signed, self.webhook)
         self.why.pop(WEBHOOK, None)
@@ -206,19 +215,20 @@ class Checkpointer:
 
     def post_receipts(self) -> None:
         """Post a proof in the thread of each finished destructive run, where it outlives the database."""
-        head = self.anchoring.run_ends(2**62)[1]
+        _, head = self.anchoring.run_ends(_BEYOND_ANY_EVENT)
         after = self.anchoring.cursor_if_due(RECEIPTS, start=head)
         if after is None or after >= head:
             return
         ends, head = self.anchoring.run_ends(after)
         for end in ends:
             request = self._destructive(end.request_id)
-            receipt = self._receipt(end.seq) if request else None
-            if request and receipt is None:
-                return
-            self.anchoring.mark_delivered(
-                RECEIPTS, end.seq, self.words.receipt(request, receipt) if request and receipt else ()
-            )
+            messages: tuple[OutboundMessage, ...] = ()
+            if request:
+                receipt = self._receipt(end.seq)
+                if receipt is None:
+                    return  # it cannot be signed yet
+                messages = self.words.receipt(request, receipt)
+            self.anchoring.mark_delivered(RECEIPTS, end.seq, messages)
         self.anchoring.mark_delivered(RECEIPTS, head)
 
     def _receipt(self, seq: int) -> Receipt | None:

@@ -102,5 +102,5 @@ PINS = (
     Pin("cluster/pveceph/data_survives.sh", "scripts:DATA_SURVIVES", "4a311ac7a253"),
     Pin("connectors/ssh/list_key_files.sh", "key_copy:_LIST", "d02be14b5778"),
     Pin("connectors/ssh/supervisor.pl", "supervisor:SUPERVISOR", "de5a146f6169"),
-    Pin("connectors/ssh/start_step.sh", "step_unit:_START_SCRIPT", "d42c12961c23"),
+    Pin("connectors/ssh/start_step.sh", "step_unit:_START_SCRIPT", "001650e7d8f2"),
 )

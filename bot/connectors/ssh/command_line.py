@@ -22,7 +22,8 @@ def output_marks(stream: str) -> tuple[bytes, bytes]:
 
 def build_command_line(argv: Sequence[str], timeout_s: int, *, sudo: bool, reads: bool, marked: bool) -> str:
     """Quote a command for the login shell. Its stdin is /dev/null unless `reads` is true."""
-    words, marks = wrap_with_timeout(argv, timeout_s), MARK_PREFIX if marked else ()
+    words = wrap_with_timeout(argv, timeout_s)
+    marks = MARK_PREFIX if marked else ()
     if sudo:
         words = (*marks, *SUDO, *words)  # sudoers matches every word after sudo
     else:

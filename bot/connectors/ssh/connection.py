@@ -59,7 +59,8 @@ class Handshake:
         if self.refusal is not None:
             raise self.refusal
         identities = load_identities(self.login)
-        tried, further_methods = 0, list[str]()
+        tried = 0
+        further_methods: list[str] = []
         for key in identities[:MAX_IDENTITIES]:
             tried += 1
             further_methods = self._offer(key) or further_methods
@@ -145,11 +146,13 @@ def perform_handshake(login: Login, connect: Connect) -> Handshake:
     A server presents one key per connection. If that is not trusted and another type might be, connect again.
     """
     known = load_trusted_keys(login)
-    known = replace(known, keys=known.keys | {_pinned_keys[pin] for pin in known.pinned if pin in _pinned_keys})
+    remembered = {_pinned_keys[pin] for pin in known.pinned if pin in _pinned_keys}
+    known = replace(known, keys=known.keys | remembered)
     algorithms = known.preferred(HOST_KEY_ALGORITHMS)
     first = latest = _attempt_handshake(login, connect, known, algorithms)
     while latest.refusal and not known.is_revoked(latest.offered):
-        proposed, algorithms = algorithms, _untried(known, algorithms, latest.offered)
+        proposed = algorithms
+        algorithms = _untried(known, proposed, latest.offered)
         close_transport(latest.transport)
         if not algorithms or algorithms == proposed:  # the same proposal would get the same key
             return first
@@ -169,7 +172,9 @@ def _untried(known: TrustedHostKeys, algorithms: Sequence[str], rejected: HostKe
     others = [name for name in algorithms if name not in rejected.algorithms and not name.endswith(CERTIFICATE_SUFFIX)]
     if known.pinned:
         return tuple(others)
-    return tuple(name for name in others if rejected.certificate and any(name in key.algorithms for key in known.keys))
+    if not rejected.certificate:
+        return ()  # the known types were proposed first
+    return tuple(name for name in others if name in known.algorithms)
 
 
 def _attempt_handshake(login: Login, connect: Connect, known: TrustedHostKeys, algorithms: Sequence[str]) -> Handshake:
@@ -244,10 +249,13 @@ def _raise_if_incompatible(login: Login, transport: paramiko.Transport, error: E
         ("macs", "MACs", ours.digests),
     ):
         if f"no acceptable {kind}" in str(error):  # paramiko's IncompatiblePeer has only this text
-            supported = ", ".join(name for name in names if not any(old in name for old in OBSOLETE_ALGORITHMS))
-            raise LoginAbortedError(
-                unreachable_error(messages.NO_COMMON_ALGORITHM, login, option=option, supported=supported).text
-            )
+            supported = ", ".join(name for name in names if not _is_obsolete(name))
+            refusal = unreachable_error(messages.NO_COMMON_ALGORITHM, login, option=option, supported=supported)
+            raise LoginAbortedError(refusal.text)
+
+
+def _is_obsolete(algorithm: str) -> bool:
+    return any(part in algorithm for part in OBSOLETE_ALGORITHMS)
 
 
 def _reason(error: Exception | None) -> str:

@@ -70,6 +70,14 @@ class TrustedHostKeys:
     def fingerprints(self) -> tuple[str, ...]:
         return tuple(sorted({key.fingerprint for key in self.keys} | self.pinned))
 
+    @property
+    def algorithms(self) -> set[str]:
+        """The algorithms that make a server present one of `keys`."""
+        names: set[str] = set()
+        for key in self.keys:
+            names.update(key.algorithms)
+        return names
+
     def accepts(self, offered: HostKey) -> bool:
         if self.is_revoked(offered):
             return False
@@ -89,7 +97,7 @@ class TrustedHostKeys:
 
     def preferred(self, types: Sequence[str]) -> tuple[str, ...]:
         """Order the algorithms to get a verifiable key: certificates if an authority is known, then known keys."""
-        known = {name for key in self.keys for name in key.algorithms}
+        known = self.algorithms
         certified = {name for name in types if self.authorities and name.endswith(CERTIFICATE_SUFFIX)}
         return tuple(sorted(types, key=lambda name: (name not in certified, name not in known)))
 
@@ -133,15 +141,19 @@ def host_pattern(host: str, port: int) -> str:
 
 def without_host(text: str, host: str, port: int) -> str:
     """Remove a host's keys from known_hosts. A line that also covers other hosts stays valid for them."""
-    name, kept = host_pattern(host.lower(), port), []
+    name = host_pattern(host.lower(), port)
+    kept = []
     for line in text.splitlines(keepends=True):
         marker, patterns, key = _parse_line(line)
         if key is None or marker or not _matches(patterns, name):
             kept.append(line)
         elif not patterns.startswith("|1|"):
             others = ",".join(word for word in patterns.split(",") if word.lower() != name)
-            if others:
-                kept.append(line.replace(patterns, f"{others},!{name}" if _matches(others, name) else others, 1))
+            if not others:
+                continue
+            if _matches(others, name):  # through a wildcard
+                others += f",!{name}"
+            kept.append(line.replace(patterns, others, 1))
     return "".join(kept)
 
 
@@ -157,7 +169,8 @@ def check_host_key(login: Login, known: TrustedHostKeys, offered: HostKey) -> No
     }
     if offered in known.revoked:
         return unreachable_error(REVOKED, login, **values)
-    if (authority := offered.authority) and authority in known.revoked:
+    authority = offered.authority
+    if authority and authority in known.revoked:
         return unreachable_error(AUTHORITY_REVOKED, login, authority=authority.fingerprint)
     if offered.certificate and known.authorities:
         return unreachable_error(CERTIFICATE_INVALID, login, problem=known.certificate_problem(offered), **values)

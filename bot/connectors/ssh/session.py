@@ -74,7 +74,12 @@ def _between_marks(received: OutputBuffer, stream: str, max_bytes: int) -> Outpu
     before, is_begun, rest = bytes(received.kept).partition(begin)
     own_output, is_ended, _ = rest.rpartition(end)
     output = OutputBuffer(truncated=received.truncated, max_bytes=max_bytes)
-    output.add(own_output if is_ended else rest if is_begun else before)
+    if is_ended:
+        output.add(own_output)
+    elif is_begun:
+        output.add(rest)
+    else:
+        output.add(before)
     return output
 
 

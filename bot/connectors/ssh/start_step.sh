@@ -12,10 +12,10 @@ mkdir -p @NODE_STATE_DIR@ @SECRETS_DIR@
 take() {
   new="$1.$$"
   head -c "$2" > "$new" && [ "$(wc -c < "$new")" -eq "$2" ] || { rm -f "$new"; exit 1; }
-  said=0
-  ln -T "$new" "$1" 2>/dev/null || cmp "$new" "$1" >&2 || said=1
+  failed=0
+  ln -T "$new" "$1" 2>/dev/null || cmp "$new" "$1" >&2 || failed=1
   rm -f "$new"
-  return "$said"
+  return "$failed"
 }
 take "@NODE_STATE_DIR@/$1.guard" "$2"
 take "@NODE_STATE_DIR@/$1.run" "$3"

@@ -20,12 +20,14 @@ from bot.core.step_ticket import (
 )
 
 SECRETS_DIR = NODE_RUNTIME_DIR
-LIVE_OUTPUT_BYTES, FINAL_OUTPUT_BYTES = 32_768, 262_144  # per stream
+LIVE_OUTPUT_BYTES = 32_768  # per stream
+FINAL_OUTPUT_BYTES = 262_144
 _OUTPUT_KEPT_DAYS = 90
 _REVOKED = "the step was revoked, or the node has rebooted"
 _GUARD_TIMEOUT_S = 120
 _ACTIVE = frozenset({"active", "activating", "deactivating", "reloading"})
-_ENOENT, _EEXIST = "No such file or directory", "File exists"
+_ENOENT = "No such file or directory"
+_EEXIST = "File exists"
 
 _START_SCRIPT = load_script(
     __name__,
@@ -72,10 +74,12 @@ exit $status
 
 def start_command(ticket: StepTicket) -> tuple[tuple[str, ...], bytes]:
     """Return the command that starts a step, and its stdin: the guard, the step's command and the secret."""
-    guard, command = ticket.guard.encode(), f"exec {shlex.join(ticket.argv)}\n".encode()
+    guard = ticket.guard.encode()
+    command = f"exec {shlex.join(ticket.argv)}\n".encode()
     secret = ticket.secret.reveal().encode() if ticket.secret else b""
     sizes = (str(len(part)) for part in (guard, command, secret))
-    return ("sh", "-c", _START_SCRIPT, "sh", ticket.id, *sizes, *_systemd_run_argv(ticket)), guard + command + secret
+    argv = ("sh", "-c", _START_SCRIPT, "sh", ticket.id, *sizes, *_systemd_run_argv(ticket))
+    return argv, guard + command + secret
 
 
 def status_command(ticket: StepTicket, wait_s: int) -> tuple[str, ...]:
@@ -93,13 +97,16 @@ def parse_status(output: CommandResult) -> StepStatus:
     if output.exit != 0 or len(lines) != 4 or not rest:
         raise ParseError(f"exit {output.exit}: {(output.stderr or output.stdout).strip()[:200]!r}")
     boot_id, unit, spent, result = lines
-    out, _, err = rest.partition("\n--err\n")
-    text, ended = "\n".join(line[1:] for line in out.split("\n")), _parse_result(result)
-    limit = FINAL_OUTPUT_BYTES if ended else LIVE_OUTPUT_BYTES
-    is_there, is_active = _exists(spent, "directory"), _is_active(unit)
-    return StepStatus(
-        boot_id, is_there, is_active, ended, _drop_partial_line(text, limit), _drop_partial_line(err, limit)
-    )
+    is_spent = _exists(spent, "directory")
+    is_active = _is_active(unit)
+    result = _parse_result(result)
+
+    indented, _, stderr = rest.partition("\n--err\n")
+    stdout = "\n".join(line[1:] for line in indented.split("\n"))
+    limit = FINAL_OUTPUT_BYTES if result else LIVE_OUTPUT_BYTES
+    stdout = _drop_partial_line(stdout, limit)
+    stderr = _drop_partial_line(stderr, limit)
+    return StepStatus(boot_id, is_spent, is_active, result, stdout, stderr)
 
 
 def _drop_partial_line(text: str, limit: int) -> str:
@@ -118,7 +125,9 @@ def parse_revocation(output: CommandResult) -> bool:
 
 
 def _systemd_run_argv(ticket: StepTicket) -> tuple[str, ...]:
-    options = (word for setting in _properties(ticket) for word in ("-p", setting))
+    options = []
+    for setting in _properties(ticket):
+        options += ["-p", setting]
     unit = ("systemd-run", "--quiet", "--no-block", f"--unit={unit_name(ticket.id)}", *options)
     # Run a file instead of the argv. daemon-reload rereads the transient unit file, and systemd 252 does not restore
     # escaped characters ($ ; " and newlines) correctly. For the same reason, the properties avoid escapes.
@@ -126,7 +135,8 @@ def _systemd_run_argv(ticket: StepTicket) -> tuple[str, ...]:
 
 
 def _properties(ticket: StepTicket) -> tuple[str, ...]:
-    base, secret = f"{NODE_STATE_DIR}/{ticket.id}", f"{SECRETS_DIR}/{ticket.id}.in"
+    base = f"{NODE_STATE_DIR}/{ticket.id}"
+    secret = f"{SECRETS_DIR}/{ticket.id}.in"
     # Not %%s: a property of systemd-run has no specifiers.
     in_time = f"[ $(date +%s) -le {ticket.not_after_s} ] || {{ echo {TOO_LATE} >&2; exit 1; }}"
     if ticket.kill_on_timeout:

@@ -73,7 +73,8 @@ class VerificationResult:
 
 def check_head(engine: Engine) -> Text | None:
     """Return a message if the head does not match the last event, which blocks all appends."""
-    event, head = audit_event.c, audit_head.c
+    event = audit_event.c
+    head = audit_head.c
     last = select(event.seq, event.hash).where(event.chain == CHAIN).order_by(event.seq.desc()).limit(1)
     with read_tx(engine) as connection:
         stored_head = connection.execute(select(head.seq, head.hash).where(head.chain == CHAIN)).one_or_none()
@@ -123,8 +124,8 @@ def select_rows() -> Select[Any]:
     return select(*(audit_event.c[name] for name in _COLUMNS)).where(audit_event.c.chain == CHAIN)
 
 
-def decode_row(found: SqlRow[Any]) -> LedgerRow:
-    return LedgerRow(**found._mapping)
+def decode_row(row: SqlRow[Any]) -> LedgerRow:
+    return LedgerRow(**row._mapping)
 
 
 def check_row(row: LedgerRow, expected: int, previous: str, at_us: int) -> str | None:

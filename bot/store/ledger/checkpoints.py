@@ -131,7 +131,9 @@ class SqlCheckpoints:
             return False
         now_us = self._now_us(connection, last)
         # A checkpoint's time is in the future after a reset of the clock, and then does not tell its age.
-        return any(now_us < at_us + every_us for at_us in ([last.at_us] if last.at_us <= now_us else self._signed_us))
+        if last.at_us > now_us:
+            return any(now_us < at_us + every_us for at_us in self._signed_us)
+        return bool(now_us < last.at_us + every_us)
 
     def _now_us(self, connection: Connection, last: SqlRow[Any] | None) -> int:
         """Continue from the last checkpoint's time, unless that would keep a lead that an operator has ended."""

@@ -16,8 +16,10 @@ SALT_BYTES = 16
 
 def store_output(connection: Connection, request_id: str, printed: str) -> dict[str, Json]:
     """Store output in the caller's transaction, and return the size and digest for the step's event."""
-    salt, content = token_bytes(SALT_BYTES), printed.encode()
-    digest, size = _digest(salt, content), len(content)
+    salt = token_bytes(SALT_BYTES)
+    content = printed.encode()
+    digest = _digest(salt, content)
+    size = len(content)
     values = {"digest": digest, "request_id": request_id, "size": size, "salt": salt, "content": content}
     connection.execute(insert(audit_blob).values(values))
     return {"bytes": size, "digest": digest}
@@ -34,27 +36,28 @@ def load_output(connection: Connection, detail: object) -> str | None:
 def export_output(connection: Connection, detail: object) -> dict[str, Json]:
     """Return the output and its salt for offline verification, or an empty dict."""
     blob = _load_blob(connection, _recorded_digest(detail))
-    return (
-        {"output": {"salt": blob.salt.hex(), "text": text}}
-        if blob is not None and (text := _verified_text(blob))
-        else {}
-    )
+    if blob is None:
+        return {}
+    text = _verified_text(blob)
+    if not text:
+        return {}
+    return {"output": {"salt": blob.salt.hex(), "text": text}}
 
 
 def check_outputs(
     connection: Connection,
     request_id: str,
     steps: Iterable[Row[Any]],
-    told: Mapping[int, Mapping[str, Any]],
+    recorded: Mapping[int, Mapping[str, Any]],
     lost: Iterable[tuple[int, Mapping[str, Any]]],
 ) -> Iterator[str]:
-    """Yield the differences between stored output and `told`, the events' record of it by step number.
+    """Yield the differences between stored output and `recorded`, the events' record of it by step number.
 
     `lost` is the output that steps had when their outcome became unknown. Their rows no longer hold its tail.
     """
     query = select(audit_blob).where(audit_blob.c.request_id == request_id)
     blobs = {blob.digest: blob for blob in connection.execute(query)}
-    expected = [(step.number, told[step.number], step.said) for step in steps if told.get(step.number)]
+    expected = [(step.number, recorded[step.number], step.said) for step in steps if recorded.get(step.number)]
     expected += [(number, output, None) for number, output in lost]
     for number, output, tail in expected:
         for digest in (output["digest"], *output.get("copies", ())):

@@ -82,7 +82,10 @@ from bot.store.repositories.cards import add_missing_cards, card_destinations, i
 
 log = structlog.get_logger()
 MAX_REASON_LENGTH = 200
-_OFFERS_AGE_US, _OFFERS_MAX = 30 * 24 * HOUR_US, 50  # of the earlier results that the end of a run can outdate
+# The earlier results that the end of a run can outdate.
+_OFFERS_AGE_US = 30 * 24 * HOUR_US
+_OFFERS_MAX = 50
+_OUTPUT_COLUMN = "said"
 _FIELDS_WITHOUT_COLUMN = frozenset({"votes", "steps", "parent", "reminded_us", "result"})
 # Building these frequent statements takes longer than running them.
 _REQUEST = select(table).where(table.c.id == bindparam("id"))
@@ -209,8 +212,8 @@ class SqlRequestRepository:
         has_key = table.c.plan_text.contains(f'"{key}":{{', autoescape=True)  # canonical JSON
         query = select(table.c.id).where(table.c.state.in_(sorted(states)), table.c.cluster == cluster, has_key)
         with read_tx(self.engine) as connection:
-            requests = [self._load_or_skip(connection, id_) for id_ in connection.execute(query).scalars().all()]
-        wanted = (request for request in requests if request and key in request.plan.preconditions)
+            requests = self._load_all(connection, query)
+        wanted = (request for request in requests if key in request.plan.preconditions)
         return sorted(wanted, key=lambda request: request.created_us, reverse=True)
 
     def load_measures(self, cluster: str) -> StoredMeasures:
@@ -258,11 +261,13 @@ class SqlRequestRepository:
             parent = self._lock(connection, parent_id)
             earlier = _load_children(connection, parent)
             at_us = self._clock.read(connection)
-            new = build(parent, earlier, at_us) if family.is_ready_for_child(parent, earlier) else None
+            if not family.is_ready_for_child(parent, earlier):
+                return None
+            new = build(parent, earlier, at_us)
             child = family.build_child(parent, earlier, new, at_us) if new else None
             if new is None or child is None:
                 return None
-            if not child.steps and any(e.cluster == child.cluster and e.holds_cluster for e in load_queue(connection)):
+            if not child.steps and _is_locked(connection, child.cluster):  # a skip is never claimed
                 raise ClusterBusyError(child.cluster)
             insert_request(connection, child, (), at_us, self.stamp)
             # The child's event has locked the audit log, so no other rollout can begin or end until the commit.
@@ -299,12 +304,12 @@ class SqlRequestRepository:
         with read_tx(self.engine) as connection:
             return self._load_all(connection, _ENDED_IDS, cluster=cluster, since_us=since_us)
 
-    def file(self, filing: Submission, event: Event) -> None:
+    def file(self, submission: Submission, event: Event) -> None:
         """Store a new request together with the event of the command that created it."""
         self.require()
         with write_tx(self.engine) as connection:
             append_event(connection, event, self.now_us())
-            insert_submission(connection, filing, self.now_us(), self.stamp)
+            insert_submission(connection, submission, self.now_us(), self.stamp)
 
     def events(self, id_: str) -> list[RequestEvent]:
         """Return the request's ledger events in order."""
@@ -313,12 +318,11 @@ class SqlRequestRepository:
         query = select(audit_event.c.body).where(condition).order_by(audit_event.c.seq)
         with read_tx(self.engine) as connection:
             bodies = [json.loads(body) for body in connection.execute(query).scalars()]
-        return [
-            RequestEvent(
-                body["kind"], body["actor"], body["outcome"], body["detail"], self.stamp.verify_event(body, id_)
-            )
-            for body in bodies
-        ]
+        events = []
+        for body in bodies:
+            is_authentic = self.stamp.verify_event(body, id_)
+            events.append(RequestEvent(body["kind"], body["actor"], body["outcome"], body["detail"], is_authentic))
+        return events
 
     def unreviewed(self) -> str:
         # No index of requests has the further uses within a window, but that of events does.
@@ -379,7 +383,19 @@ class SqlRequestRepository:
 
     def _load_all(self, connection: Connection, query: Select[Any], **parameters: object) -> list[Request]:
         ids = connection.execute(query, parameters).scalars().all()
-        return [*filter(None, (self._load_or_skip(connection, id_) for id_ in ids))]
+        return self._load_each(connection, ids)
+
+    def _load_each(self, connection: Connection, ids: Iterable[str]) -> list[Request]:
+        """Load requests, skipping the corrupt ones."""
+        requests = []
+        for id_ in ids:
+            try:
+                request = self._load(connection, id_)
+            except CorruptRequestError:
+                continue
+            if request:
+                requests.append(request)
+        return requests
 
     def _write(self, connection: Connection, request: Request, change: RequestUpdate, at_us: int) -> Request:
         changed = self._apply_update(connection, request, change, at_us)
@@ -392,16 +408,10 @@ class SqlRequestRepository:
         requests: list[Request] = []
         for start in count(0, limit):
             page = connection.execute(ids(start)).scalars().all()
-            requests += filter(None, (self._load_or_skip(connection, id_) for id_ in page))
+            requests += self._load_each(connection, page)
             if len(requests) >= limit or len(page) < limit:
                 break
         return requests[:limit]
-
-    def _load_or_skip(self, connection: Connection, id_: str) -> Request | None:
-        try:
-            return self._load(connection, id_)
-        except CorruptRequestError:
-            return None
 
     def _load(self, connection: Connection, id_: str, *, locked: bool = False) -> Request | None:
         try:
@@ -435,14 +445,10 @@ class SqlRequestRepository:
         _compare_and_set(connection, request, _updated_fields(request, change, at_us))
         if _ends_own_run(request, change):  # before the audit log is locked, as for any other row
             self._withdraw_offers(connection, request, at_us)
-        if change.vote is not None:
-            connection.execute(insert(request_vote).values(encode_vote(request.id, change.vote)))
-        if change.step is not None:
-            _update_step(connection, request.id, change.step.number, encode_step(request.id, change.step))
-        if change.heard is not None:
-            _update_step(connection, request.id, change.heard[0], {"said": change.heard[1]})
-        has_ended = change.step is not None and change.step.progress is not Progress.STARTED
-        output = store_output(connection, request.id, change.step.output) if change.step and has_ended else None
+        _write_vote_and_step(connection, request.id, change)
+        output = None
+        if change.step is not None and change.step.progress is not Progress.STARTED:
+            output = store_output(connection, request.id, change.step.output)
         for event in events_for_update(request, change, output):
             append_event(connection, self.stamp.sign_event(event), at_us)
         if is_first_claim:
@@ -466,11 +472,18 @@ class SqlRequestRepository:
                 earlier = _read_request(connection, id_, locked=True)
             except _DECODE_ERRORS:
                 continue
-            if earlier is None or (after := offers.after_later_run(earlier, later)) == earlier:
+            if earlier is None:
+                continue
+            after = offers.after_later_run(earlier, later)
+            if after == earlier:
                 continue
             values = {"next_steps": after.next_steps, "overtaken_by": after.overtaken_by}
             _compare_and_set(connection, earlier, {**values, "version": earlier.version + 1})
             mark_cards_stale(connection, earlier.id, self.now_us())
+
+
+def _is_locked(connection: Connection, cluster: str) -> bool:
+    return any(entry.cluster == cluster and entry.holds_cluster for entry in load_queue(connection))
 
 
 def _ends_own_run(request: Request, change: RequestUpdate) -> bool:
@@ -505,8 +518,10 @@ def insert_submission(connection: Connection, submission: Submission, at_us: int
     """
     if check := submission.duplicates:
         query = select(table.c.id).where(table.c.state.in_(sorted(OPEN)), table.c.cluster == submission.request.cluster)
-        unseen = set(connection.execute(query).scalars()) - {request.id for request in check.open_requests}
-        check.require_unique([*filter(None, (_load_if_readable(connection, id_) for id_ in sorted(unseen)))])
+        open_ids = set(connection.execute(query).scalars())
+        seen_ids = {request.id for request in check.open_requests}
+        unseen = [_load_if_readable(connection, id_) for id_ in sorted(open_ids - seen_ids)]
+        check.require_unique([request for request in unseen if request])
     insert_request(connection, submission.request, submission.places, at_us, stamp)
 
 
@@ -543,8 +558,12 @@ def _load_parent(connection: Connection, id_: str, *, locked: bool = False) -> R
 
 
 def _load_children(connection: Connection, parent: Request) -> list[Request]:
-    ids = connection.execute(_select_children(parent.id)).scalars().all()
-    return [replace(child, parent=parent) for id_ in ids if (child := _load_alone(connection, id_))]
+    children = []
+    for id_ in connection.execute(_select_children(parent.id)).scalars().all():
+        child = _load_alone(connection, id_)
+        if child:
+            children.append(replace(child, parent=parent))
+    return children
 
 
 def _select_children(parent_id: str) -> Select[Any]:
@@ -561,7 +580,8 @@ def _load_alone(connection: Connection, id_: str, *, locked: bool = False) -> Re
     if request is None or request.state is not State.PENDING or request.version == 1:  # a reminder raises the version
         return request
     events = connection.execute(_EVENT_TIMES, {"id": id_})
-    return replace(request, reminded_us=max((at_us for kind, at_us in events if kind in _REMINDERS), default=None))
+    reminder_times_us = [at_us for kind, at_us in events if kind in _REMINDERS]
+    return replace(request, reminded_us=max(reminder_times_us, default=None))
 
 
 def _read_request(connection: Connection, id_: str, *, locked: bool) -> Request | None:
@@ -584,7 +604,9 @@ def _select_page(search: _Search, limit: int, start: int) -> Select[Any]:
         condition &= or_(false(), *map(_is_delegated_to, sorted(search.delegated_to)))
     # The indexes are ordered per person and per state. One query over several states would sort all rows.
     states = sorted(search.states)
-    groups = [[state] for state in states] if states and search.person is None else [states]
+    groups = [states]
+    if states and search.person is None:
+        groups = [[state] for state in states]
     return _select_newest(groups, condition, start + limit).limit(limit).offset(start)
 
 
@@ -597,7 +619,8 @@ def _select_newest(groups: Sequence[Sequence[State]], condition: ColumnElement[b
     """Select the newest `most` ids of each group of states, merged newest first."""
     newest = table.c.created_us.desc(), table.c.id
     per_group = select(table.c.id, table.c.created_us).where(condition).order_by(*newest).limit(most)
-    merged = union_all(*(select(per_group.where(table.c.state.in_(group)).subquery()) for group in groups)).subquery()
+    parts = [select(per_group.where(table.c.state.in_(group)).subquery()) for group in groups]
+    merged = union_all(*parts).subquery()
     return select(merged.c.id).order_by(merged.c.created_us.desc(), merged.c.id)
 
 
@@ -639,8 +662,10 @@ def _load_if_readable(connection: Connection, id_: str) -> Request | None:
 
 def _find_passed(connection: Connection, request: Request) -> tuple[str, ...]:
     claimant = QueueEntry.of(request)
-    passed = check_claim(load_queue(connection), claimant).passed if claimant.is_urgent else ()
-    return tuple(entry.id for entry in passed)
+    if not claimant.is_urgent:
+        return ()
+    turn = check_claim(load_queue(connection), claimant)
+    return tuple(entry.id for entry in turn.passed)
 
 
 def _require_no_conflict(connection: Connection, request: Request, checked_seq: int | None) -> None:
@@ -649,7 +674,8 @@ def _require_no_conflict(connection: Connection, request: Request, checked_seq: 
     The claim's event must have been appended. That locks the audit log, so no replica can approve a request, or
     begin or end a run, until this transaction commits.
     """
-    line, claimant = load_queue(connection), QueueEntry.of(request)
+    line = load_queue(connection)
+    claimant = QueueEntry.of(request)
     turn = check_claim(line, claimant)
     if turn.ahead or turn.runs_to_stop(request.id):
         raise ClusterBusyError(request.cluster)
@@ -671,17 +697,14 @@ def _was_overtaken(connection: Connection, line: Sequence[QueueEntry], claimant:
 def find_corrupt_requests(engine: Engine) -> list[tuple[CorruptRequestError, str]]:
     """Return the error and stored state of each request that cannot be decoded, newest first."""
     query = select(table.c.id, table.c.state).order_by(table.c.created_us.desc())
+    corrupt = []
     with read_tx(engine) as connection:
-        errors = [(_load_error(connection, id_), state) for id_, state in connection.execute(query).all()]
-    return [(entry, state) for entry, state in errors if entry is not None]
-
-
-def _load_error(connection: Connection, id_: str) -> CorruptRequestError | None:
-    try:
-        load_request(connection, id_)
-    except CorruptRequestError as error:
-        return error
-    return None
+        for id_, state in connection.execute(query).all():
+            try:
+                load_request(connection, id_)
+            except CorruptRequestError as error:
+                corrupt.append((error, state))
+    return corrupt
 
 
 def _updated_fields(request: Request, change: RequestUpdate, at_us: int) -> dict[str, Any]:
@@ -689,9 +712,11 @@ def _updated_fields(request: Request, change: RequestUpdate, at_us: int) -> dict
     if change.moved is not None:
         state = next_state(request.state, change.moved.move)
         fields |= {"state": state, "why": change.moved.why, **change.moved.fields}
-        fields |= {} if state in OPEN else {"ended_us": at_us}
+        if state not in OPEN:
+            fields["ended_us"] = at_us
     stored = {name: value for name, value in fields.items() if name != "is_shared"}  # a column, but no field
-    return {**fields, "timer_us": timers.next_timer_us(replace(request, **field_values(stored)))}
+    updated = replace(request, **field_values(stored))
+    return {**fields, "timer_us": timers.next_timer_us(updated)}
 
 
 def _compare_and_set(connection: Connection, request: Request, fields: dict[str, object]) -> None:
@@ -709,6 +734,15 @@ def _compare_and_set(connection: Connection, request: Request, fields: dict[str,
         raise ClusterBusyError(request.id)
 
 
+def _write_vote_and_step(connection: Connection, request_id: str, change: RequestUpdate) -> None:
+    if change.vote is not None:
+        connection.execute(insert(request_vote).values(encode_vote(request_id, change.vote)))
+    if change.step is not None:
+        _update_step(connection, request_id, change.step.number, encode_step(request_id, change.step))
+    if change.heard is not None:
+        _update_step(connection, request_id, change.heard[0], {_OUTPUT_COLUMN: change.heard[1]})
+
+
 def _update_step(connection: Connection, request_id: str, number: int, values: dict[str, object]) -> None:
     condition = (request_step.c.request_id == request_id) & (request_step.c.number == number)
     connection.execute(update(request_step).where(condition).values(values))
@@ -716,13 +750,8 @@ def _update_step(connection: Connection, request_id: str, number: int, values: d
 
 def encode_request(request: Request) -> dict[str, Any]:
     """Return the columns of a request. Votes and steps have their own tables."""
-    return encode_fields(
-        {
-            field.name: getattr(request, field.name)
-            for field in fields(request)
-            if field.name not in _FIELDS_WITHOUT_COLUMN
-        }
-    )
+    names = [field.name for field in fields(request) if field.name not in _FIELDS_WITHOUT_COLUMN]
+    return encode_fields({name: getattr(request, name) for name in names})
 
 
 def encode_fields(values: Mapping[str, object]) -> dict[str, Any]:
@@ -741,7 +770,7 @@ def encode_vote(request_id: str, vote: Vote) -> dict[str, Any]:
 def encode_step(request_id: str, step: StepRun) -> dict[str, Any]:
     """Return the columns of a step, with the tail of its output. The full output is in `audit_blob`."""
     columns = {**vars(step), "request_id": request_id}
-    columns["said"] = columns.pop("output")[-TAIL_CHARS:]
+    columns[_OUTPUT_COLUMN] = columns.pop("output")[-TAIL_CHARS:]
     return columns
 
 
@@ -796,5 +825,5 @@ def _decode_vote(row: Row[Any]) -> Vote:
 
 def _decode_step(row: Row[Any]) -> StepRun:
     values = {name: value for name, value in row._mapping.items() if name != "request_id"}
-    values["output"] = values.pop("said")
+    values["output"] = values.pop(_OUTPUT_COLUMN)
     return StepRun(**{**values, "progress": Progress(row.progress)})
