@@ -25,7 +25,9 @@ from bot.cluster.health.host.container_volumes import find_damaged_containers
 from bot.cluster.health.listing import MAX_ROWS, with_problems, with_table
 from bot.cluster.pve.guests.index import GuestIndex
 from bot.cluster.pve.guests.needs import GuestNeeds
+from bot.cluster.recent_evidence.subjects import cluster_tasks
 from bot.cluster.task_failures.findings import describe_failures
+from bot.cluster.task_failures.tasks import TaskFailure
 from bot.cluster.usage_graph import graph_button, report_graph
 from bot.core.action import Cell, Finding, Json, PerNode, Report, Severity, Table
 from bot.core.delegate_findings import READ_FAILED, for_delegates
@@ -180,7 +182,7 @@ def _check_inquorate(facts: Facts, guests: Sequence[ListedGuest]) -> Iterator[Fi
 def _check_tasks(args: GuestsArgs, facts: Facts, guests: Sequence[ListedGuest]) -> Iterator[Finding]:
     listed = {(guest.source, guest.id) for guest in guests}
     failures = []
-    for failure in failed_tasks.find_persistent(facts.health, facts.failures):
+    for failure in _find_failures(args, facts, guests):
         source = failure.node if failure.node in facts.base.standalone_hosts else facts.member
         if (source, failure.vmid) in listed:
             failures.append(failure)
@@ -189,6 +191,15 @@ def _check_tasks(args: GuestsArgs, facts: Facts, guests: Sequence[ListedGuest]) 
     for finding in facts.check_reads(**{failed_tasks.TOPIC: (tasks.history, tasks.logs)}):
         if args.guest is not None or finding.code != REFUSED.code:
             yield finding
+
+
+def _find_failures(args: GuestsArgs, facts: Facts, guests: Sequence[ListedGuest]) -> list[TaskFailure]:
+    """Give a delegate also a guest's first failure. Others read it under the recent events, or in `tasks`."""
+    if facts.visible.guests is None or args.guest is None or len(guests) != 1:
+        return failed_tasks.find_persistent(facts.health, facts.failures)
+    return failed_tasks.find_current(
+        facts.health, cluster_tasks(facts.health, facts.failures, NodeName(guests[0].node))
+    )
 
 
 def _check_exits(args: GuestsArgs, facts: Facts, guests: Sequence[ListedGuest]) -> Iterator[Finding]:
