@@ -1,11 +1,11 @@
 """The guests of a delegated plan, and whether their team can read all that it would approve."""
 
 from collections.abc import Collection, Iterator
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from typing import Protocol
 
 from bot.core.action import Finding
-from bot.core.delegate_findings import WITHHELD, read_finding, screen_findings
+from bot.core.delegate_findings import WITHHELD, read_finding, screen_findings, withhold_finding
 from bot.core.delegation import DELEGATION_KEY
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
@@ -68,8 +68,8 @@ def _without_unattributed(plan: Plan) -> Iterator[Finding]:
     for finding in plan.findings:
         if finding.is_context or finding.subject.guests:
             yield finding
-        else:
-            yield replace(finding, text=finding.text.with_code(""))
+        elif withheld := withhold_finding(finding):
+            yield withheld
 
 
 def quote_finding(plan: Plan, text: Text, finding: Finding) -> Text:

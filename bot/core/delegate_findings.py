@@ -36,7 +36,7 @@ def screen_findings(findings: Iterable[Finding], own: Collection[int]) -> tuple[
     for finding in findings:
         if _is_neighbors_fault(finding, own):
             continue
-        shown = read_finding(finding, own) or _withhold(finding)
+        shown = read_finding(finding, own) or withhold_finding(finding)
         if shown is finding or (shown and shown not in screened):
             screened.append(shown)
     return tuple(screened)
@@ -88,7 +88,8 @@ def _is_accepted(finding: Finding) -> bool:
     return bool(finding.override) and not finding.blocks
 
 
-def _withhold(finding: Finding) -> Finding | None:
+def withhold_finding(finding: Finding) -> Finding | None:
+    """Return what stands for a risk. Nothing stands for a note."""
     if not finding.is_risk:
         return None
     return _restate(replace(finding, question=None), WITHHELD, Subject())

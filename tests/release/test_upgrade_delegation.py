@@ -7,8 +7,10 @@ from itertools import count
 import pytest
 
 from bot import store
+from bot.approvals.delegate_views import screen_request
 from bot.approvals.integrity import integrity_error
 from bot.approvals.request import State
+from bot.approvals.team_limits import may_team_approve
 from bot.core.plan import hash_plan, parse_plan
 from bot.demo.cluster import persistence
 from bot.services.measures.record import load_record
@@ -65,6 +67,10 @@ def test_requests_open_whole(site):
         "timed reboot": State.SUCCEEDED,
         "timed shutdown": State.PENDING,
     }
+    for name in ("delegated start", "delegated reboot", "delegated shutdown"):
+        plan, shown = requests[name].plan, screen_request(requests[name]).plan
+        assert may_team_approve(plan)
+        assert (shown.findings, shown.steps, shown.hosts) == (plan.findings, plan.steps, {})
 
 
 def test_open_requests_run_only_as_approved(site):
