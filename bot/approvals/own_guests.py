@@ -12,6 +12,7 @@ from bot.core.i18n import Text
 from bot.core.plan import Plan
 
 _PLAN_LIST_KEY = "guest_list"
+_UNREADABLE_CODE = "delegation.unreadable-reason"  # it declares nothing
 
 
 class _Guest(Protocol):
@@ -81,4 +82,4 @@ def quote_finding(plan: Plan, text: Text, finding: Finding) -> Text:
     if shown is finding:
         return quote
     has_only_wording = shown is not None and not finding.has(FindingTrait.SHOWN_TO_DELEGATES)
-    return quote.with_code(finding.code if has_only_wording else "")
+    return quote.with_code(finding.code if has_only_wording else _UNREADABLE_CODE)

@@ -14,7 +14,7 @@ from bot.core.finding_traits import FindingTrait, traits_of
 from bot.core.i18n import Text
 
 ROOT = Path(bot.__file__).parent
-STARTUP = "import sys, bot.app.container, bot.actions; bot.actions.load_actions(); print(*sys.modules)"
+STARTUP = "import sys, bot.app.finding_traits as traits; traits.load_finding_traits(); print(*sys.modules)"
 
 
 def list_declaring_modules():

@@ -257,12 +257,12 @@ FROZEN = Text(
 _NOT_FROZEN = Text(
     "{guest} was not frozen, so this copy is only crash-consistent, as after a power cut: “{line}”",
     code="guest.freeze-failed",
-    traits=FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_GUESTS,
+    traits=FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_GUESTS | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _FREEZE_DISABLED = Text(
     "{guest} is not set up for a freeze by the guest agent, so this copy is only crash-consistent: “{line}”",
     code="guest.freeze-disabled",
-    traits=FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_GUESTS,
+    traits=FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_GUESTS | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _ENDS_WITH_NEXT_TASK = Text(
     "The bot cannot see a thaw by hand, and reports this until the container's next start, snapshot or backup"
