@@ -13,6 +13,7 @@ from bot.cluster.operations.guests.facts import Facts
 from bot.cluster.pve.guests.onboot import Startup
 from bot.cluster.pve.resources import LXC, QEMU, Resource
 from bot.core.action import Finding, Severity, Step
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, suggest
 from bot.core.names import NodeName, format_list
 from bot.core.preconditions import precondition
@@ -217,7 +218,11 @@ def return_step(guest: Resource, home: NodeName, facts: Facts, limit_s: int, gua
 NONE_RUNNING = Text("no guest runs on {node}")
 _SAME_GUESTS = Text("{node} runs the planned guests")
 _HA_IGNORES = Text("HA is disarmed in mode ignore")
-STILL_RUNNING = Text("{guest} has not shut down, and is still running", code="guest.not-shut-down")
+STILL_RUNNING = Text(
+    "{guest} has not shut down, and is still running",
+    code="guest.not-shut-down",
+    traits=FindingTrait.SHOWN_TO_DELEGATES,
+)
 _OFFER_FORCE = Text("Check its console. To force it, which loses unsaved data: {command}")
 SHUT_DOWN = Text("Shut down {guest}")
 START = Text("Start {guest}")
