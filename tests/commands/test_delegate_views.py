@@ -2,11 +2,17 @@
 
 from dataclasses import replace
 from functools import cache
+from types import SimpleNamespace
 
 import pytest
 
+from bot.actions.guest.facts import Args, select
+from bot.cluster.changes.approved_guests import ApprovedGuest
+from bot.cluster.pve.guests.index import GuestEntry
 from bot.core.action import Severity
-from bot.core.delegate_findings import WITHHELD
+from bot.core.delegate_findings import WITHHELD, screen_text
+from bot.core.guest_selector import GuestSelector
+from bot.core.i18n import UserError
 from bot.demo.cluster.model.guests import GuestSpec
 from bot.demo.guest_faults import kill_guest
 from tests.support.builders import make_request
@@ -140,3 +146,13 @@ def test_details_hide_the_template_of_a_linked_clone(monkeypatch):
     view = site.read("guests 100")
     assert "local-lvm:…/vm-100-disk-0" in view
     assert "9123" not in view
+
+
+def test_a_vmid_that_two_hosts_share_is_refused_without_the_names():
+    entries = (GuestEntry(100, "qemu", "host1", "shop-web"), GuestEntry(100, "qemu", "host2", "payroll"))
+    facts = SimpleNamespace(approved={}, approved_guest=ApprovedGuest(), entries=entries)
+    with pytest.raises(UserError) as refused:
+        select(Args(GuestSelector("100")), facts)
+    refusal = screen_text(refused.value.text)
+    assert refusal.code == "guest.shared-vmid"
+    assert "payroll" not in refusal.render("en")

@@ -188,6 +188,7 @@ SNAPSHOTS = {
 REFUSALS = SELECTION | SHARED | POWER | RESUME | MIGRATION | BACKUPS | SNAPSHOTS
 # These need a running bot or further reads. test_refusals.py checks that the file names the code.
 TESTED_SEPARATELY = {
+    "guest.shared-vmid": "commands/test_delegate_views.py",
     "guest.may-run-elsewhere": "drills/test_guest_care.py",
     "guest.reset-too-late": "services/execution/test_handover.py",
     "guest.in-request": "drills/test_own_work.py",
