@@ -5,7 +5,7 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Self
 
-from bot.approvals.delegate_views import screen_request
+from bot.approvals.delegate_views import screen_list_entry
 from bot.approvals.messages import Interaction, InteractionType
 from bot.approvals.outcomes import find_worst_finding, with_result
 from bot.approvals.repository import RequestRepository
@@ -104,9 +104,9 @@ class RequestsHandler:
 
     def _find_of_team(self, which: str | None, who: User, clusters: Sequence[str]) -> list[Request]:
         states = {PENDING: frozenset({State.PENDING}), MINE: frozenset(State)}.get(which or "", OPEN)
-        team = TeamRequests(self.requests, self.approvals.rules, self.delegations, who, clusters)
+        team = TeamRequests(self.requests, self.delegations, who, clusters)
         requests = team.find(states, MAX_LISTED + 1, person=who.person if which == MINE else None)
-        return [screen_request(request) for request in requests]
+        return [screen_list_entry(request) for request in requests]
 
     def _find(self, which: str | None, who: User, closed: Collection[str]) -> list[Request]:
         """Fetch one more request than is shown, to detect truncation."""

@@ -146,7 +146,7 @@ class HomeLoader:
 
     def _load_team_requests(self, who: User, clusters: Collection[str]) -> tuple[list[ActionableRequest], ...]:
         """Return the team's requests awaiting the user's decision, and the user's other requests, as they are stored."""
-        team = TeamRequests(self.requests, self.workflow, self.workflow.delegations, who, clusters)
+        team = TeamRequests(self.requests, self.workflow.delegations, who, clusters)
         glass, at_us = self.glass(), self.requests.clock_us()
         offers = self._with_interactions(team.find(_UNDECIDED_STATES, MAX_LISTED), who, at_us, glass)
         waiting = [offer for offer in offers if offer.deeds & AWAITED_INTERACTIONS][:WAITING_MAX]
