@@ -19,6 +19,7 @@ from tempfile import TemporaryDirectory
 import tomlkit
 
 from bot.demo.slack.server import LocalSlack
+from tests.acceptance.delegate import GRACE, Delegate
 from tests.acceptance.inventory import Inventory
 from tests.acceptance.safety import CLUSTER
 from tests.demo.demo_process import ENGLISH, Site
@@ -89,7 +90,7 @@ class Team:
         self._slack = self._resources.enter_context(LocalSlack())
         self._site = Site(self._folder)
         self.request_ids: list[str] = []
-        self.routine_ids: set[str] = set()  # the requests that Alice confirms herself
+        self.routine_ids: set[str] = set()  # the requests that their requester confirms
         self._delegated_alone: tuple[str, ...] = ()
         self.last_result = ""  # of the latest change that succeeded
         describe_site(self._folder, self._slack)
@@ -138,13 +139,16 @@ class Team:
         self._bot.start()
 
     @contextmanager
-    def delegating(self, *delegations: dict) -> Iterator[None]:
-        """Within the block, Alice may request the delegated subcommands only as a member of the group `devs`."""
+    def delegating(self, *delegations: dict) -> Iterator[Delegate]:
+        """Within the block, Alice may request the delegated subcommands only as a member of the group `devs`.
+
+        Yield its other member, who has no access to the cluster.
+        """
         path = self._folder / "config.toml"
         original = path.read_text()
         config = tomllib.loads(original)
         alice, bob = config["groups"]["operators"]["people"]
-        config["groups"] |= {"devs": {"people": [alice]}, "leads": {"people": [bob]}}
+        config["groups"] |= {"devs": {"people": [alice, alice.replace(_ALICE, GRACE)]}, "leads": {"people": [bob]}}
         actions = sorted({action for delegation in delegations for action in delegation["actions"]})
         config["policy"].append({"actions": actions, "groups": ["leads"]})
         config["delegation"] = [{"groups": ["devs"], **delegation} for delegation in delegations]
@@ -152,11 +156,15 @@ class Team:
         with self.stopped_bot():
             path.write_text(tomlkit.dumps(config))
         try:
-            yield
+            yield Delegate(self._site, self._progress, self._record_routine)
         finally:
             self._delegated_alone = ()
             with self.stopped_bot():
                 path.write_text(original)
+
+    def _record_routine(self, request_id: str) -> None:
+        self.request_ids.append(request_id)
+        self.routine_ids.add(request_id)
 
     def forget_open_measures(self) -> None:
         """Lose all that the bot has observed, as the restore of an older database does."""

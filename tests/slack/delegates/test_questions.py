@@ -1,10 +1,14 @@
 """A delegate's questions about a guest are answered from its details and its history."""
 
+import time
+from dataclasses import replace
+
 import pytest
 
 from bot.commands.phrases.answer import answer_line
 from bot.core.identity import Account
-from tests.slack.delegates.helpers import DELEGATE, TEAMMATE, ask, open_delegated_bot, request
+from bot.demo.cluster.model.guest_starts import run_start_task
+from tests.slack.delegates.helpers import DELEGATE, FOREIGN, TEAMMATE, ask, open_delegated_bot, request
 from tests.slack.private_bot import ELSEWHERE, OPERATOR
 
 QUESTIONS = {
@@ -36,6 +40,18 @@ async def test_questions_about_an_own_guest_are_answered(bot):
         assert (response.refusal, response.action) == (None, action), question
     assert answer(bot, "why does shop-web not start?", OPERATOR).action == "tasks"
     assert answer(bot, "tasks 100").refusal.code == "policy.private"
+
+
+async def test_the_first_failed_start_is_explained(bot):
+    cluster = bot.parts.services.handler.workflow.clusters["pve-prod"].nodes.cluster
+    cluster.change(lambda state: replace(state, unstartable=frozenset({(101, "pve01"), (7731, "pve03")})))
+    cluster.change(lambda state: run_start_task(state, 101, "pve01", time.time())[1])
+    cluster.change(lambda state: run_start_task(state, 7731, "pve03", time.time())[1])
+    reply = await ask(bot, "why does shop-worker not start?")
+    assert "hookscript error" in reply
+    assert "tasks log" not in reply
+    assert not FOREIGN.search(reply)
+    assert "qmstart" not in await ask(bot, "why does shop-web not start?")
 
 
 async def test_a_foreign_guest_is_answered_like_a_missing_one(bot):
