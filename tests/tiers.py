@@ -4,7 +4,7 @@ fast  needs only Python; `make test`
 ci    marked `integration`, `postgres` or `smoke`; `make ci`
 full  marked `lab`, `browser`, `peer` or `exhaustive`, unless also marked `smoke`; `make test-all`
 
-Only the long model and chaos runs may be marked `exhaustive`.
+Only the long model, chaos and drill runs may be marked `exhaustive`.
 `--require-suite MARKER` fails the run if no test with that marker ran.
 After a failure outside the fast tier, the file's next test gets new fixtures: a new lab, demo or bot.
 """
@@ -15,24 +15,31 @@ from zlib import crc32
 import pytest
 
 INTEGRATION_DIRECTORIES = {"chaos", "charts", "dispatch", "drills", "model", "ssh"}
-LONG_RUN_DIRECTORIES = {"chaos", "model"}
+LONG_RUN_DIRECTORIES = {"chaos", "drills", "model"}
 # These check that a step never runs twice and a request is never lost: a single failure counts.
 NEVER_RETRIED = {"chaos", "model"}
 # These take minutes. Started late, they would end after all others.
 START_FIRST = (
     "tests/lab/test_acceptance_suite.py",
+    "tests/project/test_pipx.py",
     "tests/project/test_contributing.py",
+    "tests/drills/test_drills.py",
     "tests/demo/test_approval.py",
     "tests/demo/test_safety_wiring.py",
     "tests/chaos/test_kill.py",
     "tests/chaos/test_frozen.py",
+    "tests/drills/test_review.py",
+    "tests/drills/test_way_out.py",
+    "tests/services/test_rollout_postponement.py",
+    "tests/project/test_lowest_versions.py",
+    "tests/field/test_overview_buttons.py",
 )
 START_FIRST_IN_FULL = ("tests/model/", "tests/chaos/test_rollout_nights.py")  # each takes a quarter of an hour
 _HAS_FAILED = pytest.StashKey[bool]()
 
 
 def pytest_configure(config):
-    config.addinivalue_line("markers", "exhaustive: a long model or chaos run, which CI leaves out")
+    config.addinivalue_line("markers", "exhaustive: a long model, chaos or drill run, which CI leaves out")
 
 
 def pytest_addoption(parser):

@@ -64,20 +64,20 @@ def shrink(failure):
         if events[start].startswith(("type", "press")):
             rest = dropwhile(lambda event: event.startswith(("wait", "approve", "run", "hold")), events[start + 1 :])
             shorter = [*events[:start], *rest]
-            if _fails_alike("; ".join(shorter), failure):
+            if ends_in_harm("; ".join(shorter), failure.harm):
                 events = shorter
     for start in range(len(events) - 1, 0, -1):
         shorter = events[:start] + events[start + 1 :]
         is_request = events[start].startswith(("type", "press", "approve", "run", "hold"))
-        if not is_request and _fails_alike("; ".join(shorter), failure):
+        if not is_request and ends_in_harm("; ".join(shorter), failure.harm):
             events = shorter
     return "; ".join(events)
 
 
-def _fails_alike(script, failure):
+def ends_in_harm(script, harm):
     with suppress(Exception):
         try:
             play(script)
         except DrillFailedError as error:
-            return error.harm == failure.harm
+            return error.harm == harm
     return False

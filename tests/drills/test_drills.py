@@ -1,18 +1,22 @@
 """A sample of the random drills, and the proof that they can fail. `make drills` runs many more."""
 
+import tomllib
+from pathlib import Path
 from random import Random
 
 import pytest
 
+from tests.drills.cached_database import cached_reads
 from tests.drills.drill import play
 from tests.drills.generator import choose_opening
 from tests.drills.mutants import MUTANTS, remove_guard
-from tests.drills.search import BATCH, run_batch, run_drills, shrink
+from tests.drills.search import BATCH, ends_in_harm, run_batch, run_drills, shrink
 
 # Each search starts at a drill that ends it. After a change to the generator or the bot, it only takes longer.
 SEARCH_LENGTH = 1000
 # Only the searches for these pay for the review, which adds more than half to a drill's time.
 REVIEW_HARMS = {"greener summary", "green with a guest down", "refused button"}
+STORED_DRILLS = tomllib.loads(Path(__file__).with_name("guard_drills.toml").read_text(encoding="utf-8"))
 FIRST_HARM = [
     ("node-verdict", "two quorate partitions", 2107),
     ("boot-check", "newest disk lost", 42),
@@ -20,7 +24,7 @@ FIRST_HARM = [
     ("recheck", "newest disk lost", 19),
     ("last-link", "quorum lost", 88),
     ("early-start", "early start", 419),
-    ("overwrite-question", "newest disk lost", 61),
+    ("overwrite-question", "newest disk lost", 76),
     ("silent-node", "routine change duplicates a guest", 243),
     ("ha-forecast", "routine change overwrites a guest", 384),
     ("ha-forecast", "routine change restarts a guest", 58),
@@ -80,7 +84,8 @@ def test_generated_requests_run_and_succeed(opening, requests, circumstances, fi
     wanted |= {("requests succeeded despite", name) for name in circumstances}
     for number in range(first, first + SEARCH_LENGTH):
         if choose_opening(Random(number)) == opening:
-            results = run_drills([number], with_review=False)
+            with cached_reads():
+                results = run_drills([number], with_review=False)
             assert results.failures == []
             if wanted <= set(results.statistics):
                 return
@@ -101,6 +106,19 @@ def test_every_mutant_is_tried():
 
 @pytest.mark.parametrize(("guard", "harm", "first"), FIRST_HARM)
 def test_drills_notice_a_removed_guard(guard, harm, first):
+    """Searching and shrinking take nearly all the time, so they run only if no stored drill ends in the harm."""
+    script = STORED_DRILLS.get(guard, {}).get(harm)
+    with remove_guard(guard):
+        if script is None or not ends_in_harm(script, harm):
+            script = shrink(find_harm(harm, first))
+    play(script)  # harmless with the guard
+
+
+@pytest.mark.exhaustive
+@pytest.mark.parametrize(
+    ("guard", "harm", "first"), [row for row in FIRST_HARM if row[1] in STORED_DRILLS.get(row[0], {})]
+)
+def test_search_finds_what_a_stored_drill_shows(guard, harm, first):
     with remove_guard(guard):
         script = shrink(find_harm(harm, first))
     play(script)  # harmless with the guard

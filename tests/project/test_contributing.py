@@ -77,7 +77,7 @@ def _insertions(guide):
     return [[re.sub(r"^(`` |`)|( ``|`)$", "", cell) for cell in row] for row in rows]
 
 
-def _follow_guide(guide, tree):
+def _make_edits(guide, tree):
     for path, text in FILE_BLOCK.findall(guide):
         with (tree / path).open("a", encoding="utf-8") as file:
             file.write(text)
@@ -86,7 +86,17 @@ def _follow_guide(guide, tree):
         whole_line = re.search(rf"(\n *){re.escape(anchor)}\n", text)
         separator = whole_line[1] if whole_line else " "
         (tree / path).write_text(text.replace(anchor, anchor + separator + addition), encoding="utf-8")
-    _run(tree, _block(guide, "sh"))
+
+
+def _follow_guides(guides, tree):
+    """Make all edits, then run each distinct command once: the last guide that has it decides when."""
+    commands = {}
+    for guide in guides:
+        _make_edits(guide, tree)
+        for command in _block(guide, "sh").splitlines():
+            commands.pop(command, None)
+            commands[command] = None
+    _run(tree, "\n".join(commands))
 
 
 def _execute(path):
@@ -132,13 +142,11 @@ def test_each_insertion_of_the_example_has_one_place(guide):
 def tree(tmp_path_factory):
     """A copy of the repository with all examples, so that the sweeps run only once."""
     tree = tmp_path_factory.mktemp("guides") / "tree"
-    shutil.copytree(
-        ROOT, tree, ignore=shutil.ignore_patterns(".git", ".venv", "dist", ".*_cache", "__pycache__", "node_modules")
-    )
+    # The bytecode stays valid, because the copies keep their times. Other workers' half-written files may vanish.
+    ignored = (".git", ".venv", "dist", ".*_cache", "node_modules", "*.pyc.*")
+    shutil.copytree(ROOT, tree, ignore=shutil.ignore_patterns(*ignored))
     (tree / ".venv").symlink_to(sys.prefix)
-    _follow_guide(READ, tree)
-    _follow_guide(CHANGE, tree)
-    _follow_guide(SUBCOMMAND, tree)
+    _follow_guides((READ, CHANGE, SUBCOMMAND), tree)
     return tree
 
 

@@ -58,7 +58,7 @@ def test_every_test_is_in_exactly_one_tier(project):
     assert run(project, "--tier", "full")[1] == fast | ci | {"test_lab": 1, "test_sweep": 1}
 
 
-def test_only_model_and_chaos_runs_can_opt_out_of_ci(project):
+def test_only_long_runs_can_opt_out_of_ci(project):
     add(project, "test_costly", "exhaustive")
     result, _ = run(project, "--tier", "ci")
     assert result.returncode == pytest.ExitCode.USAGE_ERROR
