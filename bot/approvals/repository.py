@@ -138,6 +138,7 @@ class QueueEntry:
         started = {run.number for run in request.steps if run.progress in {Progress.STARTED, Progress.UNKNOWN}}
         unsent = {run.number for run in request.steps if run.progress is Progress.TODO}
         is_halted = request.stop_by or request.state is State.INDETERMINATE
+        may_run = started if is_halted else started | unsent
         claims = request.plan.claims
         return cls(
             request.id,
@@ -148,7 +149,7 @@ class QueueEntry:
             person=request.person,
             is_background=request.is_background,
             is_child=bool(request.parent_id),
-            claims=claims.with_steps(started if is_halted else started | unsent) if claims else None,
+            claims=claims.with_steps(may_run) if claims else None,
             unclaimed_guests=_name_guests(request.plan),
             backup_waits=BackupWaits.of(request.plan),
             started_steps=frozenset(started),
@@ -173,8 +174,10 @@ class QueueEntry:
             return False
         if self.claims is None:  # such as `return` or `ha set`
             return bool(self.guests & forced.guests)
-        booted = {guest_key(vmid, host) for node, vmid in self.claims.arrivals for host in ("", node)}
-        return bool(booted & forced.guests)
+        for node, vmid in self.claims.arrivals:
+            if guest_key(vmid) in forced.guests or guest_key(vmid, node) in forced.guests:
+                return True
+        return False
 
     @property
     def claims_once_stopped(self) -> Claims | None:
@@ -201,8 +204,12 @@ class QueueEntry:
 
 def _name_guests(plan: Plan) -> frozenset[str]:
     """Name the guests of a plan without claims in both ways, since its nodes may be hosts outside a cluster."""
-    hosts = {"", *(step.on for step in plan.steps)} if plan.guests else ()
-    return frozenset(guest_key(vmid, host) for vmid in plan.guests for host in hosts)
+    if not plan.guests:
+        return frozenset()
+    names = {guest_key(vmid) for vmid in plan.guests}
+    for host in {step.on for step in plan.steps}:
+        names.update(guest_key(vmid, host) for vmid in plan.guests)
+    return frozenset(names)
 
 
 @dataclass(frozen=True)
@@ -426,7 +433,7 @@ class CardRepository(Protocol):
     def postpone(self, waiting: Card, *, due_us: int) -> None:
         """Release a leased card without counting an attempt."""
 
-    def notify_once(self, letter: OutboundMessage) -> None:
+    def notify_once(self, message: OutboundMessage) -> None:
         """Queue a message about a card, unless the same one was queued recently."""
 
     def repost(self, request_id: str, place: str, *, now_us: int) -> None:
@@ -513,8 +520,13 @@ def _transition_detail(moved: Transition, fields: Mapping[str, object]) -> dict[
 
 def _json_fields(fields: Mapping[str, object]) -> dict[str, Json]:
     """Keep the JSON scalars, rendering `Text` values in English."""
-    values = {name: value.render("en") if isinstance(value, Text) else value for name, value in fields.items()}
-    return {name: value for name, value in values.items() if value is None or isinstance(value, (str, int))}
+    scalars: dict[str, Json] = {}
+    for name, value in fields.items():
+        if isinstance(value, Text):
+            scalars[name] = value.render("en")
+        elif value is None or isinstance(value, str | int):
+            scalars[name] = value
+    return scalars
 
 
 ROLLOUT_ENDED = Text("Rollout {id} is no longer active")

@@ -78,10 +78,10 @@ class SqlCards:
         with write_tx(self.engine) as connection:
             _update_card(connection, waiting.request_id, waiting.place, due_us=due_us)
 
-    def notify_once(self, letter: OutboundMessage) -> None:
+    def notify_once(self, message: OutboundMessage) -> None:
         """Queue a message about a card, unless the outbox already has it. Sent messages stay there for a day."""
-        row = encode_message(letter)
-        same = select(outbox.c.id).where(outbox.c.to == letter.to, outbox.c.payload == row["payload"])
+        row = encode_message(message)
+        same = select(outbox.c.id).where(outbox.c.to == message.to, outbox.c.payload == row["payload"])
         with write_tx(self.engine) as connection:
             if connection.execute(same).first() is None:
                 connection.execute(insert(outbox), row)
