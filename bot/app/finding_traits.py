@@ -10,6 +10,7 @@ lazy from bot.actions import load_actions
 _MODULES = (
     "bot.app.factories.base",
     "bot.services.execution.authorization",
+    "bot.services.execution.memory_wait",
     "bot.services.history.rows",
     "bot.services.overview.findings",
     "bot.services.waits.expiry",
