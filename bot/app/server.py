@@ -59,7 +59,7 @@ async def serve(
     Raises:
         UserError: The port or the database is unavailable.
     """
-    load_finding_traits()  # now, because an upgrade replaces the files
+    _load_deferred_code()
     set_slash_command(config.slack.command)
     signals, read = ProcessSignals.install(), again or (lambda: config)
     asyncio.get_running_loop().set_default_executor(ThreadPoolExecutor(EXECUTOR_THREADS, "beside"))
@@ -122,6 +122,13 @@ async def _serve_http(front: ReloadableApp, listening: socket.socket, signals: P
     finally:
         http.should_exit = True
         await serving
+
+
+def _load_deferred_code() -> None:
+    """Import now what would be imported on first use, because an upgrade replaces the files."""
+    load_finding_traits()
+    for name in store.__all__:
+        getattr(store, name)
 
 
 async def _try_reload(bot: Instance, read: Callable[[], Config], retry: Callable[[], None]) -> Instance | None:

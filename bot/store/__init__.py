@@ -2,10 +2,13 @@
 
 Each subpackage imports only those after it: `admin` (maintenance commands), `repositories` (working state), `ledger`
 (the audit log) and `db` (connections and schema).
+
+The imports here are lazy, so that a module of the store loads only what it uses. The trusted core depends on that
+(docs/security.md), and so does the start of `audit` and `db` commands.
 """
 
-from bot.ledger.trust import LedgerIntegrityError
-from bot.store.admin.migrate import (
+lazy from bot.ledger.trust import LedgerIntegrityError
+lazy from bot.store.admin.migrate import (
     CurrentSchema,
     EmptySchema,
     OutdatedSchema,
@@ -15,31 +18,29 @@ from bot.store.admin.migrate import (
     require_current_schema,
     upgrade,
 )
-from bot.store.admin.recover import Recovery
-from bot.store.admin.relocation import reopen, require_not_moved
-from bot.store.db.clock import clock_lag_us, earliest_time_us, last_event_us
-from bot.store.db.engine import open_engine
-from bot.store.db.errors import StorageError
-from bot.store.db.outbox import SqlOutbox
-from bot.store.db.process_lock import DatabaseInUseError, ProcessLock
-from bot.store.ledger.anchoring import SqlAnchoring
-from bot.store.ledger.chain import LedgerRow, VerificationResult, check_head, last_event_seq
-from bot.store.ledger.checkpoints import SqlCheckpoints
-from bot.store.ledger.config_history import record_config_changes
-from bot.store.ledger.export import SignedExport, stream_records
-from bot.store.ledger.feed_cursors import LedgerDivergedError, SqlFeedCursors
-from bot.store.ledger.queries import SqlRecords, query_condition
-from bot.store.ledger.repository import SqlLedger
-from bot.store.ledger.restore_gate import RestoreGate
-from bot.store.ledger.verify import ProgressCallback, verify_database
-from bot.store.ledger.verify_scan import TrustSources
-from bot.store.repositories.cards import SqlCards
-from bot.store.repositories.drafts import SqlDrafts
-from bot.store.repositories.inbox import SqlInbox, release_claims
-from bot.store.repositories.metrics import StoreMetrics
-from bot.store.repositories.requests import ApprovalHook, SqlRequestRepository, find_corrupt_requests
-
-# These import every health check, which `audit` and `db` commands do not need.
+lazy from bot.store.admin.recover import Recovery
+lazy from bot.store.admin.relocation import reopen, require_not_moved
+lazy from bot.store.db.clock import clock_lag_us, earliest_time_us, last_event_us
+lazy from bot.store.db.engine import open_engine
+lazy from bot.store.db.errors import StorageError
+lazy from bot.store.db.outbox import SqlOutbox
+lazy from bot.store.db.process_lock import DatabaseInUseError, ProcessLock
+lazy from bot.store.ledger.anchoring import SqlAnchoring
+lazy from bot.store.ledger.chain import LedgerRow, VerificationResult, check_head, last_event_seq
+lazy from bot.store.ledger.checkpoints import SqlCheckpoints
+lazy from bot.store.ledger.config_history import record_config_changes
+lazy from bot.store.ledger.export import SignedExport, stream_records
+lazy from bot.store.ledger.feed_cursors import LedgerDivergedError, SqlFeedCursors
+lazy from bot.store.ledger.queries import SqlRecords, query_condition
+lazy from bot.store.ledger.repository import SqlLedger
+lazy from bot.store.ledger.restore_gate import RestoreGate
+lazy from bot.store.ledger.verify import ProgressCallback, verify_database
+lazy from bot.store.ledger.verify_scan import TrustSources
+lazy from bot.store.repositories.cards import SqlCards
+lazy from bot.store.repositories.drafts import SqlDrafts
+lazy from bot.store.repositories.inbox import SqlInbox, release_claims
+lazy from bot.store.repositories.metrics import StoreMetrics
+lazy from bot.store.repositories.requests import ApprovalHook, SqlRequestRepository, find_corrupt_requests
 lazy from bot.store.repositories.snapshots import SqlSnapshotRepository
 lazy from bot.store.repositories.snoozes import SqlSnoozeRepository
 

@@ -19,7 +19,7 @@ from bot.config.loader import ConfigError
 from bot.core.i18n import Text, literal
 from bot.core.plan import parse_plan
 from bot.core.wording.slash_command import DEFAULT_COMMAND, rename_command, set_slash_command, slash_command
-from bot.slack.api.check import advise_manifest_update
+from bot.slack.api.advice import advise_manifest_update
 from bot.slack.api.manifest import manifest
 from tests.slack.private_bot import OPERATOR, init_config, open_bot
 

@@ -9,7 +9,7 @@ from slack_sdk.errors import SlackApiError, SlackClientError
 
 from bot.core.action import Finding, Severity
 from bot.core.i18n import Text
-from bot.core.wording.slash_command import DEFAULT_COMMAND, slash_command
+from bot.slack.api.advice import NO_TOKEN_FIX, advise_manifest_update
 from bot.slack.api.errors import ERROR_CODE, UnreadableResponseError, is_socket_mode_off, parse_failure
 from bot.slack.api.manifest import MESSAGE_EVENTS, REQUIRED_SCOPES
 from bot.slack.api.settings import SlackSettings
@@ -33,12 +33,6 @@ def channel_name(client: WebClient, id_: str) -> str:
     except FAILURES:
         return id_
     return f"#{channel.get('name', id_)}"
-
-
-def advise_manifest_update() -> Text:
-    """Name the command: with another bot's config, `manifest` would make this app take over that bot's commands."""
-    name = slash_command()
-    return _UPDATE_MANIFEST.format(option="" if name == DEFAULT_COMMAND else f" --command {name}")
 
 
 def _check_bot(client: WebClient, settings: SlackSettings) -> Iterator[Finding]:
@@ -145,12 +139,8 @@ _PROXY_FAILED = Text("{why} (through the proxy {proxy})")
 _PROXY_FIX = Text("Check the proxy's address and password, and that it allows Slack. See docs/slack.md.")
 TOKEN = Text("Authenticated as {bot} in {team}", code="slack.token-valid")
 NO_TOKEN = Text("Slack rejected the bot token: {reason}", code="slack.token-rejected")
-NO_TOKEN_FIX = Text("Copy the Bot User OAuth Token (xoxb-…) to the file or variable named in slack.bot_token")
 SCOPES_FINE = Text("All required scopes are granted", code="slack.scopes-granted")
 NO_SCOPES = Text("Scopes missing: {scopes}", code="slack.scopes-missing")
-_UPDATE_MANIFEST = Text(
-    "Update the app's manifest with the output of `pve-cluster-bot manifest{option}`, then reinstall the app"
-)
 _NO_MESSAGES = Text(
     "Mentions or direct messages get no answer. Bot events to add: {events}. Scopes to add: {scopes}",
     code="slack.messages-unavailable",

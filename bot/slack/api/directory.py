@@ -18,11 +18,11 @@ from bot.approvals.reminders import GroupMembers
 from bot.approvals.requirements import ANYONE, REQUESTER, ApprovalRequirements, ApproverQuota, can_view, matches_quota
 from bot.core.i18n import Language, Text, UserError
 from bot.core.identity import GROUP_REMEDIES, Account, MembershipStatus, User
-from bot.slack.api.check import NO_TOKEN_FIX, advise_manifest_update
+from bot.slack.api.advice import NO_TOKEN_FIX, advise_manifest_update
+from bot.slack.api.channel_kinds import DM_PREFIXES, SHARED_FLAGS
 from bot.slack.api.errors import TOKEN_ERRORS, parse_failure
 from bot.slack.api.lookup_cache import CACHE_TTL_US, Key, LookupCache
 from bot.slack.api.settings import Group, SlackSettings
-from bot.slack.api.shared_channels import DM_PREFIXES, SHARED_FLAGS
 
 Object = dict[str, Any]
 SLACKBOT = "USLACKBOT"  # whose is_bot is false

@@ -13,10 +13,10 @@ from slack_sdk import WebClient
 
 from bot.core.i18n import Text, UserError
 from bot.core.identity import Account, MembershipStatus
+from bot.slack.api.channel_kinds import SHARED_FLAGS
 from bot.slack.api.check import SHARED
 from bot.slack.api.directory import PAGE_SIZE, Object, SlackLookupError, membership_status
 from bot.slack.api.errors import CALL_ERRORS, parse_failure
-from bot.slack.api.shared_channels import SHARED_FLAGS
 
 _CHANNEL_ID = re.compile(r"[CG][A-Z0-9]{4,}")
 _USER_ID = re.compile(r"[UW][A-Z0-9]{4,}")

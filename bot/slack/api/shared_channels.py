@@ -6,12 +6,11 @@ from dataclasses import dataclass, field
 
 from slack_sdk.web.async_client import AsyncWebClient
 
+from bot.slack.api.channel_kinds import DM_PREFIXES, SHARED_FLAGS
 from bot.slack.api.errors import SHARED, PermanentError
 from bot.slack.api.rate_limit import RateLimits
 
 CACHE_TTL_US = 60 * 1_000_000
-SHARED_FLAGS = ("is_ext_shared", "is_pending_ext_shared")
-DM_PREFIXES = ("U", "W", "D")  # a person, or the direct messages with one
 
 
 @dataclass

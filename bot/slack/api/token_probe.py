@@ -7,7 +7,8 @@ from threading import Thread
 from slack_sdk import WebClient
 
 from bot.core.units import SECOND_US
-from bot.slack.api.check import NO_TOKEN, NO_TOKEN_FIX
+from bot.slack.api.advice import NO_TOKEN_FIX
+from bot.slack.api.check import NO_TOKEN
 from bot.slack.api.errors import CALL_ERRORS, TOKEN_ERRORS, parse_failure
 
 INTERVAL_US = 5 * SECOND_US

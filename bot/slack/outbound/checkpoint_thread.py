@@ -8,8 +8,8 @@ from slack_sdk import WebClient
 from bot.core.i18n import Language, Text, UserError
 from bot.ledger.checkpoint import SignedCheckpoint
 from bot.services.checkpoint_thread import Thread
+from bot.slack.api.channel_kinds import DM_PREFIXES, SHARED_FLAGS
 from bot.slack.api.errors import CALL_ERRORS, SHARED, PermanentError, RetryableError, classify_error, parse_failure
-from bot.slack.api.shared_channels import DM_PREFIXES, SHARED_FLAGS
 from bot.slack.outbound.fallback import send_first_accepted_sync
 from bot.slack.views.block_kit import message_payload
 from bot.slack.views.checkpoints import render_thread_post

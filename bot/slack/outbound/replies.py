@@ -42,7 +42,7 @@ from bot.slack.views.overview import render_sections
 from bot.slack.views.refusal_forms import render_accept_button, render_reason_button
 from bot.slack.views.request_submitted import render_duplicate, render_submitted
 from bot.slack.views.small_type import render_pairs
-lazy from bot.slack.api.shared_channels import DM_PREFIXES
+lazy from bot.slack.api.channel_kinds import DM_PREFIXES
 lazy from bot.slack.outbound.delivery import IF_PRIVATE_KEY
 lazy from bot.slack.outbound.uploads import build_file_message
 

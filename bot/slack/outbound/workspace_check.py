@@ -16,7 +16,8 @@ from bot.core.action import Finding, Severity
 from bot.core.errors import BotError
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.slack.api import errors
-from bot.slack.api.check import NO_ANSWER_FIX, NO_TOKEN_FIX, advise_manifest_update
+from bot.slack.api.advice import NO_TOKEN_FIX, advise_manifest_update
+from bot.slack.api.check import NO_ANSWER_FIX
 from bot.slack.outbound.delivery import send_message, with_link
 from bot.slack.outbound.samples import Sample
 from bot.slack.outbound.uploads import File, upload_file
