@@ -148,6 +148,18 @@ def test_details_hide_the_template_of_a_linked_clone(monkeypatch):
     assert "9123" not in view
 
 
+@pytest.mark.parametrize("line", ["guest snapshot 100", "guest migrate 100 pve03", "guest backup 100"])
+def test_findings_hide_the_template_of_a_linked_clone(line, monkeypatch):
+    def volume(guest):
+        return f"local:9123/base-9123-disk-0.qcow2/{guest.id}/vm-{guest.id}-disk-0.qcow2"
+
+    monkeypatch.setattr(GuestSpec, "volume", property(volume))
+    view = DelegateSite(Neighbors(name="qcow2-clone").build_state()).read(line)
+    assert "9123" not in view
+    if line == "guest snapshot 100":
+        assert "local:…/100/vm-100-disk-0.qcow2" in view
+
+
 def test_a_vmid_that_two_hosts_share_is_refused_without_the_names():
     entries = (GuestEntry(100, "qemu", "host1", "shop-web"), GuestEntry(100, "qemu", "host2", "payroll"))
     facts = SimpleNamespace(approved={}, approved_guest=ApprovedGuest(), entries=entries)

@@ -10,7 +10,7 @@ from bot.actions.guests.space import check_storages, describe_file_systems
 from bot.actions.guests.usage import cpu_percent
 from bot.cluster.parsing.property_string import parse_boolean, parse_properties
 from bot.cluster.placement.volumes import find_borrowed_volumes
-from bot.cluster.pve.guests.needs import Disk, GuestNeeds
+from bot.cluster.pve.guests.needs import Disk, GuestNeeds, without_base
 from bot.cluster.pve.resources import LXC
 from bot.cluster.pve.storage.replication import ReplicationJob
 from bot.core.action import Cell, Finding, Json, Report, Severity, Subject
@@ -160,9 +160,7 @@ def _without_other_owners(disk: Disk, vmid: int) -> Disk:
     """Leave out the VMID of a linked clone's template, or of the guest from which the volume is borrowed."""
     if find_borrowed_volumes(vmid, [disk]):
         return replace(disk, volume=f"{disk.storage}:…" if disk.storage else "…")
-    if disk.is_linked:
-        return replace(disk, volume=f"{disk.storage}:…{disk.volume.removeprefix(disk.base)}")
-    return disk
+    return replace(disk, volume=without_base(disk.volume))
 
 
 def _describe_disk(disk: Disk) -> Text:

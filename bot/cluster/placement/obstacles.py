@@ -7,7 +7,7 @@ from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.model import ClusterModel
 from bot.cluster.placement.start_needs import arrival_obstacle
 from bot.cluster.placement.transfer import ZFS
-from bot.cluster.pve.guests.needs import Disk
+from bot.cluster.pve.guests.needs import Disk, format_volumes
 from bot.cluster.pve.resources import LXC
 from bot.core.i18n import Text
 from bot.core.names import NodeName
@@ -58,7 +58,7 @@ def _disk_obstacles(model: ClusterModel, guest: Guest, base_volumes: Collection[
     if linked := [disk.volume for disk in local if disk.is_linked or disk.volume in base_volumes]:
         yield refusals.CLONES, ", ".join(linked)
     if stuck := [disk.volume for disk in local if disk.in_snapshot and not _can_migrate_snapshots(model, guest, disk)]:
-        yield refusals.SNAPSHOTS, ", ".join(stuck)
+        yield refusals.SNAPSHOTS, format_volumes(stuck)
 
 
 def _can_migrate_snapshots(model: ClusterModel, guest: Guest, disk: Disk) -> bool:

@@ -6,6 +6,7 @@ Sources: qemu-server 9.2.6, QemuServer.pm: vm_start_nolock; pve-guest-common 6.0
 from collections.abc import Iterable, Iterator
 
 from bot.cluster.placement.start_needs import doubt_start, refuse_start
+from bot.cluster.pve.guests.needs import format_volumes, without_base
 from bot.cluster.pve.guests.volumes import CURRENT, GuestVolumes, VolumeFault, VolumeKind, VolumeState
 from bot.cluster.pve.resources import LXC, Resource
 from bot.core.action import Finding, blocker
@@ -41,12 +42,12 @@ def may_be_provided(volumes: GuestVolumes, fault: VolumeFault) -> bool:
 
 def refuse_missing(label: str, node: str, faults: Iterable[VolumeFault], fix: Text | None = None) -> Finding:
     volumes = sorted({fault.volume for fault in faults})
-    text = _MISSING.format(guest=label, node=node, n=len(volumes), volumes=", ".join(volumes))
+    text = _MISSING.format(guest=label, node=node, n=len(volumes), volumes=format_volumes(volumes))
     return blocker(text, fix or _FIND_DATA)
 
 
 def describe_fault(fault: VolumeFault) -> Text:
-    return _FAULTS[fault.state].format(path=fault.volume, key=fault.key)
+    return _FAULTS[fault.state].format(path=without_base(fault.volume), key=fault.key)
 
 
 def removal_command(guest: Resource, key: str) -> str:

@@ -22,6 +22,7 @@ from bot.cluster.changes.approved_guests import ApprovedGuest
 from bot.cluster.operations.evacuate.plan import RUN
 from bot.cluster.placement import facts as placement
 from bot.cluster.pve.guests.freeze import check_freeze
+from bot.cluster.pve.guests.needs import format_volumes
 from bot.cluster.pve.guests.snapshots import SnapshotName
 from bot.cluster.pve.machines import QemuPackages
 from bot.cluster.pve.resources import LXC, QEMU
@@ -126,7 +127,7 @@ def _check(args: _Args, facts: Facts) -> list[Finding]:
     if args.ram and not saves_ram:
         findings.append(Finding(Severity.NOTE, _NO_RAM.format(guest=guest.label)))
     if volumes := subject.volumes_with(SnapshotMethod.UNKNOWN):
-        findings.append(Finding(Severity.WARNING, _SUPPORT_UNKNOWN.format(volumes=", ".join(volumes))))
+        findings.append(Finding(Severity.WARNING, _SUPPORT_UNKNOWN.format(volumes=format_volumes(volumes))))
     return overrides.with_offer([*findings, *effects.check_health(subject, findings)], "guest snapshot", args)
 
 
@@ -139,7 +140,7 @@ def _check_name(name: str, subject: GuestWithSnapshots) -> Iterator[Finding]:
 
 def _check_volumes(subject: GuestWithSnapshots) -> Iterator[Finding]:
     if volumes := find_unsupported_volumes(subject.listed, subject.storages):
-        text = _UNSUPPORTED.format(guest=subject.guest.label, volumes=", ".join(volumes))
+        text = _UNSUPPORTED.format(guest=subject.guest.label, volumes=format_volumes(volumes))
         yield checks.offer(blocker(text), subject.guest.command("backup"))
 
 

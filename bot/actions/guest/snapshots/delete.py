@@ -25,6 +25,7 @@ from bot.actions.guest.snapshots.facts import (
     with_dataset_reads,
 )
 from bot.cluster.health.task_reads import tasks_of
+from bot.cluster.pve.guests.needs import format_volumes
 from bot.cluster.pve.guests.snapshots import Snapshot
 from bot.cluster.pve.storage.snapshot_support import REPLICATION_PREFIX, SnapshotMethod, local_dataset
 from bot.cluster.task_failures.rollbacks import find_failed_rollbacks, may_be_only_copy
@@ -95,9 +96,9 @@ def _describe(subject: GuestWithSnapshots, snapshot: Snapshot) -> Iterator[Findi
     yield Finding(Severity.WARNING, _LOST.format(guest=label, time=subject.describe_time(snapshot)))
     yield from subject.quote_description(snapshot)
     if subject.runs and (volumes := subject.volumes_with(SnapshotMethod.INTERNAL_QCOW2, snapshot)):
-        yield Finding(Severity.WARNING, _BLOCKS.format(guest=label, volumes=", ".join(volumes)))
+        yield Finding(Severity.WARNING, _BLOCKS.format(guest=label, volumes=format_volumes(volumes)))
     if volumes := subject.volumes_with(SnapshotMethod.VOLUME_CHAIN, snapshot):
-        yield Finding(Severity.NOTE, _MERGES.format(volumes=", ".join(volumes)))
+        yield Finding(Severity.NOTE, _MERGES.format(volumes=format_volumes(volumes)))
 
 
 def _plan(args: SnapshotArgs, facts: Facts) -> tuple[Step, ...]:

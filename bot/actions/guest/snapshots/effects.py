@@ -11,7 +11,7 @@ from bot.cluster.placement import refusals
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.model import ClusterModel
 from bot.cluster.placement.obstacles import departure_obstacles
-from bot.cluster.pve.guests.needs import Disk
+from bot.cluster.pve.guests.needs import Disk, format_volumes
 from bot.cluster.pve.resources import LXC
 from bot.cluster.pve.storage.snapshot_support import SnapshotMethod
 from bot.core.action import Finding, Severity, Subject
@@ -32,7 +32,7 @@ def describe_pause(subject: GuestWithSnapshots, *, saves_ram: bool) -> Iterator[
     if not subject.runs:
         return
     if volumes := subject.volumes_with(SnapshotMethod.INTERNAL_QCOW2):
-        yield Finding(Severity.WARNING, _BLOCKS.format(guest=guest.label, volumes=", ".join(volumes)))
+        yield Finding(Severity.WARNING, _BLOCKS.format(guest=guest.label, volumes=format_volumes(volumes)))
     if saves_ram:
         yield Finding(Severity.WARNING, _SAVES_RAM.format(guest=guest.label))
     elif not volumes:

@@ -5,6 +5,7 @@ from collections.abc import Iterator
 from bot.actions.guest.snapshots.facts import GuestWithSnapshots
 from bot.cluster.backups.facts import BackupFacts
 from bot.cluster.backups.latest import latest_backup
+from bot.cluster.pve.guests.needs import format_volumes
 from bot.cluster.pve.guests.snapshots import Snapshot
 from bot.core.action import Finding, Severity, blocker
 from bot.core.finding_traits import FindingTrait
@@ -65,7 +66,7 @@ def _describe_settings(subject: GuestWithSnapshots, snapshot: Snapshot) -> Itera
         yield Finding(Severity.WARNING, _REVERTS.format(options=join_texts(changes, ", ")))
     saved_volumes = {disk.volume for disk in snapshot.settings.disks}
     if detached := [disk.volume for disk in current.disks if disk.volume not in saved_volumes]:
-        yield Finding(Severity.WARNING, _DETACHES.format(volumes=", ".join(detached)))
+        yield Finding(Severity.WARNING, _DETACHES.format(volumes=format_volumes(detached)))
     state = subject.guest.state
     if state and state.pending:
         yield Finding(Severity.WARNING, _DROPS_PENDING.format(options=", ".join(state.pending)))

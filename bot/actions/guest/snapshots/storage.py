@@ -21,6 +21,7 @@ from bot.cluster.health.storage.status import GROW_METADATA, INSPECT_THIN
 from bot.cluster.operations.evacuate import refusals
 from bot.cluster.placement.compatibility import needed_machine
 from bot.cluster.placement.start_volumes import describe_fault, format_commands, refuse_missing
+from bot.cluster.pve.guests.needs import format_volumes
 from bot.cluster.pve.guests.snapshots import Snapshot
 from bot.cluster.pve.guests.volumes import (
     CURRENT,
@@ -209,14 +210,14 @@ def _check_usable(subject: GuestWithSnapshots, snapshot: Snapshot, fix_without_s
     if unusable := guest.volumes.find(snapshot.name, VolumeKind.DISK, *_UNUSABLE):
         yield blocker(_UNAVAILABLE.format(node=guest.node, why=describe_fault(unusable[0])), _SEE_STORAGE)
     if unlisted := guest.volumes.find(snapshot.name, VolumeKind.DISK, VolumeState.UNLISTED):
-        text = _NOT_LISTED.format(node=guest.node, volumes=", ".join(fault.volume for fault in unlisted))
+        text = _NOT_LISTED.format(node=guest.node, volumes=format_volumes(fault.volume for fault in unlisted))
         yield blocker(
             text,
             _LIST_BY_HAND.format(node=guest.node, command=_listing_command(subject, unlisted[0])),
             override=UNCHECKED,
         )
     if lacking := guest.volumes.find(snapshot.name, VolumeKind.DISK, VolumeState.NO_SNAPSHOT):
-        volumes = ", ".join(fault.volume for fault in lacking)
+        volumes = format_volumes(fault.volume for fault in lacking)
         text = SNAPSHOT_MISSING.format(name=snapshot.name, guest=guest.label, datasets=volumes)
         yield blocker(text, fix_without_snapshot)
 

@@ -31,6 +31,7 @@ from bot.cluster.placement.refusals import (
 from bot.cluster.placement.transfer import UNKNOWN_SIZE_H, copied_disks, has_replica, inflates, unsized_disks
 from bot.cluster.pve.args import GuestIds
 from bot.cluster.pve.guests import protected
+from bot.cluster.pve.guests.needs import format_volumes
 from bot.cluster.pve.resources import LXC
 from bot.core import overrides
 from bot.core.action import Finding, Severity, Subject, blocker
@@ -127,7 +128,7 @@ def _has_inflating_disk(evac: Evacuation, guest: Guest, target: NodeName) -> boo
 def _unverified_warnings(plan: Placement) -> Iterator[Finding]:
     evac = plan.evac
     if unsized := [(guest, disk.volume) for guest, _ in plan.moves for disk in unsized_disks(evac.model, guest)]:
-        disks, subject = ", ".join(volume for _, volume in unsized), _about(guest for guest, _ in unsized)
+        disks, subject = format_volumes(volume for _, volume in unsized), _about(guest for guest, _ in unsized)
         yield Finding(Severity.WARNING, UNKNOWN_SIZE.format(disks=disks, hours=UNKNOWN_SIZE_H), subject=subject)
     replicated = [guest for guest, target in plan.moves if has_replica(evac.model, guest, target)]
     if replicated and evac.settings.synced is None:

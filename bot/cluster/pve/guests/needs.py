@@ -96,6 +96,18 @@ class Disk:
         return match[1]
 
 
+def without_base(volume: str) -> str:
+    """Name a linked clone's volume without its template's, which may belong to another team."""
+    match = _BASE.fullmatch(volume)
+    if match is None:
+        return volume
+    return f"{volume.partition(':')[0]}:…{volume.removeprefix(match[1])}"
+
+
+def format_volumes(volumes: Iterable[str]) -> str:
+    return ", ".join(map(without_base, volumes))
+
+
 @dataclass(frozen=True)
 class Nic:
     """A network device on a bridge. `tag` and `trunks` are bit masks of VLANs, and 0 if the option is not set."""
