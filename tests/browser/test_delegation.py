@@ -81,3 +81,6 @@ def test_reboot_from_home(delegated_demo, windows, picture):
     page.locator("#channels button", has_text="pve-cluster-bot").click()
     card = page.locator("#messages > li", has_text="Reboot VM 200 qemu200").first
     check(card, "VM 200 qemu200 has restarted and is running on pve02", "result")
+    check(
+        page.locator("#messages > li").last, re.compile(r"Request \w+, Reboot VM 200 qemu200 on pve02 — done"), "told"
+    )
