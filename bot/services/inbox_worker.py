@@ -59,17 +59,17 @@ class Outbox(Protocol):
     def due(self, limit: int, *, now_us: int) -> list[OutboundMessage]:
         """Lease the oldest message of each recipient, which preserves their order."""
 
-    def hold(self, letter: OutboundMessage, *, now_us: int) -> None:
+    def hold(self, message: OutboundMessage, *, now_us: int) -> None:
         """Extend the lease on a message that is still being sent."""
 
-    def previous(self, letter: OutboundMessage) -> tuple[OutboundMessage, bool] | None:
+    def previous(self, message: OutboundMessage) -> tuple[OutboundMessage, bool] | None:
         """Return the message before this one in the same thread, and whether its delivery has ended."""
 
-    def sent(self, letter: OutboundMessage, *, now_us: int) -> None: ...
-    def later(self, letter: OutboundMessage, *, due_us: int, why: str) -> None:
+    def sent(self, message: OutboundMessage, *, now_us: int) -> None: ...
+    def later(self, message: OutboundMessage, *, due_us: int, why: str) -> None:
         """Schedule a retry."""
 
-    def mark_failed(self, letter: OutboundMessage, *, why: str, now_us: int) -> None:
+    def mark_failed(self, message: OutboundMessage, *, why: str, now_us: int) -> None:
         """Mark a message as undeliverable."""
 
 

@@ -53,19 +53,19 @@ class SqlOutbox:
             connection.execute(delete(outbox).where(outbox.c.done_us < now_us - RETENTION_US))
             return [_decode_message(row) for row in rows]
 
-    def hold(self, letter: OutboundMessage, *, now_us: int) -> None:
-        self._update(letter, lent_us=now_us)
+    def hold(self, message: OutboundMessage, *, now_us: int) -> None:
+        self._update(message, lent_us=now_us)
 
-    def sent(self, letter: OutboundMessage, *, now_us: int) -> None:
-        has_place = POSTED_KEY in letter.payload or ROOT_KEY in letter.payload
-        posted = {"payload": json.dumps(letter.payload)} if has_place else {}
-        self._update(letter, done_us=now_us, why=None, **posted)
+    def sent(self, message: OutboundMessage, *, now_us: int) -> None:
+        has_place = POSTED_KEY in message.payload or ROOT_KEY in message.payload
+        posted = {"payload": json.dumps(message.payload)} if has_place else {}
+        self._update(message, done_us=now_us, why=None, **posted)
 
-    def previous(self, letter: OutboundMessage) -> tuple[OutboundMessage, bool] | None:
+    def previous(self, message: OutboundMessage) -> tuple[OutboundMessage, bool] | None:
         """Return the message before this one in the same thread, and whether its delivery has ended."""
-        thread = letter.to.partition("/")[0]
+        thread = message.to.partition("/")[0]
         there = (outbox.c.to == thread) | outbox.c.to.startswith(f"{thread}/", autoescape=True)
-        query = select(outbox).where(there, outbox.c.id < letter.id).order_by(outbox.c.id.desc()).limit(1)
+        query = select(outbox).where(there, outbox.c.id < message.id).order_by(outbox.c.id.desc()).limit(1)
         with read_tx(self.engine) as connection:
             row = connection.execute(query).first()
         return None if row is None else (_decode_message(row), row.done_us is not None)
@@ -101,11 +101,11 @@ class SqlOutbox:
         clusters = {json.loads(payload).get(CLUSTER_KEY) for payload in payloads}
         return sorted(filter(None, clusters))
 
-    def later(self, letter: OutboundMessage, *, due_us: int, why: str) -> None:
-        self._update(letter, due_us=due_us, attempts=letter.attempts + 1, lent_us=None, why=why)
+    def later(self, message: OutboundMessage, *, due_us: int, why: str) -> None:
+        self._update(message, due_us=due_us, attempts=message.attempts + 1, lent_us=None, why=why)
 
-    def mark_failed(self, letter: OutboundMessage, *, why: str, now_us: int) -> None:
-        self._update(letter, done_us=now_us, attempts=letter.attempts + 1, why=why)
+    def mark_failed(self, message: OutboundMessage, *, why: str, now_us: int) -> None:
+        self._update(message, done_us=now_us, attempts=message.attempts + 1, why=why)
 
     def delivery_error(self, channel: str) -> str | None:
         """Return why the newest message to a channel or its threads was abandoned or keeps failing, or None."""
@@ -138,9 +138,9 @@ def _has_older_pending() -> ColumnElement[bool]:
     return exists().where(same_recipient, ~stuck_upload, ~set_aside, older.c.id < outbox.c.id)
 
 
-def encode_message(letter: OutboundMessage) -> dict[str, object]:
-    values = {"way": letter.way, "to": letter.to, "due_us": letter.due_us, "attempts": letter.attempts}
-    return {**values, "payload": json.dumps(letter.payload)}
+def encode_message(message: OutboundMessage) -> dict[str, object]:
+    values = {"way": message.way, "to": message.to, "due_us": message.due_us, "attempts": message.attempts}
+    return {**values, "payload": json.dumps(message.payload)}
 
 
 def _decode_message(row: Row[Any]) -> OutboundMessage:
