@@ -56,8 +56,8 @@ def read_finding(finding: Finding, own: Collection[int]) -> Finding | None:
         return finding if text == finding.text else replace(finding, text=text)
 
     subject = Subject(finding.subject.nodes, own_guests)
-    if wording and (text := _fill(wording, subject)):
-        return _restate(finding, text.with_code(finding.code), subject)
+    if wording and (filled := _fill(wording, subject)):
+        return _restate(finding, filled.with_code(finding.code), subject)
     if finding.is_context and finding.is_risk:
         text = _fill(_NODE_FAULT, subject) or _CLUSTER_FAULT
         return _restate(finding, text, subject)

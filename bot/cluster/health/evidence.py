@@ -15,7 +15,7 @@ from bot.core.times.parsing import format_timestamp
 ORDER = (Severity.BAD, Severity.WARNING, Severity.UNKNOWN, Severity.NOTE, Severity.GOOD)
 _RECURRING = "recurring"  # such restarts are not past, and their cause comes before the way back
 # Worst first. Ceph's health checks share their codes, so they count by name.
-_IMPACT = (
+_IMPACT: tuple[FindingTrait | str, ...] = (
     FindingTrait.IMPACT_WHOLE_CLUSTER,
     FindingTrait.IMPACT_QUORUM,
     FindingTrait.IMPACT_CONFIGURATION,
