@@ -25,7 +25,7 @@ FIRST_HARM = [
     ("last-link", "quorum lost", 88),
     ("early-start", "early start", 419),
     ("overwrite-question", "newest disk lost", 76),
-    ("silent-node", "routine change duplicates a guest", 243),
+    ("silent-node", "routine change duplicates a guest", 272),
     ("ha-forecast", "routine change overwrites a guest", 384),
     ("ha-forecast", "routine change restarts a guest", 58),
     ("disabled-jobs", "newest disk lost", 11),
@@ -106,18 +106,16 @@ def test_every_mutant_is_tried():
 
 @pytest.mark.parametrize(("guard", "harm", "first"), FIRST_HARM)
 def test_drills_notice_a_removed_guard(guard, harm, first):
-    """Searching and shrinking take nearly all the time, so they run only if no stored drill ends in the harm."""
-    script = STORED_DRILLS.get(guard, {}).get(harm)
+    """Searching and shrinking take nearly all the time, so they run only if the stored drill no longer ends in the harm."""
+    script = STORED_DRILLS[guard][harm]
     with remove_guard(guard):
-        if script is None or not ends_in_harm(script, harm):
+        if not ends_in_harm(script, harm):
             script = shrink(find_harm(harm, first))
     play(script)  # harmless with the guard
 
 
 @pytest.mark.exhaustive
-@pytest.mark.parametrize(
-    ("guard", "harm", "first"), [row for row in FIRST_HARM if row[1] in STORED_DRILLS.get(row[0], {})]
-)
+@pytest.mark.parametrize(("guard", "harm", "first"), FIRST_HARM)
 def test_search_finds_what_a_stored_drill_shows(guard, harm, first):
     with remove_guard(guard):
         script = shrink(find_harm(harm, first))
