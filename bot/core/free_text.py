@@ -24,7 +24,7 @@ QUOTED = (
 )
 # Matches the value after --reason, or a fully quoted '--reason=…'.
 _REASON = re.compile(
-    rf"(?<!\S)(?:{DASH}+reason(?P<glue>\s*=\s*|\s+)(?P<said>{'|'.join(QUOTED)})"
+    rf"(?<!\S)(?:{DASH}+reason(?P<glue>\s*=\s*|\s+)(?P<reason>{'|'.join(QUOTED)})"
     rf"|(?=[\"']{DASH}+reason=)(?P<word>{_SHELL}))(?!\S)",
     re.IGNORECASE | re.DOTALL,
 )
@@ -72,7 +72,7 @@ def find_unquoted_reason(line: str) -> FreeTextSpan | None:
 def _split_option(match: re.Match[str]) -> tuple[str, str, str]:
     if match["word"]:
         return shlex.split(match["word"])[0].partition("=")
-    return "--reason", match["glue"], unquote(match["said"]).strip()
+    return "--reason", match["glue"], unquote(match["reason"]).strip()
 
 
 def unquote(quoted: str) -> str:

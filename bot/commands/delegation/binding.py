@@ -54,19 +54,11 @@ def check_guests(record: DelegationRecord, known: Sequence[PooledGuest]) -> Iter
 
 def _find_first_steps(plan: Plan) -> Iterator[tuple[ApprovedGuest, int]]:
     """Yield each guest with the number of the first step that changes it."""
-    planned = ApprovedGuests.from_stored(plan.preconditions)
-    acting = [number for number, step in enumerate(plan.steps) if not step.wait]
-    start = 0
-    for guest in planned.guests:
-        if not planned.is_list:
-            own = acting
-        elif guest.step_count:
-            own = [number for number in acting if number >= start]
-        else:  # a backup has one step for all guests of a node
-            own = [number for number in acting if plan.steps[number].on == guest.node]
-        start += guest.step_count
-        if own:
-            yield guest, own[0]
+    for guest in ApprovedGuests.from_stored(plan.preconditions).guests:
+        for number, step in enumerate(plan.steps):
+            if not step.wait and guest.vmid in plan.subject_of_step(number).guests:
+                yield guest, number
+                break
 
 
 def _guard_lines(guest: ApprovedGuest, recorded: DelegatedGuest) -> Iterator[str]:

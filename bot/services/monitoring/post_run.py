@@ -242,9 +242,10 @@ def _actions_without(workflow: CommandProcessor, has_check: Callable[[Change[Any
 
 
 def _identify_change(plan: Plan) -> Hashable:
-    """Return what the repetitions of a change share. Of a third-party action, the bot knows only the summary."""
+    """Return what the repetitions of a change share."""
     if plan.action != "remove":
-        return plan.summary.render("en")
+        arguments = frozenset(plan.command.arguments.items()) if plan.command else plan.line
+        return plan.action, plan.subcommand, arguments
     is_cleanup = "ring" not in plan.preconditions  # only the removal itself rests on the membership
     return plan.confirm, is_cleanup, bool(plan.preconditions.get("ceph"))
 

@@ -174,10 +174,12 @@ def classify_error(error: Exception) -> RetryableError | PermanentError:
     return PermanentError(failure.reason) if _is_permanent(failure.reason) else _retryable(failure)
 
 
-def classify_status(what: str, status: int, retry_after: str | None, said: str = "") -> RetryableError | PermanentError:
-    """Classify a failed response_url or upload. `said` is Slack's error code, if the response has one."""
-    if _is_permanent(said):
-        return PermanentError(said)
+def classify_status(
+    what: str, status: int, retry_after: str | None, error_code: str = ""
+) -> RetryableError | PermanentError:
+    """Classify a failed response_url or upload. `error_code` is Slack's error code, if the response has one."""
+    if _is_permanent(error_code):
+        return PermanentError(error_code)
     if status == HTTPStatus.REQUEST_ENTITY_TOO_LARGE:
         return PermanentError("msg_too_long" if what == "response_url" else f"{what}: {status}")
     return _retryable(CallFailure(f"{what}: {status}", status, parse_retry_after(retry_after)))
