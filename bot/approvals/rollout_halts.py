@@ -48,11 +48,12 @@ def _names_failed_guest(plan: Plan) -> bool:
 GUEST_FAILED = Text(
     "This change halts rollout {id}: {guest} has failed since that rollout began, perhaps because of it",
     code="rollout.guest-failed",
+    traits=FindingTrait.ENDS_OTHER_RUN,
 )
 GUEST_UNCHECKED = Text(
     "This change halts rollout {id}: the bot cannot check whether {guest} has failed since that rollout began",
     code="rollout.guest-not-checked",
-    traits=FindingTrait.NOT_CHECKED,
+    traits=FindingTrait.ENDS_OTHER_RUN | FindingTrait.NOT_CHECKED,
 )
 _NOW_HALTS = Text(
     "This change would now halt a rollout, during which its guest may have failed. Submit the request again",

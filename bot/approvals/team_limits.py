@@ -26,7 +26,7 @@ def describe_new_reach(approved: Plan, now: Plan) -> Text | None:
 
 
 _REACHES_FURTHER = Text(
-    "The change may now affect other guests, so it needs an operator's approval. Submit the request again",
+    "The change may now affect other guests or requests, so it needs an operator's approval. Submit the request again",
     code="delegation.reaches-further",
     traits=FindingTrait.SHOWN_TO_DELEGATES,
 )

@@ -21,6 +21,7 @@ class Effects:
         guests: The VMIDs that it is meant to change.
         other_guests: The further ones that it may move, stop or harm, also through HA.
         has_unknown_guests: Whether HA may move guests that the plan cannot name.
+        halts_other_run: Whether it halts a rollout, or makes an approved request impossible.
         accepted: The risks that the requester accepted, as words of `--accept`.
     """
 
@@ -28,6 +29,7 @@ class Effects:
     guests: frozenset[int]
     other_guests: frozenset[int]
     has_unknown_guests: bool
+    halts_other_run: bool
     accepted: frozenset[str]
 
     @property
@@ -40,7 +42,7 @@ class Effects:
 
     @property
     def ends_foreign_run(self) -> bool:
-        return any(not run.is_own for run in self.ended_runs)
+        return self.halts_other_run or any(not run.is_own for run in self.ended_runs)
 
     def reaches_beyond(self, vmids: Collection[int]) -> bool:
         """Return whether it may affect any other guest."""
@@ -72,6 +74,7 @@ def derive_effects(
         guests=guests,
         other_guests=frozenset(affected - guests),
         has_unknown_guests=has_unknown_guests,
+        halts_other_run=any(finding.has(FindingTrait.ENDS_OTHER_RUN) for finding in findings),
         accepted=frozenset(risks),
     )
 

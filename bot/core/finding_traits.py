@@ -15,6 +15,7 @@ class FindingTrait(Flag):
     SHOWN_TO_DELEGATES = auto()  # It tells of no guest outside its `Finding.subject`, so those guests' team may read it
     MOVES_GUESTS = auto()  # The plan may make HA move the guests of its subject. If that names none, it may be any
     MOVES_BY_RULE = auto()  # HA's rules cause that move of a running guest, so a further one supersedes the request
+    ENDS_OTHER_RUN = auto()  # The plan halts a rollout, or makes an approved request impossible
 
     # A plan's findings, on its card.
     LOSES_DATA = auto()  # or may. It leads the card, in bold

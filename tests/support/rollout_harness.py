@@ -169,6 +169,7 @@ class RolloutHarness:
 
     actions = ACTIONS
     renamed_to = None
+    delegations = ()
 
     def __init__(
         self,
@@ -206,6 +207,7 @@ class RolloutHarness:
         )
         history = StoredRequestHistory(requests)
         flow = make_processor({self.cluster_name: cluster}, self.actions, self.rules, history=history, now_us=clock)
+        flow = replace(flow, delegations=self.delegations)
         record = SqlLedger(self.engine, clock).record
         approvals = ApprovalService(requests, people, record, notices.alarm, "ops", rules=flow, channels=people)
         approvals = replace(approvals, lost_steps=LostSteps(requests, flow))

@@ -67,6 +67,7 @@ _BREAKS_ROLLOUT = for_delegates(
     Text(
         "This snapshot would halt rollout {id} (from {moment}), which has to migrate {guest} off {node}",
         code="guest.snapshot-breaks-rollout",
+        traits=FindingTrait.ENDS_OTHER_RUN,
     ),
     Text("This snapshot would block an approved migration of the guest"),
 )
@@ -74,6 +75,7 @@ _BREAKS_CHANGE = for_delegates(
     Text(
         "This snapshot would block the approved request {id} ({words}), which has to migrate {guest}",
         code="guest.snapshot-breaks-request",
+        traits=FindingTrait.ENDS_OTHER_RUN,
     ),
     Text("This snapshot would block an approved migration of the guest"),
 )

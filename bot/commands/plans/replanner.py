@@ -8,6 +8,7 @@ from bot.approvals.delegation_record import record_of
 from bot.approvals.requirements import ApprovalRequirements
 from bot.approvals.routine import is_routine
 from bot.approvals.staleness import stale_reason
+from bot.approvals.team_limits import stays_within_team
 from bot.commands.at_rest import at_rest
 from bot.commands.cluster import Cluster
 from bot.commands.delegation import binding
@@ -88,10 +89,12 @@ class Replanner:
         plan = self.builder.build(command, observation, approved.line, requirements, findings)
         if record := record_of(approved):
             plan = binding.with_record(plan, record)
-        if is_routine(approved):  # nobody else has approved it, so it must still be routine
+        # Unless another operator has approved it, the plan must not have come to harm other runs meanwhile.
+        if is_routine(approved) or stays_within_team(approved):
             cluster = observation.cluster.name
             plan = self.builder.with_conflicts(plan, cluster)
-            plan = planner.judge_routine(plan, command, facts)
+            if is_routine(approved):
+                plan = planner.judge_routine(plan, command, facts)
             schedule = self.builder.history.load_schedule(cluster)
             plan = with_rollout_effects(plan, requirements, schedule, facts, observation.collector)
         return ReplanResult(facts, with_approved_power_state(approved, plan))

@@ -169,7 +169,7 @@ def _label(guest: Guest) -> str:
 _HALTS = Text(
     "This change halts rollout {id}. Its remaining nodes will need a new request and approval: {nodes}",
     code="rollout.halted-by-change",
-    traits=FindingTrait.SHOWN_TO_DELEGATES,
+    traits=FindingTrait.ENDS_OTHER_RUN | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _HALTS_IF_LATE = Text(
     "Rollout {id} may start from {moment}. If this change runs after that rollout has begun, it halts it",
@@ -177,7 +177,9 @@ _HALTS_IF_LATE = Text(
     traits=FindingTrait.CAUTION | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _EXCEEDS_SCOPE = Text(
-    "Rollout {id} will halt at {node} if {guest} is running there by then: {why}", code="rollout.exceeds-scope"
+    "Rollout {id} will halt at {node} if {guest} is running there by then: {why}",
+    code="rollout.exceeds-scope",
+    traits=FindingTrait.ENDS_OTHER_RUN,
 )
 _CANNOT_MIGRATE = Text("it cannot migrate, and shutting it down was not approved")
 _RESTART = Text("restarting this container was not approved")
