@@ -162,6 +162,7 @@ NOT_LINKED = (
     *("Pause the VM in", "A finished backup can be removed", "Shut the guests down in", "Inside the VM, look for"),
     # These do not send the reader there.
     *("For what was done in", "To give them up", "Delete the duplicate line", "/etc/pve/nodes/{name} is left over"),
+    "Only requests to the bot are listed",
     "Delete files in the VM",  # shown in a guest's details, which have the links
     "{name} in Proxmox VE",  # the label of a link
 )

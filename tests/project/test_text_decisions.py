@@ -47,7 +47,6 @@ ALLOWED = {
         "cli/output.py:_format_advice": 2,
         "cluster/health/headlines.py:split_lead": 1,
         "cluster/health/headlines.py:states": 2,
-        "services/rollouts.py:_record_wait": 1,
         "services/waits/failed_attempts.py:_record": 1,
         "slack/outbound/incidents.py:_without_repeats": 1,
         "slack/outbound/replies.py:_render_full": 1,
