@@ -52,8 +52,8 @@ def test_queue_has_running_approved_and_locking_requests(engine: Engine, request
         store_request(engine, id_, cluster=f"c-{id_}")
         apply_triggers(request_repo, id_, *made)
     assert sorted(request_repo.line(), key=lambda one: one.id) == [
-        QueueEntry("r1", "c-r1", State.APPROVED, 5, 5),
-        QueueEntry("r2", "c-r2", State.RUNNING, 5, 5),
+        QueueEntry("r1", "c-r1", State.APPROVED, 5, 5, person="alice"),
+        QueueEntry("r2", "c-r2", State.RUNNING, 5, 5, person="alice"),
     ]
 
 
