@@ -13,6 +13,7 @@ import sys
 from typing import Annotated, NoReturn
 
 from bot.app.loading import import_without, loading_code
+lazy from bot.app import finding_traits
 lazy from bot.cli.output import language, print_json, print_stderr
 lazy from bot.config.loader import ConfigError
 lazy from bot.core.action import NodeUnreachableError
@@ -22,7 +23,6 @@ with loading_code():
 
     import typer
 
-    from bot.app.finding_traits import load_finding_traits
     from bot.app.logs import log_to_stderr
     from bot.cli.root_group import RootGroup
     from bot.core.finding_traits import set_traits_loader
@@ -56,12 +56,17 @@ def _global_options(
     pass
 
 
+def _load_finding_traits() -> None:
+    """Put off the import too, which `--version` and `--help` never need."""
+    finding_traits.load_finding_traits()
+
+
 def main(argv: list[str] | None = None) -> None:
     """Run one command and exit with its code. `argv` excludes the program name."""
     if os.path.expanduser("~") == "~":  # noqa: PTH111 - Path raises for a user ID without a passwd entry
         os.environ["HOME"] = "/"  # slack_sdk needs one on import
     log_to_stderr()
-    set_traits_loader(load_finding_traits)
+    set_traits_loader(_load_finding_traits)
     words = sys.argv[1:] if argv is None else argv
     try:
         app(words)

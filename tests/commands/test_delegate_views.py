@@ -18,6 +18,7 @@ from bot.demo.guest_faults import kill_guest
 from tests.support.builders import make_request
 from tests.support.delegate_site import NOW_S, OPERATOR, DelegateSite, Neighbors, read_request, with_failed_starts
 from tests.support.delegated_cluster import with_files
+from tests.support.simulated_nodes import SimulatedNodes
 
 pytestmark = pytest.mark.integration
 
@@ -96,6 +97,19 @@ def test_a_neighbors_failed_task_is_only_on_the_operators_card_and_changes_no_ri
     site = DelegateSite(with_neighbors_faults(USUAL))
     assert site.answer("guest reboot 100").finding("tasks.unresolved").subject.guests == (7712,)
     assert site.needs("guest reboot 100") == site.needs("guest start 101") == "the requester"
+
+
+def test_failed_shutdowns_of_the_own_guest_change_no_right(monkeypatch):
+    answer = SimulatedNodes._answer
+
+    def as_shutdowns(nodes, call):
+        result = answer(nodes, call)
+        return replace(result, stdout=result.stdout.replace(":qmstart:", ":qmshutdown:"))
+
+    monkeypatch.setattr(SimulatedNodes, "_answer", as_shutdowns)
+    site = DelegateSite(with_failed_starts(USUAL.build_state(), 100, error="VM quit/powerdown failed"))
+    assert site.answer("guest shutdown 100").finding("tasks.unresolved").subject.guests == (100,)
+    assert site.needs("guest shutdown 100") == "the requester"
 
 
 def test_numbers_in_the_teams_own_names_are_intact():

@@ -23,7 +23,7 @@ from bot.cluster.placement.checks import check_balancer
 from bot.cluster.pve.guests import protected
 from bot.cluster.pve.tasks.operations import STOP
 from bot.cluster.task_failures.findings import describe_failures, select_persistent
-from bot.core.action import Finding, FollowupReads, Json, Report, Severity, Step, Subcommand, blocker
+from bot.core.action import Finding, FollowupReads, Json, Report, Severity, Step, Subcommand, as_context, blocker
 from bot.core.claims import Claims, ClaimType
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, suggest
@@ -64,9 +64,10 @@ def check(args: ShutdownArgs, facts: Facts) -> list[Finding]:
     return [*no_start, *_describe(guest, args), *_check_earlier_shutdowns(guest), *balanced]
 
 
-def _check_earlier_shutdowns(guest: Selected) -> Iterator[Finding]:
+def _check_earlier_shutdowns(guest: Selected) -> list[Finding]:
     failures = select_persistent(guest.facts.placement.failures.on([guest.node]).unresolved)
-    return describe_failures(failure for failure in failures if (failure.vmid, failure.operation) == (guest.id, STOP))
+    shutdowns = [failure for failure in failures if (failure.vmid, failure.operation) == (guest.id, STOP)]
+    return as_context(describe_failures(shutdowns))
 
 
 def _check_running(args: ShutdownArgs, guest: Selected) -> Iterator[Finding]:
