@@ -49,7 +49,7 @@ def test_buttons_keep_the_disks_first_and_then_lead_back_to_normal():
 def test_flag_names_the_default_and_contradicts_accept(script, line, flag):
     drill = play(script)
     plain, flagged = (go_on(drill, f"type {line} {words} --dry-run").answer.report.plan for words in ("", flag))
-    assert replace(flagged, line=plain.line).text == plain.text
+    assert replace(flagged, line=plain.line, command=plain.command).text == plain.text
     assert blockers(drill, f"{line} {flag} --accept replication") == [f"{line.split()[0]}.options-conflict"]
 
 

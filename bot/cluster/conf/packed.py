@@ -11,6 +11,7 @@ from bot.core.i18n import Text, UserError
 
 MAX_CONF_LENGTH = 3000  # characters; the limit of a Slack input
 _MAX_PACKED_LENGTH = 1700  # a command line has 2000 characters; a two-node file needs about 500
+_PACKED = re.compile(r"z[A-Za-z0-9_-]+")
 _DIGEST = re.compile(r"[0-9a-f]{40}")
 
 
@@ -58,13 +59,15 @@ def _require_visible(text: str) -> None:
 
 def _unpack(word: str) -> str:
     """Decode `word`, limiting the decompressed size."""
+    if not _PACKED.fullmatch(word):
+        raise UserError(NOT_PACKED)
     padded = word[1:] + "=" * (-len(word[1:]) % 4)
     reader = zlib.decompressobj()
     try:
         text = reader.decompress(urlsafe_b64decode(padded), 4 * MAX_CONF_LENGTH).decode()
     except Base64Error, zlib.error, ValueError:
         raise UserError(NOT_PACKED) from None
-    if not word.startswith("z") or not reader.eof or len(text) > MAX_CONF_LENGTH:
+    if not reader.eof or len(text) > MAX_CONF_LENGTH:
         raise UserError(NOT_PACKED)
     return text
 
