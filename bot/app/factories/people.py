@@ -52,7 +52,7 @@ class ShellDirectory:
 
     def _find_person(self, login: str) -> str | None:
         """Prefer the person who has the login itself to one who has its `uid:NUMBER`."""
-        by_login = {}
+        by_login: dict[str, str] = {}
         for name, person in self.config.people.items():
             by_login |= dict.fromkeys(person.logins, name)
         by_resolved_login = {resolve_login(configured): name for configured, name in by_login.items()}

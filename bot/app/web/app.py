@@ -8,7 +8,9 @@ import structlog
 import uvicorn
 from prometheus_client import CONTENT_TYPE_LATEST, generate_latest
 from slack_bolt.adapter.starlette.async_handler import AsyncSlackRequestHandler
-from slack_bolt.async_app import AsyncApp
+from slack_bolt.async_app import AsyncApp, AsyncBoltContext
+from slack_bolt.request.async_internals import build_async_context
+from slack_bolt.request.internals import parse_body
 from starlette.applications import Starlette
 from starlette.concurrency import run_in_threadpool
 from starlette.requests import Request
@@ -63,6 +65,13 @@ class _Server(uvicorn.Server):
         yield
 
 
+async def _require_parsable(request: Request) -> None:
+    """Raise what Bolt's parser would. Bolt itself passes that to the error handler, which answers with 200."""
+    content_type = request.headers.get("content-type", "").partition(";")[0]
+    body = await request.body()
+    build_async_context(AsyncBoltContext(), parse_body(body.decode(), content_type))
+
+
 def _slack_route(endpoint: SlackEndpoint) -> Route:
     handler = AsyncSlackRequestHandler(endpoint.bolt)
 
@@ -71,6 +80,7 @@ def _slack_route(endpoint: SlackEndpoint) -> Route:
         if refusal is not None:
             return refusal
         try:
+            await _require_parsable(request)
             return await handler.handle(request)
         except Exception as error:  # noqa: BLE001 - Bolt raises many types for malformed payloads
             log.warning("malformed request with a valid signature", error=type(error).__name__)

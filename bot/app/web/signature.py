@@ -20,7 +20,7 @@ _SIGNATURE = re.compile(r"v0=[0-9a-f]{64}")
 
 @dataclass(frozen=True)
 class SignatureGuard:
-    """A signature check on the raw body, needed because Bolt parses a body before it checks the sender."""
+    """A check of the raw body's size and signature, so that nothing parses the body of an unknown sender."""
 
     secret: Secret
     now_us: Callable[[], int]
