@@ -47,7 +47,7 @@ ci-fast: static .venv/.test-packages .venv/.docs
 	WORKERS=$${WORKERS:-$$(($$(nproc) < 4 ? $$(nproc) : 4))} $(MAKE) --no-print-directory test
 
 ci-slow: .venv/.test-packages .venv/.docs
-	WORKERS=$${WORKERS:-$$(($$(nproc) < 3 ? 3 * $$(nproc) : 8))} scripts/test --tier ci $(REQUIRED_SUITES)
+	WORKERS=$${WORKERS:-$$(($$(nproc) < 4 ? 2 * $$(nproc) : 8))} scripts/test --tier ci $(REQUIRED_SUITES)
 
 test-lab: setup .venv/.test-packages ## run the lab tests; K=remove selects by name, like pytest -k
 	@$(BIN)/python -c 'from tests.lab.requirements import unavailable_reason; raise SystemExit((why := unavailable_reason()) and f"Cannot run the lab: {why}")'
