@@ -84,7 +84,7 @@ def _answers(language: Language) -> Iterator[tuple[str, Any]]:
     answers = {
         "report": Response("status", long_report(), cluster=ClusterName("pve-prod")),
         "refusal": Response("x", refusal=verbatim(f"There is no {ADDRESSES}")),
-        "what was done": Response("x", output=verbatim("Approved")),
+        "what was done": Response("x", message=verbatim("Approved")),
         "incomplete": Response("join", refusal=verbatim("more"), is_incomplete=True),
     }
     for name, answer in answers.items():
