@@ -1,4 +1,4 @@
-"""The checks of `guest backup`. Each warning but one, which `commands/plans/routine.py` lists, needs a second person."""
+"""The checks of `guest backup`. Each warning but one, which `approvals/routine.py` lists, needs a second person."""
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
