@@ -83,6 +83,10 @@ class EventType(StrEnum):
     TASK_DISMISSED = "task.dismissed"
     GUEST_DISMISSED = "guest.dismissed"
     GUEST_UNDISMISSED = "guest.undismissed"  # it runs again
+    OUTSIDE_TASK = "outside.task"  # Proxmox reports a task that the bot did not start
+    OUTSIDE_EDIT = "outside.edit"  # Proxmox reports a config edit that the bot did not make
+    OUTSIDE_GAP = "outside.gap"  # such changes may be missing for a period
+    OUTSIDE_FLOOD = "outside.flood"  # such changes were only counted
 
 
 @dataclass(frozen=True)

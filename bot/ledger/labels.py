@@ -73,4 +73,8 @@ EVENT_DESCRIPTIONS: Mapping[str, Text] = {
     EventType.TASK_DISMISSED: Text("failed task dismissed"),
     EventType.GUEST_DISMISSED: Text("guest marked as meant to be off"),
     EventType.GUEST_UNDISMISSED: Text("guest no longer marked as meant to be off"),
+    EventType.OUTSIDE_TASK: Text("task started outside the bot, according to Proxmox"),
+    EventType.OUTSIDE_EDIT: Text("config edited outside the bot, according to Proxmox"),
+    EventType.OUTSIDE_GAP: Text("changes outside the bot may be missing"),
+    EventType.OUTSIDE_FLOOD: Text("too many changes outside the bot to record each"),
 }
