@@ -4,8 +4,12 @@ import json
 from collections.abc import Iterable, Mapping
 from functools import reduce
 from itertools import islice
+from typing import Any
 
-from sqlalchemy import ColumnElement, String, and_, func
+from sqlalchemy import ColumnElement, Integer, String, and_, func
+from sqlalchemy.ext.compiler import compiles
+from sqlalchemy.sql.compiler import SQLCompiler
+from sqlalchemy.sql.functions import FunctionElement
 
 MAX_FOLDED_LETTERS = 30  # each adds a replace() to the query; further letters are case-sensitive
 LIKE_ESCAPES = str.maketrans({char: f"/{char}" for char in "/%_"})
@@ -53,3 +57,20 @@ def _like_pattern(letter: str, lowercase: Mapping[str, str]) -> str:
 
 def _json_escape(words: str) -> str:
     return json.dumps(words)[1:-1]
+
+
+class TextPosition(FunctionElement[int]):
+    """The position of the second text in the first, from 1; 0 if it does not occur."""
+
+    type = Integer()
+    inherit_cache = True
+
+
+@compiles(TextPosition)
+def _compile_instr(element: TextPosition, compiler: SQLCompiler, **options: Any) -> str:
+    return f"instr({compiler.process(element.clauses, **options)})"
+
+
+@compiles(TextPosition, "postgresql")
+def _compile_strpos(element: TextPosition, compiler: SQLCompiler, **options: Any) -> str:
+    return f"strpos({compiler.process(element.clauses, **options)})"
