@@ -4,6 +4,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 
 from bot.core.action import Json
+from bot.ledger.holders import selects
 
 
 @dataclass(frozen=True)
@@ -30,7 +31,7 @@ class ReadAccess:
     """The events a user may read: those of `accounts` or `clusters`, or all if `is_all`.
 
     Events of the clusters in `but` are always excluded. Queries also exclude the events that have their `traces`,
-    which `permits` cannot tell from a single entry.
+    which `permits` cannot tell from a single entry. `accounts` holds `Tenure.selector`s, as does `AuditQuery.actors`.
     """
 
     is_all: bool = False
@@ -42,7 +43,7 @@ class ReadAccess:
     def permits(self, entry: Entry) -> bool:
         if entry.cluster in self.but:
             return False
-        return self.is_all or entry.actor in self.accounts or entry.cluster in self.clusters
+        return self.is_all or entry.cluster in self.clusters or selects(self.accounts, entry.actor, entry.at_us)
 
 
 FULL_ACCESS = ReadAccess(is_all=True)

@@ -8,6 +8,8 @@ from typing import Literal, NamedTuple, Protocol
 from bot.core.units import SECOND_US
 from bot.ledger.entries import FULL_ACCESS, AuditQuery, Entry, ReadAccess
 from bot.ledger.history import HistoryPage, HistoryQuery, Participant, Position
+from bot.ledger.holders import Holders
+from bot.ledger.outside_history import OutsidePage, OutsideQuery
 
 __all__ = [
     "FULL_ACCESS",
@@ -52,11 +54,12 @@ class Page:
 
 
 class ActivityKey(NamedTuple):
-    """An actor and an action or event type (`what`), in the 15 minutes starting at `from_us`."""
+    """An actor, their name at the time and an action or event type (`what`), in the 15 minutes starting at `from_us`."""
 
     from_us: int
     actor: str
     what: str
+    name: str = ""
 
 
 @dataclass(frozen=True)
@@ -89,6 +92,9 @@ class LedgerReader(Protocol):
     ) -> HistoryPage:
         """Return the newest changes and incidents. Search as far as for that many `pages`, or all the way if None."""
 
+    def outside(self, query: OutsideQuery, *, before: Position | None = None, limit: int = 10) -> OutsidePage:
+        """Return the newest changes made outside the bot, and what may be missing."""
+
     def participants(self) -> list[Participant]:
         """Return every requester and voter."""
 
@@ -112,5 +118,5 @@ class LedgerReader(Protocol):
     def known(self, what: FilterColumn) -> list[str]:
         """Return the distinct values of a column."""
 
-    def names(self, actors: Collection[str]) -> dict[str, str]:
-        """Return the last recorded display name of each actor that has one."""
+    def holders(self, actors: Collection[str]) -> Holders:
+        """Return who held each of the accounts when."""

@@ -162,10 +162,15 @@ class ApprovalService:
         # The ledger is permanent, so redact secrets first.
         interaction = replace(interaction, statement=redact(interaction.statement), reason=redact(interaction.reason))
         request = self._load_request(interaction, account)
+        name = ""
         try:
-            reply = self._authorize_and_record(request, interaction, account, channel or request.channel)
+            # Slack and the nodes can be slow, so they are asked before the request is locked.
+            look_up_user = self._start_lookups(request, interaction, [account, *_involved(request, interaction)])
+            who = look_up_user(account)
+            name = who.name
+            reply = self._authorize_and_record(request, interaction, who, channel or request.channel, look_up_user)
         except UserError as refused:
-            self._record_refusal(request, interaction, account, refused.text)
+            self.record(_refusal_event(request, interaction, account, name, refused.text))
             raise
         if interaction.type is InteractionType.REVIEW:
             next_id = self.requests.unreviewed()
@@ -180,7 +185,7 @@ class ApprovalService:
             current = _under_current_policy(request, None, self.rules.current_requirements(request.plan))
             decide(current, interaction, who, at_us, self._break_glass_policy(interaction))
         except UserError as refused:
-            self._record_refusal(request, interaction, who.account, refused.text)
+            self.record(_refusal_event(request, interaction, who.account, who.name, refused.text))
             raise
 
     def prepare_cannot_tell(self, click: Interaction, account: Account) -> AnswerForm:
@@ -199,7 +204,7 @@ class ApprovalService:
         try:
             decide(current, trial, who, at_us, glass, step_check=check)
         except UserError as refused:
-            self._record_refusal(request, trial, account, refused.text)
+            self.record(_refusal_event(request, trial, account, who.name, refused.text))
             raise
         is_enough = has_enough_approvers(current, [who, *map(look_up_user, voters)])
         return AnswerForm(
@@ -254,9 +259,6 @@ class ApprovalService:
             raise UserError(self._unknown_request(interaction, account))
         return request
 
-    def _record_refusal(self, request: Request, interaction: Interaction, account: Account, why: Text) -> None:
-        self.record(_refusal_event(request, interaction, account, why))
-
     def _break_glass_policy(self, interaction: Interaction) -> BreakGlassPolicy:
         if interaction.type not in _WITH_BREAK_GLASS:
             return BreakGlassPolicy(self.glass_group)
@@ -274,13 +276,9 @@ class ApprovalService:
         self.record(Event(EventType.VOTE_REFUSED, str(account), outcome="refused", detail=detail))
         return why
 
-    def _authorize_and_record(self, request: Request, interaction: Interaction, account: Account, channel: str) -> Text:
-        # Slack and the nodes can be slow, so they are asked before the request is locked.
-        involved: list[Account] = []
-        if interaction.type in COUNTED:
-            involved = [request.requester, *(vote.account for vote in request.votes)]
-        look_up_user = self._start_lookups(request, interaction, [account, *involved])
-        who = look_up_user(account)
+    def _authorize_and_record(
+        self, request: Request, interaction: Interaction, who: User, channel: str, look_up_user: Callable[[Account], User]
+    ) -> Text:
         requester = self._current_requester(request, interaction, who, channel, look_up_user)
         check = self._check_step(request, interaction, who)
         glass = self._break_glass_policy(interaction)
@@ -322,7 +320,7 @@ class ApprovalService:
             try:
                 self._change(request, edit)
             except UnknownVotersError as newcomers:
-                if not set(newcomers.accounts).issubset(involved):  # they voted after the groups were read
+                if not set(newcomers.accounts).issubset(_involved(request, interaction)):  # they voted meanwhile
                     look_up_user = self._start_lookups(request, interaction, newcomers.accounts)
                 voters |= {str(voter): look_up_user(voter) for voter in newcomers.accounts}
         return replies[-1]
@@ -437,12 +435,19 @@ def _under_current_policy(
 
 def _supersede_update(current: Request, interaction: Interaction, who: User, why: Text) -> RequestUpdate:
     """Supersede the request and record the vote as refused."""
-    event = _refusal_event(current, interaction, who.account, why)
+    event = _refusal_event(current, interaction, who.account, who.name, why)
     return RequestUpdate(BOT, Transition(Trigger.SUPERSEDE, why), events=(event,))
 
 
-def _refusal_event(request: Request, interaction: Interaction, account: Account, why: Text) -> Event:
-    return request_event(request, EventType.VOTE_REFUSED, str(account), "refused", **_refusal(interaction, why))
+def _involved(request: Request, interaction: Interaction) -> list[Account]:
+    """Return the other accounts whose groups the decision needs."""
+    return [request.requester, *(vote.account for vote in request.votes)] if interaction.type in COUNTED else []
+
+
+def _refusal_event(request: Request, interaction: Interaction, account: Account, name: str, why: Text) -> Event:
+    """`name` is empty if the lookup failed. An outsider may have no other event that names them."""
+    detail = _refusal(interaction, why) | ({"name": name} if name else {})
+    return request_event(request, EventType.VOTE_REFUSED, str(account), "refused", **detail)
 
 
 def _refusal(interaction: Interaction, why: Text) -> dict[str, Json]:

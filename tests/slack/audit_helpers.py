@@ -29,9 +29,9 @@ def shown(slack: SlackHarness, user: str = "U0ALICE") -> JsonObject:
 
 
 def page_buttons(message: JsonObject) -> dict[str, str]:
-    """Return each button's command, by label."""
+    """Return the commands of the buttons below the rows, by label."""
     elements = [one for block in message["blocks"] if block["type"] == "actions" for one in block["elements"]]
-    return {one["text"]["text"]: one["value"] for one in elements}
+    return {one["text"]["text"]: one["value"] for one in elements if not one["value"].startswith("audit show")}
 
 
 async def turn_page(slack: SlackHarness, label: str, user: str = "U0ALICE") -> JsonObject:

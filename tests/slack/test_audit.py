@@ -11,6 +11,7 @@ from bot.config.schema import ReadingTable
 from bot.core.events import Event, EventType
 from bot.demo.slack.server import LocalSlack
 from bot.ledger.query import Scope
+from bot.slack.views.block_kit import COMMAND_ACTION_ID
 from tests.slack.audit_helpers import OWN, page_buttons, record_events, shown, turn_page
 from tests.slack.harness import OPS, SlackHarness
 from tests.store.ledger.chain_helpers import without_guards
@@ -24,9 +25,9 @@ async def test_audit_filters_by_actor_action_and_time(slack: SlackHarness, trans
         await slack.told("U0CAROL", "approve")
         for line in ("audit who:carol", "audit what:vote since:yesterday", "audit qui:carol depuis: il y a 2 heures"):
             reply = await slack.send_command(line)
-            assert "vote.recorded" in reply
+            assert "Approval given" in reply
             assert "carol" in reply
-            assert "request.created" not in reply
+            assert "Change requested" not in reply
         assert "No matching events" in await slack.send_command("audit who:carol until:yesterday")
 
 
@@ -110,6 +111,53 @@ async def test_permissions_are_rechecked_on_each_page(
         text = shown(closed, "U0CAROL")["text"]
         assert "deed" not in text
         assert "Events for pve-prod are hidden" in text
+
+
+async def test_button_of_an_event_has_the_check_of_the_command(
+    local_slack: LocalSlack, engine: Engine, threads: ThreadPoolExecutor
+) -> None:
+    slack = SlackHarness(local_slack, engine, threads, reading=OWN)
+    record_events(slack, 1)
+    async with slack.open():
+        await slack.send_command("audit who:bob --public")
+        public = [one for one in slack.messages(OPS) if not one.get("ephemeral_to")][-1]
+        for user, answer in (("U0ALICE", "deed 0"), ("U0CAROL", "You are not allowed to read 2")):
+            await slack.clicks(user, COMMAND_ACTION_ID, public)
+            await slack.settle()
+            assert answer in shown(slack, user)["text"]
+
+
+@pytest.mark.parametrize(
+    ("scope", "limited", "complete"),
+    [
+        (Scope.OWN, ("", "chart", "cluster:pve-prod"), ("--mine",)),
+        (Scope.CLUSTERS, ("", "chart", "who:bob", "who:bob until:yesterday"), ("who:me", "cluster:pve-prod")),
+        (Scope.ALL, (), ("", "chart", "who:bob")),
+    ],
+)
+async def test_list_says_when_access_limits_it(
+    local_slack: LocalSlack,
+    engine: Engine,
+    threads: ThreadPoolExecutor,
+    scope: Scope,
+    limited: tuple[str, ...],
+    complete: tuple[str, ...],
+) -> None:
+    slack = SlackHarness(local_slack, engine, threads, reading=ReadingTable(everybody=scope))
+    record_events(slack, 1)
+    async with slack.open():
+        for words in (*limited, *complete):
+            assert ("Read access" in await slack.send_command(f"audit {words}")) == (words in limited), words
+
+
+async def test_outside_changes_share_a_row(slack: SlackHarness) -> None:
+    for kind in (EventType.OUTSIDE_FLOOD, *[EventType.OUTSIDE_TASK] * 12):
+        slack.ledger.record(Event(kind, "bot", "pve-prod", detail={"seen": "Stop of VM 100"}))
+    async with slack.open():
+        reply = await slack.send_command("audit")
+        assert "12 events about changes outside the bot" in reply
+        assert "Too many changes" in reply
+        assert "Task outside the bot: Stop of VM 100" in await slack.send_command(page_buttons(shown(slack))["List them"])
 
 
 async def test_a_guest_reads_nothing(slack: SlackHarness) -> None:
@@ -199,8 +247,8 @@ async def test_times_use_users_time_zone(slack: SlackHarness) -> None:
     record_events(slack, 1)
     async with slack.open():
         assert "newest first (Europe/London)" in await slack.send_command("audit")
-        assert "When (Europe/London)" in await slack.send_command("audit who:bob")
-        assert "Quand (Europe/Paris)" in await slack.send_command("audit who:bob", "U0BOB")
+        assert "(Europe/London)" in await slack.send_command("audit who:bob")
+        assert "(Europe/Paris)" in await slack.send_command("audit who:bob", "U0BOB")
         slack.knows("U0ALICE", tz="")
         slack.later_us += 61_000_000  # what Slack said is believed for a minute
         assert "newest first (UTC)" in await slack.send_command("audit")

@@ -48,7 +48,7 @@ async def test_filter_form_has_date_pickers(slack: SlackHarness) -> None:
     record_events(slack, 1, "T0LOCAL/U0EVE")
     today = local_time(slack.now_us(), ZoneInfo("Europe/London")).date()
     async with slack.open():
-        assert "eve" not in await slack.send_command("audit who:bob since:yesterday until:today text:deed")
+        assert "eve ·" not in await slack.send_command("audit who:bob since:yesterday until:today text:deed")
         await slack.clicks("U0ALICE", FORM_ACTION_ID, shown(slack))
         fields = elements(await slack.view("U0ALICE"))
         assert fields["filters/since"]["initial_date"] == (today - timedelta(days=1)).isoformat()

@@ -3,15 +3,16 @@
 import os
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from sqlalchemy import Engine
 
 from bot import store
+from bot.app.factories.people import ShellDirectory, shell_account
 from bot.config.loader import Config, database_url
 from bot.core.events import Event, EventType
 from bot.core.i18n import UserError
-from bot.core.identity import Account
+from bot.core.identity import Account, MembershipStatus
 from bot.services.clock import advance_to, now_us
 lazy from bot.app.factories import checkpoints
 
@@ -63,4 +64,11 @@ class LedgerSession:
 
     def record_read(self, account: Account, what: str) -> None:
         """Record that the ledger was read."""
-        self.ledger.record(Event(EventType.AUDIT_READ, str(account), outcome="answered", detail={"what": what}))
+        self.record_own(Event(EventType.AUDIT_READ, str(account), outcome="answered", detail={"what": what}))
+
+    def record_own(self, event: Event) -> None:
+        """Record an event of the shell user, with the person who has that login now."""
+        user = ShellDirectory(self.config).who(shell_account())
+        if user.standing is MembershipStatus.OPERATOR:
+            event = replace(event, detail={**event.detail, "name": user.name})
+        self.ledger.record(event)

@@ -41,7 +41,7 @@ def chart(
         query = build_query(session, records, which)
         activity = records.activity(query, NO_LIMIT)
         session.record_read(shell_account(), format_command(which, None, query, "chart"))
-        reader = DisplayContext(None, records.names({key.actor for key in activity.deeds}))
+        reader = DisplayContext(None, {})
     data = chart_report.chart_activity(activity, query, reader, now_us())
     report = chart_report.build_report(data, activity, reader)
     if data is None:

@@ -114,7 +114,7 @@ def _export_unsigned(
 
 
 def _record(session: LedgerSession, detail: dict[str, Json]) -> None:
-    session.ledger.record(Event(EventType.AUDIT_EXPORTED, str(shell_account()), outcome="exported", detail=detail))
+    session.record_own(Event(EventType.AUDIT_EXPORTED, str(shell_account()), outcome="exported", detail=detail))
 
 
 WRITTEN = Text("Exported {events} {events:event|events} to {path}. Verify with: python3 -I {verifier} {path}")

@@ -43,7 +43,7 @@ def list_(
         session.record_read(shell_account(), question)  # afterwards, so that no search finds itself
         records = store.SqlRecords(session.ledger.engine)
         plans = {} if as_json else read_plans(records.creations(requests_with_steps(entries)))
-        reader = DisplayContext(None, records.names({entry.actor for entry in entries}), plans=plans)
+        reader = DisplayContext(None, records.holders({entry.actor for entry in entries}), plans=plans)
         hint = None if entries else _history_hint(session, which)
     _show(entries, reader, as_json=as_json)
     if hint and not as_json:
@@ -96,10 +96,9 @@ def _history_hint(source: LedgerSession, which: ListArgs) -> Text | None:
 def _filter_context(source: LedgerSession, records: LedgerReader) -> tuple[Caller, KnownFilterValues]:
     config, account = source.config, shell_account()
     setting = AuditSettings(frozenset(config.clusters), list_action_names(), actors_by_person(config))
-    person = ShellDirectory(config).who(account).person
-    mine = setting.people.get(person, frozenset()) | {str(account)}
-    caller = Caller(Scope.ALL, mine, FULL_ACCESS, Calendar.at(now_us()))
-    return caller, KnownFilterValues(records, setting)
+    values = KnownFilterValues(records, setting)
+    mine = values.accounts_of(ShellDirectory(config).who(account))
+    return Caller(Scope.ALL, mine, FULL_ACCESS, Calendar.at(now_us())), values
 
 
 def _fetch(records: LedgerReader, query: AuditQuery, limit: int) -> list[Entry]:
@@ -134,7 +133,7 @@ def _row(entry: Entry, reader: DisplayContext) -> tuple[Cell, ...]:
         str(entry.seq),
         reader.time(entry.at_us),
         entry.kind,
-        reader.name(entry.actor),
+        reader.name(entry),
         *more,
         reader.details(entry),
     )

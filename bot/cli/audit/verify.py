@@ -93,7 +93,7 @@ def _verify_configured(config: Config, keys: list[bytes], anchors: list[str]) ->
     with suppress(UserError), LedgerSession.open(config) as session:
         outcome = "answered" if verification.code == EXIT_INTACT else "broken"
         detail = {"what": "verify", "problem": verification.problem or None}
-        session.ledger.record(Event(EventType.AUDIT_READ, str(shell_account()), outcome=outcome, detail=detail))
+        session.record_own(Event(EventType.AUDIT_READ, str(shell_account()), outcome=outcome, detail=detail))
     return _with_comparison(verification, _FROM_SLACK if config.audit.key else _PASS_ANCHOR)
 
 

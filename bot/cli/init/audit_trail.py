@@ -33,4 +33,4 @@ def record_setup_change(
     detail["settings"] = [*settings]
     event = Event(EventType.CONFIG_EDITED, str(shell_account()), cluster, command, outcome="changed", detail=detail)
     with database.LedgerSession.open(configuration.load_config(path)) as session:
-        session.ledger.record(event)
+        session.record_own(event)

@@ -44,6 +44,7 @@ def _extension(record: Record) -> dict[str, str]:
         **_custom_field("cs3", "hash", record.hash),
         **_custom_field("cn1", "seq", str(record.seq)),
         **_custom_field("cs4", "shortened", show_command(record.seq) if is_shortened else ""),
+        **_custom_field("cs5", "person", record.person),
         "msg": truncate(detail, MAX_MSG_LENGTH),
     }
 

@@ -10,7 +10,7 @@ from itertools import chain
 from bot.core.events import canonical
 from bot.core.i18n import replace_surrogates
 from bot.ledger.formats.record import Record
-from bot.ledger.formats.recorded_command import detail_text, recorded_command
+from bot.ledger.formats.recorded_command import recorded_command
 from bot.ledger.formats.shortening import excerpts, show_command
 
 COLUMNS = ("seq", "at", "kind", "actor", "cluster", "action", "request", "outcome", "detail", "hash", "name", "command")
@@ -25,13 +25,12 @@ EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 def csv_lines(
     records: Iterable[Record],
     *,
-    name: Callable[[Record], str] = lambda record: detail_text(record, "name"),
     command: Callable[[Record], str] = recorded_command,
 ) -> Iterator[str]:
-    """Yield the header and one line per event, each ending in CRLF. `name` and `command` fill those columns."""
+    """Yield the header and one line per event, each ending in CRLF. `command` fills that column."""
     yield _line(COLUMNS)
     for record in records:
-        cells = (*_cells(record), _escape_text(name(record)), _escape_text(command(record)))
+        cells = (*_cells(record), _escape_text(record.person), _escape_text(command(record)))
         yield _line(_fit_cell(cell, show_command(record.seq)) for cell in cells)
 
 

@@ -57,7 +57,10 @@ def _activity(kind: str) -> Activity:
 def _actor(record: Record) -> dict[str, Json]:
     actor = record.get_str("actor")
     service = {"os": "shell", "bot": NAME}.get(actor.partition("/")[0], "slack")
-    return {"actor": {"user": {"uid": actor, "name": actor}}, "src_endpoint": {"svc_name": service}}
+    user: dict[str, Json] = {"uid": actor, "name": actor}
+    if record.person:
+        user["full_name"] = record.person
+    return {"actor": {"user": user}, "src_endpoint": {"svc_name": service}}
 
 
 def _resources(record: Record) -> dict[str, Json]:

@@ -2,10 +2,11 @@
 
 import json
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import cached_property
 
 from bot.core.action import Json
+from bot.ledger.holders import recorded_name
 
 NO_BODY: Mapping[str, Json] = {}
 
@@ -15,6 +16,7 @@ class Record:
     """A ledger row to export. `text` is the exact body that was hashed; the hashes are 64 hex digits.
 
     In a shortened event, `text` is an excerpt and `full_text` is the hashed body.
+    `holder` is who had the actor's account at the time, if that was looked up.
     """
 
     seq: int
@@ -22,6 +24,7 @@ class Record:
     prev_hash: str
     hash: str
     full_text: str | None = None
+    holder: str = field(default="", kw_only=True)
 
     @cached_property
     def body(self) -> Mapping[str, Json]:
@@ -42,6 +45,10 @@ class Record:
         """The event time in Unix microseconds, or 0 if missing."""
         value = self.body.get("at_us")
         return value if isinstance(value, int) else 0
+
+    @property
+    def person(self) -> str:
+        return recorded_name(self.get_str("actor"), self.detail) or self.holder
 
     @property
     def detail(self) -> Mapping[str, Json]:

@@ -109,7 +109,7 @@ def build_chart(deeds: Mapping[ActivityKey, int], reader: DisplayContext, first_
     local = {at_us: local_time(at_us, reader.zone) for at_us in {first_us, last_us, *(key.from_us for key in deeds)}}
     # When clocks go back, the last local time may not be the greatest.
     first, last = local[first_us], max(local.values())
-    people = _groups(_totals((reader.name(key.actor), count) for key, count in deeds.items()), MAX_PEOPLE)
+    people = _groups(_totals((key.name or key.actor, count) for key, count in deeds.items()), MAX_PEOPLE)
     slots = TimeBuckets.between(first, last)
     what = _groups(_totals((key.what, count) for key, count in deeds.items()), MAX_ACTIONS)
     person_of, what_of = _group_indexes(people), _group_indexes(what)
@@ -117,7 +117,7 @@ def build_chart(deeds: Mapping[ActivityKey, int], reader: DisplayContext, first_
     slot_of = {at_us: bisect_right(slots.starts, max(first, at)) - 1 for at_us, at in local.items()}
     by_slot, by_what = [[0] * len(people) for _ in slots.starts], [[0] * len(people) for _ in what]
     for key, count in deeds.items():
-        person = person_of[reader.name(key.actor)]
+        person = person_of[key.name or key.actor]
         by_slot[slot_of[key.from_us]][person] += count
         by_what[what_of[key.what]][person] += count
     return Chart(_title(deeds, people), format_range(first, last), people, what, slots, by_slot, by_what)

@@ -15,23 +15,26 @@ from bot.core.events import EventType, read_text_detail
 from bot.core.i18n import Language, Text, join_texts, per_language, verbatim
 from bot.core.names import ClusterName, truncate
 from bot.core.times.parsing import local_time
+from bot.ledger.holders import Holders, name_at, recorded_name
 from bot.ledger.labels import EVENT_DESCRIPTIONS
-from bot.ledger.query import Entry, Page
+from bot.ledger.outside import OUTSIDE_KINDS
+from bot.ledger.query import AuditQuery, Entry, Page
+from bot.services.audit.event_paragraphs import describe_attempt, describe_origin, list_distinct, open_button, title_run
 from bot.services.audit.step_outline import outline_plan
 from bot.services.audit.steps import RecordedPlan, read_plan, read_step
 
 MAX_COUNT = 1000
 MAX_DETAIL_LENGTH = 120
 MAX_OUTPUT_LENGTH = 2_000
-_MAX_STEP_LENGTH = 200  # a title and a command
+_MAX_STEP_LENGTH = 200  # a title and a command, or a change and its Proxmox account
 
 
 @dataclass(frozen=True)
 class DisplayContext:
-    """The viewer's time zone (None for the system's), the display names of accounts, and plans by request ID."""
+    """The viewer's time zone (None for the system's), who held the accounts when, and plans by request ID."""
 
     zone: tzinfo | None
-    names: Mapping[str, str]
+    holders: Holders
     plans: Mapping[str, RecordedPlan] = field(default_factory=dict, kw_only=True)
 
     def time(self, at_us: int) -> str:
@@ -40,13 +43,16 @@ class DisplayContext:
         except ValueError, ArithmeticError, OSError, TypeError:  # corrupt timestamp
             return str(at_us)
 
-    def name(self, actor: str) -> str:
-        return self.names.get(actor) or actor
+    def name(self, entry: Entry) -> str:
+        """Return the person behind an event at its time, or else its account."""
+        name = recorded_name(entry.actor, entry.detail) or name_at(self.holders, entry.actor, entry.at_us)
+        return name or entry.actor
 
     def details(self, entry: Entry) -> Text:
         """Summarize an event for a row of a list."""
         plan = self.plans.get(entry.request_id or "")
-        longest = _MAX_STEP_LENGTH if "argv" in entry.detail else MAX_DETAIL_LENGTH
+        is_long = "argv" in entry.detail or entry.kind in OUTSIDE_KINDS
+        longest = _MAX_STEP_LENGTH if is_long else MAX_DETAIL_LENGTH
         return per_language(
             lambda language: " ".join(summarize_detail(entry, longest, plan=plan, language=language).split())
         )
@@ -59,7 +65,7 @@ def page_report(
 
     `count` is the number of matches (above `MAX_COUNT` if capped), or None on later pages.
     `again` is the command line that the navigation buttons repeat.
-    With `runs`, each becomes a paragraph that fits a phone, instead of a table row. A run of several events holds reads.
+    With `runs`, each becomes a paragraph with a button, instead of a table row.
     """
     shown = str(count) if count is not None and count <= MAX_COUNT else f"{MAX_COUNT}+"
     shown += "+" if page.looked_back_us is not None else ""
@@ -68,17 +74,30 @@ def page_report(
     if runs:
         headline = _IN_ZONE.format(headline=headline, zone=zone_name(reader.zone))
     has_table = bool(page.entries) and not runs
-    hints = (SEE_EVENT, _SEE_READS) if any(len(run) > 1 for run in runs) else (SEE_EVENT,)
+    row_buttons = {number: button for number, run in enumerate(runs) if (button := open_button(run))}
+    hints = [SEE_EVENT] if has_table else []
+    hints += [_SEE_READS] if len(row_buttons) < len(runs) else []
     return Report(
         Severity.NOTE,
         headline if page.entries else NOTHING,
         findings=tuple(_search_limit_note(page, reader)),
         pairs=tuple(_paragraph(run, reader) for run in runs),
         tables=(Table(columns, tuple(_row(entry, reader) for entry in page.entries)),) if has_table else (),
-        next=hints if page.entries else (),
+        pair_buttons=row_buttons,
+        next=tuple(hints),
         buttons=tuple(_nav_buttons(page, again)),
         data={"events": [event_data(entry) for entry in page.entries], "older": page.older, "newer": page.newer},
     )
+
+
+def note_access_limit(report: Report, query: AuditQuery) -> Report:
+    """Say what the reader's level leaves out. That follows from the level alone: a count would reveal hidden events."""
+    access = query.reach
+    is_own = bool(query.actors) and query.actors <= access.accounts
+    if access.is_all or is_own or query.cluster in access.clusters | access.but:
+        return report
+    note = _ONLY_CLUSTERS if access.clusters and not query.cluster else _ONLY_OWN
+    return replace(report, findings=(*report.findings, Finding(Severity.NOTE, note)))
 
 
 def note_hidden_clusters(report: Report, closed: Mapping[ClusterName, Text], *, withholds: bool) -> Report:
@@ -102,7 +121,7 @@ def event_report(
     recorded = read_plan(entry.detail) if entry.kind == EventType.REQUEST_CREATED else None
     pairs: list[tuple[Text, Cell]] = [
         (WHEN.format(zone=zone_name(reader.zone)), reader.time(entry.at_us)),
-        (WHO, format_actor(entry.actor, reader)),
+        (WHO, _format_actor(entry, reader)),
         (WHAT, _event_label(entry.kind)),
     ]
     more = ((CLUSTER, entry.cluster), (ACTION, entry.action), (REQUEST, entry.request_id), (OUTCOME, entry.outcome))
@@ -154,7 +173,10 @@ def summarize_detail(entry: Entry, longest: int, *, plan: RecordedPlan | None, l
     ended = f"exit {detail['exit']}" if detail.get("exit") is not None else ""
     step = read_step(detail, plan)
     ran = truncate(step.as_row().render(language), longest - len(f" · {ended}")) if step else ""
-    texts = [read_text_detail(detail, key) for key in ("line", "deed", "what", "statement", "why", "seen")]
+    keys = ("line", "what", "statement", "reason", "why", "seen")
+    texts = [read_text_detail(detail, key) for key in keys]
+    if "deed" in detail:
+        texts.insert(0, describe_attempt(entry))
     words = [text.render(language) for text in texts if text]
     return truncate(" · ".join(filter(None, [ran, ended, *words])), longest)
 
@@ -172,9 +194,9 @@ def _output_tail(printed: str, seq: int) -> Iterable[CodeBlock]:
         yield CodeBlock(OUTPUT_TRUNCATED.format(count=before, seq=seq) if before else OUTPUT, shown)
 
 
-def format_actor(actor: str, reader: DisplayContext) -> str:
-    name = reader.names.get(actor)
-    return f"{name} ({actor})" if name else actor
+def _format_actor(entry: Entry, reader: DisplayContext) -> str:
+    name = reader.name(entry)
+    return name if name == entry.actor else f"{name} ({entry.actor})"
 
 
 def event_data(entry: Entry) -> dict[str, Json]:
@@ -200,7 +222,7 @@ def _row(entry: Entry, reader: DisplayContext) -> tuple[Cell, ...]:
     return (
         str(entry.seq),
         reader.time(entry.at_us),
-        reader.name(entry.actor),
+        reader.name(entry),
         entry.kind,
         entry.cluster or "",
         entry.request_id or "",
@@ -210,22 +232,10 @@ def _row(entry: Entry, reader: DisplayContext) -> tuple[Cell, ...]:
 
 
 def _paragraph(run: Sequence[Entry], reader: DisplayContext) -> tuple[Text, Cell]:
-    newest = run[0]
-    if len(run) > 1:
-        title = join_texts((verbatim(f"#{run[-1].seq}–{newest.seq}"), _READS), " ")
-        details = [verbatim(_list_distinct(entry.action for entry in run))]
-    else:
-        title = verbatim(f"#{newest.seq} {newest.kind}")
-        request = [_OF_REQUEST.format(id=newest.request_id)] if newest.request_id else []
-        details = [*request, verbatim(newest.outcome or ""), reader.details(newest)]
-    people = _list_distinct(reader.name(entry.actor) for entry in run)
-    clusters = _list_distinct(entry.cluster for entry in run)
-    parts = [*map(verbatim, (people, clusters, reader.time(newest.at_us))), *details]
-    return title, join_texts((part for part in parts if part.render("en")), " · ")
-
-
-def _list_distinct(values: Iterable[str | None]) -> str:
-    return truncate(", ".join(dict.fromkeys(filter(None, values))), MAX_DETAIL_LENGTH)
+    details = verbatim(list_distinct(entry.action for entry in run)) if len(run) > 1 else reader.details(run[0])
+    origin = describe_origin(run, map(reader.name, run), reader.time(run[0].at_us)[:16])
+    lines = [line for line in (details, origin) if line.render("en")]
+    return title_run(run), join_texts([*lines, verbatim("")], "\n")  # a blank line separates the rows
 
 
 def _nav_buttons(page: Page, again: str) -> Iterable[NavButton]:
@@ -268,7 +278,6 @@ REQUEST = Text("Request")
 OUTCOME = Text("Outcome")
 DETAILS_COLUMN = Text("Details")
 DETAIL = Text("Recorded data")
-_OF_REQUEST = Text("request {id}")
 _STEP = Text("Step")
 _PLAN = Text("Plan")
 _EXACT_SCRIPT = Text("Exact command")
@@ -285,13 +294,19 @@ ALTERED = Text("Event {seq} has been altered: {problem}", code="audit.event-alte
 SEE_HISTORY = Text("Request history: {suggestion}").suggest("audit request {id}")
 SEE_EVENT = Text("Event details: /pve-cluster audit show NUMBER. Request history: /pve-cluster audit request ID")
 _IN_ZONE = Text("{headline} ({zone})")
-_READS = Text("reads")
 _SEE_READS = Text("With a filter, reads are listed one by one: {suggestion}").suggest("audit what:command")
 OLDER = Text("Older")
 NEWER = Text("Newer")
 FILTER = Text("Filter…")
 SEARCH_LIMITED = Text(
     "Searched back to {time}. For earlier events, press “Older” or use since: and until:", code="audit.scan-limit"
+)
+_ONLY_OWN = Text(
+    "Read access limits this to your own events. It is set by [audit.reading] in the config.", code="audit.only-own"
+)
+_ONLY_CLUSTERS = Text(
+    "Read access leaves out others' events without a cluster, such as typed commands, some refusals and config changes",
+    code="audit.only-clusters",
 )
 _WITHHELD = Text(
     "Restricted clusters are left out, because --public shows them only in their own channels",

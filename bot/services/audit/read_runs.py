@@ -1,4 +1,4 @@
-"""Fold consecutive reads into one row of `audit`, so that they do not push changes off the page."""
+"""Fold consecutive reads, or changes outside the bot, into one row of `audit`, so that requests stay on the page."""
 
 from collections.abc import Sequence
 from dataclasses import replace
@@ -6,10 +6,11 @@ from itertools import chain, groupby, pairwise
 
 from bot.core.action import Severity
 from bot.core.events import EventType
+from bot.ledger.outside import GapCause
 from bot.ledger.query import AuditQuery, Entry, LedgerReader, Page
 
 EventRun = tuple[Entry, ...]
-"""The events of one row, newest first. Only reads share a row."""
+"""The events of one row, newest first. Only reads, or one cluster's outside changes, share a row."""
 
 _EVENT_LIMITS = (40, 400)  # the second applies if the first does not fill the page
 _REPORT_OUTCOMES = frozenset(Severity)
@@ -38,11 +39,20 @@ def fetch_folded_page(
 
 def _fold(entries: Sequence[Entry]) -> list[EventRun]:
     reads = _find_reads(entries)
-    runs: list[EventRun] = []
-    for is_read, events in groupby(entries, key=lambda entry: entry.seq in reads):
-        run = tuple(events)
-        runs += [run] if is_read else [(entry,) for entry in run]
-    return runs
+
+    def row_key(entry: Entry) -> tuple[str, object]:
+        if entry.seq in reads:
+            return "reads", None
+        return ("outside", entry.cluster) if _is_ordinary_outside(entry) else ("event", entry.seq)
+
+    return [tuple(events) for _, events in groupby(entries, key=row_key)]
+
+
+def _is_ordinary_outside(entry: Entry) -> bool:
+    """A flood keeps its own row, and so does a gap other than the one with which a node's record begins."""
+    if entry.kind == EventType.OUTSIDE_GAP:
+        return entry.detail.get("cause") == GapCause.FIRST_START
+    return entry.kind in {EventType.OUTSIDE_TASK, EventType.OUTSIDE_EDIT}
 
 
 def _find_reads(entries: Sequence[Entry]) -> set[int]:

@@ -59,8 +59,6 @@ class Relatives:
 
 def summary_report(trail: Trail, relatives: Relatives, problems: Mapping[int, str], reader: DisplayContext) -> Report:
     """Build the report. `problems` describes the altered events, also those of the `relatives`."""
-    names = {**reader.names, **(relatives.rollout.names if relatives.rollout else {}), **trail.names}
-    reader = replace(reader, names=names)
     references = _reference_rows(trail, reader)
     rows = [
         *_request_rows(trail, reader),
@@ -92,7 +90,7 @@ def _with_state(title: Text, trail: Trail) -> Text:
 def _request_rows(trail: Trail, reader: DisplayContext) -> list[_Row]:
     if trail.created is None:
         return []
-    name, reason = reader.name(trail.created.actor), history.quote(trail.created, "reason")
+    name, reason = reader.name(trail.created), history.quote(trail.created, "reason")
     request = history.BECAUSE.format(told=name, why=reason) if reason else _NO_REASON.format(name=name)
     return [(_REQUESTED_BY, request)]
 
@@ -148,7 +146,7 @@ def _approval_rows(trail: Trail, rollout: Trail | None, reader: DisplayContext) 
     if uses := trail.of_kind(EventType.BREAKGLASS_OPENED):
         # Its vote is the last one, because it approves the request at once.
         bypass = _BYPASSED.format(
-            vote=votes.pop() if votes else reader.name(uses[0].actor),
+            vote=votes.pop() if votes else reader.name(uses[0]),
             reason=history.quote(uses[0], "reason") or "",
             review=_describe_review(trail, reader),
         )
@@ -161,7 +159,7 @@ def _approval_rows(trail: Trail, rollout: Trail | None, reader: DisplayContext) 
 def _describe_vote(vote: Entry, trail: Trail, reader: DisplayContext) -> Text:
     """Show the date only if it is not that of the request."""
     date = _format_minute(trail.events[0], reader).partition(" ")[0]
-    text = verbatim(f"{reader.name(vote.actor)}, {_format_minute(vote, reader).removeprefix(f'{date} ')}")
+    text = verbatim(f"{reader.name(vote)}, {_format_minute(vote, reader).removeprefix(f'{date} ')}")
     if typed := history.quote(vote, "typed"):
         text = history.TYPING.format(told=text, typed=typed)
     if statement := history.quote(vote, "statement"):
@@ -171,7 +169,7 @@ def _describe_vote(vote: Entry, trail: Trail, reader: DisplayContext) -> Text:
 
 def _describe_review(trail: Trail, reader: DisplayContext) -> Text:
     if reviews := trail.of_kind(EventType.BREAKGLASS_REVIEWED):
-        return _REVIEWED_BY.format(name=reader.name(reviews[0].actor))
+        return _REVIEWED_BY.format(name=reader.name(reviews[0]))
     fields = trail.last_transition.detail.get("set") if trail.last_transition else None
     return _NO_REVIEW if isinstance(fields, dict) and fields.get("reviewed_by") == REVIEW_WAIVED else _UNREVIEWED
 
@@ -208,21 +206,24 @@ def _node_of(child: Trail) -> str:
 def _list_notable(trail: Trail, children: Sequence[Trail], reader: DisplayContext) -> list[Text]:
     lines = _describe_notable(trail, reader)
     for child in children:
-        child_reader = replace(reader, names={**reader.names, **child.names})
         node = verbatim(_node_of(child))
-        lines += [join_texts((node, line), " · ") for line in _describe_notable(child, child_reader)]
+        lines += [join_texts((node, line), " · ") for line in _describe_notable(child, reader)]
     return [join_texts((verbatim("•"), line), " ") for line in lines]
 
 
 def _describe_notable(trail: Trail, reader: DisplayContext) -> list[Text]:
-    """Describe the newest distinct events of each kind, so that many of one kind cannot bury another."""
-    by_kind: dict[str, dict[str, tuple[int, Text]]] = defaultdict(dict)
+    """Describe the newest distinct events of each kind, so that many of one kind cannot bury another.
+
+    Refusals are counted for each person, so that everyone who was refused is named.
+    """
+    groups: dict[tuple[str, ...], dict[str, tuple[int, Text]]] = defaultdict(dict)
     for entry in reversed(trail.events):
         if _is_notable(entry, trail):
             sentence = history.describe_event(entry, trail, reader)
-            by_kind[entry.kind].setdefault(sentence.render("en"), (entry.seq, sentence))
+            person = (entry.actor, reader.name(entry)) if entry.kind == EventType.VOTE_REFUSED else ()
+            groups[entry.kind, *person].setdefault(sentence.render("en"), (entry.seq, sentence))
     shown: dict[int, Text] = {}
-    for sentences in by_kind.values():
+    for sentences in groups.values():
         shown.update([*sentences.values()][:_MAX_EVENTS_PER_KIND])
     omitted = sum(_is_notable(entry, trail) for entry in trail.events) - len(shown)
     return [shown[seq] for seq in sorted(shown)] + ([_MORE_EVENTS.format(n=omitted)] if omitted else [])

@@ -16,6 +16,7 @@ from bot.core.identity import User
 from bot.core.names import ClusterName
 from bot.core.times.parsing import MAX_TIME_US, Calendar, format_iso_utc
 from bot.ledger.checkpoint import SignedCheckpoint
+from bot.ledger.holders import is_login, selectors_by_name, selectors_of
 from bot.ledger.query import AuditQuery, Entry, LedgerReader, Page, ReadAccess
 from bot.services.audit import chart_report
 from bot.services.audit.action import ACTION
@@ -26,6 +27,7 @@ from bot.services.audit.listing import (
     DisplayContext,
     event_report,
     has_output,
+    note_access_limit,
     note_hidden_clusters,
     page_report,
 )
@@ -52,6 +54,7 @@ class AuditSettings:
         zone: The time zone for users who have none in Slack.
         channels: The channels where `--public` is allowed.
         addresses: The channels and nodes of each cluster.
+        watched: The interval of each watched cluster, in microseconds.
     """
 
     clusters: frozenset[str] = frozenset()
@@ -63,6 +66,7 @@ class AuditSettings:
     channels: frozenset[str] = frozenset()
     nodes: frozenset[str] = frozenset()
     addresses: Mapping[str, ClusterAddress] = field(default_factory=dict)
+    watched: Mapping[str, int] = field(default_factory=dict)
 
 
 @dataclass(frozen=True)
@@ -74,10 +78,19 @@ class KnownFilterValues:
 
     def people(self) -> Mapping[str, frozenset[str]]:
         actors = self.records.known("actor")
-        actors_by_name: dict[str, frozenset[str]] = {actor: frozenset({actor}) for actor in actors}
-        for actor, name in self.records.names(actors).items():
-            actors_by_name[name] = actors_by_name.get(name, frozenset()) | {actor}
-        return {**actors_by_name, **{name: accounts for name, accounts in self.setting.people.items() if accounts}}
+        holders = self.records.holders(actors)
+        people = {actor: frozenset({actor}) for actor in actors} | selectors_by_name(holders)
+        for person, accounts in self.setting.people.items():
+            if selectors := selectors_of(person, accounts, holders):
+                people.pop(person, None)  # last, so that it also wins over a Slack name that differs only in case
+                people[person] = selectors
+        return people
+
+    def accounts_of(self, who: User) -> frozenset[str]:
+        """Return the selectors of the user's own events, which leave out the other holders of their logins."""
+        accounts = self.setting.people.get(who.person, frozenset()) | {str(who.account)}
+        logins = [actor for actor in self.records.known("actor") if is_login(actor)]
+        return selectors_of(who.person, accounts, self.records.holders(logins) if logins else {})
 
     def actions(self) -> Collection[str]:
         return self.setting.actions | frozenset(self.records.known("action"))
@@ -192,11 +205,12 @@ class AuditService:
 
     def caller(self, who: User, reading: Command = READING) -> Caller:
         """Return the user's accounts, calendar and access under the policies for the command `reading`."""
-        accounts = self.setting.people.get(who.person, frozenset()) | {str(who.account)}
-        scope, clusters = self.setting.rights.scope(who), KnownFilterValues(self.records, self.setting).clusters()
+        values = KnownFilterValues(self.records, self.setting)
+        accounts = values.accounts_of(who)
+        scope = self.setting.rights.scope(who)
         withheld = self.withheld_clusters(reading)
         hidden = {*self.forbidden_clusters(who, reading), *withheld}
-        access = resolve_access(scope, accounts, clusters, hidden)
+        access = resolve_access(scope, accounts, values.clusters(), hidden)
         if hidden:
             access = replace(access, traces=find_traces(hidden, self.setting.addresses, is_public=bool(self.audience)))
         return Caller(scope, accounts, access, Calendar.at(self.now_us(), self.zone(who)), withheld)
@@ -220,10 +234,11 @@ class AuditService:
             page, runs = fetch_folded_page(self.records, query, before=which.before, after=which.after, rows=PAGE_SIZE)
         else:
             page = self.records.page(query, before=which.before, after=which.after, limit=PAGE_SIZE)
+            runs = [(entry,) for entry in page.entries] if who.is_member else []
         is_first = which.before is None and which.after is None
         count = self._count(query, page) if is_first else None
         report = page_report(page, count, line, self._display(caller, page.entries), runs=runs)
-        return self.note_hidden(report, who, query.cluster)
+        return self.note_hidden(note_access_limit(report, query), who, query.cluster)
 
     def _count(self, query: AuditQuery, page: Page) -> int:
         """Count the matches. After a truncated scan, count only those found rather than scan again."""
@@ -236,9 +251,10 @@ class AuditService:
         line = format_command(which, command.cluster, query, "audit chart")
         self.record_read(who, line, query.cluster or None)
         activity = self.records.activity(query, chart_report.MAX_EVENTS)
-        reader = DisplayContext(caller.calendar.zone, self.records.names({key.actor for key in activity.deeds}))
+        reader = DisplayContext(caller.calendar.zone, {})
         chart = chart_report.chart_activity(activity, query, reader, self.now_us())
-        report = self.note_hidden(chart_report.build_report(chart, activity, reader), who, query.cluster)
+        report = note_access_limit(chart_report.build_report(chart, activity, reader), query)
+        report = self.note_hidden(report, who, query.cluster)
         if chart is None:
             return report
         if self.why_no_charts:
@@ -346,7 +362,7 @@ class AuditService:
         return replace(self._with_names(caller, entries), plans=plans)
 
     def _with_names(self, caller: Caller, entries: Sequence[Entry]) -> DisplayContext:
-        return DisplayContext(caller.calendar.zone, self.records.names({entry.actor for entry in entries}))
+        return DisplayContext(caller.calendar.zone, self.records.holders({entry.actor for entry in entries}))
 
     def record_read(self, who: User, what: str, cluster: str | None) -> None:
         """Record the query, never its results. If this fails, so does the read."""

@@ -13,6 +13,7 @@ from bot.core.i18n import Text, join_texts, per_language, verbatim
 from bot.core.names import truncate
 from bot.core.times.spans import format_elapsed
 from bot.ledger.query import Entry
+from bot.services.audit.event_paragraphs import name_interaction
 from bot.services.audit.listing import CLUSTER, MAX_DETAIL_LENGTH, DisplayContext, has_output, zone_name
 from bot.services.audit.request_views import base_report, list_work, plan_buttons, summary_button
 from bot.services.audit.steps import RecordedPlan, read_plan, read_step
@@ -32,7 +33,6 @@ def history_report(
 ) -> Report:
     """Build the report from a request's ordered, non-empty events. `problems` describes the altered ones."""
     trail = Trail(request, events, is_cut_short)
-    reader = replace(reader, names={**reader.names, **trail.names})
     plan = trail.plan
     headline = HEADLINE.format(id=request, words=plan.summary) if plan else OF.format(id=request)
     return replace(
@@ -54,7 +54,7 @@ def _summary_fields(trail: Trail, reader: DisplayContext) -> list[tuple[Text, Ce
     history = trail.events
     plan = trail.plan
     first, last = history[0], history[-1]
-    people = dict.fromkeys(reader.name(entry.actor) for entry in history if entry.actor != BOT)
+    people = dict.fromkeys(reader.name(entry) for entry in history if entry.actor != BOT)
     ticket = first.detail.get("ticket")
     pairs: list[tuple[Text, Cell]] = [(CLUSTER, first.cluster)] if first.cluster else []
     pairs += [(PARTICIPANTS, ", ".join(people))] if people else []
@@ -97,7 +97,7 @@ def describe_event(entry: Entry, trail: Trail, reader: DisplayContext) -> Text:
         text = describe(entry)
     else:
         text = OTHER.format(kind=entry.kind, outcome=entry.outcome or "")
-    who = THE_BOT if entry.actor == BOT else verbatim(reader.name(entry.actor))
+    who = THE_BOT if entry.actor == BOT else verbatim(reader.name(entry))
     return _with_actor(text, who)
 
 
@@ -138,7 +138,7 @@ def _voted(entry: Entry, trail: Trail) -> Text:
 
 
 def _not_counted(entry: Entry) -> Text:
-    interaction = INTERACTION_LABELS.get(str(entry.detail.get("deed")), SOMETHING)
+    interaction = name_interaction(entry)
     return NOT_COUNTED.format(deed=interaction, via=_via(entry), why=quote(entry, "why") or "")
 
 
@@ -226,20 +226,6 @@ _CONFIRMED_ALONE = Text("The request was confirmed alone")
 VOTED_OTHERWISE = Text("{who} voted{via}")
 TYPING = Text("{told}, typing “{typed}”")
 SAYING = Text("{told}, and stated: “{statement}”")
-INTERACTION_LABELS: Mapping[str, Text] = {
-    "approve": Text("approve it"),
-    "deny": Text("deny it"),
-    "cancel": Text("cancel it"),
-    "stop": Text("stop it"),
-    "explain": Text("add a reason"),
-    "break_glass": Text("use break-glass"),
-    "remind": Text("remind the approvers"),
-    "review": Text("review it"),
-    "did": Text("confirm that the step ran"),
-    "did_not": Text("confirm that the step did not run"),
-    "cannot_tell": Text("answer “Cannot tell”"),
-}
-SOMETHING = Text("act on it")
 NOT_COUNTED = Text("{who} tried to {deed}{via} and was refused: “{why}”")
 STARTED = Text("Step {step} was sent to {node}: {command}")
 _STARTED_ON_BMC = Text("Step {step} was sent to the BMC of {node}: {command}")

@@ -89,12 +89,6 @@ class Trail:
         label = state_label(self.state, self.result, is_rollout=bool(self.plan and self.plan.scope))
         return _DONE_WITH_WARNING if is_done_with_warning(self.state, self.result) else label
 
-    @property
-    def names(self) -> dict[str, str]:
-        """The actors' names as recorded at the time."""
-        names = {entry.actor: entry.detail.get("name") for entry in self.events if entry.detail.get("name")}
-        return {actor: name for actor, name in names.items() if isinstance(name, str)}
-
     @cached_property
     def steps(self) -> list[tuple[Entry, RecordedStep]]:
         """The events that start or end a step."""

@@ -4,8 +4,8 @@ import json
 import os
 import shutil
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass
-from functools import lru_cache
+from dataclasses import dataclass, replace
+from functools import cache, lru_cache
 from pathlib import Path
 
 from sqlalchemy import ColumnElement, Connection, Engine, select, true
@@ -18,7 +18,8 @@ from bot.ledger import verify_audit
 from bot.ledger.checkpoint import SignedCheckpoint
 from bot.ledger.formats import FORMATTERS, Record
 from bot.ledger.formats.csv_export import csv_lines
-from bot.ledger.formats.recorded_command import detail_text, plan_command, recorded_command
+from bot.ledger.formats.recorded_command import plan_command, recorded_command
+from bot.ledger.holders import Holders, is_login, name_at
 from bot.ledger.merkle import AuditPaths
 from bot.ledger.query import FULL_ACCESS, ReadAccess
 from bot.ledger.verify_audit import FORMAT
@@ -27,11 +28,10 @@ from bot.store.db.tables import audit_event, request
 from bot.store.ledger.archives import ChainStart, load_chain_start
 from bot.store.ledger.chain import LedgerRow, decode_row, select_rows
 from bot.store.ledger.checkpoints import leaves_between
-from bot.store.ledger.history import load_participants
+from bot.store.ledger.holders import HolderIndex
 from bot.store.ledger.outputs import export_output
 
 VERIFIER = "verify_audit.py"
-_CANDIDATES = 10  # events to try, because "name" can also be a nested key
 
 
 @dataclass(frozen=True)
@@ -130,10 +130,10 @@ def write_plain(
 
     `access` limits what a CSV adds from outside the selected events.
     """
-    records = stream_records(engine, only)
+    attribution = Attribution(engine, access)
+    records = map(attribution.with_holder, stream_records(engine, only))
     if form == "csv":
-        attribution = Attribution(engine, access)
-        lines = csv_lines(records, name=attribution.name, command=attribution.command)
+        lines = csv_lines(records, command=attribution.command)
         return write_atomically(path, lines, end="") - 1
     return write_atomically(path, _format_records(records, form))
 
@@ -177,23 +177,24 @@ def _write_lines(path: Path, lines: Iterable[str], end: str) -> int:
 class Attribution:
     """Finds the person and the command of events that do not hold them, also outside the export's filter.
 
-    It serves one export, whose events come in order.
+    It serves one export.
     """
 
     def __init__(self, engine: Engine, access: ReadAccess) -> None:
         self._engine = engine
         self._access = access
-        self._names = {"bot": ""}
+        self._holders = cache(self._load_holders)
         self._request_command = lru_cache(maxsize=1024)(self._load_request_command)
 
-    def name(self, record: Record) -> str:
+    def with_holder(self, record: Record) -> Record:
         actor = record.get_str("actor")
-        if actor != "bot" and (name := detail_text(record, "name")):
-            self._names[actor] = name
-        if actor not in self._names:
-            with read_tx(self._engine) as connection:
-                self._names[actor] = _nearest_name(connection, record) or _fallback_name(connection, actor)
-        return self._names[actor]
+        login = actor.partition("/")[2] if is_login(actor) else ""
+        holder = name_at(self._holders(actor), actor, record.at_us) or login
+        return replace(record, holder=holder) if holder and not record.person else record
+
+    def _load_holders(self, actor: str) -> Holders:
+        with read_tx(self._engine) as connection:
+            return HolderIndex().load(connection, [actor])
 
     def command(self, record: Record) -> str:
         if command := recorded_command(record):
@@ -213,29 +214,6 @@ class Attribution:
         with read_tx(self._engine) as connection:
             plan_text = connection.execute(select(request.c.plan_text).where(request.c.id == request_id)).scalar()
         return plan_command(plan_text or "")
-
-
-def _nearest_name(connection: Connection, record: Record) -> str:
-    """Return the actor's last recorded name before the event, or else the first one after it."""
-    event = audit_event.c
-    named = select_rows().where(event.actor == record.get_str("actor"), event.body.contains('"name":"'))
-    seq = event.seq + 0  # or SQLite scans the primary key, and so the whole log, instead of the actor's index
-    before = named.where(seq < record.seq).order_by(event.at_us.desc(), event.seq.desc())
-    after = named.where(seq > record.seq).order_by(event.at_us, event.seq)
-    for query in (before, after):
-        for row in map(decode_row, connection.execute(query.limit(_CANDIDATES)).all()):
-            if name := detail_text(Record(row.seq, row.body, row.prev_hash, row.hash), "name"):
-                return name
-    return ""
-
-
-def _fallback_name(connection: Connection, actor: str) -> str:
-    """Return the name on a request or vote whose events were pruned, or else a shell user's login."""
-    for participant in load_participants(connection):
-        if participant.account == actor:
-            return participant.name
-    team, _, login = actor.partition("/")
-    return login if team == "os" else ""
 
 
 FILE_EXISTS = Text("{path} already exists. Choose another file name.")

@@ -17,6 +17,8 @@ from bot.core.events import EventType
 from bot.core.units import DAY_US
 from bot.ledger.entries import ClusterTraces, ReadAccess
 from bot.store.db.tables import audit_event, request
+from bot.store.ledger.holders import is_actor
+from bot.store.ledger.text_search import TextPosition
 
 _Condition = ColumnElement[bool]
 _REFUSALS = (EventType.COMMAND_REFUSED.value, EventType.REQUEST_REFUSED.value)
@@ -34,7 +36,7 @@ def is_shown(access: ReadAccess, traces: ClusterTraces) -> _Condition:
     event = audit_event.c
     exempt_accounts = [] if traces.is_public else sorted(access.accounts)
     is_hidden = case(
-        (event.actor.in_(exempt_accounts), 0),
+        (is_actor(event.actor, event.at_us, exempt_accounts), 0),
         (event.kind == EventType.COMMAND_RECEIVED.value, _input_verdict(access.but, traces)),
         (event.kind.in_(_CONFIGURATION), int(traces.is_public)),  # lists every cluster's hosts
         (_reveals(audit_event, access.but, traces), 1),
@@ -55,7 +57,7 @@ def _input_verdict(hidden: Collection[str], traces: ClusterTraces) -> ColumnElem
         select(case((is_hidden, 1), else_=0))
         .where(outcome.c.actor == received.actor, outcome.c.kind.in_(_OUTCOMES))
         .where(outcome.c.at_us.between(received.at_us, received.at_us + _MAX_COMMAND_US))
-        .where(_Position(outcome.c.body, _key_member(received.body)) > 0)
+        .where(TextPosition(outcome.c.body, _key_member(received.body)) > 0)
         .order_by(outcome.c.at_us, outcome.c.seq)
         .limit(1)
         .correlate(audit_event)
@@ -102,11 +104,11 @@ def _was_addressed_to_hidden(events: FromClause, traces: ClusterTraces) -> _Cond
 
 
 def _is_from(body: ColumnElement[str], channels: Collection[str]) -> _Condition:
-    return or_(false(), *(_Position(body, f'"channel":"{channel}"') > 0 for channel in sorted(channels)))
+    return or_(false(), *(TextPosition(body, f'"channel":"{channel}"') > 0 for channel in sorted(channels)))
 
 
 def _names_request(events: FromClause, hidden: Collection[str]) -> _Condition:
-    is_named = _Position(events.c.body, literal(" ") + request.c.id) > 0
+    is_named = TextPosition(events.c.body, literal(" ") + request.c.id) > 0
     has_request = exists().where(request.c.cluster.in_(sorted(hidden)), is_named).correlate(events)
     return and_(events.c.kind.in_((EventType.COMMAND_RECEIVED.value, *_OUTCOMES)), has_request)
 
@@ -126,23 +128,6 @@ def _any_of(names: Collection[str]) -> str:
 
 def _key_member(body: ColumnElement[str]) -> ColumnElement[str]:
     """Cut `"key":"…"` from a body. Its keys are sorted, so `line` follows."""
-    start = _Position(body, '"key":"')
-    end = _Position(body, ',"line":')
+    start = TextPosition(body, '"key":"')
+    end = TextPosition(body, ',"line":')
     return case((and_(start > 0, end > start), func.substr(body, start, end - start)))
-
-
-class _Position(FunctionElement[int]):
-    """The position of the second text in the first, from 1; 0 if it does not occur."""
-
-    type = Integer()
-    inherit_cache = True
-
-
-@compiles(_Position)
-def _compile_instr(element: _Position, compiler: SQLCompiler, **options: Any) -> str:
-    return f"instr({compiler.process(element.clauses, **options)})"
-
-
-@compiles(_Position, "postgresql")
-def _compile_strpos(element: _Position, compiler: SQLCompiler, **options: Any) -> str:
-    return f"strpos({compiler.process(element.clauses, **options)})"

@@ -3,7 +3,7 @@
 import json
 from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
-from dataclasses import dataclass, fields
+from dataclasses import dataclass, field, fields
 from functools import cache
 from itertools import chain
 from typing import Any
@@ -23,9 +23,11 @@ from sqlalchemy import (
     tuple_,
 )
 
-from bot.core.action import Json
 from bot.core.events import EventType
+from bot.core.times.parsing import MAX_TIME_US
 from bot.ledger.history import HistoryPage, HistoryQuery, Participant, Position
+from bot.ledger.holders import Holders, is_login, name_at
+from bot.ledger.outside_history import OutsidePage, OutsideQuery
 from bot.ledger.query import QUARTER_US, Activity, ActivityKey, AuditQuery, Entry, FilterColumn, Page
 from bot.store.db.engine import read_tx
 from bot.store.db.tables import IS_CHILD, audit_event
@@ -33,21 +35,19 @@ from bot.store.db.tables import request as request_table
 from bot.store.ledger.chain import LedgerRow
 from bot.store.ledger.hidden_events import is_shown
 from bot.store.ledger.history import load_participants, search_history
+from bot.store.ledger.holders import HolderIndex, actor_conditions, parse_detail
 from bot.store.ledger.outputs import load_output
+from bot.store.ledger.outside_history import search_outside
 from bot.store.ledger.repository import SqlLedger
 from bot.store.ledger.text_search import contains_text
 
 MAX_DISTINCT = 500  # values per column
-NAME_LOOKBACK = 5  # recent events searched for an actor's display name
 c = audit_event.c
 Condition = ColumnElement[bool]
 # Most selective first.
 INDEXED_FILTERS = ("request", "actor", "outcome", "what", "cluster", "reach")
-_COLUMNS = tuple(c[field.name] for field in fields(LedgerRow))
+_COLUMNS = tuple(c[column.name] for column in fields(LedgerRow))
 # Built once, because building a statement costs about as much as running it.
-_LATEST = (
-    select(c.body).where(c.actor == bindparam("actor")).order_by(c.at_us.desc(), c.seq.desc()).limit(NAME_LOOKBACK)
-)
 # The concatenation keeps the database on the index of requests.
 _CREATIONS = select(*_COLUMNS).where(
     c.request_id.in_(bindparam("ids", expanding=True)), (c.kind + "") == EventType.REQUEST_CREATED.value
@@ -125,6 +125,7 @@ class SqlRecords:
     engine: Engine
     looks_at: int = 20_000
     looks_through: int = 200_000
+    holder_index: HolderIndex = field(default_factory=HolderIndex, compare=False, repr=False)
 
     def page(
         self, inquiry: AuditQuery, *, before: int | None = None, after: int | None = None, limit: int = 10
@@ -163,7 +164,7 @@ class SqlRecords:
 
     def activity(self, inquiry: AuditQuery, most: int) -> Activity:
         """Count events by time, actor and action. An event that several scans find counts once."""
-        counts: Counter[ActivityKey] = Counter()
+        events: list[tuple[int, str, str]] = []
         seen: set[int] = set()
         skipped = {EventType.COMMAND_RECEIVED.value}.difference(inquiry.kinds)  # count only a command's outcome
         with read_tx(self.engine) as connection:
@@ -173,7 +174,14 @@ class SqlRecords:
             for seq, at_us, actor, action, kind in rows:
                 if seq not in seen and kind not in skipped:
                     seen.add(seq)
-                    counts[ActivityKey(at_us - at_us % QUARTER_US, actor, action or kind)] += 1
+                    events.append((at_us, actor, action or kind))
+            holders = self.holder_index.load(connection, {actor for _, actor, _ in events})
+        # A renamed Slack user is still one person.
+        last_names = {actor: name_at(holders, actor, inquiry.until_us or MAX_TIME_US) for actor in holders}
+        counts: Counter[ActivityKey] = Counter()
+        for at_us, actor, what in events:
+            name = name_at(holders, actor, at_us) if is_login(actor) else last_names.get(actor, "")
+            counts[ActivityKey(at_us - at_us % QUARTER_US, actor, what, name)] += 1
         return Activity(counts, max(ends)[0] if ends else None)
 
     def history(
@@ -181,6 +189,10 @@ class SqlRecords:
     ) -> HistoryPage:
         with read_tx(self.engine) as connection:
             return search_history(connection, query, before, limit, pages)
+
+    def outside(self, query: OutsideQuery, *, before: Position | None = None, limit: int = 10) -> OutsidePage:
+        with read_tx(self.engine) as connection:
+            return search_outside(connection, query, before, limit)
 
     def participants(self) -> list[Participant]:
         with read_tx(self.engine) as connection:
@@ -226,10 +238,9 @@ class SqlRecords:
         with read_tx(self.engine) as connection:
             return list(connection.scalars(_distinct_values(what), {"most": MAX_DISTINCT}))
 
-    def names(self, actors: Collection[str]) -> dict[str, str]:
+    def holders(self, actors: Collection[str]) -> Holders:
         with read_tx(self.engine) as connection:
-            pairs = ((actor, _display_name(connection, actor)) for actor in sorted(actors))
-            return {actor: name for actor, name in pairs if name}
+            return self.holder_index.load(connection, actors)
 
 
 def _no_clock() -> int:
@@ -273,7 +284,7 @@ def _filters(query: AuditQuery) -> dict[str, tuple[Condition, ...]]:
     """Return the filters, most selective first. Each is a tuple of alternatives."""
     filters: dict[str, tuple[Condition, ...]] = {
         "request": _equals_any(c.request_id, {query.request} - {""}),
-        "actor": _equals_any(c.actor, query.actors),
+        "actor": actor_conditions(c.actor, c.at_us, query.actors),
         "outcome": _equals_any(c.outcome, query.outcomes),
         "what": (*_equals_any(c.kind, query.kinds), *_equals_any(c.action, query.actions)),
         "cluster": _equals_any(c.cluster, {query.cluster} - {""}),
@@ -303,7 +314,8 @@ def _scope_filter(query: AuditQuery) -> tuple[Condition, ...]:
     is_own = bool(query.actors) and query.actors <= scope.accounts
     if scope.is_all or is_own or query.cluster in scope.clusters:
         return ()
-    return (*_equals_any(c.actor, scope.accounts), *_equals_any(c.cluster, scope.clusters)) or (false(),)
+    own = actor_conditions(c.actor, c.at_us, scope.accounts)
+    return (*own, *_equals_any(c.cluster, scope.clusters)) or (false(),)
 
 
 def _window(query: AuditQuery) -> Iterator[Condition]:
@@ -339,21 +351,6 @@ def _distinct_values(what: FilterColumn) -> Executable:
     return select(values.c.value).where(values.c.value.is_not(None)).limit(bindparam("most"))
 
 
-def _display_name(connection: Connection, actor: str) -> str:
-    names = (_parse_detail(body).get("name") for body in connection.execute(_LATEST, {"actor": actor}).scalars())
-    return next((name for name in names if isinstance(name, str) and name), "")
-
-
 def _to_entry(row: LedgerRow) -> Entry:
-    values = {field.name: getattr(row, field.name) for field in fields(Entry) if field.name != "detail"}
-    return Entry(**values, detail=_parse_detail(row.body))
-
-
-def _parse_detail(body: str) -> dict[str, Json]:
-    """Return an event's detail, or an empty dict if the body is malformed."""
-    try:
-        parsed = json.loads(body)
-    except ValueError, TypeError, RecursionError:
-        return {}
-    detail = parsed.get("detail") if isinstance(parsed, dict) else None
-    return detail if isinstance(detail, dict) else {}
+    values = {each.name: getattr(row, each.name) for each in fields(Entry) if each.name != "detail"}
+    return Entry(**values, detail=parse_detail(row.body))

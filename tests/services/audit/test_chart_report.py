@@ -15,8 +15,7 @@ from bot.services.audit import chart_report
 from bot.services.audit.activity import build_chart
 from bot.services.audit.listing import DisplayContext
 
-NAMES = {"T1/U1": "alice", "T1/U2": "Benoît", "T1/U9": "alice"}  # alice has two accounts
-PARIS = DisplayContext(ZoneInfo("Europe/Paris"), NAMES)
+PARIS = DisplayContext(ZoneInfo("Europe/Paris"), {})
 HOUR_US, DAY_US = 4 * QUARTER_US, 96 * QUARTER_US
 ZONES = ("UTC", "Europe/Paris", "Asia/Kathmandu", "Australia/Lord_Howe", "Pacific/Apia", "America/St_Johns")
 
@@ -42,6 +41,7 @@ deeds = st.dictionaries(
         st.integers(at("2021-01-01") // QUARTER_US, at("2026-12-18") // QUARTER_US).map(lambda n: n * QUARTER_US),
         st.sampled_from([f"T1/U{number}" for number in range(12)]),
         st.sampled_from([f"deed{number}" for number in range(12)]),
+        st.sampled_from(["", "alice", "Benoît"]),
     ),
     st.integers(1, 99),
     min_size=1,
@@ -50,7 +50,7 @@ deeds = st.dictionaries(
 
 @given(deeds, st.sampled_from(ZONES), st.integers(0, QUARTER_US - 1))
 def test_each_event_counts_once_by_time_and_by_action(counts: dict[ActivityKey, int], zone: str, later_us: int) -> None:
-    reader = DisplayContext(ZoneInfo(zone), NAMES)
+    reader = DisplayContext(ZoneInfo(zone), {})
     first, last = min(counts).from_us + later_us, max(counts).from_us + later_us
     chart = build_chart(counts, reader, first, last)
     total = sum(counts.values())
@@ -75,9 +75,9 @@ def test_most_frequent_actions_get_their_own_group(counts: dict[ActivityKey, int
 
 def test_chart_has_text_summary_in_both_languages() -> None:
     counts = {
-        ActivityKey(at("2026-12-01T09:00"), "T1/U1", "status"): 3,
-        ActivityKey(at("2026-12-02T09:00"), "T1/U9", "certs"): 1,
-        ActivityKey(at("2026-12-02T10:00"), "T1/U2", "status"): 2,
+        ActivityKey(at("2026-12-01T09:00"), "T1/U1", "status", "alice"): 3,
+        ActivityKey(at("2026-12-02T09:00"), "T1/U9", "certs", "alice"): 1,
+        ActivityKey(at("2026-12-02T10:00"), "T1/U2", "status", "Benoît"): 2,
     }
     english, french = rendered_texts(counts)
     assert english == ["6 events, 2 people, 1–18 Dec 2026", "alice 4, Benoît 2", "status 5, certs 1", "1 Dec (3)"]
@@ -91,7 +91,7 @@ def test_chart_has_text_summary_in_both_languages() -> None:
 
 def test_background_events_are_charted_only_without_other_events() -> None:
     own = {ActivityKey(at("2026-12-18T09:00"), "bot", "certs"): 40}
-    english, _ = rendered_texts({**own, ActivityKey(at("2026-12-18T09:00"), "T1/U1", "certs"): 1})
+    english, _ = rendered_texts({**own, ActivityKey(at("2026-12-18T09:00"), "T1/U1", "certs", "alice"): 1})
     assert english[0].startswith("1 event, 1 person")
     assert "The bot's own events (40) are excluded" in english[-1]
     assert rendered_texts(own)[0][0] == "40 events, 18 Dec 2026"
@@ -111,21 +111,21 @@ def test_empty_chart_reports_no_matching_events() -> None:
     ],
 )
 def test_time_is_shown_in_hours_days_weeks_or_months(since: str, first: str, count: int) -> None:
-    counts = {ActivityKey(at("2026-12-18T09:00"), "T1/U1", "status"): 1}
+    counts = {ActivityKey(at("2026-12-18T09:00"), "T1/U1", "status", "alice"): 1}
     chart = chart_report.chart_activity(Activity(counts), AuditQuery(since_us=at(since)), PARIS, at("2026-12-18T12:00"))
     assert chart is not None
     assert (chart.slots.names[0].render("en"), len(chart.slots.names)) == (first, count)
 
 
 def test_chart_works_with_clock_behind_ledger() -> None:
-    english, _ = rendered_texts({ActivityKey(at("2026-12-18T14:00"), "T1/U1", "status"): 1}, now="2026-12-18T12:00")
+    english, _ = rendered_texts({ActivityKey(at("2026-12-18T14:00"), "T1/U1", "status", "alice"): 1}, now="2026-12-18T12:00")
     assert english[0].startswith("1 event")
 
 
 def test_chart_description_fits_slack_limit() -> None:
     names = {f"T1/U{number}": f"{number}" + "é" * 300 for number in range(5)}
-    reader = DisplayContext(None, names)
-    activity = Activity({ActivityKey(at("2026-12-18T09:00"), actor, "status"): 1 for actor in names})
+    reader = DisplayContext(None, {})
+    activity = Activity({ActivityKey(at("2026-12-18T09:00"), actor, "status", names[actor]): 1 for actor in names})
     chart = chart_report.chart_activity(activity, AuditQuery(), reader, at("2026-12-18T12:00"))
     assert chart is not None
     attachment = chart_report.with_picture(

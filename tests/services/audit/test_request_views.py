@@ -17,6 +17,7 @@ from bot.commands.plans.summary import group_steps
 from bot.core.action import Finding, Severity, Step
 from bot.core.events import EventType
 from bot.core.i18n import literal, verbatim
+from bot.ledger.holders import Tenure
 from bot.ledger.query import Entry, Page
 from bot.services.audit.listing import DisplayContext, event_report, page_report
 from bot.services.audit.request_summary import Relatives, summary_report
@@ -38,7 +39,7 @@ STOP = Step(
     key_commands=('qm stop "$1"',),
 )
 PLAN = replace(make_plan(), steps=(STOP,))
-READER = DisplayContext(UTC, {})
+READER = DisplayContext(UTC, {str(who.account): [Tenure(str(who.account), name=who.name)] for who in (ALICE, BOB)})
 
 
 class Story:
@@ -102,6 +103,26 @@ class Story:
             "events": [event_report(entry, None, reader, is_full=False, printed="") for entry in self.entries],
         }
         return {name: "\n".join(map(text_of, shown)) for name, shown in reports.items()}
+
+
+def test_summary_names_everyone_who_was_refused():
+    story = Story().add(EventType.VOTE_REFUSED, ALICE, deed="approve", why="Your own request")
+    for number in range(8):
+        outsider = replace(BOB, account=replace(BOB.account, user=f"U{number}"))
+        story.add(EventType.VOTE_REFUSED, outsider, deed="approve", why="Not a member", name=f"guest{number}")
+    for number in range(9):
+        story.add(EventType.VOTE_REFUSED, BOB, deed="approve", why=f"Too late {number}")
+    text = text_of(story.summary())
+    for name in ("alice", "bob", *(f"guest{number}" for number in range(8))):
+        assert f"{name} tried to approve it" in text
+    assert "6 similar events" in text
+
+
+def test_paragraphs_have_a_button_and_no_codes():
+    story = Story().add(EventType.VOTE_REFUSED, BOB, deed="break_glass", why="No").run()
+    report = page_report(Page(tuple(story.entries)), 1, "audit", READER, runs=[(entry,) for entry in story.entries])
+    assert [button.line for button in report.pair_buttons.values()] == [f"audit show {e.seq}" for e in story.entries]
+    assert [code for code in (*EventType, "break_glass") if code in text_of(report)] == []
 
 
 def test_no_change_prints_a_wrapper_script():

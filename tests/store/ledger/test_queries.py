@@ -9,6 +9,7 @@ from sqlalchemy import Engine, event
 
 from bot import store
 from bot.core.events import Event, EventType
+from bot.ledger.holders import Tenure
 from bot.ledger.query import FULL_ACCESS, AuditQuery, ReadAccess
 
 ALICE, BOB = "T1/UALICE", "T1/UBOB"
@@ -197,11 +198,11 @@ def test_bounded_scan_over_several_scopes_skips_no_event(records: store.SqlRecor
     assert seen == wanted
 
 
-def test_known_values_are_unique_and_users_have_latest_name(records: store.SqlRecords) -> None:
+def test_known_values_are_unique_and_users_have_their_name(records: store.SqlRecords) -> None:
     assert records.known("actor") == [ALICE, BOB, "bot"]
     assert records.known("cluster") == ["prod", "test"]
     assert records.known("outcome") == ["good", "refused"]
-    assert records.names([ALICE, BOB, "T1/NOBODY"]) == {BOB: "Al"}
+    assert records.holders([ALICE, BOB]) == {ALICE: (), BOB: (Tenure(BOB, name="Al"),)}
 
 
 def test_event_and_request_history_are_read_and_verified(records: store.SqlRecords) -> None:
