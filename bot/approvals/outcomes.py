@@ -11,6 +11,7 @@ from bot.core.action import NOT_YET, Finding, Report, Severity
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.output.failure_cause import without_label
+from bot.core.result_facts import collect_facts
 from bot.core.run_result import STOPPED_KEY, RunResult, summarize_failure, summarize_report
 from bot.core.step_ticket import NODE_STATE_DIR, TOO_LATE, ticket_id
 from bot.core.timed_force import is_cancellable_force, was_force_cancelled
@@ -115,7 +116,7 @@ def transition_for_report(report: Report) -> Transition:
     """Return the transition for the final report. A result that could not be confirmed counts as a failure."""
     why = NOT_CONFIRMED.format(what=report.headline) if report.level is Severity.UNKNOWN else report.headline
     move = Trigger.FAIL if report.level in {Severity.BAD, Severity.UNKNOWN} else Trigger.SUCCEED
-    return _with_next_steps(Transition(move, why, result=summarize_report(report)), report)
+    return _with_report(Transition(move, why, result=summarize_report(report)), report)
 
 
 def report_finished_tasks(unread: Report) -> Report:
@@ -127,24 +128,26 @@ def report_finished_tasks(unread: Report) -> Report:
 def transition_for_tasks(request: Request, report: Report) -> Transition:
     """Return the transition for a run whose Proxmox tasks have ended. A Stop that came too late changes nothing."""
     if report.is_final and report.level is Severity.BAD:  # the tasks did their work, but left a guest frozen
-        return _with_next_steps(Transition(Trigger.SUCCEED, report.headline, result=summarize_report(report)), report)
+        return _with_report(Transition(Trigger.SUCCEED, report.headline, result=summarize_report(report)), report)
     if request.stop_by and (report.level in {Severity.BAD, Severity.UNKNOWN} or report.data.get(STOPPED_KEY)):
         why = _TASKS_STOPPED.format(name=request.stop_by, what=report.headline)
         stopped = Transition(Trigger.ABORT, why, result=summarize_report(report) or RunResult(report.level))
-        return _with_next_steps(stopped, report)
+        return _with_report(stopped, report)
     if report.level is Severity.UNKNOWN and (result := summarize_report(report)):
         # Not `Trigger.LOSE`, which would lock the cluster: no step is in doubt.
         unverified = Transition(Trigger.FAIL, report.headline, result=replace(result, is_unverified=True))
-        return _with_next_steps(unverified, report)
+        return _with_report(unverified, report)
     return transition_for_report(report)
 
 
 def with_failure_report(transition: Transition, report: Report | None) -> Transition:
     """Add the report on what a failed or stopped run has left."""
-    return _with_next_steps(replace(transition, result=summarize_failure(report)), report) if report else transition
+    return _with_report(replace(transition, result=summarize_failure(report)), report) if report else transition
 
 
-def _with_next_steps(transition: Transition, report: Report) -> Transition:
+def _with_report(transition: Transition, report: Report) -> Transition:
+    """Add the report's facts, for the audit log, and its next steps."""
+    transition = replace(transition, facts=collect_facts(report))
     if transition.move is Trigger.LOSE:  # the first step is to settle the outcome
         return transition
     steps = choose_next_steps(report, has_succeeded=transition.move is Trigger.SUCCEED)

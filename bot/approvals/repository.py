@@ -33,6 +33,7 @@ from bot.core.events import Event, EventType, text_detail
 from bot.core.i18n import Text, UserError
 from bot.core.parsed_command import GuestEffect
 from bot.core.plan import Plan
+from bot.core.result_facts import FACTS_KEY
 from bot.core.run_result import RESULT_KEY
 
 BOT = "bot"
@@ -514,6 +515,8 @@ def _transition_detail(moved: Transition, fields: Mapping[str, object]) -> dict[
     """Describe a transition. Fields are merged in the order they are written, so the later value wins."""
     reason = moved.why.render("en") if moved.why else None
     result: dict[str, Json] = {RESULT_KEY: moved.result.to_json()} if moved.result else {}
+    if moved.facts:
+        result[FACTS_KEY] = moved.facts.to_json()
     changed = {**_json_fields(fields), "why": reason, **_json_fields(moved.fields)}
     return {**text_detail("why", moved.why), "set": changed, **result}
 

@@ -16,6 +16,7 @@ from bot.core.events import EventType
 from bot.core.i18n import Text
 from bot.core.identity import Account
 from bot.core.plan import Plan, parse_plan
+from bot.core.result_facts import ResultFacts
 from bot.core.run_result import RunResult
 
 # A run reads its plan, which may have hundreds of steps, on every poll.
@@ -402,3 +403,4 @@ class Transition:
     why: Text | None = None
     fields: Mapping[str, object] = field(default_factory=dict)
     result: RunResult | None = None
+    facts: ResultFacts | None = None

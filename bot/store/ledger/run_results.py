@@ -6,7 +6,7 @@ from collections.abc import Collection
 from sqlalchemy import Connection, bindparam, or_, select
 
 from bot.approvals.request import STATE_EVENTS, WITH_RESULT
-from bot.core.run_result import RunResult, read_result
+from bot.core.run_result import RESULT_KEY, RunResult, read_result
 from bot.store.db.tables import audit_event
 
 _event = audit_event.c
@@ -29,6 +29,8 @@ def load_results(connection: Connection, ids: Collection[str]) -> dict[str, RunR
 
 
 def _parse_result(body: str) -> RunResult | None:
+    if f'"{RESULT_KEY}":' not in body:  # most runs have none, and their facts can be long
+        return None
     try:
         return read_result(json.loads(body)["detail"])
     except ValueError, TypeError, LookupError, RecursionError:  # a corrupt event must not hide its request
