@@ -11,6 +11,7 @@ from bot.core.i18n import Text, format_date, join_texts, per_language, verbatim
 from bot.core.names import abbreviate
 from bot.core.plan import Plan
 from bot.core.rollout import NodeScope, Scope
+from bot.core.times.parsing import format_timestamp
 from bot.core.times.spans import format_exact
 from bot.core.units import SECOND_US
 lazy from bot.cluster.operations.rollout.args import DEFAULT_SOAK_S
@@ -52,12 +53,13 @@ def with_start(plan: Plan) -> Text:
 
 
 def describe_end(scope: Scope) -> Text:
-    """Describe the window below a title that has the start of a scheduled rollout, with its day and time zone."""
+    """Describe the window below a title that has a scheduled start in the requester's time zone.
+
+    Slack shows these timestamps in each reader's own.
+    """
     if not scope.scheduled:
         return describe_window(scope)
-    start = _local_time(scope, scope.start_us)
-    until = _local_time(scope, scope.until_us)
-    return _ENDS.format(until=_format_clock(until) if until.date() == start.date() else _format_local(until))
+    return _FOR_READER.format(start=format_timestamp(scope.start_us), until=format_timestamp(scope.until_us))
 
 
 def describe_window(scope: Scope, *, has_begun: bool = False) -> Text:
@@ -211,7 +213,7 @@ SCHEDULED = Text("starts {start}; no node starts after {until} ({zone})")
 AT_ONCE = Text("starts once approved; no node starts after {until} ({zone})")
 BEGUN = Text("no node starts after {until} ({zone})")
 _STARTING = Text("{words}, from {start} ({zone})")
-_ENDS = Text("no node starts after {until}")
+_FOR_READER = Text("{start} to {until} (your time)")
 SOAK = Text("Soak")
 SOAKS = Text("{first} after {node} (canary), then {later} after each node")
 SOAKS_ONCE = Text("{first} after {node}")

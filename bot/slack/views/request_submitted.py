@@ -15,7 +15,8 @@ from bot.slack.views.request_summary import request_button
 def render_submitted(request: Request, announcement: Text, language: Language) -> list[Block]:
     """Say where the card is. A requester who confirms alone can do so from this reply."""
     if not waits_for_requester(request):
-        return [*block_kit.headline(Severity.NOTE, announcement, language), *_render_place(request, language)]
+        lead = block_kit.headline(Severity.NOTE, announcement, language)
+        return [*lead, *_render_place(request, language), *_render_card_button(request, language)]
     headline = _TO_CONFIRM.format(id=request.id, words=request.plan.summary)
     button = request_button(request, "form/approve", _REVIEW.render(language), "primary")
     return [
@@ -39,7 +40,11 @@ def render_duplicate(duplicate: Duplicate, language: Language) -> list[Block]:
         label = _REVIEW if waits_for_requester(request) else REVIEW
         button = request_button(request, "form/approve", label.render(language), "primary")
         blocks.append(Block({"type": "actions", "elements": [button]}, ""))
-    return [*blocks, *block_kit.command_button(f"requests {request.id}", "", language, _SHOW_CARD)]
+    return [*blocks, *_render_card_button(request, language)]
+
+
+def _render_card_button(request: Request, language: Language) -> list[Block]:
+    return block_kit.command_button(f"requests {request.id}", "", language, _SHOW_CARD)
 
 
 def _render_place(request: Request, language: Language) -> list[Block]:

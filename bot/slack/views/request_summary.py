@@ -61,7 +61,7 @@ def describe_change(request: Request, now_us: int | None) -> Text:
 def render_stakes(plan: Plan, language: Language) -> list[Block]:
     """Render the lines below the title: a rollout's window, and the guests."""
     window = block_kit.pairs(((WINDOW, describe_end(plan.scope)),), language) if plan.scope else []
-    return [*window, *render_guests(plan, language)]
+    return [*with_date_format(window, MINUTE_FORMAT), *render_guests(plan, language)]
 
 
 def render_guests(plan: Plan, language: Language) -> list[Block]:
