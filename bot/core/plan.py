@@ -10,6 +10,7 @@ from bot.core.action import Finding, Json, Risk, Severity, Step, Subject, Votes
 from bot.core.claims import Claims, vmid_of
 from bot.core.effects import Effects, derive_effects
 from bot.core.events import canonical
+from bot.core.filing import Filing
 from bot.core.guest_profile import GuestProfile
 from bot.core.i18n import Text, join_texts, literal
 from bot.core.legacy.guest_effects import find_guest_effect
@@ -54,6 +55,7 @@ class Plan:
         profiles: The guests that it affects, for its approvers. They are no preconditions.
         accepted: The words that the requester passed to `--accept`.
         command: What `line` means. Up to 0.11.0, plans did not store it.
+        filing: The nodes and guests under which the history lists it. Up to 0.11.0, plans did not store that.
     """
 
     cluster: str
@@ -78,6 +80,7 @@ class Plan:
     profiles: tuple[GuestProfile, ...] = field(default=(), kw_only=True)
     accepted: tuple[str, ...] = field(default=(), kw_only=True)
     command: ParsedCommand | None = field(default=None, kw_only=True)
+    filing: Filing | None = field(default=None, kw_only=True)
 
     @property
     def guest_effect(self) -> GuestEffect:
@@ -186,6 +189,8 @@ def _encode_plan(plan: Plan) -> dict[str, Json]:
         document["accepted"] = [*plan.accepted]
     if plan.command:
         document["command"] = plan.command.to_json()
+    if plan.filing:
+        document["filing"] = plan.filing.to_json()
     return document
 
 
@@ -281,6 +286,8 @@ def _decode_plan(document: dict[str, Any]) -> Plan:
     fields["accepted"] = tuple(document.get("accepted", ()))
     if "command" in document:
         fields["command"] = ParsedCommand.from_json(document["command"])
+    if "filing" in document:
+        fields["filing"] = Filing.from_json(document["filing"])
     if "scope" in document:
         fields["scope"] = Scope.from_json(document["scope"])
     if "parent" in document:

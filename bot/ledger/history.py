@@ -1,4 +1,4 @@
-"""The rows of `history`, one per change or incident, and the query that selects them."""
+"""The rows of `history`, one per change, incident or snooze, and the query that selects them."""
 
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field, replace
@@ -12,6 +12,8 @@ INCIDENT, BEGAN, RESOLVED = "incident", "began", "resolved"
 INCIDENT_OUTCOMES = (BEGAN, RESOLVED, "warning", "bad")  # the last two select by severity
 REBOOT, BREAK_GLASS, CHANGE, RUN = "reboot", "breakglass", "change", "run"
 POWER = "power"
+SNOOZE, SNOOZED, UNSNOOZED = "snooze", "snoozed", "unsnoozed"
+SNOOZE_OUTCOMES = (SNOOZED, UNSNOOZED)
 
 
 class Position(NamedTuple):
@@ -39,6 +41,7 @@ class Approval:
         approvers: Those who approved it for the requester, and last the requester if they used break-glass.
         is_alone: Whether the requester's confirmation was enough.
         is_routine: Whether it was enough because the change was routine.
+        is_partial: Whether the `approvers` were too few, so that the request was never approved.
     """
 
     request: str = ""
@@ -46,28 +49,32 @@ class Approval:
     is_break_glass: bool = False
     is_alone: bool = False
     is_routine: bool = False
+    is_partial: bool = False
 
 
 @dataclass(frozen=True)
 class HistoryRow:
-    """A change, at the time it was requested, or the start or end of an incident.
+    """A change, at the time it was requested, or the start or end of an incident or a snooze.
 
     Attributes:
-        action: The change's action, or `INCIDENT`.
-        outcome: The request's state, `BEGAN` or `RESOLVED`.
+        action: The change's action, `INCIDENT` or `SNOOZE`.
+        outcome: The request's state, `BEGAN`, `RESOLVED` or one of `SNOOZE_OUTCOMES`.
         nodes: The nodes that a change is about. Empty for the whole cluster.
         guests: The VMIDs that it is about.
-        involves: Those, and other nodes and VMIDs that it affects, in lowercase.
+        other_nodes: The further nodes that a change or a snooze affects.
+        other_guests: The further VMIDs that a change affects.
+        involves: All these nodes and VMIDs, in lowercase.
         has_run: Whether the run was started.
         has_rebooted: Whether a step that reboots a node was started.
         level: An incident's severity.
-        seq: An incident's event number.
+        seq: The event number of an incident or a snooze.
         not_before_us: The earliest start of an approved change.
         resolution: What was observed when an incident ended. Earlier releases did not record it.
         omits_guests: Whether an incident's event names only the first of its guests.
         switched_nodes: The nodes for which a step that switches their power was started, in lowercase.
         denial: Who denied the change, and why.
         result: The level and worst finding of the run's report, if that warns.
+        until_us: The time until which a snooze was set.
     """
 
     position: Position
@@ -97,6 +104,14 @@ class HistoryRow:
     switched_nodes: frozenset[str] = frozenset()
     denial: Text | None = None
     result: RunResult | None = None
+    other_nodes: tuple[str, ...] = ()
+    other_guests: tuple[int, ...] = ()
+    until_us: int | None = None
+
+    @property
+    def kind(self) -> str:
+        """`CHANGE`, `INCIDENT` or `SNOOZE`. No action can have the name of the last."""
+        return self.action if self.action in {INCIDENT, SNOOZE} else CHANGE
 
 
 @dataclass(frozen=True)
@@ -106,12 +121,12 @@ class HistoryQuery:
     Attributes:
         audit: The filters shared with `audit`. Its `actors` are requesters or approvers; `kinds` and `actions` are
             not used.
-        what: An action, `INCIDENT`, `BREAK_GLASS`, `CHANGE` or `RUN`.
+        what: An action, `INCIDENT`, `SNOOZE`, `BREAK_GLASS`, `CHANGE` or `RUN`.
         guest: A VMID.
         requesters: The accounts of the person who requested the change.
         approvers: The accounts of a person who approved it, or its rollout, for somebody else. The period is then that
             of the approval.
-        node_clusters: The clusters in which the config lists the node.
+        configured_nodes: The nodes that the config lists, by cluster.
     """
 
     audit: AuditQuery
@@ -119,12 +134,10 @@ class HistoryQuery:
     guest: str = ""
     requesters: frozenset[str] = field(default=frozenset(), kw_only=True)
     approvers: frozenset[str] = field(default=frozenset(), kw_only=True)
-    node_clusters: frozenset[str] = field(default=frozenset(), kw_only=True)
+    configured_nodes: Mapping[str, Collection[str]] = field(default_factory=dict, kw_only=True, hash=False)
 
     def with_node_clusters(self, nodes_by_cluster: Mapping[str, Collection[str]]) -> HistoryQuery:
-        wanted = self.audit.node.lower()
-        clusters = (cluster for cluster, nodes in nodes_by_cluster.items() if wanted in map(str.lower, nodes))
-        return replace(self, node_clusters=frozenset(clusters))
+        return replace(self, configured_nodes=nodes_by_cluster)
 
     @property
     def has_role(self) -> bool:
@@ -135,6 +148,11 @@ class HistoryQuery:
         is_by_bot = not self.has_role and (not self.audit.actors or "bot" in self.audit.actors)
         has_outcome = not self.audit.outcomes or not self.audit.outcomes.isdisjoint(INCIDENT_OUTCOMES)
         return self.what in {"", INCIDENT} and is_by_bot and has_outcome and not self.audit.request
+
+    @property
+    def wants_snoozes(self) -> bool:
+        has_outcome = not self.audit.outcomes or not self.audit.outcomes.isdisjoint(SNOOZE_OUTCOMES)
+        return self.what in {"", SNOOZE} and has_outcome and not self.approvers and not self.audit.request
 
     def matches(self, row: HistoryRow) -> bool:
         """Apply the filters on a row's content. The store applies those on people, times and read access."""
@@ -155,7 +173,7 @@ class HistoryQuery:
             REBOOT: row.has_rebooted or row.subcommand == REBOOT,
             POWER: switches_guest or (node in row.switched_nodes if node else bool(row.switched_nodes)),
             BREAK_GLASS: row.approval.is_break_glass,
-            CHANGE: row.action != INCIDENT,
+            CHANGE: row.kind == CHANGE,
             RUN: row.has_run,
         }
         return special.get(self.what, False) or self.what == row.action

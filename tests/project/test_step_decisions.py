@@ -29,7 +29,7 @@ ALLOWED = {
         "services/audit/steps.py",
         "slack/views/request_summary.py",
     },
-    "searches the history for a node's or a guest's name": {"store/ledger/history_plans.py"},
+    "files the plans of earlier releases under their nodes and guests": {"core/legacy/filing.py"},
     "is about a read": {"cluster/pve/combined_reads.py", "commands/replies/outdated_reader.py"},
 }
 

@@ -12,6 +12,7 @@ from bot.commands.cluster import Cluster
 from bot.commands.plans import broken_nodes, planner
 from bot.commands.plans.clocks import check_clocks
 from bot.commands.plans.conflicts import with_backup_overlap, with_snapshot_conflicts
+from bot.commands.plans.filing import with_filing
 from bot.commands.reads.collectors import Observation
 from bot.commands.request_history import RequestHistory
 from bot.commands.rollout.plan import with_scope
@@ -63,6 +64,7 @@ class PlanBuilder:
             plan = replace(plan, steps=steps, hosts=self._find_hosts(command, observation, steps))
             running_nodes = [node for node in plan.hosts if node not in powered_on(steps)]
 
+        plan = with_filing(plan, command, observation.facts, cluster.nodes.names)
         clock_faults = check_clocks(observation.collector, running_nodes)
         return replace(plan, findings=(*clock_faults, *plan.findings))
 

@@ -21,6 +21,7 @@ from bot.commands.verdicts import Halt, Ready, Skip, Wait
 from bot.core import scope_check
 from bot.core.action import Finding, NodeUnreachableError, Report, blocker
 from bot.core.finding_traits import FindingTrait, has_trait
+from bot.core.filing import Filing
 from bot.core.i18n import Text, UserError, join_texts, verbatim
 from bot.core.introspect import format_line
 from bot.core.plan import Plan, hash_plan
@@ -186,6 +187,7 @@ def _skipped(parent: Plan, line: str, link: ChildLink, facts: ChildFacts) -> Pla
         preconditions={},
         findings=_note_newer(parent.action, work, facts),
         parent=replace(link, effects=Effects(work, skipped=True)),
+        filing=Filing(nodes=(work.node,)),
     )
 
 

@@ -18,7 +18,7 @@ from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts, per_language, verbatim
 from bot.core.names import truncate
 from bot.ledger.formats.csv_export import format_time, text_line
-from bot.ledger.history import BEGAN, INCIDENT, RESOLVED, HistoryPage, HistoryRow, Participant
+from bot.ledger.history import BEGAN, CHANGE, INCIDENT, RESOLVED, SNOOZED, UNSNOOZED, HistoryPage, HistoryRow, Participant
 from bot.services.audit import listing
 from bot.services.audit.filters import DID_YOU_MEAN
 from bot.services.audit.listing import DisplayContext, zone_name
@@ -28,7 +28,7 @@ from bot.services.history.filters import HistorySearch
 CSV_COLUMNS = (
     "at", "kind", "cluster", "nodes", "guests", "action", "summary", "requester", "requester_account", "approvers",
     "approver_accounts", "break_glass", "approved_in", "reason", "ticket", "outcome", "rebooted", "ended_at",
-    "request", "event", "denial", "routine", "confirmed_alone",
+    "request", "event", "denial", "routine", "confirmed_alone", "approved", "snoozed_until",
 )  # fmt: skip
 _MAX_CELL_LENGTH = 200
 _MAX_INCIDENT_LENGTH = 500
@@ -36,12 +36,13 @@ _SPACES = re.compile(r"[^\S\xa0]+")  # French punctuation keeps its no-break spa
 
 
 def with_nodes(page: HistoryPage, nodes: Collection[str]) -> HistoryPage:
-    """Fill in the nodes of incidents, whose events do not say which of their subjects are nodes."""
+    """Fill in the nodes of incidents and snoozes, whose events do not say which of their subjects are nodes."""
 
     def named(row: HistoryRow) -> HistoryRow:
-        return replace(row, nodes=tuple(sorted(node for node in nodes if node.lower() in row.involves)))
+        subjects = (node for node in nodes if node.lower() in row.involves and node not in row.other_nodes)
+        return replace(row, nodes=tuple(sorted(subjects)))
 
-    return replace(page, rows=tuple(named(row) if row.action == INCIDENT else row for row in page.rows))
+    return replace(page, rows=tuple(row if row.kind == CHANGE else named(row) for row in page.rows))
 
 
 def slack_report(
@@ -153,19 +154,25 @@ def _limits(page: HistoryPage, search: HistorySearch, reader: DisplayContext) ->
 
 def _paragraph(row: HistoryRow, reader: DisplayContext, now_us: int | None, *, shows_id: bool) -> tuple[Text, Cell]:
     icon, outcome = _status(row, reader, now_us)
-    what, how = (outcome, _summary(row)) if row.action == INCIDENT else (_summary(row), outcome)
+    what, how = (_summary(row), outcome) if row.kind == CHANGE else (outcome, _summary(row))
     title = join_texts((verbatim(icon), what), " ")
     lines = [how, verbatim(f"{_minute(row, reader)} · {_subject(row)}")]
     if row.requester:
-        name, approvers = _shorten(row.requester.name), _approvers(row)
-        people = _BY_REQUESTER if row.approval.is_alone else PEOPLE
-        lines.append(
-            people.format(requester=name, approvers=approvers) if approvers else UNAPPROVED.format(requester=name)
-        )
+        lines.append(_describe_people(row, _shorten(row.requester.name)))
         reason = f"“{_shorten(row.reason)}”" if row.reason else ""
         if details := " · ".join(filter(None, [reason, _shorten(row.ticket), row.request if shows_id else ""])):
             lines.append(verbatim(details))
     return title, join_texts([*lines, verbatim("")], "\n")  # a blank line separates the rows
+
+
+def _describe_people(row: HistoryRow, requester: str) -> Text:
+    if row.kind != CHANGE:
+        return _BY.format(name=requester)
+    approvers = _approvers(row)
+    if approvers is None:
+        return UNAPPROVED.format(requester=requester)
+    is_approved_by_others = not (row.approval.is_alone or row.approval.is_partial)
+    return (PEOPLE if is_approved_by_others else _BY_REQUESTER).format(requester=requester, approvers=approvers)
 
 
 def _cells(row: HistoryRow, reader: DisplayContext, now_us: int | None) -> tuple[Cell, ...]:
@@ -185,7 +192,7 @@ def _shorten(words: str, most: int = _MAX_CELL_LENGTH) -> str:
 
 
 def _summary(row: HistoryRow) -> Text:
-    if row.action != INCIDENT:
+    if row.kind == CHANGE:
         return row.summary
     text = row.resolution or row.summary
     short = per_language(lambda language: _shorten(text.render(language), _MAX_INCIDENT_LENGTH))
@@ -199,6 +206,10 @@ def _subject(row: HistoryRow) -> str:
 
 def _status(row: HistoryRow, reader: DisplayContext, now_us: int | None) -> tuple[str, Text]:
     """Return the icon and the outcome. Only with the time can a rollout be shown as scheduled."""
+    if row.outcome == SNOOZED:
+        return "🔕", _SNOOZED_UNTIL.format(until=reader.time(row.until_us)[:16] if row.until_us else "?")
+    if row.outcome == UNSNOOZED:
+        return "🔔", _SNOOZE_ENDED
     is_approved = row.is_rollout and row.outcome in {State.APPROVED, State.ACTIVE}
     if is_approved and now_us is not None and row.not_before_us and now_us < row.not_before_us:
         return SCHEDULED_ICON, STARTS.format(moment=reader.time(row.not_before_us)[:16])
@@ -231,6 +242,8 @@ def _approvers(row: HistoryRow) -> Text | None:
     if not approval.approvers:
         return None
     names = join_texts((_approver(approver, row) for approver in approval.approvers), ", ")
+    if approval.is_partial:
+        return _TOO_FEW.format(names=names)
     return names if approval.request == row.request else INHERITED.format(names=names, request=approval.request)
 
 
@@ -244,20 +257,25 @@ def _person(participant: Participant) -> Json:
     return {"account": participant.account, "name": participant.name}
 
 
+def _is_approved(row: HistoryRow) -> bool:
+    approval = row.approval
+    return approval.is_alone or (bool(approval.approvers) and not approval.is_partial)
+
+
 def _row_data(row: HistoryRow) -> dict[str, Json]:
     return {
         "at_us": row.position.at_us,
-        "kind": INCIDENT if row.action == INCIDENT else "change",
+        "kind": row.kind,
         "cluster": row.cluster,
-        "nodes": [*row.nodes],
-        "guests": [*row.guests],
+        "nodes": [*row.nodes, *row.other_nodes],
+        "guests": [*row.guests, *row.other_guests],
         "action": row.action,
         "line": row.line,
         "summary": row.summary.render("en"),
         "requester": _person(row.requester) if row.requester else None,
         "approvers": [_person(approver) for approver in row.approval.approvers],
         "break_glass": row.approval.is_break_glass,
-        "approved_in": row.approval.request if row.approval.approvers else None,
+        "approved_in": row.approval.request if row.approval.approvers and not row.approval.is_partial else None,
         "reason": row.reason,
         "ticket": row.ticket,
         "outcome": row.outcome,
@@ -267,6 +285,8 @@ def _row_data(row: HistoryRow) -> dict[str, Json]:
         "event": row.seq,
         "routine": row.approval.is_routine,
         "confirmed_alone": row.approval.is_alone,
+        "approved": _is_approved(row) if row.kind == CHANGE else None,
+        **({"snoozed_until_us": row.until_us} if row.until_us else {}),
         **({"result": row.result.to_json()} if row.result else {}),
         **({"resolution": row.resolution.render("en")} if row.resolution else {}),
         **({"not_before_us": row.not_before_us} if row.is_rollout else {}),
@@ -280,6 +300,7 @@ def csv_lines(rows: Iterable[HistoryRow]) -> Iterator[str]:
         cells: Mapping[str, Json] = _row_data(row) | {
             "at": format_time(row.position.at_us),
             "ended_at": format_time(row.ended_us) if row.ended_us else "",
+            "snoozed_until": format_time(row.until_us) if row.until_us else "",
             "requester": row.requester.name if row.requester else "",
             "requester_account": row.requester.account if row.requester else "",
             "approvers": [approver.name for approver in row.approval.approvers],
@@ -307,6 +328,10 @@ _BY_REQUESTER = Text("Requested by {requester} · {approvers}")
 _CONFIRMED_ALONE = Text("confirmed alone")
 _CONFIRMED_AS_ROUTINE = Text("confirmed alone (routine)")
 UNAPPROVED = Text("Requested by {requester}")
+_BY = Text("By {name}")
+_TOO_FEW = Text("not approved: only {names} voted for it")
+_SNOOZED_UNTIL = Text("Snoozed until {until}")
+_SNOOZE_ENDED = Text("Snooze ended early")
 BY_BREAK_GLASS = Text("{name} (break-glass)")
 INHERITED = Text("{names} (in request {request})")
 # An event covers only the problems that changed, and others of the same incident may remain.
@@ -344,7 +369,7 @@ _OPEN = Text("Open {id}")
 EXPORT = Text("Export as CSV")
 SEE_REQUEST = Text("Votes and steps of a change: /pve-cluster audit request ID")
 PRUNED = Text(
-    "Incidents up to {time} were pruned and are only in the archive. Changes are still listed.", code="history.pruned"
+    "Incidents and snoozes up to {time} were pruned and are only in the archive. Changes are still listed.", code="history.pruned"
 )
 TAKEN_AS_NODE = Text(
     "“{word}” was read as a node name. For a guest, use its VMID. For a person, action or time, use who:, what: or since:",

@@ -145,7 +145,8 @@ class SnoozeHandler:
             data={"snoozes": [snooze.to_json() for snooze in made], "skipped": [*unknown]},
             buttons=(NavButton(END, f"{command_for(f'{kind} end', chosen)} --cluster {cluster.name}"),),
         )
-        event = _event(event_type, who, made, seen=seen, reason=reason, until_us=until_us)
+        subjects = _describe_subjects(made, chosen, cluster)
+        event = _event(event_type, who, made, seen=seen, reason=reason, until_us=until_us, **subjects)
         self.snoozes.put(made, event, self._announcement(made, reply))
         return reply
 
@@ -166,7 +167,10 @@ class SnoozeHandler:
             text = NOT_SNOOZED if kind == SNOOZE else NOT_ACKNOWLEDGED
             raise UserError(text.format(cluster=cluster.name, words=truncate(unknown[0]), known=_names(active) or "—"))
         event_type = EventType.INCIDENT_UNSNOOZED if kind == SNOOZE else EventType.INCIDENT_UNACKNOWLEDGED
-        self.snoozes.end(chosen, _event(event_type, who, chosen, seen=_names(chosen)))
+        last = self.snapshots.last().get(cluster.name)
+        issues = (*self.open_issues(cluster.name), *(last.troubles if last else ()))
+        subjects = _describe_subjects(chosen, issues, cluster)
+        self.snoozes.end(chosen, _event(event_type, who, chosen, seen=_names(chosen), **subjects))
         headline = (SNOOZE_ENDED if kind == SNOOZE else ACK_ENDED).format(problems=_names(chosen))
         return Report(Severity.NOTE, headline, data={"ended": [snooze.to_json() for snooze in chosen]})
 
@@ -326,6 +330,16 @@ def _event(kind: EventType, who: User, snoozes: Sequence[Snooze], **detail: Json
     }
     first, outcome = snoozes[0], kind.partition(".")[2]
     return Event(kind, str(who.account), first.cluster, first.kind, outcome=outcome, detail=problems | detail)
+
+
+def _describe_subjects(snoozes: Sequence[Snooze], issues: Iterable[HealthIssue], cluster: Cluster) -> dict[str, Json]:
+    """Return what the history files an event under, besides the subjects in the problems' keys."""
+    keys = {snooze.about for snooze in snoozes}
+    guests = {vmid for issue in issues if issue.about in keys and issue.subject for vmid in issue.subject.guests}
+    subjects: dict[str, Json] = {"guests": [*sorted(guests)]}
+    if WHOLE_CLUSTER in keys:
+        subjects["nodes"] = [*cluster.nodes.names]
+    return subjects
 
 
 def _applies(snooze: Snooze, finding: Finding, followed: Sequence[HealthIssue]) -> bool:

@@ -1,4 +1,4 @@
-"""Queries for `history`: changes come from the request tables, which pruning keeps, and incidents from the ledger."""
+"""Queries for `history`: changes come from the request tables, which pruning keeps, and the rest from the ledger."""
 
 import json
 from collections import defaultdict
@@ -7,7 +7,7 @@ from dataclasses import replace
 from heapq import merge
 from typing import Any, NamedTuple
 
-from sqlalchemy import ColumnElement, Connection, Row, bindparam, exists, false, func, or_, select, tuple_
+from sqlalchemy import ColumnElement, Connection, Row, bindparam, exists, func, or_, select, tuple_
 
 from bot.approvals.request import WITH_RESULT, Progress, State, Verdict
 from bot.core.bmc import was_not_needed
@@ -18,6 +18,9 @@ from bot.ledger.history import (
     BEGAN,
     INCIDENT,
     RESOLVED,
+    SNOOZE,
+    SNOOZED,
+    UNSNOOZED,
     Approval,
     HistoryPage,
     HistoryQuery,
@@ -25,11 +28,13 @@ from bot.ledger.history import (
     Participant,
     Position,
 )
+from bot.ledger.holders import selects
 from bot.ledger.query import AuditQuery, ReadAccess
 from bot.store.db.tables import IS_CHILD, audit_archive, audit_event, request, request_step, request_vote
-from bot.store.ledger.history_incidents import describe_incident
+from bot.store.ledger.history_incidents import describe_incident, describe_snooze
 from bot.store.ledger.history_plans import PlanOutline, may_match, outline_plan
 from bot.store.ledger.history_text import change_may_contain, incident_may_contain
+from bot.store.ledger.holders import is_actor, is_stored_account
 from bot.store.ledger.run_results import load_results
 
 # The work of a search is counted in bytes of stored plans. Each row costs about as much as this on top.
@@ -38,9 +43,11 @@ PAGE_BUDGET = 12_000_000
 _IDS_AT_ONCE, _FIRST_BATCH, _BATCH = 2_500, 12, 50
 _PERIODS = (30, 800)  # in requests: enough for a page without filters, then about as many as any page examines
 _UNKNOWN = "?"
+_MAX_INTEGER = 2**63 - 1
 _ROUTINE_NOTE = '"code":"policy.routine"'
 _SENT = (Progress.STARTED, Progress.DONE, Progress.UNKNOWN)
 _INCIDENT_OUTCOMES = {EventType.INCIDENT_BEGAN: BEGAN, EventType.INCIDENT_OVER: RESOLVED}
+_SNOOZE_OUTCOMES = {EventType.INCIDENT_SNOOZED: SNOOZED, EventType.INCIDENT_UNSNOOZED: UNSNOOZED}
 _LONGEST_CHANGE_US = 7 * DAY_US  # from request to end; each node of a rollout has its own request
 _r, _v, _e = request.c, request_vote.c, audit_event.c
 _SHOWN = (_r.id, _r.state, _r.cluster, _r.requester, _r.name, _r.plan_text, _r.reason, _r.ticket, _r.created_us)
@@ -52,6 +59,13 @@ _APPROVALS = (
     .join(request, _r.id == _v.request_id)
     .where(_v.request_id.in_(bindparam("ids")), _v.verdict == Verdict.APPROVE.value)
     .order_by(_v.at_us, _v.person)
+)
+_EVENTS = (
+    select(_e.seq, _e.at_us, _e.actor, _e.cluster, _e.outcome, _e.body)
+    .where(_e.kind == bindparam("kind"), _e.at_us >= bindparam("since_us"))
+    .where(tuple_(_e.at_us, _e.seq) < tuple_(bindparam("at_us", type_=_e.at_us.type), bindparam("seq", type_=_e.seq.type)))
+    .order_by(_e.at_us.desc(), _e.seq.desc())
+    .limit(bindparam("size"))
 )
 type _StoredRow = Row[*tuple[Any, ...]]
 
@@ -73,9 +87,11 @@ def search_history(
     connection: Connection, query: HistoryQuery, before: Position | None, limit: int, pages: int | None
 ) -> HistoryPage:
     """Return the newest matches before a position, doing at most the work allowed for that many `pages`."""
-    sources = [_changes(connection, query, before)] if query.what != INCIDENT else []
+    sources = [_changes(connection, query, before)] if query.what not in {INCIDENT, SNOOZE} else []
     if query.wants_incidents:
         sources += [_incidents(connection, query, before, kind) for kind in _INCIDENT_OUTCOMES]
+    if query.wants_snoozes:
+        sources += [_snoozes(connection, query, before, kind) for kind in _SNOOZE_OUTCOMES]
     rows: list[HistoryRow] = []
     spent, possible, last = 0, 0, None
     any_guest = replace(query, guest="")
@@ -105,7 +121,7 @@ def load_participants(connection: Connection) -> list[Participant]:
 
 
 def _pruned_until(connection: Connection, query: HistoryQuery, reached: Position | None) -> int | None:
-    if not query.wants_incidents:
+    if not (query.wants_incidents or query.wants_snoozes):
         return None
     last_us: int | None = connection.execute(select(func.max(audit_archive.c.last_us))).scalar_one()
     oldest_us = reached.at_us if reached else query.audit.since_us or 0
@@ -116,7 +132,7 @@ def _with_trail(connection: Connection, ids: list[str], reach: ReadAccess) -> fr
     """Return the requests that `audit request` can show. Pruning removes a request's events, but not its row."""
     events = exists().where(_e.request_id == _r.id)
     if not reach.is_all:  # the concatenation keeps the database from using the index of actors
-        events = events.where(_r.cluster.in_(sorted(reach.clusters)) | (_e.actor + "").in_(sorted(reach.accounts)))
+        events = events.where(_r.cluster.in_(sorted(reach.clusters)) | is_actor(_e.actor + "", _e.at_us, reach.accounts))
     readable: set[str] = set()
     for start in range(0, len(ids), _IDS_AT_ONCE):
         readable.update(connection.scalars(select(_r.id).where(_r.id.in_(ids[start : start + _IDS_AT_ONCE]), events)))
@@ -191,7 +207,7 @@ def _request_filters(search: HistoryQuery) -> Iterator[ColumnElement[bool]]:
     if query.actors:
         yield _requested_or_approved(query.actors)
     if search.requesters:
-        yield _is_one_of(_r.requester, search.requesters)
+        yield is_stored_account(_r.requester, _r.created_us, search.requesters)
     if search.approvers:
         yield _approved_for_another(search.approvers, query)
     if not query.reach.is_all:
@@ -200,40 +216,33 @@ def _request_filters(search: HistoryQuery) -> Iterator[ColumnElement[bool]]:
 
 def _is_own(accounts: Collection[str]) -> ColumnElement[bool]:
     """Match what the accounts requested, voted on or denied. Only the examined requests' votes and events are read."""
-    is_voter = _is_one_of(_v.account, accounts)
+    is_voter = is_stored_account(_v.account, _v.at_us, accounts)
     # The concatenations keep the database from using the indexes of types and actors, which have far more events.
     # With EXISTS, PostgreSQL may scan the whole log once instead of reading each request's events.
     denials = select(func.count()).where(
-        _e.request_id == _r.id, _e.kind + "" == EventType.REQUEST_DENIED.value, (_e.actor + "").in_(sorted(accounts))
+        _e.request_id == _r.id, _e.kind + "" == EventType.REQUEST_DENIED.value, is_actor(_e.actor + "", _e.at_us, accounts)
     )
     voted = exists().where(_v.request_id.in_([_r.id, _r.parent_id]), is_voter)
     denied = (_r.state == State.DENIED.value) & (denials.correlate(request).scalar_subquery() > 0)
-    return or_(_is_one_of(_r.requester, accounts), voted, denied)
+    return or_(is_stored_account(_r.requester, _r.created_us, accounts), voted, denied)
 
 
 def _requested_or_approved(accounts: Collection[str]) -> ColumnElement[bool]:
-    voted = select(_v.request_id).where(_is_one_of(_v.account, accounts), _v.verdict == Verdict.APPROVE.value)
-    return or_(_is_one_of(_r.requester, accounts), _r.id.in_(voted), IS_CHILD & _r.parent_id.in_(voted))
+    voted = select(_v.request_id).where(is_stored_account(_v.account, _v.at_us, accounts), _v.verdict == Verdict.APPROVE.value)
+    return or_(is_stored_account(_r.requester, _r.created_us, accounts), _r.id.in_(voted), IS_CHILD & _r.parent_id.in_(voted))
 
 
 def _approved_for_another(accounts: Collection[str], period: AuditQuery) -> ColumnElement[bool]:
     """Match what the accounts approved in the period. A confirmation and break-glass are the requester's own votes."""
     voted_on = request.alias("voted_on")
     voted = select(_v.request_id).join(voted_on, voted_on.c.id == _v.request_id)
-    voted = voted.where(_is_one_of(_v.account, accounts), _v.verdict == Verdict.APPROVE.value)
+    voted = voted.where(is_stored_account(_v.account, _v.at_us, accounts), _v.verdict == Verdict.APPROVE.value)
     voted = voted.where(_v.person != voted_on.c.person)
     if period.since_us is not None:
         voted = voted.where(_v.at_us >= period.since_us)
     if period.until_us is not None:
         voted = voted.where(_v.at_us < period.until_us)
     return or_(_r.id.in_(voted), IS_CHILD & _r.parent_id.in_(voted))
-
-
-def _is_one_of(column: ColumnElement[str], accounts: Collection[str]) -> ColumnElement[bool]:
-    """Match a stored account, a JSON object that starts with its team and user."""
-    pairs = (account.partition("/") for account in sorted(accounts))
-    starts = [json.dumps({"team": team, "user": user}).removesuffix("}") for team, _, user in pairs]
-    return or_(false(), *(func.substr(column, 1, len(start)) == start for start in starts))
 
 
 def _participant(stored: str, name: str) -> Participant:
@@ -252,9 +261,9 @@ def _load_changes(connection: Connection, query: HistoryQuery, ids: list[str]) -
     }
     subjects = {query.audit.node.lower(), query.guest} - {""}
     for id_, outline in outlines.items():
-        if outline.concerns_unnamed_nodes and stored[id_].cluster in query.node_clusters:
-            outlines[id_] = replace(outline, involves=outline.involves | {query.audit.node.lower()})
-    plans = {id_: plan for id_, plan in outlines.items() if subjects <= plan.involves}
+        if outline.concerns_unnamed_nodes:
+            outlines[id_] = outline.with_members(query.configured_nodes.get(stored[id_].cluster, ()))
+    plans = {id_: plan for id_, plan in outlines.items() if not subjects or subjects <= plan.involves}
     voted_on = {id_: stored[id_].parent_id or id_ for id_ in plans}
     votes = _load_votes(connection, [*voted_on.values()])
     sent_steps = _sent_steps(connection, plans)
@@ -311,8 +320,10 @@ def _change_row(row: _StoredRow, plan: PlanOutline, votes: list[_Vote], sent_ste
         plan.action,
         plan.summary,
         row.state,
-        nodes=plan.nodes,
-        guests=plan.guests,
+        nodes=plan.filing.nodes,
+        guests=plan.filing.guests,
+        other_nodes=plan.filing.other_nodes,
+        other_guests=plan.filing.other_guests,
         involves=plan.involves,
         request=row.id,
         subcommand=plan.subcommand,
@@ -339,7 +350,8 @@ def _approval(row: _StoredRow, votes: list[_Vote]) -> Approval:
     approvers = tuple(vote.voter for vote in votes if not vote.is_by_requester)
     is_alone = bool(votes) and not approvers and row.approved_us is not None
     is_routine = is_alone and _ROUTINE_NOTE in row.plan_text  # in the plan's JSON, user text has no bare quote
-    return Approval(voted_on, approvers, is_alone=is_alone, is_routine=is_routine)
+    is_partial = bool(approvers) and row.approved_us is None and not row.parent_id
+    return Approval(voted_on, approvers, is_alone=is_alone, is_routine=is_routine, is_partial=is_partial)
 
 
 def _decode_denial(stored: str | None) -> Text | None:
@@ -352,25 +364,56 @@ def _decode_denial(stored: str | None) -> Text | None:
 def _incidents(
     connection: Connection, search: HistoryQuery, before: Position | None, kind: EventType
 ) -> Iterator[_Examined]:
-    """Yield events along the index of their type. A cluster filter in SQL could make the database leave it."""
     query = search.audit
-    events = select(_e.seq, _e.at_us, _e.cluster, _e.outcome, _e.body).where(_e.kind == kind.value)
-    events = events.where(_e.at_us >= (query.since_us or 0)).order_by(_e.at_us.desc(), _e.seq.desc())
-    events = events.where(_e.at_us < query.until_us) if query.until_us is not None else events
-    page, size = events.where(_e.at_us <= before.at_us) if before else events, _FIRST_BATCH
     reach = query.reach
-    while batch := connection.execute(page.limit(size)).all():
+    for position, event in _events(connection, query, before, kind):
+        is_open = (reach.is_all or event.cluster in reach.clusters) and event.cluster not in reach.but
+        if is_open and query.cluster in {"", event.cluster}:
+            row = _incident_row(event, position, _INCIDENT_OUTCOMES[kind]) if _may_concern(event, search) else None
+            yield _Examined(position, ROW_COST // 2, row)
+        else:
+            yield _Examined(position, ROW_COST // 6, None)
+
+
+def _snoozes(
+    connection: Connection, search: HistoryQuery, before: Position | None, kind: EventType
+) -> Iterator[_Examined]:
+    """Yield snoozes or their early ends. Like a change, a snooze is also shown to the person who made it."""
+    query = search.audit
+    people = [person for person in (query.actors, search.requesters) if person]
+    reach = query.reach
+    for position, event in _events(connection, query, before, kind):
+        cluster = event.cluster or ""
+        is_open = reach.is_all or cluster in reach.clusters or selects(reach.accounts, event.actor, event.at_us)
+        is_by_person = all(selects(person, event.actor, event.at_us) for person in people)
+        if is_open and cluster not in reach.but and is_by_person and query.cluster in {"", cluster}:
+            row = HistoryRow(position, cluster, SNOOZE, verbatim(_UNKNOWN), _SNOOZE_OUTCOMES[kind], seq=event.seq)
+            row = describe_snooze(row, event.actor, event.body, search.configured_nodes.get(cluster, ()))
+            yield _Examined(position, ROW_COST // 2, row)
+        else:
+            yield _Examined(position, ROW_COST // 6, None)
+
+
+def _events(
+    connection: Connection, query: AuditQuery, before: Position | None, kind: EventType
+) -> Iterator[tuple[Position, _StoredRow]]:
+    """Yield events along the index of their type. A cluster filter in SQL could make the database leave it."""
+    until_us = _MAX_INTEGER if query.until_us is None else query.until_us
+    if before:
+        until_us = min(until_us, before.at_us + 1)
+    size = _FIRST_BATCH
+    cursor = {"at_us": until_us, "seq": 0}
+    while True:
+        values = {"kind": kind.value, "since_us": query.since_us or 0, "size": size, **cursor}
+        batch = connection.execute(_EVENTS, values).all()
         for event in batch:
             position = Position(event.at_us, f"{event.seq:019}")
-            is_open = (reach.is_all or event.cluster in reach.clusters) and event.cluster not in reach.but
-            if before and position >= before:
-                continue
-            if is_open and query.cluster in {"", event.cluster}:
-                row = _incident_row(event, position, _INCIDENT_OUTCOMES[kind]) if _may_concern(event, search) else None
-                yield _Examined(position, ROW_COST // 2, row)
-            else:
-                yield _Examined(position, ROW_COST // 6, None)
-        page, size = events.where(tuple_(_e.at_us, _e.seq) < (batch[-1].at_us, batch[-1].seq)), 5 * _BATCH
+            if not before or position < before:
+                yield position, event
+        if len(batch) < size:
+            return
+        size = 5 * _BATCH
+        cursor = {"at_us": batch[-1].at_us, "seq": batch[-1].seq}
 
 
 def _may_concern(event: _StoredRow, query: HistoryQuery) -> bool:

@@ -1,18 +1,19 @@
-"""Read what `history` shows from an incident's event, which any release may have written."""
+"""Read what `history` shows from the event of an incident or a snooze, which any release may have written."""
 
 import json
 import re
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import replace
 from typing import Any
 
 from bot.core.i18n import Text, literal, verbatim
 from bot.core.legacy.sentences import GUEST_LIST, NODE_IN_TEXT
-from bot.ledger.history import HistoryRow
+from bot.ledger.history import HistoryRow, Participant
 
 _NUMBERED = re.compile(r"(?:vm:|ct:)?([0-9]{3,9})(?:-[0-9]+)?")  # a VMID, HA resource or replication job
 # Events without `guests` name most guests only in their English text.
 _DIGITS = re.compile(r"[0-9]{3}")  # rules out most texts quickly
+_WHOLE_CLUSTER = "all"  # the key of a cluster's snooze
 _QUOTATION = re.compile(r"“[^”]*”")
 # The keys of these kinds do not name their node.
 _WITHOUT_NODE = frozenset(
@@ -26,6 +27,28 @@ def describe_incident(row: HistoryRow, body: str) -> HistoryRow:
         return _describe(row, json.loads(body)["detail"])
     except ValueError, TypeError, LookupError, AttributeError, RecursionError:
         return row
+
+
+def describe_snooze(row: HistoryRow, actor: str, body: str, configured: Collection[str]) -> HistoryRow:
+    """Fill in a row as for an incident, and who snoozed it, why and until when.
+
+    The `configured` nodes stand for those of a whole cluster's snooze, which releases up to 0.11.0 did not record.
+    """
+    try:
+        detail = json.loads(body)["detail"]
+        described = _describe(row, detail)
+        members = configured if _WHOLE_CLUSTER in detail["about"] else ()
+        nodes = tuple(map(str, detail.get("nodes", members)))
+        return replace(
+            described,
+            requester=Participant(actor, str(detail["name"])),
+            reason=str(detail.get("reason", "")),
+            until_us=int(detail["until_us"]) if "until_us" in detail else None,
+            other_nodes=nodes,
+            involves=described.involves.union(map(str.lower, nodes)),
+        )
+    except ValueError, TypeError, LookupError, AttributeError, RecursionError:
+        return replace(row, requester=Participant(actor, actor))
 
 
 def _describe(row: HistoryRow, detail: Mapping[str, Any]) -> HistoryRow:

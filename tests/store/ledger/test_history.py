@@ -71,13 +71,19 @@ def plan(line: str, rests_on: object = None, **step: object) -> str:
         (plan("maintenance leave pve02", {"back": ["vm:200"]}), ("pve02",), (), {"pve02", "200"}),
         (plan("remove pve04", {"replication": ["101-0"], "node_id": 400}), ("pve04",), (), {"pve04", "101"}),
         (plan("guest migrate 101", {"vmid": 101, "moves_along": {"102": True}}), (), (101,), {"101", "102"}),
+        (
+            plan("run grow (VM 200 web) 20", {"node": "pve02"}, argv=["qm", "disk", "resize", "200"]),
+            ("pve02",),
+            (200,),
+            {"pve02", "200"},
+        ),
         (plan("ha arm", {"missing_nodes": {"pve04": ["ct:400"]}}), (), (), {"pve01", "400"}),
         (plan("certs renew --node pve03", argv=["curl", "connect:8006"]), ("pve03",), (), {"pve03"}),
     ],
 )
 def test_subjects_of_a_plan(text: str, nodes: tuple[str, ...], guests: tuple[int, ...], involves: set[str]) -> None:
     outline = outline_plan(text)
-    assert (outline.nodes, outline.guests, outline.involves) == (nodes, guests, involves)
+    assert (outline.filing.nodes, outline.filing.guests, outline.involves) == (nodes, guests, involves)
 
 
 def incident(**detail: object) -> HistoryRow:
@@ -121,7 +127,7 @@ def test_corrupt_plan_is_reported(text: str) -> None:
 
 
 def test_plan_with_a_lone_surrogate_is_readable() -> None:
-    assert outline_plan(plan("reboot pve02", argv=["echo", "\ud800"])).nodes == ("pve02",)
+    assert outline_plan(plan("reboot pve02", argv=["echo", "\ud800"])).filing.nodes == ("pve02",)
 
 
 @pytest.mark.integration
