@@ -23,6 +23,7 @@ def _faults_of(state: ClusterState, vmid: int) -> dict[str, bool]:
     if state.layout.guest(vmid).kind == "qemu":
         faults["frozen"] = vmid in state.unthawed_guests
         faults["paused"] = vmid in dict(state.paused_guests)
+        faults["edited"] = sum(edit[0] == vmid for edit in state.hand_edits) % 2 == 1  # every other edit undoes one
     return faults
 
 
@@ -49,6 +50,13 @@ def with_fault(state: ClusterState, vmid: int, name: str, clock: float, *, is_on
             everywhere = {(vmid, node) for node in state.layout.nodes}
             pairs = state.unstartable | everywhere if is_on else state.unstartable - everywhere
             return replace(state, unstartable=pairs)
+        case "edited":
+            return state if is_on == faults[name] else _edit_by_hand(state, vmid, clock)
+    return _with_process_fault(state, vmid, name, clock, is_on=is_on)
+
+
+def _with_process_fault(state: ClusterState, vmid: int, name: str, clock: float, *, is_on: bool) -> ClusterState:
+    match name:
         case "paused":
             return pause_guest(state, vmid, clock) if is_on else unpause(state, {vmid})
         case "down":
@@ -87,9 +95,19 @@ def fail_thaw(state: ClusterState, vmid: int, clock: float) -> ClusterState:
 def _start_by_hand(state: ClusterState, vmid: int, clock: float) -> ClusterState:
     if _find_host(state, vmid):
         return state
+    node = _find_owner(state, vmid, clock)
+    error, state = start_guest(state, vmid, node, clock)
+    return state if error else replace(state, hand_starts=(*state.hand_starts, (vmid, node, int(clock))))
+
+
+def _edit_by_hand(state: ClusterState, vmid: int, clock: float) -> ClusterState:
+    return replace(state, hand_edits=(*state.hand_edits, (vmid, _find_owner(state, vmid, clock), int(clock))))
+
+
+def _find_owner(state: ClusterState, vmid: int, clock: float) -> str:
     for node in state.layout.nodes:
         if state.can_write(node, clock) and any(guest[:2] == (vmid, node) for guest in guests(state, node)):
-            return start_guest(state, vmid, node, clock)[1]
+            return node
     raise ValueError(f"the node of guest {vmid} is off or has no quorum")
 
 

@@ -54,6 +54,11 @@ class OutsideChange:
         return "!" in self.account
 
     @property
+    def qualified_account(self) -> str:
+        """The account for a field that otherwise holds `TEAM/USER` or `os/LOGIN`."""
+        return f"{CLAIMED_BY}/{self.account}"
+
+    @property
     def summary(self) -> Text:
         return _REPORTED.format(title=self.title, node=self.node, actor=self.actor)
 

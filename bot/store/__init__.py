@@ -40,6 +40,7 @@ lazy from bot.store.repositories.cards import SqlCards
 lazy from bot.store.repositories.drafts import SqlDrafts
 lazy from bot.store.repositories.inbox import SqlInbox, release_claims
 lazy from bot.store.repositories.metrics import StoreMetrics
+lazy from bot.store.repositories.outside_progress import SqlOutsideProgress
 lazy from bot.store.repositories.requests import ApprovalHook, SqlRequestRepository, find_corrupt_requests
 lazy from bot.store.repositories.snapshots import SqlSnapshotRepository
 lazy from bot.store.repositories.snoozes import SqlSnoozeRepository
@@ -66,6 +67,7 @@ __all__ = [
     "SqlInbox",
     "SqlLedger",
     "SqlOutbox",
+    "SqlOutsideProgress",
     "SqlRecords",
     "SqlRequestRepository",
     "SqlSnapshotRepository",

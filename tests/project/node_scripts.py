@@ -68,6 +68,7 @@ PERL = {
     "bot.cluster.host.logs.upgrade_log._SCRIPT",
     "bot.cluster.pve.combined_reads._SCRIPT",
     "bot.cluster.pve.tasks.history._EXCERPT",
+    "bot.cluster.task_records.new_activity._PERL",
     "bot.connectors.ssh.reader._TEMPLATE",
 }
 _MARKER = re.compile(r"@[A-Z_]+@")  # replaced when a plan is made

@@ -293,6 +293,7 @@ EVIDENCE = {
     "BackupStops": pve_manager("PVE/VZDump.pm"),
     "TaskMarkers": TASK_FILES,
     "TaskUnits": TASK_FILES,
+    "NewActivity": TASK_FILES,
     "TaskLogTimes": TASK_FILES,
     "RecentTasks": TASK_FILES,
     "RunningBackups": pve_manager("PVE/VZDump.pm"),

@@ -23,6 +23,7 @@ from bot.core.units import SECOND_US
 from bot.services.clock import now_us
 from bot.services.monitoring.button_trials import ButtonFilter
 from bot.services.monitoring.health_monitor import HealthMonitor, WatchSettings
+from bot.services.outside.recorder import OutsideRecorder
 from bot.services.periodic import PeriodicTask
 from bot.slack.api.client import sync_client
 from bot.slack.api.directory import SlackDirectory
@@ -78,6 +79,16 @@ def build_health_monitor(
         heartbeats=heartbeats,
         without_refused=without_refused,
     )
+
+
+def build_outside_tasks(monitor: HealthMonitor, engine: Engine) -> Iterator[PeriodicTask]:
+    """Yield one task per watched cluster, which records the changes that bypassed the bot. It delays no poll."""
+    progress = store.SqlOutsideProgress(engine, now_us)
+    for name, watched in monitor.watched.items():
+        recorder = OutsideRecorder(name, monitor.clusters[name].nodes, progress, now_us, watched.every_us)
+        interval_s = watched.every_s / ATTEMPTS_PER_INTERVAL
+        # The delay leaves the logins to the first poll.
+        yield PeriodicTask((recorder.record_if_due,), interval_s, start_delay_s=min(interval_s, _MAX_STAGGER_S))
 
 
 def build_tasks(made: HealthMonitor) -> Iterator[PeriodicTask]:

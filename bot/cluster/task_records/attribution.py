@@ -5,7 +5,7 @@ from dataclasses import dataclass, replace
 from enum import StrEnum
 
 from bot.cluster.pve.migration_targets import MigrationTargets
-from bot.cluster.pve.tasks.history import ROOT, TaskEntry
+from bot.cluster.pve.tasks.history import BACKUP, ROOT, TaskEntry
 from bot.cluster.pve.tasks.migrations import find_migration_parts
 from bot.cluster.pve.tasks.operations import SHUTDOWN
 from bot.cluster.task_records.evidence import SCOPE_PREFIX, BackupStop, BackupStops, TaskMarkers, TaskUnits
@@ -38,9 +38,18 @@ _SERVICES = {
     "pve-guests.service": TaskOrigin.NODE,
     "qmeventd.service": TaskOrigin.REBOOT,  # qemu-server 9.2.6, CLI/qm.pm: cleanup
     "pvescheduler.service": TaskOrigin.JOB,
+    "pve-daily-update.service": TaskOrigin.JOB,  # pve-manager 9.2.11, bin/pveupdate: apt's lists and ACME
 }
 _API_DAEMONS = frozenset({"pvedaemon.service", "pveproxy.service"})  # they act for whoever logged in
 _LOGIN = re.compile(r"session-\w+\.scope|user@\d+\.service|(?:sshd?|(?:serial-)?getty)(?:@.*)?\.service")
+_OTHER_OPERATIONS = {
+    "qmconfig": "edit",
+    **dict.fromkeys(("qmclone", "vzclone"), "clone"),
+    **dict.fromkeys(("qmtemplate", "vztemplate"), "template"),
+    **dict.fromkeys(("qmmove", "move_volume"), "move-disk"),
+    **{f"srv{verb}": f"service-{verb}" for verb in ("start", "stop", "restart", "reload")},
+}
+OPERATION_WORDS = frozenset({*OPERATIONS.values(), *_OTHER_OPERATIONS.values(), "resize"})
 _HA_REQUESTS = {"hastart": {"start"}, "hastop": {"stop", "shutdown"}, "hamigrate": {"migrate"}}
 
 
@@ -75,7 +84,9 @@ class TaskRecord:
 
     @property
     def operation(self) -> str:
-        return SHUTDOWN if self.backup_stop else OPERATIONS[self.last_task.type]
+        """A word for what was done. A rare task keeps the name that Proxmox gives it."""
+        type_ = self.last_task.type
+        return SHUTDOWN if self.backup_stop else OPERATIONS.get(type_) or _OTHER_OPERATIONS.get(type_, type_)
 
     @property
     def outcome(self) -> str:
@@ -103,6 +114,22 @@ def attribute_tasks(scope: TaskScope, facts: TaskFacts) -> list[TaskRecord]:
     return [record for record in _merge_migrations(records) if _is_in_scope(record, scope) and not _is_job(record)]
 
 
+def attribute_separately(facts: TaskFacts) -> list[TaskRecord]:
+    """Return a record for each task of any type, except those that are only part of a migration or a backup."""
+    records = []
+    for node, history in facts.history.by_node.items():
+        stops = _find_backup_stops([task for task in history.tasks if task.type == BACKUP], node, facts)
+        on_node = _merge_backup_stops([attribute_task(task, node, facts) for task in history.tasks], stops)
+        records += [record for record in on_node if not record.backup_stop]
+    parts = find_migration_parts(facts.history)
+    separate = []
+    for record in _merge_migrations(records):
+        is_restart_on_target = record.migration_source and record.task.type == "vzstart"
+        if not (record.task in parts or is_restart_on_target):
+            separate.append(record)
+    return separate
+
+
 def _is_job(record: TaskRecord) -> bool:
     """Scheduled backups would push everything else off the page. `backups` reports them."""
     return record.origin is TaskOrigin.JOB and record.operation == "backup"
@@ -116,20 +143,24 @@ def _is_in_scope(record: TaskRecord, scope: TaskScope) -> bool:
 
 def attribute_task(task: TaskEntry, node: NodeName, facts: TaskFacts) -> TaskRecord:
     unit = facts.units.by_node.get(node, TaskUnits()).by_upid.get(task.upid, "")
-    origin = _origin(task, unit, facts.markers.by_node.get(node, TaskMarkers()))
     target = facts.targets.by_node.get(node, MigrationTargets()).by_upid.get(task.upid, "")
-    is_worth_naming = origin is TaskOrigin.USER and unit not in _API_DAEMONS
-    return TaskRecord(node, task, origin, target, unit=unit if is_worth_naming else "")
-
-
-def _origin(task: TaskEntry, unit: str, markers: TaskMarkers) -> TaskOrigin:
-    if unit.startswith((unit_name(""), SCOPE_PREFIX)):
-        return TaskOrigin.BOT
+    record = replace(attribute_by_unit(task, node, unit), target=target)
+    markers = facts.markers.by_node.get(node, TaskMarkers())
+    if record.origin is TaskOrigin.BOT:
+        return record
     if task.upid in markers.by_ha:
-        return TaskOrigin.HA
+        return replace(record, origin=TaskOrigin.HA, unit="")
     if task.upid in markers.incoming:
-        return TaskOrigin.MIGRATION
-    return _SERVICES.get(unit, TaskOrigin.USER)
+        return replace(record, origin=TaskOrigin.MIGRATION, unit="")
+    return record
+
+
+def attribute_by_unit(task: TaskEntry, node: NodeName, unit: str) -> TaskRecord:
+    if unit.startswith((unit_name(""), SCOPE_PREFIX)):
+        return TaskRecord(node, task, TaskOrigin.BOT)
+    origin = _SERVICES.get(unit, TaskOrigin.USER)
+    is_worth_naming = origin is TaskOrigin.USER and unit not in _API_DAEMONS
+    return TaskRecord(node, task, origin, unit=unit if is_worth_naming else "")
 
 
 def _find_backup_stops(backups: list[TaskEntry], node: NodeName, facts: TaskFacts) -> list[TaskRecord]:

@@ -11,7 +11,11 @@ def describe_task(record: TaskRecord) -> Text:
         return (_RESTART_FOR_BACKUP if stop.was_restarted else _STOP_FOR_BACKUP).format(guest=guest)
     prefix = "" if record.operation == "backup" else record.last_task.type[:2]  # vzdump also backs up VMs
     kind = {"qm": "VM", "vz": "CT"}.get(prefix, "VMID")
-    return _TITLES[record.operation].format(guest=f"{kind} {record.task.id}")
+    task = record.task
+    if record.operation == "backup" and not task.id:
+        return _BACKUP_OF_SEVERAL
+    title = _TITLES.get(record.operation, _OTHER_TASK_FOR if task.id else _OTHER_TASK)
+    return title.format(guest=f"{kind} {task.id}", id=task.id, type=task.type)
 
 
 def describe_actor(record: TaskRecord) -> Text:
@@ -28,6 +32,9 @@ def describe_actor(record: TaskRecord) -> Text:
     return actor
 
 
+_BACKUP_OF_SEVERAL = Text("Backup of several guests")
+_OTHER_TASK = Text("Task {type}")
+_OTHER_TASK_FOR = Text("Task {type} for {id}")
 _TOKEN = Text("{user} (API token)")
 _FROM_UNIT = Text("{user}, from {unit}")
 _FROM_LOGIN = Text("{user}, from an SSH or console login")
@@ -59,6 +66,16 @@ _TITLES = {
     "delsnapshot": Text("Deletion of a snapshot of {guest}"),
     "backup": Text("Backup of {guest}"),
     "destroy": Text("Deletion of {guest}"),
+    "edit": Text("Config edit of {guest}"),
+    "clone": Text("Cloning of {guest}"),
+    "template": Text("Conversion of {guest} to a template"),
+    "resize": Text("Resizing of a disk of {guest}"),
+    "move-disk": Text("Move of a disk of {guest}"),
+    "service-start": Text("Start of the service {id}"),
+    "service-stop": Text("Stop of the service {id}"),
+    "service-restart": Text("Restart of the service {id}"),
+    "service-reload": Text("Reload of the service {id}"),
+    "aptupdate": Text("Refresh of the package lists"),
     "shell": Text("Node shell"),
     "bulk-start": Text("Bulk start"),
     "bulk-shutdown": Text("Bulk shutdown"),

@@ -4,6 +4,7 @@ from collections.abc import Iterator, Mapping
 
 from bot.cluster.packages.transaction import PinnedUpgrade
 from bot.cluster.recent_evidence.facts import EvidenceFacts
+from bot.cluster.task_records.follower import ActivityFacts
 from bot.commands.reads.fact_fields import per_node_fields
 from bot.commands.reads.node_reads import list_node_reads
 from bot.core.action import Action
@@ -40,4 +41,5 @@ def _facts_in_use(actions: Mapping[str, Action]) -> Iterator[type]:
                 yield from per_node_fields(form.facts).values()
     # No subcommand declares these: the processor reads them for any report that asks for recent evidence.
     yield from per_node_fields(EvidenceFacts).values()
+    yield from per_node_fields(ActivityFacts).values()  # read by the health watch
     yield PinnedUpgrade  # read while a rollout runs

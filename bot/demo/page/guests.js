@@ -12,6 +12,7 @@ const FAULTS = {
   down: () => say("Down: tick to kill its process", "Arrêté : cochez pour tuer son processus"),
   frozen: () => say("Left frozen by a backup", "Laissé gelé par une sauvegarde"),
   paused: () => say("Paused without a task", "En pause sans tâche"),
+  edited: () => say("Edited outside the bot", "Modifié en dehors du bot"),
 };
 
 function drawGuests() {

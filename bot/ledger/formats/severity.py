@@ -5,6 +5,7 @@ from enum import IntEnum
 
 from bot.core.events import EventType
 from bot.ledger.formats.record import Record
+from bot.ledger.outside import OUTSIDE_KINDS
 
 
 class EventSeverity(IntEnum):
@@ -36,7 +37,12 @@ _SEVERITIES: Mapping[str, EventSeverity] = {
     EventType.RUN_INDETERMINATE: EventSeverity.HIGH,
     EventType.RUN_UNDONE: EventSeverity.MEDIUM,
     EventType.BREAKGLASS_OPENED: EventSeverity.HIGH,
+    EventType.OUTSIDE_TASK: EventSeverity.LOW,
+    EventType.OUTSIDE_EDIT: EventSeverity.LOW,
+    EventType.OUTSIDE_GAP: EventSeverity.LOW,
+    EventType.OUTSIDE_FLOOD: EventSeverity.MEDIUM,
 }
+_OUTSIDE_STATUSES = {"succeeded": EventStatus.SUCCESS, "failed": EventStatus.FAILURE}
 _FAILED = ("refused", "failed", "denied", "aborted", "expired", "superseded", "undone")
 
 
@@ -49,4 +55,6 @@ def event_status(record: Record) -> EventStatus:
     kind = record.get_str("kind")
     if not kind or kind == EventType.RUN_INDETERMINATE:
         return EventStatus.UNKNOWN
+    if kind in OUTSIDE_KINDS:
+        return _OUTSIDE_STATUSES.get(record.get_str("outcome"), EventStatus.UNKNOWN)
     return EventStatus.FAILURE if kind.endswith(_FAILED) else EventStatus.SUCCESS

@@ -17,9 +17,11 @@ from bot.store.db.tables import CHAIN, audit_head
 from bot.store.db.tables import sight as table
 from bot.store.ledger.chain import append_event
 from bot.store.repositories.hourly_facts import ROW_PREFIX
+from bot.store.repositories.outside_progress import OUTSIDE_PREFIX
 from bot.store.repositories.snoozes import end_acknowledgements
 
 LEASE_US = 120 * 1_000_000  # longer than the slowest poll
+_NOT_OUTSIDE = ~table.c.cluster.startswith(OUTSIDE_PREFIX)
 _decode_snapshot = lru_cache(maxsize=64)(snapshot.decode_snapshot)  # each is loaded many times between two polls
 
 
@@ -39,7 +41,7 @@ class SqlSnapshotRepository:
         return {cluster: _decode_snapshot(seen) for cluster, seen in pairs}
 
     def states(self) -> dict[str, incidents.MonitorState]:
-        query = select(table.c.cluster, table.c.memory).where(~table.c.cluster.startswith(ROW_PREFIX))
+        query = select(table.c.cluster, table.c.memory).where(~table.c.cluster.startswith(ROW_PREFIX), _NOT_OUTSIDE)
         with read_tx(self.engine) as connection:
             rows = connection.execute(query).all()
         states = {}
@@ -60,7 +62,9 @@ class SqlSnapshotRepository:
         """Return a value that changes with every new event or snapshot."""
         head = select(audit_head.c.seq).where(audit_head.c.chain == CHAIN)
         with read_tx(self.engine) as connection:
-            poll_times = connection.execute(select(table.c.looked_us).order_by(table.c.cluster)).scalars()
+            poll_times = connection.execute(
+                select(table.c.looked_us).where(_NOT_OUTSIDE).order_by(table.c.cluster)
+            ).scalars()
             return (int(connection.execute(head).scalar_one()), *poll_times)
 
     def take(self, cluster: str, every_us: int) -> MonitorLease | None:

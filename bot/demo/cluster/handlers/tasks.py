@@ -9,6 +9,7 @@ from bot.cluster.pve.tasks.activity import RecentTasks
 from bot.cluster.pve.tasks.history import BACKUP, DIRECTORY, ROOT, TaskHistory, TaskLogs
 from bot.cluster.pve.tasks.log import TaskLogTail
 from bot.cluster.task_records.evidence import SCOPE_PREFIX, TaskUnits
+from bot.cluster.task_records.new_activity import NOW, NewActivity
 from bot.core.units import DAY_S, HOUR_S
 from bot.demo.cluster.backup_log import log_lines, task_status
 from bot.demo.cluster.handlers import ha
@@ -16,6 +17,7 @@ from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.program import ProcessOutput
 
 _ADMINISTRATOR = "dana@pve"
+_TOKEN = "ci@pve!deploy"
 _RETRY_S = 20
 _EXCERPTED = "ERROR: |^INFO: (Finished Backup of VM|starting new backup job:) "  # by task_excerpt.pl
 _NOT_ROTATED = f"grep: {DIRECTORY}/index.1: No such file or directory\n"
@@ -68,6 +70,28 @@ def _by_hand(host: HostContext) -> Iterator[str]:
             yield f"{_upid(host.node, 1001, at_s, type_, str(vmid), _ADMINISTRATOR)} {at_s + 1:08X} OK\n"
 
 
+def _hand_starts(host: HostContext, flag: str) -> Iterator[str]:
+    for number, (vmid, node, at_s) in enumerate(host.now.hand_starts):
+        if node == host.node:
+            type_ = "vzstart" if host.now.layout.guest(vmid).kind == "lxc" else "qmstart"
+            yield f"{_upid(node, 8000 + number, at_s, type_, str(vmid), _ADMINISTRATOR)}{flag} {at_s:08X} OK\n"
+
+
+def _new_activity(host: HostContext, cursor: str, place: str) -> ProcessOutput:
+    """Answer with what was done by hand. The cursor counts the edits, and the place the starts."""
+    starts = [*_hand_starts(host, flag="")]
+    edits = [
+        f"edit {at_s} 900 pvedaemon.service {_TOKEN} {vmid} description\n"
+        for vmid, node, at_s in host.now.hand_edits
+        if node == host.node
+    ]
+    lines = []
+    if cursor != NOW:
+        lines = edits[int(cursor.rpartition("=")[2], 16) :] + starts[int(place.rpartition(":")[2], 16) :]
+    lines += [f"cursor s={0:032x};i={len(edits):x}\n", f"place {0:08X}:{0:08X}:{0:08X}:{len(starts):08X}\n"]
+    return ProcessOutput("".join(lines))
+
+
 def _history(host: HostContext, *, with_index: bool) -> ProcessOutput:
     hour_s = int(host.clock) // HOUR_S * HOUR_S
     own_backups = {(task.node, BACKUP, task.id) for task in host.now.backup_tasks if task.is_running}
@@ -82,7 +106,7 @@ def _history(host: HostContext, *, with_index: bool) -> ProcessOutput:
     finished = "".join(_by_hand(host)) + finished
     flag = "" if with_index else " 1"
     recent = "".join([*running, *list_starts(host, flag), *_migrations(host, flag), *_backups(host, flag)])
-    recent += "".join(_failed_drains(host, flag))
+    recent += "".join([*_failed_drains(host, flag), *_hand_starts(host, flag)])
     return ProcessOutput(recent + finished * with_index, _NOT_ROTATED, 2)
 
 
@@ -133,6 +157,8 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
             return _history(host, with_index=argv == TaskHistory.ARGV)
         case BackupTasks.ARGV:
             return ProcessOutput("".join(_backups(host, flag="")), _NOT_ROTATED, 2)
+    if argv[:-2] == NewActivity.COMMAND:
+        return _new_activity(host, *argv[-2:])
     return _read_logs(host, argv)
 
 

@@ -132,6 +132,8 @@ class ClusterState:
         guest_tasks: The running snapshot tasks and migrations. Those of a dead node stay listed until it boots.
         unthawed_guests: A fault: the VMs whose file systems a backup has left frozen.
         link_losses: The node, its peer, the link and the Unix time in seconds at which that connection last failed.
+        hand_starts: The VMID, node and Unix time in seconds of each start in the web interface.
+        hand_edits: The same for each edit of a VM's notes by an API token.
     """
 
     layout: Layout = field(default_factory=Layout)
@@ -195,6 +197,8 @@ class ClusterState:
     guest_tasks: tuple[GuestTask, ...] = field(default=(), kw_only=True)
     unthawed_guests: frozenset[int] = field(default=frozenset(), kw_only=True)
     link_losses: tuple[tuple[str, str, int, float], ...] = field(default=(), compare=False, kw_only=True)
+    hand_starts: tuple[tuple[int, str, int], ...] = field(default=(), compare=False, kw_only=True)
+    hand_edits: tuple[tuple[int, str, int], ...] = field(default=(), kw_only=True)
 
     def packages_of(self, node: str) -> NodePackages:
         return dict(self.packages).get(node, NodePackages())
