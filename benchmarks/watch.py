@@ -28,6 +28,7 @@ import json, sys
 from contextlib import ExitStack
 from pathlib import Path
 from bot.app.factories import base
+from bot.cluster.task_records import follower
 from bot.config.loader import parse
 from bot.connectors.ssh.reader import sudoers_rule
 from bot.services.monitoring import snapshot
@@ -42,10 +43,14 @@ with ExitStack() as stack:
             "clusters": {"lab": {"nodes": [{"name": node, "host": host}]}},
         }
         clusters[user] = stack.enter_context(base.open_clusters(parse(config, Path(key).parent)))["lab"]
+    trails = {node: follower.NodeTrail()}
     for user in sys.stdin:
         collector = clusters[user.strip()].background_collector()
         facts = collector.gather(snapshot.Facts, snapshot.followup_reads)
         assert len(facts.processes.any.kinds) >= 64 and not collector.reader_errors
+        news = collector.gather_followups(follower.ActivityFacts(), lambda _: follower.select_reads(trails))
+        assert news.activity.any
+        trails, _ = follower.follow(trails, news, 0)
         print("done", flush=True)
 """
 _SETUP = r"""

@@ -1,13 +1,13 @@
 """A scenario in which people act in Proxmox VE itself, and `history` says who did what."""
 
 import json
-import secrets
 
 from tests.acceptance.cleanup import SHARED_STORAGE
 from tests.acceptance.hosts import Node
 from tests.acceptance.scenario import Scenario
 from tests.acceptance.testbed import Stage, Testbed
 from tests.acceptance.vms import create_vm
+from tests.acceptance.web_api import API, log_in
 from tests.demo.request_cards import until
 
 _VM = 99960  # no other scenario may add to its history
@@ -15,7 +15,6 @@ _CT = 99961
 _USER = "acceptance-dana@pve"
 _TOKEN = f"{_USER}!script"
 _ROOT = "root@pam"
-_API = "https://127.0.0.1:8006/api2/json"
 
 
 def _who_stopped(bed: Testbed) -> None:
@@ -25,7 +24,7 @@ def _who_stopped(bed: Testbed) -> None:
     home.run(f"pveum user add {_USER}")
     try:
         home.run(f"pveum acl modify /vms/{_VM} --users {_USER} --roles PVEVMAdmin")
-        session = _log_in(home)
+        session = log_in(home, _USER)
         _stop_by_hand_and_start_by_bot(bed, home, session)
         _migrate_and_stop_through_ha(bed, home, target, session)
     finally:
@@ -77,17 +76,8 @@ def _migrate_container(bed: Testbed, home: Node, target: Node) -> None:
     bed.destroy_container(target, _CT)
 
 
-def _log_in(node: Node) -> str:
-    """Log in as the web interface does, and return curl's options for the session."""
-    password = secrets.token_hex()
-    node.run(f"# set a password\npvesh set /access/password --userid {_USER} --password {password}")
-    answer = node.run(f"# log in\ncurl -fsSk {_API}/access/ticket -d username={_USER} -d password={password}")
-    login = json.loads(answer)["data"]
-    return f"-b 'PVEAuthCookie={login['ticket']}' -H 'CSRFPreventionToken: {login['CSRFPreventionToken']}'"
-
-
 def _post(node: Node, credentials: str, request: str) -> None:
-    answer = node.run(f"# POST {request}\ncurl -fsSk -X POST {credentials} {_API}/nodes/{node}/qemu/{_VM}/{request}")
+    answer = node.run(f"# POST {request}\ncurl -fsSk -X POST {credentials} {API}/nodes/{node}/qemu/{_VM}/{request}")
     node.wait_for(f"grep -q '^{json.loads(answer)['data']} .* OK$' /var/log/pve/tasks/active")
 
 

@@ -19,6 +19,7 @@ from tempfile import TemporaryDirectory
 import tomlkit
 
 from bot.demo.slack.server import LocalSlack
+from bot.ledger import verify_audit
 from tests.acceptance.delegate import GRACE, Delegate
 from tests.acceptance.inventory import Inventory
 from tests.acceptance.safety import CLUSTER
@@ -139,28 +140,40 @@ class Team:
         self._bot.start()
 
     @contextmanager
+    def reconfigured(self, edit: Callable[[dict], None]) -> Iterator[None]:
+        """Within the block, run the bot with an edited config."""
+        path = self._folder / "config.toml"
+        original = path.read_text()
+        config = tomllib.loads(original)
+        edit(config)
+        with self.stopped_bot():
+            path.write_text(tomlkit.dumps(config))
+        try:
+            yield
+        finally:
+            with self.stopped_bot():
+                path.write_text(original)
+
+    @contextmanager
     def delegating(self, *delegations: dict) -> Iterator[Delegate]:
         """Within the block, Alice may request the delegated subcommands only as a member of the group `devs`.
 
         Yield its other member, who has no access to the cluster.
         """
-        path = self._folder / "config.toml"
-        original = path.read_text()
-        config = tomllib.loads(original)
-        alice, bob = config["groups"]["operators"]["people"]
-        config["groups"] |= {"devs": {"people": [alice, alice.replace(_ALICE, GRACE)]}, "leads": {"people": [bob]}}
-        actions = sorted({action for delegation in delegations for action in delegation["actions"]})
-        config["policy"].append({"actions": actions, "groups": ["leads"]})
-        config["delegation"] = [{"groups": ["devs"], **delegation} for delegation in delegations]
+
+        def delegate(config: dict) -> None:
+            alice, bob = config["groups"]["operators"]["people"]
+            config["groups"] |= {"devs": {"people": [alice, alice.replace(_ALICE, GRACE)]}, "leads": {"people": [bob]}}
+            actions = sorted({action for delegation in delegations for action in delegation["actions"]})
+            config["policy"].append({"actions": actions, "groups": ["leads"]})
+            config["delegation"] = [{"groups": ["devs"], **delegation} for delegation in delegations]
+
         self._delegated_alone = tuple(name for table in delegations for name in table.get("confirm_alone", ()))
-        with self.stopped_bot():
-            path.write_text(tomlkit.dumps(config))
         try:
-            yield Delegate(self._site, self._progress, self._record_routine)
+            with self.reconfigured(delegate):
+                yield Delegate(self._site, self._progress, self._record_routine)
         finally:
             self._delegated_alone = ()
-            with self.stopped_bot():
-                path.write_text(original)
 
     def _record_routine(self, request_id: str) -> None:
         self.request_ids.append(request_id)
@@ -177,6 +190,26 @@ class Team:
         (database,) = self._folder.glob("*.db")
         with self.stopped_bot(), closing(sqlite3.connect(database)) as connection, connection:
             connection.execute(statement)
+
+    def read_events(self) -> list[dict]:
+        """Return the audit log, without adding the record of a query to it."""
+        (database,) = self._folder.glob("*.db")
+        with closing(sqlite3.connect(database)) as connection:
+            return [json.loads(body) for (body,) in connection.execute("SELECT body FROM audit_event ORDER BY seq")]
+
+    def find_files_with(self, text: str) -> list[str]:
+        """Search the database, the log and the bot's other files."""
+        return [path.name for path in self._folder.rglob("*") if path.is_file() and text.encode() in path.read_bytes()]
+
+    def verify_export(self) -> None:
+        """Export the whole log, and require the standalone verifier to accept it."""
+        export = self._folder / "export.jsonl"
+        export.unlink(missing_ok=True)
+        self.shell("audit", "export", "--to", str(export))
+        key = json.loads(export.read_text().partition("\n")[0])["public"]
+        argv = [sys.executable, "-I", verify_audit.__file__, str(export), "--pubkey", key]
+        process = subprocess.run(argv, capture_output=True, text=True, check=False)
+        assert process.returncode == 0, f"the export does not verify\n{process.stdout}{process.stderr}"
 
     def close(self) -> None:
         self._resources.close()

@@ -182,7 +182,7 @@ def test_rollback_ends_a_hang():
     assert day.run("guest shutdown 100").level is Severity.GOOD
 
 
-@pytest.mark.parametrize("name", ["hung", "unstartable", "slow", "down", "frozen", "paused"])
+@pytest.mark.parametrize("name", ["hung", "unstartable", "slow", "down", "frozen", "paused", "edited"])
 @pytest.mark.parametrize("vmid", [200, 133])
 def test_fault_is_switched_for_one_guest(nodes, vmid, name):
     def faults():
