@@ -31,7 +31,7 @@ def with_filing(plan: Plan, command: Command, facts: Any, configured: Collection
 
     nodes: Sequence[str] = ()
     guests: Collection[int] = ()
-    affected_nodes = {node for named in named_nodes for node in named}
+    affected_nodes: set[str] = {node for named in named_nodes for node in named}
     affected_nodes.update(_list_disrupted(plan))
     if any(isinstance(value, GuestSelector) for value in values):
         guests = changed

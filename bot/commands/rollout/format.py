@@ -52,14 +52,14 @@ def with_start(plan: Plan) -> Text:
     return _STARTING.format(words=plan.summary, start=_format_local(start), zone=str(start.tzinfo))
 
 
-def describe_end(scope: Scope) -> Text:
+def summarize_window(scope: Scope) -> tuple[Text, Text]:
     """Describe the window below a title that has a scheduled start in the requester's time zone.
 
     Slack shows these timestamps in each reader's own.
     """
     if not scope.scheduled:
-        return describe_window(scope)
-    return _FOR_READER.format(start=format_timestamp(scope.start_us), until=format_timestamp(scope.until_us))
+        return WINDOW, describe_window(scope)
+    return _START_WINDOW, verbatim(f"{format_timestamp(scope.start_us)}–{format_timestamp(scope.until_us)}")
 
 
 def describe_window(scope: Scope, *, has_begun: bool = False) -> Text:
@@ -213,7 +213,7 @@ SCHEDULED = Text("starts {start}; no node starts after {until} ({zone})")
 AT_ONCE = Text("starts once approved; no node starts after {until} ({zone})")
 BEGUN = Text("no node starts after {until} ({zone})")
 _STARTING = Text("{words}, from {start} ({zone})")
-_FOR_READER = Text("{start} to {until} (your time)")
+_START_WINDOW = Text("Start window")
 SOAK = Text("Soak")
 SOAKS = Text("{first} after {node} (canary), then {later} after each node")
 SOAKS_ONCE = Text("{first} after {node}")

@@ -13,7 +13,7 @@ from bot.commands.plans.guest_profiles import summarize_profiles
 from bot.commands.plans.step_commands import changed_files, is_scripted
 from bot.commands.plans.summary import StepGroup, describe_quorum, fold_findings, group_steps
 from bot.commands.plans.whole_commands import format_calls, list_calls
-from bot.commands.rollout.format import WINDOW, describe_end, summarize_scope, with_start
+from bot.commands.rollout.format import summarize_scope, summarize_window, with_start
 from bot.commands.rollout.status import is_scheduled
 from bot.core.action import Cell, CodeBlock, Finding, Json, Severity, Step
 from bot.core.finding_traits import FindingTrait
@@ -60,7 +60,7 @@ def describe_change(request: Request, now_us: int | None) -> Text:
 
 def render_stakes(plan: Plan, language: Language) -> list[Block]:
     """Render the lines below the title: a rollout's window, and the guests."""
-    window = block_kit.pairs(((WINDOW, describe_end(plan.scope)),), language) if plan.scope else []
+    window = block_kit.pairs((summarize_window(plan.scope),), language) if plan.scope else []
     return [*with_date_format(window, MINUTE_FORMAT), *render_guests(plan, language)]
 
 

@@ -5,6 +5,7 @@ from dataclasses import replace
 
 import pytest
 
+from bot.slack.views.request_summary import render_stakes
 from bot.app.factories.base import all_actions
 from bot.approvals.request import State
 from bot.approvals.requirements import REQUESTER, ApproverQuota
@@ -115,7 +116,10 @@ def test_schedule_is_in_the_title_until_the_rollout_has_begun():
         summary(approved, "en", start_us - 1),
     ):
         assert " 02:00 (UTC)" in title.splitlines()[0]
-    assert card(request).splitlines()[1] == "Window: no node starts after 06:00"
+    assert re.fullmatch(r"Start window: \S+ 02:00 UTC–\S+ 06:00 UTC", card(request).splitlines()[1])
+    window = render_stakes(request.plan, "en")[0].block["elements"][0]["elements"]
+    dates_s = [element["timestamp"] for element in window if element["type"] == "date"]  # in each reader's zone
+    assert dates_s == [start_us // 1_000_000, request.plan.scope.until_us // 1_000_000]
     assert "02:00" not in summary(approved, "en", start_us)
 
 
