@@ -5,6 +5,7 @@ import socket
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import AsyncExitStack, ExitStack, asynccontextmanager, contextmanager, suppress
+from threading import Thread
 
 import structlog
 from sqlalchemy import Engine
@@ -16,6 +17,7 @@ from bot.app.factories import base, database
 from bot.app.factories.base import Connect
 from bot.app.finding_traits import load_finding_traits
 from bot.app.instance import Instance
+from bot.app.leavers import find_leavers, list_remaining_access
 from bot.app.schema_watch import build_stopped_app, watch_schema
 from bot.app.setup_changes import last_setup_change, watch_setup_changes
 from bot.app.signals import ProcessSignals, wait_for_any
@@ -178,9 +180,27 @@ async def _build_recorded(bot: Instance, config: Config) -> Instance:
     with ExitStack() as unless_recorded:
         new = Instance.build(config, bot.resources, bot.failed)
         unless_recorded.callback(new.last.close)
-        await asyncio.to_thread(store.record_config_changes, bot.resources.engine, base.config_snapshot(config), now_us)
+        await asyncio.to_thread(_record_config, bot.resources.engine, config)
         unless_recorded.pop_all()
     return new
+
+
+def _record_config(engine: Engine, config: Config) -> None:
+    before = store.record_config_changes(engine, base.config_snapshot(config), now_us)
+    if leavers := find_leavers(before, config):
+        # Slack may be slow, and neither a start nor a stop should wait for a warning.
+        Thread(target=_warn_about_leavers, args=(config, leavers), name="leavers", daemon=True).start()
+
+
+def _warn_about_leavers(config: Config, leavers: Iterable[str]) -> None:
+    for person in leavers:
+        for line in list_remaining_access(config, person):
+            log.warning(
+                "removed from a group, but may still have access",
+                person=person,
+                access=line.render("en"),
+                code=line.code,
+            )
 
 
 def _require_usable(bot: Instance, new: Config) -> None:
@@ -243,7 +263,7 @@ def _open_database(config: Config, current: Callable[[], Config] | None) -> Iter
     try:
         with _exclusive_access(engine):
             store.require_not_moved(engine)
-            store.record_config_changes(engine, base.config_snapshot(config), now_us)
+            _record_config(engine, config)
             ledger.record(Event(EventType.BOT_STARTED, "bot", detail={"clusters": [*sorted(config.clusters)]}))
             yield engine
             if not detect_schema_change(engine):  # another version's audit log may have other rules

@@ -168,13 +168,26 @@ def requirements_of(
 
     is_for_team = may_team_approve(plan)
     is_alone = is_for_team and terms.may_confirm_alone and is_routine(plan)
+    return delegated_requirements(command, cluster, rules, terms.team, is_for_team=is_for_team, is_alone=is_alone)
+
+
+def delegated_requirements(
+    command: Command,
+    cluster: ClusterName | None,
+    rules: Sequence[policy.Rule],
+    team: Collection[str],
+    *,
+    is_for_team: bool,
+    is_alone: bool,
+) -> ApprovalRequirements:
+    """Return what a delegate's request needs, given whether the team may approve it or the requester confirm it."""
     requirements = policy.requirements_for(command, cluster, rules, is_routine=is_alone)
     operators = policy.find_requesters(command, cluster, rules)
     if is_for_team:
-        quotas = delegate_quotas(requirements.slots, terms.team, operators, is_alone=is_alone)
+        quotas = delegate_quotas(requirements.slots, team, operators, is_alone=is_alone)
     else:
         quotas = delegate_quotas(requirements.slots, (), operators or {OPERATORS}, is_alone=False)
-    return show_to_team(requirements.with_quotas(quotas), terms.team)
+    return show_to_team(requirements.with_quotas(quotas), team)
 
 
 def _name_of(command: Command) -> str:

@@ -212,6 +212,8 @@ PRIVATE_READS = _collect(lambda entry: entry.private)
 _RAISED_BY_ACCEPT = _collect(lambda entry: entry.raised_by_accept)
 
 _DISMISSALS = frozenset({("tasks", "dismiss"), ("guests", "dismiss")})
+_EXPORTS = frozenset({("audit", "export"), ("history", "export")})
+_SILENCING = frozenset({"ack", "snooze"})
 _TASK_LOG = ("tasks", "log")
 # They show nothing of any cluster.
 _WITHOUT_CLUSTER = frozenset({("help", "help"), ("selftest", "selftest"), ("requests", "cancel")})
@@ -219,7 +221,7 @@ _CHANGING_NO_CLUSTER = frozenset({"tasks", "guests", "audit", "history"})  # the
 _FENCING = frozenset({"expected", "recover"})  # they have `--fence`
 _POWER_ON = ("power", "on")
 _DAEMON_RESTART = ("daemon", "restart")
-_PMXCFS_UNIT = "pve-cluster"  # restarting it is destructive
+PMXCFS_UNIT = "pve-cluster"  # restarting it is destructive
 # They show the same data.
 _ALSO_GOVERNED_BY = {"history": "audit", "history export": "audit export", "overview": "status"}
 VISIBILITY_ACTION = "requests"  # seeing a cluster's requests takes permission to list them
@@ -285,7 +287,7 @@ DEFAULTS: Mapping[Risk, ApprovalRequirements] = {
 def risk_of(command: Command) -> Risk:
     """Return the command's risk. Accepting a harmful boot, or a possible loss of data, makes any command destructive."""
     key = _key_of(command)
-    if key == _DAEMON_RESTART and argument_value(command.args, "unit") == _PMXCFS_UNIT:
+    if key == _DAEMON_RESTART and argument_value(command.args, "unit") == PMXCFS_UNIT:
         return Risk.DESTRUCTIVE
     if key in _RAISED_BY_ACCEPT:
         accepted = argument_value(command.args, "accept")
@@ -320,6 +322,31 @@ def governing_actions(command: Command) -> tuple[str, ...]:
     return (name,)
 
 
+def _find_disclosed_read(command: Command) -> str | None:
+    """Return the action whose data the command's reply or file shows, so that its user must be able to read that."""
+    if command.action.name in _SILENCING:
+        return "status"
+    if _key_of(command) in _DISMISSALS | _EXPORTS:
+        return command.action.name
+    return None
+
+
+def _is_private_export(command: Command) -> bool:
+    return _key_of(command) in _EXPORTS and not argument_value(command.args, "public")
+
+
+def _rules_for_private_export(rules: Sequence[Rule]) -> list[Rule]:
+    """Return the rules that name actions. To any other, the export is a read: it holds only what its requester can read.
+
+    The operators' rule would otherwise keep auditors out, or let the people under review refuse the export.
+    """
+    return [rule for rule in rules if rule.actions]
+
+
+def _governing_rules(command: Command, rules: Sequence[Rule]) -> Sequence[Rule]:
+    return _rules_for_private_export(rules) if _is_private_export(command) else rules
+
+
 def requirements_for(
     command: Command, cluster: ClusterName | None, rules: Sequence[Rule], *, is_routine: bool = False
 ) -> ApprovalRequirements:
@@ -330,7 +357,7 @@ def requirements_for(
     """
     risk = risk_of(command)
     default = DEFAULTS[risk]
-    matching = [rule for rule in _applicable_rules(rules, cluster) if _matches_command(rule, command, cluster)]
+    matching = find_matching(command, cluster, rules)
     if argument_value(command.args, "accept"):
         is_routine = False
     quotas = approver_quotas(command.action.name, command.subcommand.name, matching, risk, is_routine=is_routine)
@@ -358,8 +385,16 @@ def requirements_for(
     )
 
 
+def find_matching(command: Command, cluster: ClusterName | None, rules: Sequence[Rule]) -> list[Rule]:
+    """Return the rules that set the requirements of the command with its arguments."""
+    applicable = _applicable_rules(_governing_rules(command, rules), cluster)
+    return [rule for rule in applicable if _matches_command(rule, command, cluster)]
+
+
 def matching_rules(action: str, subcommand: str, cluster: ClusterName | None, rules: Sequence[Rule]) -> list[Rule]:
     """Return the rules that match a subcommand whatever its arguments."""
+    if (action, subcommand) in _EXPORTS:
+        rules = _rules_for_private_export(rules)
     risk = RISKS.get((action, subcommand), Risk.DESTRUCTIVE)
     return [rule for rule in rules if _matches(rule, full_name(action, subcommand), risk, cluster)]
 
@@ -417,9 +452,35 @@ def authorize(who: User, command: Command, cluster: ClusterName | None, rules: S
     rule that enables it.
     """
     require_access(who, command, cluster, rules)
-    for action in governing_actions(command):
-        _authorize(who, action, _listed_risk(command), cluster, rules)
-        _require_groups(who, action, risk_of(command), cluster, rules)
+    if _key_of(command) in _EXPORTS:
+        _authorize_export(who, command, cluster, rules)
+    else:
+        for action in governing_actions(command):
+            _authorize(who, action, _listed_risk(command), cluster, rules)
+            _require_groups(who, action, risk_of(command), cluster, rules)
+    if read := _find_disclosed_read(command):
+        _require_reader(who, read, cluster, rules)
+        _authorize(who, read, Risk.READ, cluster, rules)
+
+
+def _authorize_export(who: User, command: Command, cluster: ClusterName | None, rules: Sequence[Rule]) -> None:
+    """Apply the rules that name the export and, if it is posted in a channel, the rules for all changes too."""
+    name = full_name(*_key_of(command))
+    naming = []
+    for rule in _rules_for_private_export(rules):
+        # A rule that also covers reading keeps its clusters out of the file. No other does, so it holds for every file.
+        covers_reading = _matches(replace(rule, clusters=frozenset()), command.action.name, Risk.READ, None)
+        naming.append(rule if covers_reading else replace(rule, clusters=frozenset()))
+    _authorize(who, name, Risk.CHANGE, cluster, naming)
+    if _is_private_export(command):
+        return
+    _authorize(who, command.action.name, Risk.READ, cluster, rules)  # first, so that the advice below holds
+    try:
+        _require_groups(who, name, Risk.CHANGE, cluster, rules)
+    except UserError as refused:
+        if not refused.text.is_from(NOT_IN_GROUP):
+            raise
+        raise UserError(_PUBLIC_EXPORT.format(groups=refused.text.values["groups"])) from None
 
 
 def require_access(who: User, command: Command, cluster: ClusterName | None, rules: Sequence[Rule]) -> None:
@@ -720,4 +781,8 @@ NOT_IN_GROUP = Text("“{action}” is for members of: {groups}. Ask one of them
 GROUP_UNKNOWN = Text(
     "“{action}” is for members of {groups}, but the Slack group lookup failed ({reason}). Try again in a "
     "minute, or list the members under [groups] in the config."
+)
+_PUBLIC_EXPORT = Text(
+    "Only members of {groups} can post an export in a channel. Remove --public to get it as a direct message.",
+    code="policy.public-export",
 )

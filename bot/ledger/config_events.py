@@ -47,6 +47,15 @@ def change_events(before: FlatConfig | None, now: FlatConfig, actor: str) -> Ite
         yield Event(EventType.PERSON_LINKED, actor, outcome="linked" if linked else "unlinked", detail=person_detail)
 
 
+def list_group_members(stated: FlatConfig) -> dict[str, list[str]]:
+    """Return the `people` of each group."""
+    members = {}
+    for key, value in stated.items():
+        if match := re.fullmatch(r"groups\.(.+)\.people", key):
+            members[match[1]] = [entry for entry in value[1:-1].split(", ") if entry]
+    return members
+
+
 def reassigned_clusters(before: FlatConfig, now: FlatConfig) -> dict[str, str]:
     """Map old cluster names to new ones where a cluster was renamed or a node now belongs to another."""
     new = _cluster_by_endpoint(now)

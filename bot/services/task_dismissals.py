@@ -17,7 +17,7 @@ from bot.commands import policy
 from bot.commands.cluster import Cluster
 from bot.commands.processor import CommandProcessor
 from bot.commands.reads.gather import FactCollector
-from bot.commands.syntax.parser import Command, parse
+from bot.commands.syntax.parser import Command
 from bot.core.action import Json, Report, Severity
 from bot.core.events import Event, EventType
 from bot.core.i18n import Text, join_texts
@@ -122,8 +122,7 @@ class DismissalHandler:
 
     def _authorized_cluster(self, command: Command, user: User, channel: str | None) -> Cluster:
         cluster = self.processor.chooser.choose(command.cluster, channel, user)
-        for needed in (command, parse(command.action.name, self.processor.actions)):  # the reply quotes that report
-            policy.authorize(user, needed, cluster.name, self.processor.rules)
+        policy.authorize(user, command, cluster.name, self.processor.rules)
         return cluster
 
     def _collector(self, cluster: Cluster) -> FactCollector:

@@ -64,7 +64,10 @@ def test_leaver_loses_every_group_and_login_without_slack(configure, capsys, nam
     shell = configure(SLACK, NODES, PEOPLE, GROUPS)
     result = shell.here(capsys, "init", "--remove-operator", name)
     assert result.code == 0
-    assert "whose members you change in Slack: night" in " ".join(result.stderr.split())
+    printed = " ".join(result.stderr.split())
+    assert all(
+        part in printed for part in ("Slack could not be asked", "S0NIGHT", "Lock these logins on this host: rob")
+    )
     config = load(shell.config)
     assert (config.groups["operators"].people, config.groups["night"].people) == ({ALICE, GUEST}, set())
     assert (config.people["robert"].accounts, config.people["robert"].logins) == ({BOB}, set())

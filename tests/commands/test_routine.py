@@ -13,7 +13,6 @@ from bot.approvals.staleness import stale_reason
 from bot.cli.init import config_file, template
 from bot.cluster.measures import MissedChange, NewerDisk, OpenMeasures, Origin, RecoveredGuest
 from bot.commands import policy
-from bot.commands.replies.approval_summary import check_routine
 from bot.commands.replies.help import examples_of, with_help
 from bot.commands.syntax.parser import parse
 from bot.config.loader import ConfigError
@@ -257,7 +256,7 @@ def test_no_verdict_loosens_a_command_outside_the_list():
     actions = all_actions()
     lines = [line for action in actions.values() for line in examples_of(action)]
     loosened = set()
-    for line in (*lines, "audit export", "history export", "guest start 101", "guest unlock 101"):
+    for line in (*lines, "audit export --public", "history export --public", "guest start 101", "guest unlock 101"):
         command = parse(line, actions)
         before = policy.requirements_for(command, "lab", OLD_RULES)
         assert policy.requirements_for(command, "lab", OLD_RULES, is_routine=True) == before
@@ -345,14 +344,6 @@ def test_help_follows_the_policy(rules, routine, approved):
     answer = replace(processor(rules=rules), actions=with_help(all_actions())).process("help guest", OPERATOR)
     text = " ".join(Result(answer).text.split())
     assert (text.count("confirmation if routine"), text.count("(needs approval)")) == (routine, approved)
-
-
-def test_check_names_what_one_person_can_do():
-    other = policy.Rule(actions=frozenset({"audit"}), approvals=(ApproverQuota("auditors"),))
-    alone, overridden = (finding.text.render("en") for finding in check_routine((*RULES, other), ["lab"]))
-    assert "guest migrate" in alone
-    assert overridden.endswith(": audit export, history export")
-    assert not [*check_routine(OLD_RULES, ["lab"])]
 
 
 @pytest.mark.parametrize(("rules", "button"), [(RULES, "approve"), (OLD_RULES, "form/approve")])

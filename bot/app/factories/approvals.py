@@ -55,6 +55,7 @@ from bot.services.execution.runner import Runner
 from bot.services.execution.step_monitor import StepMonitor
 from bot.services.history.action import NAME as HISTORY
 from bot.services.history.service import HistoryService
+from bot.services.lapsed_requests import LapsedRequests
 from bot.services.lost_steps import LostSteps
 from bot.services.monitoring import guest_profiles
 from bot.services.monitoring.post_run import INTERVAL_S, DriftCheck, Reminders, ReminderSchedule
@@ -280,7 +281,8 @@ def build_approval_services(
         awaited=awaited.recipients,
     )
     dispatcher = _build_dispatcher(repository, RetryScheduler(runner.run_in_turn, clock), timers, pause)
-    post_run = _build_post_run_task(config, repository, workflow, notices, clock, pause)
+    lapsed = LapsedRequests(repository, workflow, people, look_up, glass_group, gate.is_open)
+    post_run = _build_review_task(config, lapsed, repository, workflow, notices, clock, pause)
     make, drafts = AttachmentBuilder(history.write_files).make, store.SqlDrafts(engine, clock)
     lost_step_watch = resumption.LostStepWatch(repository, step_monitor)
     return ApprovalServices(
@@ -377,20 +379,20 @@ def _build_step_monitor(
     )
 
 
-def _build_post_run_task(
+def _build_review_task(
     config: Config,
+    lapsed: LapsedRequests,
     repository: store.SqlRequestRepository,
     processor: CommandProcessor,
     notices: RequestNotices,
     clock: Clock,
     pause: InterruptibleSleep,
 ) -> PeriodicTask:
-    """Build the task for drift checks and reminders."""
+    """Build the task for lapsed requests, drift checks and reminders."""
     schedule = ReminderSchedule(config.reminders.first_h * 3600, config.reminders.then_every_h * 3600)
     reminders = Reminders(repository, processor, notices.still, clock, schedule, pause.sleep)
-    return PeriodicTask(
-        (DriftCheck(repository, processor, notices.tell, clock, pause.sleep).check_all, reminders.check_all), INTERVAL_S
-    )
+    drift = DriftCheck(repository, processor, notices.tell, clock, pause.sleep)
+    return PeriodicTask((lapsed.end_lapsed, drift.check_all, reminders.check_all), INTERVAL_S)
 
 
 def _approval_hook(engine: Engine) -> store.ApprovalHook:

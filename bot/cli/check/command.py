@@ -28,7 +28,6 @@ from bot.cli.progress import notice_if_slow
 from bot.cli.slack_setup import find_token_mistake, unsaved_proxy
 from bot.commands.policy import OPT_INS, RISKS
 from bot.commands.reads.node_reads import NodeRead
-from bot.commands.replies.approval_summary import check_routine
 from bot.config.loader import Config, ConfigError, resolve_secret, secret_references
 from bot.config.open_changes import check_disabled_changes, check_open_changes
 from bot.connectors.ssh.messages import ADDRESS_FAILURES, READER_OUTDATED, SUDO_REFUSED, reader_command
@@ -121,9 +120,7 @@ def _collect(config: Path, *, slack: bool, ssh: bool) -> list[Section]:
         lines += [("policy", finding) for finding in check_readers(read, rules, channels)]
         lines += [("policy", finding) for finding in check_mentions(read, rules)]
         lines += [("policy", finding) for finding in check_open_snoozes(read, rules)]
-        if not read.read_only:
-            lines += [("policy", finding) for finding in check_rights(read, rules)]
-            lines += [("policy", finding) for finding in check_routine(rules, read.clusters)]
+        lines += [("policy", finding) for finding in check_rights(read, channels)]
         lines += [*_check_secrets(read), *_check_database(read, config)]
         lines += slack_lines
         lines += _check_nodes(read, config) if ssh or not slack else ()

@@ -122,7 +122,7 @@ def init(
     remove_operator: Annotated[
         list[str] | None,
         typer.Option(
-            metavar="NAME", help="Only remove a person from every group, and unlink their logins. Repeatable."
+            metavar="NAME", help="Only remove a person's groups and logins, and end their requests. Repeatable."
         ),
     ] = None,
     slack_url: Annotated[

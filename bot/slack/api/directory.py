@@ -240,6 +240,9 @@ class DirectorySnapshot:
         """Return whether only invited people can enter the channel. Its ID does not tell, and its admins can change it."""
         return bool(self.channel(channel).get("is_private"))
 
+    def is_in_channel(self, account: Account, channel: str) -> bool:
+        return any(account.user in page for page in self._pages("conversations.members", channel=channel))
+
     def posting_problem(self, id_: str) -> Text | None:
         """Return why an approval card must not or cannot be posted in the channel."""
         if id_.startswith(DM_PREFIXES):

@@ -17,8 +17,8 @@ from bot.store.ledger.chain import append_event
 CARRIED_CONFIG_KEY = "stated"  # in Archive.carried
 
 
-def record_config_changes(engine: Engine, now: FlatConfig, now_us: Callable[[], int]) -> None:
-    """Record all differences in one transaction.
+def record_config_changes(engine: Engine, now: FlatConfig, now_us: Callable[[], int]) -> FlatConfig | None:
+    """Record all differences in one transaction, and return the configuration that was recorded before.
 
     Raises:
         StorageError: They cannot be written.
@@ -26,8 +26,10 @@ def record_config_changes(engine: Engine, now: FlatConfig, now_us: Callable[[], 
     """
     with write_tx(engine) as connection:
         _require_busy_nodes_unmoved(connection, now)
-        for event in change_events(_latest_config(connection), now, BOT):
+        before = _latest_config(connection)
+        for event in change_events(before, now, BOT):
             append_event(connection, event, now_us())
+    return before
 
 
 def _require_busy_nodes_unmoved(connection: Connection, now: FlatConfig) -> None:
