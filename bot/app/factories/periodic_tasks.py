@@ -47,18 +47,20 @@ def list_periodic_tasks(
     yield NamedTask("clock", "Clock check", _build_clock_task(config, services.requests))
     for task in feeds.build_tasks(background.forwarders):
         yield NamedTask("feeds", "Forwarding", task)
-    yield from _watch_tasks(background)
+    yield from _watch_tasks(background, services.requests.engine)
     yield from _overview_tasks(config, services)
     # These come last, because `Instance.stop_background_tasks` waits for the last task.
     yield from _checkpoint_tasks(config, services, background)
 
 
-def _watch_tasks(background: BackgroundServices) -> Iterator[NamedTask]:
+def _watch_tasks(background: BackgroundServices, engine: Engine) -> Iterator[NamedTask]:
     monitor = background.health_monitor
     for task in monitoring.build_tasks(monitor):
         yield NamedTask("watch", "Polling", task)
     for task in monitoring.build_heartbeat_tasks(monitor):
         yield NamedTask("watch", "Heartbeat", task)
+    for task in monitoring.build_outside_tasks(monitor, engine):
+        yield NamedTask("watch", "Outside changes", task)
     yield NamedTask("watch", "Alert upkeep", PeriodicTask((monitor.tend_alerts,), _ALERT_UPKEEP_S))
 
 
