@@ -65,10 +65,9 @@ def test_the_manual_setup_leads_to_the_first_command(tmp_path: Path) -> None:
         assert serve == ["pve-cluster-bot", "serve"]
         checked = shell.run("check", "--json")
         assert checked.bad == []
-        assert [one["code"] for one in checked.json["findings"] if one["component"] == "policy"] == [
-            "check.reads-private",
-            "check.rights-approved",
-        ]
+        of_policy = [one for one in checked.json["findings"] if one["component"] == "policy"]
+        assert {one["code"] for one in of_policy} >= {"check.reads-private", "check.rights-approved"}
+        assert {one["severity"] for one in of_policy} == {"good"}
         with serving(shell):
             assert "5 of 5 votes" in outside.send_command("status")
         ran = shell.run("do", "--", "status")

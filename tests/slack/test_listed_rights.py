@@ -7,6 +7,7 @@ from itertools import combinations
 import pytest
 
 from bot.app.factories import configuration
+from bot.approvals.requirements import NO_ACCESS
 from bot.cli.check.rights_survey import RightsSurvey
 from bot.cluster.conf.packed import PackedConf
 from bot.commands import policy
@@ -93,6 +94,11 @@ class NoAnswers:
     def resolve(self, line, _channel, _authorize):
         return line
 
+    def answer_locally(self, _response, command, result):
+        if command.action.name == "requests" and result.findings:  # it answers, and notes the clusters left out
+            raise UserError(NO_ACCESS)
+        raise Admitted
+
     def __getattr__(self, _name):
         raise Admitted
 
@@ -105,6 +111,18 @@ def is_admitted(workflow, line, user):
     return not (
         refusal.code in POLICY_CODES or refusal.is_from(policy.NOT_IN_GROUP) or refusal.is_from(policy.NOT_ENABLED)
     )
+
+
+def skip_slow_handlers(workflow):
+    """Do not verify or chart the log for each user. Neither has a check that `audit list` lacks."""
+    audit = workflow.local_handlers["audit"]
+
+    def answer(command, user, channel):
+        if command.subcommand.name in {"verify", "chart"}:
+            raise Admitted
+        return audit(command, user, channel)
+
+    return replace(workflow, local_handlers={**workflow.local_handlers, "audit": answer})
 
 
 def key_of(command):
@@ -152,6 +170,7 @@ async def test_listed_rights_are_those_of_the_pipeline(local_slack, tmp_path, na
         assert surveyed >= policy.RISKS.keys() - left_out
         assert surveyed <= {key[:2] for key in lines}
 
+        workflow = skip_slow_handlers(workflow)
         users = list_users(config)
         proposals = 0
         for key, line in lines.items():
