@@ -51,7 +51,7 @@ def done(demo: Demo) -> str:
 def test_audit_lists_actors_and_actions(demo: Demo, done: str) -> None:
     reply = demo.send_command("audit what:vote")
     assert "bob" in reply
-    assert "vote.recorded" in reply
+    assert "Approval given" in reply
 
 
 @pytest.mark.parametrize(("user", "sentences"), [("U0ALICE", ENGLISH), ("U0BOB", FRENCH)])

@@ -130,9 +130,9 @@ async def test_button_of_an_event_has_the_check_of_the_command(
 @pytest.mark.parametrize(
     ("scope", "limited", "complete"),
     [
-        (Scope.OWN, ("", "chart", "cluster:pve-prod"), ("--mine",)),
-        (Scope.CLUSTERS, ("", "chart", "who:bob", "who:bob until:yesterday"), ("who:me", "cluster:pve-prod")),
-        (Scope.ALL, (), ("", "chart", "who:bob")),
+        (Scope.OWN, ("", "cluster:pve-prod"), ("--mine",)),
+        (Scope.CLUSTERS, ("", "who:bob", "who:bob until:yesterday"), ("who:me", "cluster:pve-prod")),
+        (Scope.ALL, (), ("", "who:bob")),
     ],
 )
 async def test_list_says_when_access_limits_it(
@@ -148,6 +148,7 @@ async def test_list_says_when_access_limits_it(
     async with slack.open():
         for words in (*limited, *complete):
             assert ("Read access" in await slack.send_command(f"audit {words}")) == (words in limited), words
+        assert ("Read access" in await slack.send_command("audit chart")) == bool(limited)
 
 
 async def test_outside_changes_share_a_row(slack: SlackHarness) -> None:

@@ -39,7 +39,7 @@ async def test_each_filter_matches_only_its_events(slack: SlackHarness, french: 
             reply = await slack.send_command(
                 f"audit {typed} until:today what:command" if "quoi" not in french else f"audit {typed}"
             )
-            assert "eve" in reply
+            assert "eve ·" in reply
             assert "deed" not in reply
 
 

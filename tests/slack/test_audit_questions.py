@@ -67,8 +67,8 @@ async def test_plain_audit_folds_reads_but_no_change_or_refusal(slack):
         await slack.send_command("history")
         await slack.send_command("requests")
         reply = await slack.send_command("audit")
-        assert len(re.findall(r"\d–\d", reply)) == 1
-        for expected in ("audit, requests, history, status", "alice, bob", "request.created", "command.refused"):
+        assert reply.count("events of reads") == 1
+        for expected in ("audit, requests, history, status", "alice, bob", "Change requested", "Command refused"):
             assert expected in reply
         assert "deed 59" in await slack.send_command("audit what:command")
 

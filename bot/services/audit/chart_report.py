@@ -7,7 +7,7 @@ from dataclasses import replace
 from bot.approvals.repository import BOT
 from bot.core.action import Cell, Finding, Json, Report, Severity
 from bot.core.attachments import COMMENT, picture_attachment
-from bot.core.i18n import Language, Text, per_language
+from bot.core.i18n import Language, Text, join_texts, per_language
 from bot.core.names import truncate
 from bot.ledger.query import Activity, ActivityKey, AuditQuery
 from bot.services.audit.activity import Chart, ChartGroup, CountMatrix, build_chart
@@ -56,7 +56,9 @@ def with_picture(told: Report, chart: Chart, line: str, channel: str) -> Report:
     words = [told.headline, *(PAIR.format(name=name, value=value) for name, value in told.pairs)]
     alt = per_language(lambda language: ". ".join(word.render(language) for word in words))
     spec = per_language(lambda language: picture_spec(chart, language))
-    comment = COMMENT.format(headline=told.headline, line=line)
+    # The image arrives as a message of its own, so it repeats what it leaves out.
+    caption = COMMENT.format(headline=told.headline, line=line)
+    comment = join_texts((caption, *(finding.text for finding in told.findings)), "\n")
     return replace(told, attachment=picture_attachment(spec, alt, comment, channel))
 
 

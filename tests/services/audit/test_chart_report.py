@@ -10,10 +10,10 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from bot.core.i18n import Text
-from bot.ledger.query import QUARTER_US, Activity, ActivityKey, AuditQuery
+from bot.ledger.query import QUARTER_US, Activity, ActivityKey, AuditQuery, ReadAccess
 from bot.services.audit import chart_report
 from bot.services.audit.activity import build_chart
-from bot.services.audit.listing import DisplayContext
+from bot.services.audit.listing import DisplayContext, note_access_limit
 
 PARIS = DisplayContext(ZoneInfo("Europe/Paris"), {})
 HOUR_US, DAY_US = 4 * QUARTER_US, 96 * QUARTER_US
@@ -120,6 +120,15 @@ def test_time_is_shown_in_hours_days_weeks_or_months(since: str, first: str, cou
 def test_chart_works_with_clock_behind_ledger() -> None:
     english, _ = rendered_texts({ActivityKey(at("2026-12-18T14:00"), "T1/U1", "status", "alice"): 1}, now="2026-12-18T12:00")
     assert english[0].startswith("1 event")
+
+
+def test_image_repeats_what_it_leaves_out() -> None:
+    activity = Activity({ActivityKey(at("2026-12-18T09:00"), "T1/U1", "status"): 1})
+    query = AuditQuery(reach=ReadAccess(clusters=frozenset({"prod"})))
+    chart = chart_report.chart_activity(activity, query, PARIS, at("2026-12-18T12:00"))
+    report = note_access_limit(chart_report.build_report(chart, activity, PARIS), query)
+    assert [finding.code for finding in report.findings] == ["audit.only-clusters"]
+    assert "Read access" in chart_report.with_picture(report, chart, "audit chart", "").attachment.comment.render("en")
 
 
 def test_chart_description_fits_slack_limit() -> None:
