@@ -9,6 +9,7 @@ from bot.ledger.formats.product import NAME, VERSION
 from bot.ledger.formats.record import Record
 from bot.ledger.formats.severity import EventSeverity, event_severity, event_status
 from bot.ledger.formats.shortening import show_command
+from bot.ledger.outside import OutsideChange, read_outside
 
 MAX_MSG_LENGTH = 1023  # CEF's limit for `msg`
 _SEVERITIES: Mapping[EventSeverity, int] = {
@@ -32,10 +33,11 @@ def format_cef(record: Record) -> str:
 def _extension(record: Record) -> dict[str, str]:
     detail = canonical(record.detail)
     is_shortened = len(detail) > MAX_MSG_LENGTH or record.full_text is not None
+    outside = read_outside(record.get_str("kind"), record.detail)
     return {
         "rt": str(record.at_us // 1000),
         "externalId": record.get_str("event_id"),
-        "suser": record.get_str("actor"),
+        "suser": outside.qualified_account if isinstance(outside, OutsideChange) else record.get_str("actor"),
         "act": record.get_str("action"),
         "outcome": event_status(record).name.lower(),
         "reason": record.get_str("outcome"),

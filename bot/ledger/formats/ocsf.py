@@ -12,6 +12,7 @@ from bot.ledger.formats.product import NAME, VERSION
 from bot.ledger.formats.record import Record
 from bot.ledger.formats.severity import event_severity, event_status
 from bot.ledger.formats.shortening import body_fields
+from bot.ledger.outside import CLAIMED_BY, OutsideChange, read_outside
 
 SCHEMA = "1.8.0"
 CATEGORY = 6
@@ -25,7 +26,12 @@ class Activity(IntEnum):
     OTHER = 99
 
 
-_ACTIVITIES: Mapping[str, Activity] = {EventType.REQUEST_CREATED: Activity.CREATE, EventType.AUDIT_READ: Activity.READ}
+_ACTIVITIES: Mapping[str, Activity] = {
+    EventType.REQUEST_CREATED: Activity.CREATE,
+    EventType.AUDIT_READ: Activity.READ,
+    EventType.OUTSIDE_TASK: Activity.UPDATE,
+    EventType.OUTSIDE_EDIT: Activity.UPDATE,
+}
 _UPDATES = ("request.", "vote.", "run.", "breakglass.")
 
 
@@ -46,8 +52,14 @@ def _classification(record: Record) -> dict[str, Json]:
         "status_id": int(event_status(record)),
         "status_detail": record.get_str("outcome") or "none",
         "time": record.at_us // 1000,
-        "message": " ".join(filter(None, (record.get_str("actor"), record.get_str("kind"), record.get_str("action")))),
+        "message": _message(record),
     }
+
+
+def _message(record: Record) -> str:
+    if outside := read_outside(record.get_str("kind"), record.detail):
+        return outside.summary.render("en")
+    return " ".join(filter(None, (record.get_str("actor"), record.get_str("kind"), record.get_str("action"))))
 
 
 def _activity(kind: str) -> Activity:
@@ -55,6 +67,10 @@ def _activity(kind: str) -> Activity:
 
 
 def _actor(record: Record) -> dict[str, Json]:
+    outside = read_outside(record.get_str("kind"), record.detail)
+    if isinstance(outside, OutsideChange):
+        user: dict[str, Json] = {"uid": outside.qualified_account, "name": outside.account}
+        return {"actor": {"user": user}, "src_endpoint": {"svc_name": CLAIMED_BY}}
     actor = record.get_str("actor")
     service = {"os": "shell", "bot": NAME}.get(actor.partition("/")[0], "slack")
     user: dict[str, Json] = {"uid": actor, "name": actor}
