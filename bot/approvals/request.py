@@ -245,6 +245,7 @@ class Request:
         is_background: Whether the run only follows Proxmox tasks by now, and has released the cluster.
         next_steps: The commands that its card offers once it has ended.
         overtaken_by: The ID of a later request that has repeated it, or changed its guest or node.
+        break_glass_reason: Why approval was bypassed. Read from the ledger.
     """
 
     id: str
@@ -285,6 +286,7 @@ class Request:
     is_background: bool = field(default=False, kw_only=True)
     next_steps: tuple[NextStep, ...] = field(default=(), kw_only=True)
     overtaken_by: str = field(default="", kw_only=True)
+    break_glass_reason: str = field(default="", compare=False, kw_only=True)
 
     @property
     def plan(self) -> Plan:

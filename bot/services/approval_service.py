@@ -362,7 +362,7 @@ class ApprovalService:
         self, current: Request, interaction: Interaction, decision: Decision, awaited: tuple[str, ...]
     ) -> tuple[OutboundMessage, ...]:
         if interaction.type in _WITH_BREAK_GLASS and decision.moved:
-            return self.alert(current, decision.message)
+            return self.alert(replace(current, break_glass_reason=interaction.reason), decision.message)
         if interaction.type is InteractionType.REMIND:
             return self.remind(current, Reminder(TimerType.REMIND, awaited, is_urgent=True))
         why = (decision.fields or {}).get("why")

@@ -27,6 +27,7 @@ from bot.services.requests_command import PERSON
 from bot.slack.outbound.replies import render_report, split_messages
 from bot.slack.outbound.waiting_notices import WaitingNotices, with_card_link
 from bot.slack.views import block_kit
+from bot.slack.views.break_glass import break_glass_reason_rows
 from bot.slack.views.next_step import mark_main_button, without_repeats
 from bot.slack.views.notification import shorten
 from bot.slack.views.request_summary import summarize_outcome
@@ -191,11 +192,14 @@ class RequestNotices:
             name=request.name, words=request.plan.summary, cluster=request.cluster, id=request.id, said=said
         )
         notice = block_kit.finding(Finding(Severity.BAD, text), self.language)
+        notice += block_kit.pairs(tuple(break_glass_reason_rows(request)), self.language)
         here = block_kit.build_message(_thread_address(request), notice, self.now_us())
         if self.alarm_channel == request.channel:  # a thread reply alone notifies nobody
-            return (block_kit.as_alarm(replace(here, payload={**here.payload, "reply_broadcast": True})),)
+            broadcast = replace(here, payload={**here.payload, "reply_broadcast": True})
+            return (block_kit.as_alarm(with_card_link(broadcast, request, self.language, self.language)),)
         # No fallback to the requester, who is the one using break-glass.
         there = block_kit.build_message(f"{self.alarm_channel}#{request.id}", notice, self.now_us())
+        there = with_card_link(there, request, self.language, self.language)
         return (here, block_kit.as_alarm(there)) if self.alarm_channel else (here,)
 
     def _direct_messages(self, persons: Sequence[str], notice: Finding) -> list[OutboundMessage]:

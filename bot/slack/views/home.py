@@ -19,6 +19,7 @@ from bot.services.overview.report import build_report
 from bot.services.overview.state import OverviewState
 from bot.slack.views import block_kit
 from bot.slack.views.block_kit import Block
+from bot.slack.views.break_glass import break_glass_rows
 from bot.slack.views.guest_search import render_search_menu
 from bot.slack.views.home_data import ActionableRequest, ClusterOverview, HomeData
 from bot.slack.views.overview import DIVIDER, render_sections
@@ -117,6 +118,7 @@ def _render_request(offer: ActionableRequest, language: Language) -> list[Block]
     about = [
         *render_overtaken(request, language),
         *_render_small(summary.render(language)),
+        *block_kit.pairs(tuple(break_glass_rows(request) if request.waits_for_review else ()), language),
         *_render_guest_state(request, language),
         *render_next_steps(request, language),
     ]

@@ -22,6 +22,7 @@ from bot.services.waits.wording import EXPIRES, describe_start_limit, expiry_row
 from bot.slack.views import block_kit
 from bot.slack.views.block_kit import Block, Object, plain
 from bot.slack.views.phases import render_phases
+from bot.slack.views.break_glass import break_glass_rows
 from bot.slack.views.plan import render_plan, render_preconditions, render_profiles
 from bot.slack.views.power_cut import is_power_cut, render_power_cut
 from bot.slack.views.progress import STEPS_MAX, render_progress, render_progress_without_output
@@ -245,6 +246,7 @@ def _full_plan_blocks(request: Request, language: Language) -> list[Json]:
     rows = (
         (REQUEST, f"{request.id} · {slash_command()} {plan.line}"),
         *requester_rows(request),
+        *break_glass_rows(request),
         (CREATED, f"{format_timestamp(request.created_us)} · {request.requester}"),
         *([(EXPIRES, format_timestamp(request.approve_by_us))] if request.state is State.PENDING else []),
         *([] if plan.scope else [(EXECUTE, describe_start_limit(request))]),

@@ -35,6 +35,7 @@ from bot.services.waits import snapshot_freeze
 from bot.services.waits.status import OtherChange, QueueStatus
 from bot.services.waits.wording import expiry_rows, queue_rows, start_limit_rows
 from bot.slack.views import block_kit
+from bot.slack.views.break_glass import break_glass_rows
 from bot.slack.views.block_kit import Block, Object
 from bot.slack.views.cannot_tell import CANNOT_TELL
 from bot.slack.views.modals import CONFIRM, fits_in_modal
@@ -107,7 +108,7 @@ def render_header(
     ]
     timing = (*_deadlines(request, now_us, queue), *queue_rows(request, queue), *start_limit_rows(request, queue))
     deadlines = _to_the_minute(block_kit.pairs(timing, language))
-    exceptions = block_kit.pairs((*_break_glass_rows(request), *_investigation_rows(request)), language)
+    exceptions = block_kit.pairs((*break_glass_rows(request), *_investigation_rows(request)), language)
     details = [*render_byline(request, language), *block_kit.pairs(tuple(rows), language), *deadlines, *exceptions]
     worst = find_worst_of_rollout(request, children) if children else find_worst_finding(request)
     lead = render_overtaken(request, language) + (block_kit.finding(worst, language) if worst else [])
@@ -270,16 +271,6 @@ def _hours(request: Request) -> list[tuple[Text, Cell]]:
     return [(HOURS, hours) for hours in request.requirements.hours]
 
 
-def _break_glass_rows(request: Request) -> list[tuple[Text, Cell]]:
-    if not request.is_break_glass:
-        return []
-    if request.reviewed_by == REVIEW_WAIVED:
-        return [(BY_GLASS, NO_REVIEW)]
-    if request.reviewed_by in UNREVIEWED_MARKS:
-        return [(BY_GLASS, UNREVIEWED)]
-    return [(BY_GLASS, REVIEWED_BY.format(name=request.reviewed_by))]
-
-
 def _vote(name: str, at_us: int, statement: str) -> str:
     return f"{name} · {format_timestamp(at_us)}" + (f" · {statement}" if statement else "")
 
@@ -289,10 +280,6 @@ OUTCOME = Text("Outcome")
 EXECUTE_BY = Text("Expires unless started by")
 NOT_BEFORE = Text("Earliest start")
 HOURS = Text("Allowed hours")
-BY_GLASS = Text("Break-glass")
-REVIEWED_BY = Text("reviewed by {name}")
-UNREVIEWED = Text("awaiting review")
-NO_REVIEW = Text("nothing ran, so it needs no review")
 REVIEW_BY = Text("expires {moment}")
 NOW = Text("Now")
 SINCE = Text("step {number} of {of} on {node}, since {moment}")

@@ -75,6 +75,7 @@ from bot.store.db.outbox import encode_message
 from bot.store.db.tables import CHAIN, IS_CHILD, IS_UNREVIEWED_GLASS, audit_event, outbox, request_step, request_vote
 from bot.store.db.tables import request as table
 from bot.store.ledger.chain import append_event
+from bot.store.ledger.holders import parse_detail
 from bot.store.ledger.outputs import TAIL_CHARS, store_output
 from bot.store.ledger.run_results import load_results
 from bot.store.repositories import claim_events, ended_requests, measures, rollout_turns
@@ -86,7 +87,7 @@ MAX_REASON_LENGTH = 200
 _OFFERS_AGE_US = 30 * 24 * HOUR_US
 _OFFERS_MAX = 50
 _OUTPUT_COLUMN = "said"
-_FIELDS_WITHOUT_COLUMN = frozenset({"votes", "steps", "parent", "reminded_us", "result"})
+_FIELDS_WITHOUT_COLUMN = frozenset({"votes", "steps", "parent", "reminded_us", "result", "break_glass_reason"})
 # Building these frequent statements takes longer than running them.
 _REQUEST = select(table).where(table.c.id == bindparam("id"))
 _LOCKED_REQUEST = _REQUEST.with_for_update()
@@ -575,6 +576,8 @@ def _load_alone(connection: Connection, id_: str, *, locked: bool = False) -> Re
         request = _read_request(connection, id_, locked=locked)
     except _DECODE_ERRORS as error:
         raise CorruptRequestError(id_, f"{type(error).__name__}: {error}"[:MAX_REASON_LENGTH]) from None
+    if request and request.is_break_glass:
+        request = replace(request, break_glass_reason=_load_break_glass_reason(connection, id_))
     if request and request.state in WITH_RESULT:
         return replace(request, result=load_results(connection, [id_]).get(id_))
     if request is None or request.state is not State.PENDING or request.version == 1:  # a reminder raises the version
@@ -582,6 +585,14 @@ def _load_alone(connection: Connection, id_: str, *, locked: bool = False) -> Re
     events = connection.execute(_EVENT_TIMES, {"id": id_})
     reminder_times_us = [at_us for kind, at_us in events if kind in _REMINDERS]
     return replace(request, reminded_us=max(reminder_times_us, default=None))
+
+
+def _load_break_glass_reason(connection: Connection, id_: str) -> str:
+    """Read it from the event, because the run's outcome replaces it in the request's row."""
+    event = audit_event.c
+    # The concatenation keeps the database on the index of requests.
+    use = select(event.body).where(event.request_id == id_, event.kind + "" == EventType.BREAKGLASS_OPENED.value)
+    return str(parse_detail(connection.scalar(use) or "").get("reason") or "")
 
 
 def _read_request(connection: Connection, id_: str, *, locked: bool) -> Request | None:

@@ -5,6 +5,11 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from sqlalchemy import Engine
 
+from bot.approvals.messages import InteractionType
+from bot.core.times.parsing import Calendar
+from bot.slack.views.home import render_home
+from bot.slack.views.home_data import ActionableRequest, HomeData
+from bot.slack.views.modals import render_request_modal
 from bot.approvals.request import State, Trigger, Verdict
 from bot.approvals.requirements import ApproverQuota
 from bot.commands.policy import Rule
@@ -127,6 +132,14 @@ async def test_break_glass_uses_form_raises_alarm_and_needs_review(
             slack.moves(move)
         await slack.settle()
         assert "review" in slack.buttons()
+        alarm = str(slack.card("C0GENERAL")["blocks"])
+        assert f"/p{slack.card()['ts'].replace('.', '')}" in alarm
+        request = slack.request()
+        offer = ActionableRequest(request, frozenset({InteractionType.REVIEW}))
+        home = render_home(HomeData(waiting=(offer,)), Calendar.at(slack.now_us()), "en")
+        for view in (alarm, slack.card()["blocks"], home, render_request_modal("plan", request, "", "en")):
+            assert "Reason for break-glass" in str(view)
+            assert "Everything burns" in str(view)
         assert "not an approver" in await slack.told("U0ALICE", "review")
         assert not await slack.told("U0CAROL", "review")
         assert "reviewed by carol" in str(slack.card()["blocks"])
