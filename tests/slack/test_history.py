@@ -53,7 +53,8 @@ async def test_rows_filters_and_hint(slack: SlackHarness) -> None:
             assert NOTHING in await slack.send_command(f"history {line}"), line
         assert "was read as a node name" in await slack.send_command("history alice")
         assert "audit what:vote" in await slack.send_command("history what:vote")
-        assert "/pve-cluster history node:pve02" in await slack.send_command("audit node:pve02")
+        assert "pve02 is offline" in await slack.send_command("audit node:pve02")
+        assert "/pve-cluster history who:alice" in await slack.send_command("audit who:alice outcome:succeeded")
         assert "history" not in await slack.send_command("audit node:pve09")
     assert "history node:pve02" in [one["detail"]["what"] for one in slack.events(EventType.AUDIT_READ)]
 
@@ -162,11 +163,12 @@ async def test_policy_restricts_history(
     local_slack: LocalSlack, engine: Engine, threads: ThreadPoolExecutor, action: str, clusters: frozenset[str]
 ) -> None:
     rule = Rule(frozenset({action}), clusters, groups=frozenset({"glass"}))  # only alice
+    hint = "audit who:alice outcome:succeeded"  # only the history has matches
     slack = SlackHarness(local_slack, engine, threads, rules=(rule,))
     async with slack.open():
         await changed(slack)
         incident(slack)
-        for line in ("history", "history request:req1", "history approver:me", "history export", "audit node:pve02"):
+        for line in ("history", "history request:req1", "history approver:me", "history export", hint):
             reply = await slack.send_command(line, "U0CAROL")
             assert [word for word in ("OPS-7", "offline", "has matches", "rows of") if word in reply] == []
         assert "OPS-7" in await slack.send_command("history")

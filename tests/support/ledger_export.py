@@ -41,7 +41,7 @@ class ExportFixture:
         return self.folder / "anchors.jsonl"
 
     def write(self, only: str | None = None) -> Lines:
-        chosen = query_condition(AuditQuery(request=only)) if only else None
+        chosen = query_condition(self.engine, AuditQuery(request=only)) if only else None
         lines = [*SignedExport(self.checkpoints[-1], SIGNER.public, chosen).lines(self.engine)]
         self.anchors.write_text("".join(f"{one.line}\n" for one in self.checkpoints))
         records = [json.loads(line) for line in lines]

@@ -72,7 +72,7 @@ class ExportFileWriter:
         """Write the events and, for a signed export, the verification script."""
         moment = format_iso_utc(sealed.inquiry.until_us or 0).replace(":", "")
         path = folder / f"audit-{moment}.{sealed.format.value}"
-        only = store.query_condition(sealed.inquiry)
+        only = store.query_condition(self.engine, sealed.inquiry)
         if sealed.format is not Format.JSONL or self.signer is None:
             write_plain(self.engine, path, sealed.format.value, only, access=sealed.inquiry.reach)
             return (path,)

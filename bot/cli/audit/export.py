@@ -82,7 +82,7 @@ def _export_signed(session: LedgerSession, to: Path, only: AuditQuery | None, de
     signed = checkpointer.sign()
     if signed is None:
         raise UserError(NOT_SIGNED)
-    condition = store.query_condition(only) if only else None
+    condition = store.query_condition(engine, only) if only else None
     exported = store.SignedExport(signed, checkpointer.signer.public, condition, bool(detail["output"]))
     written = _SELECTION_WRITTEN if only else WRITTEN
     return _ExportResult(write_signed(engine, to, exported), written, signed.document)
@@ -109,7 +109,7 @@ def _export_unsigned(
         raise typer.BadParameter(ONLY_JSONL.render(language()), param_hint="--output")
     _record(session, detail)
     return _ExportResult(
-        write_plain(session.ledger.engine, to, form.value, store.query_condition(only or AuditQuery())), PLAIN
+        write_plain(session.ledger.engine, to, form.value, store.query_condition(session.ledger.engine, only or AuditQuery())), PLAIN
     )
 
 

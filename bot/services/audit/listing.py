@@ -20,6 +20,8 @@ from bot.ledger.labels import EVENT_DESCRIPTIONS
 from bot.ledger.outside import OUTSIDE_KINDS
 from bot.ledger.query import AuditQuery, Entry, Page
 from bot.services.audit.event_paragraphs import describe_attempt, describe_origin, list_distinct, open_button, title_run
+from bot.core.result_facts import FACTS_KEY
+from bot.services.audit import result_rows
 from bot.services.audit.step_outline import outline_plan
 from bot.services.audit.steps import RecordedPlan, read_plan, read_step
 
@@ -130,10 +132,14 @@ def event_report(
         pairs.append((_STEP, step.as_lines()))
     if recorded:
         pairs.append((_PLAN, join_texts([recorded.plan.summary, *outline_plan(recorded.plan)], "\n")))
+    facts = result_rows.event_rows(entry)
+    pairs += facts
     pairs += [(CHAIN, INTACT)] if problem is None else []
     outlined = "argv" if step else "plan" if entry.kind == EventType.REQUEST_CREATED else ""
     is_abridged = outlined in entry.detail and not is_full
     shown = {**entry.detail, outlined: "…"} if is_abridged or step else entry.detail
+    if facts:
+        shown = {**shown, FACTS_KEY: "…"}
     detail = json.dumps(shown, indent=2, ensure_ascii=False) if shown else entry.body
     findings = [Finding(Severity.BAD, ALTERED.format(seq=entry.seq, problem=problem))] if problem else []
     findings += [Finding(Severity.NOTE, ERASED)] if printed == "" and has_output(entry) else []

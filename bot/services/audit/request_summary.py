@@ -14,6 +14,7 @@ from bot.core.events import EventType
 from bot.core.i18n import Language, Text, join_texts, per_language, verbatim
 from bot.core.plan import Plan
 from bot.ledger.query import Entry
+from bot.services.audit import result_rows
 from bot.services.audit import timeline as history
 from bot.services.audit.listing import CLUSTER, OUTCOME, WHEN, DisplayContext, has_output, zone_name
 from bot.services.audit.request_views import base_report, list_findings, plan_buttons, timeline_button
@@ -67,6 +68,7 @@ def summary_report(trail: Trail, relatives: Relatives, problems: Mapping[int, st
         *_work_rows(trail, relatives),
         (_NOTABLE, _as_block(_list_notable(trail, relatives.children, reader))),
         (OUTCOME, _describe_outcome(trail)),
+        *result_rows.request_rows(reversed(trail.events)),
         *references,
     ]
     title = trail.plan.summary if trail.plan else history.OF.format(id=trail.id)

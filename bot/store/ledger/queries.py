@@ -1,9 +1,8 @@
 """Paged ledger queries. They follow indexes and scan a bounded number of rows, so that replies stay fast."""
 
-import json
 from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
-from dataclasses import dataclass, field, fields
+from dataclasses import dataclass, field, fields, replace
 from functools import cache
 from itertools import chain
 from typing import Any
@@ -33,6 +32,7 @@ from bot.store.db.engine import read_tx
 from bot.store.db.tables import IS_CHILD, audit_event
 from bot.store.db.tables import request as request_table
 from bot.store.ledger.chain import LedgerRow
+from bot.store.ledger.filed_events import concerns_node
 from bot.store.ledger.hidden_events import is_shown
 from bot.store.ledger.history import load_participants, search_history
 from bot.store.ledger.holders import HolderIndex, actor_conditions, parse_detail
@@ -93,6 +93,11 @@ class IndexScan:
         for rows in connection.execute(query, execution_options={"yield_per": 1000}).partitions():
             yield from rows
 
+    def on_node(self, connection: Connection, node: str) -> IndexScan:
+        """Return the same scan, for only the events that concern the node."""
+        examined = select(c.request_id).where(self.driver, *self.window).order_by(*self._order).limit(self.looks_at)
+        return replace(self, rest=(*self.rest, concerns_node(connection, node, examined)))
+
     def _end_if_filtered(self, connection: Connection) -> tuple[int, int] | None:
         return self.end(connection) if self.rest else None
 
@@ -132,7 +137,7 @@ class SqlRecords:
     ) -> Page:
         is_up = after is not None
         with read_tx(self.engine) as connection:
-            scans = _plan_scans(inquiry, self.looks_at, _cursor_filter(connection, before, after), is_up=is_up)
+            scans = _plan_scans(connection, inquiry, self.looks_at, _cursor_filter(connection, before, after), is_up=is_up)
             rows, end = _merge_scans(connection, scans, limit + 1)
             looked_back_us = _at_us(connection, end) if end is not None else None
         shown, more = rows[:limit], len(rows) > limit
@@ -149,14 +154,14 @@ class SqlRecords:
     def count(self, inquiry: AuditQuery, most: int) -> int:
         seen: set[int] = set()
         with read_tx(self.engine) as connection:
-            for scan in _plan_scans(inquiry, self.looks_at):
+            for scan in _plan_scans(connection, inquiry, self.looks_at):
                 seen.update(scan.fetch_seqs(connection, most + 1))
         return min(len(seen), most + 1)
 
     def extent(self, inquiry: AuditQuery, most: int) -> int | None:
         seen: set[int] = set()
         with read_tx(self.engine) as connection:
-            for scan in _plan_scans(inquiry, self.looks_through):
+            for scan in _plan_scans(connection, inquiry, self.looks_through):
                 if scan.rest and scan.end(connection) is not None:
                     return None
                 seen.update(scan.fetch_seqs(connection, most + 1))
@@ -168,7 +173,7 @@ class SqlRecords:
         seen: set[int] = set()
         skipped = {EventType.COMMAND_RECEIVED.value}.difference(inquiry.kinds)  # count only a command's outcome
         with read_tx(self.engine) as connection:
-            scans = _plan_scans(inquiry, most)
+            scans = _plan_scans(connection, inquiry, most)
             ends = [end for scan in scans if (end := scan.end(connection)) is not None]
             rows = chain.from_iterable(scan.fetch_activity(connection, max(ends, default=None)) for scan in scans)
             for seq, at_us, actor, action, kind in rows:
@@ -263,13 +268,17 @@ def _merge_scans(connection: Connection, scans: Sequence[IndexScan], limit: int)
     return rows[:limit], stop
 
 
-def query_condition(inquiry: AuditQuery) -> Condition:
+def query_condition(engine: Engine, inquiry: AuditQuery) -> Condition:
     """Return the whole query as one condition, for callers that can afford a full scan."""
-    return and_(true(), *(or_(*options) for options in _filters(inquiry).values()), *_window(inquiry))
+    condition = and_(true(), *(or_(*options) for options in _filters(inquiry).values()), *_window(inquiry))
+    if not inquiry.node:
+        return condition
+    with read_tx(engine) as connection:
+        return condition & concerns_node(connection, inquiry.node, select(c.request_id).where(condition))
 
 
 def _plan_scans(
-    query: AuditQuery, looks_at: int, start: tuple[Condition, ...] = (), *, is_up: bool = False
+    connection: Connection, query: AuditQuery, looks_at: int, start: tuple[Condition, ...] = (), *, is_up: bool = False
 ) -> list[IndexScan]:
     """Plan one index scan for each value of the most selective filter."""
     filters = _filters(query)
@@ -277,7 +286,8 @@ def _plan_scans(
     rest = tuple(or_(*options) for other, options in filters.items() if other != name)
     window = (*_window(query), *start)
     drivers = filters[name] if name else (true(),)
-    return [IndexScan(driver, rest, window, looks_at // len(drivers), is_up) for driver in drivers]
+    scans = [IndexScan(driver, rest, window, looks_at // len(drivers), is_up) for driver in drivers]
+    return [scan.on_node(connection, query.node) for scan in scans] if query.node else scans
 
 
 def _filters(query: AuditQuery) -> dict[str, tuple[Condition, ...]]:
@@ -290,7 +300,6 @@ def _filters(query: AuditQuery) -> dict[str, tuple[Condition, ...]]:
         "cluster": _equals_any(c.cluster, {query.cluster} - {""}),
         "reach": _scope_filter(query),
         "but": _exclusion_filter(query),
-        "node": (c.body.contains(f'"node":{json.dumps(query.node)}', autoescape=True),) if query.node else (),
         "text": (contains_text(c.body, query.text),) if query.text else (),
         "traces": (is_shown(query.reach, query.reach.traces),) if query.reach.traces else (),
     }

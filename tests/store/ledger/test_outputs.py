@@ -136,7 +136,7 @@ def test_export_includes_provable_output_only_on_request(engine: Engine, tmp_pat
     erase_output(engine, str(finished(engine)[0]), "why", "os/root", now_us)
     signed, path = SqlCheckpoints(engine, now_us).sign(SIGNER), tmp_path / "export.jsonl"
     assert signed is not None
-    for only in (None, query_condition(AuditQuery(request="abc-1"))):
+    for only in (None, query_condition(engine, AuditQuery(request="abc-1"))):
         without, lines = (
             "".join(f"{line}\n" for line in SignedExport(signed, SIGNER.public, only, has_outputs=one).lines(engine))
             for one in (False, True)

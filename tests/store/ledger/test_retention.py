@@ -201,7 +201,7 @@ def test_remaining_events_export_with_individual_proofs(
     checkpoints = SqlCheckpoints(engine, now_us)
     last = checkpoints.sign(SIGNER)
     assert last is not None
-    for name, only in (("all", None), ("some", query_condition(AuditQuery(request="xyz-1")))):
+    for name, only in (("all", None), ("some", query_condition(engine, AuditQuery(request="xyz-1")))):
         path = tmp_path / name
         path.write_text("".join(f"{line}\n" for line in SignedExport(last, SIGNER.public, only).lines(engine)))
         assert verify_audit.verify(str(path), [SIGNER.public.hex()])[0] == verify_audit.INTACT
