@@ -65,7 +65,7 @@ PINS = (
     Pin("cluster/host/logs/error_log.pl", "error_log:ErrorLog.ARGV", "d8b0622c15df"),
     Pin("cluster/host/logs/journal_entries.pl", "error_log:ErrorLog.ARGV", "d8b0622c15df"),
     Pin("cluster/pve/tasks/task_excerpt.pl", "history:TaskLogs.COMMAND", "d04791f4efb7"),
-    Pin("cluster/task_records/new_activity.pl", "new_activity:NewActivity.COMMAND", "7fbe134dd90a"),
+    Pin("cluster/task_records/new_activity.pl", "new_activity:NewActivity.COMMAND", "ac2a5ad3a56d"),
     Pin("cluster/host/logs/previous_boot.pl", "previous_boot:_PERL", "65a22b61477a"),
     Pin("cluster/host/unit_faults.pl", "unit_faults:UnitFaults.ARGV", "8c6e5ff07af9"),
     Pin("cluster/links/failover_test.sh", "failover_test:_SCRIPT", "e0dbd77ab519"),

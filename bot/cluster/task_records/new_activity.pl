@@ -37,10 +37,14 @@ sub next_entry {
 }
 
 ## pve-cluster's log_msg writes these lines as root, at daemon.info. No other user can forge _UID.
-my @range = $cursor eq "now" ? "--lines=1" : $cursor eq "start" ? "--no-tail" : "--cursor=$cursor";
-open my $journal, "-|", qw(journalctl --no-pager --quiet --all --output=export), @range,
-    "--output-fields=MESSAGE,_PID,_SYSTEMD_UNIT", qw(_TRANSPORT=syslog _UID=0 SYSLOG_FACILITY=3 PRIORITY=6)
-    or do { warn "journalctl: $!\n"; exit 2 };
+sub open_journal {
+    open my $journal, "-|", qw(journalctl --no-pager --quiet --all --output=export), @_,
+        "--output-fields=MESSAGE,_PID,_SYSTEMD_UNIT", qw(_TRANSPORT=syslog _UID=0 SYSLOG_FACILITY=3 PRIORITY=6)
+        or do { warn "journalctl: $!\n"; exit 2 };
+    return $journal;
+}
+
+my $journal = open_journal($cursor eq "now" ? "--lines=1" : $cursor eq "start" ? "--no-tail" : "--cursor=$cursor");
 ## A cursor's sequence number changes when journald flushes /run to the disk.
 my ($boot, $monotonic) = $cursor =~ /;b=(\w+);m=(\w+)/;
 my ($last, $is_found, $entries, $edits, $is_cut) = ("start", !$boot);
@@ -62,6 +66,10 @@ while (my $entry = next_entry($journal)) {
     last if $is_cut = ++$entries >= @MAX_ENTRIES@ || $edits >= @MAX_EDITS@;
 }
 close $journal or $is_cut or exit 2;
+## If only the end of the journal is lost, a read from its start would repeat the rest.
+if ($boot and $last eq "start" and my $entry = next_entry(open_journal("--lines=1"))) {
+    $last = $entry->{__CURSOR};
+}
 print "more" if $is_cut;
 print "lost journal" if !$is_found;
 print "cursor", $last;

@@ -200,6 +200,13 @@ def test_lost_journal_gives_one_gap(site):
     assert (gap.cause, edit.keys) == (GapCause.ROTATED, ("cores",))
 
 
+def test_journal_cut_by_a_crash_repeats_nothing(site):
+    site.first.log("stopping server")
+    site.poll(1)
+    max(site.first.journal.iterdir()).unlink()
+    assert [gap.cause for gap in site.poll(4)] == [GapCause.ROTATED]
+
+
 def test_index_cut_by_a_crash_repeats_nothing(site):
     before = (site.first.tasks / "index").read_text()
     site.first.clock_s += 10
