@@ -23,7 +23,6 @@ class GapCause(StrEnum):
     FIRST_START = "first_start"  # the watch had never read this node
     ROTATED = "rotated"  # the node no longer has its records of the period
     UNREADABLE = "unreadable"  # the node answers, but the read fails, as with an outdated reader
-    RESTORED = "restored"  # the bot's database lost its place
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -228,5 +227,4 @@ _GAPS = {
     GapCause.FIRST_START: Text("Earlier changes on {node} are not recorded: the watch had not read this node yet"),
     GapCause.ROTATED: Text("Changes on {node} may be missing: the node no longer has its records of that period"),
     GapCause.UNREADABLE: Text("Changes on {node} may be missing: the bot cannot read the node's records"),
-    GapCause.RESTORED: Text("Changes on {node} may be missing: the bot's database was restored"),
 }
