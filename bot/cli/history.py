@@ -25,6 +25,10 @@ from bot.services.history import rows as history_rows
 from bot.services.history import task_rows as history_task_rows
 from bot.services.history.action import Cursor, SearchArgs, Selector
 from bot.services.history.filters import HistorySearch
+from bot.ledger.outside_history import OutsidePage
+from bot.services.history import outside_rows
+from bot.services.history.outside import OutsideHistory
+from bot.services.history.outside_coverage import Coverage
 from bot.services.history.tasks import (
     NO_TASKS,
     SHELL_HINT,
@@ -72,6 +76,9 @@ def history(
     ] = None,
     to: Annotated[Path | None, typer.Option("--to", metavar="FILE", help="CSV file to create. Must not exist.")] = None,
     mine: Annotated[bool, typer.Option("--mine", help="Include only what you requested or approved.")] = False,
+    outside: Annotated[
+        bool, typer.Option("--outside", help="List the recorded changes that were made outside the bot instead.")
+    ] = False,
     tasks: Annotated[
         bool, typer.Option("--tasks", help="Also ask the nodes for Proxmox's tasks of the node or guest.")
     ] = False,
@@ -80,20 +87,27 @@ def history(
     """List who changed what, with incidents, newest first."""
     if tasks and to:
         raise typer.BadParameter(_TASKS_ALONE.render(language()))
+    if tasks and outside:
+        raise typer.BadParameter(_TASKS_OR_OUTSIDE.render(language()))
     with database.LedgerSession.open(configuration.load_config(config)) as session:
         records = store.SqlRecords(session.ledger.engine)
-        search = history_search(session, records, SearchArgs(tuple(filters or ()), mine=mine))
+        search = history_search(session, records, SearchArgs(tuple(filters or ()), outside=outside, mine=mine))
         most = limit or (sys.maxsize if to else DEFAULT_LIMIT)
-        page = records.history(search.query, before=before.position if before else None, limit=most, pages=None)
+        position = before.position if before else None
+        outside_history = OutsideHistory(records, base.watch_settings(session.config))
+        if search.outside:
+            changes, coverage = outside_history.search(search.outside, position, most, now_us())
+            _record(session, search, to, len(changes.rows))
+            if to is None:
+                _print_outside(changes, coverage, search, is_first=not before, as_json=as_json)
+            else:
+                _write_outside(changes, coverage, search, to, as_json=as_json)
+            return
+        page = records.history(search.query, before=position, limit=most, pages=None)
         nodes = {node.name for cluster in session.config.clusters.values() for node in cluster.nodes}
         page = history_rows.with_nodes(page, nodes)
-        if to is None:
-            session.record_read(shell_account(), search.line)
-        else:
-            detail: dict[str, Json] = {"what": search.line, "format": "csv", "file": to.name, "events": len(page.rows)}
-            session.ledger.record(
-                Event(EventType.AUDIT_EXPORTED, str(shell_account()), outcome="exported", detail=detail)
-            )
+        notes = () if to or before or as_json else outside_history.summarize(search.query, DisplayContext(None, {}))
+        _record(session, search, to, len(page.rows))
     if to is not None:
         _write(page, search, to, as_json=as_json)
         return
@@ -103,10 +117,40 @@ def history(
         task_data = _task_report(session.config, task_search, most).data if tasks else {}
         print_json({"ok": True, **report.data, **task_data})
         return
+    report = replace(report, findings=(*notes, *report.findings))
     print_report(replace(report, next=_hints(page, task_search, has_tasks=tasks)), language())
     if tasks:
         typer.echo()  # also flushes the stored rows, before any wait for a node
         print_report(_task_report(session.config, task_search, most), language())
+
+
+def _record(session: database.LedgerSession, search: HistorySearch, to: Path | None, count: int) -> None:
+    if to is None:
+        session.record_read(shell_account(), search.line)
+        return
+    detail: dict[str, Json] = {"what": search.line, "format": "csv", "file": to.name, "events": count}
+    session.record_own(Event(EventType.AUDIT_EXPORTED, str(shell_account()), outcome="exported", detail=detail))
+
+
+def _print_outside(page: OutsidePage, coverage: Coverage, search: HistorySearch, *, is_first: bool, as_json: bool) -> None:
+    report = outside_rows.table_report(page, coverage, search, DisplayContext(None, {}), is_first=is_first)
+    if as_json:
+        print_json({"ok": True, **report.data})
+        return
+    print_report(replace(report, next=(OLDER.format(position=str(page.older)),) if page.older else ()), language())
+
+
+def _write_outside(page: OutsidePage, coverage: Coverage, search: HistorySearch, to: Path, *, as_json: bool) -> None:
+    write_atomically(to, outside_rows.csv_lines(page, coverage), end="")
+    older = str(page.older) if page.older else None
+    if as_json:
+        written: dict[str, Json] = {"ok": True, "file": str(to), "count": len(page.rows), "older": older}
+        print_json(written | outside_rows.coverage_data(coverage))
+    print_stderr(WRITTEN.format(count=len(page.rows), path=to).render(language()))
+    for note in outside_rows.list_notes(coverage, search, DisplayContext(None, {})):
+        print_stderr(note.text.render(language()))
+    if older:
+        print_stderr(OLDER.format(position=older).render(language()))
 
 
 def _with_task_node(config: Config, search: HistorySearch) -> HistorySearch:
@@ -147,4 +191,5 @@ def _write(page: HistoryPage, search: HistorySearch, to: Path, *, as_json: bool)
 
 OLDER = Text("For older rows, repeat the command with --before {position}")
 _TASKS_ALONE = Text("The CSV file holds only stored rows. To save Proxmox's tasks, use --tasks with --json")
+_TASKS_OR_OUTSIDE = Text("--tasks asks the nodes, and --outside reads the audit log. Use only one")
 WRITTEN = Text("Exported {count} {count:row|rows} to {path}")

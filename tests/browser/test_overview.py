@@ -7,7 +7,7 @@ from dataclasses import replace
 import pytest
 from playwright.sync_api import expect
 
-from bot.app.factories.overview_posts import build_overview_posts
+from bot.app.factories.overview_posts import build_outside_history, build_overview_posts
 from bot.approvals.messages import InboundCommand
 from bot.approvals.request import OPEN
 from bot.core.action import Severity
@@ -22,6 +22,9 @@ from tests.demo.recovery_flow import Team
 from tests.demo.request_cards import Card, request_cards, until
 from tests.slack.fleet_harness import ALICE, Fleet, watched
 from tests.slack.harness import OPS, SlackHarness
+from bot.core.units import DAY_S, HOUR_S, SECOND_US
+from bot.ledger.outside import GapCause, OutsideFlood, OutsideGap
+from tests.support.outside_changes import as_event, edit, mark_read, task
 
 SCREEN_PX = 700
 
@@ -142,7 +145,7 @@ def test_overview_fits_a_phone(slack, engine, windows, picture, size):
         forms = {
             "all": reply(fleet, "overview", language),
             "cluster": reply(fleet, f"overview --cluster {broken}", language),
-            "daily": posts.render_daily(OPS, language),
+            "daily": posts.render_daily(OPS, language, build_outside_history(fleet.config, engine)),
         }
         for form, (message,) in forms.items():
             post(slack, *message.payload["blocks"])
@@ -157,3 +160,32 @@ def test_overview_fits_a_phone(slack, engine, windows, picture, size):
         expect(home).to_contain_text(title)
         picture(home, f"overview-{size}-{language}-home")
         check_layout(home, broken)
+
+
+def test_outside_changes_fit_a_phone(slack, engine, windows, picture):
+    fleet = Fleet(SlackHarness(slack, engine, ThreadPoolExecutor()), {"paris": watched(OPS)})
+    fleet.poll("paris")
+    now_s = fleet.slack.now_us() // SECOND_US
+    mark_read(engine, "paris", ["pve01", "pve02", "pve03"], now_s * SECOND_US)
+    for record in (
+        OutsideGap(node="pve01", since_s=None, until_s=now_s - DAY_S, cause=GapCause.FIRST_START),
+        OutsideFlood(node="pve02", since_s=now_s - HOUR_S, until_s=now_s - 900, count=70, accounts={"ci@pve": 70}),
+        task(now_s - 300),
+        task(now_s - 200, "migrate", outcome="failed", target="pve02"),
+        edit(now_s - 100),
+    ):
+        fleet.slack.ledger.record(as_event("paris", record))
+    posts = build_overview_posts(fleet.config, fleet.overview, fleet.slack.now_us)
+    forms = {
+        "list": reply(fleet, "history --outside 7d", "en"),
+        "none": reply(fleet, "history --outside 999", "en"),
+        "guest": reply(fleet, "history 101", "en"),
+        "daily": posts.render_daily(OPS, "en", build_outside_history(fleet.config, engine)),
+    }
+    page = windows(slack.page_url, viewport={"width": 390, "height": 2000})
+    messages = page.locator("#messages > li", has_text="outside the bot")
+    for count, (form, (message, *_)) in enumerate(forms.items(), 1):
+        post(slack, *message.payload["blocks"])
+        expect(messages).to_have_count(count)
+        picture(messages.last, f"outside-{form}")
+        assert layout_problems(messages.last) == []

@@ -6,17 +6,18 @@ from threading import Barrier
 
 import pytest
 
-from bot.app.factories.overview_posts import build_overview_posts
+from bot.app.factories.overview_posts import build_outside_history, build_overview_posts
 from bot.approvals.messages import InboundCommand, InteractionType
 from bot.commands.policy import Rule
 from bot.core.i18n import verbatim
-from bot.core.units import MINUTE_US
+from bot.core.units import MINUTE_US, SECOND_US
 from bot.demo.slack.kit.lint import lint_blocks
 from bot.slack.views import home_data
 from tests.slack.fleet_harness import ALICE, Fleet, watched
 from tests.slack.harness import OPS
 from tests.slack.overview_posts_helpers import GENERAL, HOUR_US, public, start, tick
 from tests.support.builders import make_request
+from tests.support.outside_changes import as_event, task
 
 pytestmark = pytest.mark.integration
 
@@ -169,7 +170,8 @@ def test_many_troubled_clusters_fit_one_post_with_all_their_faults(slack, langua
     tables = {f"site-{number:02}": watched(OPS) for number in range(count)}
     fleet = Fleet(slack, tables)
     fleet.poll(*tables)
-    (post,) = build_overview_posts(fleet.config, fleet.overview, slack.now_us).render_daily(OPS, language)
+    outside = build_outside_history(fleet.config, slack.engine)
+    (post,) = build_overview_posts(fleet.config, fleet.overview, slack.now_us).render_daily(OPS, language, outside)
     blocks = json.dumps(post.payload["blocks"], ensure_ascii=False)
     assert lint_blocks(post.payload["blocks"], "message") == []
     assert len(blocks) < 12_000
@@ -185,3 +187,16 @@ def test_home_tab_shows_a_request_once(slack):
     handled = fleet.services.handler.handle(command)
     fleet.services.requests.file(handled.filing, handled.event)
     assert str(fleet.render_home("en")).count("Remove pve04") == 1
+
+
+async def test_daily_post_counts_outside_changes_without_changing_its_verdict(slack):
+    fleet = Fleet(slack, {"paris": watched(OPS)})
+    fleet.poll("paris")
+    posts = build_overview_posts(fleet.config, fleet.overview, slack.now_us)
+    outside = build_outside_history(fleet.config, slack.engine)
+    (before,) = posts.render_daily(OPS, "en", outside)
+    slack.ledger.record(as_event("paris", task(slack.now_us() // SECOND_US)))
+    (after,) = posts.render_daily(OPS, "en", outside)
+    assert after.payload["blocks"][0] == before.payload["blocks"][0]
+    assert "1 change outside the bot" in json.dumps(after.payload["blocks"])
+    assert "history --outside since:" in json.dumps(after.payload["blocks"])

@@ -55,6 +55,8 @@ from bot.core.supplied_facts import BackupExemptions
 from bot.ledger.config_events import FlatConfig, flatten
 from bot.ledger.query import Scope
 from bot.services import requests_command, selftest
+from bot.core.units import SECOND_US
+from bot.services.history.outside_coverage import WatchSettings
 from bot.services.audit.action import ACTION as AUDIT
 from bot.services.audit.permissions import ReadPermissions
 from bot.services.audit.restrictions import ClusterAddress
@@ -338,7 +340,18 @@ def audit_settings(config: Config, flow: CommandProcessor) -> AuditSettings:
         for name, cluster in flow.clusters.items()
     }
     zone = config.audit.reading.timezone
-    return AuditSettings(clusters, actions, people, rights, zone, flow.rules, channels, nodes, addresses)
+    watched = watch_settings(config).intervals_us
+    return AuditSettings(clusters, actions, people, rights, zone, flow.rules, channels, nodes, addresses, watched)
+
+
+def watch_settings(config: Config) -> WatchSettings:
+    nodes: dict[str, list[str]] = {}
+    intervals_us: dict[str, int] = {}
+    for name, table in config.clusters.items():
+        nodes[name] = [node.name for node in table.nodes]
+        if table.watch:
+            intervals_us[name] = round(table.watch.every_s * SECOND_US)
+    return WatchSettings(nodes, intervals_us)
 
 
 def config_snapshot(config: Config) -> FlatConfig:

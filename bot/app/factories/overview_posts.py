@@ -5,6 +5,9 @@ from functools import partial
 
 from sqlalchemy import Engine
 
+from bot import store
+from bot.app.factories.base import watch_settings
+from bot.services.history.outside import OutsideHistory
 from bot.config.loader import Config
 from bot.core.names import ClusterName
 from bot.core.times.daily_time import DailyTime
@@ -19,6 +22,10 @@ def build_overview_posts(config: Config, overview: OverviewService, clock: Calla
     return OverviewPosts(overview, channels, clock)
 
 
+def build_outside_history(config: Config, engine: Engine) -> OutsideHistory:
+    return OutsideHistory(store.SqlRecords(engine), watch_settings(config))
+
+
 def build_daily_posts(
     config: Config, engine: Engine, overview: OverviewService, clock: Callable[[], int]
 ) -> list[DailyPost]:
@@ -27,6 +34,7 @@ def build_daily_posts(
         if table.watch and table.watch.daily_overview:
             times_by_channel.setdefault(table.watch_channel, []).append(DailyTime.parse(table.watch.daily_overview))
     posts = build_overview_posts(config, overview, clock)
+    outside = build_outside_history(config, engine)
     schedules = []
     for channel, times in times_by_channel.items():
         post = DailyPost(
@@ -34,7 +42,7 @@ def build_daily_posts(
             times,
             SqlDailyPosts(engine),
             partial(posts.is_polled, channel),
-            partial(posts.render_daily, channel, config.slack.language),
+            partial(posts.render_daily, channel, config.slack.language, outside),
             clock,
             is_reading=partial(posts.is_reading, channel),
             max_wait_us=posts.max_wait_us(channel),

@@ -125,6 +125,7 @@ _NOT_OF_A_PART = "!restart !backup !replication !storage"
 _POWER_HISTORY = "history what:power [node:NODE] [since:SINCE] [until:UNTIL]"
 _ROLE = "REQUESTER|APPROVER"
 _OF_PEOPLE = "[requester:REQUESTER] [approver:APPROVER] [node:NODE] [since:SINCE] [until:UNTIL]"
+_OUTSIDE = "[GUEST] [node:NODE] [since:SINCE] [until:UNTIL] --outside"
 _EXPORT = "audit export [node:NODE] [since:SINCE] [until:UNTIL]"
 _SCHEDULED = "scheduled !backup !replication !cert !cancel !deny !stop !approve !howto !whatif !why !problem !who !ID"
 # What `overview` does not show, or shows less well than the topic's own command.
@@ -137,6 +138,8 @@ _NOT_IN_OVERVIEW = (
 ALWAYS = (
     PhraseRule("approvers", "requests [ID]", note=_WHO_APPROVES),
     _unsupported("IP who|where|guest !GUEST !NODE !link !qdevice !join", _NO_ADDRESSES, "guests"),
+    _change("outside export", f"history export {_OUTSIDE}"),
+    PhraseRule("outside !howto !whatif", f"history {_OUTSIDE}"),
     _change(f"{_ROLE} export", f"history export [GUEST] {_OF_PEOPLE}"),
     PhraseRule(f"{_ROLE} restart", f"history [GUEST] what:reboot {_OF_PEOPLE}"),
     PhraseRule(f"{_ROLE} update|updates", f"history [GUEST] what:update {_OF_PEOPLE}"),

@@ -159,6 +159,8 @@ TOPICS: Mapping[str, str] = {
     "demande approbation attente validation a_valider a_approuver",
     "history": "whats_new what_is_new quoi_de_neuf history changed changes happened recent recently activity timeline changelog touched did_what "
     "historique changement s_est_passe s_est_il_passe activite fait_quoi dernieres_action last_action",
+    "outside": "outside_the_bot outside_of_the_bot outside_bot outside_change bypassed_the_bot bypassing_the_bot "
+    "hors_du_bot hors_bot dehors_du_bot contourne_le_bot contournant_le_bot",
     "audit": "audit ledger audit_log audit_trail trail registre journal_d_audit",
     "impact": "impact what_if blast_radius survive tolerate afford redundan* spof n_1 consequence what_happens "
     "happens_if would_happen what_breaks se_passe_t_il_si se_passe_si et_si surviv* risk risque",

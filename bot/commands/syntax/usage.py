@@ -167,6 +167,7 @@ FIELD_LABELS: Mapping[str, Text] = {
     "nodes": Text("Each node with its addresses"),
     "nodeid": Text("Node ID"),
     "outcome": Text("Outcome"),
+    "outside": Text("Changes made outside the bot"),
     "picture": Text("Include a diagram"),
     "plugin": Text("ACME plugin"),
     "pool": Text("Pool"),

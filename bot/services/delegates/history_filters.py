@@ -59,6 +59,8 @@ class Selection:
 
 def parse_selection(args: PageArgs, calendar: Calendar) -> Selection:
     """Raise `UserError` for anything that only the full history has."""
+    if args.outside:
+        raise UserError(_NOT_OUTSIDE)
     guests = [word for word in args.filters if not word.is_filter]
     filters = [Filter(word) for word in args.filters if word.is_filter]
     require_once(filters)
@@ -94,6 +96,10 @@ def _names(word: str, signed: Request | Vote, who: User) -> bool:
 _UNSUPPORTED = Text(
     "The history of your guests takes one VMID or name, --mine, what:reboot, since:, until:, requester: and approver:"
 )
+_NOT_OUTSIDE = Text(
+    "Only an operator can list the changes made outside the bot. For your guests' requests, run: {suggestion}",
+    code="delegation.no-outside-changes",
+).suggest("history")
 _NOT_OF_NODES = Text("Only an operator can read a node's history. For your guests, run: {suggestion}").suggest(
     "history"
 )

@@ -15,6 +15,7 @@ from bot.services.audit.export_plan import MAX_EVENTS, ExportFacts
 from bot.services.audit.listing import describe_hidden_clusters
 
 NAME = "history"
+OUTSIDE_OPTION = "--outside"
 _GUEST = re.compile(r"(?:(?:vm|ct|guest|vmid):)?([0-9]{1,9})", re.IGNORECASE)
 _GUEST_PREFIX = re.compile(r"(?:vm|ct|guest|vmid):(.*)", re.IGNORECASE)
 _TIME_WORD = re.compile(r"(?:[0-9][\w:/.,+-]*|[^\W\d][\w'’.-]*)")  # possibly; the grammar decides later
@@ -56,9 +57,15 @@ class Cursor(str):
 
 @dataclass(frozen=True)
 class SearchArgs:
-    """The arguments of `history export`. `mine` selects what the caller requested or approved."""
+    """The arguments of `history export`.
+
+    Attributes:
+        outside: List the changes made outside the bot, instead of its own.
+        mine: Select what the caller requested or approved.
+    """
 
     filters: tuple[Selector, ...] = ()
+    outside: bool = field(default=False, kw_only=True)
     mine: bool = field(default=False, kw_only=True)
     public: bool = field(default=False, kw_only=True)
 
@@ -107,11 +114,14 @@ TOO_MANY = Text(
 EXPORT_SUMMARY = Text("Export {count} {count:row|rows} of the history")
 AT_SHELL = Text("For a full export, run on the bot's server: `pve-cluster-bot history --to FILE{filters}`")
 HELP = Text(
-    "One row per change, with its requester, approvers, reason, ticket and outcome. Incidents appear in between.\n\n"
+    "One row per change, with its requester, approvers, reason, ticket and outcome. Incidents and snoozes appear in "
+    "between.\n\n"
     "Name a node, a VMID or a period such as `today` or `7d`, and add any filter of `audit`. `requester:` finds what "
     "a person requested, `approver:` what they approved for somebody else, and `who:` both. `what:` takes an action, "
-    "`change`, `incident` or `breakglass`; `what:reboot` includes the reboots made by `update`.\n\n"
+    "`change`, `incident`, `snooze` or `breakglass`; `what:reboot` includes the reboots made by `update`.\n\n"
     "For a guest or a node, Proxmox's own tasks follow with their users, if you may run `tasks`.\n\n"
+    "`--outside` lists instead the changes that bypassed the bot, as the health watch recorded them. `who:` then takes "
+    "a Proxmox account, and `what:` an operation such as `stop` or `edit`.\n\n"
     "The read permissions and policies of `audit` apply."
 )
 ACTION = Action(
@@ -129,6 +139,7 @@ ACTION = Action(
                 "history pve02 7d",
                 "history approver:me today",
                 "history what:reboot since:last month",
+                "history --outside 7d",
             ),
             args=PageArgs,
             facts=NoFacts,

@@ -21,7 +21,8 @@ from bot.core.times.parsing import (
     normalize_words,
     parse_time_range,
 )
-from bot.ledger.history import BREAK_GLASS, CHANGE, INCIDENT, INCIDENT_OUTCOMES, RUN, HistoryQuery
+from bot.ledger.history import BREAK_GLASS, CHANGE, INCIDENT, INCIDENT_OUTCOMES, RUN, SNOOZE_OUTCOMES, HistoryQuery
+from bot.ledger.holders import is_login, selectors_by_name
 from bot.ledger.query import AuditQuery, LedgerReader
 from bot.services.audit.args import Filter, ListArgs
 from bot.services.audit.filters import (
@@ -34,7 +35,9 @@ from bot.services.audit.filters import (
     resolve_person,
 )
 from bot.services.audit.service import format_command
-from bot.services.history.action import NAME, SearchArgs, Selector
+from bot.services.history.action import NAME, OUTSIDE_OPTION, SearchArgs, Selector
+from bot.services.history.outside_filters import OWN_FILTERS, resolve_outside
+from bot.ledger.outside_history import OutsideQuery
 
 _KINDS = {
     **dict.fromkeys(("change", "changement", "request"), CHANGE),
@@ -43,7 +46,7 @@ _KINDS = {
     "run": RUN,
 }
 _MAX_TRAILING_WORDS = 6
-_OUTCOMES = (*(state.value for state in State if state is not State.REFUSED), *INCIDENT_OUTCOMES)
+_OUTCOMES = (*(state.value for state in State if state is not State.REFUSED), *INCIDENT_OUTCOMES, *SNOOZE_OUTCOMES)
 _SAME_OUTCOME = {"good": State.SUCCEEDED.value, "done": State.SUCCEEDED.value, "unknown": State.INDETERMINATE.value}
 # As in `history of vm 130` and `historique du conteneur 200`.
 _GUEST_WORDS = frozenset(
@@ -62,6 +65,7 @@ class HistorySearch:
         bare_node: A word that was taken for a node's name.
         is_unknown_node: Whether the query's node is not configured. A removed node still has a history.
         near: The name or time that is closest to an unknown node.
+        outside: With --outside, what to search instead. `query` then has only the filters that both share.
     """
 
     query: HistoryQuery
@@ -69,6 +73,7 @@ class HistorySearch:
     bare_node: str = ""
     is_unknown_node: bool = False
     near: str = ""
+    outside: OutsideQuery | None = None
 
     @property
     def line(self) -> str:
@@ -87,11 +92,11 @@ def resolve_search(
     """Build the search, given the configured `nodes`. Raise `UserError` for unknown or contradictory values."""
     known = _HistoryValues(values, records, {*(nodes or ()), *_nodes_named_like_months(args, caller, records)})
     try:
-        search = _resolve(args.filters, cluster, caller, known, mine=args.mine)
+        search = _resolve(args, cluster, caller, known)
     except UserError:
         for words in _shorter_values(args.filters):
             with suppress(UserError):
-                search = _resolve(words, cluster, caller, known, mine=args.mine)
+                search = _resolve(replace(args, filters=words), cluster, caller, known)
                 break
         else:
             raise
@@ -100,7 +105,8 @@ def resolve_search(
         return search
     # The nodes are not listed by cluster, so a reader from whom one is hidden gets no names.
     names = [] if caller.reach.but else [*sorted(nodes), *sorted(values.clusters())]
-    near = get_close_matches(node, [*names, *(calendar_words() if search.bare_node else ())], n=1, cutoff=0.7)
+    names += [*calendar_words(), OUTSIDE_OPTION] if search.bare_node else []
+    near = get_close_matches(node, names, n=1, cutoff=0.7)
     return replace(search, is_unknown_node=True, near="".join(near))
 
 
@@ -123,9 +129,8 @@ def _shorter_values(words: Sequence[Selector]) -> Iterator[tuple[Selector, ...]]
                 yield (*words[:at], *map(Selector, (" ".join(parts[:end]), *parts[end:])), *words[at + 1 :])
 
 
-def _resolve(
-    words: Sequence[Selector], cluster: str | None, caller: Caller, values: _HistoryValues, *, mine: bool
-) -> HistorySearch:
+def _resolve(args: SearchArgs, cluster: str | None, caller: Caller, values: _HistoryValues) -> HistorySearch:
+    words = args.filters
     plain = [word for word in words if not word.is_filter]
     bare = _sort_words(plain, {*values.nodes, *values.clusters()} if plain else (), caller.calendar)
     guests, names = bare.guests, bare.names
@@ -136,15 +141,29 @@ def _resolve(
     filters = [*(Filter(f"{'cluster' if is_cluster else 'node'}:{name}") for name in names), *filters]
     require_once(filters)
     given = {filter_.name: filter_.value for filter_ in filters}
+    outside = None
+    if args.outside:
+        shared = tuple(filter_ for filter_ in filters if filter_.name not in {*OWN_FILTERS, *ROLE_FILTERS})
+        query = HistoryQuery(resolve_filters(ListArgs(shared), cluster, caller, values), guest="".join(guests))
+        outside = resolve_outside(query, given, values.clusters(), mine=args.mine)
+    else:
+        query = replace(_resolve_own(filters, cluster, caller, values, mine=args.mine), guest="".join(guests))
+    named = None if "cluster" in given else cluster
+    arguments = format_command(ListArgs(tuple(filters), mine=args.mine), named, query.audit, " ".join(["", *guests]))
+    arguments += f" {OUTSIDE_OPTION}" if outside else ""
+    return HistorySearch(query, arguments, "" if is_cluster else "".join(names), outside=outside)
+
+
+def _resolve_own(
+    filters: Sequence[Filter], cluster: str | None, caller: Caller, values: _HistoryValues, *, mine: bool
+) -> HistoryQuery:
+    given = {filter_.name: filter_.value for filter_ in filters}
     what = _what(given["what"], caller, values) if "what" in given else ""
     shared = tuple(_with_state(filter_) for filter_ in filters if filter_.name not in {"what", *ROLE_FILTERS})
     audit = resolve_filters(ListArgs(shared, mine=mine), cluster, caller, values)
     requesters = resolve_person("requester", given.get("requester"), caller, values)
     approvers = resolve_person("approver", given.get("approver"), caller, values)
-    query = HistoryQuery(audit, what, "".join(guests), requesters=requesters, approvers=approvers)
-    named = None if "cluster" in given else cluster
-    arguments = format_command(ListArgs(tuple(filters), mine=mine), named, audit, " ".join(["", *guests]))
-    return HistorySearch(query, arguments, "" if is_cluster else "".join(names))
+    return HistoryQuery(audit, what, requesters=requesters, approvers=approvers)
 
 
 def _what(word: str, caller: Caller, values: FilterValues) -> str:
@@ -182,9 +201,12 @@ class _HistoryValues:
         """Read the people once, however many filters name one. Names are compared without case and accents."""
         accounts = {normalize_words(name): known for name, known in self.audit.people().items()}
         for participant in self.records.participants():
-            name = normalize_words(participant.name)
             accounts.setdefault(normalize_words(participant.account), frozenset({participant.account}))
-            accounts[name] = accounts.get(name, frozenset()) | {participant.account}
+            named = {participant.account}
+            if is_login(participant.account):  # only for as long as this person held it
+                named = {*selectors_by_name(self.records.holders([participant.account])).get(participant.name, ())}
+            name = normalize_words(participant.name)
+            accounts[name] = accounts.get(name, frozenset()) | named
         return accounts
 
     def actions(self) -> Collection[str]:

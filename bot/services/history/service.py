@@ -1,8 +1,9 @@
 """Answer `history` commands with the permissions of `audit`, and export their rows."""
 
 import json
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
+from datetime import UTC
 from pathlib import Path
 from typing import Any, NamedTuple, cast
 
@@ -14,7 +15,7 @@ from bot.config.private_files import write_private
 from bot.core.action import Cell, Finding, Json, Report, Severity
 from bot.core.attachments import Attachment
 from bot.core.guest_selector import AMBIGUOUS
-from bot.core.i18n import Text, UserError, suggest, verbatim
+from bot.core.i18n import Text, UserError, join_texts, suggest, verbatim
 from bot.core.identity import Account, User
 from bot.core.names import ClusterName, abbreviate
 from bot.core.plan import Plan
@@ -31,6 +32,14 @@ from bot.services.history import rows as history_rows
 from bot.services.history import task_rows as history_task_rows
 from bot.services.history.action import ACTION, NAME, NOTHING, Cursor, PageArgs, SearchArgs, Selector
 from bot.services.history.filters import HistorySearch, resolve_search
+from bot.core.attachments import NavButton
+from bot.ledger.outside_history import OutsideQuery
+from bot.services.history import outside_rows
+from bot.services.history.action import OUTSIDE_OPTION
+from bot.services.history.outside import OutsideHistory
+from bot.services.history.outside_coverage import WatchSettings
+from bot.services.history.outside_filters import decode_outside, encode_outside
+from bot.services.history.outside_notes import describe_coverage
 from bot.services.history.tasks import (
     NO_TASKS,
     SHELL_HINT,
@@ -43,6 +52,19 @@ from bot.services.history.tasks import (
 
 _READING = Command(ACTION, ACTION.subcommands[0], PageArgs())
 _EXPORT_PAGES = 50  # an export may search as much as this many pages
+_OUTSIDE_KEY = "outside"
+
+
+class _Export(NamedTuple):
+    """`option` selects the same kind of rows in the shell."""
+
+    who: User
+    query: HistoryQuery
+    rows: int
+    headline: Text
+    lines: Iterable[str]
+    option: str = ""
+    gaps: Sequence[Finding] = ()
 
 
 @dataclass(frozen=True)
@@ -71,7 +93,12 @@ class HistoryService:
         search = self._search_with_names(command.args, command.cluster, who)
         if command.subcommand.change is not None:
             return self._propose(search, who, self.audit.audience)
-        return replace(self._list(search, command.args, who), is_public=command.args.public)
+        if search.outside:
+            report = self._list_outside(search, search.outside, command.args, who)
+        else:
+            report = self._list(search, command.args, who)
+        report = self.audit.note_hidden(report, who, search.query.audit.cluster, _READING)
+        return replace(report, is_public=command.args.public)
 
     def recent(
         self, who: User, limit: int, *, is_opened: bool, without: frozenset[str] = frozenset()
@@ -139,8 +166,30 @@ class HistoryService:
         if is_sentence and search.is_unknown_node and not page.rows:
             raise UserError(report.headline)  # `history of last week` is then read as a phrase
         if args.before is None:
-            report = self._announce_tasks(report, search, who)
-        return self.audit.note_hidden(report, who, cluster, _READING)
+            report = self._announce_tasks(self._point_outside(report, search, reader), search, who)
+        return report
+
+    def _list_outside(self, search: HistorySearch, query: OutsideQuery, args: PageArgs, who: User) -> Report:
+        self.audit.record_read(who, search.line, search.query.audit.cluster or None)
+        before = args.before.position if args.before else None
+        page, coverage = self._outside.search(query, before, PAGE_SIZE, self.audit.now_us())
+        reader = DisplayContext(self.audit.zone(who), {})
+        return outside_rows.slack_report(page, coverage, search, reader, is_first=before is None)
+
+    def _point_outside(self, report: Report, search: HistorySearch, reader: DisplayContext) -> Report:
+        if self._outside.find_counterpart(search.query) is None:
+            return report
+        notes = self._outside.summarize(search.query, reader)
+        if notes and report.headline.code == NOTHING.code:
+            report = replace(report, headline=_NOTHING_STORED.with_code(NOTHING.code))
+        button = NavButton(outside_rows.OUTSIDE, f"{search.line} {OUTSIDE_OPTION}")
+        return replace(report, findings=(*notes, *report.findings), buttons=(*report.buttons, button))
+
+    @property
+    def _outside(self) -> OutsideHistory:
+        setting = self.audit.setting
+        nodes = {name: address.nodes for name, address in setting.addresses.items()}
+        return OutsideHistory(self.audit.records, WatchSettings(nodes, setting.watched))
 
     def _announce_tasks(self, report: Report, search: HistorySearch, who: User) -> Report:
         """Have Proxmox's tasks follow in Slack, or say how to get them. No node is asked yet."""
@@ -198,10 +247,19 @@ class HistoryService:
         query = replace(search.query, audit=replace(audit, until_us=min(audit.until_us or now_us, now_us)))
         line = f"{NAME} export{search.arguments}"
         self.audit.record_read(who, line, audit.cluster or None)
-        page = self._page(query, None, MAX_EVENTS + 1, _EXPORT_PAGES)
+        asked = _encode(query)
+        if search.outside:
+            outside = replace(search.outside, recorded_until_us=now_us)
+            asked[_OUTSIDE_KEY] = encode_outside(outside)
+            count: int | None = len(self.audit.records.outside(outside, limit=MAX_EVENTS + 1).rows)
+            if not count:
+                raise UserError(_NOTHING_OUTSIDE.format(command=suggest(search.line)))
+        else:
+            page = self._page(query, None, MAX_EVENTS + 1, _EXPORT_PAGES)
+            count = None if page.is_cut_short else len(page.rows)
         facts = ExportFacts(
-            events=None if page.is_cut_short else len(page.rows),
-            asked=_encode(query),
+            events=count,
+            asked=asked,
             account=str(who.account),
             channel=channel,
             filters=search.arguments,
@@ -213,26 +271,26 @@ class HistoryService:
     def execute(self, plan: Plan) -> Report:
         """Record an approved export if the requester still has access. The file is written on delivery."""
         try:
-            who, query, page = self._export(plan.preconditions)
-            self.audit.record(export_event(plan, who, query.audit, len(page.rows)))
+            export = self._export(plan.preconditions)
+            self.audit.record(export_event(plan, export.who, export.query.audit, export.rows))
         except UserError as refused:
             return Report(Severity.BAD, refused.text)
-        headline = DONE.format(count=len(page.rows))
         spec, channel = verbatim(json.dumps(dict(plan.preconditions))), str(plan.preconditions["channel"])
-        omissions = describe_omissions(
-            query.audit, "pve-cluster-bot history --to history.csv", has_general_events=False
-        )
-        return export_report(headline, Attachment("export", spec, headline, NOT_SENT, channel=channel), omissions)
+        complete = f"pve-cluster-bot history --to history.csv{export.option}"
+        omissions = describe_omissions(export.query.audit, complete, has_general_events=False)
+        comment = join_texts((export.headline, *(finding.text for finding in export.gaps)), "\n")
+        report = export_report(export.headline, Attachment("export", spec, comment, NOT_SENT, channel=channel), omissions)
+        return replace(report, findings=(*report.findings, *export.gaps))
 
     def write_files(self, of: str, folder: Path) -> Sequence[Path]:
         """Write the `history` or `audit` export that the JSON `of` describes. Raise `UserError` if that fails."""
         spec = json.loads(of)
         if NAME not in spec:
             return self._exports.write_files(of, folder)
-        _, query, page = self._export(spec)
-        path = folder / f"history-{format_iso_utc(query.audit.until_us or 0).replace(':', '')}.csv"
+        export = self._export(spec)
+        path = folder / f"history-{format_iso_utc(export.query.audit.until_us or 0).replace(':', '')}.csv"
         try:
-            write_private(path, "".join(history_rows.csv_lines(reversed(page.rows))).encode())
+            write_private(path, "".join(export.lines).encode())
         except OSError as error:
             raise UserError(verbatim(error.strerror or str(error))) from None
         return (path,)
@@ -247,13 +305,22 @@ class HistoryService:
         approvers = frozenset(asked.get("approvers", ()))
         return who, HistoryQuery(audit, asked["what"], asked["guest"], requesters=requesters, approvers=approvers)
 
-    def _export(self, spec: Mapping[str, Any]) -> tuple[User, HistoryQuery, HistoryPage]:
+    def _export(self, spec: Mapping[str, Any]) -> _Export:
         """Read the rows that the requester may see now. Raise `UserError` if there are none."""
         who, query = self._decode(spec)
-        page = self._page(query, None, MAX_EVENTS, None)
-        if not page.rows:
+        if _OUTSIDE_KEY in spec[NAME]:
+            return self._export_outside(who, query, decode_outside(spec[NAME][_OUTSIDE_KEY], query.audit))
+        rows = self._page(query, None, MAX_EVENTS, None).rows
+        if not rows:
             raise UserError(NOTHING)
-        return who, query, page
+        return _Export(who, query, len(rows), DONE.format(count=len(rows)), history_rows.csv_lines(reversed(rows)))
+
+    def _export_outside(self, who: User, query: HistoryQuery, outside: OutsideQuery) -> _Export:
+        page, coverage = self._outside.search(outside, None, MAX_EVENTS, self.audit.now_us())
+        headline = _DONE_OUTSIDE.format(count=len(page.rows))
+        lines = outside_rows.csv_lines(page, coverage)
+        gaps = describe_coverage(coverage, DisplayContext(UTC, {}))
+        return _Export(who, query, len(page.rows), headline, lines, f" {OUTSIDE_OPTION}", gaps)
 
     @property
     def _exports(self) -> ExportService:
@@ -302,4 +369,8 @@ DONE = Text("{count} {count:row|rows} of the history")
 NOT_SENT = Text(
     "The history export could not be sent: {why}. Run `pve-cluster-bot history --to FILE` on the bot's server."
 )
-_NOTHING_STORED = Text("The bot itself recorded no matching change or incident")
+_NOTHING_STORED = Text("No matching change by the bot, and no incident")
+_DONE_OUTSIDE = Text("{count} {count:change|changes} made outside the bot, as Proxmox reports them (UTC)")
+_NOTHING_OUTSIDE = Text(
+    "There is no matching change to export. See which times were recorded: {command}", code="history.outside-no-export"
+)

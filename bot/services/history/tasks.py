@@ -19,7 +19,7 @@ from bot.core.units import SECOND_US
 from bot.ledger.history import CHANGE, POWER, REBOOT, HistoryQuery
 from bot.ledger.query import ReadAccess
 
-_POWER_OPERATIONS = frozenset({"start", "stop", "shutdown", "reboot", "reset", "rollback"})
+POWER_OPERATIONS = frozenset({"start", "stop", "shutdown", "reboot", "reset", "rollback"})
 
 
 class TaskRow(NamedTuple):
@@ -94,7 +94,7 @@ def _operations(query: HistoryQuery) -> frozenset[str]:
     if query.what == "guest":
         return frozenset(OPERATIONS.values()) - {"shell"}
     # The reboot of a node is no task.
-    return _POWER_OPERATIONS if query.guest and query.what in {REBOOT, POWER} else frozenset()
+    return POWER_OPERATIONS if query.guest and query.what in {REBOOT, POWER} else frozenset()
 
 
 def read_tasks(clusters: Sequence[Cluster], query: HistoryQuery, limit: int) -> TaskPage:

@@ -17,7 +17,9 @@ from bot.services.overview.service import OverviewService, Permissions
 from bot.slack.outbound.replies import render_report, split_messages
 from bot.slack.views import block_kit
 from bot.slack.views.block_kit import Block
-from bot.slack.views.overview import render_dated
+from bot.slack.views.overview import DIVIDER, render_dated, render_sections
+from bot.services.history.outside import OutsideHistory
+from bot.services.overview.outside_changes import OUTSIDE_COMMAND, count_outside_changes
 
 # The watch posts the findings of these commands in its channel, whatever the policy says.
 _SHOWN_BY_ALERTS = frozenset({NAME, STATUS, LINKS, CERTS, "backups"})
@@ -30,13 +32,16 @@ class OverviewPosts:
     watch_channels: Mapping[ClusterName, str]
     now_us: Callable[[], int]
 
-    def render_daily(self, channel: str, language: Language) -> list[OutboundMessage]:
+    def render_daily(self, channel: str, language: Language, outside: OutsideHistory) -> list[OutboundMessage]:
         may_share = self.overview.permissions_in(channel)
         report = self.overview.stored_report(
             self._watched_in(channel), lambda line, name: line in _SHOWN_BY_ALERTS or may_share(line, name)
         )
+        blocks = [*render_report(report, language, "")]
+        if counted := [name for name in self._watched_in(channel) if may_share(OUTSIDE_COMMAND, name)]:
+            blocks += [DIVIDER, *render_sections([count_outside_changes(outside, counted, self.now_us())], language)]
         footer = _DAILY.format(moment=format_timestamp(self.now_us())).render(language)
-        return self._pack(channel, [*render_report(report, language, ""), render_dated(footer)], language)
+        return self._pack(channel, [*blocks, render_dated(footer)], language)
 
     def is_polled(self, channel: str) -> bool:
         return len(self._current_snapshots(channel)) == len(self._watched_in(channel))

@@ -40,7 +40,7 @@ PER_NODE_TYPES = {NodeAddress: "ADDRESS", NodeLinks: "ADDRESS,ADDRESS…"}  # ty
 ADDRESS_TYPES = frozenset({*NODE_ADDRESS_TYPES, *PER_NODE_TYPES, DeviceAddress})
 DATE_FILTERS = ("since", "until")
 FILTERS = ("who", "what", "cluster", *DATE_FILTERS)  # other filters appear only if already typed
-_HISTORY_FILTERS = (*ROLE_FILTERS, "what", "node", "cluster", *DATE_FILTERS)
+_HISTORY_FILTERS = (*ROLE_FILTERS, "who", "what", "node", "cluster", *DATE_FILTERS)
 EXAMPLES = {"who": "alice", "what": "remove", "requester": "alice", "approver": "me", "node": "pve02"}
 
 HostAddresses = Mapping[str, Sequence[str]]

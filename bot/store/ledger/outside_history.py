@@ -19,6 +19,7 @@ from bot.ledger.outside import OutsideEdit, OutsideFlood, OutsideGap, OutsideRec
 from bot.ledger.outside_history import Omission, OutsidePage, OutsideQuery, OutsideRow
 from bot.store.db.tables import CHAIN, audit_archive, audit_event
 from bot.store.ledger.text_search import TextPosition, contains_text
+from bot.store.repositories.outside_progress import recorded_until_s
 
 _FIRST_SCAN, _SCAN = 200, 5_000
 _MAX_BODIES = 500  # per query
@@ -43,6 +44,7 @@ class _Candidate(NamedTuple):
 
 def search_outside(connection: Connection, query: OutsideQuery, before: Position | None, limit: int) -> OutsidePage:
     """Return the newest matches before a position, and what may be missing from the query's period."""
+    read_until_us = _read_until_us(connection)  # first, so that it vouches for nothing that is recorded meanwhile
     corrupt: list[int] = []
     rows: list[OutsideRow] = []
     older = None
@@ -54,7 +56,15 @@ def search_outside(connection: Connection, query: OutsideQuery, before: Position
             break
         rows.append(row)
     omissions = tuple(_load_omissions(connection, query, corrupt))
-    return OutsidePage(tuple(rows), older, omissions, tuple(sorted(corrupt)), {}, _pruned_until(connection, query))
+    pruned_until_us = _pruned_until(connection, query)
+    return OutsidePage(tuple(rows), older, omissions, tuple(sorted(corrupt)), read_until_us, pruned_until_us)
+
+
+def _read_until_us(connection: Connection) -> dict[str, dict[str, int]]:
+    by_cluster: dict[str, dict[str, int]] = {}
+    for cluster, times_s in recorded_until_s(connection).items():
+        by_cluster[cluster] = {node: at_s * SECOND_US for node, at_s in times_s.items()}
+    return by_cluster
 
 
 def _newest_first(connection: Connection, query: OutsideQuery, before: Position | None) -> Iterator[_Candidate]:

@@ -48,7 +48,7 @@ def test_forbidden_cluster_is_not_read(action):
 
 def test_empty_history_does_not_speak_for_the_tasks():
     headline = answer(service(), "history 101").headline
-    assert headline.render("en") == "The bot itself recorded no matching change or incident"
+    assert headline.render("en") == "No matching change by the bot, and no incident"
     assert headline.code == answer(service(), "history").headline.code
 
 

@@ -88,3 +88,8 @@ async def test_history_applies_its_filters(bot):
     assert "made in Proxmox VE or by HA" in await ask(bot, "who rebooted shop-cache?")
     for line in ("who rebooted pve01?", "history text:payroll", "history what:incident"):
         assert answer(bot, line).refusal, line
+
+
+async def test_outside_changes_are_refused_instead_of_listing_requests(bot):
+    for line in ("history --outside", "history 101 --outside"):
+        assert answer(bot, line).refusal.code == "delegation.no-outside-changes"
