@@ -21,7 +21,7 @@ from bot.core.traits import Trait
 from bot.core.units import HOUR_US, SECOND_US
 from bot.services.monitoring import snapshot
 from bot.services.monitoring.repository import SnapshotRepository
-from bot.services.monitoring.snapshot import SILENT_KINDS, STATUS, WATCHED, HealthIssue
+from bot.services.monitoring.snapshot import SILENT_KINDS, WATCHED, HealthIssue
 from bot.services.monitoring.snooze_actions import Duration
 from bot.services.monitoring.snoozes import (
     ACK,
@@ -107,8 +107,7 @@ class SnoozeHandler:
 
     def _authorized_cluster(self, command: Command, who: User, channel: str | None) -> Cluster:
         cluster = self.processor.chooser.choose(command.cluster, channel, who)
-        for needed in (command, parse(STATUS, self.processor.actions)):  # the replies reveal the cluster's health
-            policy.authorize(who, needed, cluster.name, self.processor.rules)
+        policy.authorize(who, command, cluster.name, self.processor.rules)
         return cluster
 
     def _set(self, command: Command, who: User, cluster: Cluster) -> Report:

@@ -5,6 +5,7 @@ from dataclasses import replace
 
 import pytest
 
+from bot.slack.views.request_submitted import render_submitted
 from bot.slack.views.request_summary import render_stakes
 from bot.app.factories.base import all_actions
 from bot.approvals.request import State
@@ -121,6 +122,12 @@ def test_schedule_is_in_the_title_until_the_rollout_has_begun():
     dates_s = [element["timestamp"] for element in window if element["type"] == "date"]  # in each reader's zone
     assert dates_s == [start_us // 1_000_000, request.plan.scope.until_us // 1_000_000]
     assert "02:00" not in summary(approved, "en", start_us)
+
+
+def test_reply_to_a_new_request_has_a_button_for_its_card():
+    request = pending_request(ROLLOUT)
+    [button] = render_submitted(request, request.plan.summary, "en")[-1].block["elements"]
+    assert (button["text"]["text"], button["value"]) == ("Show its card", f"requests {request.id}")
 
 
 @pytest.mark.parametrize(
