@@ -58,6 +58,14 @@ def describe_attempt(entry: Entry) -> Text:
     return _ATTEMPT.format(deed=name_interaction(entry))
 
 
+def describe_click(entry: Entry) -> Text | None:
+    """Word a click on a request's card, which is recorded as its interaction's code and the request's ID."""
+    words = str(entry.detail.get("line")).split()
+    if entry.detail.get("via") not in ("button", "modal") or len(words) != 2 or words[0] not in _INTERACTION_LABELS:
+        return None
+    return _CLICK.format(deed=_INTERACTION_LABELS[words[0]], id=truncate(words[1]))
+
+
 def list_distinct(values: Iterable[str | None]) -> str:
     return truncate(", ".join(dict.fromkeys(filter(None, values))), _MAX_LIST_LENGTH)
 
@@ -76,6 +84,7 @@ _INTERACTION_LABELS: Mapping[str, Text] = {
     "cannot_tell": Text("answer “Cannot tell”"),
 }
 _SOMETHING = Text("act on it")
+_CLICK = Text("chose to {deed} (request {id})")
 _ATTEMPT = Text("tried to {deed}")
 _READS = Text("{n} events of reads")
 _OUTSIDE = Text("{n} events about changes outside the bot")

@@ -19,7 +19,7 @@ from bot.ledger.holders import Holders, name_at, recorded_name
 from bot.ledger.labels import EVENT_DESCRIPTIONS
 from bot.ledger.outside import OUTSIDE_KINDS
 from bot.ledger.query import AuditQuery, Entry, Page
-from bot.services.audit.event_paragraphs import describe_attempt, describe_origin, list_distinct, open_button, title_run
+from bot.services.audit.event_paragraphs import describe_attempt, describe_click, describe_origin, list_distinct, open_button, title_run
 from bot.core.result_facts import FACTS_KEY
 from bot.services.audit import result_rows
 from bot.services.audit.step_outline import outline_plan
@@ -238,7 +238,10 @@ def _row(entry: Entry, reader: DisplayContext) -> tuple[Cell, ...]:
 
 
 def _paragraph(run: Sequence[Entry], reader: DisplayContext) -> tuple[Text, Cell]:
-    details = verbatim(list_distinct(entry.action for entry in run)) if len(run) > 1 else reader.details(run[0])
+    if len(run) > 1:
+        details = verbatim(list_distinct(entry.action for entry in run))
+    else:
+        details = describe_click(run[0]) or reader.details(run[0])
     origin = describe_origin(run, map(reader.name, run), reader.time(run[0].at_us)[:16])
     lines = [line for line in (details, origin) if line.render("en")]
     return title_run(run), join_texts([*lines, verbatim("")], "\n")  # a blank line separates the rows

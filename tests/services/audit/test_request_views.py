@@ -120,6 +120,7 @@ def test_summary_names_everyone_who_was_refused():
 
 def test_paragraphs_have_a_button_and_no_codes():
     story = Story().add(EventType.VOTE_REFUSED, BOB, deed="break_glass", why="No").run()
+    story.add(EventType.COMMAND_ANSWERED, BOB, line="break_glass k7m2x9qz4t", via="modal")
     report = page_report(Page(tuple(story.entries)), 1, "audit", READER, runs=[(entry,) for entry in story.entries])
     assert [button.line for button in report.pair_buttons.values()] == [f"audit show {e.seq}" for e in story.entries]
     assert [code for code in (*EventType, "break_glass") if code in text_of(report)] == []

@@ -15,6 +15,7 @@ from bot.core.identity import Account
 from bot.core.names import NodeName
 from bot.core.plan import Host, Plan
 from bot.ledger.history import HistoryQuery
+from bot.ledger.holders import Tenure
 from bot.ledger.query import AuditQuery, ReadAccess
 from bot.store.db import tables
 from bot.store.db.engine import write_tx
@@ -75,9 +76,15 @@ def records(engine: Engine) -> store.SqlRecords:
 
 def test_roles(records: store.SqlRecords) -> None:
     own = ReadAccess(accounts=CAROL)
+    first_holder = frozenset({Tenure("T1/CAROL", until_us=22).selector})
+    next_holder = frozenset({Tenure("T1/CAROL", since_us=22).selector})
     expected = {
         HistoryQuery(EVERYTHING, requesters=ALICE): "glass alone plain",
         HistoryQuery(EVERYTHING, approvers=ALICE): "reverse",
+        HistoryQuery(EVERYTHING, requesters=next_holder): "",
+        HistoryQuery(EVERYTHING, approvers=first_holder): "",
+        HistoryQuery(AuditQuery(actors=next_holder)): "child rollout plain",
+        HistoryQuery(AuditQuery(reach=ReadAccess(accounts=first_holder))): "reverse",
         HistoryQuery(EVERYTHING, approvers=BOB): "glass",
         HistoryQuery(EVERYTHING, approvers=CAROL): "child rollout plain",
         HistoryQuery(EVERYTHING, requesters=BOB, approvers=CAROL): "child rollout",
