@@ -211,5 +211,5 @@ def test_text_output_has_component_prefix_and_remedy(shell: Shell, capsys: pytes
     lines = ran.stdout.splitlines()
     assert lines[0] == f"config     ✅ OK · {shell.config} is valid"
     parts = [line.split()[0] for line in lines]
-    assert parts == ["config", *["policy", "→"] * 4, "secrets", "secrets", "database", "pve-prod"]
+    assert parts == ["config", *["policy", "→"] * 4, *["policy"] * 3, "secrets", "secrets", "database", "pve-prod"]
     assert ran.stderr == ""

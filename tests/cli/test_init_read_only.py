@@ -41,7 +41,9 @@ def test_the_mode_is_enforced_reported_and_audited(shell, capsys, text):
     assert (refused.code, "init --no-read-only" in refused.stderr) == (1, True)
     findings = shell.here(capsys, "check", "--ssh", "--json").json["findings"]
     readers = "check.reads-private" if text == FROM_INIT else "check.reads-closed"
-    assert [one["code"] for one in findings if one["component"] == "policy"] == ["check.read-only", readers]
+    codes = [one["code"] for one in findings if one["component"] == "policy"]
+    assert codes[:2] == ["check.read-only", readers]
+    assert "check.rights-read" in codes
     events = change_events(before, base.config_snapshot(load(shell.config)), "bot")
     assert EventType.POLICY_CHANGED in {event.kind for event in events}
 

@@ -1,11 +1,9 @@
 """Whoever reads the audit log can export it for themselves, and gains nothing else."""
 
-import asyncio
 import json
 
 import pytest
 
-from bot.approvals.messages import Interaction, InteractionType
 from bot.approvals.request import State
 from bot.approvals.requirements import REQUESTER
 from bot.core.events import Event, EventType
@@ -36,8 +34,7 @@ async def test_reader_confirms_their_own_export(local_slack, tmp_path, user, see
         await bot.type(user, "audit export", ELSEWHERE)
         request = services.requests.find({State.PENDING})[0]
         assert (request.plan.action, request.channel) == ("audit", user)
-        click = Interaction(InteractionType.APPROVE, request.id, "button", request.plan_hash)
-        await asyncio.to_thread(services.approvals.handle, click, request.requester)
+        await bot.send(bot.press(user, "approve", f"{request.id} {request.plan_hash}"))
         assert services.requests.get(request.id).state is State.APPROVED
 
         attachment = services.handler.workflow.local_executors["audit"](request.plan).attachment
