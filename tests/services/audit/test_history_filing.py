@@ -17,7 +17,10 @@ from bot.ledger.entries import ReadAccess
 from bot.ledger.history import CHANGE, SNOOZE, HistoryQuery
 from bot.ledger.query import AuditQuery
 from bot.services.audit import result_rows
-from bot.services.audit.listing import DisplayContext
+from bot.services.audit.listing import DisplayContext, event_report
+from bot.core.i18n import Text
+from bot.services.audit.request_summary import Relatives, summary_report
+from bot.services.audit.trail import Trail
 from bot.services.history import rows
 from bot.services.history.filters import HistorySearch
 from tests.services.monitoring.snooze_handler_helpers import Site
@@ -81,6 +84,10 @@ def test_new_certificate_is_in_the_log(engine):
     assert len(now.split(":")) == 32
     assert "Validity (UTC): 20" in certificates[1]
     assert now in events[-1].body
+    reader = DisplayContext(UTC, {})
+    summary = summary_report(Trail(id_, events), Relatives(), {}, reader)
+    for report in (summary, event_report(events[-1], None, reader, None, is_full=False)):
+        assert facts.render("en") in [text.render("en") for _, text in report.pairs if isinstance(text, Text)]
 
 
 def test_too_few_votes_are_no_approval(engine):
