@@ -106,7 +106,8 @@ def history(
         page = records.history(search.query, before=position, limit=most, pages=None)
         nodes = {node.name for cluster in session.config.clusters.values() for node in cluster.nodes}
         page = history_rows.with_nodes(page, nodes)
-        notes = () if to or before or as_json else outside_history.summarize(search.query, DisplayContext(None, {}))
+        has_notes = not (to or before or as_json)
+        notes = outside_history.summarize(search.query, DisplayContext(None, {}), now_us()) if has_notes else ()
         _record(session, search, to, len(page.rows))
     if to is not None:
         _write(page, search, to, as_json=as_json)

@@ -188,7 +188,7 @@ def test_hidden_cluster_shows_neither_rows_nor_gaps(site):
     assert site.refusal("history --outside cluster:vault") == "history.outside-no-access"
     site.settings = replace(site.settings, rights=ReadPermissions(Scope.OWN))
     assert site.refusal("history --outside") == "history.outside-no-access"
-    assert "history.outside-recorded" not in [finding.code for finding in site.ask("history 101").findings]
+    assert "history.outside-recent" not in [finding.code for finding in site.ask("history 101").findings]
 
 
 def test_export_holds_its_gaps_and_only_what_was_approved(site, tmp_path):

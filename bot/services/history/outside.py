@@ -1,8 +1,9 @@
 """Search the changes made outside the bot, for Slack, the shell and the daily overview."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from bot.core.action import Finding
+from bot.core.units import DAY_US
 from bot.ledger.history import CHANGE, HistoryQuery, Position
 from bot.ledger.outside_history import OutsidePage, OutsideQuery
 from bot.ledger.query import LedgerReader
@@ -12,6 +13,7 @@ from bot.services.history.outside_filters import list_readable, resolve_outside
 from bot.services.history.outside_rows import describe_recorded
 
 _MAX_COUNTED = 50
+_RECENT_DAYS = 30
 
 
 @dataclass(frozen=True)
@@ -35,9 +37,12 @@ class OutsideHistory:
             return None
         return resolve_outside(query, {}, self.watch.nodes, mine=False)
 
-    def summarize(self, query: HistoryQuery, reader: DisplayContext) -> tuple[Finding, ...]:
-        """Return notes for the plain history of a guest or node."""
+    def summarize(self, query: HistoryQuery, reader: DisplayContext, now_us: int) -> tuple[Finding, ...]:
+        """Return notes for the plain history of a guest or node. Without a period, a whole log would slow it down."""
         counterpart = self.find_counterpart(query)
         if counterpart is None or not (counterpart.guest or counterpart.node):
             return ()
-        return tuple(describe_recorded(self.records.outside(counterpart, limit=_MAX_COUNTED), reader))
+        days = None if counterpart.since_us or counterpart.until_us else _RECENT_DAYS
+        if days:
+            counterpart = replace(counterpart, since_us=now_us - days * DAY_US)
+        return tuple(describe_recorded(self.records.outside(counterpart, limit=_MAX_COUNTED), days, reader))

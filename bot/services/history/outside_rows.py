@@ -87,12 +87,12 @@ def _describe_search(query: OutsideQuery, reader: DisplayContext) -> Iterator[Te
         yield _BARE_NAME.format(name=query.account)
 
 
-def describe_recorded(page: OutsidePage, reader: DisplayContext) -> Iterator[Finding]:
+def describe_recorded(page: OutsidePage, days: int | None, reader: DisplayContext) -> Iterator[Finding]:
     """Count the changes for a plain `history`. Name only edits, because its task list has the tasks."""
     if not page.rows:
         return
     count = f"{len(page.rows)}+" if page.older else str(len(page.rows))
-    yield Finding(Severity.NOTE, _RECORDED.format(count=count))
+    yield Finding(Severity.NOTE, (_RECENT if days else _RECORDED).format(count=count, days=days or 0))
     edits = [row for row in page.rows if isinstance(row.change, OutsideEdit)]
     for row in edits[:_MAX_EDITS]:
         text = _EDITED.format(time=reader.time(row.position.at_us)[:16], edit=row.change.title, actor=row.change.actor)
@@ -204,6 +204,10 @@ CLAIMS = Text(
     code="history.outside-claims",
 )
 _RECORDED = Text("Changes recorded outside the bot: {count}. To list them, add --outside", code="history.outside-recorded")
+_RECENT = Text(
+    "Changes recorded outside the bot in the last {days} days: {count}. To list them, add --outside",
+    code="history.outside-recent",
+)
 _EDITED = Text("{time} · Proxmox reports: {edit}, by {actor}", code="history.outside-edit")
 _OPEN = Text("Open event {seq}")
 _NODE = Text("Node")

@@ -179,7 +179,7 @@ class HistoryService:
     def _point_outside(self, report: Report, search: HistorySearch, reader: DisplayContext) -> Report:
         if self._outside.find_counterpart(search.query) is None:
             return report
-        notes = self._outside.summarize(search.query, reader)
+        notes = self._outside.summarize(search.query, reader, self.audit.now_us())
         if notes and report.headline.code == NOTHING.code:
             report = replace(report, headline=_NOTHING_STORED.with_code(NOTHING.code))
         button = NavButton(outside_rows.OUTSIDE, f"{search.line} {OUTSIDE_OPTION}")
