@@ -33,7 +33,7 @@ def _outside_changes(bed: Testbed) -> None:
         _await_marker(bed, home)
         earlier = len(_read_records(bed))
 
-        bed.team.change(f"run edit-test-vm {home}")
+        bed.team.begin_change(f"run edit-test-vm {home}").becomes("done", _RECORD_TIMEOUT_S)
         for line in (f"migrate {_VM} {target}", f"migrate {_VM} {home}", f"migrate {_CT} {target}", f"reboot {_CT}"):
             bed.team.change(f"guest {line}")
         with bed.team.stopped_bot():
