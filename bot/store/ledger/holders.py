@@ -142,7 +142,7 @@ def _read_pruned(connection: Connection, account: str) -> _Reading:
     votes = select(request_vote.c.at_us, request_vote.c.name).where(
         is_stored_account(request_vote.c.account, request_vote.c.at_us, [account]), request_vote.c.at_us < first_us
     )
-    for at_us, name in sorted(connection.execute(requests.union_all(votes)).tuples()):
+    for at_us, name in sorted(connection.execute(requests.union_all(votes))):
         reading.mark(at_us, name)
     return reading
 
