@@ -63,6 +63,7 @@ ALLOWED = {
         "cluster/conf/offline_edit.py:apply_settings": 1,
     },
     "reads a plan that an earlier release stored without subjects": {
+        "core/legacy/filing.py:_guests": 1,
         "core/legacy/plans.py:has_same_unattributed_question": 1,
         "core/legacy/plans.py:list_moved_guests": 1,
     },

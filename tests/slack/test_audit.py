@@ -244,6 +244,17 @@ async def test_own_scope_user_sees_full_history_of_own_request(
         assert "Vous n'avez pas accès à req1" in await slack.send_command("audit request req1", "U0BOB")
 
 
+async def test_refused_vote_does_not_open_the_request(
+    local_slack: LocalSlack, engine: Engine, threads: ThreadPoolExecutor
+) -> None:
+    slack = SlackHarness(local_slack, engine, threads, reading=ReadingTable(everybody=Scope.OWN))
+    async with slack.open():
+        await slack.asks()
+        await slack.send_command("requests stop req1", "U0CAROL")
+        assert len(slack.events(EventType.VOTE_REFUSED)) == 1
+        assert "not allowed to read req1" in await slack.send_command("audit request req1", "U0CAROL")
+
+
 async def test_times_use_users_time_zone(slack: SlackHarness) -> None:
     record_events(slack, 1)
     async with slack.open():

@@ -122,7 +122,7 @@ async def test_button_opens_the_request_and_keeps_the_list(slack: SlackHarness) 
         await slack.send_command("history")
         listing = shown(slack)
         buttons = page_buttons(listing)
-        assert [*buttons] == ["Open req1", "Filter…", "Export as CSV"]
+        assert [*buttons] == ["Open req1", "Filter…", "Export as CSV", "Outside the bot"]
         assert buttons["Open req1"] == "audit request req1"
         await slack.clicks("U0ALICE", COMMAND_ACTION_ID, listing)
         await slack.settle()

@@ -3,6 +3,7 @@
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 
+from bot.core.events import EventType
 from bot.core.identity import User
 from bot.ledger.query import Entry, ReadAccess, Scope
 
@@ -36,5 +37,8 @@ def resolve_access(
 
 
 def may_read_history(how_far: ReadAccess, events: Collection[Entry]) -> bool:
-    """Allow a request's whole history to anyone who may read one of its events, such as a participant."""
-    return any(how_far.permits(entry) for entry in events)
+    """Allow a request's whole history to anyone who may read one of its events, such as a participant.
+
+    A refused vote does not count, because anyone can cause one and read it as their own event.
+    """
+    return any(how_far.permits(entry) for entry in events if entry.kind != EventType.VOTE_REFUSED)
