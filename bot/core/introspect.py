@@ -33,9 +33,14 @@ def format_line(action: str, args: Any) -> str:
     return " ".join((action, *words))
 
 
+def option_name(name: str) -> str:
+    """Return the option for a field. A trailing underscore only keeps its name from being a Python keyword."""
+    return "--" + name.removesuffix("_").replace("_", "-")
+
+
 def _field_tokens(field: Field[Any], value: object) -> Iterator[str]:
     if field.kw_only:
-        yield f"--{field.name.replace('_', '-')}"
+        yield option_name(field.name)
     if value is not True:
         yield from argument_tokens(value)
 

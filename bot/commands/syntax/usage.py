@@ -8,7 +8,7 @@ from typing import Any, Union, get_args, get_origin
 
 from bot.core.action import Action, AnySubcommand
 from bot.core.i18n import Text
-from bot.core.introspect import field_types
+from bot.core.introspect import field_types, option_name
 
 
 @dataclass(frozen=True)
@@ -27,7 +27,7 @@ class Parameter:
 
     @property
     def option(self) -> str:
-        return "--" + self.name.replace("_", "-")
+        return option_name(self.name)
 
     @property
     def metavar(self) -> str:
@@ -123,8 +123,10 @@ FIELD_LABELS: Mapping[str, Text] = {
     "addresses": Text("Address of each node on this link"),
     "all": Text("Show all"),
     "api": Text("DNS provider"),
+    "as_": Text("New VMID"),
     "at": Text("Start time"),
     "at_restart": Text("Allow settings that need a corosync restart"),
+    "backup": Text("Backup", context="restore point"),
     "ceph": Text("Also remove the node from Ceph"),
     "cleanup": Text("Also clean up the node's leftovers"),
     "cluster": Text("Cluster"),
