@@ -5,8 +5,9 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Any
 
+from bot.cluster.backups.archive_config import BackupConfigs
 from bot.cluster.backups.guest_files import BackupOptions
-from bot.cluster.backups.listing import BackupListings, Listing
+from bot.cluster.backups.listing import BackupListings, GuestListings, Listing
 from bot.cluster.backups.neighbors import BackupNeighbors, GuestKey, SharedNamespace
 from bot.cluster.pve.guests.index import GuestEntry, GuestIndex
 from bot.cluster.pve.node_metrics import NodeMetrics
@@ -38,7 +39,10 @@ class Location:
 
 @dataclass(frozen=True)
 class BackupFacts(Membership):
-    """The jobs, guests and storages in one member's /etc/pve, and the listings of those storages."""
+    """The jobs, guests and storages in one member's /etc/pve, and the listings of those storages.
+
+    Only a command about one guest's restore points reads `named`, `archives` and `archive_configs` (`points`).
+    """
 
     metrics: PerNode[NodeMetrics] = _EMPTY
     storages: PerNode[Storages] = _EMPTY
@@ -48,6 +52,9 @@ class BackupFacts(Membership):
     options: PerNode[BackupOptions] = NOT_QUERIED
     listings: PerNode[BackupListings] = NOT_QUERIED
     neighbors: BackupNeighbors = field(default_factory=BackupNeighbors, kw_only=True)
+    named: PerNode[GuestListings] = field(default=NOT_QUERIED, kw_only=True)
+    archives: PerNode[GuestListings] = field(default=NOT_QUERIED, kw_only=True)
+    archive_configs: PerNode[BackupConfigs] = field(default=NOT_QUERIED, kw_only=True)
 
     @cached_property
     def views(self) -> ClusterViews:
@@ -99,6 +106,23 @@ class BackupFacts(Membership):
             if _holds_backups(storage)
             for location, nodes in self._locations(id_, storage)
         }
+
+    @cached_property
+    def storages_by_lister(self) -> dict[NodeName, list[str]]:
+        storages: dict[NodeName, list[str]] = {}
+        for location, lister in self.listers.items():
+            if not isinstance(lister, Text):
+                storages.setdefault(lister, []).append(location.storage)
+        return storages
+
+    @cached_property
+    def backed_up_vmids(self) -> frozenset[int]:
+        """The VMIDs with a complete backup, of whatever guest or cluster, on the storages that are not `unlisted`."""
+        vmids: set[int] = set()
+        for listing in self._complete_contents.values():
+            if isinstance(listing, Listing):
+                vmids.update(vmid for vmid, _ in listing.by_guest)
+        return frozenset(vmids)
 
     @cached_property
     def storage_ids(self) -> frozenset[str]:
@@ -196,16 +220,13 @@ def followup_facts(facts: BackupFacts) -> FollowupReads:
     """Request the guests and the listings. Not for a change: a listing may be slow, and a change gets no cache."""
     if not facts.readers:
         return {}
-    first = facts.readers[0]
-    storages: dict[NodeName, list[str]] = {}
-    for location, lister in facts.listers.items():
-        if not isinstance(lister, Text):
-            storages.setdefault(lister, []).append(location.storage)
-    reads = {
-        "index": {first: GuestIndex.ARGV},
-        "options": {first: BackupOptions.ARGV},
-        "listings": {node: BackupListings.argv(node, *ids) for node, ids in storages.items()},
-    }
+    listings = {node: BackupListings.argv(node, *ids) for node, ids in facts.storages_by_lister.items()}
+    return {**guest_reads(facts), **followups_in(FIELD, {"listings": listings})}
+
+
+def guest_reads(facts: BackupFacts) -> FollowupReads:
+    first = facts.readers[:1]
+    reads = {"index": dict.fromkeys(first, GuestIndex.ARGV), "options": dict.fromkeys(first, BackupOptions.ARGV)}
     return followups_in(FIELD, reads)
 
 

@@ -6,6 +6,7 @@ from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
 from bot.cluster.parsing import filters
+from bot.cluster.parsing.property_string import parse_properties
 from bot.cluster.pve.guests.needs import NODES_DIR, holds_data, is_excluded_from_backups, require_grep_output
 from bot.cluster.pve.guests.recorded import GUEST_FILES
 from bot.cluster.pve.vzdump_jobs import CRON_FILE, JOBS_FILE, USERS_FILE
@@ -26,6 +27,7 @@ class BackupOptions:
         excluded_disks: A VM's disks with `backup=0`; a container's bind mounts, and mount points without `backup=1`.
         created_s: When a guest was created. Containers from before pve-manager 9.2.33 do not record it.
         without_data: The VMs all of whose disks are excluded, so that a backup holds only the configuration.
+        uids: A guest's identity, which a restore keeps. Releases before pve-manager 9.2.33 assign none.
     """
 
     ARGV: ClassVar[tuple[str, ...]] = ("grep", "-rE", "--include=*.conf", _PATTERN, NODES_DIR)
@@ -36,12 +38,14 @@ class BackupOptions:
     excluded_disks: Mapping[int, tuple[str, ...]] = field(default_factory=dict)
     created_s: Mapping[int, int] = field(default_factory=dict)
     without_data: frozenset[int] = frozenset()
+    uids: Mapping[int, str] = field(default_factory=dict)
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
         require_grep_output(output)
         excluded: dict[int, tuple[str, ...]] = {}
         created: dict[int, int] = {}
+        uids: dict[int, str] = {}
         with_data: set[int] = set()
         past_first_section: set[int] = set()
         for number, line in enumerate(output.stdout.splitlines(), 1):
@@ -52,15 +56,18 @@ class BackupOptions:
             key, value = match[2], match[3].strip()
             if key.startswith("["):
                 past_first_section.add(vmid)
-            elif key == "meta" and (ctime := re.search(r"ctime=(\d{1,12})", value)):
-                created[vmid] = int(ctime[1])
+            elif key == "meta":
+                if ctime := re.search(r"ctime=(\d{1,12})", value):
+                    created[vmid] = int(ctime[1])
+                if uid := parse_properties(value).get("uid"):
+                    uids[vmid] = uid
             elif is_excluded_from_backups(key, value):
                 excluded[vmid] = (*excluded.get(vmid, ()), key)
-            elif key != "meta" and holds_data(key, value):
+            elif holds_data(key, value):
                 with_data.add(vmid)
         # A container's root disk is always included.
         vms = {vmid for vmid, keys in excluded.items() if not keys[0].startswith("mp")}
-        return cls(excluded, created, frozenset(vms - with_data))
+        return cls(excluded, created, frozenset(vms - with_data), uids)
 
 
 @dataclass(frozen=True)
