@@ -8,7 +8,9 @@ import re
 HAND_OVER = "hand-over"
 """A forced stop's command then only ends the task of the clean shutdown that it has overruled."""
 STOP = "stop"
-"""After the task's ID: the wait that follows a backup then stops it."""
+"""After the task's ID: the wait that follows a backup then stops it. Before a ticket's ID: a restore's command then
+only tells that ticket's restore to end."""
+RESTORE_STOPPED_MARK = "the restore was stopped"
 
 _STARTED = re.compile(r"^started task (UPID:[\w.-]+(?::[0-9A-F]{8,9}){3}:vzdump:\d*:root@pam:)$", re.MULTILINE)
 

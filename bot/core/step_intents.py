@@ -130,6 +130,17 @@ class FollowBackup(_Intent, frozen=True, tag="follow-backup"):
     """Wait for the backup that an earlier step started on the same node. The run releases its cluster meanwhile."""
 
 
+class RestoreGuest(_Intent, frozen=True, tag="restore-guest"):
+    """Restore a backup as the new, stopped guest `vmid`. The command takes `STOP`.
+
+    Attributes:
+        is_copy: Whether the guest is cut off from the network, and from all that it would share with the original.
+    """
+
+    vmid: int
+    is_copy: bool = False
+
+
 class RecoverGuest(_Intent, frozen=True, tag="recover-guest"):
     """Move a dead node's guest to the step's node. With `leaves_disks`, those that are missing there are detached."""
 
@@ -264,6 +275,7 @@ type StepIntent = (
     | SnapshotGuest
     | RollBackGuest
     | FollowBackup
+    | RestoreGuest
     | RecoverGuest
     | AbandonGuest
     | AddToHa

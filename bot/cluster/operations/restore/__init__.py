@@ -1,0 +1,1 @@
+"""The step that restores a backup under an unused VMID."""
