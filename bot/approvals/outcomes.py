@@ -11,8 +11,10 @@ from bot.core.action import NOT_YET, Finding, Report, Severity
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.output.failure_cause import without_label
+from bot.core.probe_arguments import RESTORE_STOPPED_MARK
 from bot.core.result_facts import collect_facts
 from bot.core.run_result import STOPPED_KEY, RunResult, summarize_failure, summarize_report
+from bot.core.step_intents import RestoreGuest
 from bot.core.step_ticket import NODE_STATE_DIR, TOO_LATE, ticket_id
 from bot.core.timed_force import is_cancellable_force, was_force_cancelled
 
@@ -31,10 +33,8 @@ def transition_for_step(request: Request, ended: StepRun) -> Transition | None:
     if ended.progress is Progress.UNKNOWN and request.stop_by and plan.absence_s(ended.number):
         # The node is away as planned, which is the same situation as a Stop during the wait that follows.
         return Transition(Trigger.ABORT, WAIT_STOPPED.format(name=request.stop_by, number=ended.number + 1))
-    is_stopped_force = bool(request.stop_by) and is_cancellable_force(step)
-    if is_stopped_force and ended.progress is Progress.FAILED and was_force_cancelled(ended.output):
-        why = _FORCE_CANCELLED.format(name=request.stop_by)
-        return Transition(Trigger.ABORT, _mention_later_steps(why, request, ended))
+    if stopped := _describe_stopped_command(request, ended):
+        return Transition(Trigger.ABORT, _mention_later_steps(stopped, request, ended))
     values = {"number": ended.number + 1, "node": step.on, "exit": ended.exit, "title": step.title}
     moves = {
         Progress.FAILED: (Trigger.FAIL, _failure_message(ended)),
@@ -44,7 +44,7 @@ def transition_for_step(request: Request, ended: StepRun) -> Transition | None:
     }
     if step.wait and ended.exit == NOT_YET:
         moves[Progress.FAILED] = (Trigger.FAIL, _WAIT_POWERED_OFF)
-    if is_stopped_force:
+    if request.stop_by and is_cancellable_force(step):
         doubts = (_MAY_STILL_FORCE.format(**values), STEP_UNKNOWN.format(**values))
         moves[Progress.UNKNOWN] = (Trigger.LOSE, join_texts(doubts, " "))
     if step.on_bmc:
@@ -54,6 +54,18 @@ def transition_for_step(request: Request, ended: StepRun) -> Transition | None:
     move, text = moves[ended.progress]
     why = text.format(**values)
     return Transition(move, _mention_later_steps(why, request, ended) if move is Trigger.FAIL else why)
+
+
+def _describe_stopped_command(request: Request, ended: StepRun) -> Text | None:
+    """Return the reason if the step's node confirms that the command failed because of a Stop."""
+    step = request.plan.steps[ended.number]
+    if not request.stop_by or ended.progress is not Progress.FAILED:
+        return None
+    if is_cancellable_force(step) and was_force_cancelled(ended.output):
+        return _FORCE_CANCELLED.format(name=request.stop_by)
+    if isinstance(step.intent, RestoreGuest) and RESTORE_STOPPED_MARK in ended.output.splitlines():
+        return _RESTORE_STOPPED.format(name=request.stop_by)
+    return None
 
 
 def _mention_later_steps(why: Text, request: Request, ended: StepRun) -> Text:
@@ -252,6 +264,7 @@ _OVERRULED = Text(
     "{title}: stopped for `{line}` by {name} ({id}). If that request does not run, the guest may still shut down."
 )
 _FORCE_CANCELLED = Text("Stopped by {name} before the power cut. The guest may still shut down.")
+_RESTORE_STOPPED = Text("Stopped by {name} before the restore was complete.")
 _MAY_STILL_FORCE = Text("Unless {node} has confirmed the Stop in the thread, the guest may still be forced off.")
 _NO_LATER_STEP = Text("No later step was started.")
 _TASKS_FINISHED = Text("vzdump finished the backup")

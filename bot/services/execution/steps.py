@@ -20,7 +20,6 @@ from bot.core.i18n import Text, UserError
 from bot.core.units import SECOND_US
 from bot.services.execution.background import find_tasks, follows_task
 from bot.services.execution.bmc_steps import BmcStep
-from bot.services.execution.force_cancel import ForceCancel
 from bot.services.execution.handover import Handover
 from bot.services.execution.polling import poll
 from bot.services.execution.protocols import RunSupport
@@ -28,6 +27,7 @@ from bot.services.execution.resumption import NOT_CONTINUED, was_resumed
 from bot.services.execution.run_store import RunStore
 from bot.services.execution.silent_node import NodeOffError
 from bot.services.execution.step_monitor import StepMonitor, UnreadableStatusError
+from bot.services.execution.stop_delivery import StopDelivery
 from bot.services.execution.stopping import RunStoppedError, read_unless_stopped
 
 
@@ -227,10 +227,10 @@ class StepRunner:
         age_s = 0.0
         if request.steps[number].fence != request.fence:  # an earlier worker has started it
             age_s = request.plan.steps[number].timeout_s - self._seconds_left(request, number)
-        force_cancel = ForceCancel(self.store, self.step_monitor, request, number)
+        stop_delivery = StopDelivery(self.store, self.step_monitor, request, number)
 
         def on_active() -> None:
-            force_cancel.deliver()
+            stop_delivery.deliver()
             handover.end_task()
 
         return self.step_monitor.follow(request, number, on_output, check_stop, age_s, on_active)

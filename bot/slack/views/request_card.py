@@ -10,10 +10,10 @@ from bot.approvals.lost_step import describe_guest_lock
 from bot.approvals.messages import InteractionType
 from bot.approvals.outcomes import describe_outcome, find_worst_finding, has_task_report, with_level
 from bot.approvals.repository import QueueEntry
-from bot.approvals.request import REVIEW_WAIVED, UNREVIEWED_MARKS, Progress, Request, State, StepRun, Verdict
+from bot.approvals.request import Progress, Request, State, StepRun, Verdict
 from bot.approvals.requirements import describe_approvers, missing_approvals
 from bot.approvals.routine import is_routine
-from bot.approvals.stop_reply import is_at_timed_force
+from bot.approvals.stop_reply import is_at_restore, is_at_timed_force
 from bot.approvals.timers import last_deadline_us
 from bot.approvals.waiting import awaits_confirmation, waits_for_requester
 from bot.cluster.changes.approved_guests import LIST_KEY
@@ -35,8 +35,8 @@ from bot.services.waits import snapshot_freeze
 from bot.services.waits.status import OtherChange, QueueStatus
 from bot.services.waits.wording import expiry_rows, queue_rows, start_limit_rows
 from bot.slack.views import block_kit
-from bot.slack.views.break_glass import break_glass_rows
 from bot.slack.views.block_kit import Block, Object
+from bot.slack.views.break_glass import break_glass_rows
 from bot.slack.views.cannot_tell import CANNOT_TELL
 from bot.slack.views.modals import CONFIRM, fits_in_modal
 from bot.slack.views.notification import shorten
@@ -229,7 +229,7 @@ def _stop_rows(request: Request) -> list[tuple[Text, Cell]]:
     """Say that Stop was pressed, because its button is gone."""
     if request.state is not State.RUNNING or not request.stop_by:
         return []
-    if request.is_background:
+    if request.is_background or is_at_restore(request):
         return [(_STOPPING, _STOPPING_TASKS.format(name=request.stop_by))]
     if is_at_timed_force(request):
         return [(_STOPPING, _STOPPING_FORCE.format(name=request.stop_by))]
@@ -575,6 +575,8 @@ def _label_stop(request: Request) -> Text | None:
 def _label_stop_at_command(request: Request, run: StepRun) -> Text | None:
     if is_at_timed_force(request) and not reports_silence(run.output):
         return _STOP_BEFORE_FORCE
+    if is_at_restore(request) and not reports_silence(run.output):
+        return STOP_NOW
     if request.is_unstarted or _has_further_change(request, run.number):
         return _STOP_BEFORE_NEXT
     if request.plan.steps[run.number].on_bmc:  # the bot may still be trying to reach it

@@ -5,11 +5,15 @@ import re
 from bot.approvals.request import Progress, Request, State
 from bot.cluster.changes.approved_guests import ApprovedGuests
 from bot.core.i18n import Text, join_texts, verbatim
+from bot.core.wording.sizes import format_bytes
 
 # The VMID is from follow.sh, and the rest from qemu-server 9.2.6: VZDump/QemuServer.pm, BlockJob.pm and QemuMigrate.pm.
 _BACKUP = re.compile(r"(?:^|; )(?P<vmid>\d+): +(?P<percent>\d+)%")
 _DISK_COPY = re.compile(r"transferred [\d.]+ \w+ of [\d.]+ \w+ \((?P<percent>\d+)\.\d+%\)")
 _RAM_COPY = re.compile(r"transferred (?P<done>[\d.]+ \w+) of (?P<total>[\d.]+ \w+) VM-state")
+# From pve-qemu's vma-reader.c and, for each disk, proxmox-backup-qemu's restore.rs. A container's is from restore.pl.
+_VM_RESTORE = re.compile(r"^progress (?P<percent>\d+)% \(read \d+ bytes")
+_CT_RESTORE = re.compile(r"^extracted (?P<mib>\d+) MiB$")
 _LAST_LINES = 3  # Proxmox follows a figure with details, such as those of the migration cache
 
 
@@ -30,6 +34,10 @@ def _find_figure(request: Request, output: str) -> Text | None:
             return join_texts((verbatim(f"VM {backup['vmid']}"), percent), " ") if is_list else percent
         if disk := _DISK_COPY.search(line):
             return _DISK.format(percent=disk["percent"])
+        if restored := _VM_RESTORE.match(line):
+            return _PERCENT.format(percent=restored["percent"])
+        if extracted := _CT_RESTORE.match(line):
+            return _EXTRACTED.format(size=format_bytes(int(extracted["mib"]) << 20))
         if ram := _RAM_COPY.search(line):  # no percentage, because pages that change are sent again
             return _RAM.format(done=ram["done"], total=ram["total"])
     return None
@@ -38,3 +46,4 @@ def _find_figure(request: Request, output: str) -> Text | None:
 _PERCENT = Text("{percent}%")
 _DISK = Text("Disk {percent}%")
 _RAM = Text("RAM {done} of {total}")
+_EXTRACTED = Text("{size} restored")

@@ -74,7 +74,7 @@ def require_unused_vmid(vmid: int, *, is_copy: bool) -> tuple[str, ...]:
 
 
 def _count_jobs(vmid: int) -> str:
-    """A job that is marked for removal runs even if it is disabled (pve-guest-common, ReplicationState.pm)."""
+    # A job that is marked for removal runs even if it is disabled (pve-guest-common 6.0.16, ReplicationState.pm).
     is_active = r"(!/[ \t]disable( 1)?(\n|$)/ || /[ \t]remove_job /)"
     count = f"/(^|\\n)local: *{vmid}-/ && {is_active} {{ n++ }} END {{ print n + 0 }}"
     return f"cat /etc/pve/replication.cfg 2>/dev/null | awk -v RS= '{count}'"
