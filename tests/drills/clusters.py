@@ -41,7 +41,10 @@ _EXTRAS = {
     "ram-snapshots",
     "thin",
     "retention",
+    "local",
 }
+LOCAL_GUEST = 203
+_SHARED_WITH_HOST = ("mp0: /srv/data,mp=/data", "dev0: /dev/net/tun", "hookscript: nfs:snippets/hook.sh")
 _SNAPSHOT_S = NOON_US // SECOND_US - 86400
 _PRUNING_JOB = f"{_BACKUP_JOB.rstrip()}\n\tprune-backups keep-daily=14\n\n"
 _ROOMY = 76 << 30  # enough for two inflated disks and a container
@@ -76,6 +79,7 @@ def build_cluster(description):
     `stopped` adds guests that do not run. `apart=vm:202,vm:302` and `together=…` add a resource affinity rule.
     `snapshots` and `ram-snapshots` give each replicated guest the snapshot `before`.
     `thin` puts the guests of pve02 on LVM-thin, in pools with room for them. `retention` lets the backup job prune.
+    `local` adds `LOCAL_GUEST`, a container on pve02 that has only a backup, and all that a copy must not share.
     """
     size, *words = description.split()
     features = [word for word in words if "=" not in word]
@@ -114,10 +118,20 @@ def build_cluster(description):
     )
     if "old-xeon" in features:
         layout = replace(layout, processors=(("pve02", _OLD_XEON),))
-    state = ClusterState(layout, disks=disks)
+    state = _with_local_guest(ClusterState(layout, disks=disks), features)
     for node in nodes if "thin" in features else ():
         state = thin_pools.with_free(state, node, _ROOMY)
     return _with_snapshots(_with_qdevice(state) if "qdevice" in features else state, features)
+
+
+def _with_local_guest(state, features):
+    if "local" not in features:
+        return state
+    guest = _guest(LOCAL_GUEST, "lxc", "pve02", thin_pools.THIN)
+    guest = replace(guest, tags=("web",), pool="shop", options=_SHARED_WITH_HOST)
+    files = (*state.layout.files, ("user.cfg", f"pool:shop::{LOCAL_GUEST}::\n"))
+    layout = replace(state.layout, guests=(*state.layout.guests, guest), files=files)
+    return replace(state, layout=layout, disks=state.disks.with_copy(DiskCopy(LOCAL_GUEST, "pve02")))
 
 
 def _with_snapshots(state, features):
@@ -129,7 +143,7 @@ def _with_snapshots(state, features):
 
 
 def replicated_guests(state):
-    return sorted({copy.vmid for copy in state.disks.copies})
+    return sorted({copy.vmid for copy in state.disks.copies} - {LOCAL_GUEST})
 
 
 def _guest(vmid, kind, node, storage):

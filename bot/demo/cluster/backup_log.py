@@ -1,14 +1,13 @@
 """The log of a simulated vzdump task, abridged from recordings of pve-manager 9.2.11."""
 
-import time
 from collections.abc import Iterator
 
-from bot.demo.cluster.model.backup_task import VzdumpTask
+from bot.demo.cluster.model.backup_task import GuestImage, VzdumpTask
+from bot.demo.cluster.model.backups import ARCHIVE_GIB, Archive
 from bot.demo.cluster.model.guests import GuestSpec
 from bot.demo.cluster.model.layout import Layout
 
 GUEST_S = 20
-ARCHIVE_GIB = 3
 INTERRUPTED = "interrupted by signal"
 POWER_LOST = "the task ended without a result"
 THAW_ERROR = "ERROR: VM {vmid} qga command 'guest-fsfreeze-thaw' failed - got timeout"
@@ -42,8 +41,7 @@ def log_lines(task: VzdumpTask, layout: Layout) -> Iterator[str]:
 
 def _progress_lines(task: VzdumpTask, guest: GuestSpec, percent: int) -> Iterator[str]:
     is_vm = guest.kind == "qemu"
-    date = time.strftime("%Y_%m_%d-%H_%M_%S", time.gmtime(task.started_s))
-    archive = f"vzdump-{guest.kind}-{guest.id}-{date}.{'vma' if is_vm else 'tar'}.zst"
+    archive = Archive(task.storage, GuestImage(guest), task.started_s).name
     yield f"INFO: Starting Backup of VM {guest.id} ({guest.kind})"
     yield f"INFO: {'VM' if is_vm else 'CT'} Name: {guest.name}"
     if not is_vm:

@@ -9,6 +9,7 @@ from typing import Any
 
 from pydantic import TypeAdapter
 
+from bot.demo.cluster.model.guests import GuestSpec
 from bot.demo.cluster.model.layout import Layout
 from bot.demo.cluster.model.pmxcfs import make_standalone
 from bot.demo.cluster.model.pve import PveFilesystem
@@ -32,8 +33,11 @@ def write(path: Path, kept: SavedState) -> None:
     """Write the state atomically."""
     situation = STATE_ADAPTER.dump_python(kept.situation, mode="json", include=set(SAVED_FIELDS))
     tickets = {node: {id_: vars(left) for id_, left in by_id.items()} for node, by_id in kept.tickets.items()}
+    restored = _GUESTS_ADAPTER.dump_python(kept.situation.layout.restored, mode="json")
     new = path.with_suffix(".new")
-    new.write_text(json.dumps({"situation": situation, "boots": dict(kept.boots), "tickets": tickets}))
+    new.write_text(
+        json.dumps({"situation": situation, "boots": dict(kept.boots), "tickets": tickets, "restored": restored})
+    )
     new.replace(path)
 
 
@@ -45,6 +49,8 @@ def read(path: Path, begin: ClusterState) -> SavedState:
     tickets = {
         node: {id_: TicketFiles(**left) for id_, left in by_id.items()} for node, by_id in kept["tickets"].items()
     }
+    restored = _GUESTS_ADAPTER.validate_python(kept.get("restored", ()))
+    begin = replace(begin, layout=replace(begin.layout, restored=restored))
     return SavedState(_restore_state(begin, kept["situation"]), kept["boots"], tickets)
 
 
@@ -69,4 +75,5 @@ def _with_new_storages(pve: PveFilesystem, layout: Layout) -> PveFilesystem:
 
 
 STATE_ADAPTER = TypeAdapter(ClusterState)
+_GUESTS_ADAPTER = TypeAdapter(tuple[GuestSpec, ...])
 LEGACY_SEPARATED_KEY = "separated"  # older files list standalone nodes under this key

@@ -35,7 +35,7 @@ from bot.demo.cluster.persistence import SavedState
 from bot.demo.cluster.program import ProcessOutput, ProgramExitError, Stage
 from bot.demo.cluster.tickets import Stdin
 from bot.demo.cluster.units import StageResult, TicketFiles, UnitManager
-from bot.demo.cluster.workloads import SAMPLE_GUESTS, with_ceph_disks, with_shared_disks
+from bot.demo.cluster.workloads import BACKUP_ONLY_GUEST, SAMPLE_GUESTS, with_ceph_disks, with_shared_disks
 
 FENCE_S = 15  # real HA takes 2 to 3 minutes
 _BURST_S = 0.01
@@ -53,7 +53,7 @@ def pve_new() -> ClusterState:
     """Return three empty standalone hosts to build a cluster from."""
     nodes = ("new01", "new02", "new03")
     hosts = Layout("pve-new", nodes, prefix="10.20", has_qdevice=False, standalone=True, empty=frozenset(nodes))
-    return ClusterState(replace(hosts, guests=SAMPLE_GUESTS, fence_s=FENCE_S))
+    return ClusterState(replace(hosts, guests=(*SAMPLE_GUESTS, BACKUP_ONLY_GUEST), fence_s=FENCE_S))
 
 
 class SimulatedCluster:

@@ -3,6 +3,7 @@
 from collections.abc import Sequence
 from dataclasses import replace
 
+from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.guests import CEPH, NFS, GuestSpec
 from bot.demo.cluster.model.layout import Layout
 from bot.demo.cluster.model.pve import STORAGE
@@ -26,6 +27,7 @@ _SAMPLE = (
     (2, GuestSpec(133, "qemu", "db", storage="tank", tags=("db",), pool="shop", onboot=True)),
 )
 SAMPLE_GUESTS = tuple(guest for _, guest in _SAMPLE)
+BACKUP_ONLY_GUEST = GuestSpec(134, "lxc", "files", storage="local-lvm", pool="office", onboot=True)
 _HA_IDS = (110, 130)
 _REPLICAS = ((111, 0, 2), (133, 2, 1))  # the guest, and the indexes of the source and the target
 
@@ -66,7 +68,16 @@ def sample_cluster(now: ClusterState) -> ClusterState:
     clustered = replace(now.layout, standalone=False, files=tuple(files.items())).initial_pve(nodes[0])
     pve = replace(clustered, homes=tuple((guest.id, nodes[index]) for index, guest in _SAMPLE))
     power = tuple(entry for entry in now.power if entry[0] not in nodes)
-    return ClusterState(now.layout, power, pve=tuple((node, pve) for node in nodes), changes=now.changes + 1)
+    layout = replace(now.layout, restored=())
+    return ClusterState(layout, power, pve=tuple((node, pve) for node in nodes), changes=now.changes + 1)
+
+
+def with_backup_only_guest(now: ClusterState) -> ClusterState:
+    """Add a guest to the third node of `sample_cluster`. Only its backups survive that node."""
+    node = now.layout.nodes[2]
+    pve = now.pve_of(node)
+    files = dict(pve.files) | {"user.cfg": _pools((*SAMPLE_GUESTS, BACKUP_ONLY_GUEST))}
+    return pmxcfs.write(now, node, homes=(*pve.homes, (BACKUP_ONLY_GUEST.id, node)), files=tuple(files.items()))
 
 
 def has_sample_guests(now: ClusterState) -> bool:

@@ -17,6 +17,7 @@ from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.model import networks, pmxcfs
 from bot.demo.cluster.model.guest_starts import start_guest, stop_guests
 from bot.demo.cluster.model.layout import MANAGEMENT
+from bot.demo.cluster.model.restores import leave_volume
 from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.output.files import guest_config, guests
 from bot.demo.cluster.program import Invocation, ProcessOutput, Program, Scripts, single_stage
@@ -105,10 +106,23 @@ def _start(invocation: Invocation) -> Program:
     return single_stage(effect, POWER_S)
 
 
+def _abandon(invocation: Invocation) -> Program:
+    source, target = invocation.words
+    path = PurePosixPath(source)
+    vmid = int(path.stem)
+
+    def effect(state: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
+        (stage,) = _rename(source, "", target, guest_config(state, node, vmid).rstrip()).stages
+        output, changed = stage.effect(state, node, clock)
+        return output, changed if output.exit else leave_volume(changed, vmid, path.parts[-3])
+
+    return single_stage(effect)
+
+
 SCRIPTS: Scripts = {
     scripts.MOVE_NAME: _move,
     scripts.DETACH_NAME: _move_without_disks,
     scripts.START_NAME: _start,
-    scripts.ABANDON_NAME: lambda invocation: _rename(invocation.words[0], ""),
+    scripts.ABANDON_NAME: _abandon,
 }
 HANDLER = ReadHandler(_answer, guarded=_guard_commands)

@@ -7,6 +7,7 @@ from bot.cluster.pve.storage.local_volumes import LocalVolumes
 from bot.cluster.pve.storage.replicas import ReplicaSnapshots
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.model.guest_starts import lacks_disk
+from bot.demo.cluster.model.guests import ZFS
 from bot.demo.cluster.program import ProcessOutput
 
 _JOB = re.compile(r"^local: ((\d+)-\d+)\n((?:\t.*\n)*)", re.MULTILINE)
@@ -29,9 +30,11 @@ def _datasets(host: HostContext) -> str:
     """Show a disk as written since its last snapshot if it holds changes that no other copy has."""
     written = {line.partition("@")[0]: 0 for line in _snapshots(host)}
     disks = host.now.disks
+    changed = [left.volume for left in disks.left if left.node == host.node and left.is_unique]
     for copy in disks.copies:
         if copy.node == host.node and disks.has_unique_writes(copy.vmid, copy.node):
-            written[host.now.layout.guest(copy.vmid).volume.replace(":", "/")] = _WRITTEN_BYTES
+            changed.append(host.now.layout.guest(copy.vmid).volume)
+    written |= {volume.replace(":", "/"): _WRITTEN_BYTES for volume in changed if volume.startswith(f"{ZFS}:")}
     return "".join(f"{dataset}\t{size}\n" for dataset, size in sorted(written.items()))
 
 
@@ -41,6 +44,7 @@ def _local_volumes(host: HostContext) -> str:
     own_guests = (guest for guest in guests if homes.get(guest.id, guest.node) == host.node)
     own_volumes = (guest.volume for guest in own_guests if not lacks_disk(host.now, guest.id, host.node))
     volumes = {*own_volumes, *(line.partition("@")[0].replace("/", ":") for line in _snapshots(host))}
+    volumes |= {left.volume for left in host.now.disks.left if left.node == host.node}
     lines = []
     for type_, id_ in _LOCAL_STORAGE.findall(dict(host.now.pve_of(host.node).files).get("storage.cfg", "")):
         names = sorted(volume.partition(":")[2] for volume in volumes if volume.startswith(f"{id_}:"))
@@ -54,6 +58,9 @@ def _tracked_snapshots(host: HostContext) -> list[str]:
         if host.node in {sync.source, sync.target}:
             guest = host.now.layout.guest(int(sync.job.partition("-")[0]))
             lines.append(f"{guest.volume.replace(':', '/')}@__replicate_{sync.job}_{sync.at_s}__\n")
+    for left in host.now.disks.left:
+        if left.node == host.node:
+            lines += [f"{left.volume.replace(':', '/')}@__replicate_{sync.job}_{sync.at_s}__\n" for sync in left.syncs]
     return sorted(lines)
 
 
@@ -64,7 +71,7 @@ def _snapshots(host: HostContext) -> list[str]:
     lost = dict(host.now.lost)
     lines = []
     for job, id_, settings in _JOB.findall(jobs):
-        ends, guest = _END.findall(settings), host.now.layout.all_guests.get(int(id_))
+        ends, guest = _END.findall(settings), host.now.layout.created_guests.get(int(id_))
         if host.node in ends and guest and guest.volume:
             until_s = int(min(lost.get(node, host.clock) for node in ends))
             dataset = guest.volume.replace(":", "/")  # the demo's pool has the name of its storage

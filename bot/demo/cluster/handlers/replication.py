@@ -79,7 +79,8 @@ def _transfer(state: ClusterState, job: ReplicationJob, node: str, clock: float)
     if node not in state.disks.writes_of(job.guest):
         return state
     target = job.target_from(node)
-    disks = state.disks.with_transfer(job.guest, node, target, "replication")
+    disks = state.disks.without_stale_volumes(job.id, target, "replication")
+    disks = disks.with_transfer(job.guest, node, target, "replication")
     return replace(state, disks=disks.with_sync(DiskSync(job.id, node, target, int(clock))))
 
 
@@ -114,6 +115,7 @@ def migrate_disk(state: ClusterState, vmid: int, source: str, target: str, clock
             if (sync.job, sync.source) == (job.id, source):
                 disks = disks.with_sync(replace(sync, source=target))
         if job.target_from(source) == target:
+            disks = disks.without_stale_volumes(job.id, target, "migration")
             disks = disks.with_sync(DiskSync(job.id, target, source, int(clock)))
     if all(job.target_from(source) != target for job in jobs):
         disks = disks.without_copy(vmid, source)

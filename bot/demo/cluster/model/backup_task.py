@@ -2,6 +2,16 @@
 
 from dataclasses import dataclass, field
 
+from bot.demo.cluster.model.guests import GuestSpec
+
+
+@dataclass(frozen=True)
+class GuestImage:
+    """What a backup holds: the guest's configuration, and the `DiskCopy.writes` of its disk."""
+
+    guest: GuestSpec
+    writes: frozenset[int] = frozenset({0})
+
 
 @dataclass(frozen=True)
 class VzdumpTask:
@@ -17,6 +27,7 @@ class VzdumpTask:
     updated_s: int = field(default=0, kw_only=True)
     is_protected: bool = field(default=False, kw_only=True)
     fails_thaw: bool = field(default=False, kw_only=True)  # the task still ends OK
+    images: tuple[GuestImage, ...] = field(default=(), kw_only=True)  # a guest without one is saved as it is now
 
     @property
     def id(self) -> str:

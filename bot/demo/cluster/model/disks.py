@@ -23,12 +23,30 @@ class DiskSync:
 
 
 @dataclass(frozen=True)
+class LeftVolume:
+    """A volume to which no configuration refers.
+
+    Attributes:
+        node: Empty on a shared storage.
+        is_unique: Whether it holds changes that no other copy has.
+        syncs: The replication runs whose snapshots it has.
+    """
+
+    vmid: int
+    node: str
+    volume: str
+    is_unique: bool = True
+    syncs: tuple[DiskSync, ...] = ()
+
+
+@dataclass(frozen=True)
 class Disks:
     """All copies. `overwritten` has the VMID, node and cause of each loss of changes that no other copy held."""
 
     copies: tuple[DiskCopy, ...] = ()
     syncs: tuple[DiskSync, ...] = ()
     overwritten: tuple[tuple[int, str, str], ...] = ()
+    left: tuple[LeftVolume, ...] = ()
 
     def writes_of(self, vmid: int) -> dict[str, frozenset[int]]:
         """Return the guest's copies by node. A guest on shared storage has none."""
@@ -44,11 +62,11 @@ class Disks:
         if node not in writes or self.has_unique_writes(vmid, node):
             return self
         newest = max(map(max, writes.values()))
-        return self._with_copy(DiskCopy(vmid, node, writes[node] | {newest + 1}))
+        return self.with_copy(DiskCopy(vmid, node, writes[node] | {newest + 1}))
 
     def with_transfer(self, vmid: int, source: str, target: str, cause: str) -> Disks:
         """Replace the target's copy with the source's, as `zfs receive -F` does."""
-        disks = self._with_copy(DiskCopy(vmid, target, self.writes_of(vmid)[source]))
+        disks = self.with_copy(DiskCopy(vmid, target, self.writes_of(vmid)[source]))
         if self.has_unique_writes(vmid, target):
             return replace(disks, overwritten=(*self.overwritten, (vmid, target, cause)))
         return disks
@@ -59,5 +77,24 @@ class Disks:
     def without_copy(self, vmid: int, node: str) -> Disks:
         return replace(self, copies=tuple(copy for copy in self.copies if (copy.vmid, copy.node) != (vmid, node)))
 
-    def _with_copy(self, copy: DiskCopy) -> Disks:
+    def with_copies_left(self, vmid: int, volume: str) -> Disks:
+        """Detach all copies of the guest's disk from its VMID, which gets another disk."""
+        syncs = [sync for sync in self.syncs if sync.job.startswith(f"{vmid}-")]
+        left = list(self.left)
+        for node in self.writes_of(vmid):
+            snapshots = tuple(sync for sync in syncs if node in {sync.source, sync.target})
+            left.append(LeftVolume(vmid, node, volume, self.has_unique_writes(vmid, node), snapshots))
+        copies = tuple(copy for copy in self.copies if copy.vmid != vmid)
+        return replace(
+            self, copies=copies, syncs=tuple(sync for sync in self.syncs if sync not in syncs), left=tuple(left)
+        )
+
+    def without_stale_volumes(self, job: str, target: str, cause: str) -> Disks:
+        """Delete the left volumes that have the job's snapshots (pve-manager, CLI/pvesr.pm: prepare_local_job)."""
+        stale = [left for left in self.left if left.node == target and any(sync.job == job for sync in left.syncs)]
+        losses = [(left.vmid, target, cause) for left in stale if left.is_unique]
+        kept = tuple(left for left in self.left if left not in stale)
+        return replace(self, left=kept, overwritten=(*self.overwritten, *losses))
+
+    def with_copy(self, copy: DiskCopy) -> Disks:
         return replace(self, copies=(*self.without_copy(copy.vmid, copy.node).copies, copy))

@@ -13,6 +13,7 @@ HOST_MEMORY_USED = 6 << 30
 NODE_CPUS = 16
 NFS = "nfs"
 CEPH = "ceph"
+ZFS = "tank"
 
 
 @dataclass(frozen=True)
@@ -23,6 +24,8 @@ class GuestSpec:
         node: Its first node, or empty if it exists only once `PveFilesystem.homes` places it.
         runs: Whether it runs at first.
         storage: The storage of its one disk, or empty for none.
+        disk: The number in that disk's name.
+        options: Further lines of its configuration. Each replaces the default line with its key.
     """
 
     id: int
@@ -37,14 +40,16 @@ class GuestSpec:
     startup: str = ""
     cpu: str = "x86-64-v2-AES"
     image_format: str = "raw"
+    disk: int = 0
+    options: tuple[str, ...] = ()
 
     @property
     def volume(self) -> str:
         """The volume ID of its disk, or empty."""
         if self.storage == NFS:
-            return f"{NFS}:{self.id}/vm-{self.id}-disk-0.{self.image_format}"
+            return f"{NFS}:{self.id}/vm-{self.id}-disk-{self.disk}.{self.image_format}"
         prefix = "subvol" if self.kind == "lxc" and self.storage != CEPH else "vm"
-        return f"{self.storage}:{prefix}-{self.id}-disk-0" if self.storage else ""
+        return f"{self.storage}:{prefix}-{self.id}-disk-{self.disk}" if self.storage else ""
 
     @property
     def config(self) -> tuple[str, ...]:
@@ -58,7 +63,9 @@ class GuestSpec:
             "startup": self.startup,
             "tags": ";".join(self.tags),
         }
-        return tuple(sorted((*_LINES[self.kind], *(f"{key}: {value}" for key, value in optional.items() if value))))
+        lines = (*_LINES[self.kind], *(f"{key}: {value}" for key, value in optional.items() if value), *self.options)
+        by_key = {line.partition(":")[0]: line for line in lines}
+        return tuple(sorted(by_key.values()))
 
 
 def default_guest(id_: int, node: str) -> GuestSpec:

@@ -28,6 +28,7 @@ class Layout:
         fence_s: How long HA takes to recover the services of a lost node, or None if it moves none by itself.
         watchdog_s: How long a node with HA services survives without quorum, or None if it is never reset.
         processors: The /proc/cpuinfo of the nodes that do not have the default processor.
+        restored: The guests that restores have created. Each takes the place of an earlier guest with its VMID.
     """
 
     cluster: str = "pve-prod"
@@ -51,9 +52,14 @@ class Layout:
     watchdog_s: float | None = None
     has_idle_lrms: bool = True  # as on Proxmox VE, where they write their status even if HA is unused
     processors: tuple[tuple[str, str], ...] = ()
+    restored: tuple[GuestSpec, ...] = ()
 
     @cached_property
     def all_guests(self) -> dict[int, GuestSpec]:
+        return self.created_guests | {guest.id: guest for guest in self.restored}
+
+    @cached_property
+    def created_guests(self) -> dict[int, GuestSpec]:
         defaults = (
             default_guest(100 * number + offset, node)
             for number, node in enumerate(self.nodes, start=1)

@@ -8,11 +8,11 @@ from bot.cluster.pve.vzdump_jobs import parse_arguments
 from bot.core.action import NOT_YET
 from bot.core.probe_arguments import STOP
 from bot.core.step_ticket import BACKGROUND_WAIT_NAME
-from bot.demo.cluster.backup_log import ARCHIVE_GIB, GUEST_S, INTERRUPTED, POWER_LOST, log_lines
-from bot.demo.cluster.handlers.guests import backup_lists as backups
+from bot.demo.cluster.backup_log import GUEST_S, INTERRUPTED, POWER_LOST, log_lines
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.backup_task import VzdumpTask
+from bot.demo.cluster.model.backups import ARCHIVE_GIB, list_archives, take_image
 from bot.demo.cluster.model.state import ClusterState, Power
 from bot.demo.cluster.program import Invocation, ProcessOutput, Program, Scripts, single_stage
 
@@ -25,9 +25,9 @@ def _start(invocation: Invocation) -> Program:
         if any(task[:2] == (node, "vzdump") for task in state.tasks):
             return ProcessOutput("ERROR: can't acquire lock '/var/run/vzdump.lock' (wait = 0)\n", exit=1), state
         is_protected = options.get("protected") == "1"
-        task = VzdumpTask(
-            node, options["storage"], vmids, int(clock), len(state.backup_tasks), is_protected=is_protected
-        )
+        images = tuple(take_image(state, vmid, node) for vmid in vmids)
+        number = len(state.backup_tasks)
+        task = VzdumpTask(node, options["storage"], vmids, int(clock), number, is_protected=is_protected, images=images)
         state = replace(
             state, backup_tasks=(*state.backup_tasks, task), tasks=(*state.tasks, (node, "vzdump", task.id))
         )
@@ -96,9 +96,11 @@ def follow(host: HostContext, words: tuple[str, ...]) -> ProcessOutput:
 
 def _archives(host: HostContext, storage: str, vmids: list[str]) -> str:
     lines = ["offset 0\n"]
-    for vmid, kind, at_s, flags in backups.list_archives(host, storage):
-        if str(vmid) in vmids:
-            lines.append(f"{vmid} {kind} {at_s} {ARCHIVE_GIB << 30} {flags}.\n")
+    for archive in list_archives(host.now, host.node, storage, host.clock):
+        guest = archive.image.guest
+        if str(guest.id) in vmids:
+            flags = "p" * archive.is_protected + "m" * archive.is_manual
+            lines.append(f"{guest.id} {guest.kind} {archive.taken_s} {ARCHIVE_GIB << 30} {flags}.\n")
     return "".join(lines)
 
 

@@ -1,38 +1,25 @@
-"""Answer the reads of backups: every enabled job has run on schedule, and no configuration changed for a month."""
-
-from collections.abc import Iterator
+"""Answer the reads of backups. No configuration has changed for a month."""
 
 from bot.cluster.backups.guest_files import ChangeTimes
 from bot.cluster.backups.listing import NAME
-from bot.cluster.pve.vzdump_jobs import CRON_FILE, JOBS_FILE, parse_jobs
+from bot.cluster.pve.vzdump_jobs import CRON_FILE, JOBS_FILE
 from bot.core.units import DAY_S, HOUR_S
 from bot.demo.cluster.handlers.disk import FOLDERS, NODES
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
+from bot.demo.cluster.model.backups import list_archives
 from bot.demo.cluster.output.files import guests
 from bot.demo.cluster.program import ProcessOutput
 
-_STARTS_S = 2 * HOUR_S  # the time of day of the demo's job, in UTC
-
-
-def list_archives(host: HostContext, storage: str) -> Iterator[tuple[int, str, int, str]]:
-    """Yield the VMID, type and time of each backup, and its flags: p if it is protected, and m if it is manual."""
-    config = dict(host.now.pve_of(host.node).files).get("jobs.cfg", "")
-    jobs = [job for job in parse_jobs(config) if job.is_enabled and job.storage == storage]
-    last_run_s = (int(host.clock) - _STARTS_S - 1800) // DAY_S * DAY_S + _STARTS_S
-    for vmid, _, kind, _ in guests(host.now, host.node):
-        if any(job.selects(vmid, host.now.layout.guest(vmid).pool) for job in jobs):
-            yield vmid, kind, last_run_s + vmid % 10 * 120, ""
-    for task in host.now.backup_tasks:
-        if task.storage == storage:
-            flags = "pm" if task.is_protected else "m"
-            yield from ((vmid, host.now.layout.guest(vmid).kind, task.started_s, flags) for vmid in task.finished)
-
 
 def format_listing(host: HostContext, storage: str) -> str:
-    archives = sorted(list_archives(host, storage))
-    lines = [f"protected {vmid} {kind} {at_s}\n" for vmid, kind, at_s, flags in archives if flags == "pm"]
-    newest_s = {(vmid, kind): at_s for vmid, kind, at_s, _ in archives}
-    lines += [f"{vmid} {kind} {at_s} 0\n" for (vmid, kind), at_s in newest_s.items()]
+    lines = []
+    newest_s = {}
+    for archive in list_archives(host.now, host.node, storage, host.clock):
+        guest = archive.image.guest
+        newest_s[guest.id, guest.kind] = archive.taken_s
+        if archive.is_manual and archive.is_protected:
+            lines.append(f"protected {guest.id} {guest.kind} {archive.taken_s}\n")
+    lines += [f"{vmid} {kind} {at_s} 0\n" for (vmid, kind), at_s in sorted(newest_s.items())]
     return "".join(lines)
 
 
