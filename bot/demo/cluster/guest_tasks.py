@@ -11,6 +11,7 @@ _TYPES = {
     "snapshot-delete": {"qemu": "qmdelsnapshot", "lxc": "vzdelsnapshot"},
     "rollback": {"qemu": "qmrollback", "lxc": "vzrollback"},
     "migrate": {"qemu": "qmigrate", "lxc": "vzmigrate"},
+    "create": {"qemu": "qmrestore", "lxc": "vzrestore"},
 }
 
 
@@ -20,11 +21,15 @@ def begin_task(state: ClusterState, node: str, vmid: int, lock: str, clock: floa
     return replace(state, guest_tasks=(*state.guest_tasks, task))
 
 
+def end_tasks(state: ClusterState, vmid: int) -> ClusterState:
+    return replace(state, guest_tasks=tuple(task for task in state.guest_tasks if task.vmid != vmid))
+
+
 def ending_task(vmid: int, effect: Effect) -> Effect:
     """Return an effect that also ends the guest's task, whether it succeeds or not."""
 
     def apply(state: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
-        state = replace(state, guest_tasks=tuple(task for task in state.guest_tasks if task.vmid != vmid))
+        state = end_tasks(state, vmid)
         try:
             return effect(state, node, clock)
         except ProgramExitError as failure:

@@ -7,6 +7,7 @@ from bot.cluster.operations.evacuate.scripts import REPLICATION_NAME
 from bot.cluster.operations.guests import force
 from bot.cluster.operations.guests.scripts import RUNNING_NAME
 from bot.cluster.operations.outage.scripts import SHUTDOWN_DONE_NAME
+from bot.cluster.operations.restore import step as restore
 from bot.core.step_ticket import BACKGROUND_WAIT_NAME
 from bot.demo.cluster.handlers.guests import backup as guest_backup
 from bot.demo.cluster.handlers.guests.power import check_running, shutdown_result
@@ -22,6 +23,7 @@ PROBES: Mapping[str, Probe] = {
     force.STOP_NAME: answer_handover,
     force.RESET_NAME: answer_handover,
     force.TIMED_NAME: answer_cancel,
+    restore.SCRIPT_NAME: lambda _host, _words: ProcessOutput(),  # a Stop
     RUNNING_NAME: check_running,
     SHUTDOWN_DONE_NAME: shutdown_result,
 }

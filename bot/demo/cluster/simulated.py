@@ -18,6 +18,7 @@ from bot.demo.cluster.handlers.corosync import qnetd
 from bot.demo.cluster.handlers.corosync import tools as corosync_tools
 from bot.demo.cluster.handlers.guests import backup as guest_backup
 from bot.demo.cluster.handlers.guests import power as guest_power
+from bot.demo.cluster.handlers.guests import restore as guest_restore
 from bot.demo.cluster.handlers.guests.shutdown_tasks import end_if_asked
 from bot.demo.cluster.handlers.guests.timed_force import cancel_if_asked
 from bot.demo.cluster.handlers.ha_rounds import HaRounds
@@ -148,6 +149,8 @@ class SimulatedCluster:
             probe = argv[len(PROBE_PREFIX) :]
             if self._now.backup_tasks:
                 self._change_if_different(lambda state: guest_backup.stop_if_asked(state, probe))
+            if self._now.guest_tasks:
+                self._change_if_different(lambda state: guest_restore.stop_if_asked(state, probe))
             if self._now.shutdown_tasks:
                 self._change_if_different(lambda state: end_if_asked(state, probe))
             if self._now.pending_forces:

@@ -28,7 +28,7 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
 
 def _files(host: HostContext) -> Files:
     jobs = _JOB.findall(dict(host.now.pve_of(host.node).files).get("replication.cfg", ""))
-    if host.now.disks.copies:
+    if host.now.disks.is_tracked:
         return {ReplicationStates.ARGV[-1]: lambda: _tracked_state(host)}
     return {ReplicationStates.ARGV[-1]: lambda: _replication_state(host, jobs)} if jobs else {}
 

@@ -65,7 +65,7 @@ def _tracked_snapshots(host: HostContext) -> list[str]:
 
 
 def _snapshots(host: HostContext) -> list[str]:
-    if host.now.disks.copies:
+    if host.now.disks.is_tracked:
         return _tracked_snapshots(host)
     jobs = dict(host.now.pve_of(host.node).files).get("replication.cfg", "")
     lost = dict(host.now.lost)

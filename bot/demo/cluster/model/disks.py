@@ -29,6 +29,7 @@ class LeftVolume:
     Attributes:
         node: Empty on a shared storage.
         is_unique: Whether it holds changes that no other copy has.
+        writes: As in `DiskCopy`, if it was one.
         syncs: The replication runs whose snapshots it has.
     """
 
@@ -36,6 +37,7 @@ class LeftVolume:
     node: str
     volume: str
     is_unique: bool = True
+    writes: frozenset[int] = frozenset()
     syncs: tuple[DiskSync, ...] = ()
 
 
@@ -47,6 +49,12 @@ class Disks:
     syncs: tuple[DiskSync, ...] = ()
     overwritten: tuple[tuple[int, str, str], ...] = ()
     left: tuple[LeftVolume, ...] = ()
+    damaged_archives: frozenset[str] = frozenset()  # a fault, by volume ID
+
+    @property
+    def is_tracked(self) -> bool:
+        """Whether the simulation follows the contents of local disks."""
+        return bool(self.copies) or any(left.writes for left in self.left)
 
     def writes_of(self, vmid: int) -> dict[str, frozenset[int]]:
         """Return the guest's copies by node. A guest on shared storage has none."""
@@ -81,9 +89,9 @@ class Disks:
         """Detach all copies of the guest's disk from its VMID, which gets another disk."""
         syncs = [sync for sync in self.syncs if sync.job.startswith(f"{vmid}-")]
         left = list(self.left)
-        for node in self.writes_of(vmid):
+        for node, writes in self.writes_of(vmid).items():
             snapshots = tuple(sync for sync in syncs if node in {sync.source, sync.target})
-            left.append(LeftVolume(vmid, node, volume, self.has_unique_writes(vmid, node), snapshots))
+            left.append(LeftVolume(vmid, node, volume, self.has_unique_writes(vmid, node), writes, snapshots))
         copies = tuple(copy for copy in self.copies if copy.vmid != vmid)
         return replace(
             self, copies=copies, syncs=tuple(sync for sync in self.syncs if sync not in syncs), left=tuple(left)

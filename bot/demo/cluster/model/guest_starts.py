@@ -25,6 +25,8 @@ def run_start_task(state: ClusterState, vmid: int, node: str, clock: float) -> t
     if lacks_disk(state, vmid, node):
         storage, _, disk = volume.partition(":")
         error = f"no such logical volume pve/{disk}" if storage == "local-lvm" else f"volume '{volume}' does not exist"
+    if (guest := state.layout.guest(vmid)).is_empty:
+        error = f"{'VM' if guest.kind == 'qemu' else 'CT'} is locked (create)"
     if error or any(task[0] == vmid for task in state.start_tasks):
         state = replace(state, start_tasks=(*state.start_tasks, (vmid, node, int(clock), error or "OK")))
     return error, replace(unpause(state, {vmid}), stopped_by_task=state.stopped_by_task - {vmid})

@@ -1,5 +1,6 @@
 """The configuration of a simulated guest."""
 
+import re
 from dataclasses import dataclass
 
 _DEFAULTS = (("qemu", True), ("qemu", False), ("lxc", True))
@@ -26,6 +27,8 @@ class GuestSpec:
         storage: The storage of its one disk, or empty for none.
         disk: The number in that disk's name.
         options: Further lines of its configuration. Each replaces the default line with its key.
+        archive: The volume ID of the backup that it was restored from, if any.
+        is_empty: Whether that restore has yet to write its configuration.
     """
 
     id: int
@@ -42,6 +45,18 @@ class GuestSpec:
     image_format: str = "raw"
     disk: int = 0
     options: tuple[str, ...] = ()
+    archive: str = ""
+    is_empty: bool = False
+
+    @property
+    def source_id(self) -> int:
+        """The VMID of the guest whose data it has."""
+        match = re.search(r"/vzdump-\w+-(\d+)-", self.archive)
+        return int(match[1]) if match else self.id
+
+    @property
+    def is_shared(self) -> bool:
+        return self.storage in {NFS, CEPH}
 
     @property
     def volume(self) -> str:
@@ -54,6 +69,8 @@ class GuestSpec:
     @property
     def config(self) -> tuple[str, ...]:
         """The lines of its configuration file."""
+        if self.is_empty:
+            return ()
         name_key, disk_key = ("name", "scsi0") if self.kind == "qemu" else ("hostname", "rootfs")
         optional = {
             name_key: self.name,

@@ -83,6 +83,9 @@ def _rows(host: HostContext) -> Iterator[dict[str, object]]:
     locks = dict(host.now.pve_of(host.node).locks)
     manager = ha.HANDLER.files(host).get(Ha.ARGV[-1])
     ha_status = json.loads(manager()) if manager else {"node_status": {}, "service_status": {}}
+    gone = {vmid for vmid, home in host.now.pve_of(host.node).homes if not home}
+    used_storages = {guest.spec.storage for guest in known}
+    used_storages |= {guest.storage for guest in host.now.layout.guests if guest.id in gone}
     for guest in known:
         service = ha_status["service_status"].get(f"{ha.KINDS[guest.kind]}:{guest.id}")
         lock = {"lock": locks[guest.id]} if guest.id in locks else {}
@@ -104,10 +107,10 @@ def _rows(host: HostContext) -> Iterator[dict[str, object]]:
             else {**NFS, "maxdisk": thin_pools.SMALL_POOL, "disk": thin_pools.SMALL_POOL - nfs_free}
         )
         yield storage | (nfs if node in online else {})
-        if any(guest.spec.storage == CEPH for guest in known):
+        if CEPH in used_storages:
             pool = storage | {"id": f"storage/{node}/{CEPH}", "storage": CEPH, "plugintype": "rbd"}
             yield pool | (NFS if node in online else {})
-        for id_ in sorted(_LOCAL_TYPES.keys() & {guest.spec.storage for guest in known}):
+        for id_ in sorted(_LOCAL_TYPES.keys() & used_storages):
             local = storage | {"id": f"storage/{node}/{id_}", "storage": id_, "plugintype": _LOCAL_TYPES[id_]}
             free = thin_pools.find_free(host.now, node) if id_ == thin_pools.THIN else None
             size = thin_pools.SMALL_POOL
