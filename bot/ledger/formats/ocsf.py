@@ -69,8 +69,8 @@ def _activity(kind: str) -> Activity:
 def _actor(record: Record) -> dict[str, Json]:
     outside = read_outside(record.get_str("kind"), record.detail)
     if isinstance(outside, OutsideChange):
-        user: dict[str, Json] = {"uid": outside.qualified_account, "name": outside.account}
-        return {"actor": {"user": user}, "src_endpoint": {"svc_name": CLAIMED_BY}}
+        account: dict[str, Json] = {"uid": outside.qualified_account, "name": outside.account}
+        return {"actor": {"user": account}, "src_endpoint": {"svc_name": CLAIMED_BY}}
     actor = record.get_str("actor")
     service = {"os": "shell", "bot": NAME}.get(actor.partition("/")[0], "slack")
     user: dict[str, Json] = {"uid": actor, "name": actor}
