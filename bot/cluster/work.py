@@ -36,6 +36,7 @@ class Operation(Enum):
     MIGRATION = ("migrate",), f"qmigrate|vzmigrate|hamigrate|{_POWER_TASKS}"
     VM_BACKUP = ("backup",), BACKUP
     CONTAINER_BACKUP = ("backup", "snapshot", "snapshot-delete"), BACKUP  # it creates and deletes a snapshot
+    RESTORE = ("create",), "(?:qm|vz)restore"
     POWER = (), _POWER_TASKS
 
     def __init__(self, locks: tuple[str, ...], task_types: str) -> None:

@@ -163,6 +163,7 @@ ACTION_POLICIES: Mapping[str, ActionPolicy] = {
             "rollback": Risk.DESTRUCTIVE,
             "delsnapshot": Risk.DESTRUCTIVE,
             "backup": Risk.CHANGE,
+            "restore": Risk.DESTRUCTIVE,
         },
         opt_in=OptIn(),
         routine=("start", "migrate", "resume", "unlock", "snapshot", "backup"),

@@ -565,6 +565,7 @@ class Change[A, F]:
         moved_guests: Returns those guests, so that the card shows their failed tasks. Leave it out if `check` does.
         claims: Returns what the change touches, and also receives its steps. With None, it holds the whole cluster.
         guests: For a change without claims, returns the VMIDs that it changes. No later change overtakes it on these.
+            With claims, returns further VMIDs under which `history` files it.
         routine_objection: Returns why a change that can be routine is not so here, apart from its warnings.
     """
 

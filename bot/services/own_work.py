@@ -21,6 +21,7 @@ _OPERATIONS = {
     "delsnapshot": Operation.DELETION,
     "rollback": Operation.ROLLBACK,
     "migrate": Operation.MIGRATION,
+    "restore": Operation.RESTORE,
 }
 
 

@@ -8,6 +8,7 @@ from bot.actions.guest.emergencies import with_emergencies
 from bot.actions.guest.lists.migration import MigrationList
 from bot.actions.guest.lists.power import RebootList, ResumeList, ShutdownList, StartList
 from bot.actions.guest.lists.subcommands import with_lists
+from bot.actions.guest.restore import subcommand as restore
 from bot.actions.guest.snapshots import rollback
 from bot.actions.guest.snapshots.create import SnapshotList
 from bot.actions.guest.snapshots.delete import DeletionList
@@ -32,17 +33,18 @@ _SUBCOMMANDS = (
     with_subjects(replace(_ROLLBACK, menu=menus.ROLLBACK_POINTS)),
     with_subjects(replace(with_lists(DeletionList), menu=menus.SNAPSHOTS)),
     with_subjects(replace(backup.SUBCOMMAND, menu=menus.STORAGES)),
+    restore.SUBCOMMAND,
 )
 
 ACTION = Action(
     name="guest",
     group="guests",
-    summary=Text("Start, stop, migrate, snapshot or back up a guest"),
+    summary=Text("Start, stop, migrate, snapshot, back up or restore a guest"),
     traits=Trait.WAITS_FOR_GUESTS,
     subcommands=_SUBCOMMANDS,
     help=Text(
         "GUEST is the VMID or name of a VM or container. Each subcommand has its own help, such as `help guest "
         "reboot`.\n"
-        "Creating, editing, cloning, deleting and restoring guests are left to Proxmox VE."
+        "Creating, editing, cloning and deleting guests are left to Proxmox VE."
     ),
 )

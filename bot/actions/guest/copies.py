@@ -41,11 +41,16 @@ def check_unread_nodes(guest: Selected, power_states: PerNode[BmcState]) -> Iter
         if (verdict.is_running or verdict.is_on_but_silent) and (
             sign := find_sign_of_copy(guest.views, guest.id, node)
         ):
-            text = _MAY_RUN_ELSEWHERE.format(guest=guest.label, node=node, why=sign)
-            yield blocker(text, _STOP_THERE.format(node=node), override=UNCHECKED)
+            yield refuse_unread(guest, node, sign)
         elif doubt := doubts[node]:
             text = _MAY_RUN_ELSEWHERE.format(guest=guest.label, node=node, why=doubt)
             yield Finding(Severity.WARNING, text, _STILL_CONFIGURED.format(node=node) if node in former else None)
+
+
+def refuse_unread(guest: Selected, node: NodeName, sign: Text) -> Finding:
+    """Refuse because the node is on, its processes were not read, and there is a sign that it runs the guest."""
+    text = _MAY_RUN_ELSEWHERE.format(guest=guest.label, node=node, why=sign)
+    return blocker(text, _STOP_THERE.format(node=node), override=UNCHECKED)
 
 
 def check_before_resume(guest: Selected, power_states: PerNode[BmcState]) -> Iterator[Finding]:

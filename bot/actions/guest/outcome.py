@@ -45,7 +45,7 @@ def conclude(guest: Selected, success: Text, *, is_done: bool, failure: Text | N
         return Report(Severity.GOOD, success.format(**values), findings=tuple(_check_ha_state(guest)), data=data)
     leftovers = tuple(_leftovers(guest))
     headline = failure.format(**values) if failure else _describe_state(guest, leftovers)
-    return Report(Severity.BAD, headline, findings=leftovers, next=tuple(_offer_log(guest)), data=data)
+    return Report(Severity.BAD, headline, findings=leftovers, next=tuple(offer_log(guest)), data=data)
 
 
 def offer_start(result: Report, guest: Selected) -> Report:
@@ -62,7 +62,7 @@ def _describe_state(guest: Selected, leftovers: Sequence[Finding]) -> Text:
     return _STATES.get(guest.status, CURRENT_STATE).format(guest=guest.label, node=guest.node, status=guest.status)
 
 
-def _offer_log(guest: Selected) -> Iterator[Text]:
+def offer_log(guest: Selected) -> Iterator[Text]:
     """Offer the log of the guest's task that has just failed."""
     history = guest.facts.task_history.by_node.get(guest.node, TaskHistory())
     for task in history.tasks:

@@ -26,7 +26,7 @@ def with_filing(plan: Plan, command: Command, facts: Any, configured: Collection
     """Record what the plan concerns. `configured` are the cluster's nodes in the bot's config."""
     values = [getattr(command.args, field.name) for field in fields(command.args)]
     named_nodes = [nodes for value in values if (nodes := _list_nodes(value))]
-    changed = plan.effects.guests | (plan.command.guests if plan.command else frozenset())
+    changed = plan.effects.guests | plan.guests | (plan.command.guests if plan.command else frozenset())
     is_whole_cluster = any(each.whole_cluster is command.subcommand for each in command.action.subcommands)
 
     nodes: Sequence[str] = ()

@@ -126,7 +126,6 @@ FIELD_LABELS: Mapping[str, Text] = {
     "as_": Text("New VMID"),
     "at": Text("Start time"),
     "at_restart": Text("Allow settings that need a corosync restart"),
-    "backup": Text("Backup", context="restore point"),
     "ceph": Text("Also remove the node from Ceph"),
     "cleanup": Text("Also clean up the node's leftovers"),
     "cluster": Text("Cluster"),

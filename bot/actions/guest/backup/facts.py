@@ -4,7 +4,7 @@ import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
-from typing import Any, ClassVar, Self, cast
+from typing import Any, cast
 
 from bot.actions.guest import facts as guest_facts
 from bot.actions.guest import unlock
@@ -16,6 +16,7 @@ from bot.cluster.backups.guest_files import BackupOptions
 from bot.cluster.backups.neighbors import BackupNeighbors
 from bot.cluster.host.file_systems import FileSystems
 from bot.cluster.host.mounts import Mounts
+from bot.cluster.pve.args import StorageId
 from bot.cluster.pve.guests.exits import GuestExits
 from bot.cluster.pve.guests.index import GuestEntry
 from bot.cluster.pve.guests.needs import Disk, GuestConfigs
@@ -35,8 +36,7 @@ from bot.cluster.pve.vzdump_jobs import PoolMembers, VzdumpJob, VzdumpJobs, pars
 from bot.cluster.room import Pools
 from bot.core.action import NOT_QUERIED, FollowupReads, PerNode
 from bot.core.guest_selector import GuestList
-from bot.core.i18n import Text, UserError
-from bot.core.names import NodeName, truncate
+from bot.core.names import NodeName
 from bot.core.overrides import AcceptedRisks
 from bot.core.reads import StagedReads
 
@@ -45,21 +45,10 @@ _BYTES_PER_S = 50 << 20  # about half of what a gigabit link carries
 _OVERHEAD_S = 600
 
 
-class _BackupStorage(str):
-    """A storage ID (`pve-storage-id`, JSONSchema.pm). Raises `UserError` if invalid."""
-
-    SHOWN: ClassVar = "ID"
-
-    def __new__(cls, word: str) -> Self:
-        if not re.fullmatch(r"[A-Za-z][A-Za-z0-9._-]*", word):
-            raise UserError(_INVALID_STORAGE.format(word=truncate(word)))
-        return super().__new__(cls, word)
-
-
 @dataclass(frozen=True)
 class Args(guest_facts.Args):
     guest: GuestList
-    storage: _BackupStorage | None = field(default=None, kw_only=True)
+    storage: StorageId | None = field(default=None, kw_only=True)
     accept: AcceptedRisks | None = field(default=None, kw_only=True)
 
 
@@ -261,7 +250,7 @@ class NodeBackup:
         """Return what running tasks, whoever started them, have yet to write to the same shared storage."""
         if not self.is_shared:
             return []
-        args = replace(self.args, storage=_BackupStorage(self.storage_id))
+        args = replace(self.args, storage=StorageId(self.storage_id))
         facts = replace(self.facts, configs=self.facts.running_configs, archives=self.facts.running_archives)
         backups = []
         for node, tasks in facts.running.by_node.items():
@@ -363,6 +352,3 @@ def _running_size_reads(args: Args, facts: Facts) -> FollowupReads:
                 other.node, other.storage_id, (guest.id for guest in other.guests)
             )
     return {"running_configs": configs, "running_archives": archives}
-
-
-_INVALID_STORAGE = Text("“{word}” is not a storage ID")

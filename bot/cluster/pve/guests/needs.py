@@ -169,6 +169,7 @@ class GuestNeeds:
     created_with: tuple[int, ...] = ()
     host_paths: tuple[str, ...] = ()
     has_pending: bool = False
+    hook_script: str = ""
 
 
 @dataclass(frozen=True)
@@ -228,6 +229,7 @@ def parse_needs(kind: str, lines: Sequence[str]) -> GuestNeeds:
         created_with=tuple(
             int(part) for release in _RELEASE.findall(meta.get("creation-qemu", "")) for part in release
         ),
+        hook_script=now.get("hookscript", ""),
         host_paths=tuple(_host_paths(now)),
         has_pending=any(line.strip().strip("[]").lower() in _PENDING for line in lines),
     )

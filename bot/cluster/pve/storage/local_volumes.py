@@ -1,7 +1,7 @@
 """The guest volumes on a node's unshared storages, whether or not a configuration refers to them."""
 
 import re
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
@@ -32,6 +32,7 @@ _SCRIPT = (
 )
 _STORAGE = re.compile(r"storage (\S+) (dir|lvm|zfs)")
 _VOLUME = re.compile(r"(\d{1,12})\s+(.+)")
+_OWNER = re.compile(r"(\d{1,9})/.+|(?:vm|subvol|base|basevol)-(\d{1,9})-.+")  # each plugin's parse_volname
 
 
 @dataclass(frozen=True)
@@ -61,6 +62,13 @@ class LocalVolumes:
             elif line:
                 raise ParseError(f"line {number}: {line[:200]!r}")
         return cls(sizes_by_storage)
+
+    def list_owners(self) -> Iterator[tuple[int, str]]:
+        """Yield the VMID and the volume ID of each guest volume."""
+        for storage, names in self.by_storage.items():
+            for name in names:
+                if owner := _OWNER.fullmatch(name):
+                    yield int(owner[1] or owner[2]), f"{storage}:{name}"
 
     def created_s(self, volume: str) -> int | None:
         """Return when the volume with this ID was created, or None if it was not found."""

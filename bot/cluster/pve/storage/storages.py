@@ -86,6 +86,12 @@ class Storage:
         """Whether guests can have volumes there. A content type that the bot does not know counts as such."""
         return not _FILE_CONTENT.issuperset(self._content_types)
 
+    def takes_disks_of(self, kind: str, node: NodeName) -> bool:
+        """Return whether the node may create volumes there for a guest of this type. An iSCSI storage only lists LUNs."""
+        is_enabled = not self.is_disabled and node in (self.nodes or (node,))
+        content = {"rootdir", "ct-vol"} if kind == "lxc" else {"images", "vm-vol"}
+        return is_enabled and not content.isdisjoint(self._content_types) and self.type not in {"iscsi", "iscsidirect"}
+
     @property
     def excludes_vm_state(self) -> bool:
         """Whether it takes a VM's disks, but not its RAM (qemu-server 9.2.26, QemuConfig.pm: storage_excludes_vmstate)."""
