@@ -2,6 +2,7 @@
 
 import json
 from dataclasses import replace
+from pathlib import Path
 
 import pytest
 
@@ -20,6 +21,7 @@ from tests.services.outside.logging_nodes import LOGIN, OWN, START_S, LoggingNod
 
 pytestmark = pytest.mark.integration
 
+RECORDINGS = Path(__file__).parents[2] / "data/tasks"
 DANA, TOKEN = "dana@pve", "ci@pve!deploy"
 OUTDATED = Text("the reader is outdated", code="test.reader-outdated", traits=FindingTrait.READER_UNUSABLE)
 
@@ -75,6 +77,25 @@ def test_each_change_is_recorded_once_with_its_account(site):
     assert (type(edit), edit.account, edit.keys) == (OutsideEdit, TOKEN, ("memory", "net1", "tags"))
     assert (snapshot.node, snapshot.operation, snapshot.guests) == ("pve02", "snapshot", (101,))
     assert site.poll() == []
+
+
+def test_recording_of_a_real_node(site):
+    journal = (RECORDINGS / "outside-journal.export").read_bytes()
+    (site.first.journal / "100").write_bytes(journal)
+    with (site.first.tasks / "index").open("a") as index:
+        index.write((RECORDINGS / "outside-index").read_text())
+    user = "acceptance-erin@pve"
+
+    assert summarize(site.poll()) == [
+        ("stop", (99962,), user, ()),
+        ("edit", (99962,), f"{user}!script", ("description", "onboot")),
+        ("edit", (99962,), f"{user}!script", ("ciuser",)),
+        ("snapshot", (99962,), "root@pam", ()),
+        ("edit", (99962,), "root@pam", ("tablet",)),
+    ]
+    assert b"-cpuunits" in journal  # the bot's own edit
+    assert b"s3cr" in journal
+    assert "s3cr" not in site.nodes.printed
 
 
 @pytest.mark.parametrize(
