@@ -1,6 +1,7 @@
 """Nodes on which the real reads run, against task files and a journal in a temporary folder."""
 
 import os
+import re
 import struct
 import subprocess
 from pathlib import Path
@@ -44,6 +45,11 @@ class LoggingNode:
         head = f"__CURSOR=s={1:032x};i={self._count:x};b={2:032x};m={self._count:x};t=1;x=1\n"
         head += f"__REALTIME_TIMESTAMP={self.clock_s}000000\n_PID={pid}\n_SYSTEMD_UNIT={unit}\n"
         (self.journal / str(self._count)).write_bytes(head.encode() + field + b"\n\n")
+
+    def import_journal(self, export: bytes):
+        for entry in re.split(b"(?=__CURSOR=)", export)[1:]:
+            monotonic = re.search(rb";m=(\w+)", entry)[1]
+            (self.journal / str(int(monotonic, 16))).write_bytes(entry)
 
     def start(self, type_, id_="", user="root@pam", unit=API, log=""):
         upid = f"UPID:{self.name}:{1000 + self._count:08X}:00000001:{self.clock_s:08X}:{type_}:{id_}:{user}:"

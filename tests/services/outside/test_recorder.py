@@ -81,7 +81,7 @@ def test_each_change_is_recorded_once_with_its_account(site):
 
 def test_recording_of_a_real_node(site):
     journal = (RECORDINGS / "outside-journal.export").read_bytes()
-    (site.first.journal / "100").write_bytes(journal)
+    site.first.import_journal(journal)
     with (site.first.tasks / "index").open("a") as index:
         index.write((RECORDINGS / "outside-index").read_text())
     user = "acceptance-erin@pve"
