@@ -12,6 +12,7 @@ from typing import Self
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.times.parsing import format_timestamp
+from bot.core.wording.guest_label import guest_label
 
 
 @dataclass(frozen=True)
@@ -113,6 +114,7 @@ class RecoveredGuest:
         name: "" until it is read.
         last_host: The node that ran it in between, if it was recovered twice.
         lacks_disks: Whether HA has given it up, and `target` lacks one of its local disks.
+        is_released: Whether it has been taken out of HA since.
     """
 
     origin: Origin
@@ -123,11 +125,45 @@ class RecoveredGuest:
     last_host: str = ""
     lacks_disks: bool = False
     disk_check: DiskCheck = DiskCheck.PENDING
+    is_released: bool = False
 
     @property
     def disk_holder(self) -> NodeName:
         """The node that has the guest's newest local disks."""
         return NodeName(self.last_host or self.source)
+
+
+@dataclass(frozen=True)
+class AbandonedGuest:
+    """A guest whose config was set aside after `source` had failed.
+
+    Attributes:
+        kind: "qemu" or "lxc".
+        volumes: Its local volumes that are left on `source`. `are_volumes_seen` if the last observation listed them.
+        is_awaited: Whether it may have a backup, and is not back yet.
+        is_restored: Whether a request has restored it. Otherwise it is recognized by its name.
+        host: The node of the guest that has its VMID now, or "".
+        is_restoring: Whether that guest is still being created.
+        successor: The name of that guest, if it seems to be another one.
+    """
+
+    origin: Origin
+    guest: int
+    source: NodeName
+    kind: str
+    name: str = ""
+    volumes: tuple[str, ...] = ()
+    should_run: bool = True
+    is_awaited: bool = True
+    is_restored: bool = False
+    are_volumes_seen: bool = False
+    host: str = ""
+    is_restoring: bool = False
+    successor: str = ""
+
+    @property
+    def label(self) -> str:
+        return guest_label(self.guest, self.name)
 
 
 @dataclass(frozen=True)
@@ -275,6 +311,7 @@ class OpenMeasures:
     last_guests: Mapping[str, tuple[int, ...] | None] = field(default_factory=dict, compare=False)
     ha_states: tuple[TemporaryHaState, ...] = field(default=(), kw_only=True)
     guest_goals: tuple[GuestGoal, ...] = field(default=(), kw_only=True)
+    abandoned: tuple[AbandonedGuest, ...] = field(default=(), kw_only=True)
     outage_request: str = field(default="", kw_only=True, compare=False)
 
     def goal_of(self, vmid: int, nodes: Collection[str]) -> GuestGoal | None:

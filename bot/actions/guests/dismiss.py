@@ -5,6 +5,7 @@ from dataclasses import dataclass, field
 
 from bot.actions.guests import facts as listing
 from bot.actions.guests.details import describe_state, name_guest
+from bot.cluster.health.guests.abandoned import list_awaited
 from bot.cluster.health.guests.should_resume import list_paused
 from bot.cluster.health.guests.should_run import IdleGuest, list_candidates
 from bot.core.action import Finding, FollowupReads, NodeUnreachableError, Report, Severity, Subcommand
@@ -39,9 +40,12 @@ def select_guests(args: _Args, facts: listing.Facts) -> tuple[list[IdleGuest], l
     warned = {place for place, guest in down.items() if not guest.dismissal}
     everyone.sort(key=lambda guest: (guest.node, guest.id) not in warned)
 
-    selected = []
+    # A guest that was given up is in no list.
+    awaited = {str(guest.vmid): guest for guest in list_awaited(facts.health, facts.exits)}
+    selected: list[IdleGuest] = [guest for vmid, guest in awaited.items() if vmid in args.guest.selectors]
+    selectors = [selector for selector in args.guest.selectors if selector not in awaited]
     skipped = []
-    for guest in dict.fromkeys(resolve_guest(selector, everyone) for selector in args.guest.selectors):
+    for guest in dict.fromkeys(resolve_guest(selector, everyone) for selector in selectors):
         node = NodeName(guest.node)
         if (node, guest.id) in down:
             selected.append(down[node, guest.id])

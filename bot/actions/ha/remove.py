@@ -90,7 +90,20 @@ def check(args: RemoveArgs, facts: Facts) -> list[Finding]:
 
 def report(args: RemoveArgs, _before: Facts, after: Facts) -> Report:
     level, text = _removal_outcome(args, after)
-    return build_report(after, level, text.format(sid=after.full_sid(args.sid)))
+    sid = after.full_sid(args.sid)
+    result = build_report(after, level, text.format(sid=sid))
+    failed_node = _find_failed_node(int(sid.partition(":")[2]), after) if ":" in sid else None
+    if failed_node is None or level not in {Severity.GOOD, Severity.WARNING}:
+        return result
+    return replace(result, next=(_STILL_DOWN.format(node=failed_node), *result.next))
+
+
+def _find_failed_node(vmid: int, after: Facts) -> str | None:
+    """Return the absent node that has the guest, or its disks."""
+    moved = after.views.measures.without_disks(vmid)
+    guest = after.resources.any.guests.get(vmid) if after.resources.any else None
+    node = moved.disk_holder if moved else guest.node if guest else None
+    return node if node in after.views.offline_nodes() else None
 
 
 def _removal_outcome(args: RemoveArgs, after: Facts) -> tuple[Severity, Text]:
@@ -118,4 +131,5 @@ DELETES_RULES = Text(
 )
 REMOVED = Text("HA no longer manages {sid}")
 REMOVAL_PENDING = Text("Removal of {sid} from HA is still pending")
+_STILL_DOWN = Text("The guest is still down with {node}. To bring it back: {suggestion}").suggest("impact {node}")
 STILL_MANAGED = Text("HA still manages {sid}")

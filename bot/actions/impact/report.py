@@ -5,6 +5,7 @@ from dataclasses import replace
 
 from bot.cluster.backups.facts import BackupFacts
 from bot.cluster.backups.latest import listing_age_note
+from bot.cluster.changes.abandoned_guests import LEAVE_HA_FIRST, advise_abandoning
 from bot.cluster.changes.boot_harm import warn_of_reversal
 from bot.cluster.changes.return_offers import offer_return
 from bot.cluster.ha.left_disks import advise_config_move
@@ -303,6 +304,23 @@ def _offer_recover(outage: Outage, facts: AbsentNodeFacts, bmc: PerNode[BmcState
             command=f"{recover} --detach-missing {','.join(map(str, ids))}",
             subject=Subject((outage.node,), ids),
         )
+    if outage.allows_recover and not outage.is_planned:
+        yield from _offer_restores(outage, facts, fence=is_on)
+
+
+def _offer_restores(outage: Outage, facts: AbsentNodeFacts, *, fence: bool) -> Iterator[Finding]:
+    """Offer the first step towards the restore of the guests that have only a backup."""
+    guests = [impact.guest for impact in (*outage.guests, *outage.without_disks) if impact.is_restorable]
+    in_ha = [guest for guest in guests if guest.is_in_ha or guest.sid in facts.scheduler.status.services]
+    if others := [guest for guest in guests if guest not in in_ha]:
+        ids = tuple(guest.id for guest in others)
+        text = _RESTORABLE.format(guests=abbreviate([guest.label for guest in others]))
+        advice = advise_abandoning(outage.node, ids, fence=fence)
+        yield Finding(Severity.WARNING, text, advice, subject=Subject((outage.node,), ids))
+    for guest in in_ha[:_MAX_BUTTONS]:
+        advice = LEAVE_HA_FIRST.format(node=outage.node, sid=guest.sid)
+        subject = Subject((outage.node,), (guest.id,))
+        yield Finding(Severity.WARNING, _RESTORABLE.format(guests=guest.label), advice, subject=subject)
 
 
 def _offer_removal(outage: Outage, facts: AbsentNodeFacts) -> Iterator[Finding]:
@@ -479,6 +497,9 @@ _REPLICA_ELSEWHERE = Text(
 )
 _PARTLY_RECOVERABLE = Text(
     "These guests can be recovered without their lost disks: {guests}", code="impact.partly-recoverable"
+)
+_RESTORABLE = Text(
+    "Only a backup survives of {guests}. A restore loses everything written since", code="impact.restorable"
 )
 _CAVEATS = Text("Check the replica of {guests}: {why}", code="impact.replica-caveat")
 _SURVIVE = Text("surviving: {disks}")

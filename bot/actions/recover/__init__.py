@@ -57,6 +57,6 @@ ACTION = Action(
         "Replication to the node is disabled, so that it cannot overwrite the newer data there if the node returns. "
         "--accept replication leaves it enabled. "
         "--detach-missing recovers guests without the disks that have no replica. --abandon sets aside the configs of "
-        "guests that cannot be recovered, so that you can restore them from a backup and remove the node."
+        "guests that cannot be recovered, so that `guest restore` can bring them back under their VMIDs."
     ),
 )

@@ -148,7 +148,7 @@ def _check_arguments(recovery: Recovery) -> Iterator[Finding]:
     if unknown := [id_ for id_ in args.named_ids if facts.model.guest(id_) is None]:
         yield blocker(UNKNOWN_GUEST.format(ids=_format_ids(unknown)), command=recovery.impact_command("guests"))
     named = {*args.named_ids, *args.abandoned_ids}
-    if managed := [guest for guest in recovery.guests if guest.id in named and recovery.is_ha(guest)]:
+    if managed := [guest for guest in recovery.affected if guest.id in named and recovery.is_ha(guest)]:
         yield blocker(HA_GUEST.format(guests=format_guests(managed)), command="ha status")
     if conflicts := [id_ for id_ in args.abandoned_ids if id_ in args.named_ids]:
         yield blocker(CONFLICT.format(ids=_format_ids(conflicts)))

@@ -30,7 +30,7 @@ from bot.core.names import NodeName
 
 TARGETS, TO_START, TO_ABANDON = "targets", "guests_to_start", "guests_to_abandon"
 TO_STOP, DETACHED, UNEVEN = "jobs_to_stop", "detached_disks", "uneven_guests"
-WAS_RUNNING = "was_running"
+WAS_RUNNING, ABANDONED_DETAILS = "was_running", "abandoned_guests"
 
 
 @dataclass(frozen=True)
@@ -75,6 +75,8 @@ def _needs_listings(args: Args, facts: Facts) -> bool:
     """Return whether a guest may be left behind. A recheck shows no backups, so it never waits for a slow listing."""
     if facts.rechecked:
         return False
+    if args.abandon:
+        return True
     config = facts.scheduler.config
     vmids = (id_ for id_, guest in facts.backups.usage.guests.items() if guest.node == args.node)
     is_online = facts.views.online(args.node)

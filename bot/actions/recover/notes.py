@@ -3,10 +3,11 @@
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
+from bot.actions.recover.abandoning import offer_abandoning
 from bot.actions.recover.facts import TARGETS
 from bot.actions.recover.recovery import Move, Recovery
-from bot.actions.recover.scripts import ABANDONED, ORIGINAL
-from bot.cluster.backups.latest import latest_backup
+from bot.actions.recover.scripts import ORIGINAL
+from bot.cluster.changes.abandoned_guests import ABANDONED_SUFFIX
 from bot.cluster.changes.ha_overwrites import warn_of_failback
 from bot.cluster.ha.recovery import HaOutcome
 from bot.cluster.impact.old_volumes import forecast_old_volumes, report_old_volumes, warn_of_old_volumes
@@ -208,7 +209,7 @@ def _describe_elsewhere(recovery: Recovery) -> Iterator[Finding]:
     elsewhere = []
     for vmid in (*recovery.args.named_ids, *recovery.args.abandoned_ids):
         guest = recovery.facts.model.guest(vmid)
-        if guest and guest.node != recovery.node and guest.id not in recovered_ids:
+        if guest and guest.node != recovery.node and guest.id not in recovered_ids and guest not in recovery.abandoned:
             elsewhere.append((guest, guest.node))
     if elsewhere:
         yield Finding(Severity.NOTE, ELSEWHERE.format(node=recovery.node, guests=_details(elsewhere)))
@@ -246,8 +247,8 @@ def _describe_managed(recovery: Recovery) -> Iterator[Finding]:
 
 
 def _describe_stranded(recovery: Recovery) -> Iterator[Finding]:
-    """Offer to abandon only the guests whose disks are known to be lost."""
-    lost_ids = []
+    """Offer to abandon only guests whose disks are known to be lost."""
+    lost = []
     detachable_ids = []
     for guest in recovery.stranded:
         options = recovery.options[guest.id]
@@ -269,13 +270,12 @@ def _describe_stranded(recovery: Recovery) -> Iterator[Finding]:
             fix = _REPEAT
         elif options.has_data:
             fix = DATA_SURVIVES
-        elif guest.id not in recovery.facts.protected:
-            lost_ids.append(guest.id)
+        else:
+            lost.append(guest)
         yield Finding(Severity.WARNING, _explain_stranded(recovery, guest), fix)
     if detachable_ids:
         yield _offer_detach(recovery, detachable_ids)
-    if lost_ids:
-        yield _offer_abandon(recovery, lost_ids)
+    yield from offer_abandoning(recovery, lost)
 
 
 def _reachable_targets(recovery: Recovery, guest: Guest) -> list[str]:
@@ -304,14 +304,9 @@ def _offer_detach(recovery: Recovery, vmids: Sequence[int]) -> Finding:
     return Finding(Severity.NOTE, _CAN_DETACH.format(ids=", ".join(map(str, vmids))), suggest(command))
 
 
-def _offer_abandon(recovery: Recovery, vmids: Sequence[int]) -> Finding:
-    fix = GIVE_UP.format(node=recovery.node, ids=",".join(map(str, vmids)))
-    return Finding(Severity.NOTE, REPAIR_OR_RESTORE.format(node=recovery.node), fix)
-
-
 def _last_backup(recovery: Recovery, guest: Guest) -> Text:
     facts = recovery.facts.backups
-    latest = latest_backup(facts, guest.id, lost=recovery.node, without=recovery.finder.lost_storages)
+    latest = recovery.backup_of(guest)
     if latest.backup is None:
         return BACKUP_UNKNOWN.format(why=latest.unknown) if latest.unknown else NO_BACKUP
     text = PARTIAL_BACKUP if latest.excluded_disks else BACKUP
@@ -328,7 +323,7 @@ def describe_unstarted(recovery: Recovery) -> Iterator[Finding]:
 
 
 def configs_kept(recovery: Recovery) -> Text:
-    return CONFIGS_KEPT.format(folder=f"{NODES_DIR}/{recovery.node}", suffix=ABANDONED)
+    return CONFIGS_KEPT.format(folder=f"{NODES_DIR}/{recovery.node}", suffix=ABANDONED_SUFFIX)
 
 
 def originals_kept(recovery: Recovery) -> Text:
@@ -432,7 +427,7 @@ IGNORED = Text(
     "HA ignores these resources, so they move like other guests and stay ignored: {guests}", code="recover.ha-ignored"
 )
 ABANDONS = Text(
-    "These guests disappear from the cluster: {guests}", code="recover.abandons", traits=FindingTrait.LOSES_DATA
+    "These guests disappear from the cluster. A restore loses everything written since the last backup: {guests}", code="recover.abandons", traits=FindingTrait.LOSES_DATA
 )
 CONFIGS_KEPT = Text("No disk is deleted. The configs stay under {folder} as ID.conf{suffix}")
 PINNED_JOBS = Text(
@@ -458,14 +453,7 @@ PARTIAL_BACKUP = Text("{age}, on {storage}, without {disks}")
 NO_BACKUP, BACKUP_UNKNOWN = Text("no backup found"), Text("unknown ({why})")
 OTHER_TARGETS = Text("Without --to, it can go to {nodes}")
 TRY_AGAIN = Text("Its disks may survive where the bot could not look. Fix that error, then repeat this command")
-DATA_SURVIVES = Text("Its disks survive. Remove the obstacle and try again, or give it up with --abandon")
-REPAIR_OR_RESTORE = Text(
-    "Guests without a copy come back if you repair {node}. It cannot be removed while it has guests",
-    code="recover.repair-or-restore",
-)
-GIVE_UP = Text("To give them up and free their IDs for a restore in Proxmox VE: {suggestion}").suggest(
-    "recover {node} --abandon {ids}"
-)
+DATA_SURVIVES = Text("Its disks survive. Remove the obstacle and try again")
 UNSTARTED = Text("These guests were moved off {node} but not started: {guests}", code="recover.moved-not-started")
 REBOOT_FIRST = Text(
     "{node} may still run them without listing them. Reboot it first, then start each with `guest start`"

@@ -9,8 +9,10 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from bot.actions.recover import scripts
+from bot.actions.recover.abandoning import describe_for_record
+from bot.cluster.changes.abandoned_guests import ABANDONED_SUFFIX
 from bot.actions.recover.args import Args
-from bot.actions.recover.facts import DETACHED, TARGETS, TO_ABANDON, TO_START, TO_STOP, UNEVEN, WAS_RUNNING, Facts
+from bot.actions.recover.facts import ABANDONED_DETAILS, DETACHED, TARGETS, TO_ABANDON, TO_START, TO_STOP, UNEVEN, WAS_RUNNING, Facts
 from bot.actions.recover.recovery import Move, Recovery
 from bot.cluster.changes import guards
 from bot.cluster.changes.absence import require_same_ring, require_silence
@@ -115,12 +117,17 @@ def _move_step(recovery: Recovery, move: Move, note: str) -> Step:
 
 
 def _abandon_step(recovery: Recovery, guest: Guest) -> Step:
-    path, executor = scripts.config_path(guest, recovery.node), recovery.hosts[0]
+    """Put the config beside the guest's disks, also if HA has moved it. Renaming it back then undoes the step."""
+    executor = recovery.hosts[0]
+    path = scripts.config_path(guest, guest.node)
+    aside = scripts.config_path(guest, recovery.node) + ABANDONED_SUFFIX
+    is_moved = guest.node != recovery.node
+    config = scripts.require_volume(guest, recovery.facts.model.local_disks(guest)[0].volume) if is_moved else ""
     return Step(
         executor,
         ABANDON.format(guest=guest.label),
-        ("sh", "-c", scripts.ABANDON, scripts.ABANDON_NAME, path, path + scripts.ABANDONED),
-        _guard(recovery, guest, on=executor, owner=recovery.node),
+        ("sh", "-c", scripts.ABANDON, scripts.ABANDON_NAME, path, aside),
+        _guard(recovery, guest, on=executor, owner=recovery.node, config=config),
         key_commands=(scripts.MOVE_COMMAND,),
         phase=ABANDON.format(guest=guest.label) if len(recovery.abandoned) <= _LISTED_GUESTS_MAX else ABANDONING,
         declares=AbandonGuest(guest.id),
@@ -161,6 +168,7 @@ def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
             if move.target.missing
         },
         WAS_RUNNING: {str(vmid): ran for vmid, ran in recovery.was_running.items()},
+        ABANDONED_DETAILS: describe_for_record(recovery),
         UNEVEN: [move.guest.id for move in recovery.moves if move.target.replica and move.target.replica.ahead],
     }
     return {
@@ -208,7 +216,7 @@ def undo(args: Args, _facts: Facts) -> Text:
         (_UNDO_ABANDON, recovery.abandoned),
         (_UNDO_DISABLE, disables_jobs and not (has_replicas or recovery.abandoned)),
     )
-    sentences = [text.format(node=args.node, suffix=scripts.ABANDONED) for text, applies in parts if applies]
+    sentences = [text.format(node=args.node, suffix=ABANDONED_SUFFIX) for text, applies in parts if applies]
     details = join_texts(sentences or [_UNDO_DELETE], ". ")
     if args.fence and has_replicas:  # the card shows only the first line
         return join_texts((_UNDO_OVERWRITES.format(node=args.node), details), "\n")
@@ -218,7 +226,7 @@ def undo(args: Args, _facts: Facts) -> Text:
 def _undo_for_removed_node(recovery: Recovery) -> Text:
     sentences = [_NO_RETURN.format(node=recovery.node)]
     if recovery.abandoned:
-        sentences.append(_UNDO_ABANDON.format(suffix=scripts.ABANDONED))
+        sentences.append(_UNDO_ABANDON.format(suffix=ABANDONED_SUFFIX))
     return join_texts(sentences, ". ")
 
 

@@ -6,6 +6,7 @@ from functools import cached_property
 
 from bot.actions.recover.args import Args
 from bot.actions.recover.facts import TARGETS, TO_STOP, WAS_RUNNING, Facts
+from bot.cluster.backups.latest import LatestBackup, latest_backup
 from bot.cluster.changes.absence import Absence
 from bot.cluster.ha.recovery import HaRecovery, expects_master, forecast_recovery
 from bot.cluster.impact.reversal import find_reversed_jobs
@@ -127,17 +128,30 @@ class Recovery:
         return forecast_recovery(facts.scheduler, self.node, sids, facts.online, has_master=has_master)
 
     @cached_property
+    def affected(self) -> tuple[Guest, ...]:
+        """The node's guests, and those that HA has moved away from their disks. These can only be abandoned."""
+        return (*self.guests, *self.facts.guests_without_disks(self.node))
+
+    @cached_property
     def abandoned(self) -> tuple[Guest, ...]:
-        return tuple(guest for guest in self.guests if guest.id in self.args.abandoned_ids and not self.is_ha(guest))
+        return tuple(guest for guest in self.affected if guest.id in self.args.abandoned_ids and not self.is_ha(guest))
 
     @cached_property
     def finder(self) -> TargetFinder:
         return TargetFinder(self.facts, self.node)
 
+    def backup_of(self, guest: Guest) -> LatestBackup:
+        """Return the guest's newest good backup that survives the node."""
+        return latest_backup(self.facts.backups, guest.id, lost=self.node, without=self.finder.lost_storages)
+
+    @property
+    def is_off_as_planned(self) -> bool:
+        return any(power_off.node == self.node for power_off in self.facts.views.measures.power_offs)
+
     @cached_property
     def options(self) -> Mapping[int, Options]:
         """The possible targets of each guest that HA does not manage."""
-        return {guest.id: self.finder.options(guest) for guest in self.guests if not self.is_ha(guest)}
+        return {guest.id: self.finder.options(guest) for guest in self.affected if not self.is_ha(guest)}
 
     def _targets(self, guest: Guest) -> list[Target]:
         options = self.options[guest.id]

@@ -4,6 +4,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
 from bot.actions.recover import checks, notes
+from bot.actions.recover.abandoning import offer_restores
 from bot.actions.recover.args import Args
 from bot.actions.recover.facts import DETACHED, TARGETS, TO_ABANDON, TO_START, TO_STOP, UNEVEN, Facts
 from bot.actions.recover.recovery import Recovery
@@ -36,9 +37,11 @@ def report(args: Args, _before: Facts, after: Facts) -> Report:
     is_done = _DONE.issuperset(outcomes.values()) and not any(job.will_run for job in _jobs_to_stop(recovery))
     is_back = bool(recovery.absence.seen_by or checks.signs_of_life(recovery))
     findings = [*_failed_starts(recovery), *(_describe_return(recovery) if is_back else ())]
-    left = [] if is_back else [*map(_without_abandon_button, notes.describe_left(recovery))]
+    left = [] if is_back else [*notes.describe_left(recovery)]
     findings += [finding for finding in left if finding.level is not Severity.NOTE]
     flaws = [*_describe_lost_targets(after), *_describe_flaws(recovery, outcomes), *_offer_starts(recovery, outcomes)]
+    restores = [*offer_restores(recovery, [vmid for vmid, outcome in outcomes.items() if outcome == "abandoned"])]
+    flaws.extend(() if is_back else restores)
     if is_done and not is_back:
         flaws.extend(_describe_still_down(recovery))
     if after.verdict(args.node).is_on_but_silent and not is_back:
@@ -74,14 +77,6 @@ def report(args: Args, _before: Facts, after: Facts) -> Report:
         commands=commands,
         data=data,
     )
-
-
-def _without_abandon_button(finding: Finding) -> Finding:
-    """Leave `--abandon` to be typed. It is a last resort, and must not look like the next step."""
-    if finding.code != notes.REPAIR_OR_RESTORE.code or finding.fix is None:
-        return finding
-    line, _ = next(finding.fix.suggestions())
-    return replace(finding, fix=finding.fix.suggest(line, has_button=False))
 
 
 def failure_report(args: Args, before: Facts, after: Facts, _step: int) -> Report:
@@ -219,7 +214,7 @@ def _next_steps(recovery: Recovery, *, is_done: bool) -> tuple[tuple[Text, ...],
     if not is_done:
         command = format_line("recover", recovery.args_keeping_data)
         return (FINISH.format(command=suggest(command)),), (command,)
-    restore = (RESTORE, notes.configs_kept(recovery)) if recovery.facts.approved.get(TO_ABANDON) else ()
+    restore = (notes.configs_kept(recovery),) if recovery.facts.approved.get(TO_ABANDON) else ()
     if not recovery.absence.is_listed:
         return restore, ()
     views = recovery.facts.views
@@ -279,7 +274,6 @@ CHECK_UPTIME = Text(
 )
 STILL_THERE = Text("These guests are still on {node}: {guests}", code="recover.still-there")
 FINISH = Text("Fix the cause, then finish the rest: {command}")
-RESTORE = Text("If the abandoned guests have backups, restore them in Proxmox VE").with_web_link()
 _RETURN_LATER = Text("Once {node} is back, finish the recovery with `return {node}`")
 MAY_RETURN = Text("If {node} boots while the cluster is running, it learns of the moves before it starts any guest")
 RETURN_ALONE = Text(

@@ -1,5 +1,7 @@
 """The scripts and guards of `recover`."""
 
+from shlex import quote
+
 from bot.cluster.changes import guards
 from bot.cluster.ha.config import HaResources
 from bot.cluster.ha.status import Ha
@@ -13,7 +15,7 @@ from bot.core.script_files import load_script
 
 MOVE_NAME, START_NAME, ABANDON_NAME = "recover-config", "start-recovered-guest", "abandon-guest"
 DETACH_NAME = "recover-without-disks"
-ABANDONED, ORIGINAL = ".abandoned", ".original"
+ORIGINAL = ".original"
 START_TIMEOUT_S = 600
 
 # pmxcfs renames atomically, and never lets two nodes hold the same VMID (pmxcfs.adoc).
@@ -61,6 +63,12 @@ def require_config(guest: Guest, node: str, digest: str) -> str:
     return guards.require_output(f"digest of {guest.id}.conf", command, digest, words, ALL_UNCHANGED)
 
 
+def require_volume(guest: Guest, volume: str) -> str:
+    """Require that the config of a guest on another node still names the lost volume."""
+    found = f"cat {config_path(guest, guest.node)} | grep -oF -- {quote(volume)} | head -n 1"
+    return guards.require_output(f"disk of {guest.id}", found, volume, _NAMES_DISK.format(id=guest.id), _ALL_NAME_DISKS)
+
+
 def require_noted_config(guest: Guest, node: str, note: str) -> str:
     """Require the config that the move wrote, whose digest the plan cannot know."""
     digest = f"cat {config_path(guest, node)} | sha256sum | cut -c -64"
@@ -88,5 +96,7 @@ def require_no_ha(guest: Guest) -> str:
 
 UNCHANGED = Text("the config of {id} is unchanged")
 ALL_UNCHANGED = Text("each guest's config is unchanged")
+_NAMES_DISK = Text("the config of {id} still names its lost disk")
+_ALL_NAME_DISKS = Text("each moved guest's config still names its lost disk")
 NOT_HA = Text("HA does not manage {id}")
 NONE_HA = Text("HA manages none of the guests")

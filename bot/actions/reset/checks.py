@@ -244,7 +244,7 @@ RECOVER_GUESTS = Text(
 RESTORE_GUESTS = Text(
     "No quorate member reports them on another node. If the cluster still has their configs, power off {node}, and "
     "`remove {node} --cleanup --dry-run` says how to recover them. If you abandoned them, restore them in the cluster "
-    "under the same IDs and try again. Otherwise save the data that you need and reinstall {node}"
+    "with `guest restore ID` and try again. Otherwise save the data that you need and reinstall {node}"
 )
 BACK_UP_GUESTS = Text("Back the guests up and remove them first, or keep {node} as a cluster of one")
 KEEP_RUNNING = Text(

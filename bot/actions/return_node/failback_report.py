@@ -5,6 +5,7 @@ from dataclasses import replace
 from typing import Any
 
 from bot.actions.return_node.failback import GIVEN_UP_KEY, JOBS_KEY, MOVING_KEY, RUNNING_KEY, Failback
+from bot.cluster.changes.abandoned_guests import note_old_volumes
 from bot.cluster.changes.return_offers import (
     CHECK_LOCKS,
     check_return_buttons,
@@ -152,6 +153,7 @@ def describe_remaining(after: Failback) -> Iterator[Finding]:
     has_work = leads_to_return(node, views) and not only_overwrite_remains(node, views, after.model.ha)
     command = f"return {node}" if has_work else ""
     yield from explain_stalled(node, views)
+    yield from note_old_volumes(views, node)
     outdated = {*(disk.guest for disk in after.outdated), *_approved(after, GIVEN_UP_KEY)}
     for problem in find_outdated_guests(views):
         if not outdated.isdisjoint(problem.subject.guests):

@@ -169,7 +169,7 @@ _HOST_ABSENT = Text(
 _END_ABSENT = Text("Job {job} cannot resume until {node} is back", code="return.job-end-absent")
 _NO_GUEST = Text("The guests of these disabled jobs no longer exist: {jobs}", code="return.job-without-guest")
 _RESTORE_OR_DELETE = Text(
-    "Restore each missing guest under its ID, or delete its job on a node, which keeps the disks: "
+    "Restore each missing guest with `guest restore ID`, or delete its job on a node, which keeps the disks: "
     "`pvesr delete {job} --force`"
 )
 CHECK_LOCKS = Text("A locked guest cannot move back. To find and clear stale locks: {suggestion}").suggest("diagnose")

@@ -24,7 +24,7 @@ def describe_left_disks(views: ClusterViews, sid: str) -> Finding | None:
         subject=Subject((entry.target,), (entry.guest,)),
     )
     if holder in views.ring:
-        return replace(finding, fix=advise_config_move(sid, holder))
+        return replace(finding, fix=advise_config_move(sid, holder, is_managed=not entry.is_released))
     return replace(finding, fix=_BRING_BACK.format(holder=holder), command=f"impact {holder}")
 
 
@@ -36,10 +36,11 @@ def with_left_disks(finding: Finding, views: ClusterViews, sid: str) -> Finding:
     return replace(finding, text=cause.text.with_code(finding.code), fix=cause.fix, command=cause.command)
 
 
-def advise_config_move(sid: str, holder: str) -> Text:
+def advise_config_move(sid: str, holder: str, *, is_managed: bool = True) -> Text:
     """Say how to move an HA guest to the node that has its disks. A migration needs them on the source."""
     kind, _, vmid = sid.partition(":")
-    return _MOVE_CONFIG.format(sid=sid, id=vmid, folder="lxc" if kind == "ct" else "qemu-server", holder=holder)
+    text = _MOVE_CONFIG if is_managed else _MOVE_RELEASED
+    return text.format(sid=sid, id=vmid, folder="lxc" if kind == "ct" else "qemu-server", holder=holder)
 
 
 _LEFT = Text(
@@ -51,7 +52,8 @@ _LEFT = Text(
     | FindingTrait.IMPACT_GUESTS
     | FindingTrait.SHOWN_TO_DELEGATES,
 )
-_BRING_BACK = Text("Bring {holder} back. If it is lost, the guest needs a replica or a backup")
+_BRING_BACK = Text("Bring {holder} back. If it is lost, the guest needs a replica, or a backup for `guest restore`")
+_MOVE_RELEASED = Text("On a member, run `mv /etc/pve/nodes/*/{folder}/{id}.conf /etc/pve/nodes/{holder}/{folder}/`")
 _MOVE_CONFIG = Text(
     "On a member, run `ha-manager set {sid} --state disabled`, which stops the guest. Once `ha status` shows that, run "
     "`mv /etc/pve/nodes/*/{folder}/{id}.conf /etc/pve/nodes/{holder}/{folder}/`, then "

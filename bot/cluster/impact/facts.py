@@ -159,6 +159,16 @@ class ImpactFacts(HaFacts):
         """Return the guests and templates whose configuration belongs to `node`, ordered by ID."""
         return tuple(filter(None, (self.model.guest(resident.id) for resident in self.model.residents(node))))
 
+    def guests_without_disks(self, node: NodeName) -> tuple[Guest, ...]:
+        """Return the unreplicated guests that HA has moved elsewhere, while their disks stayed on `node`."""
+        replicated = {job.guest for job in self.model.replication.jobs}
+        guests = []
+        for entry in self.views.measures.recovered:
+            guest = self.model.guest(entry.guest) if entry.lacks_disks and entry.disk_holder == node else None
+            if guest and guest.node == entry.target and not guest.runs and guest.id not in replicated and self.model.local_disks(guest):
+                guests.append(guest)
+        return tuple(guests)
+
 
 def followup_facts(facts: ImpactFacts, node: NodeName | None = None) -> FollowupReads:
     """Request what is needed to find targets for the guests of `node`, or of every node."""

@@ -85,6 +85,7 @@ class Outage:
         unread: Why the guests could not be assessed, if so.
         reversed_jobs: The replication jobs that now replicate the node's former guests to it.
         has_silent_majority: Whether silent nodes, of which one is on, may have a quorum of their own.
+        without_disks: The guests that HA has moved away from their only disks.
     """
 
     node: NodeName
@@ -103,6 +104,7 @@ class Outage:
     unread: Text | None
     reversed_jobs: tuple[ReplicationJob, ...] = ()
     has_silent_majority: bool = False
+    without_disks: tuple[GuestImpact, ...] = ()
 
     def recover_command(self, *, fence: bool = False) -> str:
         return f"recover {self.node} --fence" if fence else f"recover {self.node}"
@@ -175,6 +177,7 @@ def _assess(facts: ImpactFacts, node: NodeName, backups: BackupFacts | None, arm
         unread=facts.unread,
         reversed_jobs=reversed_jobs,
         has_silent_majority=any(facts.verdict(other).is_on_but_silent for other in facts.views.possible_majority),
+        without_disks=assessor.assess_without_disks(),
     )
 
 

@@ -1,7 +1,7 @@
 """What becomes of each guest of a lost node."""
 
 from collections import Counter
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from functools import cached_property
@@ -60,6 +60,7 @@ class GuestImpact:
         waits_for_quorum: Whether HA restarts it once the other nodes have quorum.
         old_volumes: HA's candidates that have, or may have, old volumes with the names of its disks.
         offline_targets: Its offline replication targets, if no replica is known elsewhere.
+        is_restorable: Whether all its disks are lost, a backup can replace them, and it is not protected.
     """
 
     guest: Guest
@@ -81,6 +82,7 @@ class GuestImpact:
     waits_for_quorum: bool = False
     old_volumes: tuple[OldVolumes, ...] = ()
     offline_targets: tuple[NodeName, ...] = field(default=(), kw_only=True)
+    is_restorable: bool = field(default=False, kw_only=True)
 
     @property
     def rank(self) -> tuple[bool, bool, int, int]:
@@ -108,6 +110,10 @@ class GuestAssessor:
     def assess(self) -> tuple[GuestImpact, ...]:
         """Return the verdicts, worst first, with stopped guests and templates last."""
         return tuple(sorted(map(self._assess, self._guests), key=lambda impact: impact.rank))
+
+    def assess_without_disks(self) -> tuple[GuestImpact, ...]:
+        """Return the verdicts of the guests that HA has moved away from their disks."""
+        return tuple(map(self._assess, self.finder.facts.guests_without_disks(self.finder.lost)))
 
     @cached_property
     def _guests(self) -> tuple[Guest, ...]:
@@ -179,13 +185,14 @@ class GuestAssessor:
         reasons = [*impact.reasons]
         if latest.backup and latest.excluded_disks:
             reasons.append(NOT_BACKED_UP.format(disks=", ".join(latest.excluded_disks)))
-        firmware = {disk.key for disk in impact.guest.needs.disks if not disk.holds_data}
-        if (wanted := {*impact.lost} - firmware) and wanted.issubset(latest.excluded_disks):
+        if _leaves_out_all(latest, impact.guest, impact.lost):
             latest = LatestBackup(excluded_disks=latest.excluded_disks)
         if latest.unknown:
             reasons.append((NEWER_BACKUP if latest.backup else BACKUP_UNKNOWN).format(why=latest.unknown))
         verdict = Verdict.BACKUP_ONLY if latest.backup else Verdict.UNKNOWN if latest.unknown else Verdict.NO_COPY
-        return replace(impact, verdict=verdict, reasons=tuple(reasons), backup=latest)
+        is_kept = bool(impact.surviving) or impact.guest.id in self.finder.facts.protected
+        is_restorable = not is_kept and can_replace_disks(latest, impact.guest, impact.lost)
+        return replace(impact, verdict=verdict, reasons=tuple(reasons), backup=latest, is_restorable=is_restorable)
 
     def _by_hand(self, impact: GuestImpact, options: Options, recovery: HaRecovery | None) -> GuestImpact:
         best = next(iter(options.targets), None)
@@ -290,6 +297,18 @@ class GuestAssessor:
             for node in candidates:
                 sums[node] = sums.get(node, 0) + size / (len(candidates) if is_spread else 1)
         return sums
+
+
+def can_replace_disks(latest: LatestBackup, guest: Guest, lost: Collection[str]) -> bool:
+    """Return whether the guest has a good backup with its boot disk, and with some of the `lost` disks."""
+    has_boot_disk = guest.needs.boot_disk not in latest.excluded_disks
+    return latest.backup is not None and has_boot_disk and not _leaves_out_all(latest, guest, lost)
+
+
+def _leaves_out_all(latest: LatestBackup, guest: Guest, lost: Collection[str]) -> bool:
+    firmware = {disk.key for disk in guest.needs.disks if not disk.holds_data}
+    wanted = set(lost) - firmware
+    return bool(wanted) and wanted.issubset(latest.excluded_disks)
 
 
 NOT_BACKED_UP = Text("the backup leaves out {disks}")

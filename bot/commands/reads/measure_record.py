@@ -6,6 +6,7 @@ from typing import Any
 from bot.cluster.measures import NO_MEASURES, OpenMeasures
 from bot.cluster.operations.measures.departures import with_baseline
 from bot.cluster.operations.measures.observation import Baseline, Observation
+from bot.cluster.operations.measures.observed_abandoned import wanted_abandoned_configs
 from bot.cluster.operations.measures.observed_left_disks import find_given_up, with_left_disks
 from bot.cluster.operations.measures.observed_measures import apply_observation, find_missing_reads
 from bot.cluster.operations.measures.observed_outdated import wanted_configs
@@ -41,7 +42,7 @@ def observe(record: LoadedMeasures, facts: Any, runner: ReadRunner, *, may_store
         measures, baseline = apply_observation(record.measures, earlier, seen)
         # An entry that these reads have opened needs further reads, and counts for this command already.
         missing = find_missing_reads(measures, earlier, seen)
-        unread_configs = wanted_configs(measures, seen)
+        unread_configs = sorted({*wanted_configs(measures, seen), *wanted_abandoned_configs(measures, seen)})
         if not (missing or unread_configs):
             break
         configs.update(_read_configs(unread_configs, runner))

@@ -5,11 +5,13 @@ from dataclasses import replace
 from operator import attrgetter
 from typing import Any
 
+from bot.actions.recover.facts import ABANDONED_DETAILS
 from bot.actions.return_node.failback import GIVEN_UP_KEY, JOBS_KEY, LEFT_KEY, MOVING_KEY
 from bot.approvals.lost_step import switches_power_off
 from bot.approvals.request import NEVER_RAN, Progress, Request, State, StepRun
 from bot.cluster.changes.approved_guests import ApprovedGuests
 from bot.cluster.measures import (
+    AbandonedGuest,
     DisabledJob,
     Fence,
     ForcedQuorum,
@@ -26,7 +28,7 @@ from bot.core.bmc import was_not_needed
 from bot.core.legacy.plans import accepts_without_subject, overwrites_without_accept
 from bot.core.names import NodeName
 from bot.core.plan import Plan
-from bot.core.step_intents import AbandonGuest, DisableJob, EnableJob, RecoverGuest, SetExpectedVotes
+from bot.core.step_intents import AbandonGuest, DisableJob, EnableJob, RecoverGuest, RestoreGuest, SetExpectedVotes
 from bot.core.units import MINUTE_US
 
 IN_DOUBT = frozenset({Progress.STARTED, Progress.UNKNOWN})
@@ -73,6 +75,7 @@ def combine(earlier: OpenMeasures, later: OpenMeasures) -> OpenMeasures:
         overwritten=_merge(earlier.overwritten, later.overwritten, "guest", "node"),
         ha_states=_merge(earlier.ha_states, later.ha_states, "sid"),
         guest_goals=_merge(earlier.guest_goals, later.guest_goals, "guest"),
+        abandoned=_merge(earlier.abandoned, later.abandoned, "guest", "source"),
     )
 
 
@@ -211,6 +214,8 @@ def _apply_command(measures: OpenMeasures, request: Request, run: StepRun, origi
             # The disks that stayed behind would be in the way of its return.
             if isinstance(intent, AbandonGuest) or intent.leaves_disks:
                 measures = _without_recovered(measures, {vmid})
+            if isinstance(intent, AbandonGuest):
+                measures = _with_abandoned(measures, plan, disk)
         case "recover" | "replication" | "return", DisableJob(job) if may_be_done:
             protects = (
                 measures.recovery_source(job) if plan.action == "replication" else str(plan.preconditions["node"])
@@ -218,9 +223,30 @@ def _apply_command(measures: OpenMeasures, request: Request, run: StepRun, origi
             measures = _with_job(measures, job, DisabledJob(origin, job, protects))
         case "replication" | "return", EnableJob(job):
             measures = _with_job(measures, job, None)
+        case "guest", RestoreGuest(vmid, is_copy=False):
+            entries = (replace(entry, is_restored=True) if entry.guest == vmid else entry for entry in measures.abandoned)
+            measures = replace(measures, abandoned=tuple(entries))
         case "remove", _:
             measures = _without_power_entries(measures, str(plan.preconditions.get("node")))
     return measures
+
+
+def _with_abandoned(measures: OpenMeasures, plan: Plan, disk: NewerDisk) -> OpenMeasures:
+    by_guest: Any = plan.preconditions.get(ABANDONED_DETAILS, {})
+    details = by_guest.get(str(disk.guest))
+    if details is None:  # a plan of 0.11.0 or earlier
+        return measures
+    entry = AbandonedGuest(
+        disk.origin,
+        disk.guest,
+        disk.node,
+        details["kind"],
+        details["name"],
+        tuple(details["volumes"]),
+        should_run=details["should_run"],
+        is_awaited=details["may_have_backup"],
+    )
+    return replace(measures, abandoned=_merge(measures.abandoned, (entry,), "guest", "source"))
 
 
 def apply_membership(measures: OpenMeasures, request: Request) -> OpenMeasures:

@@ -269,4 +269,5 @@ def _without_old_outages(measures: OpenMeasures, now_us: int) -> OpenMeasures:
         newer_disks=tuple(disks),
         ha_states=tuple(entry for entry in measures.ha_states if entry.origin.at_us > since_us),
         recovered=tuple(entry for entry in measures.recovered if entry.origin.at_us > since_us),
+        abandoned=tuple(entry for entry in measures.abandoned if entry.origin.at_us > since_us),
     )

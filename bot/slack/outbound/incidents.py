@@ -18,6 +18,7 @@ from bot.cluster.health.corosync.membership import MARGIN, QUORUM
 from bot.cluster.health.declaration import OFF
 from bot.cluster.health.host.previous_boot import UNCLEAN_RESTART
 from bot.cluster.health.nodes.power import START_NODE
+from bot.cluster.health.guests.abandoned import NOT_RESTORED
 from bot.cluster.health.open_measures import RECOVERY
 from bot.cluster.health.resolutions import ONLINE
 from bot.cluster.impact.outlook import describe_outlook
@@ -53,7 +54,7 @@ _FIXES_MAX = 3
 _GUESTS_MAX = 30  # of one request
 _GUEST_ROWS_MAX = 5
 _HEIGHT_MAX_PX = 680  # 700, less a line that the estimate may miss
-_URGENT_FIXES = frozenset({*OUTAGE_KINDS, "qdevice", "replication-reconnect", "twice"})
+_URGENT_FIXES = frozenset({*OUTAGE_KINDS, "qdevice", "replication-reconnect", "twice", NOT_RESTORED})
 _GUESTS_DOWN = frozenset(
     {"ha-start", "ha-error", "ha-recovery", "guest-died", "start-failed", "guest-stopped", "guest-paused"}
 )
@@ -403,6 +404,8 @@ def _label_fix(command: str) -> Text:
             return _RETURN.format(node=node)
         case ["guest", "resume", guests]:
             return _RESUME_SEVERAL if "," in guests else _RESUME.format(vmid=guests)
+        case ["guest", "restore", vmid]:
+            return _RESTORE.format(vmid=vmid)
         case ["power", "on", node] if not node.startswith("-"):
             return _POWER_ON.format(node=node)
     return block_kit.COMMAND_LABEL.format(line=command)
@@ -591,6 +594,7 @@ ACKNOWLEDGE = Text("Acknowledge")
 SNOOZE_LABEL = Text("Snooze")
 IMPACT = Text("Impact of {node}")
 RECOVER = Text("Recover {node}")
+_RESTORE = Text("Restore {vmid}")
 _FENCE = Text("Fence and recover {node}")
 _START_SEVERAL = Text("Start {n} guests")
 _RESUME = Text("Resume {vmid}")

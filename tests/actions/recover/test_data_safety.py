@@ -52,7 +52,8 @@ def test_jobs_of_an_abandoned_guest_stop_before_its_id_is_free(jobs, steps):
     assert "recover.id-reusable" in result.alarms
     site.execute(result.plan.steps)
     report = site.report(result.plan)
-    assert (report.level, OVERWRITES in codes(report)) == (Severity.GOOD, False)
+    assert (report.level, OVERWRITES in codes(report)) == (Severity.WARNING, False)
+    assert "recover.awaits-restore" in codes(report)
 
 
 def test_abandoning_a_guest_with_a_copy_is_a_warning():
@@ -193,13 +194,14 @@ def test_guest_that_ha_will_not_recover_is_not_left_to_it(state, advice):
 
 
 @pytest.mark.parametrize(("boot", "is_offered"), [("order=ide2;scsi1;scsi0", False), ("order=scsi0;scsi1", True)])
-def test_guest_without_its_boot_disk_needs_a_restore(boot, is_offered):
+def test_guest_with_a_surviving_disk_is_detached_or_left_but_never_given_up(boot, is_offered):
     result = with_lines(sample_site(), "scsi1: local-lvm:vm-133-disk-1", f"boot: {boot}").ask_bot("--guests 133")
     assert "Surviving: scsi0" in result.finding("recover.stranded").text.render("en")
-    assert ("recover.can-detach" in result.codes, "recover.repair-or-restore" in result.codes) == (
+    assert ("recover.can-detach" in result.codes, "recover.needs-repair" in result.codes) == (
         is_offered,
         not is_offered,
     )
+    assert "recover.repair-or-restore" not in result.codes
 
 
 def test_detached_tpm_state_is_a_warning():

@@ -152,7 +152,7 @@ def test_a_guest_without_a_copy_blocks_no_other_and_can_be_abandoned():
     report = site.report(result.plan)
     assert report.commands == ()
     (last_resort,) = (finding for finding in report.findings if finding.code == "recover.repair-or-restore")
-    assert [("--abandon 131" in line, button) for line, button in last_resort.fix.suggestions()] == [(True, "")]
+    assert [button for _, button in last_resort.fix.suggestions()] == [f"{RECOVER} --abandon 131"]
     assert site.ask_bot().finding("recover.repair-or-restore").fix.render("en").endswith(f"{RECOVER} --abandon 131")
     offer = site.ask_bot().finding("recover.repair-or-restore")
     assert [button for _, button in offer.fix.suggestions()] == [f"{RECOVER} --abandon 131"]

@@ -89,6 +89,8 @@ def _describe(guest: StoppedGuest) -> Finding:
     if death := guest.death:
         return _describe_death(guest, death)
     if goal := guest.unmet_goal:
+        if any(entry.origin == goal.origin for entry in guest.facts.views.measures.abandoned):
+            return _offer_ways_on(guest, Severity.BAD, _BACK_BUT_STOPPED, _RAN_BEFORE)
         advice = _SEE_REQUEST.format(id=goal.origin.request)
         return _offer_ways_on(guest, Severity.BAD, _LEFT_DOWN.format(id=goal.origin.request), advice)
     text = _STOPPED if guest.last_ran_s else _NO_RECORDED_START
@@ -217,6 +219,7 @@ _LEFT_DOWN = Text(
     code="guest.left-down",
     traits=FindingTrait.SHOWN_TO_DELEGATES,
 ).format(vmid=0)
+_BACK_BUT_STOPPED = Text("{guest} is back on {node} after it was given up, but has not been started").with_code(_LEFT_DOWN.code)
 _STOPPED = Text(
     "{guest} is down on {node}, although it is set to start at boot. It may have been shut down from inside",
     code="guest.stopped-without-task",
@@ -244,6 +247,7 @@ _FREE_MEMORY = Text("Free memory on {node} or move a guest to another node")
 _RAISE_LIMIT = Text("Raise its memory limit")
 _FIX_CAUSE = Text("Fix the cause")
 _SEE_REQUEST = Text("Read the result of request {id}")
+_RAN_BEFORE = Text("It may have run before its node failed")
 _NO_TASK = Text("No recorded task was meant to stop it")
 _NO_PAUSE_TASK = Text("No recorded task was meant to pause it")
 _SEE_LAST_TASK = Text("A backup, migration or snapshot may have left it that way. Read the log of its last task")

@@ -21,10 +21,17 @@ def wanted_left_disk_reads(measures: OpenMeasures, seen: Observation) -> Iterato
 
 
 def find_given_up(measures: OpenMeasures, seen: Observation) -> list[RecoveredGuest]:
-    """Return the recovered guests that are in HA's error state. Their nodes have to be asked for their volumes."""
+    """Return the recovered guests that are in HA's error state, or were released from it without their disks.
+
+    Their nodes have to be asked for their volumes.
+    """
     ha = seen.current_copy(Ha, measures) or Ha()
     failed = {sid.rpartition(":")[2] for sid, (_, state) in ha.services.items() if state == ERROR}
-    return [entry for entry in measures.recovered if str(entry.guest) in failed]
+    return [entry for entry in measures.recovered if str(entry.guest) in failed or _is_released(entry, ha)]
+
+
+def _is_released(entry: RecoveredGuest, ha: Ha) -> bool:
+    return entry.lacks_disks and not {f"vm:{entry.guest}", f"ct:{entry.guest}"}.intersection(ha.services)
 
 
 def may_be_given_up(entry: RecoveredGuest, measures: OpenMeasures, seen: Observation) -> bool:
@@ -33,7 +40,8 @@ def may_be_given_up(entry: RecoveredGuest, measures: OpenMeasures, seen: Observa
 
 def with_left_disks(measures: OpenMeasures, seen: Observation, volumes: Mapping[int, GuestVolumes]) -> OpenMeasures:
     """Update the entries. `volumes` has those of the guests from `find_given_up` that could be read."""
-    if seen.current_copy(Ha, measures) is None:
+    ha = seen.current_copy(Ha, measures)
+    if ha is None:
         return measures
     given_up = find_given_up(measures, seen)
     storages = seen.current_copy(Storages, measures)
@@ -42,7 +50,7 @@ def with_left_disks(measures: OpenMeasures, seen: Observation, volumes: Mapping[
         lacks_disks = entry.lacks_disks and entry in given_up
         if storages and entry.guest in volumes:
             lacks_disks = _lacks_local_disk(volumes[entry.guest], storages)
-        entries.append(replace(entry, lacks_disks=lacks_disks))
+        entries.append(replace(entry, lacks_disks=lacks_disks, is_released=lacks_disks and _is_released(entry, ha)))
     return replace(measures, recovered=tuple(entries))
 
 

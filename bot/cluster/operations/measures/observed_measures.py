@@ -23,6 +23,7 @@ from bot.cluster.measures import (
 )
 from bot.cluster.operations.measures.departures import Departures, wanted_departure_reads
 from bot.cluster.operations.measures.observation import CLOCK_MARGIN_S, Baseline, Observation, WantedRead
+from bot.cluster.operations.measures.observed_abandoned import wanted_abandoned_reads, with_abandoned_guests
 from bot.cluster.operations.measures.observed_disks import (
     has_synced,
     is_erased,
@@ -59,6 +60,7 @@ def find_missing_reads(measures: OpenMeasures, baseline: Baseline, seen: Observa
     wanted.extend(wanted_goal_reads(measures, seen))
     wanted.extend(wanted_left_disk_reads(measures, seen))
     wanted.extend(wanted_outdated_reads(measures, seen))
+    wanted.extend(wanted_abandoned_reads(measures, seen))
     missing = []
     for fact, node in dict.fromkeys(wanted):
         if node not in seen.read(fact).by_node and node not in seen.read(fact).errors:
@@ -103,11 +105,12 @@ def apply_observation(measures: OpenMeasures, baseline: Baseline, seen: Observat
         measures = with_outdated_disks(measures, seen)
         disks = (_follow_disk(disk, measures, seen) for disk in measures.newer_disks)
         measures = replace(measures, newer_disks=tuple(_with_period(disk, seen) for disk in disks if disk))
+        measures = with_abandoned_guests(measures, seen)
         measures = _with_guarding_jobs(measures, seen)
         measures = replace(measures, disabled_jobs=tuple(_follow_jobs(measures, seen)))
     elif _is_dissolved(views):
         measures = replace(
-            measures, forced=(), missed=(), newer_disks=(), recovered=(), disabled_jobs=(), overwritten=()
+            measures, forced=(), missed=(), newer_disks=(), recovered=(), disabled_jobs=(), overwritten=(), abandoned=()
         )
         baseline = Baseline()
     measures = with_guest_goals(measures, seen)
