@@ -15,7 +15,7 @@ from bot.demo.cluster.model.links import find_cables
 from bot.demo.cluster.model.state import QNETD, ClusterState, Power, Service
 from bot.demo.cluster.output.files import guests
 from bot.demo.cluster.simulated import SimulatedCluster
-from bot.demo.cluster.workloads import sample_cluster
+from bot.demo.cluster.workloads import sample_cluster, with_backup_only_guest
 from bot.demo.guest_faults import list_guests, with_fault
 from bot.demo.sshd import CommandRunner, Endpoint, known_hosts, new_private_key, parse_private_key, public_key_line
 from bot.demo.storage_faults import list_storages, with_storage
@@ -112,7 +112,7 @@ class SimulatedNodes:
                 endpoint.power(power_state)
                 endpoint.lag_s = LAG_S if power == SLOW else 0.0
 
-    def add_guests(self, name: str) -> None:
+    def add_guests(self, name: str, has_backup_only: bool = False) -> None:
         """Rebuild the spare hosts as a running cluster with sample guests. Raise `ValueError` for other hosts."""
         cluster = next((cluster for cluster in self.clusters if cluster.situation.layout.cluster == name), None)
         if cluster is None or not cluster.situation.layout.standalone:
@@ -120,6 +120,8 @@ class SimulatedNodes:
         for host in cluster.situation.layout.nodes:
             self.power(host, Power.ON)
         cluster.change(sample_cluster)
+        if has_backup_only:
+            cluster.change(with_backup_only_guest)
 
     def qnetd_endpoint(self, cluster: SimulatedCluster) -> Endpoint:
         """Return the endpoint at which the QDevice host answers for `cluster`."""

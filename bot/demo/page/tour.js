@@ -51,7 +51,7 @@ const approval = (text, label = () => say("Review as carol", "Examiner en tant q
   act: () => press(APPROVE),
 });
 const oneTapApproval = (text) => approval(text, () => say("Approve as carol", "Approuver en tant que carol"));
-const createSampleCluster = () => doing("pve-new", "/sim/guests", { cluster: "pve-new" });
+const createSampleCluster = (hasBackupOnly = false) => doing("pve-new", "/sim/guests", { cluster: "pve-new", backup_only: hasBackupOnly });
 const allowRoutine = () => doing("routine", "/sim/routine", {});
 
 const EVERYDAY = [
@@ -128,26 +128,47 @@ const RETURN = [
   approval(() => say("Replication overwrites the database's last writes on new03. Type pve-new, and state that they are saved or not needed.", "La réplication écrase les dernières écritures de la base sur new03. Saisissez pve-new et indiquez qu'elles sont sauvegardées ou inutiles.")),
   request(
     () => say("Back to normal", "Retour à la normale"),
-    () => say("Once the request is done, the guests run on new03 again, the database is replicated, and the alert ends.", "Une fois la demande terminée, les invités tournent de nouveau sur new03, la base est répliquée et l'alerte prend fin."),
+    () => say("Once the request is done, the recovered guests run on new03 again, the database is replicated, and the alert ends.", "Une fois la demande terminée, les invités récupérés tournent de nouveau sur new03, la base est répliquée et l'alerte prend fin."),
     () => say("Check the result", "Vérifier le résultat"),
     "status",
     untilDone,
   ),
 ];
 
-const RECOVERY = [
-  {
-    title: () => say("A cluster with guests", "Un cluster avec des invités"),
-    text: () => say("This rebuilds the three hosts of #pve-new as a watched cluster with HA, NFS and replication. It replaces whatever you built there.", "Les trois hôtes de #pve-new deviennent un cluster surveillé, avec HA, NFS et réplication. Ce que vous y avez construit est remplacé."),
-    label: () => say("Create it and list the guests", "Le créer et lister les invités"),
-    act: async () => {
-      await createSampleCluster();
-      await send("/pve-cluster guests");
-    },
+const creation = (hasBackupOnly) => ({
+  title: () => say("A cluster with guests", "Un cluster avec des invités"),
+  text: () => say("This rebuilds the three hosts of #pve-new as a watched cluster with HA, NFS and replication. It replaces whatever you built there.", "Les trois hôtes de #pve-new deviennent un cluster surveillé, avec HA, NFS et réplication. Ce que vous y avez construit est remplacé."),
+  label: () => say("Create it and list the guests", "Le créer et lister les invités"),
+  act: async () => {
+    await createSampleCluster(hasBackupOnly);
+    await send("/pve-cluster guests");
   },
+});
+
+const RESTORE = [
+  request(
+    () => say("Restore the file server", "Restaurer le serveur de fichiers"),
+    () => say("CT 134 was given up, so its VMID is free. The result and the alert both have a button for its restore.", "Le CT 134 a été abandonné : son VMID est libre. Le résultat et l'alerte ont tous deux un bouton pour sa restauration."),
+    () => say("Request the restore", "Demander la restauration"),
+    "guest restore 134",
+    untilRecovered,
+  ),
+  approval(() => say("Check the backup's age: everything written since is missing. The old disk stays on new03.", "Vérifiez l'âge de la sauvegarde : tout ce qui a été écrit depuis manquera. L'ancien disque reste sur new03.")),
+  request(
+    () => say("Start it", "Le démarrer"),
+    () => say("A restored guest stays stopped until you start it. After that, every guest of new03 runs again.", "Un invité restauré reste arrêté jusqu'à ce que vous le démarriez. Tous les invités de new03 tourneront alors de nouveau."),
+    () => say("Start CT 134", "Démarrer le CT 134"),
+    "guest start 134",
+    untilDone,
+  ),
+  approval(() => say("The bot starts the container and checks that it runs.", "Le bot démarre le conteneur et vérifie qu'il fonctionne.")),
+];
+
+const RECOVERY = [
+  creation(true),
   {
     title: () => say("A node loses power", "Un nœud perd son alimentation"),
-    text: () => say("new03 runs an HA guest, two guests on NFS and a replicated database. The alert arrives within seconds.", "new03 héberge un invité HA, deux invités sur NFS et une base de données répliquée. L'alerte arrive en quelques secondes."),
+    text: () => say("new03 runs an HA guest, two guests on NFS, a replicated database and a file server on a local disk. The alert arrives within seconds.", "new03 héberge un invité HA, deux invités sur NFS, une base de données répliquée et un serveur de fichiers sur disque local. L'alerte arrive en quelques secondes."),
     label: () => say("Power off new03", "Éteindre new03"),
     act: () => power("off"),
   },
@@ -159,16 +180,17 @@ const RECOVERY = [
   ),
   request(
     () => say("Recover the guests", "Récupérer les invités"),
-    () => say("HA restarts its own guest. The bot moves the others to nodes that have their disks or replicas, and starts them.", "HA redémarre son propre invité. Le bot déplace les autres vers des nœuds qui ont leurs disques ou leurs répliques, puis les démarre."),
+    () => say("HA restarts its own guest. The bot moves the others to nodes that have their disks or replicas, and starts them. The file server has only a backup, so --abandon gives it up.", "HA redémarre son propre invité. Le bot déplace les autres vers des nœuds qui ont leurs disques ou leurs répliques, puis les démarre. Le serveur de fichiers n'a qu'une sauvegarde : --abandon l'abandonne."),
     () => say("Request recovery", "Demander la récupération"),
-    "recover new03",
+    "recover new03 --abandon 134",
   ),
   approval(() => `${say("Check the replica's age, then type new03 and approve.", "Vérifiez l'âge de la réplique, puis saisissez new03 et approuvez.")} ${proofOfPowerOff()}`),
+  ...RESTORE,
   ...RETURN,
 ];
 
 const FENCING = [
-  RECOVERY[0],
+  creation(false),
   {
     title: () => say("A node freezes", "Un nœud plante"),
     text: () => say("A memory error stops new03. To the other nodes, it looks like a power loss. The alert arrives within seconds.", "Une erreur mémoire bloque new03. Pour les autres nœuds, cela ressemble à une coupure de courant. L'alerte arrive en quelques secondes."),

@@ -31,7 +31,7 @@ class NodeControls:
     state: Callable[[], Object] = dict
     power: Callable[[str, str], None] | None = None
     link: Callable[[str, int, bool], None] | None = None
-    add_guests: Callable[[str], None] | None = None
+    add_guests: Callable[[str, bool], None] | None = None
     service: Callable[[str, str, bool], None] | None = None
     allow_routine: Callable[[], None] | None = None
     guest_fault: Callable[[int, str, bool], None] | None = None
@@ -191,7 +191,7 @@ class ControlApi:
     async def _guests(self, body: Object) -> Object:
         if self.nodes.add_guests is None:
             raise ImpossibleActionError("there are no simulated nodes here")
-        await asyncio.to_thread(self.nodes.add_guests, body["cluster"])
+        await asyncio.to_thread(self.nodes.add_guests, body["cluster"], bool(body.get("backup_only")))
         return self._cluster()
 
     async def _guest_fault(self, body: Object) -> Object:
