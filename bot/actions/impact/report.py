@@ -499,7 +499,7 @@ _PARTLY_RECOVERABLE = Text(
     "These guests can be recovered without their lost disks: {guests}", code="impact.partly-recoverable"
 )
 _RESTORABLE = Text(
-    "Only a backup survives of {guests}. A restore loses everything written since", code="impact.restorable"
+    "A restore can bring back {guests}, without anything written since the last backup", code="impact.restorable"
 )
 _CAVEATS = Text("Check the replica of {guests}: {why}", code="impact.replica-caveat")
 _SURVIVE = Text("surviving: {disks}")

@@ -1,6 +1,6 @@
 """The way of a guest that has only a backup: the offer to give it up, and the advice about what it leaves behind."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterator
 
 from bot.cluster.measures import AbandonedGuest
 from bot.cluster.pve.guests.needs import NODES_DIR
@@ -12,10 +12,10 @@ from bot.core.i18n import Text, join_texts
 ABANDONED_SUFFIX = ".abandoned"
 
 
-def advise_abandoning(node: str, vmids: Iterable[int], *, fence: bool) -> Text:
+def advise_abandoning(node: str, vmids: Collection[int], *, fence: bool) -> Text:
     """Suggest the `recover` that frees the VMIDs. It also recovers the node's other guests."""
     advice = GIVE_UP.suggest("recover {node} --fence --abandon {ids}") if fence else GIVE_UP
-    return advice.format(node=node, ids=",".join(map(str, sorted(vmids))))
+    return advice.format(node=node, n=len(vmids), ids=",".join(map(str, sorted(vmids))))
 
 
 def advise_renaming(entry: AbandonedGuest) -> Text:
@@ -51,7 +51,7 @@ def _advise_on_volumes(entry: AbandonedGuest, views: ClusterViews) -> Iterator[T
         yield _KEEP_DISABLED.format(jobs=", ".join(jobs))
 
 
-GIVE_UP = Text("If you cannot wait for the repair of {node}, give them up, then restore them: {suggestion}").suggest(
+GIVE_UP = Text("If you cannot wait for the repair of {node}, give {n:the guest|the guests} up first: {suggestion}").suggest(
     "recover {node} --abandon {ids}"
 )
 LEAVE_HA_FIRST = Text(
