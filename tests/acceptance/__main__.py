@@ -9,6 +9,7 @@ import time
 from pathlib import Path
 
 from tests.acceptance import (
+    abandon_scenarios,
     affinity_scenarios,
     backup_scenarios,
     by_hand_scenarios,
@@ -65,6 +66,7 @@ SCENARIOS = (
     *return_scenarios.SCENARIOS,
     *by_hand_scenarios.SCENARIOS,
     *outage_scenarios.SCENARIOS,
+    *abandon_scenarios.SCENARIOS,
     *leftover_scenarios.SCENARIOS,
     *hung_snapshot_scenarios.SCENARIOS,
     *lost_step_scenarios.SCENARIOS,
