@@ -13,6 +13,7 @@ START_FAILED = "guest.start-failed"
 LEFT_DOWN = "guest.left-down"
 STOPPED = "guest.stopped-without-task"
 PAUSED = "guest.paused-without-task"
+AWAITS_RESTORE = "recovery.guest-not-restored"
 DOWN_CODES = frozenset({DIED, START_FAILED, LEFT_DOWN, STOPPED, PAUSED})
 _START_LINE, _RESUME_LINE = "guest start ", "guest resume "
 
@@ -35,6 +36,8 @@ def is_down_guest(finding: Shown) -> bool:
 
 def replace_refused(finding: Shown) -> str:
     """Return the command that takes the place of a refused one: a down guest's details, which say what it lacks."""
+    if finding.code == AWAITS_RESTORE and finding.subject:  # its restore points have a form for another place
+        return f"backups {finding.subject.guests[0]}"
     is_start = is_down_guest(finding) and finding.command.startswith((_START_LINE, _RESUME_LINE))
     return guest_report(finding.command.split()[2]) if is_start else ""
 

@@ -17,7 +17,7 @@ from bot.core.wording.guest_label import guest_label
             [{"manual": [*"abc"], "restarts": [*"xyz"]}, {"manual": [*"def"]}],
             "a, b, c, d and 2 more stay down until you recover them. HA restarts x and 2 more.",
         ),
-        ([{"no-disks": ["db"]}], "db stays down: no online node has all its disks."),
+        ([{"no-disks": ["db"]}], "db stays down: no online node has all its disks. For a restore, see the impact."),
     ],
 )
 def test_guests_that_need_a_person_come_first(by_node, words):

@@ -9,7 +9,7 @@ from bot.cluster.health.evidence import ceph_check_of, evidence_of, without_evid
 from bot.cluster.health.headlines import split_lead
 from bot.core.action import Brief, Finding, Json, Report, Severity
 from bot.core.attachments import NavButton
-from bot.core.down_guests import is_down_guest
+from bot.core.down_guests import AWAITS_RESTORE, is_down_guest
 from bot.core.i18n import Language, Text, literal
 from bot.core.names import abbreviate
 from bot.core.wording.slash_command import slash_command
@@ -47,7 +47,8 @@ def render_brief(report: Report, brief: Brief, language: Language, cluster: str)
         is_advised = not is_terse or not advised or (is_essential and _kind(finding) not in advised)
         advised.add(_kind(finding))
         title = Finding(finding.level, literal(first, first).with_code(finding.code))
-        buttons = block_kit.suggestion_button(finding, cluster, language) if is_down_guest(finding) else []
+        is_down = is_down_guest(finding) or finding.code == AWAITS_RESTORE
+        buttons = block_kit.suggestion_button(finding, cluster, language) if is_down else []
         parts = [*block_kit.finding(title, language), *(advice(finding) if is_advised else buttons)]
         parts += details(finding, rest)
         blocks += block_kit.merge_rich_text(parts)

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
+from functools import partial
 
 from bot.cluster.changes.abandoned_guests import OLD_VOLUMES, RESTORE, advise_renaming, note_old_volumes
 from bot.cluster.ha.left_disks import describe_left_disks
@@ -12,6 +13,7 @@ from bot.cluster.health.guests.should_run import IdleGuest
 from bot.cluster.measures import AbandonedGuest
 from bot.cluster.pve.guests.exits import GuestExits
 from bot.core.action import Finding, PerNode, Severity, Subject
+from bot.core.down_guests import AWAITS_RESTORE
 from bot.core.finding_traits import FindingTrait
 from bot.core.guest_selector import guest_type
 from bot.core.i18n import Text, join_texts
@@ -75,7 +77,7 @@ def _find_released(facts: Facts) -> Iterator[Finding]:
         if not (entry.is_released and guest):
             continue
         if finding := describe_left_disks(facts.views, f"{guest_type(guest.kind).lower()}:{entry.guest}"):
-            yield replace(finding, text=finding.text.format(vmid=str(entry.guest)).with_code(_GONE.code))
+            yield replace(finding, text=finding.text.format(vmid=str(entry.guest)).with_code(_WITHOUT_DISKS.code))
 
 
 def _describe(guest: AwaitedGuest) -> Finding:
@@ -88,29 +90,35 @@ def _describe(guest: AwaitedGuest) -> Finding:
     if entry.is_restoring:
         return Finding(level, _RESTORING.format(**values, host=entry.host), subject=subject)
     if entry.successor:
-        text, advice = _ID_TAKEN.format(name=truncate(entry.successor)), _CHOOSE_BACKUP
+        text, advice, command = _ID_TAKEN.format(name=truncate(entry.successor)), _CHOOSE_BACKUP, f"backups {entry.guest}"
     elif entry.volumes and entry.are_volumes_seen:
-        text, advice = _DISKS_BACK, advise_renaming(entry)
+        text, advice, command = _DISKS_BACK, advise_renaming(entry), ""
     else:
-        text, advice = _GONE, RESTORE
+        text, advice, command = _GONE, RESTORE, f"guest restore {entry.guest}"
     fix = join_texts((advice.format(vmid=values["vmid"]), _DISMISS.format(vmid=values["vmid"])), ". ")
-    return Finding(level, text.format(**values), fix, subject=subject)
+    return Finding(level, text.format(**values), fix, command=command, subject=subject)
 
 
-def _describe_end(parts: Mapping[str, str], _guests: Sequence[int], observed: Observed) -> Resolution:
+def _describe_end(ended: Text, parts: Mapping[str, str], _guests: Sequence[int], observed: Observed) -> Resolution:
     if any(name.endswith(f" {parts['vmid']}") for name in observed.guests.running):
         return Resolution(_RUNS.format(**parts))
-    return Resolution(_NOT_AWAITED.format(**parts), is_healthy=False)
+    return Resolution(ended.format(**parts), is_healthy=False)
+
+
+def _declare_alert(kind: str, text: Text, ended: Text) -> Alert:
+    outcome = partial(_describe_end, ended)
+    return Alert(kind, {("vmid",): (text,)}, is_cluster_wide=True, updates_advice=True, resolved=ended, outcome=outcome)
 
 
 _GONE = Text(
-    "{guest} was given up with {node} ({origin}), and has not been restored", code="recovery.guest-not-restored"
+    "{guest} was given up with {node} ({origin}), and has not been restored", code=AWAITS_RESTORE
 ).format(vmid="")
 _RESTORING = Text("{guest} was given up with {node}, and its restore on {host} has not finished").with_code(_GONE.code)
 _ID_TAKEN = Text("{guest} was given up with {node}, and a guest named {name} now has its VMID").with_code(_GONE.code)
 _DISKS_BACK = Text(
     "{guest} was given up and has not been restored. {node} is back with its disks, which are newer than any backup"
 ).with_code(_GONE.code)
+_WITHOUT_DISKS = Text("Guest {vmid} lacks its disks", code="recovery.guest-without-disks")
 _NOT_WANTED = Text("{guest} was given up with {node}, and is not to be restored. {note}", code="recovery.guest-dismissed")
 _CHOOSE_BACKUP = Text("Protect its backups from that guest's pruning, and restore one under another VMID: {suggestion}").suggest(
     "backups {vmid}"
@@ -119,6 +127,7 @@ _DISMISS = Text("If it is no longer needed: {dismiss_command}").format(
     dismiss_command=Suggestion("guests dismiss {vmid}", has_button=False)
 )
 _RUNS = Text("Guest {vmid} is running again")
+_NOT_WITHOUT_DISKS = Text("Guest {vmid} is no longer on a node without its disks")
 _NOT_AWAITED = Text("Guest {vmid} no longer waits for a restore")
 
 CHECK = declare(
@@ -138,13 +147,7 @@ CHECK = declare(
     without_alert=(_NOT_WANTED.code, OLD_VOLUMES.code),
     advice=(_NOT_WANTED.code,),
     alerts=(
-        Alert(
-            NOT_RESTORED,
-            {("vmid",): (_GONE,)},
-            is_cluster_wide=True,
-            updates_advice=True,
-            resolved=_NOT_AWAITED,
-            outcome=_describe_end,
-        ),
+        _declare_alert(NOT_RESTORED, _GONE, _NOT_AWAITED),
+        _declare_alert("guest-without-disks", _WITHOUT_DISKS, _NOT_WITHOUT_DISKS),
     ),
 )
