@@ -12,10 +12,6 @@
 use strict;
 use warnings;
 use POSIX ();
-use PVE::INotify;
-use PVE::RPCEnvironment;
-use PVE::Storage;
-use PVE::Tools;
 
 my ($kind, $vmid, $archive, $storage, $mode, $stop_file) = @ARGV;
 my ($is_vm, $is_copy) = ($kind eq "qemu", $mode eq "copy");
@@ -25,7 +21,7 @@ my $earlier_firewall = "$firewall.before-restore";
 my (%earlier_volumes, $is_reserved, $is_stopped);
 $| = 1;
 
-require($api =~ s{::}{/}gr . ".pm");
+require(s{::}{/}gr . ".pm") for qw(PVE::RPCEnvironment PVE::INotify PVE::Storage PVE::Tools), $api;
 PVE::RPCEnvironment->setup_default_cli_env();
 my ($write_config, $destroy_config) = map { $class->can($_) } qw(write_config destroy_config);
 ## The task is another process, so it notes the volumes that it creates in a nameless file.
