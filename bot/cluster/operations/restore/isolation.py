@@ -29,7 +29,7 @@ class Loss:
 
 # These only act inside the container. Its files are extracted with the owners that `idmap` gives them.
 _INNER_LXC = r"(idmap|arch|uts\.name|(init|signal|prlimit|sysctl)\.[^:]+|environment(\.runtime)?|cap\.(drop|keep)):"
-_DRIVE = r"(ide|sata|scsi|virtio|efidisk|tpmstate|unused)\d+: "
+_DRIVE = r"(ide|sata|scsi|virtio|efidisk|tpmstate)\d+: "
 _PATTERNS = {
     LossKind.START_AT_BOOT: r"onboot: (?!0$)",
     LossKind.TAGS: r"tags:",

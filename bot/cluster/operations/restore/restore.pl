@@ -32,6 +32,11 @@ sub list_volumes {
     return grep { !$earlier_volumes{$_} } map { $_->{volid} } @{ $listed->{$storage} };
 }
 
+sub list_created {
+    seek($created, 0, 0);
+    return map { s/\n//r } <$created>;
+}
+
 sub is_shared {
     my ($line) = @_;
     return 1 if $line =~ m{^(?:@SHARED_OPTION@)};
@@ -59,6 +64,21 @@ sub isolate {
     $conf->{description} = join "\n\n", grep { length } $conf->{description}, $note;
 }
 
+sub clean_config {
+    my %conf = %{ $_[0] };
+    delete @conf{ grep { /^unused\d+$/ } keys %conf };
+    isolate(\%conf) if $is_copy;
+    return \%conf;
+}
+
+## After a power cut, `qm destroy` and `pct destroy` then remove the new volumes, and none of an earlier guest.
+sub attach_created {
+    my ($conf) = @_;
+    my %is_used = map { $_ => 1 } map { split /[,=]/ } grep { defined } values %$conf;
+    my @unused = grep { !$is_used{$_} } list_created();
+    $conf->{"unused$_"} = $unused[$_] for 0 .. $#unused;
+}
+
 sub replace {
     my ($name, $code) = @_;
     no strict "refs";
@@ -69,9 +89,9 @@ sub replace {
 sub intercept_proxmox {
     replace("${class}::write_config", sub {
         my ($self, $id, $conf) = @_;
-        my %locked = (%$conf, lock => "create");
-        isolate(\%locked) if $is_copy;
-        $write_config->($self, $id, \%locked);
+        my $locked = clean_config({ %$conf, lock => "create" });
+        attach_created($locked);
+        $write_config->($self, $id, $locked);
         $is_reserved = 1;
     });
     ## The VMID stays taken until `clean_up` is done, so that whatever has it by then is this restore's.
@@ -80,6 +100,7 @@ sub intercept_proxmox {
     replace("PVE::Storage::vdisk_alloc", sub {
         my $volume = $allocate->(@_);
         syswrite($created, "$volume\n");
+        $class->write_config($vmid, $class->load_config($vmid));
         return $volume;
     });
     ## It would attach an earlier guest's volumes as unused disks, which are deleted together with the VM.
@@ -128,8 +149,7 @@ sub restore {
 }
 
 sub unlock {
-    my $conf = $class->load_config($vmid);
-    isolate($conf) if $is_copy;
+    my $conf = clean_config($class->load_config($vmid));
     delete $conf->{lock};
     $write_config->($class, $vmid, $conf);
 }
@@ -145,8 +165,7 @@ sub clean_up {
     if (!$is_vm && system("mountpoint", "-q", $root) == 0) {
         system("umount", "-R", $root) == 0 or die "$root is still mounted\n";
     }
-    seek($created, 0, 0);
-    my %is_created = map { s/\n//r => 1 } <$created>;
+    my %is_created = map { $_ => 1 } list_created();
     for my $volume (grep { $is_created{$_} } list_volumes()) {
         eval { PVE::Storage::vdisk_free(PVE::Storage::config(), $volume); 1 } or print $@;
     }
@@ -169,7 +188,7 @@ my ($had_firewall, $must_put_back);
 my $is_restored = eval {
     %earlier_volumes = map { $_ => 1 } list_volumes();
     $had_firewall = -e $firewall;
-    PVE::Tools::file_copy($firewall, $earlier_firewall) if $had_firewall && !-e $earlier_firewall;
+    PVE::Tools::file_copy($firewall, $earlier_firewall) if $had_firewall;
     $must_put_back = $had_firewall;
     intercept_proxmox();
     die "stopped before it began\n" if $is_stopped || -e $stop_file;
