@@ -27,7 +27,7 @@ printf 'name: vm100\\nonboot: 1\\nhostpci0: 01:00\\nscsi0: local:100/vm-100-disk
 cat >/opt/api/PVE/RPCEnvironment.pm <<'END'
 {API}END"""
 REMOVE = f"rm -rf /opt/api /var/lib/vz/images/900 /etc/pve/firewall/900.fw {ARCHIVE} {COPY}"
-PERL = '[ "$1" != - ] || export PERL5LIB=/opt/api\nexec /usr/bin/perl "$@"'  # reads go without the stand-in
+PERL = 'case $2 in *create_vm*) export PERL5LIB=/opt/api ;; esac\nexec /usr/bin/perl "$@"'
 
 
 @pytest.fixture

@@ -56,6 +56,7 @@ GOOD_PATHS = {
     ("guest", "reboot"): GUEST_POWER,
     ("guest", "migrate"): "test_guest.py::test_a_guest_migrates_alone",
     ("guest", "backup"): "test_guest.py::test_a_backup_outlives_the_step_that_starts_it",
+    ("guest", "restore"): "test_restore.py::test_a_copy_is_restored_without_the_originals_devices",
     ("guest", "resume"): "test_guest.py::test_a_vm_is_resumed_only_from_the_approved_state",
     ("guest", "unlock"): "test_guest.py::test_a_backup_lock_is_cleared_only_while_no_backup_runs",
     ("guest", "snapshot"): SNAPSHOTS,

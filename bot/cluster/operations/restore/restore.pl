@@ -5,6 +5,8 @@
 ## Follows qemu-server 8.0.6 to 9.2.26 (API2/Qemu.pm: create_vm; QemuServer.pm: restore_vma_archive and
 ## restore_proxmox_backup_archive) and pve-container 5.2 to 6.1.30 (API2/LXC.pm: create_vm; LXC/Create.pm).
 ##
+## restore.sh puts it in single quotes, so the code must have none.
+##
 ## Arguments: qemu|lxc VMID ARCHIVE STORAGE copy|return STOP_FILE
 ## Output: the task's log, and a container's progress. After a failure, the last lines say whether anything is left.
 ## Exit codes: 0 the guest is complete and unlocked; 1 it is not.
@@ -113,7 +115,7 @@ sub intercept_proxmox {
 sub print_progress {
     my ($task) = @_;
     my $written = 0;
-    for my $pid (split " ", `pgrep -s $task '^(tar|proxmox-backup)'`) {
+    for my $pid (split " ", `pgrep -s $task "^(tar|proxmox-backup)"`) {
         open(my $io, "<", "/proc/$pid/io") or next;
         my ($bytes) = join("", <$io>) =~ /^wchar: (\d+)/m;
         $written = $bytes if ($bytes // 0) > $written;
@@ -130,7 +132,7 @@ sub watch_task {
         my $must_signal = -e $stop_file && $second >= $signal_at;
         my $must_print = !$is_vm && $second % @PROGRESS_S@ == 0;
         next if !$must_signal && !$must_print;
-        my ($task) = `pgrep -P $parent -f '^task UPID:'` =~ /(\d+)/ or next;
+        my ($task) = `pgrep -P $parent -f "^task UPID:"` =~ /(\d+)/ or next;
         print_progress($task) if $must_print;
         next if !$must_signal;
         kill "TERM", -$task;

@@ -8,6 +8,4 @@ if [ "${6-}" = @STOP@ ]; then
   : >"@RUNTIME_DIR@/$7.stop"
   exit 0
 fi
-exec perl - "$@" "@RUNTIME_DIR@/${@TICKET_VARIABLE@-}.stop" <<'END_OF_PERL'
-@RESTORE@
-END_OF_PERL
+exec perl -e '@RESTORE@' "$@" "@RUNTIME_DIR@/${@TICKET_VARIABLE@-}.stop"
