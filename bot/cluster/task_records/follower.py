@@ -160,14 +160,14 @@ def _join_edits(
     by_worker: dict[tuple[int, str], list[int]] = {}
     for position, followed in enumerate(joined):
         by_worker.setdefault((_worker_pid(followed.task), followed.task.user), []).append(position)
-    loose = []
+    loose: list[ConfigEdit] = []
     for edit in edits:
         positions = by_worker.get((edit.pid, edit.user), [])
-        position = next((at for at in positions if _ran_at(joined[at].task, edit.at_s)), None)
-        if position is None:
+        match = next((at for at in positions if _ran_at(joined[at].task, edit.at_s)), None)
+        if match is None:
             loose.append(edit)
         else:
-            joined[position] = replace(joined[position], keys=tuple(sorted({*joined[position].keys, *edit.keys})))
+            joined[match] = replace(joined[match], keys=tuple(sorted({*joined[match].keys, *edit.keys})))
     return loose, joined
 
 

@@ -73,8 +73,8 @@ def _note_read(
     node: NodeName, entry: NodeProgress, activity: NewActivity, now_s: int
 ) -> tuple[NodeProgress, OutsideGap | None]:
     if entry.trail.is_new:
-        gap = OutsideGap(node=node, since_s=None, until_s=now_s, cause=GapCause.FIRST_START)
-        return NodeProgress(read_s=now_s, recorded_s=now_s), gap
+        earlier = OutsideGap(node=node, since_s=None, until_s=now_s, cause=GapCause.FIRST_START)
+        return NodeProgress(read_s=now_s, recorded_s=now_s), earlier
     if activity.cursor == START != activity.place and not activity.has_lost_place:
         # The node has tasks but no line about them, as with journald's Storage=none. Edits cannot be seen.
         return _note_failure(node, entry, now_s)
