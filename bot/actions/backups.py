@@ -1,4 +1,4 @@
-"""/pve-cluster backups: show which guests the backup jobs cover, and the age of each guest's last good backup.
+"""/pve-cluster backups: show which guests the backup jobs cover, each guest's last good backup, and its restore points.
 
 A read has arguments, facts and a report; `ACTION`, at the end, declares them. `bot.cluster.backups` judges the backups,
 so that `status` and the health watch agree with this command.
@@ -7,11 +7,14 @@ so that `status` and the health watch agree with this command.
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
+from functools import partial
 
 from bot.cluster.backups import findings
 from bot.cluster.backups.facts import Location
 from bot.cluster.backups.failed_tasks import without_judged
-from bot.cluster.backups.latest import Backup, listing_age_note, listing_age_s
+from bot.cluster.backups.latest import UNLISTED, Backup, listing_age_note, listing_age_s
+from bot.cluster.backups.point_list import PageNumber, check_unlisted, select_page, with_points
+from bot.cluster.backups.points import RestorePoints, find_points, point_reads, with_fresh_listings
 from bot.cluster.backups.protected import ProtectedBackup, check_protected, list_protected
 from bot.cluster.backups.status import BackupState, BackupStatusFacts, GuestBackups, StorageVerdict, followup_facts
 from bot.cluster.health.guests.locks import check_backup_locks
@@ -20,7 +23,7 @@ from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.health.task_context import with_task_context
 from bot.cluster.host.logs.upgrade_log import UpgradeLog
 from bot.cluster.parsing.results import select_nodes
-from bot.cluster.pve.guests.index import GuestEntry, GuestIndex
+from bot.cluster.pve.guests.index import GuestIndex
 from bot.cluster.pve.tasks.history import TaskHistory, TaskLogs
 from bot.cluster.pve.vzdump_jobs import VzdumpJob
 from bot.cluster.task_failures.findings import describe_failures, select_persistent
@@ -39,9 +42,11 @@ from bot.core.action import (
     Subcommand,
     Table,
 )
-from bot.core.guest_selector import GuestSelector, resolve_guest
+from bot.core.guest_selector import UNKNOWN_ID, GuestSelector
 from bot.core.i18n import Text, UserError, join_texts, verbatim
 from bot.core.names import NodeName, abbreviate, truncate
+from bot.core.reads import StagedReads
+from bot.core.traits import Trait
 
 MAX_ROWS = 10
 MIN_ROWS = 4
@@ -53,6 +58,7 @@ _ORDER = tuple(BackupState)
 class BackupsArgs:
     guest: GuestSelector | None = None
     node: NodeName | None = field(default=None, kw_only=True)
+    page: PageNumber | None = field(default=None, kw_only=True)
 
 
 @dataclass(frozen=True)
@@ -69,16 +75,24 @@ class Facts:
         return failures.on(self.backups.readers)
 
 
-def followup_reads(_args: BackupsArgs, facts: Facts) -> FollowupReads:
-    """List the storages that the jobs use, and read what may explain the failed tasks."""
+def followup_reads(args: BackupsArgs, facts: Facts) -> FollowupReads:
+    """List the storages that hold backups, and read what may explain the failed tasks."""
     reads = dict(followup_facts(facts.backups))
     reads["failure_logs"] = facts.failures.log_reads()
     reads["upgrades"] = facts.failures.upgrade_reads()
-    return reads
+    if args.guest is None:
+        return reads
+    return StagedReads(reads, partial(_point_reads, args.guest, args))
+
+
+def _point_reads(guest: GuestSelector, args: BackupsArgs, facts: Facts) -> FollowupReads:
+    selector = _narrow_to_node(guest, args.node, facts.backups)
+    reads = point_reads(selector, facts.backups, wanted=partial(select_page, page=args.page or 1))
+    return reads.then(facts)  # the guests, which its first stage reads, are known
 
 
 def report(args: BackupsArgs, gathered: Facts, _after: Facts) -> Report:
-    """Show one guest in detail, or a table of the guests with the worst first.
+    """Show one guest with its restore points, or a table of the guests with the worst first.
 
     Raises:
         NodeUnreachableError: The guests could not be read.
@@ -86,7 +100,53 @@ def report(args: BackupsArgs, gathered: Facts, _after: Facts) -> Report:
     """
     facts = gathered.backups
     _require_guests(facts)
-    statuses = sorted(_select(args, facts), key=_worst_first)
+    if args.node:
+        _require_node(args.node, facts)
+    if args.guest:
+        return _report_guest(args.guest, args, gathered)
+    if args.page:
+        raise UserError(PAGE_NEEDS_GUEST)
+    statuses = [status for status in facts.statuses if args.node in {None, status.guest.node}]
+    return lead_with_cause(_report_states(args, gathered, sorted(statuses, key=_worst_first)))
+
+
+def _report_guest(guest: GuestSelector, args: BackupsArgs, gathered: Facts) -> Report:
+    if guest.id is None and gathered.backups.index.errors:  # a guest that could not be read may have the same name
+        raise NodeUnreachableError(NO_MEMBER.format(why=next(iter(gathered.backups.index.errors.values()))))
+    points = find_points(_narrow_to_node(guest, args.node, gathered.backups), gathered.backups)
+    facts = replace(gathered.backups, listings=with_fresh_listings(gathered.backups, points))
+    if points.guest is None:
+        result = _report_absent(points, facts)
+    elif args.node and points.guest.node != args.node:
+        raise UserError(ELSEWHERE.format(vmid=points.vmid, home=points.guest.node, node=args.node))
+    else:
+        statuses = [status for status in facts.statuses if status.guest.id == points.vmid]
+        result = _report_states(args, replace(gathered, backups=facts), statuses)
+
+    # The guest's state may already name a storage that could not be listed.
+    named = {finding.text.values["storage"] for finding in result.findings if finding.code == UNLISTED.code}
+    unlisted = {location: why for location, why in points.unlisted.items() if str(location) not in named}
+    notes = (*result.findings, *check_unlisted(replace(points, unlisted=unlisted)))
+    not_listed = [_unlisted_data(location, why) for location, why in (facts.unlisted | dict(points.unlisted)).items()]
+    result = replace(result, findings=notes, findings_first=True, data={**result.data, "not_listed": not_listed})
+    return lead_with_cause(with_points(result, points, args.page or 1, facts.now_s))
+
+
+def _report_absent(points: RestorePoints, facts: BackupStatusFacts) -> Report:
+    """Report on a guest that was deleted, or given up with `recover --abandon`."""
+    if not points.points and not points.unlisted:
+        raise UserError(UNKNOWN_ID.format(id=points.vmid))
+    protected = [backup for backup in list_protected(facts) if backup.vmid == points.vmid]
+    if points.points:
+        level = Severity.NOTE if points.newest_good else Severity.WARNING
+        headline = (ABSENT if points.newest_good else ABSENT_WITHOUT_GOOD).format(guest=points.label)
+    else:
+        level, headline = Severity.UNKNOWN, ABSENT_WITHOUT_ANY.format(guest=points.label)
+    return Report(level, headline, data=_data(facts, (), protected))
+
+
+def _report_states(args: BackupsArgs, gathered: Facts, statuses: Sequence[GuestBackups]) -> Report:
+    facts = gathered.backups
     protected = _select_protected(args, facts, statuses)
     is_single = args.guest is not None
 
@@ -107,7 +167,7 @@ def report(args: BackupsArgs, gathered: Facts, _after: Facts) -> Report:
         result = replace(result, tables=(_table(facts, statuses[:rows]),))
         if len(statuses) > rows:
             result = replace(result, next=(MORE.format(n=len(statuses) - rows),))
-    return lead_with_cause(result)
+    return result
 
 
 def _require_guests(facts: BackupStatusFacts) -> None:
@@ -121,20 +181,6 @@ def _require_guests(facts: BackupStatusFacts) -> None:
     raise NodeUnreachableError(NO_MEMBER.format(why=NOT_MOUNTED))
 
 
-def _select(args: BackupsArgs, facts: BackupStatusFacts) -> list[GuestBackups]:
-    statuses = list(facts.statuses)
-    if args.node:
-        _require_node(args.node, facts)
-        statuses = [status for status in statuses if status.guest.node == args.node]
-    if args.guest is None:
-        return statuses
-
-    guest = _find_guest(args.guest, facts, statuses)
-    if args.node and guest.node != args.node:
-        raise UserError(ELSEWHERE.format(vmid=guest.id, home=guest.node, node=args.node))
-    return [status for status in statuses if status.guest.id == guest.id]
-
-
 def _require_node(node: NodeName, facts: BackupStatusFacts) -> None:
     known: set[str] = set(facts.views.ids or facts.readers)
     known.update(guest.node for guest in facts.guests.values())  # a removed node can still own guests
@@ -142,15 +188,10 @@ def _require_node(node: NodeName, facts: BackupStatusFacts) -> None:
         raise UserError(NO_SUCH_NODE.format(node=node, known=", ".join(sorted(known))))
 
 
-def _find_guest(selector: GuestSelector, facts: BackupStatusFacts, candidates: Sequence[GuestBackups]) -> GuestEntry:
-    if selector.id is not None:
-        return resolve_guest(selector, facts.guests.values())
-    if facts.index.errors:  # a guest that could not be read may have the same name
-        why = next(iter(facts.index.errors.values()))
-        raise NodeUnreachableError(NO_MEMBER.format(why=why))
-    # The candidates come first, so that --node chooses among guests of the same name.
-    namesakes = [status.guest for status in candidates if status.guest.name.lower() == selector.lower()]
-    return resolve_guest(selector, namesakes or facts.guests.values())
+def _narrow_to_node(guest: GuestSelector, node: NodeName | None, facts: BackupStatusFacts) -> GuestSelector:
+    """Let `--node` choose among guests of the same name."""
+    namesakes = [entry for entry in facts.guests.values() if entry.node == node and entry.name.lower() == guest.lower()]
+    return GuestSelector(str(namesakes[0].id)) if guest.id is None and len(namesakes) == 1 else guest
 
 
 def _worst_first(status: GuestBackups) -> tuple[bool, int, int, int]:
@@ -384,6 +425,10 @@ STATES = {
 HEADLINE = Text("Backups of {n} {n:guest|guests}: {counts}")
 COUNT = Text("{n} {state}", context="backup count")
 ONE = Text("Backup of {guest}: {state}")
+ABSENT = Text("Guest {guest} is not in the cluster, but can be restored")
+ABSENT_WITHOUT_GOOD = Text("Guest {guest} is not in the cluster, and none of its backups is known to be good")
+ABSENT_WITHOUT_ANY = Text("This cluster has no guest {guest}, and no backup of it was found")
+PAGE_NEEDS_GUEST = Text("--page turns the pages of one guest's restore points. Name the guest")
 NO_GUESTS = Text("There are no guests to back up")
 GUEST = Text("Guest")
 STATE = Text("State")
@@ -402,7 +447,7 @@ NOT_MOUNTED = Text("No member has /etc/pve mounted. Run {suggestion}").suggest("
 NO_SUCH_NODE = Text("This cluster has no node “{node}”. Nodes: {known}")
 ELSEWHERE = Text("Guest {vmid} is on {home}, not on {node}")
 
-SUMMARY = Text("Show backup coverage and each guest's last good backup")
+SUMMARY = Text("Show backup coverage, or one guest's restore points")
 ACTION = Action(
     name="backups",
     group="guests",
@@ -416,11 +461,13 @@ ACTION = Action(
             facts=Facts,
             followup_reads=followup_reads,
             report=report,
+            traits=Trait.BUTTONS_NAME_CLUSTER,
         ),
     ),
     help=Text(
         "Read-only. Compares the enabled jobs under Datacenter → Backup with the backups on their storages. A backup "
         "is good if it is complete and has not failed verification. It is overdue 6 hours after the longest gap in "
-        "its job's schedule. Listings are kept for 5 minutes; a storage that cannot be listed means unknown."
+        "its job's schedule. A storage that cannot be listed means unknown. With a guest, even a deleted one, it lists "
+        "the restore points on all storages, newest first."
     ),
 )

@@ -84,7 +84,7 @@ class CommandProcessor(CommandPipeline[Cluster]):
             cluster = self.chooser.choose(command.cluster, channel, user)
             self._build_responder(None).pin_window(command, cluster, user)
 
-    def load_menu(self, spec: MenuSpec, begun: Command, cluster: ClusterName) -> Menu:
+    def load_menus(self, spec: MenuSpec, begun: Command, cluster: ClusterName) -> Mapping[str, Menu]:
         """Read what a form offers. The caller authorizes the user. Raise `UserError` if the facts are unavailable."""
         collector = self._collectors.build(self.clusters[cluster], begun)
         facts = collector.gather(begun.subcommand.facts, partial(spec.followup_reads, begun.args))

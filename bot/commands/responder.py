@@ -207,8 +207,19 @@ class _Session:
         if command.has(Trait.BUTTONS_NAME_CLUSTER):
             buttons = [replace(button, line=f"{button.line} --cluster {cluster}") for button in report.buttons]
             report = replace(report, buttons=tuple(buttons))
+        if report.pair_buttons:
+            allowed = {number: button for number, button in report.pair_buttons.items() if self._may_type(button.line)}
+            report = replace(report, pair_buttons=allowed)
         report = self.responder.complete_report(command, observation, self.user, report)
         return self.responder.mark(command, cluster, report)
+
+    def _may_type(self, line: str) -> bool:
+        pipeline = self.responder.pipeline
+        try:
+            command = parser.parse(line, pipeline.actions)
+        except UserError:
+            return False
+        return policy.is_authorized(self.user, command, self.cluster.name, pipeline.rules)
 
 
 def _with_reads(response: Response, collector: FactCollector) -> Response:

@@ -17,20 +17,21 @@ class Menu:
     Attributes:
         hint: What was left out, and why.
         delegate_hint: The same, in words that tell only of the chosen guests. Delegates never read `hint`.
+        if_empty: What happens if an optional argument is left empty.
     """
 
     labels: Mapping[str, Text]
     hint: Text | None = None
     delegate_hint: Text | None = field(default=None, compare=False)
+    if_empty: Text | None = None
 
 
 @dataclass(frozen=True, kw_only=True)
 class MenuSpec:
-    """How to find the menu of one argument. Both functions are pure, and take the subcommand's facts.
+    """How to find a form's menus, by argument. Both functions are pure, and take the subcommand's facts.
 
     A menu is only a convenience: the command that the form submits is checked like a typed one.
     """
 
-    argument: str
-    build: Callable[[TypedArguments, Any], Menu]
+    build: Callable[[TypedArguments, Any], Mapping[str, Menu]]
     followup_reads: Callable[[TypedArguments, Any], Mapping[str, Any]] = lambda _typed, _facts: {}

@@ -113,7 +113,7 @@ class FallbackReads(dict[NodeName, tuple[str, ...]]):
 class PromptReads(dict[NodeName, tuple[str, ...]]):
     """One `SlowFact` field of `FollowupReads`, with a shorter wait. The reads go on in the background.
 
-    `max_age_s` can shorten the time for which the cache reuses a result.
+    `max_age_s` can shorten the time for which the cache reuses a result, except for the health watch.
     """
 
     def __init__(

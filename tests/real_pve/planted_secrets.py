@@ -129,6 +129,7 @@ PLANTERS = {
     "MachinePins": guest_files,
     "AcmePlugins": replacing(f"dns: cloud\n\tapi cf\n{UNUSED}"),
     "Addresses": in_json(),
+    "BackupConfigs": replacing(GUEST_OPTIONS),
     "BackupJobConfig": replacing(JOBS),
     "BackupJobs": in_json('[{"id": "a", "schedule": "2:00", "next-run": 4102444800, "mailto": "§"}]'),
     "BootState": appending("\n==> /etc/network/interfaces.new <==\n# §"),
@@ -138,6 +139,7 @@ PLANTERS = {
     "ConfiguredPorts": replacing("# §\niface vmbr0 inet §\n\tbridge-ports eno1\n\twpa-psk §\n\tpost-up § §\n§ §\n"),
     "Dmi": replacing("uuid=§\nserial=§\n"),
     "GuestFile": appending("scsi7: nfs:131/a.raw,serial=§\nhostpci0: 01:00,romfile=§\n"),
+    "GuestListings": replacing("131 qemu 1800000000 4096 none p. nfs:backup/vzdump-qemu-131-a.vma § §\n"),
     "HaResources": in_sections("vm: 133\n\tstate stopped\n"),
     "HaRules": in_files(
         **{

@@ -4,8 +4,9 @@ import json
 import re
 from dataclasses import dataclass, field, replace
 
+from bot.cluster.backups.archive_config import BackupConfigs
 from bot.cluster.backups.guest_files import ChangeTimes
-from bot.cluster.backups.listing import NAME
+from bot.cluster.backups.listing import NAME, BackupListings
 from bot.cluster.backups.status import BackupTasks
 from bot.cluster.pve.tasks.history import DIRECTORY
 from bot.core.action import CommandResult, NodeUnreachableError
@@ -33,6 +34,23 @@ def task(storage, age, *, failed=(), finished=(), node="pve01"):
     return node, guests[0] if len(guests) == 1 else "", age, "job errors" if failed else "OK", log
 
 
+@dataclass(frozen=True)
+class Archived:
+    """One backup. `config` has its lines, or is the error of reading them."""
+
+    vmid: int
+    age: int
+    kind: str = "qemu"
+    size: int = 1 << 30
+    verification: str = "none"
+    flags: str = ""
+    note: str = ""
+    config: tuple | str = ("name: web",)
+
+    def volume(self, storage):
+        return f"{storage}:backup/{self.kind}/{self.vmid}/T{self.age}Z"
+
+
 @dataclass
 class Site:
     """A `NodeReader`. Times are ages in seconds.
@@ -40,6 +58,7 @@ class Site:
     Attributes:
         guests: The node, folder and configuration lines, by VMID.
         backups: By storage or `STORAGE@NODE`: rows of (VMID, type, age[, age of a corrupt one]), or an error.
+        archives: By the same keys, further `Archived` backups, which only a listing for one guest shows.
         tasks: Rows of (node, ID, age, status, log lines). A status of "" means running.
         edited: The age of the files that are not a month old, by VMID or path.
         errors: The error of each read that fails, by its command.
@@ -51,6 +70,7 @@ class Site:
     pools: str = ""
     storages: str = STORAGES
     backups: dict = field(default_factory=lambda: {"pbs": [(100, "qemu", 5 * HOUR)]})
+    archives: dict = field(default_factory=dict)
     tasks: list = field(default_factory=list)
     edited: dict = field(default_factory=dict)
     inactive: tuple = ()
@@ -58,6 +78,7 @@ class Site:
     others: SimulatedNodes = field(default_factory=lambda: SimulatedNodes(SimulatedCluster(pve_prod())))
     now: int = field(default_factory=lambda: now_us() // 1_000_000)
     listed: list = field(default_factory=list)
+    extracted: list = field(default_factory=list)
 
     @property
     def names(self):
@@ -71,7 +92,10 @@ class Site:
         if isinstance(usual, NodeUnreachableError):
             return usual
         if NAME in call.argv:
-            return self._listing(call.node, call.argv[-1])
+            _, storage, *guest = call.argv[len(BackupListings.COMMAND) :]
+            return self._archives(call.node, storage, *guest) if guest else self._listing(call.node, storage)
+        if call.argv[:-1] == BackupConfigs.COMMAND:
+            return self._config(call.node, call.argv[-1])
         text = self._text(call.node, call.argv, usual.stdout)
         return usual if text is None else replace(usual, exit=0, stdout=text, stderr="")
 
@@ -83,6 +107,36 @@ class Site:
         times = ((id_, kind, [self.now - age if age else 0 for age in (*ages, 0)]) for id_, kind, *ages in rows)
         text = "".join(f"{id_} {kind} {at[0]} {at[1]}\n" for id_, kind, at in times)
         return CommandResult(node, 0, text, sent_at_us=self.now * 1_000_000)
+
+    def _stored(self, node, storage):
+        rows = self.backups.get(f"{storage}@{node}", self.backups.get(storage, []))
+        if isinstance(rows, str):
+            return rows
+        stored = list(self.archives.get(f"{storage}@{node}", self.archives.get(storage, [])))
+        for vmid, kind, *ages in rows:
+            states = zip(ages, ("none", "failed"), strict=False)
+            stored += [Archived(vmid, age, kind, verification=state) for age, state in states if age]
+        return stored
+
+    def _archives(self, node, storage, guest):
+        stored = self._stored(node, storage)
+        if isinstance(stored, str):
+            return CommandResult(node, 3, "", stored)
+        text = "".join(
+            f"{each.vmid} {each.kind} {self.now - each.age} {each.size} {each.verification} {each.flags}. "
+            f"{each.volume(storage)} {each.note}\n"
+            for each in stored
+            if guest in {str(each.vmid), *each.note.split()}
+        )
+        return CommandResult(node, 0, text, sent_at_us=self.now * 1_000_000)
+
+    def _config(self, node, volume):
+        self.extracted.append(volume)
+        storage = volume.partition(":")[0]
+        config = next(each.config for each in self._stored(node, storage) if each.volume(storage) == volume)
+        if isinstance(config, str):
+            return CommandResult(node, 3, "", config)
+        return CommandResult(node, 0, "".join(f"{line}\n" for line in config))
 
     def _text(self, node, argv, usual):
         paths = {id_: f"/etc/pve/nodes/{home}/{folder}/{id_}.conf" for id_, (home, folder, _) in self.guests.items()}

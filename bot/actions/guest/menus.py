@@ -58,16 +58,16 @@ def _label_snapshots(subject: GuestWithSnapshots, snapshots: Iterable[Snapshot])
     return labels
 
 
-def _list_deletable(typed: TypedArguments, facts: Facts) -> Menu:
+def _list_deletable(typed: TypedArguments, facts: Facts) -> dict[str, Menu]:
     subject = _select_snapshots(typed, facts)
     labels = _label_snapshots(subject, reversed(subject.listed.snapshots))
-    return _build_menu(labels, None if labels else _NO_SNAPSHOTS.format(guest=subject.guest.label))
+    return {"snapshot": _build_menu(labels, None if labels else _NO_SNAPSHOTS.format(guest=subject.guest.label))}
 
 
-def _list_rollback_points(typed: TypedArguments, facts: Facts) -> Menu:
+def _list_rollback_points(typed: TypedArguments, facts: Facts) -> dict[str, Menu]:
     subject = _select_snapshots(typed, facts)
     if not subject.listed.snapshots:
-        return _build_menu({}, _NO_SNAPSHOTS.format(guest=subject.guest.label))
+        return {"snapshot": _build_menu({}, _NO_SNAPSHOTS.format(guest=subject.guest.label))}
     possible, reasons = [], []
     for snapshot in reversed(subject.listed.snapshots):
         if is_incomplete(subject, snapshot):
@@ -76,7 +76,7 @@ def _list_rollback_points(typed: TypedArguments, facts: Facts) -> Menu:
             reasons.append(_NOT_NEWEST)
         else:
             possible.append(snapshot)
-    return _build_menu(_label_snapshots(subject, possible), _join_reasons(reasons))
+    return {"snapshot": _build_menu(_label_snapshots(subject, possible), _join_reasons(reasons))}
 
 
 def with_target_menu(migrate: AnySubcommand) -> AnySubcommand:
@@ -86,7 +86,7 @@ def with_target_menu(migrate: AnySubcommand) -> AnySubcommand:
     def parse(typed: TypedArguments) -> MigrateArgs:
         return MigrateArgs(typed["guest"], accept=typed.get("accept"))
 
-    def list_targets(typed: TypedArguments, facts: Facts) -> Menu:
+    def list_targets(typed: TypedArguments, facts: Facts) -> dict[str, Menu]:
         guests = [select(Args(selector), facts) for selector in typed["guest"].selectors]
         homes = {guest.node for guest in guests}
         labels, refusals = {}, []
@@ -100,12 +100,12 @@ def with_target_menu(migrate: AnySubcommand) -> AnySubcommand:
                 labels[str(node)] = verbatim(node)
         hint = _join_reasons(refusal.text for refusal in refusals)
         screened = screen_findings(refusals, {guest.id for guest in guests})
-        return Menu(labels, hint, _join_reasons(refusal.text for refusal in screened))
+        return {"node": Menu(labels, hint, _join_reasons(refusal.text for refusal in screened), BOT_CHOOSES)}
 
     def followup_reads(typed: TypedArguments, facts: Facts) -> FollowupReads:
         return migrate.followup_reads(parse(typed), facts)
 
-    return replace(migrate, menu=MenuSpec(argument="node", build=list_targets, followup_reads=followup_reads))
+    return replace(migrate, menu=MenuSpec(build=list_targets, followup_reads=followup_reads))
 
 
 def _first_refusal(findings: Iterable[Finding]) -> Finding | None:
@@ -123,7 +123,7 @@ def _storage_reads(typed: TypedArguments, facts: backup.Facts) -> FollowupReads:
     return {"space": {task.node: StorageSpace.ARGV for task in reachable}, "servers": servers}
 
 
-def _list_storages(typed: TypedArguments, facts: backup.Facts) -> Menu:
+def _list_storages(typed: TypedArguments, facts: backup.Facts) -> dict[str, Menu]:
     """Offer the storages that have room for backups on every node concerned, with the first node's free space."""
     tasks = backup.plan_backups(backup.Args(typed["guest"]), facts)
     first, *others = map(_label_storages, tasks)
@@ -133,7 +133,8 @@ def _list_storages(typed: TypedArguments, facts: backup.Facts) -> Menu:
         if room.verdict is Verdict.NO_ROOM and not accepts(typed.get("accept"), SPACE):
             reasons.append(room.describe())
             labels = {id_: label for id_, label in labels.items() if id_ not in room.storages}
-    return _build_menu(labels, _join_reasons(reasons) or (None if labels else _NO_STORAGE))
+    menu = _build_menu(labels, _join_reasons(reasons) or (None if labels else _NO_STORAGE))
+    return {"storage": replace(menu, if_empty=_JOBS_STORAGE)}
 
 
 def _label_storages(task: backup.NodeBackup) -> Mapping[str, Text]:
@@ -158,12 +159,14 @@ def _join_reasons(reasons: Iterable[Text]) -> Text | None:
     return join_texts([*distinct[:_MAX_REASONS], *more], "\n") if distinct else None
 
 
+BOT_CHOOSES = Text("Leave empty to let the bot choose.")
+_JOBS_STORAGE = Text("Leave empty to use the storage of the guest's backup job.")
 _NO_SNAPSHOTS = Text("{guest} has no snapshots")
 _INCOMPLETE = Text("Snapshot {name} is incomplete")
 _NOT_NEWEST = Text("Older snapshots are not listed: this storage rolls back only to the newest")
 _NO_STORAGE = Text("No active storage holds backups")
 _STORAGE = Text("{storage} · {free} free")
 
-ROLLBACK_POINTS = MenuSpec(argument="snapshot", build=_list_rollback_points, followup_reads=_snapshot_reads)
-SNAPSHOTS = MenuSpec(argument="snapshot", build=_list_deletable, followup_reads=_snapshot_reads)
-STORAGES = MenuSpec(argument="storage", build=_list_storages, followup_reads=_storage_reads)
+ROLLBACK_POINTS = MenuSpec(build=_list_rollback_points, followup_reads=_snapshot_reads)
+SNAPSHOTS = MenuSpec(build=_list_deletable, followup_reads=_snapshot_reads)
+STORAGES = MenuSpec(build=_list_storages, followup_reads=_storage_reads)

@@ -14,12 +14,11 @@ from bot.cluster.backups.guest_files import BackupOptions
 from bot.cluster.pve.guests.addresses import GuestAddresses
 from bot.cluster.pve.guests.snapshots import GuestSnapshots
 from bot.cluster.pve.rrd_history import RrdHistory
-from bot.cluster.pve.tasks.history import BACKUP
 from bot.cluster.pve.vzdump_jobs import VzdumpJobs
 from bot.core.action import FollowupReads
 from bot.core.i18n import UserError
 from bot.core.names import NodeName
-from bot.core.reads import PromptReads, StagedReads
+from bot.core.reads import StagedReads
 
 _LISTING_WAIT_S = 3  # pvesh takes about half of that to start
 
@@ -61,23 +60,14 @@ def _reads_for_guest(args: GuestsArgs, facts: Facts) -> FollowupReads:
         peers = facts.base.readers if guest.source == facts.member else ()
         readers = [reader for reader in dict.fromkeys((node, guest.source, *peers)) if reader in facts.members.by_node]
         return {"history": dict.fromkeys(readers[:2], RrdHistory.argv("vm", str(guest.id)))}
-    backup_reads = backups.followup_facts(facts.backups_of(guest.source))
-    listings = backup_reads.get(f"{backups.FIELD}.listings", {})
     reads = {
         **cause_reads(guest, facts),
         **pool_reads(guest, facts),
         "addresses": {node: GuestAddresses.argv(guest.id)} if _can_ask_for_addresses(guest, facts) else {},
         "guest_snapshots": {guest.source: GuestSnapshots.argv(guest.id)},
-        "listings": PromptReads(listings, _LISTING_WAIT_S, _time_since_backup_s(guest, facts)),
+        "listings": backups.listing_reads(facts.backups_of(guest.source), facts.tasks_of(guest), _LISTING_WAIT_S),
     }
     return StagedReads(reads, then=partial(_reads_after_agent, guest))
-
-
-def _time_since_backup_s(guest: ListedGuest, facts: Facts) -> float:
-    """Return the age beyond which a listing lacks the guest's last backup."""
-    now_s = facts.backups_of(guest.source).now_s
-    ends_s = [task.ended_s for task in facts.tasks_of(guest) if task.type == BACKUP and task.ended_s]
-    return max(0, now_s - max(ends_s) - 1) if ends_s else float("inf")
 
 
 def _reads_after_agent(guest: ListedGuest, facts: Facts) -> FollowupReads:

@@ -48,11 +48,12 @@ def followup_reads(args: Args, facts: Facts) -> FollowupReads:
     if not facts.views.ring or (args.node and args.node not in facts.nodes):
         return {}
     vmids = {int(sid[3:]) for sid in facts.scheduler.config.by_sid if sid[3:].isdecimal()}
+    tasks = [task for history in facts.history.by_node.values() for task in history.tasks]
     return {
         "bmc": facts.views.bmc_reads(),
         **impact.followup_facts(facts, args.node),
         **impact.retry_ceph(facts),
-        **backups.followup_facts(facts.backups),
+        **backups.followup_facts(facts.backups, tasks),
         **facts.absent_node_reads(),
         "task_logs": {node: TaskLogs.argv(tasks) for node, tasks in failed_tasks(facts.history, vmids).items()},
     }

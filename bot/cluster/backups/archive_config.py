@@ -6,9 +6,11 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import ClassVar, Self
 
+from bot.cluster.parsing import filters
 from bot.cluster.parsing.perl_read import perl_read
 from bot.cluster.parsing.property_string import parse_boolean, parse_properties
 from bot.cluster.pve.guests.needs import HARDWARE_KEYS, Disk, GuestNeeds, is_excluded_from_backups, parse_needs
+from bot.cluster.pve.guests.recorded import GUEST_LINE
 from bot.cluster.pve.resources import LXC, QEMU
 from bot.core.action import CommandResult, ParseError
 from bot.core.command_patterns import STORAGE_ID, CommandPattern
@@ -101,6 +103,7 @@ class BackupConfigs(SlowFact):
     COMMAND: ClassVar[tuple[str, ...]] = perl_read(NAME, _SCRIPT, KEYS=_SHOWN_KEYS, FAILED=_FAILED)
     TIMEOUT_S: ClassVar[int] = 60
     MASKS: ClassVar[Masks] = NO_SECRETS
+    RECORDED: ClassVar[filters.Filter] = filters.each_line(GUEST_LINE)
     ALLOWED_COMMANDS: ClassVar = (CommandPattern(COMMAND, once=(VOLUME,)),)
 
     by_volume: Mapping[str, BackupConfig | Text] = field(default_factory=dict)

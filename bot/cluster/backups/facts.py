@@ -1,6 +1,6 @@
 """The reads behind backup coverage and age. Only the listings start a Proxmox VE program, once per storage."""
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Any
@@ -12,13 +12,15 @@ from bot.cluster.backups.neighbors import BackupNeighbors, GuestKey, SharedNames
 from bot.cluster.pve.guests.index import GuestEntry, GuestIndex
 from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.cluster.pve.storage.storages import Storage, Storages
+from bot.cluster.pve.tasks.history import BACKUP, TaskEntry
 from bot.cluster.pve.usage import ClusterUsage
 from bot.cluster.pve.vzdump_jobs import VzdumpJob, VzdumpJobs
 from bot.cluster.quorum.membership import Membership
 from bot.cluster.quorum.views import ClusterViews
-from bot.core.action import NOT_QUERIED, FollowupReads, PerNode, followups_in
+from bot.core.action import NOT_QUERIED, READ_TIMEOUT_S, FollowupReads, PerNode, followups_in
 from bot.core.i18n import Text
 from bot.core.names import NodeName
+from bot.core.reads import PromptReads
 from bot.core.supplied_facts import BackupExemptions
 
 FIELD = "backups"
@@ -216,12 +218,19 @@ def _choose_lister(
     return next(iter(certain or possible), INACTIVE if responding else NO_NODE)
 
 
-def followup_facts(facts: BackupFacts) -> FollowupReads:
-    """Request the guests and the listings. Not for a change: a listing may be slow, and a change gets no cache."""
+def followup_facts(facts: BackupFacts, tasks: Iterable[TaskEntry] = ()) -> FollowupReads:
+    """Request the guests and the listings. A listing may be slow, and a change gets no cache."""
     if not facts.readers:
         return {}
-    listings = {node: BackupListings.argv(node, *ids) for node, ids in facts.storages_by_lister.items()}
-    return {**guest_reads(facts), **followups_in(FIELD, {"listings": listings})}
+    return {**guest_reads(facts), **followups_in(FIELD, {"listings": listing_reads(facts, tasks, READ_TIMEOUT_S)})}
+
+
+def listing_reads(facts: BackupFacts, tasks: Iterable[TaskEntry], wait_s: float) -> PromptReads:
+    """Let a command reuse no listing from before the end of a backup among `tasks`, whoever started that."""
+    ends_s = [task.ended_s for task in tasks if task.type == BACKUP and task.ended_s]
+    max_age_s = max(0, facts.now_s - max(ends_s) - 1) if ends_s else float("inf")
+    reads = {node: BackupListings.argv(node, *ids) for node, ids in facts.storages_by_lister.items()}
+    return PromptReads(reads, wait_s, max_age_s)
 
 
 def guest_reads(facts: BackupFacts) -> FollowupReads:

@@ -6,6 +6,7 @@ from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from typing import ClassVar, Self
 
+from bot.cluster.parsing import filters
 from bot.core.action import CommandResult, ParseError
 from bot.core.command_patterns import NODE_NAME, STORAGE_ID, CommandPattern
 from bot.core.i18n import Text, verbatim
@@ -24,6 +25,7 @@ LIMIT_S = 130  # a listing of Proxmox Backup Server may take 120 s (pve-storage,
 _ROW = re.compile(r"(\d{1,9}) (qemu|lxc) (\d{1,12}) (\d{1,12})")
 _PROTECTED_ROW = re.compile(r"protected (\d{1,9}) (qemu|lxc) (\d{1,12})")
 _ARCHIVE_ROW = re.compile(r"(\d{1,9}) (qemu|lxc) (\d{1,12}) (\d{1,20}) (ok|failed|none) (p?e?)\. (\S+) ?(.*)")
+_BEFORE_NOTE = r"\d+ (?:\S+ ){6}"
 _GUEST = r"[A-Za-z0-9][\w.-]{0,254}"
 _STORAGE_FAILED = 3
 
@@ -141,7 +143,8 @@ class GuestListings(SlowFact):
 
     TIMEOUT_S: ClassVar[int] = BackupListings.TIMEOUT_S
     MAX_BYTES: ClassVar[int] = BackupListings.MAX_BYTES
-    MASKS: ClassVar[Masks] = Masks(free_text=(r"^\d+ (?:\S+ ){6}\K.+",))
+    MASKS: ClassVar[Masks] = Masks(free_text=(rf"^{_BEFORE_NOTE}\K.+",))
+    RECORDED: ClassVar[filters.Filter] = filters.after({_BEFORE_NOTE: lambda note, hide: hide(note)})
     ALLOWED_COMMANDS: ClassVar = (CommandPattern(BackupListings.COMMAND, once=(NODE_NAME, STORAGE_ID, _GUEST)),)
 
     by_storage: Mapping[str, GuestListing | Text] = field(default_factory=dict)

@@ -9,11 +9,19 @@ from typing import Any, ClassVar, Self
 from bot.cluster.backups.archive_config import VOLUME, BackupConfig, BackupConfigs
 from bot.cluster.backups.facts import FIELD, NOT_LISTED, BackupFacts, Location, guest_reads
 from bot.cluster.backups.guest_files import BackupOptions
-from bot.cluster.backups.listing import Archive, GuestListing, GuestListings, Verification
+from bot.cluster.backups.listing import (
+    Archive,
+    BackupListings,
+    GuestListing,
+    GuestListings,
+    Listing,
+    Newest,
+    Verification,
+)
 from bot.cluster.pve.guests.index import GuestEntry
 from bot.core.action import READ_TIMEOUT_S, FollowupReads, PerNode, followups_in
 from bot.core.finding_traits import FindingTrait
-from bot.core.guest_selector import GuestSelector, resolve_guest
+from bot.core.guest_selector import GuestSelector, guest_type, resolve_guest
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName, abbreviate, truncate
 from bot.core.reads import PromptReads, StagedReads
@@ -99,6 +107,14 @@ class RestorePoints:
     listings: Mapping[Location, GuestListing]
 
     @property
+    def selector(self) -> str:
+        """The GUEST argument that leads to the same points. A guest that is gone has the type that was asked for."""
+        own = [point.archive.kind for point in self.points if Flaw.OTHER_TYPE not in point.flaws]
+        if self.guest or not own or len(own) == len(self.points):
+            return str(self.vmid)
+        return f"{guest_type(own[0]).lower()}:{self.vmid}"
+
+    @property
     def label(self) -> str:
         return guest_label(self.vmid, self.name)
 
@@ -174,6 +190,27 @@ def find_points(selector: GuestSelector, facts: BackupFacts) -> RestorePoints:
     points = [_with_owner(point, uid, created_s) for point in points]
     good = (point for point in points if not point.flaws and (point.location, point.volume) in witnesses)
     return replace(listed, name=name, points=tuple(points), newest_good=next(good, None))
+
+
+def with_fresh_listings(facts: BackupFacts, points: RestorePoints) -> PerNode[BackupListings]:
+    """Return `facts.listings` with the guest's entries taken from its points, so that its state agrees with them."""
+    by_node: dict[NodeName, dict[str, Listing | Text]] = {}
+    for node, listings in facts.listings.by_node.items():
+        by_node[node] = dict(listings.by_storage)
+    for location, fresh in points.listings.items():
+        of_node = by_node.setdefault(NodeName(str(facts.listers[location])), {})
+        cached = of_node.get(location.storage)
+        listing = cached if isinstance(cached, Listing) else Listing(0)
+        by_guest = {key: newest for key, newest in listing.by_guest.items() if key[0] != points.vmid}
+        for point in reversed(points.points):
+            archive = point.archive
+            if point.location == location and {Flaw.INCOMPLETE, Flaw.EARLIER_GUEST}.isdisjoint(point.flaws):
+                newest = by_guest.get((archive.vmid, archive.kind), Newest())
+                is_corrupt = Flaw.CORRUPT in point.flaws
+                newest = Newest(newest.good_s, archive.at_s) if is_corrupt else Newest(archive.at_s, newest.corrupt_s)
+                by_guest[archive.vmid, archive.kind] = newest
+        of_node[location.storage] = replace(listing, listed_s=fresh.listed_s, by_guest=by_guest)
+    return PerNode({node: BackupListings(of_node) for node, of_node in by_node.items()}, facts.listings.errors)
 
 
 def _has_namesake(selector: GuestSelector, facts: BackupFacts) -> bool:

@@ -243,7 +243,7 @@ def followup_facts(facts: BackupStatusFacts) -> FollowupReads:
         "pools": dict.fromkeys(facts.readers[:1], PoolMembers.ARGV),
         "change_times": dict.fromkeys(facts.readers[:1], ChangeTimes.ARGV),
     }
-    return {**base.followup_facts(facts), **followups_in(FIELD, reads)}
+    return {**base.followup_facts(facts, chain(*facts.finished_tasks.values())), **followups_in(FIELD, reads)}
 
 
 def _wanted_logs(tasks: Sequence[TaskEntry], now_s: int) -> list[TaskEntry]:

@@ -162,7 +162,7 @@ class FollowupReader:
             return self.runner.run(calls)
         wait_s = self.cache_policy.wait_s
         max_age_s = self.cache_policy.max_age_s
-        if isinstance(read.request, PromptReads):
+        if isinstance(read.request, PromptReads) and wait_s > 0:  # background reads keep their own pace
             wait_s = min(wait_s, read.request.wait_s)
             max_age_s = min(max_age_s, read.request.max_age_s)
         # Only the cache can give them their long time limit, because it runs them in the background.

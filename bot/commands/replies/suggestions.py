@@ -5,6 +5,7 @@ import shlex
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 
+from bot.cluster.backups.archive_config import VOLUME
 from bot.commands.policy import BUILT_IN_ACTIONS, OPT_INS, RISKS, Rule, governing_actions, is_enabled, risk_of
 from bot.commands.replies.log_advice import logs_for_advice, logs_for_finding
 from bot.commands.syntax.parser import parse
@@ -17,6 +18,7 @@ from bot.core.wording.slash_command import is_command_name
 
 _COMMAND = re.compile(r"(?P<backtick>`?)(?P<name>/[\w-]+) (?=(?P<line>(?:[^,;:()!?“”\n]|[,:](?=\S))*))")
 _PLACEHOLDER = re.compile(r"[A-Z…{]")  # NODE, KEY=VALUE…: for the user to fill in
+_BACKUP_VOLUME = re.compile(VOLUME)  # on Proxmox Backup Server, its time has capitals
 _PATCHING = frozenset({"update", "updates", "reboot", "poweroff", "return"})
 _FURTHER_LOGS_MAX = 3
 _CARRIED_MAX = 1_500  # a button's value holds 2,000 characters
@@ -42,7 +44,9 @@ def add_suggestions(
     if rules is None:
         return report
     report = keep_buttons(report, lambda line: _is_line_enabled(line, actions, rules, cluster))
-    report = replace(report, buttons=tuple(_with_cluster(button, cluster) for button in report.buttons))
+    buttons = tuple(_with_cluster(button, cluster) for button in report.buttons)
+    pair_buttons = {number: _with_cluster(button, cluster) for number, button in report.pair_buttons.items()}
+    report = replace(report, buttons=buttons, pair_buttons=pair_buttons)
     if rules and is_enabled("logs", Risk.READ, cluster, rules):
         return _with_log_buttons(report, reads_prose=source not in BUILT_IN_ACTIONS)
     return report
@@ -157,7 +161,7 @@ def _is_incomplete(tokens: list[str], after: list[str], actions: Mapping[str, Ac
 
 
 def _is_command(line: str, actions: Mapping[str, Action]) -> bool:
-    if _PLACEHOLDER.search(line):
+    if _PLACEHOLDER.search(_BACKUP_VOLUME.sub("", line)):
         return False
     try:
         return parse(line, actions).action.name == line.split(maxsplit=1)[0]

@@ -194,7 +194,7 @@ class CommandFormHandler:
         if self.workflow.delegates.find_limit(who, cluster):
             return self._with_own_guest(begun, choices, who)
         try:
-            menus = {spec.argument: self.workflow.load_menu(spec, begun, cluster)} if spec else {}
+            menus = self.workflow.load_menus(spec, begun, cluster) if spec else {}
         except UserError as error:
             return replace(choices, notice=error.text)
         name = self.workflow.known_guests(cluster).get(selector.id, "")
@@ -213,11 +213,11 @@ class CommandFormHandler:
         if spec is None:
             return replace(choices, guest=label)
         try:
-            menu = self.workflow.load_menu(spec, replace(begun, args={**begun.args, "guest": vmids}), cluster)
+            menus = self.workflow.load_menus(spec, replace(begun, args={**begun.args, "guest": vmids}), cluster)
         except UserError as error:
             return replace(choices, notice=screen_text(error.text))
-        menu = replace(menu, hint=menu.delegate_hint)
-        return replace(choices, guest=label, menus={spec.argument: menu})
+        menus = {argument: replace(menu, hint=menu.delegate_hint) for argument, menu in menus.items()}
+        return replace(choices, guest=label, menus=menus)
 
     async def on_guest_chosen(self, body: Body, view: Body, line: str, channel: str) -> None:
         """Replace the first page of a form with the second."""

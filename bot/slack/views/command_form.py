@@ -148,9 +148,10 @@ def _choices(word: Parameter, where: FormChoices) -> Mapping[str, str]:
 
 def _menu_field(word: Parameter, given: Any, menu: Menu, language: Language) -> Object:
     """Render the menu, or only the reason why it is empty."""
-    label, default = _MENU_LABELS.get(word.name, (field_label(word.name), None))
+    label = _MENU_LABELS.get(word.name) or field_label(word.name)
+    default = menu.if_empty if menu.labels else None
     is_gone = bool(given) and str(given) not in menu.labels
-    notes = (_NOT_AVAILABLE.format(value=str(given)) if is_gone else None, default if menu.labels else None, menu.hint)
+    notes = (_NOT_AVAILABLE.format(value=str(given)) if is_gone else None, default, menu.hint)
     hint = truncate("\n".join(note.render(language) for note in notes if note), _HINT_MAX)
     if not menu.labels:
         return {"type": "section", "text": plain(hint or _NOTHING_TO_CHOOSE.render(language))}
@@ -258,10 +259,7 @@ ADDRESS_HINT = Text("Available: {addresses}")
 _NO_FREE_ADDRESS = Text("Every address of {node} is used by a link. Configure another one on the node first.")
 YES = Text("Yes")
 _PROBLEMS_LABEL = Text("Problems to silence")
-_MENU_LABELS = {
-    "node": (Text("Target node"), Text("Leave empty to let the bot choose.")),
-    "storage": (field_label("storage"), Text("Leave empty to use the storage of the guest's backup job.")),
-}
+_MENU_LABELS = {"node": Text("Target node")}
 _NOT_AVAILABLE = Text("{value} cannot be chosen.")
 _NOTHING_TO_CHOOSE = Text("There is nothing to choose from")
 _FORCE_CHOICES = {

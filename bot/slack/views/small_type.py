@@ -3,7 +3,7 @@
 from bot.core.action import Cell, Report
 from bot.core.i18n import Language, Text
 from bot.slack.views import block_kit
-from bot.slack.views.block_kit import COMMAND_ACTION_ID, Block
+from bot.slack.views.block_kit import COMMAND_ACTION_ID, FORM_ACTION_ID, Block
 
 
 def render_pairs(report: Report, language: Language) -> list[Block]:
@@ -15,7 +15,8 @@ def render_pairs(report: Report, language: Language) -> list[Block]:
         if button := report.pair_buttons.get(number):
             last = (label, block_kit.cell_text(value, language).rstrip("\n"))  # the button separates the pairs
             blocks += block_kit.pairs((*waiting, last), language)
-            blocks.append(block_kit.button_row(COMMAND_ACTION_ID, button.line, button.label.render(language)))
+            action_id = FORM_ACTION_ID if button.has_form else COMMAND_ACTION_ID
+            blocks.append(block_kit.button_row(action_id, button.line, button.label.render(language)))
             waiting = []
         elif label not in small:
             waiting.append((label, value))

@@ -18,7 +18,8 @@ def menu(day, name, guest, **more):
     action = processor.actions["guest"]
     subcommand = next(subcommand for subcommand in action.subcommands if subcommand.name == name)
     begun = Command(action, subcommand, {"guest": GuestList(guest), **more})
-    return processor.load_menu(subcommand.menu, begun, next(iter(processor.clusters)))
+    (menu,) = processor.load_menus(subcommand.menu, begun, next(iter(processor.clusters))).values()
+    return menu
 
 
 def hint(offered):

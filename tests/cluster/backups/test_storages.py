@@ -46,7 +46,7 @@ def test_failing_job_is_not_hidden_by_one_that_succeeds():
     assert result.report.tables[0].rows[0][2].render("en") == "19 days ago (pbs)"
     states = [(one["storage"], one["state"]) for one in result.report.data["guests"][0]["storages"]]
     assert states == [("pbs", "failed"), ("local", "ok")]
-    assert [label.render("en") for label, _ in run(cluster, "backups 100").report.pairs][-2:] == ["pbs", "local"]
+    assert [label.render("en") for label, _ in run(cluster, "backups 100").report.pairs][4:6] == ["pbs", "local"]
 
 
 FAULTS = {

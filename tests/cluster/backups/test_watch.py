@@ -155,3 +155,27 @@ def test_failed_listing_is_retried_sooner():
     for background.time_s, started in ((0, 4), (30, 4), (61, 5)):
         run(background.site, "backups", cache=background.cache)
         assert background.started == started
+
+
+@pytest.mark.parametrize("line", ["backups", "backups 100", "diagnose", "impact pve01"])
+def test_command_lists_again_after_a_backup_and_the_watch_does_not(line):
+    site = Site(backups=OLD)
+    background = Background(site)
+    poll(site, cache=background.cache)
+    background.time_s = 120
+    run(site, line, cache=background.cache)
+    assert len(site.listed) == 4
+    site.tasks = [task("pbs", 90, finished=[100])]
+    poll(site, cache=background.cache)
+    assert len(site.listed) == 4
+    run(site, line, cache=background.cache)
+    assert len(site.listed) == 8
+
+
+def test_guests_state_follows_its_fresh_restore_points():
+    site = Site(backups=OLD)
+    background = Background(site)
+    poll(site, cache=background.cache)
+    site.backups = {"pbs": [(100, "qemu", 60)]}
+    data = run(site, "backups 100", cache=background.cache).report.data
+    assert (data["guests"][0]["state"], data["restore_points"][0]["time"]) == ("ok", site.now - 60)

@@ -53,6 +53,7 @@ OUTPUTS = {
     "ErrorLog": "5 900 1 3 pvestatd.service pvestatd >mount -o password=§ failed\nend\n",
     "PreviousBoot": "pstore Kernel panic - secret=§\n",
     "GuestIndex": "/etc/pve/nodes/a/qemu-server/100.conf:smbios1: base64=1,serial=§\n",
+    "GuestListings": "100 qemu 1 2 none . nfs:backup/a.vma web, password=§\n",
     "BondPorts": "@configured\nbond0 auto linux eno1 eno2 # switch login §\n",
     "Kernels": "@grub\nGRUB_DEFAULT=0 # §\n",
     "CephStatus": '{"summary":{"message":"Module influx has failed: password=§"}}',
