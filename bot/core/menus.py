@@ -6,6 +6,7 @@ from typing import Any
 
 from bot.core.i18n import Text
 
+MAX_CHOICES = 100  # of a menu in Slack
 TypedArguments = Mapping[str, Any]
 """The arguments of a possibly incomplete command, by name."""
 

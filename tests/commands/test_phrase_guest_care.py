@@ -167,8 +167,6 @@ def test_symptom_event_or_later_time_offers_no_change(read, phrase):
         ("delete vm 100", rules.NO_GUEST_EDIT),
         ("rollback the update on pve02", rules._ONLY_GUESTS),
         ("clone wiki", rules.NO_GUEST_EDIT),
-        ("restore wiki", rules.NO_RESTORE),
-        ("roll back wiki to the last backup", rules.NO_RESTORE),
         ("delete the backup of wiki", rules.NO_BACKUP),
         ("create a backup job for wiki", rules.NO_BACKUP),
     ],

@@ -59,7 +59,7 @@ def linked(line, processor=None, via="slack"):
         ("guests 102", ["pve01 lxc/102", "console"]),
         ("nodes pve02", ["pve02 node/pve02"]),
         ("nodes pve04", ["pve01 node/pve04"]),  # it is off
-        ("restore 100", ["pve01 qemu/100", "console"]),
+        ("clone 100", ["pve01 qemu/100", "console"]),
         ("resize the disk of qemu200 to 100", ["pve01 qemu/200", "console"]),
         ("increase the memory of vm nginx to 200", ["pve01 root"]),
         ("open the console of qemu100", ["pve01 qemu/100", "console"]),
@@ -80,7 +80,7 @@ def test_refused_change_links_to_its_guest_and_not_to_one_in_the_reason():
     assert linked('guest shutdown 100 --reason "for vm 101"', processor) == ["pve01 qemu/100", "console"]
 
 
-@pytest.mark.parametrize("line", ["guests 100", "restore 100"])
+@pytest.mark.parametrize("line", ["guests 100", "clone 100"])
 def test_guest_of_a_dead_node_is_linked_through_another_without_a_console(line):
     state = pve_prod().with_power("pve04", Power.ON).with_power("pve01", Power.OFF)
     assert linked(line, processor_for(state)) == ["pve02 qemu/100"]
@@ -120,7 +120,7 @@ def test_a_link_does_not_wait_for_a_node_that_the_watch_found_silent():
 
 def test_a_barred_user_gets_no_link_and_causes_no_read():
     processor = processor_for(rules=[Rule(groups=frozenset({"others"}))], web_url=PROXY)
-    assert linked("restore 100", processor) == []
+    assert linked("clone 100", processor) == []
     assert processor.clusters["pve-prod"].nodes.asked == []
 
 
@@ -136,7 +136,7 @@ def test_a_named_cluster_is_linked(line):
     assert linked(line, replace(processor, clusters={**processor.clusters, "east": east})) == ["east.example.com root"]
 
 
-@pytest.mark.parametrize("line", ["guests 100", "restore 100"])
+@pytest.mark.parametrize("line", ["guests 100", "clone 100"])
 def test_slack_shows_links_without_a_preview(line):
     answer = handle(line).answer
     (message,) = build_replies(answer, command(line), ALICE)

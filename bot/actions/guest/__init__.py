@@ -9,6 +9,7 @@ from bot.actions.guest.lists.migration import MigrationList
 from bot.actions.guest.lists.power import RebootList, ResumeList, ShutdownList, StartList
 from bot.actions.guest.lists.subcommands import with_lists
 from bot.actions.guest.restore import subcommand as restore
+from bot.actions.guest.restore.menus import RESTORE_MENUS
 from bot.actions.guest.snapshots import rollback
 from bot.actions.guest.snapshots.create import SnapshotList
 from bot.actions.guest.snapshots.delete import DeletionList
@@ -33,7 +34,7 @@ _SUBCOMMANDS = (
     with_subjects(replace(_ROLLBACK, menu=menus.ROLLBACK_POINTS)),
     with_subjects(replace(with_lists(DeletionList), menu=menus.SNAPSHOTS)),
     with_subjects(replace(backup.SUBCOMMAND, menu=menus.STORAGES)),
-    restore.SUBCOMMAND,
+    replace(restore.SUBCOMMAND, menu=RESTORE_MENUS),
 )
 
 ACTION = Action(

@@ -76,7 +76,7 @@ def _list_rollback_points(typed: TypedArguments, facts: Facts) -> dict[str, Menu
             reasons.append(_NOT_NEWEST)
         else:
             possible.append(snapshot)
-    return {"snapshot": _build_menu(_label_snapshots(subject, possible), _join_reasons(reasons))}
+    return {"snapshot": _build_menu(_label_snapshots(subject, possible), join_reasons(reasons))}
 
 
 def with_target_menu(migrate: AnySubcommand) -> AnySubcommand:
@@ -98,9 +98,9 @@ def with_target_menu(migrate: AnySubcommand) -> AnySubcommand:
                 refusals.append(refusal)
             else:
                 labels[str(node)] = verbatim(node)
-        hint = _join_reasons(refusal.text for refusal in refusals)
+        hint = join_reasons(refusal.text for refusal in refusals)
         screened = screen_findings(refusals, {guest.id for guest in guests})
-        return {"node": Menu(labels, hint, _join_reasons(refusal.text for refusal in screened), BOT_CHOOSES)}
+        return {"node": Menu(labels, hint, join_reasons(refusal.text for refusal in screened), BOT_CHOOSES)}
 
     def followup_reads(typed: TypedArguments, facts: Facts) -> FollowupReads:
         return migrate.followup_reads(parse(typed), facts)
@@ -133,7 +133,7 @@ def _list_storages(typed: TypedArguments, facts: backup.Facts) -> dict[str, Menu
         if room.verdict is Verdict.NO_ROOM and not accepts(typed.get("accept"), SPACE):
             reasons.append(room.describe())
             labels = {id_: label for id_, label in labels.items() if id_ not in room.storages}
-    menu = _build_menu(labels, _join_reasons(reasons) or (None if labels else _NO_STORAGE))
+    menu = _build_menu(labels, join_reasons(reasons) or (None if labels else _NO_STORAGE))
     return {"storage": replace(menu, if_empty=_JOBS_STORAGE)}
 
 
@@ -144,7 +144,7 @@ def _label_storages(task: backup.NodeBackup) -> Mapping[str, Text]:
     for id_ in task.usable_storages if active is None else active:
         if id_ in task.usable_storages:
             pool = task.pools.find(task.node, id_)
-            labels[id_] = _STORAGE.format(storage=id_, free=format_bytes(pool.free)) if pool else verbatim(id_)
+            labels[id_] = FREE_STORAGE.format(storage=id_, free=format_bytes(pool.free)) if pool else verbatim(id_)
     return labels
 
 
@@ -153,7 +153,7 @@ def _build_menu(labels: Mapping[str, Text], hint: Text | None) -> Menu:
     return Menu(labels, hint, delegate_hint=hint)
 
 
-def _join_reasons(reasons: Iterable[Text]) -> Text | None:
+def join_reasons(reasons: Iterable[Text]) -> Text | None:
     distinct = [*{reason.render("en"): reason for reason in reasons}.values()]
     more = [verbatim("…")] if len(distinct) > _MAX_REASONS else []
     return join_texts([*distinct[:_MAX_REASONS], *more], "\n") if distinct else None
@@ -165,7 +165,7 @@ _NO_SNAPSHOTS = Text("{guest} has no snapshots")
 _INCOMPLETE = Text("Snapshot {name} is incomplete")
 _NOT_NEWEST = Text("Older snapshots are not listed: this storage rolls back only to the newest")
 _NO_STORAGE = Text("No active storage holds backups")
-_STORAGE = Text("{storage} · {free} free")
+FREE_STORAGE = Text("{storage} · {free} free")
 
 ROLLBACK_POINTS = MenuSpec(build=_list_rollback_points, followup_reads=_snapshot_reads)
 SNAPSHOTS = MenuSpec(build=_list_deletable, followup_reads=_snapshot_reads)

@@ -39,7 +39,6 @@ def _unsupported(when: str, note: Text, *offers: str) -> PhraseRule:
 
 
 NO_POWER = Text("To power on one node, use `power on NODE`. After `poweroff`, use `return NODE` or `return --all`.")
-NO_RESTORE = Text("The bot does not restore backups. Use Proxmox VE for that.").with_web_link()
 NO_BACKUP = Text("The bot does not edit or delete backups or their jobs. Use Proxmox VE for that.").with_web_link()
 NO_CONSOLE = Text(
     "The bot does not open consoles or run shell commands. Use Proxmox VE or SSH for that."
@@ -118,6 +117,8 @@ _ONLY_THE_NODE = (
 _NOT_QUORUM = "!quorum !qdevice !expected"
 _NO_NEWS = "!problem !down !slow !lock !progress !status !log !history"
 _ONLY_A_COPY = f"{_NO_NEWS} !remove !restore !rollback !cancel !task"
+_FROM_BACKUP = f"{_NO_NEWS} !snapshot !SNAPSHOT !restorable !cancel !stop !task"
+_RESTORE = ("guest restore GUEST [--node NODE]", "backups GUEST")
 _ONLY_POWER = _ONLY_THE_NODE.replace(" !history", "")
 _GUEST_HISTORY = "history GUEST [node:NODE] [since:SINCE] [until:UNTIL]"
 _GUEST_EVENTS = "start|stop|stopped|down|switched|power_state|reset|migrate|remove|create"
@@ -152,10 +153,7 @@ ALWAYS = (
     _unsupported("firewall !link !corosync", NO_FIREWALL),
     _unsupported("hardware !updates", NO_HARDWARE),
     _unsupported(f"bmc restart|start|stop|power_cycle|update|install|{_ALTER} !via_bmc !power_state", NO_HARDWARE),
-    _unsupported(f"restore !snapshot !restorable {_NOT_QUORUM} !maintenance !NODE", NO_RESTORE, "backups [GUEST]"),
-    _unsupported("restore guest|GUEST !snapshot", NO_RESTORE, "backups [GUEST]"),
-    _unsupported("restore|rollback backup !SNAPSHOT !restorable", NO_RESTORE, "backups [GUEST]"),
-    _unsupported(f"rollback !GUEST !guest !snapshot {_NOT_QUORUM} !problem !past", _ONLY_GUESTS, "help guest"),
+    _unsupported(f"rollback !GUEST !guest !snapshot !backup {_NOT_QUORUM} !problem !past", _ONLY_GUESTS, "help guest"),
     _unsupported("hostname !guest !GUEST", CHECK_HOSTNAME, "diagnose join [NODE]"),
     PhraseRule("audit verify", "audit verify"),
     _change("export audit|history !who !why !not !problem", _EXPORT),
@@ -203,6 +201,13 @@ CHANGES = (
     _change("rollback SNAPSHOT GUEST rollback|snapshot", "guest rollback GUEST SNAPSHOT", read="guests GUEST"),
     _change("restore snapshot SNAPSHOT GUEST", "guest rollback GUEST SNAPSHOT", read="guests GUEST"),
     _change("remove snapshot SNAPSHOT GUEST !config_lock", "guest delsnapshot GUEST SNAPSHOT", read="guests GUEST"),
+    _unsupported("stop restore !snapshot", WHICH_REQUEST, "requests"),
+    _change(f"restore|rollback backup GUEST {_FROM_BACKUP}", *_RESTORE, read="backups GUEST"),
+    _change(f"restore GUEST {_FROM_BACKUP}", *_RESTORE, read="backups GUEST"),
+    _change(f"restore guest|backup {_FROM_BACKUP} {_NOT_QUORUM} !pmxcfs !config", "guest restore", read="backups"),
+    _change(f"rollback backup !GUEST {_FROM_BACKUP}", "guest restore", read="backups"),
+    _change(f"restore !object !NODE !mains {_ONLY_THE_NODE} {_FROM_BACKUP}", "guest restore", read="backups"),
+    PhraseRule("restore|rollback backup GUEST !snapshot !SNAPSHOT !problem", "backups GUEST"),
     PhraseRule(f"rollback|restore GUEST {_NO_NEWS}", "guests GUEST", note=_ROLL_BACK_TO),
     PhraseRule(f"remove snapshot GUEST {_NO_NEWS}", "guests GUEST", note=_DELETE_WHICH),
     _change(f"take_snapshot memory GUEST {_ONLY_A_COPY}", "guest snapshot GUEST [SNAPSHOT] --ram", read="guests GUEST"),
@@ -421,6 +426,8 @@ READS = (
     PhraseRule("pmxcfs backup", "pmxcfs [--node NODE]"),
     PhraseRule("config backup !GUEST", "pmxcfs [--node NODE]"),
     PhraseRule("replication", "replication [GUEST] [--node NODE]"),
+    PhraseRule("restore GUEST problem|progress|status|log|slow !snapshot", "tasks GUEST"),
+    PhraseRule("restore GUEST !snapshot", "backups GUEST"),
     PhraseRule("backup !storage", "backups [GUEST] [--node NODE]"),
     PhraseRule("STORAGE !GUEST", "storage STORAGE [--node NODE]"),
     PhraseRule("storage !GUEST", "storage [--node NODE]"),

@@ -54,7 +54,7 @@ FRENCH_SUBCOMMANDS: Mapping[str, frozenset[str]] = {
     "snapshot": frozenset({"instantane"}),
     "priority": frozenset({"priorite"}),
     "test": frozenset({"tester"}),
-    "restore": frozenset({"retablir"}),
+    "restore": frozenset({"retablir", "restaurer"}),
     "setup": frozenset({"installer"}),
     "update": frozenset({"actualiser"}),
     "refresh": frozenset({"actualiser", "rafraichir"}),

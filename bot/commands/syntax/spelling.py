@@ -45,7 +45,7 @@ def _changes_by_default(action: Action) -> bool:
 
 DID_YOU_MEAN = Text("Did you mean “{near}”?")
 GUEST_SCOPE = (
-    Text("To create, clone, edit, delete or restore a guest, use Proxmox VE. See {suggestion}.")
+    Text("To create, clone, edit or delete a guest, use Proxmox VE. See {suggestion}.")
     .suggest("help guest")
     .with_web_link()
 )

@@ -17,7 +17,7 @@ from bot.commands.syntax.parser import Command
 from bot.commands.syntax.usage import Parameter, common_options, field_label, options, positionals
 from bot.core.action import Json
 from bot.core.i18n import Language, Text, UserError, verbatim
-from bot.core.menus import Menu
+from bot.core.menus import MAX_CHOICES, Menu
 from bot.core.names import NodeName, truncate
 from bot.core.overrides import AcceptedRisks
 from bot.core.times.parsing import Calendar, local_time, parse_time_range
@@ -28,7 +28,6 @@ from bot.slack.views.block_kit import CHECKBOXES_MAX, HEADER_MAX, Object, clean,
 from bot.slack.views.modals import ModalMetadata
 from bot.slack.views.refusal_forms import render_risk_checkboxes
 
-CHOICES_MAX = 100
 FIELDS_MAX = 80  # of the 100 blocks of a form
 VALUE_MAX = 500
 OPTION_MAX = 75
@@ -93,7 +92,7 @@ def render_fields(word: Parameter, given: Any, where: FormChoices, language: Lan
         yield from (_node_field(word, node, where.addresses.get(node), language) for node in where.nodes)
     elif word.name == _PROBLEM and _fit_options(where.problems):
         yield _problems_field(where, language)
-    elif word.name in where.menus and len(where.menus[word.name].labels) <= CHOICES_MAX:
+    elif word.name in where.menus and _fit_menu(where.menus[word.name].labels):
         yield _menu_field(word, given, where.menus[word.name], language)
     else:
         shown = (getattr(word.kind, "LABEL", None) or field_label(word.name)).render(language)
@@ -123,7 +122,7 @@ def _element(word: Parameter, given: Any, where: FormChoices, language: Language
         return render_risk_checkboxes(given, language)
     choices = _choices(word, where)
     chosen = str(given).split(",") if word.kind is NodeNames and given else [str(given)] if given else []
-    if choices and len(choices) <= CHOICES_MAX and {*chosen} <= choices.keys():
+    if choices and len(choices) <= MAX_CHOICES and {*chosen} <= choices.keys():
         return _menu(choices, chosen, are_many=word.kind is NodeNames)
     element = _text_input(
         word.metavar + "…" * word.takes_rest, " ".join(map(str, given)) if isinstance(given, tuple) else given
@@ -181,7 +180,11 @@ def _node_field(word: Parameter, node: str, known: Sequence[str] | None, languag
 
 
 def _fit_options(values: Collection[str]) -> bool:
-    return 0 < len(values) <= CHOICES_MAX and max(map(len, values)) <= _OPTION_VALUE_MAX
+    return bool(values) and _fit_menu(values)
+
+
+def _fit_menu(values: Collection[str]) -> bool:
+    return len(values) <= MAX_CHOICES and all(len(value) <= _OPTION_VALUE_MAX for value in values)
 
 
 def _problems_field(choices: FormChoices, language: Language) -> Object:
@@ -210,7 +213,7 @@ def _filter_field(block_id: str, given: str, where: FormChoices, language: Langu
     if name in DATE_FILTERS and where.calendar:
         day: Object = {"initial_date": _day(name, given, where.calendar)} if given else {}
         element: Object = {"type": "datepicker", **day}
-    elif name == "cluster" and 0 < len(where.told) <= CHOICES_MAX and given in {"", *where.told}:
+    elif name == "cluster" and 0 < len(where.told) <= MAX_CHOICES and given in {"", *where.told}:
         element = _menu({cluster: cluster for cluster in where.told}, [given] if given else [])
     else:
         element = _text_input(EXAMPLES.get(name, name), given)

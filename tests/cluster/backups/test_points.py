@@ -5,12 +5,15 @@ import pytest
 from bot.cluster.backups.point_list import PAGE_SIZE
 from bot.cluster.backups.points import BackupSelector
 from bot.cluster.backups.record import BackupRecord
+from bot.commands.policy import Rule
 from bot.commands.reads.backup_neighbors import Neighbor
+from bot.commands.replies.suggestions import button_of
 from bot.connectors.ssh import messages
 from bot.core.action import Severity
 from bot.core.i18n import UserError
+from bot.core.wording.suggestion import suggest
 from tests.support.backup_site import DAY, HOUR, Archived, Site
-from tests.support.in_process import run, ssh_failure
+from tests.support.in_process import ACTIONS, run, ssh_failure
 
 UID, OTHER_UID = "a" * 20, "b" * 20
 
@@ -172,3 +175,20 @@ def test_bad_page_is_refused(line):
 def test_only_a_backup_volume_is_an_argument(word):
     with pytest.raises(UserError):
         BackupSelector(word)
+
+
+def test_restorable_points_have_a_form_for_those_who_may_request_it():
+    cluster = site(Archived(100, HOUR, verification="failed"), Archived(100, DAY), Archived(100, 2 * DAY, "lxc"))
+    answer = run(cluster, "backups web").answer
+    assert [(button.line, button.has_form) for button in answer.report.pair_buttons.values()] == [
+        (f"guest restore 100 pbs:backup/qemu/100/T{DAY}Z --cluster {answer.cluster}", True),
+        (f"guest restore 100 pbs:backup/lxc/100/T{2 * DAY}Z --cluster {answer.cluster}", True),
+    ]
+    only_storage_team = Rule(actions=frozenset({"guest restore"}), groups=frozenset({"storage-team"}))
+    report = run(cluster, "backups web", rules=(only_storage_team,)).report
+    assert (len(report.data["restore_points"]), report.pair_buttons) == (3, {})
+
+
+def test_suggestion_with_a_snapshot_of_the_backup_server_gets_its_button():
+    line = "guest restore 100 pbs:backup/vm/100/2027-01-10T02:00:00Z"
+    assert button_of(suggest(line), ACTIONS, "guest") == line
