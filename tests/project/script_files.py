@@ -49,7 +49,7 @@ PINS = (
     Pin("cluster/operations/guests/reset_vm.sh", "force:RESET", "052338ac184c"),
     Pin("cluster/operations/guests/timed_force.sh", "force:TIMED", "21ec3a77c9e1"),
     Pin("cluster/operations/sync_job.sh", "sync_job:_SYNC", "e4e3636f86c2"),
-    Pin("cluster/backups/newest_backups.pl", "listing:_REDUCE", "aad1fd5d7a4e"),
+    Pin("cluster/backups/newest_backups.pl", "listing:_REDUCE", "372b7c9f7977"),
     Pin("cluster/certs/certificates.pl", "facts:_PERL", "302b7a6f6619"),
     Pin("cluster/changes/conf_reload.sh", "conf_reload:_SCRIPT", "4281d30e1f2c"),
     Pin("cluster/changes/conf_fault.sh", "conf_swap:_FAULT_FUNCTION", "9fdf8f7d7534"),

@@ -349,6 +349,7 @@ CHANGES = (
 )
 
 READS = (
+    PhraseRule("rollback backup GUEST !snapshot !SNAPSHOT !problem", "backups GUEST"),
     PhraseRule("ID", "requests ID"),
     PhraseRule(f"fleet {_NOT_IN_OVERVIEW}", "overview"),
     _unsupported("ONE_GUEST !GUEST !NODE !consumes !howto", _NAME_THE_GUEST, "guests"),

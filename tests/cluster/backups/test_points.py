@@ -5,15 +5,17 @@ import pytest
 from bot.cluster.backups.point_list import PAGE_SIZE
 from bot.cluster.backups.points import BackupSelector
 from bot.cluster.backups.record import BackupRecord
+from bot.commands.cluster import Cluster
 from bot.commands.policy import Rule
 from bot.commands.reads.backup_neighbors import Neighbor
 from bot.commands.replies.suggestions import button_of
 from bot.connectors.ssh import messages
 from bot.core.action import Severity
-from bot.core.i18n import UserError
-from bot.core.wording.suggestion import suggest
+from bot.core.i18n import UserError, suggest
 from tests.support.backup_site import DAY, HOUR, Archived, Site
+from tests.support.builders import ALICE
 from tests.support.in_process import ACTIONS, run, ssh_failure
+from tests.support.processors import make_processor
 
 UID, OTHER_UID = "a" * 20, "b" * 20
 
@@ -145,7 +147,9 @@ def test_every_storage_that_was_not_listed_is_named():
 def test_guest_on_a_dead_node_has_the_points_that_others_can_read():
     class WithDeadNode(Site):
         def _answer(self, call):
-            return ssh_failure(messages.TIMED_OUT, call.node) if call.node == "pve01" else super()._answer(call)
+            return (
+                ssh_failure(messages.TIMED_OUT, call.node, limit=5) if call.node == "pve01" else super()._answer(call)
+            )
 
     report = run(WithDeadNode(), "backups 100").report
     assert [point["storage"] for point in report.data["restore_points"]] == ["pbs"]
@@ -185,7 +189,8 @@ def test_restorable_points_have_a_form_for_those_who_may_request_it():
         (f"guest restore 100 pbs:backup/lxc/100/T{2 * DAY}Z --cluster {answer.cluster}", True),
     ]
     only_storage_team = Rule(actions=frozenset({"guest restore"}), groups=frozenset({"storage-team"}))
-    report = run(cluster, "backups web", rules=(only_storage_team,)).report
+    processor = make_processor({"lab": Cluster("lab", cluster)}, ACTIONS, (only_storage_team,))
+    report = processor.process("backups web", ALICE).report
     assert (len(report.data["restore_points"]), report.pair_buttons) == (3, {})
 
 

@@ -7,10 +7,12 @@ import pytest
 
 from bot.cluster.backups.guest_files import BackupOptions
 from bot.cluster.backups.status import BackupTasks
+from bot.cluster.pve.tasks.history import TaskHistory
 from bot.cluster.pve.vzdump_jobs import VzdumpJobs
 from bot.commands.cluster import Cluster
 from bot.commands.syntax.parser import parse
 from bot.connectors.ssh.cache import ReadCache
+from bot.core.action import RemoteCommand
 from bot.core.supplied_facts import BackupExemptions
 from tests.cluster.backups.watch_helpers import REFUSED, issues, poll
 from tests.support.backup_site import DAY, HOUR, Site, job, task
@@ -166,6 +168,8 @@ def test_command_lists_again_after_a_backup_and_the_watch_does_not(line):
     run(site, line, cache=background.cache)
     assert len(site.listed) == 4
     site.tasks = [task("pbs", 90, finished=[100])]
+    (tasks,) = site.ask([RemoteCommand("pve01", BackupTasks.ARGV)])
+    site.errors = {TaskHistory.ARGV: tasks}  # `impact` reads all tasks
     poll(site, cache=background.cache)
     assert len(site.listed) == 4
     run(site, line, cache=background.cache)
