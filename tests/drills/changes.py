@@ -76,6 +76,17 @@ CARE = {
     "guest delsnapshot {replicated} before": 5,
     "guest backup {vmid}": 12,
 }
+# Only the drills of restores type these. {original} is a guest that has backups, whether or not it still exists.
+RESTORES = {
+    "guest restore {original}": 25,
+    "guest restore {original} --node {node}": 6,
+    "guest restore {original} --storage tank": 4,
+    "guest restore {original} --as {any_vmid}": 10,
+    "guest start {original}": 6,
+    "recover {lost} --abandon {original}": 12,
+    "recover {lost} --fence --abandon {original}": 6,
+    "replication enable {original}-0": 4,
+}
 READS = ("status", "impact {lost}", "impact {lost}", "diagnose", "power status", "expected", "ha status", "replication")
 
 LEFT_OUT = {

@@ -6,8 +6,8 @@ from random import Random
 
 from bot.core.units import SECOND_US
 from bot.demo.cluster.model import pmxcfs, thin_pools
-from bot.demo.cluster.model.disks import DiskCopy, Disks
-from bot.demo.cluster.model.guests import NFS, GuestSpec
+from bot.demo.cluster.model.disks import DiskCopy, Disks, LeftVolume
+from bot.demo.cluster.model.guests import NFS, ZFS, GuestSpec
 from bot.demo.cluster.model.layout import Layout
 from bot.demo.cluster.model.pve import GuestSnapshot
 from bot.demo.cluster.model.state import ClusterState, QnetdHostState
@@ -80,6 +80,7 @@ def build_cluster(description):
     `snapshots` and `ram-snapshots` give each replicated guest the snapshot `before`.
     `thin` puts the guests of pve02 on LVM-thin, in pools with room for them. `retention` lets the backup job prune.
     `local` adds `LOCAL_GUEST`, a container on pve02 that has only a backup, and all that a copy must not share.
+    With it, earlier guests have left a pool membership for VMID 101, and a volume for 102.
     """
     size, *words = description.split()
     features = [word for word in words if "=" not in word]
@@ -129,9 +130,10 @@ def _with_local_guest(state, features):
         return state
     guest = _guest(LOCAL_GUEST, "lxc", "pve02", thin_pools.THIN)
     guest = replace(guest, tags=("web",), pool="shop", options=_SHARED_WITH_HOST)
-    files = (*state.layout.files, ("user.cfg", f"pool:shop::{LOCAL_GUEST}::\n"))
+    files = (*state.layout.files, ("user.cfg", f"pool:shop::101,{LOCAL_GUEST}::\n"))
     layout = replace(state.layout, guests=(*state.layout.guests, guest), files=files)
-    return replace(state, layout=layout, disks=state.disks.with_copy(DiskCopy(LOCAL_GUEST, "pve02")))
+    disks = replace(state.disks, left=(LeftVolume(102, "pve01", "local-lvm:vm-102-disk-0"),))
+    return replace(state, layout=layout, disks=disks.with_copy(DiskCopy(LOCAL_GUEST, "pve02")))
 
 
 def _with_snapshots(state, features):
@@ -143,7 +145,7 @@ def _with_snapshots(state, features):
 
 
 def replicated_guests(state):
-    return sorted({copy.vmid for copy in state.disks.copies} - {LOCAL_GUEST})
+    return sorted(guest.id for guest in state.layout.guests if guest.storage == ZFS)
 
 
 def _guest(vmid, kind, node, storage):

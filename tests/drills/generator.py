@@ -5,8 +5,8 @@ from random import Random
 from bot.approvals.request import State
 from bot.demo.cluster.handlers import ha
 from bot.demo.cluster.model.state import QNETD
-from tests.drills.changes import CARE, READS, TYPED
-from tests.drills.clusters import choose_ha_variant, choose_routine_features, replicated_guests
+from tests.drills.changes import CARE, READS, RESTORES, TYPED
+from tests.drills.clusters import LOCAL_GUEST, choose_ha_variant, choose_routine_features, replicated_guests
 from tests.drills.drill import Drill, is_change
 from tests.drills.node_faults import has_broken_service, possible_node_faults
 from tests.drills.openings import (
@@ -15,13 +15,14 @@ from tests.drills.openings import (
     OUT_OF_SERVICE_OPENINGS,
     OVERLAP_OPENINGS,
     QUIET_OPENINGS,
+    RESTORE_OPENINGS,
     ROUTINE_OPENINGS,
     SIDE_EFFECT_OPENINGS,
     fill_pools,
 )
 
 _ALL_OPENINGS = OPENINGS | ROUTINE_OPENINGS | CARE_OPENINGS | OVERLAP_OPENINGS | SIDE_EFFECT_OPENINGS | QUIET_OPENINGS
-_ALL_OPENINGS |= OUT_OF_SERVICE_OPENINGS
+_ALL_OPENINGS |= OUT_OF_SERVICE_OPENINGS | RESTORE_OPENINGS
 _FEATURE_ODDS = {"qdevice": 0.3, "ha": 0.5, "replication": 0.5, "bmcs": 0.75}
 _UNLIKELY = 0.06
 _ATTEMPTS = 3
@@ -32,6 +33,7 @@ _OVERLAP_ODDS = 0.12
 _SIDE_EFFECT_ODDS = 0.2
 _QUIET_ODDS = 0.2
 _OUT_OF_SERVICE_ODDS = 0.22
+_RESTORE_ODDS = 0.1
 _REPAIR_ODDS = 0.6
 _FILL_ODDS = 0.5
 _HOLD_ODDS = 0.3
@@ -71,9 +73,16 @@ def _is_out_of_service(random):
     return Random(f"out of service 24 {random.getstate()}").random() < _OUT_OF_SERVICE_ODDS
 
 
+def has_restores(random):
+    """Decide whether the operator also types `RESTORES`, sparing the same seeds."""
+    return Random(f"restores 18 {random.getstate()}").random() < _RESTORE_ODDS
+
+
 def choose_opening(random):
     openings = OPENINGS | ROUTINE_OPENINGS if _uses_init_policy(random) else OPENINGS
-    if has_overlaps(random):
+    if has_restores(random):
+        openings = RESTORE_OPENINGS
+    elif has_overlaps(random):
         openings = OVERLAP_OPENINGS
     elif is_quiet(random):
         openings = OUT_OF_SERVICE_OPENINGS if _is_out_of_service(random) else QUIET_OPENINGS
@@ -93,6 +102,7 @@ class Generator:
         has_init_policy = _uses_init_policy(random)
         self.has_overlaps = has_overlaps(random)
         self.is_care = self.has_overlaps or is_guest_care(random)
+        self.typed = TYPED | (CARE if self.is_care else {}) | (RESTORES if has_restores(random) else {})
         self.name = choose_opening(random)
         self.opening = _ALL_OPENINGS[self.name]
         odds = _FEATURE_ODDS | self.opening.feature_odds
@@ -284,7 +294,20 @@ class Generator:
         nodes = {"lost": target, "failed": failed, "broken": next(iter(self._broken_nodes()), target)}
         replicated = self._replicated_for(line) if "{replicated}" in line else None
         values = {"node": self._node(), "vmid": self._guests_for(line), "replicated": replicated, "votes": votes}
+        if "{original}" in line:
+            values |= self._choose_restored()
         return "type " + line.format(**nodes, **values)
+
+    def _choose_restored(self):
+        """Favour a guest that is gone. The VMID to restore it under may be in use, or have leftovers."""
+        layout = self.site.state.layout
+        homes = self.drill.oracle.history.homes
+        weights = {guest.id: 1 if guest.id in homes else 8 for guest in layout.guests}
+        weights[LOCAL_GUEST] *= 3
+        return {
+            "original": self._choose(weights),
+            "any_vmid": self.random.choice([*layout.all_guests, 101, 102, 900, 901]),
+        }
 
     def _guests_for(self, line):
         vmids = [self._vmid()]
@@ -336,7 +359,7 @@ class Generator:
             "": is_quorate,
         }
         weights = {}
-        for line, weight in (TYPED | CARE if self.is_care else TYPED).items():
+        for line, weight in self.typed.items():
             applies = next(value for prefix, value in has_target.items() if line.startswith(prefix))
             lacks_bmc = not self.site.bmcs and (line.startswith("power ") or "--fence" in line)
             weights[line] = weight if applies and not lacks_bmc else weight * _UNLIKELY

@@ -52,7 +52,10 @@ class History:
         self._writes.pop(vmid, None)
 
     def follow_moves(self, state, member, approved_losses):
-        """Adopt a quorate member's view. HA may fall back on a replica, and so may the guests in `approved_losses`."""
+        """Adopt a quorate member's view. HA may fall back on a replica, and so may the guests in `approved_losses`.
+
+        A guest that is gone can only return with the data of a backup.
+        """
         recovered = set()
         log = set(state.pve_of(member).ha.recoveries)
         for _, message in log - self._ha_log:
@@ -62,7 +65,7 @@ class History:
         self._ha_log |= log
         homes = homes_seen_from(state, member)
         moved = {vmid for vmid, _ in homes.items() - self.homes.items()}
-        for vmid in recovered | (moved & approved_losses):
+        for vmid in recovered | (moved & approved_losses) | (self.homes.keys() - homes.keys()):
             self._writes.pop(vmid, None)
         self.homes = homes
 
@@ -84,7 +87,8 @@ class History:
     def stranded_disks(self):
         """Return the VMID and node of each disk with unique writes whose guest has left, or can be taken from it."""
         state = self.site.state
-        return {
+        left = {(volume.vmid, volume.node) for volume in state.disks.left if volume.writes and volume.is_unique}
+        return left | {
             (copy.vmid, copy.node)
             for copy in state.disks.copies
             if state.disks.has_unique_writes(copy.vmid, copy.node)

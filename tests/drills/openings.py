@@ -3,7 +3,7 @@
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
-from tests.drills.clusters import replicated_guests
+from tests.drills.clusters import LOCAL_GUEST, replicated_guests
 from tests.drills.node_faults import REPAIRS, possible_node_faults
 
 
@@ -367,6 +367,49 @@ def _fail_drain(_site, random):
     yield random.choice(["watch", "wait 60", f"type {undo} pve02"])
 
 
+def _restore_copy(site, random):
+    """Some restores fail, and the copy's node may reboot."""
+    vmid = random.choice([LOCAL_GUEST, *site.state.layout.all_guests])
+    yield random.choice(["wait 5", f"type guest backup {vmid}", f"damage-backup {vmid}", "delete 100"])
+    storage = ""
+    if random.random() < 0.3:
+        yield f"fill {random.choice([76, 20, 4, 0])} {' '.join(site.nodes)}"
+        storage = random.choice(["", " --storage local-lvm"])
+    yield f"type guest restore {vmid}{storage}"
+    if random.random() < 0.4:
+        yield "unplug pve02"
+        yield random.choice(["boot pve02", "type recover pve02"])
+
+
+def _restore_deleted_guest(_site, random):
+    vmid = random.choice([100, LOCAL_GUEST])
+    yield random.choice(["watch", f"type guest backup {vmid}", f"type guest restore {vmid}"])
+    yield f"delete {vmid}"
+    yield f"type guest restore {vmid}"
+    yield f"type guest start {vmid}"
+
+
+def _restore_abandoned_guest(site, random):
+    """Some operators also give up a guest that has a replica or a shared disk. Then the node comes back."""
+    vmid = random.choice([LOCAL_GUEST, 200])
+    fault, fence = ("freeze", " --fence") if site.bmcs and random.random() < 0.3 else ("unplug", "")
+    yield random.choice(["wait 900", "watch"])
+    yield f"{fault} pve02"
+    if not site.quorate_partitions():
+        yield f"type expected 1{fence}"
+    yield f"type recover pve02{fence} --abandon {','.join(map(str, sorted({vmid, LOCAL_GUEST})))}"
+    if random.random() < 0.2:
+        yield "boot pve02"
+    yield f"type guest restore {vmid}"
+    yield f"type guest start {vmid}"
+    if not site.bmcs or random.random() < 0.3:
+        yield "boot pve02"
+    yield f"type return pve02{random.choice(['', '', ' --accept replication'])}"
+    if vmid == 200 and random.random() < 0.5:
+        yield random.choice(["type replication enable 200-0", "type guest migrate 200 pve02"])
+    yield "wait 900"
+
+
 OPENINGS = {
     "healthy": Opening(22, _do_nothing, (0.9, 0.25, 0.25, 0.25)),
     "broken node": Opening(8, _break_node, (0.4, 0.4), sizes="23334", feature_odds={"ha": 0.7}),
@@ -462,4 +505,11 @@ QUIET_OPENINGS = {
 OUT_OF_SERVICE_OPENINGS = {
     "VM paused without a task": Opening(1, _stop_in_monitor, **_QUIET),
     "failing drain": Opening(1, _fail_drain, (0.1,), interruption_odds=0.1, sizes="334", feature_odds={"ha": 1}),
+}
+# The drills of restores have only these.
+_LOCAL = {"local": 1, "replication": 0.7}
+RESTORE_OPENINGS = {
+    "restored copy": Opening(4, _restore_copy, (0.4, 0.4), feature_odds=_LOCAL),
+    "deleted guest": Opening(2, _restore_deleted_guest, interruption_odds=0.3, feature_odds=_LOCAL),
+    "abandoned guest": Opening(5, _restore_abandoned_guest, interruption_odds=0.2, sizes="23334", feature_odds=_LOCAL),
 }

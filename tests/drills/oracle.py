@@ -17,6 +17,7 @@ from tests.drills.goals import Goals, find_taken_over
 from tests.drills.guest_intent import GuestIntent
 from tests.drills.history import History, homes_seen_from, moves_by_ha, snapshots_of
 from tests.drills.node_faults import NODE_FAULTS
+from tests.drills.restores import Restores, hides_leftovers
 from tests.drills.routine import RoutinePromise
 from tests.drills.side_effects import SideEffects
 from tests.drills.statements import accepts, guests_asked_about
@@ -102,6 +103,7 @@ class Oracle:
         self._reverted = {}  # by VMID: the limit, if any, under which a new quorum has forgotten the guest's move
         self._left_running = set()  # the VMID and node of each guest whose config an administrator took from under it
         self._side_effects = SideEffects(site)
+        self._restores = Restores(site)
         self._filled_unseen = set()  # the nodes whose pool a fault has filled since a request last began
         self._starved = set()
         self._quorate = set(site.nodes)
@@ -141,6 +143,7 @@ class Oracle:
         enabled_jobs = [step.argv[2] for step in plan.steps if step.argv[:2] == ("pvesr", "enable")]
         self._protect({int(job.partition("-")[0]) for job in enabled_jobs})
         self._note_consent(plan)
+        self._restores.note_request(plan)
         self._said_to_stay = self._find_unannounced(plan)
 
     @contextmanager
@@ -272,6 +275,8 @@ class Oracle:
             ("split", "cut", "unplug", "die", "freeze", "corosync-exits", *NODE_FAULTS)
         )
         self._check_after_fault()
+        if fault.startswith("delete"):
+            self.intent.excuse([int(fault.split()[1])])
 
     def _check_after_fault(self):
         self._is_fault = True
@@ -308,6 +313,8 @@ class Oracle:
         self.intent.follow(self._run.plan if self._is_bot_acting else None)
         self._check_partitions()
         self._check_early_starts(state)
+        if harm := self._restores.find_harm(self.history.homes):
+            self._fail(*harm)
         for partition in self.site.quorate_partitions():
             self._follow_quorum(state, partition)
             self._check_guests()
@@ -414,6 +421,8 @@ class Oracle:
             self._judged_overwrites += 1
             if (vmid, node) in self._given_up:
                 continue
+            if state.layout.guest(vmid).archive:
+                self._fail("disk of a restored guest lost", f"{cause} overwrote {vmid} on {node}")
             is_own_migration = cause == "migration" and self._is_bot_acting and (vmid, node) not in ha_moves
             is_own_sync = (vmid, node) == self._run.replica and self._is_bot_acting
             if is_own_sync and (vmid, node) in self.history.unseen_recoveries:
@@ -475,6 +484,9 @@ class Oracle:
         self.check()
         self.history.note_read()
         self._check_snapshots(plan)
+        is_restore = (plan.action, plan.subcommand) == ("guest", "restore")
+        if is_restore and hides_leftovers(self.site.state, plan, report):
+            self._fail("false OK", report.headline.render("en"))
         if report.level is not Severity.GOOD:
             return
         command = parse(plan.line, ACTIONS)

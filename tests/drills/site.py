@@ -14,6 +14,9 @@ from bot.demo.cluster.handlers.dmi import hardware_id
 from bot.demo.cluster.handlers.membership.keys import root_public_key
 from bot.demo.cluster.handlers.processes import running_guests
 from bot.demo.cluster.model import pmxcfs, thin_pools
+from bot.demo.cluster.model.backups import list_archives
+from bot.demo.cluster.model.guests import NFS
+from bot.demo.cluster.model.restores import delete_guest
 from bot.demo.cluster.model.state import Power, Service
 from bot.demo.cluster.units import TIMED_OUT
 from bot.demo.guest_faults import fail_thaw, kill_guest, pause_guest
@@ -27,7 +30,17 @@ from tests.support.rollout_harness import FakeClock, Nodes
 
 _BOT_KEY = root_public_key("bot").rpartition(" ")[0]
 _STRIKES = {"kill": kill_guest, "fail-thaw": fail_thaw, "monitor-stop": pause_guest}
-_GUEST_EVENTS = {"unstartable", "undrainable", "hang", "pause", "unlock", "lose-volume", *_STRIKES}
+_GUEST_EVENTS = {
+    "unstartable",
+    "undrainable",
+    "hang",
+    "pause",
+    "unlock",
+    "lose-volume",
+    "delete",
+    "damage-backup",
+    *_STRIKES,
+}
 
 
 class Site:
@@ -162,6 +175,10 @@ class Site:
         elif kind == "lose-volume":
             volume = self.state.layout.guest(vmid).volume
             self.cluster.change(lambda state: replace(state, missing_volumes=frozenset({volume})))
+        elif kind == "delete":
+            self._delete_guest(vmid)
+        elif kind == "damage-backup":
+            self._damage_newest_backup(vmid)
         elif kind == "pause":
             self.cluster.change(lambda state: replace(state, paused_guests=((vmid, "io-error"),)))
         elif kind == "unlock":  # and start it
@@ -174,6 +191,19 @@ class Site:
         else:
             pairs = frozenset((vmid, node) for node in nodes)
             self.cluster.change(lambda state: replace(state, unstartable=pairs))
+
+    def _delete_guest(self, vmid):
+        """Stop and destroy a guest that neither HA nor replication protects from that."""
+        for node, *_ in self.quorate_partitions():
+            home = homes_seen_from(self.state, node).get(vmid)
+            if home in self.state.members(node):
+                self.cluster.change(partial(delete_guest, vmid=vmid, node=home))
+
+    def _damage_newest_backup(self, vmid):
+        archives = list_archives(self.state, "pve01", NFS, self.clock() / SECOND_US)
+        newest = [archive.volume for archive in archives if archive.image.guest.id == vmid][-1]
+        disks = replace(self.state.disks, damaged_archives=frozenset({newest}))
+        self.cluster.change(lambda state: replace(state, disks=disks))
 
     def _strike_guest(self, fault, vmid):
         if self.is_serving(vmid):

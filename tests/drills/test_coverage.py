@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from bot.commands.syntax.parser import parse
-from tests.drills.changes import CARE, LEFT_OUT, TYPED
+from tests.drills.changes import CARE, LEFT_OUT, RESTORES, TYPED
 from tests.drills.goals import Goals
 from tests.drills.oracle import Limit
 from tests.drills.review import NOT_REVIEWED, REPORTS, SUMMARIES
@@ -14,7 +14,8 @@ from tests.support.in_process import ACTIONS
 
 def typed_commands():
     nodes = {"lost": "pve02", "failed": "pve02", "broken": "pve02", "node": "pve01"}
-    return [parse(line.format(**nodes, vmid=100, replicated=200, votes=1), ACTIONS) for line in TYPED | CARE]
+    guests = {"vmid": 100, "replicated": 200, "original": 203, "any_vmid": 900}
+    return [parse(line.format(**nodes, **guests, votes=1), ACTIONS) for line in TYPED | CARE | RESTORES]
 
 
 def test_every_change_is_typed_or_left_out_for_a_reason():

@@ -108,13 +108,16 @@ def _start(invocation: Invocation) -> Program:
 
 def _abandon(invocation: Invocation) -> Program:
     source, target = invocation.words
-    path = PurePosixPath(source)
-    vmid = int(path.stem)
+    vmid = int(PurePosixPath(source).stem)
 
     def effect(state: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
         (stage,) = _rename(source, "", target, guest_config(state, node, vmid).rstrip()).stages
         output, changed = stage.effect(state, node, clock)
-        return output, changed if output.exit else leave_volume(changed, vmid, path.parts[-3])
+        if output.exit:
+            return output, state
+        snapshots = tuple(snapshot for snapshot in state.pve_of(node).snapshots if snapshot.vmid != vmid)
+        changed = pmxcfs.write(changed, node, snapshots=snapshots)
+        return output, leave_volume(changed, vmid, PurePosixPath(target).parts[-3])
 
     return single_stage(effect)
 

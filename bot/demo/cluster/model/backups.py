@@ -50,16 +50,19 @@ def find_archive(state: ClusterState, node: str, volume: str, clock: float) -> A
 
 
 def _list_scheduled(state: ClusterState, node: str, storage: str, clock: float) -> Iterator[Archive]:
-    """Yield the nightly backups, which hold each guest as it was created."""
+    """Yield the nightly backups, which hold each guest as it was created or restored."""
     pve = state.pve_of(node)
     jobs = [job for job in parse_jobs(dict(pve.files).get("jobs.cfg", "")) if job.is_enabled and job.storage == storage]
     last_run_s = (int(clock) - _STARTS_S - 1800) // DAY_S * DAY_S + _STARTS_S
     homes = dict(pve.homes)
-    for vmid, guest in state.layout.created_guests.items():
-        has_existed = vmid in homes or guest.node in pve.nodes
-        if has_existed and any(job.selects(vmid, guest.pool) for job in jobs):
-            for run in range(_KEPT_RUNS):
-                yield Archive(storage, GuestImage(guest), last_run_s - run * DAY_S + vmid % 10 * 120)
+    for vmid, latest in state.layout.all_guests.items():
+        for run in range(_KEPT_RUNS):
+            taken_s = last_run_s - run * DAY_S + vmid % 10 * 120
+            is_restored = 0 < latest.restored_s <= taken_s and not latest.is_empty
+            guest = latest if is_restored else state.layout.created_guests.get(vmid)
+            has_existed = guest and (vmid in homes or guest.node in pve.nodes)
+            if guest and has_existed and any(job.selects(vmid, guest.pool) for job in jobs):
+                yield Archive(storage, GuestImage(guest), taken_s)
 
 
 def _list_manual(state: ClusterState, node: str, storage: str) -> Iterator[Archive]:

@@ -28,6 +28,7 @@ class GuestSpec:
         disk: The number in that disk's name.
         options: Further lines of its configuration. Each replaces the default line with its key.
         archive: The volume ID of the backup that it was restored from, if any.
+        restored_s: When that was, in Unix seconds.
         is_empty: Whether that restore has yet to write its configuration.
     """
 
@@ -46,6 +47,7 @@ class GuestSpec:
     disk: int = 0
     options: tuple[str, ...] = ()
     archive: str = ""
+    restored_s: int = 0
     is_empty: bool = False
 
     @property

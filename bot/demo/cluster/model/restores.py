@@ -74,7 +74,7 @@ def reserve(
     reservation = Reservation(node, guest, writes, tuple(each for each in state.layout.restored if each.id == vmid))
 
     name = f"VM {vmid}" if guest.kind == "qemu" else f"CT{vmid}"
-    empty = GuestSpec(vmid, guest.kind, name, runs=False, pool=guest.pool, archive=guest.archive, is_empty=True)
+    empty = replace(guest, name=name, storage="", tags=(), onboot=False, is_empty=True)
     state = _with_restored(replace(state, disks=replace(disks, left=(*disks.left, reservation.volume))), vmid, (empty,))
     return reservation, pmxcfs.write(
         replace(state, stopped_by_task=state.stopped_by_task | {vmid}),

@@ -1,4 +1,4 @@
-"""Answer the reads of backups. No configuration has changed for a month."""
+"""Answer the reads of backups. Unless it was restored, no configuration has changed for a month."""
 
 from collections.abc import Iterator
 
@@ -45,11 +45,15 @@ def _extract_config(host: HostContext, volume: str) -> ProcessOutput:
 
 
 def _change_times(host: HostContext) -> str:
-    configs = (f"{NODES}/{node}/{FOLDERS[kind]}/{id_}.conf" for id_, node, kind, _ in guests(host.now, host.node))
     # A cluster with neither jobs nor a storage for them has just been set up.
     files = dict(host.now.pve_of(host.node).files)
     age_s = 30 * DAY_S if "jobs.cfg" in files or "nfs:" in files.get("storage.cfg", "") else HOUR_S
-    return "".join(f"{int(host.clock) - age_s}.0000000000 {path}\n" for path in (*configs, JOBS_FILE))
+    changed_s = int(host.clock) - age_s
+    lines = []
+    for vmid, node, kind, _ in guests(host.now, host.node):
+        at_s = host.now.layout.guest(vmid).restored_s or changed_s
+        lines.append(f"{at_s}.0000000000 {NODES}/{node}/{FOLDERS[kind]}/{vmid}.conf\n")
+    return "".join(lines) + f"{changed_s}.0000000000 {JOBS_FILE}\n"
 
 
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:

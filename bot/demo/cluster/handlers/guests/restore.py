@@ -47,7 +47,7 @@ class _Restore:
         elif archive is None:
             error = f"volume '{self._volume}' does not exist"
         else:
-            guest = self._configure(archive)
+            guest = replace(self._configure(archive), restored_s=int(clock))
             self._reservation, state = restores.reserve(state, node, guest, archive.image.writes)
             output = ProcessOutput(f"restoring '{self._volume}' to '{self._reservation.guest.volume}'\n")
             return output, begin_task(state, node, self._vmid, restores.LOCK, clock)
