@@ -41,16 +41,11 @@ def check_unread_nodes(guest: Selected, power_states: PerNode[BmcState]) -> Iter
         if (verdict.is_running or verdict.is_on_but_silent) and (
             sign := find_sign_of_copy(guest.views, guest.id, node)
         ):
-            yield refuse_unread(guest, node, sign)
+            text = _MAY_RUN_ELSEWHERE.format(guest=guest.label, node=node, why=sign)
+            yield blocker(text, STOP_THERE.format(node=node), override=UNCHECKED)
         elif doubt := doubts[node]:
             text = _MAY_RUN_ELSEWHERE.format(guest=guest.label, node=node, why=doubt)
             yield Finding(Severity.WARNING, text, _STILL_CONFIGURED.format(node=node) if node in former else None)
-
-
-def refuse_unread(guest: Selected, node: NodeName, sign: Text) -> Finding:
-    """Refuse because the node is on, its processes were not read, and there is a sign that it runs the guest."""
-    text = _MAY_RUN_ELSEWHERE.format(guest=guest.label, node=node, why=sign)
-    return blocker(text, _STOP_THERE.format(node=node), override=UNCHECKED)
 
 
 def check_before_resume(guest: Selected, power_states: PerNode[BmcState]) -> Iterator[Finding]:
@@ -122,7 +117,7 @@ _MAY_RUN_ELSEWHERE = for_delegates(
     ),
     Text("The guest may be running on another node, and a second copy would corrupt its disks"),
 )
-_STOP_THERE = Text("{node} is on. Power it off, or check at its console that the guest does not run there")
+STOP_THERE = Text("{node} is on. Power it off, or check at its console that the guest does not run there")
 _NOT_RULED_OUT = for_delegates(
     Text("Not checked: whether {guest} also runs on {node}. {why}", code="guest.copy-not-ruled-out"),
     Text("Not checked: whether the guest also runs on another node"),

@@ -69,6 +69,8 @@ def _describe_copy(restore: Restore) -> Iterator[Finding]:
         yield Finding(Severity.NOTE, _OWN_VMID_FREE.format(vmid=str(restore.points.vmid)))
     yield Finding(Severity.NOTE, _ISOLATED)
     config = restore.config
+    if original and config.name and original.name.lower() == config.name.lower():
+        yield Finding(Severity.NOTE, _SAME_NAME.format(name=config.name))
     if losses := list_losses(config.values.items(), [disk.key for disk in config.disks]):
         yield Finding(Severity.NOTE, _REMOVED.format(options=", ".join(loss.key for loss in losses)))
     if jobs := _list_backup_jobs(restore):
@@ -145,6 +147,7 @@ _ISOLATED = Text(
     code="restore.isolated",
     traits=_ON_CARD,
 )
+_SAME_NAME = Text("Two guests will be named {name}, so commands will need their VMIDs", code="restore.same-name")
 _REMOVED = Text("Taken out of the copy: {options}", code="restore.options-removed", traits=_ON_CARD)
 _COPY_IN_JOB = Text(
     "The copy is backed up too ({jobs}). That prunes none of the original's backups", code="restore.copy-in-backup-job"

@@ -5,7 +5,6 @@ from dataclasses import replace
 
 from bot.actions.guest import checks as guest_checks
 from bot.actions.guest import copies
-from bot.actions.guest.facts import Selected
 from bot.actions.guest.restore import card
 from bot.actions.guest.restore.choice import Restore, restore_of
 from bot.actions.guest.restore.facts import Args, Facts, Mode, Vmid
@@ -16,7 +15,7 @@ from bot.cluster.ha.status import MAINTENANCE
 from bot.cluster.health.changes import Dependencies, check_dependencies
 from bot.cluster.operations.evacuate.checks import STATUS
 from bot.cluster.placement.capacity import Intake
-from bot.cluster.pve.guests.index import GuestEntry
+from bot.cluster.quorum.second_copy import find_sign_of_copy
 from bot.cluster.room import Verdict
 from bot.core import overrides
 from bot.core.action import Finding, Severity, blocker
@@ -25,6 +24,8 @@ from bot.core.i18n import Text, join_texts, suggest
 from bot.core.introspect import format_line
 from bot.core.names import NodeName, abbreviate
 from bot.core.wording.sizes import format_bytes
+
+_MAX_REASONS = 5
 
 
 def check(args: Args, facts: Facts) -> list[Finding]:
@@ -96,7 +97,7 @@ def _offer_clean_vmid(restore: Restore, text: Text) -> Finding:
 
 def _check_nodes(restore: Restore) -> Iterator[Finding]:
     if not restore.places:
-        reasons = filter(None, map(restore.node_obstacle, restore.nodes))
+        reasons = filter(None, map(restore.node_obstacle, restore.nodes[:_MAX_REASONS]))
         yield blocker(_NO_PLACE.format(guest=restore.label, why=join_texts(reasons, "; ")))
 
 
@@ -146,24 +147,25 @@ def _check_return(restore: Restore) -> Iterator[Finding]:
 
 def _check_not_running(restore: Restore) -> Iterator[Finding]:
     """Look for the guest's process: a node that was only cut off keeps running it without a configuration."""
-    facts, views = restore.facts, replace(restore.views, bmc=restore.facts.power_states)
-    guest = Selected(GuestEntry(restore.vmid, restore.kind, restore.place.node, restore.config.name), facts)
-    possible_hosts = {guest.node, *guest.other_nodes}  # not a standalone host with a guest of the same VMID
-    running = [
-        node for node, process in facts.processes.by_node.items() if process.is_running and node in possible_hosts
-    ]
-    if running:
-        yield blocker(_STILL_RUNS.format(guest=guest.label, nodes=", ".join(running)), _STOP_IT)
-        return
-    findings = [*copies.check_unread_nodes(guest, facts.power_states)]
-    if not any(finding.blocks for finding in findings):
-        # The bot's record may have lost the node, but the configuration that was set aside still names it.
-        for node in map(NodeName, restore.vmids.traces.abandoned.get(restore.vmid, ())):
-            verdict = views.verdict(node)
-            if node not in facts.processes.by_node and (verdict.is_running or verdict.is_on_but_silent):
-                yield copies.refuse_unread(guest, node, _ABANDONED_THERE)
-                return
-    yield from findings
+    facts, vmid, target = restore.facts, restore.vmid, restore.place.node
+    views = replace(restore.views, bmc=facts.power_states)
+    abandoned_on = [*map(NodeName, restore.vmids.traces.abandoned.get(vmid, ()))]
+    members = (target,) if views.is_unjoined(target) else (*views.ids, *views.removed_nodes)
+    for node in dict.fromkeys((*members, *abandoned_on)):
+        values = {"guest": restore.label, "node": node}
+        verdict = views.verdict(node)
+        if process := facts.processes.by_node.get(node):
+            if process.is_running:
+                yield blocker(_STILL_RUNS.format(**values), _STOP_IT)
+            continue
+        sign = _ABANDONED_THERE if node in abandoned_on else find_sign_of_copy(views, vmid, node)
+        if sign is None or verdict.is_off:
+            continue
+        if verdict.is_running or verdict.is_on_but_silent:
+            text = _MAY_RUN.format(**values, why=sign)
+            yield blocker(text, copies.STOP_THERE.format(node=node), override=overrides.UNCHECKED)
+        else:
+            yield Finding(Severity.WARNING, _MUST_BE_OFF.format(**values))
 
 
 def _note_unlisted_volumes(restore: Restore) -> Iterator[Finding]:
@@ -222,9 +224,17 @@ _JOBS_LEFT = Text(
     code="restore.replication-left",
 )
 _STILL_RUNS = Text(
-    "{guest} has no configuration, but is still running on {nodes}, with newer data than any backup",
+    "{guest} has no configuration, but is still running on {node}, with newer data than any backup",
     code="restore.still-running",
     traits=FindingTrait.SECOND_COPY,
 )
 _STOP_IT = Text("Save what you need, then shut it down from inside the guest")
 _ABANDONED_THERE = Text("It was abandoned on that node")
+_MAY_RUN = Text(
+    "{guest} may still be running on {node}, with the same addresses and newer data. {why}",
+    code="restore.may-still-run",
+)
+_MUST_BE_OFF = Text(
+    "Approve only if {node} is powered off. Otherwise {guest} may still run there, with the same addresses",
+    code="restore.old-node-unverified",
+)
