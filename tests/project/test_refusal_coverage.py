@@ -7,7 +7,7 @@ import pytest
 from bot.commands.result import Response
 from bot.core.action import Finding, Report, Severity, blocker
 from bot.core.i18n import Text
-from tests.actions.guest import refusal_cases, rollback_cases
+from tests.actions.guest import refusal_cases, restore_cases, rollback_cases
 from tests.cluster.placement.helpers import OUTAGES, TARGET_MEMORY
 from tests.lab import (
     acme_cases,
@@ -70,6 +70,8 @@ TABLES = {
     "guest": (
         refusal_cases.REFUSALS,
         refusal_cases.TESTED_SEPARATELY,
+        restore_cases.REFUSALS,
+        restore_cases.TESTED_SEPARATELY,
         rollback_cases.REFUSALS,
         rollback_cases.TESTED_SEPARATELY,
         HA_NO_SPACE,

@@ -10,6 +10,7 @@ from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.defects import NONE
 from bot.demo.cluster.model.pve import GuestSnapshot
 from bot.demo.cluster.simulated import SimulatedCluster
+from bot.demo.cluster.workloads import with_shared_disks
 from tests.actions.patch_day.harness import PLAIN
 from tests.support.simulated_nodes import SimulatedNodes
 
@@ -24,11 +25,14 @@ LINES = (
     "guest rollback 100 first",
     "guest delsnapshot 100 first",
     "guest backup 100 --storage local",
+    "guest restore 100",
 )
 
 
 def gather_facts(line):
     state = replace(PLAIN, layout=replace(PLAIN.layout, cluster="pve-lab"), paused_guests=((300, "io-error"),))
+    if line.startswith("guest restore"):  # it needs a backup
+        state = replace(state, layout=with_shared_disks(state.layout))
     cluster = SimulatedCluster(
         pmxcfs.write(state, "pve01", locks=((200, "backup"),), snapshots=(GuestSnapshot(100, "first", 1_798_813_269),)),
         defects=NONE,

@@ -7,13 +7,15 @@ from bot.actions.guest import checks as guest_checks
 from bot.actions.guest import copies
 from bot.actions.guest.restore import card
 from bot.actions.guest.restore.choice import Restore, restore_of
-from bot.actions.guest.restore.facts import Args, Facts, Mode, Vmid
+from bot.actions.guest.restore.facts import RESTORING_LOCK, Args, Facts, Mode, Vmid
 from bot.actions.guest.restore.reads import list_shared_storages
+from bot.actions.guest.restore.report import REMOVE_INCOMPLETE
 from bot.actions.guest.start import IN_MAINTENANCE, LOW_MEMORY
 from bot.cluster.backups.facts import Location
 from bot.cluster.ha.status import MAINTENANCE
 from bot.cluster.health.changes import Dependencies, check_dependencies
 from bot.cluster.operations.evacuate.checks import STATUS
+from bot.cluster.operations.guests.steps import TOOLS
 from bot.cluster.placement.capacity import Intake
 from bot.cluster.quorum.second_copy import find_sign_of_copy
 from bot.cluster.room import Verdict
@@ -30,7 +32,7 @@ _MAX_REASONS = 5
 
 def check(args: Args, facts: Facts) -> list[Finding]:
     restore = restore_of(args, facts)
-    for find_refusals in (_check_cluster, _check_backup, _check_vmid, _check_nodes):
+    for find_refusals in (_check_cluster, _check_backup, _check_original, _check_vmid, _check_nodes):
         if refusals := [*find_refusals(restore)]:
             return refusals
     findings = [*_check_room(restore), *_check_start(restore)]
@@ -70,6 +72,16 @@ def _check_backup(restore: Restore) -> Iterator[Finding]:
     elif point.config is None:
         text = _UNREADABLE.format(volume=point.volume, why=point.config_error or _NO_NODE)
         yield blocker(text, join_texts((_NEEDS_KEY, choose), ". "))
+
+
+def _check_original(restore: Restore) -> Iterator[Finding]:
+    """Keep the repeat of an interrupted return from turning into a copy. On a dead node, the card leads to `recover`."""
+    original = restore.points.guest
+    if original is None or original.lock != RESTORING_LOCK or restore.args.as_:
+        return
+    if original.node in restore.facts.backups.readers:
+        values = {"vmid": str(original.id), "node": original.node, "tool": TOOLS[original.kind]}
+        yield blocker(_INCOMPLETE.format(**values), REMOVE_INCOMPLETE.format(**values))
 
 
 def _check_vmid(restore: Restore) -> Iterator[Finding]:
@@ -191,6 +203,10 @@ _CHOOSE = Text("Choose a backup: {suggestion}").suggest("backups {vmid}")
 _UNUSABLE = Text("{volume} cannot be restored: {why}", code="restore.unusable-backup")
 _UNREADABLE = Text("Cannot read the configuration in {volume}: {why}", code="restore.unreadable-backup")
 _NEEDS_KEY = Text("An encrypted backup needs its key on the storage")
+_INCOMPLETE = Text(
+    "Guest {vmid} on {node} is still being created or restored, or was left incomplete",
+    code="restore.original-incomplete",
+)
 _NO_VMID = Text("The range of next-id in datacenter.cfg has no unused VMID", code="restore.no-vmid")
 _NAME_VMID = Text("Widen the range, or name a VMID with --as")
 _IN_USE = Text(

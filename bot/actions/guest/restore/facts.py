@@ -19,6 +19,8 @@ from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName, truncate
 from bot.core.overrides import AcceptedRisks
 
+RESTORING_LOCK = "create"
+
 
 class Vmid(int):
     """A valid VMID (pve-common, JSONSchema.pm: pve-vmid). Raises `UserError` otherwise."""

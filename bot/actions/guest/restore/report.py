@@ -6,20 +6,18 @@ from dataclasses import replace
 from bot.actions.guest import outcome
 from bot.actions.guest.facts import Selected
 from bot.actions.guest.reads import STOPPED
-from bot.actions.guest.restore.facts import Args, Facts, Mode, PlannedRestore
+from bot.actions.guest.restore.facts import RESTORING_LOCK, Args, Facts, Mode, PlannedRestore
 from bot.cluster.operations.evacuate.checks import COMMAND
 from bot.cluster.placement.volumes import find_borrowed_volumes
 from bot.cluster.pve.guests.index import GuestEntry
 from bot.core.action import Finding, Json, Report, Severity
 from bot.core.i18n import Text, join_texts, verbatim
 
-_RESTORING_LOCK = "create"
-
 
 def report(_args: Args, _before: Facts, after: Facts) -> Report:
     planned = PlannedRestore.from_stored(after.approved)
     guest = _find_guest(planned, after)
-    if guest is None or guest.entry.lock == _RESTORING_LOCK:
+    if guest is None or guest.entry.lock == RESTORING_LOCK:
         return _report_unfinished(planned, after)
     values = {"guest": guest.label, "node": guest.node}
     data = _describe(planned, is_restored=True)
@@ -79,9 +77,9 @@ def _report_unfinished(planned: PlannedRestore, facts: Facts) -> Report:
     values = {"vmid": str(planned.vmid), "node": planned.node, "storage": planned.storage}
     guest = _find_guest(planned, facts)
     findings = []
-    if guest and guest.entry.lock == _RESTORING_LOCK:
+    if guest and guest.entry.lock == RESTORING_LOCK:
         findings.append(
-            Finding(Severity.WARNING, _LEFT_GUEST.format(**values), _REMOVE.format(**values, tool=guest.tool))
+            Finding(Severity.WARNING, _LEFT_GUEST.format(**values), REMOVE_INCOMPLETE.format(**values, tool=guest.tool))
         )
     elif guest:  # it may be complete, or somebody else's
         findings.append(Finding(Severity.WARNING, _HAS_GUEST.format(guest=guest.label, node=guest.node), _INSPECT))
@@ -146,8 +144,8 @@ _FAILED_UNCHECKED = Text(
 _LEFT_GUEST = Text(
     "The incomplete guest {vmid} is left on {node}, locked so that it cannot start", code="restore.left-guest"
 )
-_REMOVE = Text(
-    "Once {suggestion} shows that no restore runs, remove it on {node}: `{tool} unlock {vmid}; {tool} destroy {vmid}`"
+REMOVE_INCOMPLETE = Text(
+    "Once {suggestion} shows no running task for it, remove it on {node}: `{tool} unlock {vmid}; {tool} destroy {vmid}`"
 ).suggest("tasks {vmid}")
 _HAS_GUEST = Text("{guest} exists on {node}, but may not be the result of this restore", code="restore.guest-exists")
 _INSPECT = Text("Check its configuration and task history in Proxmox VE before you start or remove it").with_web_link()
