@@ -17,7 +17,7 @@ from bot.core.action import Action, AnySubcommand, Change, PerNode, Risk
 from bot.core.bmc import BmcCommand, Power
 from bot.core.i18n import Text
 from bot.core.plan import Plan, parse_plan
-from bot.core.step_intents import FollowBackup
+from bot.core.step_intents import FollowBackup, RestoreGuest
 from bot.demo.cluster import changes
 from tests.actions.qdevice import helpers as qdevice_helpers
 from tests.actions.registry_helpers import (
@@ -163,9 +163,8 @@ def test_every_step_is_guarded_by_a_script_that_knows_its_host(example: Example)
 @every_example
 def test_every_step_has_a_time_limit_and_a_program_that_is_no_option(example: Example) -> None:
     for step in example.plan.steps:
-        limit_s = (
-            7 * 86_400 if step.intent == FollowBackup() else LONGER.get(example.plan.action, 900)
-        )  # it holds no lock
+        copies_guest = isinstance(step.intent, FollowBackup | RestoreGuest)  # neither holds the cluster lock
+        limit_s = 7 * 86_400 if copies_guest else LONGER.get(example.plan.action, 900)
         assert 0 < step.timeout_s <= limit_s
         assert step.argv[0].strip("-") == step.argv[0] != ""
 

@@ -91,6 +91,8 @@ PINS = (
     Pin("cluster/pve/resources.pl", "resources:_FROM_FILES", "a9a7cdb9a390"),
     Pin("cluster/pve/rrd_history.pl", "rrd_history:_COMMAND", "e84637a36160"),
     Pin("cluster/pve/shared_move_conditions.sh", "migration:SHARED_SCRIPT", "baf08873d8eb"),
+    Pin("cluster/pve/guests/vmid_traces.pl", "vmid_traces:VmidTraces.ARGV", "88fd8ba1b2c9"),
+    Pin("cluster/pve/storage/shared_volumes.pl", "shared_volumes:SharedVolumes.COMMAND", "5572f22f402d"),
     Pin("cluster/pve/storage/server_space.pl", "backup_server:_SCRIPT", "b946b47d721e"),
     Pin("cluster/pve/storage/storage_space.pl", "space:StorageSpace.ARGV", "4a990ec12c88"),
     Pin("cluster/pve/storage/cluster_space.pl", "space:ON_NODES", "9cf8ff1b8992"),

@@ -89,22 +89,22 @@ def _check_vmid(restore: Restore) -> Iterator[Finding]:
     if not vmid:
         yield blocker(_NO_VMID, _NAME_VMID)
     elif owner := restore.facts.backups.guests.get(vmid):
-        yield _offer_clean_vmid(restore, _IN_USE.format(vmid=str(vmid), node=owner.node))
+        yield blocker(_IN_USE.format(vmid=str(vmid), node=owner.node), _offer_clean_vmid(restore))
     elif vmids.traces.is_rejected(vmid):
-        yield _offer_clean_vmid(restore, _REJECTED.format(vmid=str(vmid)))
+        yield blocker(_REJECTED.format(vmid=str(vmid)), _offer_clean_vmid(restore))
     elif restore.mode is Mode.COPY and (leftovers := vmids.left_of(vmid)):
         listed = join_texts((leftover.value for leftover in leftovers), ", ")
-        yield _offer_clean_vmid(restore, _LEFTOVERS.format(vmid=str(vmid), leftovers=listed))
+        yield blocker(_LEFTOVERS.format(vmid=str(vmid), leftovers=listed), _offer_clean_vmid(restore))
 
 
-def _offer_clean_vmid(restore: Restore, text: Text) -> Finding:
+def _offer_clean_vmid(restore: Restore) -> Text | None:
     clean = restore.vmids.find_clean()
     if clean is None:
-        return blocker(text)
+        return None
     # A copy gets its default VMID anew, in case another request takes this one first.
     is_copy_by_default = restore.points.guest is not None
     line = format_line("guest restore", replace(restore.args, as_=None if is_copy_by_default else Vmid(str(clean))))
-    return blocker(text, _COPY_INSTEAD.format(line=suggest(line)))
+    return _COPY_INSTEAD.format(line=suggest(line))
 
 
 def _check_nodes(restore: Restore) -> Iterator[Finding]:

@@ -6,6 +6,7 @@ from dataclasses import replace
 from bot.actions.guest import outcome
 from bot.actions.guest.facts import Selected
 from bot.actions.guest.reads import STOPPED
+from bot.actions.guest.restore.choice import restore_of
 from bot.actions.guest.restore.facts import RESTORING_LOCK, Args, Facts, Mode, PlannedRestore
 from bot.cluster.operations.evacuate.checks import COMMAND
 from bot.cluster.placement.volumes import find_borrowed_volumes
@@ -14,8 +15,8 @@ from bot.core.action import Finding, Json, Report, Severity
 from bot.core.i18n import Text, join_texts, verbatim
 
 
-def report(_args: Args, _before: Facts, after: Facts) -> Report:
-    planned = PlannedRestore.from_stored(after.approved)
+def report(args: Args, before: Facts, after: Facts) -> Report:
+    planned = PlannedRestore.from_stored(after.approved) if after.approved else restore_of(args, before).planned
     guest = _find_guest(planned, after)
     if guest is None or guest.entry.lock == RESTORING_LOCK:
         return _report_unfinished(planned, after)

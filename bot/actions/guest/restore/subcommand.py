@@ -75,7 +75,7 @@ def _predict_votes(_args: Args, facts: Facts) -> tuple[Votes | None, Votes | Non
     return now, now
 
 
-_UNDO = Text("Remove guest {vmid} in Proxmox VE, without the option to destroy unreferenced disks")
+_UNDO = Text("Remove guest {vmid} in Proxmox VE, without the option to destroy unreferenced disks").with_web_link()
 
 SUBCOMMAND: Subcommand[Args, Facts] = Subcommand(
     name="restore",
