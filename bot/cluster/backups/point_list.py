@@ -56,8 +56,8 @@ def with_points(report: Report, points: RestorePoints, page: int, now_s: int) ->
     for point in shown:
         if point.is_restorable:
             buttons[len(pairs)] = NavButton(_RESTORE, f"guest restore {guest} {point.volume}", has_form=True)
-        lines = [*_describe(point, points, now_s), verbatim("")]  # a blank line separates the points
-        pairs.append((verbatim(format_timestamp(point.archive.at_s * SECOND_US)), join_texts(lines, "\n")))
+        lines = [*_describe(point, points), verbatim("")]  # a blank line separates the points
+        pairs.append((format_age(now_s - point.archive.at_s), join_texts(lines, "\n")))
 
     number = start // PAGE_SIZE + 1
     paging = [NavButton(_NEWER, f"backups {guest} --page {number - 1}")] if start else []
@@ -67,9 +67,9 @@ def with_points(report: Report, points: RestorePoints, page: int, now_s: int) ->
     return replace(report, pairs=tuple(pairs), pair_buttons=buttons, buttons=tuple(paging), data=data)
 
 
-def _describe(point: RestorePoint, points: RestorePoints, now_s: int) -> Iterator[Text]:
+def _describe(point: RestorePoint, points: RestorePoints) -> Iterator[Text]:
     archive = point.archive
-    yield format_age(now_s - archive.at_s)
+    yield verbatim(format_timestamp(archive.at_s * SECOND_US))  # Slack shows it in the reader's time zone
     if point.flaws:
         yield _FLAWED.format(flaws=join_texts([flaw.text for flaw in point.flaws], ", "))
     parts = [_NEWEST_GOOD] if point is points.newest_good else []

@@ -95,8 +95,12 @@ def render_fields(word: Parameter, given: Any, where: FormChoices, language: Lan
     elif word.name in where.menus and _fit_menu(where.menus[word.name].labels):
         yield _menu_field(word, given, where.menus[word.name], language)
     else:
-        shown = (getattr(word.kind, "LABEL", None) or field_label(word.name)).render(language)
+        shown = _label(word).render(language)
         yield _field(word.name, shown, _element(word, given, where, language)) | {"optional": word.optional}
+
+
+def _label(word: Parameter) -> Text:
+    return getattr(word.kind, "LABEL", None) or field_label(word.name)
 
 
 def field_tokens(word: Parameter, values: Mapping[str, str]) -> Iterator[tuple[str, list[str]]]:
@@ -147,7 +151,7 @@ def _choices(word: Parameter, where: FormChoices) -> Mapping[str, str]:
 
 def _menu_field(word: Parameter, given: Any, menu: Menu, language: Language) -> Object:
     """Render the menu, or only the reason why it is empty."""
-    label = _MENU_LABELS.get(word.name) or field_label(word.name)
+    label = _MENU_LABELS.get(word.name) or _label(word)
     default = menu.if_empty if menu.labels else None
     is_gone = bool(given) and str(given) not in menu.labels
     notes = (_NOT_AVAILABLE.format(value=str(given)) if is_gone else None, default, menu.hint)
