@@ -75,5 +75,6 @@ _MISSING = Text(
 )
 _FIND_DATA = Text(
     "Delete none of its snapshots: they may be the only copy. If a rollback has failed, request it again to see the "
-    "repair. Otherwise look for the data on the guest's previous node, or restore a backup to a new VMID"
+    "repair. Otherwise look for the data on the guest's previous node, or restore a backup as a copy: "
+    "/pve-cluster guest restore GUEST"
 )

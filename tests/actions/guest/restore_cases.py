@@ -75,4 +75,7 @@ REFUSALS = {
     "restore.still-running": Case("131", ABANDONED, (scripts.PROCESS_NAME, "absent", "running")),
     "restore.may-still-run": Case("131", ABANDONED, (scripts.PROCESS_NAME, "absent", "?")),
 }
-TESTED_SEPARATELY = {"restore.unusable-backup": "actions/guest/test_restore.py"}
+TESTED_SEPARATELY = {
+    "restore.unusable-backup": "actions/guest/test_restore.py",
+    "backup.name-in-notes": "cluster/backups/test_points.py",
+}

@@ -17,6 +17,8 @@ from bot.core.delegation import DELEGABLE
 from bot.core.step_intents import RestoreGuest
 from bot.demo.cluster.changes import resolve_program
 from bot.demo.cluster.model.disks import LeftVolume
+from bot.demo.cluster.workloads import with_shared_disks
+from tests.actions.guest.commands_helpers import STANDALONE
 from tests.actions.guest.restore_cases import (
     ABANDONED,
     DELETED,
@@ -341,3 +343,9 @@ def test_failure_never_advises_removing_an_unlocked_guest():
     plan = day.plan("guest restore 131 --node new01")
     day.run("guest restore 120 --node new01")
     assert codes(failure(day, plan)) == {"restore.guest-exists"}
+
+
+def test_standalone_host_restores_a_copy():
+    day = PatchDay(replace(STANDALONE, layout=with_shared_disks(STANDALONE.layout)))
+    assert day.plan("guest restore 100").claims.guests == {"103@pve01"}
+    assert day.run("guest restore 100").level is Severity.GOOD

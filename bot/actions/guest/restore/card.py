@@ -36,13 +36,13 @@ def describe(restore: Restore) -> Iterator[Finding]:
 def _describe_backup(restore: Restore) -> Iterator[Finding]:
     point, points, config = restore.point, restore.points, restore.config
     at_s = point.archive.at_s
-    text = _BACKUP.format(
-        at=format_timestamp(at_s * SECOND_US),
-        age=format_rough(max(0, restore.facts.backups.now_s - at_s)),
-        location=str(point.location),
-        storage=restore.place.storage,
-    )
-    yield Finding(Severity.WARNING if restore.mode is Mode.RETURN else Severity.NOTE, text)
+    values = {
+        "at": format_timestamp(at_s * SECOND_US),
+        "age": format_rough(max(0, restore.facts.backups.now_s - at_s)),
+        "location": str(point.location),
+        "storage": restore.place.storage,
+    }
+    yield Finding(Severity.NOTE, _BACKUP.format(**values))
     if point.flaws:
         yield Finding(Severity.WARNING, _FLAWED.format(flaws=join_texts((flaw.text for flaw in point.flaws), ", ")))
     if newer := sum(other.archive.at_s > at_s for other in points.points):

@@ -121,9 +121,10 @@ def _check_room(restore: Restore) -> Iterator[Finding]:
         if room.pool and not room.pool.has_failed and room.needed > 2 * restore.point.archive.size:
             advice.insert(0, _UPPER_BOUND.format(size=format_bytes(restore.point.archive.size)))
         yield blocker(_NO_ROOM.format(why=room.describe()), join_texts(advice, ". "), override=overrides.SPACE)
-    elif room.verdict is not Verdict.FITS:
-        text = _TIGHT if room.verdict is Verdict.TIGHT else _ROOM_UNKNOWN
-        yield Finding(Severity.WARNING, text.format(why=room.describe()))
+    elif room.verdict is Verdict.TIGHT:
+        yield Finding(Severity.WARNING, _TIGHT.format(why=room.describe()))
+    elif room.verdict is Verdict.UNKNOWN:
+        yield Finding(Severity.WARNING, _ROOM_UNKNOWN.format(why=room.describe()))
 
 
 def _check_start(restore: Restore) -> Iterator[Finding]:
@@ -132,8 +133,10 @@ def _check_start(restore: Restore) -> Iterator[Finding]:
     if restore.config.is_template:
         return
     if place.start_gaps:
-        text = guest_checks.MAY_NOT_START.format(guest=restore.label, why=join_texts(place.start_gaps, "; "))
-        yield Finding(Severity.WARNING, text, _FIX_BEFORE_START)
+        why = join_texts(place.start_gaps, "; ")
+        yield Finding(
+            Severity.WARNING, guest_checks.MAY_NOT_START.format(guest=restore.label, why=why), _FIX_BEFORE_START
+        )
     if restore.mode is Mode.COPY:
         return
     values = {"guest": restore.label, "node": place.node}

@@ -422,7 +422,10 @@ _NOT_NEWEST = Text(
     code="guest.newer-snapshots",
     traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
-_KEEPS_NEWER = Text("The bot deletes no snapshot to make a rollback possible. Delete them first, or restore a backup")
+_KEEPS_NEWER = Text(
+    "The bot deletes no snapshot to make a rollback possible. Delete them first, or restore a backup as a copy: "
+    "/pve-cluster guest restore GUEST"
+)
 _WHICH_ZFS = Text("the ZFS snapshots")
 _IS_NEWEST = Text("the snapshot is the newest on its ZFS volumes")
 _BY_HA = Text(

@@ -376,7 +376,7 @@ SNAPSHOT_MISSING = Text(
     code="guest.snapshot-missing",
     traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
-_CHOOSE_ANOTHER = Text("Choose another snapshot, or restore a backup")
+_CHOOSE_ANOTHER = Text("Choose another snapshot, or restore a backup as a copy: /pve-cluster guest restore GUEST")
 _FORCE = Text("To delete what is left of it, run on {node}: `{tool} delsnapshot {vmid} {name} --force`")
 _OLD_MACHINE = Text(
     "{guest} runs with machine version {machine}, but snapshots in a volume chain need 10.0 while the VM runs",
