@@ -7,23 +7,106 @@ from pathlib import Path
 
 import pytest
 
-from bot.cluster.backups.listing import LIMIT_S, MARKER, BackupListings, Newest
+from bot.cluster.backups.archive_config import BackupConfigs
+from bot.cluster.backups.listing import LIMIT_S, MARKER, BackupListings, GuestListings, Newest
 from bot.cluster.pve.schedule import daily_gaps_s, max_interval_s
 from bot.cluster.pve.vzdump_jobs import PoolMembers, parse_jobs
 from bot.core.action import CommandResult
+from bot.core.masks import declared_masks
 
 DATA = Path(__file__).parents[2] / "data" / "backups"
+# As PBSPlugin.pm's list_volumes builds it.
+SNAPSHOT = {"volid": "pbs:backup/vm/100/2027-01-10T02:00:00Z", "vmid": 100, "subtype": "qemu", "ctime": 1, "size": 4096}
+
+
+def execute(tmp_path, fact, argv, program, script):
+    """Run a read with a stand-in for one of Proxmox's programs."""
+    stand_in = tmp_path / program
+    stand_in.write_text(f"#!/bin/sh\n{script}\n")
+    stand_in.chmod(0o755)
+    env = {**os.environ, "PATH": f"{tmp_path}:{os.environ['PATH']}"}
+    done = subprocess.run(argv, env=env, capture_output=True, text=True, timeout=20, check=False)
+    assert "hunter" not in declared_masks(fact).apply(done.stdout)
+    return fact.parse(CommandResult("pve01", done.returncode, done.stdout, done.stderr))
 
 
 def listing(tmp_path, script, limit_s=LIMIT_S):
-    pvesh = tmp_path / "pvesh"
-    pvesh.write_text(f"#!/bin/sh\n{script}\n")
-    pvesh.chmod(0o755)
     argv = [str(limit_s) if word == str(LIMIT_S) else word for word in BackupListings.argv("pve01", "pbs")]
-    env = {**os.environ, "PATH": f"{tmp_path}:{os.environ['PATH']}"}
-    done = subprocess.run(argv, env=env, capture_output=True, text=True, timeout=20, check=False)
-    part = BackupListings.parse(CommandResult("pve01", done.returncode, done.stdout, done.stderr))
-    return BackupListings.join({"pbs": part}).by_storage["pbs"]
+    return BackupListings.join({"pbs": execute(tmp_path, BackupListings, argv, "pvesh", script)}).by_storage["pbs"]
+
+
+def archives(tmp_path, guest, rows):
+    (tmp_path / "rows").write_text(json.dumps(rows, ensure_ascii=False))
+    script = f'echo "$@" > {tmp_path}/args; cat {tmp_path}/rows'
+    part = execute(tmp_path, GuestListings, GuestListings.argv("pve01", guest, "pbs"), "pvesh", script)
+    return part.by_storage[""].archives
+
+
+def config(tmp_path, script):
+    return execute(tmp_path, BackupConfigs, BackupConfigs.argv(SNAPSHOT["volid"]), "pvesm", script).by_volume[""]
+
+
+def test_recorded_backups_of_one_guest(tmp_path):
+    first, *_ = archives(tmp_path, "200", json.loads((DATA / "content.json").read_text()))
+    assert (first.kind, first.at_s, first.size, first.note) == ("lxc", 1798208472, 1101049, "ct-a")
+    assert "--vmid 200" in (tmp_path / "args").read_text()
+
+
+def test_snapshots_on_the_backup_server(tmp_path):
+    rows = [
+        {**SNAPSHOT, "verification": {"state": "ok"}, "protected": 1, "encrypted": "aa:bb"},
+        {**SNAPSHOT, "verification": {"state": "failed"}},
+        {**SNAPSHOT, "size": 1},
+    ]
+    found = archives(tmp_path, "100", rows)
+    assert [(each.verification, each.is_protected, each.is_encrypted, each.is_complete) for each in found] == [
+        ("ok", True, True, True),
+        ("failed", False, False, True),
+        ("none", False, False, False),
+    ]
+
+
+@pytest.mark.parametrize(
+    ("notes", "shown"),
+    [
+        ("déjà vu\u2028voilà\r100 qemu 9 9 ok . a\npassword hunter2", "déjà vu voilà 100 qemu 9 9 ok . a"),
+        ("web password=hunter2", "web password=***"),
+        (f"web {'é' * 140} https://root:hunter2{'x' * 200}@nas", f"web {'é' * 140}"),
+    ],
+    ids=["line ends", "password", "cut in a password"],
+)
+def test_note_stays_one_masked_line(tmp_path, notes, shown):
+    assert [each.note for each in archives(tmp_path, "100", [{**SNAPSHOT, "notes": notes}])] == [shown]
+
+
+def test_name_matches_whole_words_of_notes(tmp_path):
+    notes = {100: f"Web, {MARKER}", 101: "web2", 102: "old-web", 103: "web.example.com"}
+    rows = [{**SNAPSHOT, "vmid": vmid, "notes": note} for vmid, note in notes.items()]
+    assert [each.vmid for each in archives(tmp_path, "web", rows)] == [100]
+
+
+def test_configuration_keeps_only_values_without_secrets(tmp_path):
+    lines = [
+        *(
+            "#root%3A hunter1",
+            "args: -object secret,data=hunter2",
+            "cipassword: hunter3",
+            "lxc.environment = A=hunter4",
+        ),
+        *("name: web", "tags: a;b", "hookscript: local:snippets/hook", "meta: ctime=5,uid=abc", "hostpci0: 01:00"),
+        *("scsi0: lvm:vm-100-disk-0,size=2G", "scsi1: lvm:vm-100-disk-1,backup=0,size=8G", "ide2: none,media=cdrom"),
+        *("#qmdump#map:scsi0:drive-scsi0:lvm:raw:", "[old]", "name: hunter5"),
+    ]
+    (tmp_path / "conf").write_text("\n".join(lines))
+    found = config(tmp_path, f"cat {tmp_path}/conf")
+    assert (found.name, found.tags, found.uid, found.values["args"]) == ("web", ("a", "b"), "abc", "")
+    assert (found.size, found.excluded_disks) == (2 << 30, ("scsi1",))
+    assert (found.needs.devices, found.needs.snippets) == (("hostpci0",), ("local:snippets/hook",))
+
+
+def test_unreadable_configuration_gives_the_error(tmp_path):
+    error = "ERROR: archive contains no configuration file"
+    assert config(tmp_path, f"echo '{error}' >&2; exit 255").render("en") in error
 
 
 def test_recorded_jobs_and_pools():
