@@ -37,11 +37,24 @@ def test_tour_recovers_and_returns_a_dead_node(windows: Windows, picture: Pictur
         step("Show the impact", "/pve-cluster impact new03")
         step("Request recovery", "waiting for approval")
         approve("recover", "Recovered 3 guests", confirmation="new03")
+        step("Request the restore", "It has no later data")
+        tour.get_by_role("button", name="Approve as carol").click()
+        expect(messages).to_contain_text("134 files is restored", timeout=RUN_MS)
+        step("Start CT 134", "waiting for confirmation")
+        tour.get_by_role("button", name="Review and confirm").click()
+        form.get_by_role("button", name="Confirm").click()
+        expect(messages).to_contain_text("134 files is running", timeout=RUN_MS)
         step("Request the return", "waiting for approval")
         approve("return", "new03 is back in service", confirmation="pve-new", statement="Not needed")
         step("Check the result", "OK · pve-new has quorum: 3 of 3 votes")
         expect(messages).to_contain_text("recovered after", timeout=RUN_MS)
         assert "2 replication jobs: 2 OK" in team.type("replication")
-        assert team.type("guests") == guests_before
+        assert "new03 keeps the old disks of 134 files" in team.type("status --all")
+        guests = team.type("guests").splitlines()
+        (restored,) = [row for row in guests if "files" in row]
+        assert "new03" not in restored
+        assert [row for row in guests if row != restored] == [
+            row for row in guests_before.splitlines() if "files" not in row
+        ]
         expect(tour).to_be_hidden()
         page.close()

@@ -153,7 +153,7 @@ const RESTORE = [
     "guest restore 134",
     untilRecovered,
   ),
-  approval(() => say("Check the backup's age: everything written since is missing. The old disk stays on new03.", "Vérifiez l'âge de la sauvegarde : tout ce qui a été écrit depuis manquera. L'ancien disque reste sur new03.")),
+  oneTapApproval(() => say("Check the backup's age: everything written since is missing. The old disk stays on new03.", "Vérifiez l'âge de la sauvegarde : tout ce qui a été écrit depuis manquera. L'ancien disque reste sur new03.")),
   request(
     () => say("Start it", "Le démarrer"),
     () => say("A restored guest stays stopped until you start it. After that, every guest of new03 runs again.", "Un invité restauré reste arrêté jusqu'à ce que vous le démarriez. Tous les invités de new03 tourneront alors de nouveau."),
@@ -161,7 +161,13 @@ const RESTORE = [
     "guest start 134",
     untilDone,
   ),
-  approval(() => say("The bot starts the container and checks that it runs.", "Le bot démarre le conteneur et vérifie qu'il fonctionne.")),
+  {
+    title: () => say("Confirm it yourself", "Confirmez vous-même"),
+    text: () => say("A start needs no second person. The bot starts the container and checks that it runs.", "Un démarrage n'exige pas de deuxième personne. Le bot démarre le conteneur et vérifie qu'il fonctionne."),
+    label: () => say("Review and confirm", "Examiner et confirmer"),
+    waits: untilRequested,
+    act: () => press(APPROVE),
+  },
 ];
 
 const RECOVERY = [

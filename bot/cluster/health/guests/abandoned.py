@@ -21,6 +21,7 @@ from bot.core.names import truncate
 from bot.core.units import SECOND_US
 from bot.core.wording.suggestion import Suggestion
 
+_ALERT_DELAY_S = 270  # the result of the request before has just offered the next step
 NOT_RESTORED = "guest-not-restored"
 """The kind of the alert."""
 
@@ -107,7 +108,7 @@ def _describe_end(ended: Text, parts: Mapping[str, str], _guests: Sequence[int],
 
 def _declare_alert(kind: str, text: Text, ended: Text) -> Alert:
     outcome = partial(_describe_end, ended)
-    return Alert(kind, {("vmid",): (text,)}, is_cluster_wide=True, updates_advice=True, resolved=ended, outcome=outcome)
+    return Alert(kind, {("vmid",): (text,)}, delay_s=_ALERT_DELAY_S, is_cluster_wide=True, updates_advice=True, resolved=ended, outcome=outcome)
 
 
 _GONE = Text(
