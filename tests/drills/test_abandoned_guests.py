@@ -13,7 +13,7 @@ from tests.drills.return_helpers import disabled_jobs, measures, run
 ABANDON = "recover pve02 --abandon 203"
 GIVEN_UP = f"3 local bmcs; unplug pve02; type {ABANDON}; {RUN}"
 RESTORE_AND_START = f"press guest restore 203; {RUN}; press guest start 203; {RUN}"
-BOOT = "plug pve02; boot pve02; wait 400"
+BOOT = "boot pve02; wait 400"
 OLD_VOLUME = "local-lvm:subvol-203-disk-0"
 
 
