@@ -6,6 +6,7 @@ import pytest
 
 from bot.cluster.measures import NO_MEASURES
 from bot.core.action import Severity
+from bot.demo.cluster.handlers.replication import replication_jobs
 from tests.drills.drill import play
 from tests.drills.helpers import RUN, blockers, write_files
 from tests.drills.return_helpers import disabled_jobs, measures, run
@@ -97,12 +98,16 @@ def test_old_volumes_outlast_the_return_and_are_named_until_deleted():
     assert measures(drill) == NO_MEASURES
 
 
-@pytest.mark.parametrize("boot", ["wait 1", BOOT])
-def test_nothing_resumes_the_job_of_a_restored_guest_unasked(boot):
+def test_nothing_resumes_the_job_of_a_restored_guest_unasked():
     drill = play(f"3 replication bmcs; unplug pve02; type recover pve02 --abandon 200; {RUN}")
-    go_on(drill, f"press guest restore 200; {RUN}; press guest start 200; {RUN}; {boot}")
+    go_on(drill, f"press guest restore 200; {RUN}; press guest start 200; {RUN}")
     run(drill, "return pve02")
+    go_on(drill, "wait 400")
     assert "200-0" in disabled_jobs(drill)
+    assert blockers(drill, "return pve02")
+    (job,) = (job for job in replication_jobs(drill.site.state, "pve01") if job.guest == 200)
+    target = job.target_from(*drill.site.hosts_of(200))
+    assert "placement.runs-disabled-job" in blockers(drill, f"guest migrate 200 {target}")
     assert blockers(drill, "replication enable 200-0") == ["replication.enable-overwrites"]
     assert "pve02" not in drill.site.hosts_of(200)
 

@@ -74,10 +74,12 @@ def _follow_volumes(entry: AbandonedGuest, seen: Observation) -> AbandonedGuest:
     are_seen = True
     for volume in entry.volumes:
         is_listed = volume.partition(":")[0] in listing.by_storage
-        if volume in in_use or (is_listed and listing.created_s(volume) is None):
-            continue
-        volumes.append(volume)
-        are_seen = are_seen and is_listed
+        exists = listing.created_s(volume) is not None
+        # Just after a boot, a directory storage can be listed before its file system is mounted.
+        is_deleted = is_listed and not exists and not entry.is_awaited
+        if not (volume in in_use or is_deleted):
+            volumes.append(volume)
+            are_seen = are_seen and exists
     return replace(entry, volumes=tuple(volumes), are_volumes_seen=are_seen)
 
 
