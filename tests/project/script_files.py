@@ -48,6 +48,8 @@ PINS = (
     Pin("cluster/operations/guests/force_functions.sh", "force:_FORCE_FUNCTIONS", "a9b1f7d565b3"),
     Pin("cluster/operations/guests/reset_vm.sh", "force:RESET", "052338ac184c"),
     Pin("cluster/operations/guests/timed_force.sh", "force:TIMED", "21ec3a77c9e1"),
+    Pin("cluster/operations/restore/restore.pl", "step:PERL_SCRIPT", "547fde628e0f"),
+    Pin("cluster/operations/restore/restore.sh", "step:SCRIPT", "8b11342ea3e2"),
     Pin("cluster/operations/sync_job.sh", "sync_job:_SYNC", "e4e3636f86c2"),
     Pin("cluster/backups/newest_backups.pl", "listing:_REDUCE", "372b7c9f7977"),
     Pin("cluster/certs/certificates.pl", "facts:_PERL", "302b7a6f6619"),

@@ -23,7 +23,9 @@ my $earlier_firewall = "$firewall.before-restore";
 my (%earlier_volumes, $is_reserved, $is_stopped);
 $| = 1;
 
-require(s{::}{/}gr . ".pm") for qw(PVE::RPCEnvironment PVE::INotify PVE::Storage PVE::Tools), $api;
+for my $module (qw(PVE::RPCEnvironment PVE::INotify PVE::Storage PVE::Tools), $api) {
+    require($module =~ s{::}{/}gr . ".pm");
+}
 PVE::RPCEnvironment->setup_default_cli_env();
 my ($write_config, $destroy_config) = map { $class->can($_) } qw(write_config destroy_config);
 ## The task is another process, so it notes the volumes that it creates in a nameless file.
