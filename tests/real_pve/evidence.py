@@ -137,6 +137,7 @@ EVIDENCE = {
     "AptTrial": DEBIAN,
     "AuthorityDigest": CLUSTER_SETUP,
     "AuthorityFiles": CLUSTER_SETUP,
+    "BackupConfigs": Source("pve-storage", "3ac027fd9fcd", ("src/PVE/CLI/pvesm.pm", "src/PVE/Storage.pm")),
     "BackupJobConfig": PveRecording("operations"),
     "BackupJobs": PveRecording("operations"),
     "BackupListings": Source("pve-storage", "03ff72d9db17", ("src/PVE/Storage/PBSPlugin.pm",)),
@@ -185,6 +186,9 @@ EVIDENCE = {
     "FenceLog": ha_manager("src/PVE/HA/NodeStatus.pm", "src/PVE/HA/Manager.pm"),
     "FullMetrics": PveRecording("healthy", NodeMetrics.ARGV),
     "GuestArchives": Source("pve-storage", "03ff72d9db17", ("src/PVE/Storage/PBSPlugin.pm",)),
+    "GuestListings": Source(
+        "pve-storage", "3ac027fd9fcd", ("src/PVE/Storage/PBSPlugin.pm", "src/PVE/Storage/Plugin.pm")
+    ),
     "VzdumpDefaults": Source("pve-manager", "9.2.11", ("PVE/VZDump.pm",)),
     "GuestBackupTasks": Source("pve-common", "9.2.1", ("src/PVE/RESTEnvironment.pm",)),
     "GuestConfigs": qemu_server("src/PVE/QemuServer.pm", "src/PVE/QemuMigrate/Helpers.pm"),

@@ -20,6 +20,7 @@ from bot.core.guest_profile import GuestProfile
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import NodeName, abbreviate, truncate
 from bot.core.plan import Plan
+from bot.core.step_intents import RestoreGuest
 from bot.core.times.parsing import format_timestamp
 from bot.core.units import SECOND_US
 
@@ -56,6 +57,8 @@ def with_guest_profiles(plan: Plan, facts: Any, load_polled: Callable[[], Mappin
 
 def _list_affected(plan: Plan) -> list[int]:
     """Return the guests that a `guest` command names or, for another change, those that it moves, stops or edits."""
+    if any(isinstance(step.intent, RestoreGuest) for step in plan.steps):  # its guest does not exist yet
+        return []
     if named := ApprovedGuests.from_stored(plan.preconditions).guests:
         return [guest.vmid for guest in named]
     vmids = set(plan.guests)

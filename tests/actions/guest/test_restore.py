@@ -105,6 +105,7 @@ def test_only_a_guest_that_is_gone_returns(line, state, mode, vmid):
     assert [step.intent for step in plan.steps] == [RestoreGuest(vmid, is_copy=mode is Mode.COPY)]
     assert set(plan.filing.guests) == {WIKI, vmid}
     assert plan.steps[0].on in plan.filing.other_nodes
+    assert plan.profiles == ()
 
 
 def test_original_on_a_dead_node_gets_a_copy_and_a_way_to_recover():

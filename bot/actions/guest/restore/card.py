@@ -40,7 +40,6 @@ def _describe_backup(restore: Restore) -> Iterator[Finding]:
         "at": format_timestamp(at_s * SECOND_US),
         "age": format_rough(max(0, restore.facts.backups.now_s - at_s)),
         "location": str(point.location),
-        "storage": restore.place.storage,
     }
     yield Finding(Severity.NOTE, _BACKUP.format(**values))
     if point.flaws:
@@ -121,7 +120,7 @@ def _list_backup_jobs(restore: Restore) -> list[str]:
 _SUMMARY_COPY = Text("Restore {guest} as the isolated copy {vmid} on {node}")
 _SUMMARY_RETURN = Text("Restore {guest} on {node}")
 _BACKUP = Text(
-    "The backup of {at} ({age} old) is restored from {location} to {storage}. It has no later data and no snapshots",
+    "The backup on {location} is {age} old ({at}). It has no later data and no snapshots",
     code="restore.backup",
     traits=_ON_CARD,
 )
