@@ -23,6 +23,7 @@ def test_restore_point_opens_the_form_with_its_backup(windows, picture, tmp_path
         expect(form).to_contain_text("Target node", timeout=RUN_MS)
         chosen = form.get_by_label("Backup").input_value()
         picture(page, "restore-form")
+        assert form.locator(".body").evaluate("body => body.scrollWidth <= body.clientWidth")
         form.get_by_role("button", name="Continue").click()
         expect(page.locator("#messages > li", has_text="Requested by")).to_be_visible(timeout=RUN_MS)
         assert chosen == re.findall(r"\w+:backup/\S+", reply.inner_text())[1]

@@ -129,7 +129,7 @@ PLANTERS = {
     "MachinePins": guest_files,
     "AcmePlugins": replacing(f"dns: cloud\n\tapi cf\n{UNUSED}"),
     "Addresses": in_json(),
-    "BackupConfigs": replacing(GUEST_OPTIONS),
+    "BackupConfigs": replacing(f"args:\nlxc.environment:\n{GUEST_OPTIONS}"),
     "BackupJobConfig": replacing(JOBS),
     "BackupJobs": in_json('[{"id": "a", "schedule": "2:00", "next-run": 4102444800, "mailto": "§"}]'),
     "BootState": appending("\n==> /etc/network/interfaces.new <==\n# §"),

@@ -8,9 +8,11 @@ from tests.real_pve.planted_secrets import PLANTERS
 
 # These hold the text or the digest of the whole file. The rest of each must be equal.
 USED_PART = {
+    "BackupConfigs": lambda configs: [(one.needs, one.excluded_disks) for one in configs.by_volume.values()],
     "CephConf": lambda conf: (conf.fsid, conf.mon_hosts, [(one.name, one.lines) for one in conf.sections]),
     "CorosyncConf": lambda conf: replace(conf, root=None),
     "Dmi": lambda dmi: bool(dmi.id.serial),
+    "GuestListings": lambda listings: [replace(one, note="") for one in listings.by_storage[""].archives],
     "Identity": lambda identity: (identity.host, replace(identity.conf, root=None)),
     "KeyLists": lambda lists: (lists.logins_of("new01"), lists.names_of("nas"), len(lists.logins)),
     "LoadedTotem": lambda totem: (totem.version, totem.settings.keys(), totem.settings["cluster_name"]),
