@@ -48,9 +48,7 @@ def _report_copy(guest: Selected, planned: PlannedRestore, data: dict[str, Json]
     if ties := [*_find_ties(guest)]:
         finding = Finding(Severity.BAD, _TIES.format(ties=join_texts(ties, ", ")), _CUT_TIES)
         return Report(Severity.BAD, _NOT_ISOLATED.format(**values), findings=(finding,), data=data, is_final=True)
-    advice = (
-        () if guest.entry.is_template else (_LOOK_INSIDE.format(vmid=str(guest.id)), _PUT_INTO_SERVICE.format(**values))
-    )
+    advice = () if guest.entry.is_template else (_LOOK_INSIDE.format(vmid=str(guest.id)), _PUT_INTO_SERVICE)
     return Report(Severity.GOOD, _COPIED.format(**values), next=advice, data=data)
 
 
@@ -127,7 +125,8 @@ _LOOK_INSIDE = Text("To look inside, start the copy and open its console. Its li
     "guest start {vmid}"
 )
 _PUT_INTO_SERVICE = Text(
-    "To put it into service, first shut {source} down for good: take it out of HA, and turn off its Start at boot. "
+    "To put it into service, first shut its original down, if that still exists: also take it out of HA, and turn off "
+    "its Start at boot. "
     "Then, in Proxmox VE, connect the copy's network devices, which have new MAC addresses, and add back the options "
     "that its Notes list"
 ).with_web_link()
