@@ -112,8 +112,7 @@ def _restore_power_cut(bed: Testbed) -> None:
             node.cut_power()
             node.power_on()
             node.wait_until_ready()
-        until(lambda: card.state != "running" or None, lambda: card.text, 300)
-        assert card.state != "done", f"an interrupted restore has succeeded\n{card.text}"
+        card.becomes("in an unknown state", 300)
 
         config = node.run(f"cat /etc/pve/local/lxc/{_CT_COPY}.conf")
         assert re.findall(_SHARED_KEYS, config, re.MULTILINE) == ["lock"], f"the rest could do harm\n{config}"
@@ -122,6 +121,8 @@ def _restore_power_cut(bed: Testbed) -> None:
         card.tells(removal)
         node.run(removal)
         _expect_nothing_left(node, _CT_COPY)
+        bed.team.answer_cannot_tell(card)
+        until(lambda: "may have run" in card.text or None, lambda: card.text, _PROGRESS_S)
         node.wait_for(f"lxc-info -s {_CT} | grep -q RUNNING")
         assert _read_checksum(node, _CT) == checksum, "the original's data has changed"
 

@@ -153,7 +153,7 @@ def test_a_volume_that_cannot_be_removed_keeps_the_vmid_locked(tmp_path):
     result = node.restore()
     assert result.exit == 1
     assert "left behind: guest 900, incomplete: cannot remove local:900/vm-900-disk-1.raw" in result.stdout
-    assert node.config == ["lock: create", "unused0: local:900/vm-900-disk-1.raw"]
+    assert node.config == ["lock: create", "meta: uid=new", "unused0: local:900/vm-900-disk-1.raw"]
 
 
 def test_a_guest_that_took_the_vmid_after_the_guard_is_left_alone(tmp_path):

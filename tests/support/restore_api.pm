@@ -64,6 +64,7 @@ sub Config::lock_config { $_[2]->() }
 
 sub Config::write_config {
     my ($class, $vmid, $conf) = @_;
+    $conf->{meta} //= "uid=new" if delete $conf->{wants_identity};
     my @lines = map { "#$_" } split /\n/, $conf->{description} // "";
     push @lines, map { "$_: $conf->{$_}" } grep { !/^(description|lxc)$/ } sort keys %$conf;
     push @lines, map { "$_->[0]: $_->[1]" } @{ $conf->{lxc} // [] };
@@ -97,7 +98,9 @@ sub run_task {
 sub create_guest {
     my ($class, $options) = @_;
     die "guest $options->{vmid} already exists\n" if -e $class->path($options->{vmid});
-    $class->write_config($options->{vmid}, { lock => "create" });
+    my $reservation = { lock => "create", wants_identity => 1 };
+    $class->write_config($options->{vmid}, $reservation);
+    die "missing guest identity reservation\n" if !$reservation->{meta};  # version 9.3 warns, and adopts no identity
     spit($status, "");
     my $task = fork();
     if (!$task) {

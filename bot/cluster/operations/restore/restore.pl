@@ -96,6 +96,8 @@ sub intercept_proxmox {
         my $locked = clean_config({ %$conf, lock => "create" });
         attach_created($locked);
         $write_config->($self, $id, $locked);
+        ## Version 9.3 reads the new guest's identity back from the argument (AbstractConfig.pm: create_and_lock_config).
+        $conf->{meta} = $locked->{meta} if defined $locked->{meta};
         $is_reserved = 1;
     });
     ## The VMID stays taken until `clean_up` is done, so that whatever has it by then is this restore's.
