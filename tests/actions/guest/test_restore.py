@@ -325,7 +325,8 @@ def test_failure_names_only_volumes_that_are_new():
     day = PatchDay(old)
     plan = day.plan("guest restore 131 --node new01 --storage local-lvm")
     assert "restore.old-volumes" in codes(plan)
-    assert failure(day, plan).findings == ()
+    clean = failure(day, plan)
+    assert (clean.findings, clean.commands) == ((), ("backups 131",))
     day.cluster.change(lambda state: with_volume(state, WIKI, "new01", "local-lvm:vm-131-disk-1"))
     (finding,) = failure(day, plan).findings
     assert (finding.code, finding.text.values["volumes"]) == ("restore.left-volumes", "local-lvm:vm-131-disk-1")

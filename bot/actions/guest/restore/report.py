@@ -81,19 +81,22 @@ def _report_unfinished(planned: PlannedRestore, facts: Facts) -> Report:
             Finding(Severity.WARNING, _LEFT_GUEST.format(**values), REMOVE_INCOMPLETE.format(**values, tool=guest.tool))
         )
     elif guest:  # it may be complete, or somebody else's
-        findings.append(Finding(Severity.WARNING, _HAS_GUEST.format(guest=guest.label, node=guest.node), _INSPECT))
+        findings.append(
+            Finding(Severity.WARNING, _HAS_GUEST.format(guest=guest.label, node=guest.node), _INSPECT.format(**values))
+        )
     volumes = _list_new_volumes(planned, facts)
     if volumes and not guest:
         findings.append(
             Finding(Severity.WARNING, _LEFT_VOLUMES.format(volumes=", ".join(volumes)), _FREE.format(**values))
         )
     subject = guest or Selected(GuestEntry(planned.vmid, planned.kind, planned.node), facts)
+    older = () if guest else (_CHOOSE_OLDER.format(source=str(planned.source)),)
     headline = _FAILED if findings else _FAILED_UNCHECKED if volumes is None else _FAILED_CLEANLY
     return Report(
         Severity.UNKNOWN if volumes is None and not findings else Severity.BAD,
         headline.format(**values),
         findings=tuple(findings),
-        next=tuple(outcome.offer_log(subject)),
+        next=(*outcome.offer_log(subject), *older),
         data=_describe(planned, is_restored=False),
     )
 
@@ -148,7 +151,8 @@ REMOVE_INCOMPLETE = Text(
     "Once {suggestion} shows no running task for it, remove it on {node}: `{tool} unlock {vmid}; {tool} destroy {vmid}`"
 ).suggest("tasks {vmid}")
 _HAS_GUEST = Text("{guest} exists on {node}, but may not be the result of this restore", code="restore.guest-exists")
-_INSPECT = Text("Check its configuration and task history in Proxmox VE before you start or remove it").with_web_link()
+_INSPECT = Text("Before you start or remove it, see who created it: {suggestion}").suggest("tasks {vmid}")
+_CHOOSE_OLDER = Text("If the backup is damaged, choose an older one: {suggestion}").suggest("backups {source}")
 _LEFT_VOLUMES = Text("These volumes have appeared since the request: {volumes}", code="restore.left-volumes")
 _FREE = Text(
     "Remove only these, on {node}, with `pvesm free VOLUME`. Any other volume of {vmid} is older, and holds data"
