@@ -36,7 +36,7 @@ def test_guest_with_only_a_backup_runs_again_without_a_typed_command(windows, pi
 
         def approve(page, name, *quotes, confirmation=""):
             button = '[data-action="approve"], [data-action="form/approve"]'
-            cards = page.locator("#messages > li")
+            cards = page.locator("#messages > li:not(.ephemeral)")
             card = cards.filter(has=page.locator(button))
             expect(card).to_have_count(1, timeout=RUN_MS)
             for quote in quotes if language == "en" else ():
