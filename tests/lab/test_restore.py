@@ -37,7 +37,7 @@ def bot(booted: Lab, tmp_path: Path) -> Iterator[ChangeDriver]:
     with (
         temporary_change(booted, NODE, INSTALL, REMOVE),
         stub_tool(NODE, "perl", PERL)(booted),
-        stub_tool(NODE, "pvesm", f"cat {ARCHIVE}")(booted),
+        stub_tool(NODE, "pvesm", 'cat "/var/lib/vz/dump/${2#local:backup/}"')(booted),
         open_driver(load(config_file(booted, tmp_path)), connector(booted)) as driver,
     ):
         until(lambda: not driver.ask(f"{LINE} --dry-run").blocked, within_s=60)

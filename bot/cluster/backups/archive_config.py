@@ -30,7 +30,7 @@ _SHOWN_KEYS = (
 _FAILED = 3
 # pvesm passes the storage's namespace, password and key to the client (PBSPlugin.pm: extract_vzdump_config).
 _SCRIPT = r"""
-    my @lines = output_of("pvesm", "extractconfig", $ARGV[0]);
+    my @lines = output_of("pvesm", "extractconfig", $ARGV[1]);
     exit @FAILED@ if $?;
     for (@lines) {
         last if /^\[/;
