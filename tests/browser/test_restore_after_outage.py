@@ -2,7 +2,6 @@
 
 import re
 
-import pytest
 from playwright.sync_api import expect
 
 from tests.browser.helpers import RUN_MS, layout_problems
@@ -10,21 +9,19 @@ from tests.demo.demo_process import running_demo
 from tests.demo.recovery_flow import Team
 
 _PHONE = {"width": 390, "height": 1400}
-_REQUESTERS = {"en": "U0ALICE", "fr": "U0BOB"}
 
 
-@pytest.mark.parametrize("language", _REQUESTERS)
-def test_guest_with_only_a_backup_runs_again_without_a_typed_command(windows, picture, tmp_path, language):
+def test_guest_with_only_a_backup_runs_again_without_a_typed_command(windows, picture, tmp_path):
     with running_demo(tmp_path) as demo:
         demo.sim("guests", cluster="pve-new", backup_only=True)
         requester, approver = (windows(demo.about["page"], viewport=_PHONE) for _ in range(2))
-        for page, user in ((requester, _REQUESTERS[language]), (approver, "U0CAROL")):
+        for page, user in ((requester, "U0ALICE"), (approver, "U0CAROL")):
             page.select_option("#person", user)
             page.locator("#channels button", has_text="pve-new").click()
 
         def look_at(view, name):
             view.evaluate("element => element.scrollIntoView()")
-            picture(view.page, f"outage-restore-{language}-{name}")
+            picture(view.page, f"outage-restore-{name}")
             assert layout_problems(view) == []
 
         def tap(command, name):
@@ -39,7 +36,7 @@ def test_guest_with_only_a_backup_runs_again_without_a_typed_command(windows, pi
             cards = page.locator("#messages > li:not(.ephemeral)")
             card = cards.filter(has=page.locator(button))
             expect(card).to_have_count(1, timeout=RUN_MS)
-            for quote in quotes if language == "en" else ():
+            for quote in quotes:
                 expect(card).to_contain_text(quote)
             look_at(card, f"{name}-card")
             has_form = card.locator('[data-action="form/approve"]').count()

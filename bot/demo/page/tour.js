@@ -153,7 +153,7 @@ const RESTORE = [
     "guest restore 134",
     untilRecovered,
   ),
-  oneTapApproval(() => say("Check the backup's age: everything written since is missing. The old disk stays on new03.", "Vérifiez l'âge de la sauvegarde : tout ce qui a été écrit depuis manquera. L'ancien disque reste sur new03.")),
+  approval(() => say("Check the backup's age: everything written since is missing. The old disk stays on new03.", "Vérifiez l'âge de la sauvegarde : tout ce qui a été écrit depuis manquera. L'ancien disque reste sur new03.")),
   request(
     () => say("Start it", "Le démarrer"),
     () => say("A restored guest stays stopped until you start it. After that, every guest of new03 runs again.", "Un invité restauré reste arrêté jusqu'à ce que vous le démarriez. Tous les invités de new03 tourneront alors de nouveau."),
