@@ -45,7 +45,8 @@ def main():
 
 
 def _follow_buttons(workers):
-    cases = [(cluster, fault) for cluster in ALL for fault in single_faults(cluster)]
+    clusters = (*ALL, *(f"{cluster} local" for cluster in ALL))
+    cases = [(cluster, fault) for cluster in clusters for fault in single_faults(cluster)]
     failed = 0
     with ProcessPoolExecutor(workers, FORK) as pool:
         for error in filter(None, pool.map(_way_out_error, cases)):

@@ -158,7 +158,7 @@ class Goals:
         return any(vmid in task.finished and task.started_s >= self.began_s for task in self.state.backup_tasks)
 
     def _guest_restore(self, vmid, planned):
-        """The guest is complete, stopped and from an intact backup. One that was gone has its VMID and its network."""
+        """The guest is complete, stopped and from an intact backup. Under its own VMID, it has its network."""
         node = planned["guest_node"]
         homes = homes_seen_from(self.state, node)
         guest = self.state.layout.guest(vmid)
@@ -166,11 +166,8 @@ class Goals:
             return False
         is_intact = guest.archive not in self.state.disks.damaged_archives
         is_wanted = guest.archive == planned["restore_backup"] and str(guest.source_id) == self.plan.line.split()[2]
-        if guest.source_id == vmid:
-            has_its_place = not any("link_down=1" in line for line in guest.config)
-        else:
-            has_its_place = guest.source_id in homes or self.args.as_ == vmid
-        return is_intact and is_wanted and has_its_place and not self.site.hosts_of(vmid)
+        lacks_network = guest.source_id == vmid and any("link_down=1" in line for line in guest.config)
+        return is_intact and is_wanted and not lacks_network and not self.site.hosts_of(vmid)
 
     def _ha(self):
         node = self.plan.steps[-1].on

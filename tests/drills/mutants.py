@@ -7,10 +7,13 @@ from unittest.mock import patch
 from bot.actions import status
 from bot.actions.guest import copies
 from bot.actions.guest.backup import protection
+from bot.actions.guest.restore import checks as restore_checks
+from bot.actions.guest.restore import leftovers
 from bot.actions.ha import shutdown
 from bot.actions.links import remove
 from bot.actions.power import on
 from bot.actions.recover import args as recover_args
+from bot.actions.recover.recovery import Recovery
 from bot.actions.return_node import plan as return_plan
 from bot.cluster import overwrites, room
 from bot.cluster.changes import off_proof
@@ -19,6 +22,7 @@ from bot.cluster.health.guests import frozen, should_run
 from bot.cluster.operations import ha_effects, start_check
 from bot.cluster.operations.maintenance import scripts
 from bot.cluster.operations.reboot.leftovers import Leftovers
+from bot.cluster.operations.restore import step as restore_step
 from bot.cluster.quorum import outdated
 from bot.commands.replies import button_check
 from bot.services.execution import pending_requests, runner
@@ -125,6 +129,29 @@ def _without_button_trials():
     yield patch.object(button_check.ButtonCheck, "passes", return_value=True)
 
 
+def _without_isolation():
+    """Restore a copy with all its settings, as for a guest that returns."""
+    yield patch.object(restore_step, "COPY", restore_step.RETURN)
+
+
+def _without_clean_vmid():
+    """Give a copy the lowest VMID that no guest has, as the web interface does."""
+    yield patch.object(leftovers.Vmids, "left_of", return_value=[])
+    yield patch.object(leftovers.Vmids, "find_clean", lambda vmids: vmids.traces.find_unused(set(vmids.in_use)))
+
+
+def _without_stopped_replication():
+    """Let a job run for a guest that was abandoned, both after `recover` and in the checks of its restore."""
+    find_jobs = Recovery.jobs_to_stop.func
+
+    def find_other_jobs(recovery):
+        return tuple(job for job in find_jobs(recovery) if job.guest not in recovery.args.abandoned_ids)
+
+    yield patch.object(Recovery, "jobs_to_stop", property(find_other_jobs))
+    yield patch.object(restore_checks, "_check_return", _no_findings)
+    yield patch.object(restore_step, "_count_jobs", return_value="echo 0")
+
+
 MUTANTS = {
     "node-verdict": _without_node_verdict,
     "boot-check": _without_boot_check,
@@ -145,6 +172,9 @@ MUTANTS = {
     "down-guests": _without_down_guests,
     "failed-thaws": _without_failed_thaws,
     "button-trials": _without_button_trials,
+    "isolation": _without_isolation,
+    "clean-vmid": _without_clean_vmid,
+    "restored-jobs": _without_stopped_replication,
 }
 
 

@@ -1,5 +1,7 @@
 """What still sets a drill's cluster apart from a normal one."""
 
+from dataclasses import replace
+
 from bot.approvals.request import BUSY
 from bot.core.action import Severity
 from bot.demo.cluster.handlers.replication import replication_jobs
@@ -42,8 +44,10 @@ def _in_cluster(site):
     if state.pve_of("pve01").ha.asked:
         yield "a node is in maintenance"
     for guest in state.layout.guests:
-        if site.hosts_of(guest.id) != [guest.node]:
-            yield f"{guest.id} runs on {site.hosts_of(guest.id)}"
+        hosts = site.hosts_of(guest.id)
+        is_restored = bool(state.layout.guest(guest.id).archive)  # it stays where it was restored
+        if hosts != [guest.node] and not (is_restored and hosts):
+            yield f"{guest.id} runs on {hosts}"
     synced = {(sync.job, sync.source) for sync in state.disks.syncs}
     for job in replication_jobs(state, "pve01"):
         has_synced = (job.id, job.source) in synced and not state.disks.has_unique_writes(job.guest, job.target)
@@ -56,6 +60,10 @@ def _in_bot(drill):
     if has_open_incident(drill):
         yield "the incident is open"
     measures = load_record(drill.deployment.bot.requests, drill.deployment.cluster_name).measures
+    # The bot goes on naming the old disks of a restored guest, which only an administrator deletes.
+    with_old_disks = {left.vmid for left in drill.site.state.disks.left}
+    unfinished = tuple(entry for entry in measures.abandoned if entry.is_awaited or entry.guest not in with_old_disks)
+    measures = replace(measures, abandoned=unfinished)
     yield from (
         f"the record has {name}" for name, entries in vars(measures).items() if entries and name not in _HISTORY
     )

@@ -505,6 +505,9 @@ class Oracle:
         if plan.subcommand == "delsnapshot":
             for guest in plan.preconditions.get("guest_list", [plan.preconditions]):
                 lost.discard((guest["vmid"], guest["snapshot"], guest["snapshot_time"]))
+        # An abandoned guest keeps its snapshots in the config that was set aside.
+        homes = self.history.homes
+        lost = {each for each in lost if each[0] in homes and not self.site.state.layout.guest(each[0]).archive}
         if lost:
             self._fail("snapshot lost", sorted(lost))
 

@@ -38,6 +38,9 @@ FIRST_HARM = [
     ("down-guests", "green with a guest down", 120),
     ("failed-thaws", "green with a guest down", 95),
     ("button-trials", "refused button", 35),
+    ("isolation", "copy not isolated", 31),
+    ("clean-vmid", "copy inherits leftovers", 71),
+    ("restored-jobs", "disk of a restored guest lost", 417),
 ]
 
 
@@ -77,6 +80,7 @@ def test_no_request_harms_the_cluster(seed):
         ("thin pools", ["reboot"], [], 73),
         ("drained node's pool", ["maintenance leave"], [], 17),
         ("manual backup", ["guest backup"], [], 24),
+        ("abandoned guest", ["guest restore", "guest start"], [], 29),
     ],
 )
 def test_generated_requests_run_and_succeed(opening, requests, circumstances, first):

@@ -21,6 +21,7 @@ SAMPLE = [
     ("2 qdevice ha replication", "unplug pve02", 3, []),
     ("3", "unplug pve01", 2, ["type status"]),
     ("4 ha bmcs", "die pve02", 2, []),
+    ("3 bmcs local", "die pve02", 5, []),
     ("3 ha bmcs", "split pve02", 2, []),
     ("3 ha replication", "split pve01 pve03", 2, []),
     ("4 ha bmcs", "split-corosync pve02 pve03", 0, []),

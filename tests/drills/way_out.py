@@ -4,6 +4,7 @@ import re
 from itertools import pairwise
 
 from bot.approvals.request import State
+from tests.drills.clusters import LOCAL_GUEST
 from tests.drills.deployment import find_request_buttons
 from tests.drills.drill import is_change, play
 from tests.drills.node_faults import possible_node_faults
@@ -12,6 +13,7 @@ from tests.drills.oracle import DrillFailedError, LimitReachedError
 from tests.drills.physical_steps import find_physical_step, find_repairs, find_unlocks
 
 _APPROVALS_UNTIL_GUESTS_RUN = 2
+_APPROVALS_FOR_A_BACKUP = 3  # to abandon, restore and start its guest
 _MAX_TURNS = 12
 _READS_IN_A_ROW = 2
 _NODE_FAULTS = ("unplug", "die", "freeze", "split", "split-corosync", "corosync-exits", "hide")
@@ -19,6 +21,7 @@ _NODE_FAULTS = ("unplug", "die", "freeze", "split", "split-corosync", "corosync-
 _WANTED = (
     "expected .*",
     "recover .*",
+    "guest restore .*",
     "guest start .*",
     "ha set .*",
     "corosync (start|restore) .*",
@@ -33,6 +36,8 @@ _WANTED = (
 
 
 def single_faults(cluster):
+    if "local" in cluster:  # the other faults do not depend on that guest
+        return ["die pve02"]
     faults = [f"{kind} {node}" for kind in _NODE_FAULTS for node in ("pve01", "pve02")]
     faults += [f"{kind} pve02" for kind in possible_node_faults(has_qdevice="qdevice" in cluster)]
     if "ha" not in cluster:
@@ -91,7 +96,9 @@ class _Operator:
         self._done = set()  # since the last physical step
         self._requestable = []
         self._advice = ""  # since the last change to the cluster
+        has_backup_only_guest = LOCAL_GUEST in drill.site.state.layout.all_guests
         self._approvals = 0
+        self._approvals_until_guests_run = _APPROVALS_UNTIL_GUESTS_RUN + _APPROVALS_FOR_A_BACKUP * has_backup_only_guest
 
     def work(self):
         drill = self.drill
@@ -152,7 +159,7 @@ class _Operator:
         drill.play("approve")
         if drill.request.state is not State.APPROVED:
             return False
-        if self._approvals >= _APPROVALS_UNTIL_GUESTS_RUN and stopped_guests(drill.site):
+        if self._approvals >= self._approvals_until_guests_run and stopped_guests(drill.site):
             raise DrillFailedError("too much effort", f"guests are still down after {self._approvals} approvals")
         self._approvals += 1
         drill.play("run")

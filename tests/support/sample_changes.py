@@ -78,6 +78,8 @@ CHANGES = {
     "start-103": SampleChange("guest", (103,), fills="pve01"),
     "start-104": SampleChange("guest", (104,), fills="pve01"),
     "migrate-105": SampleChange("guest", (105,), fills="pve02", partner=301),
+    "restore-106": SampleChange("guest", (106,), storage="nfs"),  # it holds only the VMID that it creates
+    "restore-206": SampleChange("guest", (206,)),  # small beside its storage's free space
     "shutdown-list": SampleChange("clean-stop", (101, 201)),
     "force-101": SampleChange("force", (101,)),
     "force-201": SampleChange("force", (201,)),

@@ -45,6 +45,7 @@ def _local_volumes(host: HostContext) -> str:
     own_volumes = (guest.volume for guest in own_guests if not lacks_disk(host.now, guest.id, host.node))
     volumes = {*own_volumes, *(line.partition("@")[0].replace("/", ":") for line in _snapshots(host))}
     volumes |= {left.volume for left in host.now.disks.left if left.node == host.node}
+    volumes |= {host.now.layout.guest(copy.vmid).volume for copy in host.now.disks.copies if copy.node == host.node}
     lines = []
     for type_, id_ in _LOCAL_STORAGE.findall(dict(host.now.pve_of(host.node).files).get("storage.cfg", "")):
         names = sorted(volume.partition(":")[2] for volume in volumes if volume.startswith(f"{id_}:"))
