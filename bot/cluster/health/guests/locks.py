@@ -189,8 +189,9 @@ _FIXES = {
     **dict.fromkeys(
         (*LOCKS_OF_COPIES, "import"),
         Text(
-            "The guest's disks may be incomplete. Unless an import is still running on {node}, run "
-            "`{tool} unlock {vmid}` there, then repeat the restore, clone or import"
+            "The guest's disks may be incomplete, so do not start it. Unless an import is still running on {node}, run "
+            "`{tool} unlock {vmid}` there. If the restore, clone or import has created the guest, remove it before you "
+            "try again"
         ),
     ),
     "migrate": Text("Make sure that no other node runs the guest, then run `{tool} unlock {vmid}` on {node}"),
