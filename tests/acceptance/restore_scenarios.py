@@ -46,9 +46,8 @@ def _restore_copy(bed: Testbed) -> None:
 def _restore_vm(bed: Testbed) -> None:
     node = bed.nodes[2]
     with _backup_storage(bed, node):
-        devices = f"--net0 virtio,bridge=vmbr0 --virtio1 {SHARED_STORAGE}:0.004,backup=0 --args '-no-reboot'"
-        original = create_vm(node, _VM, SHARED_STORAGE, f"{devices} --onboot 1")
-        node.run(f"qm stop {_VM}")
+        original = create_vm(node, _VM, SHARED_STORAGE, "--net0 virtio,bridge=vmbr0 --args=-no-reboot --onboot 1")
+        node.run(f"qm stop {_VM}; qm set {_VM} --virtio1 {SHARED_STORAGE}:0.004,backup=0")
         checksum = node.run(f"sha256sum <{original.disk_path}")
         archive = _back_up(node, _VM)
         node.run(f"qm start {_VM}")
@@ -94,10 +93,12 @@ def _fill_the_target(bed: Testbed, node: Node) -> None:
     add_storage(node, FAULTY_STORAGE, {"type": "dir", "path": _SMALL_PATH, "nodes": node.name})
     line = f"{_RESTORE_CT} --storage {FAULTY_STORAGE}"
     node.run(_FILL)
+    node.wait_for(f"grep -q '/{node}/{FAULTY_STORAGE}:' /etc/pve/.rrd")
     bed.team.expect_refusal_code(line, "restore.no-space")
 
     node.run(f"rm {_SMALL_PATH}/filler")
-    card = _begin_restore(bed, f"{line} --accept space")
+    bed.team.wait_until_allowed(line)
+    card = _begin_restore(bed, line)
     node.run(_FILL)
     bed.team.await_result(line, card, "failed")
     _expect_nothing_left(node, _CT_COPY, FAULTY_STORAGE)

@@ -66,6 +66,7 @@ class Node(Sandbox):
         files = {
             "/var/lib/vz/dump/a": "\n".join(["#my notes", f"fault: {fault}", *self.lines]),
             "/perl/PVE/RPCEnvironment.pm": API.read_text(),
+            "/proc/mounts": f"/dev/sda / ext4\n/dev/loop0 {root}/var/lib/lxc/900/rootfs/my\\040data ext4\n",
             LEFTOVER: "earlier",
         }
         perl = f'NODE_ROOT={root} exec {shutil.which("perl")} -Iperl "$@"'
@@ -145,6 +146,15 @@ def test_a_failed_restore_removes_only_what_it_created(tmp_path, kind, fault, ru
     assert RESTORE_STOPPED_MARK not in result.stdout
     node.assert_as_before()
     assert [path.read_text() for path in node.path(FIREWALL).parent.iterdir()] == ([rules] if rules else [])
+
+
+def test_files_that_do_not_reach_the_storage_fail_the_restore(tmp_path):
+    node = Node(tmp_path, "lxc")
+    node.stand_in("sync", "exit 1")
+    result = node.restore()
+    assert (result.exit, result.stderr) == (1, "ERROR: cannot write the files to local, which may be full\n")
+    assert "sync -f /var/lib/lxc/900/rootfs/my data" in node.calls
+    node.assert_as_before()
 
 
 def test_a_volume_that_cannot_be_removed_keeps_the_vmid_locked(tmp_path):

@@ -28,6 +28,7 @@ sub PVE::RPCEnvironment::setup_default_cli_env { }
 sub PVE::INotify::nodename { "pve01" }
 sub PVE::Tools::file_copy { spit($_[1], slurp($_[0])) }
 sub PVE::Tools::upid_read_status { slurp($status) || "unexpected status" }
+sub PVE::LXC::Create::restore_configuration { }
 sub PVE::Storage::config { {} }
 sub PVE::Network::SDN::Vnets::add_next_free_cidr { spit("$root/run/dns", "added") }
 
@@ -89,6 +90,7 @@ sub run_task {
     }
     kill "KILL", $$ if $fault eq "killed";
     sleep 60 if $fault eq "slow";
+    PVE::LXC::Create::restore_configuration() if $options->{restore};
     PVE::Network::SDN::Vnets::add_next_free_cidr() if $options->{unique};
     $class->write_config($vmid, $conf);
     PVE::QemuServer::rescan($vmid) if $options->{archive};

@@ -19,6 +19,7 @@ my ($kind, $vmid, $archive, $storage, $mode, $stop_file) = @ARGV;
 my ($is_vm, $is_copy) = ($kind eq "qemu", $mode eq "copy");
 my ($api, $class) = $is_vm ? qw(PVE::API2::Qemu PVE::QemuConfig) : qw(PVE::API2::LXC PVE::LXC::Config);
 my $firewall = "/etc/pve/firewall/$vmid.fw";
+my $root = "/var/lib/lxc/$vmid/rootfs";
 my $earlier_firewall = "$firewall.before-restore";
 my (%earlier_volumes, $is_reserved, $is_stopped);
 $| = 1;
@@ -83,6 +84,14 @@ sub attach_created {
     $conf->{"unused$_"} = $unused[$_] for 0 .. $#unused;
 }
 
+## tar only fills the page cache. If a thin or sparse volume then has no room, neither tar nor umount reports it.
+sub flush_files {
+    open(my $mounts, "<", "/proc/mounts") or die "cannot read /proc/mounts: $!\n";
+    for my $path (grep { m{^\Q$root\E(/|$)} } map { (split)[1] =~ s/\\([0-7]{3})/chr oct $1/ger } <$mounts>) {
+        system("sync", "-f", $path) == 0 or die "cannot write the files to $storage, which may be full\n";
+    }
+}
+
 sub replace {
     my ($name, $code) = @_;
     no strict "refs";
@@ -108,6 +117,11 @@ sub intercept_proxmox {
         syswrite($created, "$volume\n");
         $class->write_config($vmid, $class->load_config($vmid));
         return $volume;
+    });
+    my $merge_config = \&PVE::LXC::Create::restore_configuration;
+    replace("PVE::LXC::Create::restore_configuration", sub {
+        flush_files();
+        $merge_config->(@_);
     });
     ## It would attach an earlier guest's volumes as unused disks, which are deleted together with the VM.
     replace("PVE::QemuServer::rescan", sub { });
@@ -167,7 +181,6 @@ sub put_firewall_back {
 ## Proxmox VE 8 keeps a failed VM's config, and no version cleans up after a killed task.
 sub clean_up {
     my ($had_firewall) = @_;
-    my $root = "/var/lib/lxc/$vmid/rootfs";
     if (!$is_vm && system("mountpoint", "-q", $root) == 0) {
         system("umount", "-R", $root) == 0 or die "$root is still mounted\n";
     }
