@@ -8,6 +8,7 @@ import pytest
 from bot.cluster.operations.evacuate.scripts import REPLICATION_IDLE
 from bot.cluster.operations.guests import scripts
 from bot.cluster.pve.guests.onboot import OnBoot, Startup, StartupOption
+from bot.cluster.task_records.evidence import SCOPE_PREFIX
 from bot.core.action import NOT_YET, CommandResult
 from tests.support.guest_files import VM_STARTS, VM_STOPS, add_container, add_vm, under
 
@@ -101,7 +102,6 @@ def test_an_ha_start_is_awaited(run, state, code):
     ("node", "ends_on", "result"),
     [
         ("pve02", "pve01", (0, ["migrate 100 pve01 --online"])),
-        ("pve03", "pve01", (0, ["create /nodes/pve03/qemu/100/migrate --target pve01 --online"])),
         ("pve02", "pve02", (1, ["migrate 100 pve01 --online"])),
         ("pve01", "", (0, [])),
         ("", "", (0, [])),
@@ -109,7 +109,15 @@ def test_an_ha_start_is_awaited(run, state, code):
 )
 def test_a_guest_returns_from_wherever_it_is(run, node, ends_on, result):
     move = f'echo "$*" >>calls; echo {ends_on} >node'
-    assert run(scripts.RETURN, "qm qemu 100 pve02 pve01 --online", node=node, cat=VMLIST, qm=move, pvesh=move) == result
+    assert run(scripts.RETURN, "qm qemu 100 pve02 pve01 --online", node=node, cat=VMLIST, qm=move) == result
+
+
+def test_a_return_from_a_third_node_runs_there_as_the_bots_task(run):
+    perl = 'shift 3; echo "$*" >>calls; echo pve01 >node'
+    cat = f"case $1 in */random/uuid) exec echo 1234 ;; esac\n{VMLIST}"
+    code, calls = run(scripts.RETURN, "qm qemu 100 pve02 pve01 --online", node="pve03", cat=cat, perl=perl)
+    scope = f"systemd-run --scope --quiet --collect --unit={SCOPE_PREFIX}1234"
+    assert (code, calls) == (0, [f"pve03 {scope} pvesh create /nodes/pve03/qemu/100/migrate --target pve01 --online"])
 
 
 def test_a_guest_list_that_lags_is_not_a_failed_return(run):

@@ -153,15 +153,22 @@ done
 """
 
 RETURN_COMMAND = '"$tool" migrate "$id" "$home" $options'
-# If someone moved the guest meanwhile, pvesh forwards the call to its node (pve-manager 9.2.11, CLI/pvesh.pm).
+# Someone may have moved the guest meanwhile. pvesh would forward the call in the same way (pve-manager 9.3.1,
+# CLI/pvesh.pm: proxy_handler), but without a scope, so that the task would pass for a change outside the bot.
+_ON_GUESTS_NODE = f"""on_guests_node() {{
+  perl -MPVE::SSHInfo -e 'PVE::Cluster::cfs_update(); my $node = PVE::SSHInfo::get_ssh_info(shift);
+    exec @{{ PVE::SSHInfo::ssh_info_to_command($node) }}, "--", @ARGV or die "cannot run ssh: $!"' \\
+    "$node" systemd-run --scope --quiet --collect --unit="{_SCOPE_NAME}" "$@"
+}}"""
 # The guest list decides the outcome, and gets a few seconds to show the move.
 _RETURN = f"""{LOCATE_GUEST}
+{_ON_GUESTS_NODE}
 node=$(locate)
 case $node in
   "") echo "guest $id no longer exists"; exit 0 ;;
   "$home") ;;
   "$here") @RETRY@{RETURN_COMMAND} ;;
-  *) @RETRY@pvesh create "/nodes/$node/$kind/$id/migrate" --target "$home" $options ;;
+  *) @RETRY@on_guests_node pvesh create "/nodes/$node/$kind/$id/migrate" --target "$home" $options ;;
 esac
 for _ in 1 2 3 4 5; do
   node=$(locate)
