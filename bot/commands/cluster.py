@@ -15,7 +15,7 @@ from bot.core.guest_profile import GuestProfile
 from bot.core.i18n import Text, UserError
 from bot.core.names import ClusterName, NodeName
 from bot.core.node_access import BmcClient, StepExecutor
-from bot.core.supplied_facts import BackupExemptions
+from bot.core.supplied_facts import BackupExemptions, ClaimedVmids
 
 _READ_ONLY = Text(
     "Cluster {cluster} is read-only", code="policy.cluster-read-only", traits=FindingTrait.SHOWN_TO_DELEGATES
@@ -40,6 +40,7 @@ class Cluster:
         load_measures: Loads the record of its open measures.
         load_dismissals: Loads who dismissed which failed tasks and stopped guests.
         load_work: Loads the bot's own runs in it.
+        load_claimed_vmids: Loads the VMIDs that its open requests change or create.
         load_profiles: Loads its guests by VMID, as the health watch has last seen them.
         load_backup_record: Loads what the last poll has recorded of its backups.
         neighbors: The other configured clusters, which may use the same Proxmox Backup Server.
@@ -62,6 +63,7 @@ class Cluster:
     load_measures: Callable[[], LoadedMeasures] | None = None
     load_dismissals: Callable[[], Mapping[str, Text]] = field(default=dict, kw_only=True)
     load_work: Callable[[int | None], Work] = field(default=lambda _read_us: NO_WORK, kw_only=True)
+    load_claimed_vmids: Callable[[], ClaimedVmids] = field(default=ClaimedVmids, kw_only=True)
     load_profiles: Callable[[], Mapping[int, GuestProfile]] = field(default=dict, kw_only=True)
     load_backup_record: Callable[[], BackupRecord] = field(default=BackupRecord, kw_only=True)
     neighbors: tuple[Neighbor, ...] = field(default=(), kw_only=True)

@@ -43,6 +43,12 @@ class OpenOutage(dict[str, Json]):
     __slots__ = ()
 
 
+class ClaimedVmids(frozenset[int]):
+    """A facts field with the VMIDs that open requests change or create. It comes from the bot's database."""
+
+    __slots__ = ()
+
+
 @dataclass(frozen=True)
 class BackupExemptions:
     """A facts field with the guests that, by the cluster's configuration, need no backup job. It causes no read."""

@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Sequence
 
 from bot.approvals.repository import QueueEntry, RequestRepository
-from bot.approvals.request import BUSY, NEVER_RAN, Progress, Request, State, StepRun
+from bot.approvals.request import BUSY, NEVER_RAN, OPEN, Progress, Request, State, StepRun
 from bot.cluster.changes.approved_guests import ApprovedGuest, ApprovedGuests
 from bot.cluster.operations.moved_guests import find_moved_guests
 from bot.cluster.pve.guests.needs import NODES_DIR
@@ -11,6 +11,7 @@ from bot.cluster.pve.resources import LXC
 from bot.cluster.pve.run_record import record_path
 from bot.cluster.work import LAG_S, GuestWork, Operation, Run, Work
 from bot.core.plan import Plan
+from bot.core.supplied_facts import ClaimedVmids
 from bot.core.units import SECOND_US
 from bot.services.execution.background import find_tasks
 
@@ -37,6 +38,11 @@ def load_work(requests: RequestRepository, cluster: str, read_us: int | None) ->
     by_id = {request.id: request for request in (*unfinished, *ended)}
     runs = sorted(map(describe_run, by_id.values()), key=lambda run: (run.started_us, run.request))
     return Work(tuple(runs), since_us)
+
+
+def load_claimed_vmids(requests: RequestRepository, cluster: str) -> ClaimedVmids:
+    open_requests = requests.find(OPEN, cluster=cluster, limit=_MAX_UNFINISHED)
+    return ClaimedVmids(vmid for request in open_requests for vmid in request.plan.effects.guests)
 
 
 def describe_run(request: Request) -> Run:

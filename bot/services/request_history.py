@@ -15,7 +15,7 @@ from bot.services import recovery_note, rollout_note
 from bot.services.measures.cluster_records import ClusterRecords
 from bot.services.measures.outages import find_outage, find_power_offs
 from bot.services.monitoring.open_runs import mark_open_runs
-from bot.services.own_work import load_work
+from bot.services.own_work import load_claimed_vmids, load_work
 
 
 @dataclass(frozen=True)
@@ -29,7 +29,10 @@ class StoredRequestHistory:
         attached = {}
         for name, cluster in clusters.items():
             attached[name] = replace(
-                cluster, load_measures=partial(records.load, name), load_work=partial(load_work, self.requests, name)
+                cluster,
+                load_measures=partial(records.load, name),
+                load_work=partial(load_work, self.requests, name),
+                load_claimed_vmids=partial(load_claimed_vmids, self.requests, name),
             )
         return attached
 

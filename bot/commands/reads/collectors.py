@@ -54,6 +54,7 @@ class CollectorFactory:
             load_measures=cluster.load_measures,
             load_dismissals=cluster.load_dismissals,
             load_work=cluster.load_work,
+            load_claimed_vmids=cluster.load_claimed_vmids,
             is_for_change=is_for_change,
             load_backup_record=cluster.load_backup_record,
             neighbors=cluster.neighbors,

@@ -65,6 +65,7 @@ from bot.core.node_access import BmcClient
 from bot.core.silence import is_silence
 from bot.core.supplied_facts import (
     BackupExemptions,
+    ClaimedVmids,
     ExternalHosts,
     MissingSecrets,
     OpenOutage,
@@ -105,6 +106,7 @@ class FactCollector:
         measures: The open measures as of the latest read of the quorum.
         shows_hook_output: Whether `TaskLogs` may quote hook scripts. Only a private reply to a reader of `logs` may.
         quoted_hooks: The UPIDs of the tasks for which that has made a difference.
+        load_claimed_vmids: Loads the value of a `ClaimedVmids` field.
         load_backup_record: Loads the value of a `BackupRecord` field.
         neighbors: The other configured clusters, for a `BackupNeighbors` field.
     """
@@ -141,6 +143,7 @@ class FactCollector:
     visible_guests: VisibleGuests = field(default_factory=VisibleGuests, kw_only=True)
     shows_hook_output: bool = field(default=False, kw_only=True)
     quoted_hooks: set[str] = field(default_factory=set, kw_only=True)
+    load_claimed_vmids: Callable[[], ClaimedVmids] = field(default=ClaimedVmids, kw_only=True)
     load_backup_record: Callable[[], BackupRecord] = field(default=BackupRecord, kw_only=True)
     neighbors: Sequence[Neighbor] = field(default=(), kw_only=True)
 
@@ -290,11 +293,10 @@ class FactCollector:
             self.clocks = results.get(Clock, NOT_QUERIED)
 
         values |= self._supplied_values()
+        loaders = self._loaders()
         for kind in kinds:
-            if kind is OpenOutage:  # it costs a query, so it is loaded only if a field asks for it
-                values[kind] = OpenOutage(self.outage())
-            elif kind is BackupRecord:
-                values[kind] = self.load_backup_record()
+            if kind in loaders:
+                values[kind] = loaders[kind]()
             elif kind not in values:
                 values[kind] = first_round.read_from_any(kind, results.values())
         for kind in first_round_fields(facts).values():
@@ -331,6 +333,14 @@ class FactCollector:
             Fitness: self.fitness,
             Work: NO_WORK,  # until the reads have ended
             BackupNeighbors: BackupNeighbors(),  # until the follow-ups have
+        }
+
+    def _loaders(self) -> dict[Any, Callable[[], object]]:
+        """Return how to load the fields that cost a query, and so are loaded only for facts that have them."""
+        return {
+            OpenOutage: lambda: OpenOutage(self.outage()),
+            ClaimedVmids: self.load_claimed_vmids,
+            BackupRecord: self.load_backup_record,
         }
 
     def _assess_fitness(self, evidence: FaultEvidence) -> Fitness:

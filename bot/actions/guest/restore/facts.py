@@ -18,6 +18,7 @@ from bot.core.bmc import BmcState
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName, truncate
 from bot.core.overrides import AcceptedRisks
+from bot.core.supplied_facts import ClaimedVmids
 
 RESTORING_LOCK = "create"
 
@@ -101,6 +102,7 @@ class Facts(guest_facts.Facts):
     UNREAD_IN_RESULTS = ("health", "backups")
 
     backups: BackupFacts
+    claimed: ClaimedVmids
     traces: PerNode[VmidTraces] = NOT_QUERIED
     local_volumes: PerNode[LocalVolumes] = NOT_QUERIED
     shared_volumes: PerNode[SharedVolumes] = NOT_QUERIED

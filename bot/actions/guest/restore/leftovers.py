@@ -6,7 +6,6 @@ from enum import Enum
 from bot.actions.guest.restore.facts import Facts
 from bot.cluster.pve.guests.vmid_traces import VmidTraces
 from bot.cluster.pve.vzdump_jobs import PoolMembers
-from bot.core.claims import vmid_of
 from bot.core.i18n import Text
 
 
@@ -29,7 +28,7 @@ class Vmids:
 
     Attributes:
         in_use: Those of its guests.
-        claimed: Those that a running request of the bot changes or creates.
+        claimed: Those that an open request changes or creates.
     """
 
     traces: VmidTraces
@@ -62,7 +61,4 @@ def survey_vmids(facts: Facts) -> Vmids:
         Leftover.REPLICATION: {job.guest for job in facts.model.replication.jobs},
         Leftover.BACKUP_JOB: in_jobs,
     }
-    claimed: set[int] = set()
-    for _run, claims in facts.ha_facts.views.work.guest_runs:
-        claimed.update(map(vmid_of, claims.guests))
-    return Vmids(traces, frozenset(facts.backups.guests), frozenset(claimed), leftovers)
+    return Vmids(traces, frozenset(facts.backups.guests), facts.claimed, leftovers)
