@@ -137,7 +137,7 @@ CHECK = declare(
     Topic(
         "abandoned-guests",
         Text("abandoned guests"),
-        lambda facts: (facts.metrics,) if facts.views.measures.abandoned else (),
+        lambda facts: (facts.metrics,),  # the record follows the guests by their list
         # A failed read on a node never ends an entry of the record.
         unknown=lambda facts: [EVERYWHERE] if facts.views.measures.unread else [],
     ),
