@@ -51,11 +51,6 @@ def test_tour_recovers_and_returns_a_dead_node(windows: Windows, picture: Pictur
         expect(messages).to_contain_text("recovered after", timeout=RUN_MS)
         assert "2 replication jobs: 2 OK" in team.type("replication")
         assert "new03 keeps the old disks of 134 files" in team.type("status --all")
-        guests = team.type("guests").splitlines()
-        (restored,) = [row for row in guests if "files" in row]
-        assert "new03" not in restored
-        assert [row for row in guests if row != restored] == [
-            row for row in guests_before.splitlines() if "files" not in row
-        ]
+        assert team.type("guests") == guests_before.replace("134 filesnew03", "134 filesnew01")
         expect(tour).to_be_hidden()
         page.close()
