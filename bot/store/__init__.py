@@ -31,6 +31,7 @@ lazy from bot.store.ledger.checkpoints import SqlCheckpoints
 lazy from bot.store.ledger.config_history import record_config_changes
 lazy from bot.store.ledger.export import SignedExport, stream_records
 lazy from bot.store.ledger.feed_cursors import LedgerDivergedError, SqlFeedCursors
+lazy from bot.store.ledger.outside_progress import SqlOutsideProgress
 lazy from bot.store.ledger.queries import SqlRecords, query_condition
 lazy from bot.store.ledger.repository import SqlLedger
 lazy from bot.store.ledger.restore_gate import RestoreGate
@@ -40,7 +41,6 @@ lazy from bot.store.repositories.cards import SqlCards
 lazy from bot.store.repositories.drafts import SqlDrafts
 lazy from bot.store.repositories.inbox import SqlInbox, release_claims
 lazy from bot.store.repositories.metrics import StoreMetrics
-lazy from bot.store.repositories.outside_progress import SqlOutsideProgress
 lazy from bot.store.repositories.requests import ApprovalHook, SqlRequestRepository, find_corrupt_requests
 lazy from bot.store.repositories.snapshots import SqlSnapshotRepository
 lazy from bot.store.repositories.snoozes import SqlSnoozeRepository

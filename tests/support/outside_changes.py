@@ -6,7 +6,7 @@ from bot.core.names import NodeName
 from bot.core.units import SECOND_US
 from bot.ledger.outside import OutsideEdit, OutsideTask
 from bot.services.outside.progress import NodeProgress
-from bot.store.repositories.outside_progress import SqlOutsideProgress
+from bot.store.ledger.outside_progress import SqlOutsideProgress
 
 
 def task(at_s, operation="stop", vmid=101, account="dana@pve", node="pve01", outcome="succeeded", target=""):

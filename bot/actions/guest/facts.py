@@ -75,7 +75,7 @@ class MigrateArgs(Args):
 
 @dataclass(frozen=True, kw_only=True)
 class Facts(guests.Facts):
-    UNREAD_IN_RESULTS = ("health",)  # half of the first round
+    UNREAD_IN_RESULTS: ClassVar[tuple[str, ...]] = ("health",)  # half of the first round
 
     index: PerNode[GuestIndex]
     states: PerNode[GuestState] = NOT_QUERIED

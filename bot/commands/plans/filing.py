@@ -25,7 +25,7 @@ from bot.core.step_intents import StepIntent
 def with_filing(plan: Plan, command: Command, facts: Any, configured: Collection[str]) -> Plan:
     """Record what the plan concerns. `configured` are the cluster's nodes in the bot's config."""
     values = [getattr(command.args, field.name) for field in fields(command.args)]
-    named_nodes = [nodes for value in values if (nodes := _list_nodes(value))]
+    named_nodes = [names for value in values if (names := _list_nodes(value))]
     changed = plan.effects.guests | plan.guests | (plan.command.guests if plan.command else frozenset())
     is_whole_cluster = any(each.whole_cluster is command.subcommand for each in command.action.subcommands)
 

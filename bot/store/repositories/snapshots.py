@@ -16,8 +16,8 @@ from bot.store.db.engine import read_tx, write_tx
 from bot.store.db.tables import CHAIN, audit_head
 from bot.store.db.tables import sight as table
 from bot.store.ledger.chain import append_event
+from bot.store.ledger.outside_progress import OUTSIDE_PREFIX
 from bot.store.repositories.hourly_facts import ROW_PREFIX
-from bot.store.repositories.outside_progress import OUTSIDE_PREFIX
 from bot.store.repositories.snoozes import end_acknowledgements
 
 LEASE_US = 120 * 1_000_000  # longer than the slowest poll

@@ -16,7 +16,7 @@ from bot.services.outside import records
 from bot.services.outside.recorder import OutsideRecorder
 from bot.store import SqlLedger, SqlOutsideProgress, SqlSnapshotRepository
 from bot.store.db.engine import read_tx
-from bot.store.repositories.outside_progress import recorded_until_s
+from bot.store.ledger.outside_progress import recorded_until_s
 from tests.services.outside.logging_nodes import LOGIN, OWN, START_S, LoggingNodes
 
 pytestmark = pytest.mark.integration

@@ -71,7 +71,7 @@ def _check_backup(restore: Restore) -> Iterator[Finding]:
         yield blocker(_UNUSABLE.format(volume=point.volume, why=point.flaws[0].text), choose)
     elif point.config is None:
         text = _UNREADABLE.format(volume=point.volume, why=point.config_error or _NO_NODE)
-        yield blocker(text, join_texts((_NEEDS_KEY, choose), ". "))
+        yield blocker(text, join_texts((_NEEDS_KEY, choose), ". ") if point.archive.is_encrypted else choose)
 
 
 def _check_original(restore: Restore) -> Iterator[Finding]:
