@@ -16,6 +16,7 @@ from tests.support.script_sandbox import Sandbox
 pytestmark = [pytest.mark.integration, pytest.mark.skipif(not shutil.which("pgrep"), reason="procps is not installed")]
 
 API = Path(__file__).parents[1] / "support/restore_api.pm"
+RECORDED = Path(__file__).parents[1] / "data/restore"
 FIREWALL = "/etc/pve/firewall/900.fw"
 LEFTOVER = "/var/lib/vz/images/900/vm-900-disk-0.raw"
 DISKS = {"qemu": "scsi0: local:100/vm-100-disk-0.raw,size=1G", "lxc": "rootfs: local:100/vm-100-disk-0.raw,size=1G"}
@@ -116,6 +117,16 @@ def test_the_plan_names_what_the_node_takes_out(kind):
     lines = [DISKS[kind], *LOST[kind], *KEPT[kind], *NETS, "ide3: local:100/vm-100-cloudinit.qcow2,media=cdrom"]
     losses = list_losses([line.split(": ", 1) for line in lines], saved_disks={"scsi0"})
     assert losses == tuple(Loss(loss, line.partition(":")[0]) for line, loss in LOST[kind].items())
+
+
+def test_the_plan_names_what_a_real_node_took_out():
+    """Recorded with pve-container 6.1.28: a container's config, and that of its copy."""
+    original, copy = (
+        dict(line.split(": ", 1) for line in (RECORDED / name).read_text().splitlines() if not line.startswith("#"))
+        for name in ("original.conf", "copy.conf")
+    )
+    lost = {loss.key for loss in list_losses(original.items(), saved_disks=())}
+    assert lost == original.keys() - copy.keys() == {"dev0", "hookscript", "mp0", "onboot", "tags", "lxc.mount.entry"}
 
 
 @kinds

@@ -1,5 +1,7 @@
 """The card of a running restore shows its progress, and its Stop ends the restore."""
 
+from pathlib import Path
+
 import pytest
 
 from bot.approvals.repository import RequestUpdate
@@ -9,14 +11,17 @@ from tests.slack.views.results import site as site  # noqa: PLC0414 - a fixture
 
 pytestmark = pytest.mark.integration
 
+VM_OUTPUT = (Path(__file__).parents[2] / "data/restore/vm-progress.txt").read_text()  # from qemu-server 9.2.26
+
 
 @pytest.mark.parametrize(
     ("output", "figure"),
     [
-        ("progress 40% (read 4194304 bytes, duration 0 sec)", "40%"),
+        (VM_OUTPUT, "40%"),
         ("progress 7% (read 2407530496 bytes, zeroes = 3% (92274688 bytes), duration 9 sec)", "7%"),
         ("extracting archive '/a'\nextracted 5 MiB\nextracted 2048 MiB", "2 GiB restored"),
     ],
+    ids=["vma", "pbs-restore", "container"],
 )
 def test_the_headline_shows_the_progress_beside_a_stop_button(site, output, figure):
     id_ = site.hold("guest restore 200")
