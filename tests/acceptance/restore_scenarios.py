@@ -48,6 +48,7 @@ def _restore_vm(bed: Testbed) -> None:
     with _backup_storage(bed, node):
         original = create_vm(node, _VM, SHARED_STORAGE, "--net0 virtio,bridge=vmbr0 --args=-no-reboot --onboot 1")
         node.run(f"qm stop {_VM}; qm set {_VM} --virtio1 {SHARED_STORAGE}:0.004,backup=0")
+        node.run(f"dd if=/dev/urandom of={original.disk_path} bs=1M seek=1 count=3 conv=notrunc")
         checksum = node.run(f"sha256sum <{original.disk_path}")
         archive = _back_up(node, _VM)
         node.run(f"qm start {_VM}")
@@ -57,7 +58,8 @@ def _restore_vm(bed: Testbed) -> None:
             _expect_nothing_left(node, _VM_COPY)
         bed.team.change(_RESTORE_VM)
         _expect_isolated(node, f"qemu-server/{_VM_COPY}", f"qemu-server/{_VM}", "args")
-        copy = Vm(_VM_COPY, original.disk_path.replace(str(_VM), str(_VM_COPY)))
+        volume = node.run(f"sed -n 's/^virtio0: \\([^,]*\\).*/\\1/p' /etc/pve/local/qemu-server/{_VM_COPY}.conf")
+        copy = Vm(_VM_COPY, node.run(f"pvesm path {volume}"))
         assert node.run(f"sha256sum <{copy.disk_path}") == checksum, "the copy's disk differs from the backup"
 
         bed.team.change(f"guest start {_VM_COPY}")
