@@ -19,14 +19,14 @@ from bot.core.action import Json, Report
 from bot.core.events import Event, EventType
 from bot.core.i18n import Text, UserError
 from bot.ledger.history import HistoryPage
+from bot.ledger.outside_history import OutsidePage
 from bot.services.audit.listing import DisplayContext
 from bot.services.clock import now_us
+from bot.services.history import outside_rows
 from bot.services.history import rows as history_rows
 from bot.services.history import task_rows as history_task_rows
 from bot.services.history.action import Cursor, SearchArgs, Selector
 from bot.services.history.filters import HistorySearch
-from bot.ledger.outside_history import OutsidePage
-from bot.services.history import outside_rows
 from bot.services.history.outside import OutsideHistory
 from bot.services.history.outside_coverage import Coverage
 from bot.services.history.tasks import (
@@ -133,7 +133,9 @@ def _record(session: database.LedgerSession, search: HistorySearch, to: Path | N
     session.record_own(Event(EventType.AUDIT_EXPORTED, str(shell_account()), outcome="exported", detail=detail))
 
 
-def _print_outside(page: OutsidePage, coverage: Coverage, search: HistorySearch, *, is_first: bool, as_json: bool) -> None:
+def _print_outside(
+    page: OutsidePage, coverage: Coverage, search: HistorySearch, *, is_first: bool, as_json: bool
+) -> None:
     report = outside_rows.table_report(page, coverage, search, DisplayContext(None, {}), is_first=is_first)
     if as_json:
         print_json({"ok": True, **report.data})

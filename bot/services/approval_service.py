@@ -277,7 +277,12 @@ class ApprovalService:
         return why
 
     def _authorize_and_record(
-        self, request: Request, interaction: Interaction, who: User, channel: str, look_up_user: Callable[[Account], User]
+        self,
+        request: Request,
+        interaction: Interaction,
+        who: User,
+        channel: str,
+        look_up_user: Callable[[Account], User],
     ) -> Text:
         requester = self._current_requester(request, interaction, who, channel, look_up_user)
         check = self._check_step(request, interaction, who)

@@ -6,6 +6,7 @@ import pytest
 
 from bot.core.legacy.steps import infer_intent
 from bot.core.plan import parse_plan
+from bot.core.step_intents import RestoreGuest
 from tests.actions.registry_helpers import EXAMPLES
 
 
@@ -13,6 +14,8 @@ from tests.actions.registry_helpers import EXAMPLES
 def test_steps_declare_what_their_commands_show(example):
     plan = example.plan
     declared = [step.declares for step in plan.steps]
-    assert declared == [infer_intent(step.argv, on_bmc=step.on_bmc) for step in plan.steps]
+    for step in plan.steps:
+        if not isinstance(step.declares, RestoreGuest):  # no release stored such a step without its intent
+            assert step.declares == infer_intent(step.argv, on_bmc=step.on_bmc)
     assert [step.declares for step in parse_plan(plan.text).steps] == declared
     assert tuple(replace(step, declares=None) for step in plan.steps) == plan.steps  # so an upgrade supersedes nothing

@@ -11,7 +11,9 @@ from bot.app.factories.overview_posts import build_outside_history, build_overvi
 from bot.approvals.messages import InboundCommand
 from bot.approvals.request import OPEN
 from bot.core.action import Severity
+from bot.core.units import DAY_S, HOUR_S, SECOND_US
 from bot.demo.cluster.model.defects import Defects
+from bot.ledger.outside import GapCause, OutsideFlood, OutsideGap
 from bot.services.monitoring.snapshot import STATUS, Verdict
 from bot.slack.api.client import sync_client
 from bot.slack.outbound.replies import build_replies
@@ -22,8 +24,6 @@ from tests.demo.recovery_flow import Team
 from tests.demo.request_cards import Card, request_cards, until
 from tests.slack.fleet_harness import ALICE, Fleet, watched
 from tests.slack.harness import OPS, SlackHarness
-from bot.core.units import DAY_S, HOUR_S, SECOND_US
-from bot.ledger.outside import GapCause, OutsideFlood, OutsideGap
 from tests.support.outside_changes import as_event, edit, mark_read, task
 
 SCREEN_PX = 700

@@ -158,7 +158,9 @@ async def test_outside_changes_share_a_row(slack: SlackHarness) -> None:
         reply = await slack.send_command("audit")
         assert "12 events about changes outside the bot" in reply
         assert "Too many changes" in reply
-        assert "Task outside the bot: Stop of VM 100" in await slack.send_command(page_buttons(shown(slack))["List them"])
+        assert "Task outside the bot: Stop of VM 100" in await slack.send_command(
+            page_buttons(shown(slack))["List them"]
+        )
 
 
 async def test_a_guest_reads_nothing(slack: SlackHarness) -> None:

@@ -52,17 +52,17 @@ from bot.core.identity import User, channel_group
 from bot.core.legacy.later_keys import omit_unset_settings
 from bot.core.names import ClusterName, NodeName
 from bot.core.supplied_facts import BackupExemptions
+from bot.core.units import SECOND_US
 from bot.ledger.config_events import FlatConfig, flatten
 from bot.ledger.query import Scope
 from bot.services import requests_command, selftest
-from bot.core.units import SECOND_US
-from bot.services.history.outside_coverage import WatchSettings
 from bot.services.audit.action import ACTION as AUDIT
 from bot.services.audit.permissions import ReadPermissions
 from bot.services.audit.restrictions import ClusterAddress
 from bot.services.audit.service import AuditSettings
 from bot.services.clock import system_time_us
 from bot.services.history.action import ACTION as HISTORY
+from bot.services.history.outside_coverage import WatchSettings
 from bot.services.monitoring import snooze_actions
 from bot.services.overview.action import ACTION as OVERVIEW
 from bot.slack.api.settings import Group, SlackSettings

@@ -7,11 +7,11 @@ from sqlalchemy import Engine
 
 from bot import store
 from bot.app.factories.base import watch_settings
-from bot.services.history.outside import OutsideHistory
 from bot.config.loader import Config
 from bot.core.names import ClusterName
 from bot.core.times.daily_time import DailyTime
 from bot.services.daily_post import DailyPost
+from bot.services.history.outside import OutsideHistory
 from bot.services.overview.service import OverviewService
 from bot.slack.outbound.overview_posts import OverviewPosts
 from bot.store.repositories.daily_posts import SqlDailyPosts

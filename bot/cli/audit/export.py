@@ -109,7 +109,10 @@ def _export_unsigned(
         raise typer.BadParameter(ONLY_JSONL.render(language()), param_hint="--output")
     _record(session, detail)
     return _ExportResult(
-        write_plain(session.ledger.engine, to, form.value, store.query_condition(session.ledger.engine, only or AuditQuery())), PLAIN
+        write_plain(
+            session.ledger.engine, to, form.value, store.query_condition(session.ledger.engine, only or AuditQuery())
+        ),
+        PLAIN,
     )
 
 

@@ -23,7 +23,19 @@ _ABOUT_NAMED = frozenset({"guest", "down", "problem", "fleet"})
 # No concepts, because they must not make an order or a complaint look understood.
 _IN_TASK_ROWS = frozenset({"started", "destroyed", "created", "paused", "suspended", "resumed", "opened", "ouvert"})
 _FOR_CHANGED = frozenset(
-    {"made", "done", "edited", "modified", "change", "modifie", "modification", "modifications", "fait", "faits", "faites"}
+    {
+        "made",
+        "done",
+        "edited",
+        "modified",
+        "change",
+        "modifie",
+        "modification",
+        "modifications",
+        "fait",
+        "faits",
+        "faites",
+    }
 )
 _LISTS = frozenset({"guests", "history", "audit", "requests"})
 # What a command covers although its rules do not ask for it.
@@ -137,9 +149,9 @@ def _is_used(term: Term, covered: set[str], arguments: set[str], reading: Readin
     is_display_option = term.words == ("h",)  # as in `df -h`
     if is_display_option or (reading.has("STORAGE") and arguments.issuperset(term.words)):
         return True
-    if "--state" in arguments and not term.concepts.isdisjoint({"running", "stopped"}):
-        return True
-    if "--outside" in arguments and _FOR_CHANGED.issuperset(term.words):
+    is_state = "--state" in arguments and not term.concepts.isdisjoint({"running", "stopped"})
+    is_outside_change = "--outside" in arguments and _FOR_CHANGED.issuperset(term.words)
+    if is_state or is_outside_change:
         return True
     if "history" in arguments and _IN_TASK_ROWS.issuperset(term.words):
         return reading.has("GUEST") or reading.has("console")

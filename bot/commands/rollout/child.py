@@ -20,8 +20,8 @@ from bot.commands.syntax.parser import Command
 from bot.commands.verdicts import Halt, Ready, Skip, Wait
 from bot.core import scope_check
 from bot.core.action import Finding, NodeUnreachableError, Report, blocker
-from bot.core.finding_traits import FindingTrait, has_trait
 from bot.core.filing import Filing
+from bot.core.finding_traits import FindingTrait, has_trait
 from bot.core.i18n import Text, UserError, join_texts, verbatim
 from bot.core.introspect import format_line
 from bot.core.plan import Plan, hash_plan

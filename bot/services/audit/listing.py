@@ -14,14 +14,21 @@ from bot.core.attachments import NavButton
 from bot.core.events import EventType, read_text_detail
 from bot.core.i18n import Language, Text, join_texts, per_language, verbatim
 from bot.core.names import ClusterName, truncate
+from bot.core.result_facts import FACTS_KEY
 from bot.core.times.parsing import local_time
 from bot.ledger.holders import Holders, name_at, recorded_name
 from bot.ledger.labels import EVENT_DESCRIPTIONS
 from bot.ledger.outside import OUTSIDE_KINDS
 from bot.ledger.query import AuditQuery, Entry, Page
-from bot.services.audit.event_paragraphs import describe_attempt, describe_click, describe_origin, list_distinct, open_button, title_run
-from bot.core.result_facts import FACTS_KEY
 from bot.services.audit import result_rows
+from bot.services.audit.event_paragraphs import (
+    describe_attempt,
+    describe_click,
+    describe_origin,
+    list_distinct,
+    open_button,
+    title_run,
+)
 from bot.services.audit.step_outline import outline_plan
 from bot.services.audit.steps import RecordedPlan, read_plan, read_step
 

@@ -49,7 +49,7 @@ def _fold(entries: Sequence[Entry]) -> list[EventRun]:
 
 
 def _is_ordinary_outside(entry: Entry) -> bool:
-    """A flood keeps its own row, and so does a gap other than the one with which a node's record begins."""
+    """Exclude floods, and gaps other than the one with which a node's record begins: they keep their own rows."""
     if entry.kind == EventType.OUTSIDE_GAP:
         return entry.detail.get("cause") == GapCause.FIRST_START
     return entry.kind in {EventType.OUTSIDE_TASK, EventType.OUTSIDE_EDIT}

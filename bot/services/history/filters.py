@@ -23,6 +23,7 @@ from bot.core.times.parsing import (
 )
 from bot.ledger.history import BREAK_GLASS, CHANGE, INCIDENT, INCIDENT_OUTCOMES, RUN, SNOOZE_OUTCOMES, HistoryQuery
 from bot.ledger.holders import is_login, selectors_by_name
+from bot.ledger.outside_history import OutsideQuery
 from bot.ledger.query import AuditQuery, LedgerReader
 from bot.services.audit.args import Filter, ListArgs
 from bot.services.audit.filters import (
@@ -37,7 +38,6 @@ from bot.services.audit.filters import (
 from bot.services.audit.service import format_command
 from bot.services.history.action import NAME, OUTSIDE_OPTION, SearchArgs, Selector
 from bot.services.history.outside_filters import OWN_FILTERS, resolve_outside
-from bot.ledger.outside_history import OutsideQuery
 
 _KINDS = {
     **dict.fromkeys(("change", "changement", "request"), CHANGE),

@@ -79,7 +79,9 @@ def _operations(word: str) -> frozenset[str]:
             return _GROUPS[candidate]
         if candidate in OPERATION_WORDS:
             return frozenset({candidate})
-    raise UserError(_NO_VALUE.format(name="what", word=truncate(word), known=", ".join(sorted({POWER, *OPERATION_WORDS}))))
+    raise UserError(
+        _NO_VALUE.format(name="what", word=truncate(word), known=", ".join(sorted({POWER, *OPERATION_WORDS})))
+    )
 
 
 def _outcomes(word: str) -> frozenset[str]:

@@ -49,10 +49,14 @@ def _describe(lapses: Sequence[Lapse], reader: DisplayContext) -> Text:
         case LapseCause.FLOOD:
             count = sum(lapse.count or 0 for lapse in lapses)
             return _FLOOD.format(n=count, nodes=place, since=since, until=until, accounts=_name_accounts(lapses))
-        case GapCause.FIRST_START:
-            return _BEGAN.format(nodes=place, until=until)
         case _:
-            return (_GAP if since_us else _OPEN_GAP).format(nodes=place, since=since, until=until, why=_WHY[cause])
+            return _describe_gap(cause, place, since if since_us else "", until)
+
+
+def _describe_gap(cause: GapCause, place: str, since: str, until: str) -> Text:
+    if cause is GapCause.FIRST_START:
+        return _BEGAN.format(nodes=place, until=until)
+    return (_GAP if since else _OPEN_GAP).format(nodes=place, since=since, until=until, why=_WHY[cause])
 
 
 def _name_accounts(floods: Sequence[Lapse]) -> str:
@@ -91,7 +95,5 @@ _WHY = {
     GapCause.ROTATED: Text("Proxmox had already dropped its records"),
     GapCause.UNREADABLE: Text("the bot could not read Proxmox's records"),
 }
-_MORE = Text(
-    "The record has more gaps on {clusters}. To see them, name one cluster", code="history.outside-more-gaps"
-)
+_MORE = Text("The record has more gaps on {clusters}. To see them, name one cluster", code="history.outside-more-gaps")
 _READ_UNTIL = Text("Changes after {time} may not be recorded yet", code="history.outside-read-until")

@@ -203,7 +203,9 @@ CLAIMS = Text(
     "or permissions",
     code="history.outside-claims",
 )
-_RECORDED = Text("Changes recorded outside the bot: {count}. To list them, add --outside", code="history.outside-recorded")
+_RECORDED = Text(
+    "Changes recorded outside the bot: {count}. To list them, add --outside", code="history.outside-recorded"
+)
 _RECENT = Text(
     "Changes recorded outside the bot in the last {days} days: {count}. To list them, add --outside",
     code="history.outside-recent",

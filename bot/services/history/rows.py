@@ -18,7 +18,16 @@ from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts, per_language, verbatim
 from bot.core.names import truncate
 from bot.ledger.formats.csv_export import format_time, text_line
-from bot.ledger.history import BEGAN, CHANGE, INCIDENT, RESOLVED, SNOOZED, UNSNOOZED, HistoryPage, HistoryRow, Participant
+from bot.ledger.history import (
+    BEGAN,
+    CHANGE,
+    RESOLVED,
+    SNOOZED,
+    UNSNOOZED,
+    HistoryPage,
+    HistoryRow,
+    Participant,
+)
 from bot.services.audit import listing
 from bot.services.audit.filters import DID_YOU_MEAN
 from bot.services.audit.listing import DisplayContext, zone_name
@@ -369,7 +378,8 @@ _OPEN = Text("Open {id}")
 EXPORT = Text("Export as CSV")
 SEE_REQUEST = Text("Votes and steps of a change: /pve-cluster audit request ID")
 PRUNED = Text(
-    "Incidents and snoozes up to {time} were pruned and are only in the archive. Changes are still listed.", code="history.pruned"
+    "Incidents and snoozes up to {time} were pruned and are only in the archive. Changes are still listed.",
+    code="history.pruned",
 )
 TAKEN_AS_NODE = Text(
     "“{word}” was read as a node name. For a guest, use its VMID. For a person, action or time, use who:, what: or since:",

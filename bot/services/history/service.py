@@ -13,7 +13,7 @@ from bot.commands.result import LocalChange
 from bot.commands.syntax.parser import Command
 from bot.config.private_files import write_private
 from bot.core.action import Cell, Finding, Json, Report, Severity
-from bot.core.attachments import Attachment
+from bot.core.attachments import Attachment, NavButton
 from bot.core.guest_selector import AMBIGUOUS
 from bot.core.i18n import Text, UserError, join_texts, suggest, verbatim
 from bot.core.identity import Account, User
@@ -21,6 +21,7 @@ from bot.core.names import ClusterName, abbreviate
 from bot.core.plan import Plan
 from bot.core.times.parsing import format_iso_utc
 from bot.ledger.history import HistoryPage, HistoryQuery
+from bot.ledger.outside_history import OutsideQuery
 from bot.services.audit.args import ListArgs
 from bot.services.audit.export_plan import MAX_EVENTS, ExportFacts
 from bot.services.audit.export_scope import describe_omissions
@@ -28,14 +29,11 @@ from bot.services.audit.export_service import ExportService, decode_query, encod
 from bot.services.audit.listing import NOTHING as NO_EVENTS
 from bot.services.audit.listing import DisplayContext
 from bot.services.audit.service import PAGE_SIZE, AuditService, KnownFilterValues
+from bot.services.history import outside_rows
 from bot.services.history import rows as history_rows
 from bot.services.history import task_rows as history_task_rows
-from bot.services.history.action import ACTION, NAME, NOTHING, Cursor, PageArgs, SearchArgs, Selector
+from bot.services.history.action import ACTION, NAME, NOTHING, OUTSIDE_OPTION, Cursor, PageArgs, SearchArgs, Selector
 from bot.services.history.filters import HistorySearch, resolve_search
-from bot.core.attachments import NavButton
-from bot.ledger.outside_history import OutsideQuery
-from bot.services.history import outside_rows
-from bot.services.history.action import OUTSIDE_OPTION
 from bot.services.history.outside import OutsideHistory
 from bot.services.history.outside_coverage import WatchSettings
 from bot.services.history.outside_filters import decode_outside, encode_outside
@@ -279,7 +277,9 @@ class HistoryService:
         complete = f"pve-cluster-bot history --to history.csv{export.option}"
         omissions = describe_omissions(export.query.audit, complete, has_general_events=False)
         comment = join_texts((export.headline, *(finding.text for finding in export.gaps)), "\n")
-        report = export_report(export.headline, Attachment("export", spec, comment, NOT_SENT, channel=channel), omissions)
+        report = export_report(
+            export.headline, Attachment("export", spec, comment, NOT_SENT, channel=channel), omissions
+        )
         return replace(report, findings=(*report.findings, *export.gaps))
 
     def write_files(self, of: str, folder: Path) -> Sequence[Path]:

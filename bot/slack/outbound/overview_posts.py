@@ -11,15 +11,15 @@ from bot.core.identity import User
 from bot.core.names import ClusterName
 from bot.core.times.parsing import format_timestamp
 from bot.core.units import MINUTE_US
+from bot.services.history.outside import OutsideHistory
 from bot.services.monitoring.snapshot import CERTS, LINKS, STATUS, HealthSnapshot
 from bot.services.overview.action import NAME
+from bot.services.overview.outside_changes import OUTSIDE_COMMAND, count_outside_changes
 from bot.services.overview.service import OverviewService, Permissions
 from bot.slack.outbound.replies import render_report, split_messages
 from bot.slack.views import block_kit
 from bot.slack.views.block_kit import Block
 from bot.slack.views.overview import DIVIDER, render_dated, render_sections
-from bot.services.history.outside import OutsideHistory
-from bot.services.overview.outside_changes import OUTSIDE_COMMAND, count_outside_changes
 
 # The watch posts the findings of these commands in its channel, whatever the policy says.
 _SHOWN_BY_ALERTS = frozenset({NAME, STATUS, LINKS, CERTS, "backups"})

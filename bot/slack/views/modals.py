@@ -21,8 +21,8 @@ from bot.services.waits.status import QueueStatus
 from bot.services.waits.wording import EXPIRES, describe_start_limit, expiry_rows, queue_rows, start_limit_rows
 from bot.slack.views import block_kit
 from bot.slack.views.block_kit import Block, Object, plain
-from bot.slack.views.phases import render_phases
 from bot.slack.views.break_glass import break_glass_rows
+from bot.slack.views.phases import render_phases
 from bot.slack.views.plan import render_plan, render_preconditions, render_profiles
 from bot.slack.views.power_cut import is_power_cut, render_power_cut
 from bot.slack.views.progress import STEPS_MAX, render_progress, render_progress_without_output

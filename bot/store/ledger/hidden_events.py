@@ -6,12 +6,8 @@ afterwards, so this reads their bodies, which have the same keys in every releas
 
 import re
 from collections.abc import Collection
-from typing import Any
 
-from sqlalchemy import ColumnElement, FromClause, Integer, and_, case, exists, false, func, literal, or_, select
-from sqlalchemy.ext.compiler import compiles
-from sqlalchemy.sql.compiler import SQLCompiler
-from sqlalchemy.sql.functions import FunctionElement
+from sqlalchemy import ColumnElement, FromClause, and_, case, exists, false, func, literal, or_, select
 
 from bot.core.events import EventType
 from bot.core.units import DAY_US

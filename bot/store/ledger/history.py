@@ -63,7 +63,9 @@ _APPROVALS = (
 _EVENTS = (
     select(_e.seq, _e.at_us, _e.actor, _e.cluster, _e.outcome, _e.body)
     .where(_e.kind == bindparam("kind"), _e.at_us >= bindparam("since_us"))
-    .where(tuple_(_e.at_us, _e.seq) < tuple_(bindparam("at_us", type_=_e.at_us.type), bindparam("seq", type_=_e.seq.type)))
+    .where(
+        tuple_(_e.at_us, _e.seq) < tuple_(bindparam("at_us", type_=_e.at_us.type), bindparam("seq", type_=_e.seq.type))
+    )
     .order_by(_e.at_us.desc(), _e.seq.desc())
     .limit(bindparam("size"))
 )
@@ -132,7 +134,9 @@ def _with_trail(connection: Connection, ids: list[str], reach: ReadAccess) -> fr
     """Return the requests that `audit request` can show. Pruning removes a request's events, but not its row."""
     events = exists().where(_e.request_id == _r.id)
     if not reach.is_all:  # the concatenation keeps the database from using the index of actors
-        events = events.where(_r.cluster.in_(sorted(reach.clusters)) | is_actor(_e.actor + "", _e.at_us, reach.accounts))
+        events = events.where(
+            _r.cluster.in_(sorted(reach.clusters)) | is_actor(_e.actor + "", _e.at_us, reach.accounts)
+        )
     readable: set[str] = set()
     for start in range(0, len(ids), _IDS_AT_ONCE):
         readable.update(connection.scalars(select(_r.id).where(_r.id.in_(ids[start : start + _IDS_AT_ONCE]), events)))
@@ -220,7 +224,9 @@ def _is_own(accounts: Collection[str]) -> ColumnElement[bool]:
     # The concatenations keep the database from using the indexes of types and actors, which have far more events.
     # With EXISTS, PostgreSQL may scan the whole log once instead of reading each request's events.
     denials = select(func.count()).where(
-        _e.request_id == _r.id, _e.kind + "" == EventType.REQUEST_DENIED.value, is_actor(_e.actor + "", _e.at_us, accounts)
+        _e.request_id == _r.id,
+        _e.kind + "" == EventType.REQUEST_DENIED.value,
+        is_actor(_e.actor + "", _e.at_us, accounts),
     )
     voted = exists().where(_v.request_id.in_([_r.id, _r.parent_id]), is_voter)
     denied = (_r.state == State.DENIED.value) & (denials.correlate(request).scalar_subquery() > 0)
@@ -228,8 +234,12 @@ def _is_own(accounts: Collection[str]) -> ColumnElement[bool]:
 
 
 def _requested_or_approved(accounts: Collection[str]) -> ColumnElement[bool]:
-    voted = select(_v.request_id).where(is_stored_account(_v.account, _v.at_us, accounts), _v.verdict == Verdict.APPROVE.value)
-    return or_(is_stored_account(_r.requester, _r.created_us, accounts), _r.id.in_(voted), IS_CHILD & _r.parent_id.in_(voted))
+    voted = select(_v.request_id).where(
+        is_stored_account(_v.account, _v.at_us, accounts), _v.verdict == Verdict.APPROVE.value
+    )
+    return or_(
+        is_stored_account(_r.requester, _r.created_us, accounts), _r.id.in_(voted), IS_CHILD & _r.parent_id.in_(voted)
+    )
 
 
 def _approved_for_another(accounts: Collection[str], period: AuditQuery) -> ColumnElement[bool]:

@@ -2,7 +2,7 @@
 
 import json
 from collections.abc import Collection, Iterator
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import Any, TypedDict
 
 from msgspec import DecodeError
@@ -57,7 +57,7 @@ class PlanOutline:
     action: str = ""
     subcommand: str = ""
     line: str = ""
-    filing: Filing = Filing()
+    filing: Filing = field(default_factory=Filing)
     reboot_steps: tuple[int, ...] = ()
     is_skip: bool = False  # a rollout found its node done
     is_rollout: bool = False

@@ -98,7 +98,7 @@ def _scan(connection: Connection, query: OutsideQuery, kind: str) -> Iterator[_C
 
 
 def _is_recorded(query: OutsideQuery, kind: str) -> Iterator[ColumnElement[bool]]:
-    """The concatenations here and below keep the database on the index of types."""
+    """Select by the event. The concatenations here and below keep the database on the index of types."""
     yield _e.kind == kind
     yield (_e.cluster + "").in_(sorted(query.clusters))
     yield _e.at_us >= max(query.since_us or 0, query.recorded_since_us or 0)

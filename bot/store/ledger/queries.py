@@ -137,7 +137,9 @@ class SqlRecords:
     ) -> Page:
         is_up = after is not None
         with read_tx(self.engine) as connection:
-            scans = _plan_scans(connection, inquiry, self.looks_at, _cursor_filter(connection, before, after), is_up=is_up)
+            scans = _plan_scans(
+                connection, inquiry, self.looks_at, _cursor_filter(connection, before, after), is_up=is_up
+            )
             rows, end = _merge_scans(connection, scans, limit + 1)
             looked_back_us = _at_us(connection, end) if end is not None else None
         shown, more = rows[:limit], len(rows) > limit

@@ -17,5 +17,5 @@ def blockers(others):
 def test_the_only_copy_is_kept_until_the_guest_is_restored():
     (refusal,) = blockers("")
     assert refusal.code == "reset.has-guests"
-    assert "restore them in the cluster under the same IDs" in refusal.fix.render("en")
+    assert "restore them in the cluster with `guest restore ID`" in refusal.fix.render("en")
     assert blockers(OLD.replace("pve05", "pve02")) == []

@@ -118,7 +118,9 @@ def test_time_is_shown_in_hours_days_weeks_or_months(since: str, first: str, cou
 
 
 def test_chart_works_with_clock_behind_ledger() -> None:
-    english, _ = rendered_texts({ActivityKey(at("2026-12-18T14:00"), "T1/U1", "status", "alice"): 1}, now="2026-12-18T12:00")
+    english, _ = rendered_texts(
+        {ActivityKey(at("2026-12-18T14:00"), "T1/U1", "status", "alice"): 1}, now="2026-12-18T12:00"
+    )
     assert english[0].startswith("1 event")
 
 

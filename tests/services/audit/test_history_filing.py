@@ -13,12 +13,12 @@ from bot.approvals.requirements import ANYONE, ApproverQuota
 from bot.commands.policy import Rule
 from bot.core.declared_command import DeclaredCommand, DeclaredParameter
 from bot.core.events import Event, EventType
+from bot.core.i18n import Text
 from bot.ledger.entries import ReadAccess
 from bot.ledger.history import CHANGE, SNOOZE, HistoryQuery
 from bot.ledger.query import AuditQuery
 from bot.services.audit import result_rows
 from bot.services.audit.listing import DisplayContext, event_report
-from bot.core.i18n import Text
 from bot.services.audit.request_summary import Relatives, summary_report
 from bot.services.audit.trail import Trail
 from bot.services.history import rows
@@ -97,7 +97,9 @@ def test_too_few_votes_are_no_approval(engine):
     page = search(engine)
     assert "approved by" not in shown(page)[0]
     assert "not approved: only bob voted for it" in shown(page)[0]
-    assert [(line["approvers"], line["approved"], line["approved_in"]) for line in exported(page)] == [("bob", "no", "")]
+    assert [(line["approvers"], line["approved"], line["approved_in"]) for line in exported(page)] == [
+        ("bob", "no", "")
+    ]
 
 
 def test_snoozes_and_their_ends_are_listed(engine):
@@ -110,7 +112,8 @@ def test_snoozes_and_their_ends_are_listed(engine):
     assert (whole["nodes"], ended["nodes"], snoozed["nodes"]) == (", ".join(NODES), "pve04", "pve04")
     assert (snoozed["kind"], snoozed["requester"], snoozed["reason"]) == (SNOOZE, "alice", "new board")
     assert (snoozed["outcome"], ended["outcome"], ended["snoozed_until"]) == ("snoozed", "unsnoozed", "")
-    assert snoozed["snoozed_until"].startswith("2026-01-01") and "14:00:01" in snoozed["snoozed_until"]
+    assert snoozed["snoozed_until"].startswith("2026-01-01")
+    assert "14:00:01" in snoozed["snoozed_until"]
     assert shown(page)[2].startswith("🔕 Snoozed until 2026-01-01 14:00")
     assert "By alice\n“new board”" in shown(page)[2]
     assert len(search(engine, node="pve01").rows) == 1

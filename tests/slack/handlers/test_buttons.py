@@ -6,15 +6,15 @@ import pytest
 from sqlalchemy import Engine
 
 from bot.approvals.messages import InteractionType
-from bot.core.times.parsing import Calendar
-from bot.slack.views.home import render_home
-from bot.slack.views.home_data import ActionableRequest, HomeData
-from bot.slack.views.modals import render_request_modal
 from bot.approvals.request import State, Trigger, Verdict
 from bot.approvals.requirements import ApproverQuota
 from bot.commands.policy import Rule
 from bot.core.events import EventType
+from bot.core.times.parsing import Calendar
 from bot.demo.slack.server import LocalSlack
+from bot.slack.views.home import render_home
+from bot.slack.views.home_data import ActionableRequest, HomeData
+from bot.slack.views.modals import render_request_modal
 from tests.slack.harness import OPS, SlackHarness
 
 pytestmark = pytest.mark.integration

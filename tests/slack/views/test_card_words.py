@@ -5,14 +5,14 @@ from dataclasses import replace
 
 import pytest
 
-from bot.slack.views.request_submitted import render_submitted
-from bot.slack.views.request_summary import render_stakes
 from bot.app.factories.base import all_actions
 from bot.approvals.request import State
 from bot.approvals.requirements import REQUESTER, ApproverQuota
 from bot.core.i18n import verbatim
 from bot.slack.views.modals import render_request_modal
 from bot.slack.views.request_card import Audience, render_card, summary
+from bot.slack.views.request_submitted import render_submitted
+from bot.slack.views.request_summary import render_stakes
 from tests.demo.request_cards import blocks_text
 from tests.slack.demo_plans import ON, demo_request, pending_request
 from tests.support.builders import NOON_US

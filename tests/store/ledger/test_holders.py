@@ -47,7 +47,9 @@ class Log:
         self.add(EventType.COMMAND_ANSWERED, actor, name=name)
 
     def names(self, query=None):
-        entries = [entry for entry in self.records.page(query or AuditQuery(), limit=99).entries if entry.actor != "bot"]
+        entries = [
+            entry for entry in self.records.page(query or AuditQuery(), limit=99).entries if entry.actor != "bot"
+        ]
         reader = DisplayContext(None, self.records.holders({entry.actor for entry in entries}))
         return [reader.name(entry) for entry in reversed(entries)]
 
