@@ -40,7 +40,7 @@ def _restored_after_outage(bed: Testbed) -> None:
 
     home.power_on()
     home.wait_until_ready()
-    home.wait_for("! systemctl -q is-active pve-guests || pvesm status >/dev/null; systemctl -q is-active pve-guests")
+    home.wait_for("systemctl -q is-active pve-guests")
     assert bed.nodes_running(_CT) == [host], "the old node has started the guest"
     old_disk = home.run(f'sha256sum "$(pvesm path {_OLD_VOLUME})"')
     bed.team.expect_refusal(f"return {home}")
@@ -78,7 +78,8 @@ def _read_checksums(node: Node) -> set[str]:
 def _read_advice(bed: Testbed) -> str:
     """Return the advice about the old volume, which must be all that `status` says about the guest."""
     findings = bed.team.read_report("status")["findings"]
-    about_guest = [finding for finding in findings if str(_CT) in finding["message"]]
+    named = [finding for finding in findings if str(_CT) in finding["message"]]
+    about_guest = [finding for finding in named if not finding["code"].startswith("backup.")]  # it has no backup job
     assert [finding["code"] for finding in about_guest] == [_OLD_VOLUMES], findings
     return about_guest[0]["fix"]
 

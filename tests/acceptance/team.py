@@ -527,7 +527,7 @@ class Team:
         for message in reversed(messages(self._site)):
             if float(message["ts"]) < since:
                 break
-            if is_public(message) != public:
+            if message["channel"] != OPS or is_public(message) != public:  # a direct message can repeat the button
                 continue
             for button in _buttons(message):
                 if _command_of(button) == command:
