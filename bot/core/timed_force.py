@@ -1,4 +1,4 @@
-"""Recognize the step of `--force --timeout`, the only command that a Stop still changes while it runs.
+"""Recognize the step of `--force --timeout`, which a Stop still changes while it runs.
 
 The step waits and forces on its node, because the bot may reach that node only through the guest. So the worker has to
 deliver a Stop, and the node decides whether it came in time.
