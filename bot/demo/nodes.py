@@ -112,7 +112,7 @@ class SimulatedNodes:
                 endpoint.power(power_state)
                 endpoint.lag_s = LAG_S if power == SLOW else 0.0
 
-    def add_guests(self, name: str, has_backup_only: bool = False) -> None:
+    def add_guests(self, name: str, *, has_backup_only: bool = False) -> None:
         """Rebuild the spare hosts as a running cluster with sample guests. Raise `ValueError` for other hosts."""
         cluster = next((cluster for cluster in self.clusters if cluster.situation.layout.cluster == name), None)
         if cluster is None or not cluster.situation.layout.standalone:

@@ -112,8 +112,8 @@ def demo(wanted: DemoOptions, say: Callable[[str], None]) -> None:
         stack.callback(nodes.close)
         bmcs = stack.enter_context(closing(SimulatedBmcs(folder, nodes))) if find_spec("pyghmi") else None
 
-        def add_guests(cluster: str, has_backup_only: bool) -> None:
-            nodes.add_guests(cluster, has_backup_only)
+        def add_guests(cluster: str, *, has_backup_only: bool) -> None:
+            nodes.add_guests(cluster, has_backup_only=has_backup_only)
             environment.write()
             bot.reload()
 

@@ -58,7 +58,9 @@ def test_guest_without_a_backup_is_never_offered():
     drill = play("3 local bmcs")
     write_files(drill, {"jobs.cfg": ""})
     drill.play("unplug pve02")
-    assert not [line for report in ("impact pve02", "recover pve02") for line in offers(drill, report) if "abandon" in line]
+    assert not [
+        line for report in ("impact pve02", "recover pve02") for line in offers(drill, report) if "abandon" in line
+    ]
 
 
 def test_guest_stays_visible_until_it_runs():

@@ -72,7 +72,8 @@ def offer_restores(recovery: Recovery, vmids: Sequence[int]) -> Iterator[Finding
 
 
 _REPAIR_OR_RESTORE = Text(
-    "A restore can bring back {guests}, without anything written since the last backup", code="recover.repair-or-restore"
+    "A restore can bring back {guests}, without anything written since the last backup",
+    code="recover.repair-or-restore",
 )
 _REPAIR = Text(
     "These guests come back if you repair {node}, which cannot be removed while it has guests: {guests}",

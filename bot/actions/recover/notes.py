@@ -427,7 +427,9 @@ IGNORED = Text(
     "HA ignores these resources, so they move like other guests and stay ignored: {guests}", code="recover.ha-ignored"
 )
 ABANDONS = Text(
-    "These guests disappear from the cluster. A restore loses everything written since the last backup: {guests}", code="recover.abandons", traits=FindingTrait.LOSES_DATA
+    "These guests disappear from the cluster. A restore loses everything written since the last backup: {guests}",
+    code="recover.abandons",
+    traits=FindingTrait.LOSES_DATA,
 )
 CONFIGS_KEPT = Text("No disk is deleted. The configs stay under {folder} as ID.conf{suffix}")
 PINNED_JOBS = Text(

@@ -10,11 +10,21 @@ from dataclasses import replace
 
 from bot.actions.recover import scripts
 from bot.actions.recover.abandoning import describe_for_record
-from bot.cluster.changes.abandoned_guests import ABANDONED_SUFFIX
 from bot.actions.recover.args import Args
-from bot.actions.recover.facts import ABANDONED_DETAILS, DETACHED, TARGETS, TO_ABANDON, TO_START, TO_STOP, UNEVEN, WAS_RUNNING, Facts
+from bot.actions.recover.facts import (
+    ABANDONED_DETAILS,
+    DETACHED,
+    TARGETS,
+    TO_ABANDON,
+    TO_START,
+    TO_STOP,
+    UNEVEN,
+    WAS_RUNNING,
+    Facts,
+)
 from bot.actions.recover.recovery import Move, Recovery
 from bot.cluster.changes import guards
+from bot.cluster.changes.abandoned_guests import ABANDONED_SUFFIX
 from bot.cluster.changes.absence import require_same_ring, require_silence
 from bot.cluster.changes.guest_runs import with_unfinished_steps
 from bot.cluster.changes.off_proof import ask_about_accepted

@@ -7,8 +7,8 @@ from bot.actions.return_node import messages
 from bot.actions.return_node.after_boot import describe_comparison
 from bot.actions.return_node.failback import Failback, awaits_return
 from bot.actions.return_node.plan import NONE_CAN_RETURN, NOT_LISTED
-from bot.cluster.changes.ha_overwrites import check_failback
 from bot.cluster.changes.abandoned_guests import note_old_volumes
+from bot.cluster.changes.ha_overwrites import check_failback
 from bot.cluster.changes.return_offers import CHECK_LOCKS, explain_stalled, explain_unkept, offer_overwrite
 from bot.cluster.ha.left_disks import describe_left_disks
 from bot.cluster.operations.boot_check import check_boot

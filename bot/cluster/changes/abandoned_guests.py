@@ -51,9 +51,9 @@ def _advise_on_volumes(entry: AbandonedGuest, views: ClusterViews) -> Iterator[T
         yield _KEEP_DISABLED.format(jobs=", ".join(jobs))
 
 
-GIVE_UP = Text("If you cannot wait for the repair of {node}, give {n:the guest|the guests} up first: {suggestion}").suggest(
-    "recover {node} --abandon {ids}"
-)
+GIVE_UP = Text(
+    "If you cannot wait for the repair of {node}, give {n:the guest|the guests} up first: {suggestion}"
+).suggest("recover {node} --abandon {ids}")
 LEAVE_HA_FIRST = Text(
     "If you cannot wait for the repair of {node}, first take the guest out of HA: {suggestion}"
 ).suggest("ha remove {sid}")

@@ -12,7 +12,18 @@ from bot.cluster.health.corosync import membership, network, quorum
 from bot.cluster.health.corosync import service as corosync
 from bot.cluster.health.declaration import Alert, Check, InRollout, Topic
 from bot.cluster.health.facts import Facts
-from bot.cluster.health.guests import abandoned, backups, copies, down, frozen, interrupted, locks, needs, paused, stuck_tasks
+from bot.cluster.health.guests import (
+    abandoned,
+    backups,
+    copies,
+    down,
+    frozen,
+    interrupted,
+    locks,
+    needs,
+    paused,
+    stuck_tasks,
+)
 from bot.cluster.health.ha import disks as ha_disks
 from bot.cluster.health.ha import fencing
 from bot.cluster.health.ha import migrations as ha_migrations

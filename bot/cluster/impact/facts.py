@@ -165,7 +165,13 @@ class ImpactFacts(HaFacts):
         guests = []
         for entry in self.views.measures.recovered:
             guest = self.model.guest(entry.guest) if entry.lacks_disks and entry.disk_holder == node else None
-            if guest and guest.node == entry.target and not guest.runs and guest.id not in replicated and self.model.local_disks(guest):
+            if (
+                guest
+                and guest.node == entry.target
+                and not guest.runs
+                and guest.id not in replicated
+                and self.model.local_disks(guest)
+            ):
                 guests.append(guest)
         return tuple(guests)
 

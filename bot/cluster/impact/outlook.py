@@ -74,7 +74,9 @@ _AND_MORE = Text("{names} and {n} more")
 # Those that need a person come first. The health watch stores the keys.
 _SENTENCES = {
     "manual": Text("{guests} {n:stays|stay} down until you recover {n:it|them}."),
-    "no-disks": Text("{guests} {n:stays|stay} down: no online node has all {n:its|their} disks. For a restore, see the impact."),
+    "no-disks": Text(
+        "{guests} {n:stays|stay} down: no online node has all {n:its|their} disks. For a restore, see the impact."
+    ),
     "failed": Text("{guests} {n:stays|stay} down: HA failed to start {n:it|them}."),
     "unchecked": Text("{guests} could not be checked, and may stay down."),
     "may-fail": Text("HA may fail to restart {guests}."),

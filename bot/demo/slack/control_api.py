@@ -5,7 +5,7 @@ import json
 from collections.abc import AsyncIterator, Awaitable, Callable
 from dataclasses import dataclass
 from hmac import compare_digest
-from typing import Any
+from typing import Any, Protocol
 
 from starlette.requests import Request
 from starlette.responses import JSONResponse, Response, StreamingResponse
@@ -24,6 +24,10 @@ IMAGE_SIGNATURES = {b"\x89PNG\r\n": "image/png", b"\xff\xd8\xff": "image/jpeg", 
 type Endpoint = Callable[[Request], Awaitable[Response]]
 
 
+class GuestAdder(Protocol):
+    def __call__(self, cluster: str, *, has_backup_only: bool) -> None: ...
+
+
 @dataclass(frozen=True)
 class NodeControls:
     """Callbacks into the simulated nodes. `state` is served as `cluster`; the others raise `ValueError` on bad input."""
@@ -31,7 +35,7 @@ class NodeControls:
     state: Callable[[], Object] = dict
     power: Callable[[str, str], None] | None = None
     link: Callable[[str, int, bool], None] | None = None
-    add_guests: Callable[[str, bool], None] | None = None
+    add_guests: GuestAdder | None = None
     service: Callable[[str, str, bool], None] | None = None
     allow_routine: Callable[[], None] | None = None
     guest_fault: Callable[[int, str, bool], None] | None = None
@@ -191,7 +195,7 @@ class ControlApi:
     async def _guests(self, body: Object) -> Object:
         if self.nodes.add_guests is None:
             raise ImpossibleActionError("there are no simulated nodes here")
-        await asyncio.to_thread(self.nodes.add_guests, body["cluster"], bool(body.get("backup_only")))
+        await asyncio.to_thread(self.nodes.add_guests, body["cluster"], has_backup_only=bool(body.get("backup_only")))
         return self._cluster()
 
     async def _guest_fault(self, body: Object) -> Object:

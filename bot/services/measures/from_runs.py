@@ -224,7 +224,9 @@ def _apply_command(measures: OpenMeasures, request: Request, run: StepRun, origi
         case "replication" | "return", EnableJob(job):
             measures = _with_job(measures, job, None)
         case "guest", RestoreGuest(vmid, is_copy=False):
-            entries = (replace(entry, is_restored=True) if entry.guest == vmid else entry for entry in measures.abandoned)
+            entries = (
+                replace(entry, is_restored=True) if entry.guest == vmid else entry for entry in measures.abandoned
+            )
             measures = replace(measures, abandoned=tuple(entries))
         case "remove", _:
             measures = _without_power_entries(measures, str(plan.preconditions.get("node")))

@@ -16,9 +16,9 @@ from bot.cluster.health.brief import is_data_risk
 from bot.cluster.health.ceph.status import CEPH
 from bot.cluster.health.corosync.membership import MARGIN, QUORUM
 from bot.cluster.health.declaration import OFF
+from bot.cluster.health.guests.abandoned import NOT_RESTORED
 from bot.cluster.health.host.previous_boot import UNCLEAN_RESTART
 from bot.cluster.health.nodes.power import START_NODE
-from bot.cluster.health.guests.abandoned import NOT_RESTORED
 from bot.cluster.health.open_measures import RECOVERY
 from bot.cluster.health.resolutions import ONLINE
 from bot.cluster.impact.outlook import describe_outlook

@@ -91,7 +91,11 @@ def _describe(guest: AwaitedGuest) -> Finding:
     if entry.is_restoring:
         return Finding(level, _RESTORING.format(**values, host=entry.host), subject=subject)
     if entry.successor:
-        text, advice, command = _ID_TAKEN.format(name=truncate(entry.successor)), _CHOOSE_BACKUP, f"backups {entry.guest}"
+        text, advice, command = (
+            _ID_TAKEN.format(name=truncate(entry.successor)),
+            _CHOOSE_BACKUP,
+            f"backups {entry.guest}",
+        )
     elif entry.volumes and entry.are_volumes_seen:
         text, advice, command = _DISKS_BACK, advise_renaming(entry), ""
     else:
@@ -108,22 +112,32 @@ def _describe_end(ended: Text, parts: Mapping[str, str], _guests: Sequence[int],
 
 def _declare_alert(kind: str, text: Text, ended: Text) -> Alert:
     outcome = partial(_describe_end, ended)
-    return Alert(kind, {("vmid",): (text,)}, delay_s=_ALERT_DELAY_S, is_cluster_wide=True, updates_advice=True, resolved=ended, outcome=outcome)
+    return Alert(
+        kind,
+        {("vmid",): (text,)},
+        delay_s=_ALERT_DELAY_S,
+        is_cluster_wide=True,
+        updates_advice=True,
+        resolved=ended,
+        outcome=outcome,
+    )
 
 
-_GONE = Text(
-    "{guest} was given up with {node} ({origin}), and has not been restored", code=AWAITS_RESTORE
-).format(vmid="")
+_GONE = Text("{guest} was given up with {node} ({origin}), and has not been restored", code=AWAITS_RESTORE).format(
+    vmid=""
+)
 _RESTORING = Text("{guest} was given up with {node}, and its restore on {host} has not finished").with_code(_GONE.code)
 _ID_TAKEN = Text("{guest} was given up with {node}, and a guest named {name} now has its VMID").with_code(_GONE.code)
 _DISKS_BACK = Text(
     "{guest} was given up and has not been restored. {node} is back with its disks, which are newer than any backup"
 ).with_code(_GONE.code)
 _WITHOUT_DISKS = Text("Guest {vmid} lacks its disks", code="recovery.guest-without-disks")
-_NOT_WANTED = Text("{guest} was given up with {node}, and is not to be restored. {note}", code="recovery.guest-dismissed")
-_CHOOSE_BACKUP = Text("Protect its backups from that guest's pruning, and restore one under another VMID: {suggestion}").suggest(
-    "backups {vmid}"
+_NOT_WANTED = Text(
+    "{guest} was given up with {node}, and is not to be restored. {note}", code="recovery.guest-dismissed"
 )
+_CHOOSE_BACKUP = Text(
+    "Protect its backups from that guest's pruning, and restore one under another VMID: {suggestion}"
+).suggest("backups {vmid}")
 _DISMISS = Text("If it is no longer needed: {dismiss_command}").format(
     dismiss_command=Suggestion("guests dismiss {vmid}", has_button=False)
 )

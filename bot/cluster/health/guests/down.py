@@ -219,7 +219,9 @@ _LEFT_DOWN = Text(
     code="guest.left-down",
     traits=FindingTrait.SHOWN_TO_DELEGATES,
 ).format(vmid=0)
-_BACK_BUT_STOPPED = Text("{guest} is back on {node} after it was given up, but has not been started").with_code(_LEFT_DOWN.code)
+_BACK_BUT_STOPPED = Text("{guest} is back on {node} after it was given up, but has not been started").with_code(
+    _LEFT_DOWN.code
+)
 _STOPPED = Text(
     "{guest} is down on {node}, although it is set to start at boot. It may have been shut down from inside",
     code="guest.stopped-without-task",
