@@ -56,6 +56,7 @@ def _restore_vm(bed: Testbed) -> None:
         with _damaged(node, archive):
             bed.team.attempt_change(_RESTORE_VM, "failed")
             _expect_nothing_left(node, _VM_COPY)
+        bed.team.wait_until_allowed(_RESTORE_VM)
         bed.team.change(_RESTORE_VM)
         _expect_isolated(node, f"qemu-server/{_VM_COPY}", f"qemu-server/{_VM}", "args")
         volume = node.run(f"sed -n 's/^virtio0: \\([^,]*\\).*/\\1/p' /etc/pve/local/qemu-server/{_VM_COPY}.conf")
