@@ -85,7 +85,8 @@ def in_ha(files):
 
 
 def test_every_guest_subcommand_is_classified():
-    assert set(DELEGABLE) == {f"guest {name}" for name in policy.ACTION_POLICIES["guest"].risks}
+    subcommands = {f"guest {name}" for name in policy.ACTION_POLICIES["guest"].risks}
+    assert set(DELEGABLE) == subcommands - {"guest restore"}
 
 
 @pytest.mark.parametrize(

@@ -335,6 +335,7 @@ WITHOUT_CASE = {
     "overview.updates",  # the figures state it
     "overview.reboot-unknown",  # a note
     "overview.old-snapshots",  # a note
+    "overview.outside-changes",  # a note that only the daily post has
     "overview.standalone",  # a healthy host
     "overview.more-findings",  # a count of findings that have their own buttons
 }

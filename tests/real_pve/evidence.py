@@ -308,7 +308,6 @@ EVIDENCE = {
     "ThinPools": Source("lvm2", "2.03.16", ("lvs.8",)),
     "UdpSockets": DEBIAN,
     "UpgradeSize": AptRecording("pending"),
-    "VmidTraces": Source("pve-guest-common", "6.0.16", ("src/PVE/GuestID.pm",)),
     "VzdumpJobs": guest_common("src/PVE/VZDump/Common.pm"),
     "Writable": HEALTHY,
     "ZfsDatasets": ZfsRecording("diverged-old-source", "name,written"),

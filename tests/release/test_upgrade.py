@@ -195,7 +195,11 @@ def test_rollouts_incidents_and_snoozes_are_verified_and_listed(with_rollouts: D
     result = site.shell("audit", "verify", "--jsonl", "export.jsonl", *key, config=False)
     assert result.returncode == 0, result.stdout + result.stderr
     assert expected["events"].items() <= {(event["event_id"], event["kind"]) for event in site.events()}
-    for released, row in zip(expected["history"], json.loads(site.cli("history", "--json"))["rows"], strict=True):
+    rows = json.loads(site.cli("history", "--json"))["rows"]
+    (snooze_row,) = [row for row in rows if row["kind"] == "snooze"]  # that release did not list it
+    assert snooze_row["reason"] == "parts ordered"
+    rows.remove(snooze_row)
+    for released, row in zip(expected["history"], rows, strict=True):
         assert {name: row[name] for name in HISTORY_KEYS} == {name: released[name] for name in HISTORY_KEYS}
 
     engine = store.open_checked_engine(site.url)

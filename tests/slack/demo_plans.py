@@ -95,6 +95,8 @@ SCENARIOS = [
     ("sample", "guest snapshot db --ram"),
     ("sample", "guest snapshot db first", "guest rollback db first"),
     ("sample", "guest snapshot db first", "guest delsnapshot db first"),
+    ("sample", "guest restore db"),
+    ("sample", "power new03 off", "recover new03 --abandon 131", "guest restore 131"),
     ("sample", "replication disable 133-0"),
     ("sample", "replication disable 133-0", "replication enable 133-0"),
     ("frozen-sample", "power new03 off", "recover new03 --fence"),

@@ -39,6 +39,7 @@ _LEFT_OUT = registry.select(
     *("membership", "quorum", "drained", "recovery", "ceph", "osds"),  # a plan judges these itself, or ends them
     # These are about guests, not their node.
     *("guests", "down-guests", "frozen-guests", "guest-copies", "container-volumes", "replication"),
+    "abandoned-guests",
     "certificates",  # guests migrate and run without them
 )
 _CHECKS = tuple(check for check in overview.CHECKS if check not in _LEFT_OUT)

@@ -7,6 +7,7 @@ import pytest
 from bot.cluster.pve.guests.vmid_traces import NextId, VmidTraces
 from bot.cluster.pve.storage.local_volumes import LocalVolumes
 from bot.core.action import CommandResult, ParseError
+from tests.support.recorded_host import recorded
 
 FILES = {
     ".members": "{}",
@@ -72,3 +73,9 @@ def test_owners_of_local_volumes():
         {"local": {"100/disk.raw": 0}, "tank": {"tank": 0, "subvol-101-disk-0": 0}, "lvm": {"root": 0}}
     )
     assert list(volumes.list_owners()) == [(100, "local:100/disk.raw"), (101, "tank:subvol-101-disk-0")]
+
+
+def test_recorded_abandoned_guest():
+    traces = VmidTraces.parse(recorded(VmidTraces, "abandoned"))
+    assert traces.abandoned == {99971: ("pve03",)}
+    assert traces.find_unused(set()) == 101

@@ -138,9 +138,9 @@ def test_commands_are_whole(scenario):
     commands = [command for group in group_steps(request.plan) for command in group.commands]
     outline = re.findall(r"^   (\w.*?)(?: \(\+\d+\))?$", card_text(request), re.MULTILINE)
     assert [command for command in (*commands, *outline) if HALF_COMMAND.search(command)] == []
-    # Only these scripts have key commands that cannot be completed.
+    # Only these scripts have key commands that cannot be completed. A restore's is too long, and its title has it all.
     hidden = [group.steps[0] for group in group_steps(request.plan) if not group.commands]
-    assert {step.argv[3] for step in hidden if step.key_commands} <= {"pmxcfs-backup", "link-test"}
+    assert {step.argv[3] for step in hidden if step.key_commands} <= {"pmxcfs-backup", "link-test", "restore-guest"}
 
 
 @pytest.mark.parametrize(

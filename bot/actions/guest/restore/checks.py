@@ -20,7 +20,7 @@ from bot.cluster.placement.capacity import Intake
 from bot.cluster.quorum.second_copy import find_sign_of_copy
 from bot.cluster.room import Verdict
 from bot.core import overrides
-from bot.core.action import Finding, Severity, blocker
+from bot.core.action import Finding, Severity, blocker, inconclusive_blocker
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts, suggest
 from bot.core.introspect import format_line
@@ -54,7 +54,7 @@ def _check_cluster(restore: Restore) -> Iterator[Finding]:
     backups = facts.backups
     for fact in (backups.index, facts.traces, facts.pools, facts.services, facts.replication, backups.job_files):
         if backups.from_member(fact) is None:
-            yield blocker(_UNREAD.format(why=next(iter(fact.errors.values()), _NO_NODE)), STATUS)
+            yield inconclusive_blocker(_UNREAD.format(why=next(iter(fact.errors.values()), _NO_NODE)), STATUS)
             return
 
 

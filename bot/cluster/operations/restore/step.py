@@ -1,5 +1,7 @@
 """Build the step that restores a backup, and its guard lines."""
 
+import shlex
+
 from bot.cluster.changes.guards import require_output
 from bot.cluster.operations.restore.isolation import DISK_OPTION, SHARED_OPTION
 from bot.cluster.pve.vzdump_jobs import USERS_FILE
@@ -45,12 +47,14 @@ def restore_step(
     A copy loses what `list_losses` says, and gets those lines in its notes. The guest has the lock "create" until it
     is complete. After a failure, it exists only if the step could not remove all that it had created.
     """
+    call = (SCRIPT_NAME, kind, str(vmid), archive, storage, COPY if is_copy else RETURN)
     return Step(
         node,
         _TITLE.format(archive=archive, id=str(vmid), storage=storage),
-        ("sh", "-c", SCRIPT, SCRIPT_NAME, kind, str(vmid), archive, storage, COPY if is_copy else RETURN),
+        ("sh", "-c", SCRIPT, *call),
         guard,
         timeout_s=_OVERDUE_S,
+        key_commands=(shlex.join(call),),  # it runs none of Proxmox's commands, but their API method
         kill_on_timeout=False,
         declares=RestoreGuest(vmid, is_copy=is_copy),
     )

@@ -55,8 +55,6 @@ class VmidTraces:
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
         *lines, last = output.complete_stdout().removesuffix("\n").split("\n")
-        if last != "end":
-            raise ParseError(f"line {len(lines) + 1}: {last[:80]!r}")
         next_id = NextId()
         used = []
         named: dict[str, set[int]] = {"permissions": set(), "firewall": set(), "ha-rule": set()}
@@ -73,6 +71,8 @@ class VmidTraces:
                     named[kind].add(int(vmid))
                 case _:
                     raise ParseError(f"line {number}: {line[:80]!r}")
+        if last != "end":
+            raise ParseError(f"line {len(lines) + 1}: {last[:80]!r}")
         return cls(
             next_id,
             tuple(sorted(used, key=lambda ids: ids.start)),
