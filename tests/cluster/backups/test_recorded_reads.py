@@ -4,6 +4,7 @@ import json
 
 import pytest
 
+from bot.app.factories.base import node_reader
 from bot.cluster.backups.archive_config import BackupConfigs
 from bot.cluster.backups.listing import BackupListings, GuestListings
 from tests.support.recorded_host import DATA, recorded
@@ -12,7 +13,7 @@ from tests.support.recorded_host import DATA, recorded
 @pytest.mark.parametrize("fact", [BackupListings, GuestListings, BackupConfigs])
 def test_recorded_command_is_the_current_one(fact):
     argv = json.loads((DATA / f"{fact.__name__}.json").read_text(encoding="utf-8"))["argv"]
-    assert tuple(argv[: len(fact.COMMAND)]) == fact.COMMAND
+    assert node_reader().command(tuple(argv), 20), "the read has changed since it was recorded"
 
 
 def test_both_listings_have_the_same_backup():
