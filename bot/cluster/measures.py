@@ -81,6 +81,7 @@ class NewerDisk:
         synced_s: The time of the replica. None until the snapshots on `home` have been read, and 0 if they do not tell.
         last_seen_s: When `node` last wrote to /etc/pve before the recovery, or 0 if that is unknown.
         is_given_up: Whether an approved request has accepted their loss.
+        is_abandoned: Whether the guest was given up, so that it can only have returned from a backup.
         outdated: Set if the guest lacks more than the writes since its last sync. The entry then needs no job, `node`
             can also be one with a current replica, and `home` equals `node` if a migration put a copy beside the disks.
     """
@@ -96,6 +97,7 @@ class NewerDisk:
     last_seen_s: int = 0
     is_given_up: bool = False
     outdated: OutdatedDisks | None = None
+    is_abandoned: bool = False
 
 
 class DiskCheck(StrEnum):

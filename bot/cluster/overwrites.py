@@ -29,6 +29,8 @@ def with_loss(finding: Finding, disks: Iterable[NewerDisk]) -> Finding:
         label = guest_label(disk.guest, disk.name)
         if disk.outdated:
             losses.append(_STAYS_OUTDATED.format(guest=label, node=disk.node))
+        elif disk.is_abandoned:  # its last sync says nothing about what it has now
+            losses.append(_LOSS_SINCE_BACKUP.format(guest=label, node=disk.node))
         else:
             period = (disk.node, disk.synced_s or 0, disk.last_seen_s)
             labels_by_period.setdefault(period, {})[disk.guest] = label
@@ -65,6 +67,7 @@ _LOSS = Text(
 _UNKNOWN_LOSS = Text(
     "{n:Guest|Guests} {guests} {n:loses|lose} any writes that only {node} has. Their period is unknown"
 )
+_LOSS_SINCE_BACKUP = Text("Guest {guest} loses all that it wrote on {node} since the backup from which it was restored")
 _STAYS_OUTDATED = Text("Guest {guest} loses its newer data on {node}, and keeps its outdated disks")
 _LAST_SEEN = Text("last seen {at}")
 _TIME_UNKNOWN = Text("time unknown")

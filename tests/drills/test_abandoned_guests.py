@@ -122,3 +122,20 @@ def test_guest_that_ha_has_moved_without_its_disks_is_restored_under_its_vmid():
     assert "recovery.guest-without-disks" in status(drill)
     go_on(drill, f"press impact pve02; press {ABANDON}; {RUN}; {RESTORE_AND_START}")
     assert drill.site.hosts_of(203)
+
+
+def test_consent_to_overwrite_old_disks_names_the_writes_since_the_backup():
+    restored = f"type guest restore 200 --node pve01; {RUN}; type guest start 200; {RUN}"
+    drill = play(f"3 replication bmcs; wait 900; unplug pve02; type recover pve02 --abandon 200; {RUN}; {restored}")
+    go_on(drill, f"type return pve02; {RUN}; type return pve02 --accept replication")
+    losses = [finding.text.render("en") for finding in drill.answer.proposal.plan.findings if finding.question]
+    assert losses
+    assert all("since the backup from which it was restored" in loss for loss in losses)
+
+
+def test_guest_whose_node_dies_during_its_restore_can_be_given_up_again():
+    restoring = "type guest restore 203 --node pve03 --storage nfs; approve; hold"
+    drill = play(f"5 bmcs local; die pve02; type {ABANDON}; {RUN}; {restoring}; unplug pve03; watch; cannot-tell")
+    assert "recover pve03 --abandon 203" in offers(drill, "impact pve03")
+    go_on(drill, f"press recover pve03 --abandon 203; {RUN}; {RESTORE_AND_START}")
+    assert drill.site.hosts_of(203)

@@ -25,6 +25,7 @@ _HEADROOM_SHARE, _MAX_HEADROOM = 0.05, 4 * 1024**3
 _CLEARED_LOCKS = frozenset(
     {"", "backup", "mounted", "migrate", "clone", "rollback", "snapshot", "snapshot-delete", "suspending", "suspended"}
 )
+_INCOMPLETE_LOCK = "create"  # of a guest whose disks are still being restored or cloned
 _STARTING = frozenset({HaOutcome.STARTED, HaOutcome.CONTESTED})
 
 
@@ -155,6 +156,8 @@ class GuestAssessor:
             is_unchecked=options.is_unknown,
             old_volumes=forecast_old_volumes(self.finder.facts, guest, recovery.candidates) if recovery else (),
         )
+        if guest.conditions.lock == _INCOMPLETE_LOCK and not recovery:
+            return self._from_backup(replace(impact, reasons=(INCOMPLETE,), has_data=False, replica_s=None))
         if options.is_unknown:
             return impact if options.has_data else replace(impact, offline_targets=self._offline_targets(guest))
         if not options.has_data:
@@ -311,6 +314,7 @@ def _leaves_out_all(latest: LatestBackup, guest: Guest, lost: Collection[str]) -
     return bool(wanted) and wanted.issubset(latest.excluded_disks)
 
 
+INCOMPLETE = Text("its restore or creation has not finished")
 NOT_BACKED_UP = Text("the backup leaves out {disks}")
 NEWER_BACKUP = Text("a newer backup may exist ({why})")
 BACKUP_UNKNOWN = Text("its backups are unknown ({why})")

@@ -89,7 +89,8 @@ def _describe(guest: AwaitedGuest) -> Finding:
         return Finding(Severity.NOTE, _NOT_WANTED.format(**values, note=note), subject=subject)
     level = Severity.BAD if entry.should_run else Severity.WARNING
     if entry.is_restoring:
-        return Finding(level, _RESTORING.format(**values, host=entry.host), subject=subject)
+        fix = _SEE_TASKS.format(vmid=values["vmid"])
+        return Finding(level, _RESTORING.format(**values, host=entry.host), fix, subject=subject)
     if entry.successor:
         text, advice, command = (
             _ID_TAKEN.format(name=truncate(entry.successor)),
@@ -127,6 +128,7 @@ _GONE = Text("{guest} was given up with {node} ({origin}), and has not been rest
     vmid=""
 )
 _RESTORING = Text("{guest} was given up with {node}, and its restore on {host} has not finished").with_code(_GONE.code)
+_SEE_TASKS = Text("To see whether the restore still runs: {suggestion}").suggest("tasks {vmid}")
 _ID_TAKEN = Text("{guest} was given up with {node}, and a guest named {name} now has its VMID").with_code(_GONE.code)
 _DISKS_BACK = Text(
     "{guest} was given up and has not been restored. {node} is back with its disks, which are newer than any backup"

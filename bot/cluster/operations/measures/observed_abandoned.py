@@ -45,7 +45,13 @@ def with_abandoned_guests(measures: OpenMeasures, seen: Observation) -> OpenMeas
         is_unstarted = any(goal.origin == entry.origin and goal.guest == entry.guest for goal in measures.guest_goals)
         if entry.is_awaited or entry.volumes or is_unstarted:
             entries.append(entry)
-    return replace(measures, abandoned=tuple(entries))
+    return _mark_newer_disks(replace(measures, abandoned=tuple(entries)))
+
+
+def _mark_newer_disks(measures: OpenMeasures) -> OpenMeasures:
+    left = {(entry.guest, entry.source) for entry in measures.abandoned if entry.volumes}
+    disks = (replace(disk, is_abandoned=(disk.guest, disk.node) in left) for disk in measures.newer_disks)
+    return replace(measures, newer_disks=tuple(disks))
 
 
 def _follow_guest(entry: AbandonedGuest, guest: GuestEntry | None) -> AbandonedGuest:
