@@ -88,7 +88,9 @@ class LapsedRequests:
 
         votes = request.votes_for(Verdict.APPROVE)
         look_up_user = self.look_up(request, [request.requester, *(vote.account for vote in votes)], "")
-        if error := requester_error(request, look_up_user(request.requester), self.rules):
+        # Somebody whose accounts were only relinked has not left, and can still cancel the request.
+        requester = replace(look_up_user(request.requester), person=request.person)
+        if error := requester_error(request, requester, self.rules):
             return error
 
         # A vote cannot be withdrawn, so the card would go on counting it.

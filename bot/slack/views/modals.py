@@ -65,7 +65,7 @@ class ModalMetadata:
 
 
 BLOCKS_MAX = 95  # Slack allows 100, including the inputs
-BYTES_MAX = 240_000  # of 250 kB
+BYTES_MAX = 244_000  # of 250 kB; the rest is for the inputs, and 3,000 characters of metadata
 _OUTLINE_CHARS = 400
 _UNFOLDED_STEPS = 12  # a form has more room than a card
 CONFIRM_MAX = 150
