@@ -184,6 +184,12 @@ def test_unlisted_shared_storage_is_named():
     assert "nfs" in result.finding("restore.leftovers-unknown").text.render("en")
 
 
+def test_failed_listing_is_not_taken_for_a_lack_of_backups():
+    result = Case("131", edit=("backup-listing", " none ", " ? ")).ask()
+    assert "are unknown" in result.finding("restore.no-backup").text.render("en")
+    assert "nfs" in result.finding("restore.storages-unlisted").text.render("en")
+
+
 def test_recheck_keeps_its_choices():
     day = PatchDay(with_files({"firewall/100.fw": "[OPTIONS]"}))
     proposal = day.ask("guest restore 121").proposal
