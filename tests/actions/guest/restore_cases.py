@@ -57,6 +57,7 @@ ABANDONED = with_files({ABANDONED_FILE: "name: wiki"}, DELETED)
 REFUSALS = {
     "restore.vmids-unread": Case("131", edit=("vmid-traces", "end", "?")),
     "restore.no-backup": Case("999"),
+    "restore.backups-unknown": Case("131", edit=(listing.NAME, " none ", " ? ")),
     "restore.no-good-backup": Case("131", edit=FAILED_VERIFICATION),
     "restore.unknown-backup": Case("131 local:backup/vzdump-qemu-131-2020_01_01-00_00_00.vma.zst"),
     "restore.unreadable-backup": Case("131", edit=(archive_config.NAME, "memory:", "?")),

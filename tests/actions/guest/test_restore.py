@@ -186,7 +186,7 @@ def test_unlisted_shared_storage_is_named():
 
 def test_failed_listing_is_not_taken_for_a_lack_of_backups():
     result = Case("131", edit=("backup-listing", " none ", " ? ")).ask()
-    assert "are unknown" in result.finding("restore.no-backup").text.render("en")
+    assert blockers(result) == ["restore.backups-unknown"]
     assert "nfs" in result.finding("restore.storages-unlisted").text.render("en")
 
 

@@ -61,14 +61,14 @@ def _check_cluster(restore: Restore) -> Iterator[Finding]:
 def _check_backup(restore: Restore) -> Iterator[Finding]:
     points, point = restore.points, restore.found_point
     choose = _CHOOSE.format(vmid=str(points.vmid))
-    if point is None:
+    if points.unlisted and not points.points:
+        yield blocker(_NOT_ALL_LISTED.format(guest=points.label), _LIST_AGAIN)
+        yield from card.warn_of_unlisted(points)
+    elif point is None:
         earlier = restore.facts.rechecked_restore
         volume = earlier.backup if earlier else restore.args.backup
         text = _UNKNOWN_BACKUP if volume else _NO_GOOD_BACKUP if points.points else _NO_BACKUP
-        fix = choose if points.points else None
-        if points.unlisted and not points.points:
-            text, fix = _NOT_ALL_LISTED.with_code(text.code), _LIST_AGAIN
-        yield blocker(text.format(guest=points.label, volume=str(volume)), fix)
+        yield blocker(text.format(guest=points.label, volume=str(volume)), choose if points.points else None)
         yield from card.warn_of_unlisted(points)
     elif not point.is_restorable:
         yield blocker(_UNUSABLE.format(volume=point.volume, why=point.flaws[0].text), choose)
@@ -201,7 +201,9 @@ def _note_unlisted_volumes(restore: Restore) -> Iterator[Finding]:
 _UNREAD = Text("Cannot tell which VMIDs are in use: {why}", code="restore.vmids-unread")
 _NO_NODE = Text("no node has answered")
 _NO_BACKUP = Text("No backup of {guest} was found", code="restore.no-backup")
-_NOT_ALL_LISTED = Text("The backups of {guest} are unknown, because not every storage could be listed")
+_NOT_ALL_LISTED = Text(
+    "The backups of {guest} are unknown, because not every storage could be listed", code="restore.backups-unknown"
+)
 _LIST_AGAIN = Text("If a storage was only slow, try again")
 _NO_GOOD_BACKUP = Text(
     "None of the backups of {guest} is known to be its own and intact", code="restore.no-good-backup"
