@@ -21,8 +21,8 @@ def commands(step):
 def test_runbook_restores_the_node_its_guests_and_replication(cluster):
     (impact,) = commands(1)
     fence_and_recover, recover = commands(3)
-    check_boot, return_node, overwrite = commands(4)
-    (status,) = commands(5)
+    check_boot, return_node, overwrite = commands(5)
+    (status,) = commands(6)
     drill = play(cluster)
     guests = at_home(drill)
     assert guests
@@ -52,3 +52,11 @@ def test_runbook_restores_the_node_its_guests_and_replication(cluster):
     assert drill.answer.report.level is Severity.GOOD
     assert at_home(drill) == guests
     assert disabled_jobs(drill) == []
+
+
+def test_runbook_restores_a_guest_that_has_only_a_backup():
+    _leave_ha, abandon, restore = (line.replace("102", "203") for line in commands(4))
+    drill = play("3 local; unplug pve02")
+    for line in (abandon, restore, "guest start 203"):
+        run(drill, line)
+    assert drill.site.hosts_of(203)

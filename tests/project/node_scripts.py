@@ -63,6 +63,7 @@ PACKAGES = ("bot.actions.", "bot.cluster.", "bot.connectors.ssh.")
 PERL = {
     "bot.actions.logs.journal._SCRIPT",
     "bot.actions.guest.backup.scripts.ARCHIVES",
+    "bot.cluster.backups.archive_config._SCRIPT",
     "bot.cluster.backups.listing._REDUCE",
     "bot.cluster.host.logs.error_log._SCRIPT",
     "bot.cluster.host.logs.upgrade_log._SCRIPT",
