@@ -14,6 +14,7 @@ from multiprocessing import get_context
 from bot.app.logs import log_to_stderr
 from tests.drills.clusters import ALL
 from tests.drills.drill import play
+from tests.drills.guard_drills import store_guard_drills
 from tests.drills.mutants import MUTANTS, remove_guard
 from tests.drills.oracle import DrillFailedError, Limit
 from tests.drills.search import BATCH, run_batch, shrink
@@ -32,6 +33,9 @@ def main():
     parser.add_argument("--without", choices=MUTANTS, help="remove this guard from the bot in the random drills")
     parser.add_argument("--way-out", action="store_true", help="instead, follow the buttons after every single fault")
     parser.add_argument("--replay", metavar="SCRIPT", help="play one script, and print what the bot says")
+    parser.add_argument(
+        "--store-guard-drills", action="store_true", help="replace the outdated scripts in guard_drills.toml"
+    )
     options = parser.parse_args()
     if min(options.count, options.workers) < 1:
         parser.error("--count and --workers must be at least 1")
@@ -40,6 +44,9 @@ def main():
     gc.set_threshold(50_000, 10, 10)
     if options.replay:
         play(options.replay, print)
+        return 0
+    if options.store_guard_drills:
+        store_guard_drills(print)
         return 0
     return _follow_buttons(options.workers) if options.way_out else _search(options)
 

@@ -1,7 +1,5 @@
 """A sample of the random drills, and the proof that they can fail. `make drills` runs many more."""
 
-import tomllib
-from pathlib import Path
 from random import Random
 
 import pytest
@@ -9,39 +7,15 @@ import pytest
 from tests.drills.cached_database import cached_reads
 from tests.drills.drill import play
 from tests.drills.generator import choose_opening
-from tests.drills.mutants import MUTANTS, remove_guard
-from tests.drills.search import BATCH, ends_in_harm, run_batch, run_drills, shrink
+from tests.drills.guard_drills import load_guard_drills, search_anew, shows_harm, store_guard_drills
+from tests.drills.mutants import MUTANTS
+from tests.drills.search import BATCH, run_batch, run_drills
 
 # Each search starts at a drill that ends it. After a change to the generator or the bot, it only takes longer.
 SEARCH_LENGTH = 1000
-# Only the searches for these pay for the review, which adds more than half to a drill's time.
-REVIEW_HARMS = {"greener summary", "green with a guest down", "refused button"}
-STORED_DRILLS = tomllib.loads(Path(__file__).with_name("guard_drills.toml").read_text(encoding="utf-8"))
-FIRST_HARM = [
-    ("node-verdict", "two quorate partitions", 2107),
-    ("boot-check", "newest disk lost", 42),
-    ("start-check", "guest left down", 1345),
-    ("recheck", "newest disk lost", 19),
-    ("last-link", "quorum lost", 88),
-    ("early-start", "early start", 419),
-    ("overwrite-question", "newest disk lost", 76),
-    ("silent-node", "routine change duplicates a guest", 272),
-    ("ha-forecast", "routine change overwrites a guest", 384),
-    ("ha-forecast", "routine change restarts a guest", 58),
-    ("disabled-jobs", "newest disk lost", 11),
-    ("kept-disks", "newest disk lost", 61),
-    ("room", "pool filled", 166),
-    ("backup-protection", "scheduled backup displaced", 24),
-    ("clean-stop", "power cut without force", 566),
-    ("restart-check", "guest cannot start again", 15),
-    ("link-warnings", "greener summary", 54),
-    ("down-guests", "green with a guest down", 120),
-    ("failed-thaws", "green with a guest down", 95),
-    ("button-trials", "refused button", 35),
-    ("isolation", "copy not isolated", 31),
-    ("clean-vmid", "copy inherits leftovers", 71),
-    ("restored-jobs", "disk of a restored guest lost", 417),
-]
+each_guard_drill = pytest.mark.parametrize(
+    "stored", load_guard_drills(), ids=lambda stored: f"{stored['guard']}-{stored['harm']}"
+)
 
 
 @pytest.mark.parametrize("seed", range(2))
@@ -96,31 +70,26 @@ def test_generated_requests_run_and_succeed(opening, requests, circumstances, fi
     pytest.fail(f"no drill had {sorted(wanted)}")
 
 
-def find_harm(harm, first):
-    for number in range(first, first + SEARCH_LENGTH):
-        for failure in run_drills([number], with_review=harm in REVIEW_HARMS).failures:
-            if failure.harm == harm:
-                return failure
-    pytest.fail(f"no drill ended in: {harm}")
-
-
 def test_every_mutant_is_tried():
-    assert {guard for guard, _, _ in FIRST_HARM} == MUTANTS.keys()
+    assert {stored["guard"] for stored in load_guard_drills()} == MUTANTS.keys()
 
 
-@pytest.mark.parametrize(("guard", "harm", "first"), FIRST_HARM)
-def test_drills_notice_a_removed_guard(guard, harm, first):
-    """Searching and shrinking take nearly all the time, so they run only if the stored drill no longer ends in the harm."""
-    script = STORED_DRILLS[guard][harm]
-    with remove_guard(guard):
-        if not ends_in_harm(script, harm):
-            script = shrink(find_harm(harm, first))
-    play(script)  # harmless with the guard
+@each_guard_drill
+def test_drills_notice_a_removed_guard(stored):
+    assert shows_harm(stored), "to find another drill, run `python -m tests.drills --store-guard-drills`"
+    play(stored["script"])  # harmless with the guard
 
 
 @pytest.mark.exhaustive
-@pytest.mark.parametrize(("guard", "harm", "first"), FIRST_HARM)
-def test_search_finds_what_a_stored_drill_shows(guard, harm, first):
-    with remove_guard(guard):
-        script = shrink(find_harm(harm, first))
-    play(script)  # harmless with the guard
+@each_guard_drill
+def test_search_finds_what_a_stored_drill_shows(stored):
+    assert shows_harm(search_anew(stored))
+
+
+@pytest.mark.exhaustive
+def test_outdated_script_is_replaced(tmp_path):
+    file = tmp_path / "drills.toml"
+    file.write_text('[[drill]]\nguard = "link-warnings"\nharm = "greener summary"\nnumber = 54\nscript = "3; review"\n')
+    store_guard_drills(lambda _line: None, file)
+    (stored,) = load_guard_drills(file)
+    assert shows_harm(stored)
