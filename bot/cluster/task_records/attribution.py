@@ -49,6 +49,7 @@ _OTHER_OPERATIONS = {
     **dict.fromkeys(("qmmove", "move_volume"), "move-disk"),
     **{f"srv{verb}": f"service-{verb}" for verb in ("start", "stop", "restart", "reload")},
 }
+POWER_OPERATIONS = frozenset({"start", "stop", "shutdown", "reboot", "reset", "rollback"})
 OPERATION_WORDS = frozenset({*OPERATIONS.values(), *_OTHER_OPERATIONS.values(), "resize"})
 _HA_REQUESTS = {"hastart": {"start"}, "hastop": {"stop", "shutdown"}, "hamigrate": {"migrate"}}
 

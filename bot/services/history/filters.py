@@ -37,7 +37,7 @@ from bot.services.audit.filters import (
 )
 from bot.services.audit.service import format_command
 from bot.services.history.action import NAME, OUTSIDE_OPTION, SearchArgs, Selector
-from bot.services.history.outside_filters import OWN_FILTERS, resolve_outside
+lazy from bot.services.history.outside_filters import OWN_FILTERS, resolve_outside
 
 _KINDS = {
     **dict.fromkeys(("change", "changement", "request"), CHANGE),

@@ -4,7 +4,7 @@ import re
 from collections.abc import Collection, Mapping
 from typing import Any
 
-from bot.cluster.task_records.attribution import OPERATION_WORDS
+from bot.cluster.task_records.attribution import OPERATION_WORDS, POWER_OPERATIONS
 from bot.core.action import Json
 from bot.core.i18n import Text, UserError
 from bot.core.names import truncate
@@ -14,7 +14,6 @@ from bot.ledger.outside import EDIT
 from bot.ledger.outside_history import OutsideQuery
 from bot.ledger.query import AuditQuery
 from bot.services.audit.filters import OUTCOMES, OWN
-from bot.services.history.tasks import POWER_OPERATIONS
 
 OWN_FILTERS = frozenset({"who", "what", "outcome"})  # their values are Proxmox's, not the bot's
 _REQUEST_FILTERS = ("requester", "approver", "request")

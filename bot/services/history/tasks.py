@@ -6,7 +6,7 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import NamedTuple
 
-from bot.cluster.task_records.attribution import TaskOrigin, TaskRecord, attribute_tasks
+from bot.cluster.task_records.attribution import POWER_OPERATIONS, TaskOrigin, TaskRecord, attribute_tasks
 from bot.cluster.task_records.facts import OPERATIONS, TaskFacts, TaskScope, examined_since_s, followup_reads
 from bot.commands import policy
 from bot.commands.cluster import Cluster
@@ -18,8 +18,6 @@ from bot.core.identity import User
 from bot.core.units import SECOND_US
 from bot.ledger.history import CHANGE, POWER, REBOOT, HistoryQuery
 from bot.ledger.query import ReadAccess
-
-POWER_OPERATIONS = frozenset({"start", "stop", "shutdown", "reboot", "reset", "rollback"})
 
 
 class TaskRow(NamedTuple):

@@ -18,8 +18,8 @@ from bot.ledger.history import Position
 from bot.ledger.outside import OutsideEdit, OutsideFlood, OutsideGap, OutsideRecord, OutsideTask, read_outside
 from bot.ledger.outside_history import Omission, OutsidePage, OutsideQuery, OutsideRow
 from bot.store.db.tables import CHAIN, audit_archive, audit_event
-from bot.store.ledger.outside_progress import recorded_until_s
 from bot.store.ledger.text_search import TextPosition, contains_text
+lazy from bot.store.ledger.outside_progress import recorded_until_s
 
 _FIRST_SCAN, _SCAN = 200, 5_000
 _MAX_BODIES = 500  # per query
