@@ -155,7 +155,12 @@ def build_container(config: Config, resources: SharedResources, cleanup: ExitSta
     worker = _build_inbox_worker(inbox, outbox, services, senders, threads, metrics)
     recorder = InboxRecorder(inbox, worker.wake, threads.recorders)
     receiver = CommandReceiver(
-        recorder, now_us, settings.language, language_of=services.language_of, told=metrics.record_ack
+        recorder,
+        now_us,
+        settings.language,
+        language_of=services.language_of,
+        remembered_language_of=services.users.slack.remembered_language_of,
+        told=metrics.record_ack,
     )
     app = new_app(settings, client)
     slack_parts.register_handlers(app, services, senders.homes, receiver)

@@ -165,6 +165,7 @@ class SlackHarness:
             self.now_us,
             record_s=60,
             language_of=self.directory.language_of,
+            remembered_language_of=self.directory.remembered_language_of,
         )
         with_wizard = replace(
             self.made.handler.workflow, actions={**self.made.handler.workflow.actions, "wizard": WIZARD}

@@ -47,6 +47,9 @@ async def test_slow_language_lookup_does_not_delay_ack(local_slack: LocalSlack, 
         assert gate.wait(60)
         return "fr"
 
-    async with receiving(local_slack, make_receiver(BrokenInbox(), threads, language_of=slowly)):
-        assert "internal error" in await help_reply(local_slack, "U0BOB")
+    async with receiving(
+        local_slack, make_receiver(BrokenInbox(), threads, language_of=slowly, remembered_language_of=language_of)
+    ):
+        assert "internal error" in await help_reply(local_slack, "U0ALICE")
+        assert "erreur interne" in await help_reply(local_slack, "U0BOB")
         gate.set()

@@ -31,6 +31,7 @@ class CommandReceiver:
     language: Language = "en"
     record_s: float = RECORD_TIMEOUT_S
     language_of: Callable[[str], Language] | None = None  # by user ID; may block on Slack
+    remembered_language_of: Callable[[str], Language] | None = None  # the same, without calling Slack
     # Metrics hook, called just before each acknowledgement.
     told: Callable[[float, bool], object] = lambda _seconds, _is_recorded: None
 
@@ -58,14 +59,14 @@ class CommandReceiver:
         return None
 
     async def user_language(self, user: str, within_s: float) -> Language:
-        """Return the user's language, or the configured one if Slack does not answer in time."""
+        """Return the user's language, or the last known one if Slack does not answer in time."""
         if self.language_of is None:
             return self.language
         try:
             async with asyncio.timeout(within_s):
                 return await asyncio.to_thread(self.language_of, user)
         except TimeoutError:
-            return self.language
+            return self.remembered_language_of(user) if self.remembered_language_of else self.language
 
 
 def parse_command(body: dict[str, Any], now_us: int) -> InboundCommand:
