@@ -29,6 +29,7 @@ GUEST_CASES = {
     "rollback": (_SINGLE, 5),  # one listing of backups for each storage, and one to find the card's backup again
     "delsnapshot": (_SINGLE, 0),
     "backup": (_SINGLE_AND_LIST, 5),
+    "restore": (_SINGLE, 25),  # the listings of backups, the configs in three backups, and the target's checks
 }
 _SNAPSHOT, _TAKE_SNAPSHOT = "first", ("rollback", "delsnapshot")
 _NODE_LIMITS = {"reboot": 11, "update": 15}

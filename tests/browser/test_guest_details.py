@@ -46,7 +46,7 @@ def test_details_lead_to_the_graph_and_back(demo, windows, picture, user, graph,
     page.close()
 
 
-@pytest.mark.parametrize("line", ["guests 100", "restore 100"])
+@pytest.mark.parametrize("line", ["guests 100", "clone 100"])
 def test_reply_links_to_the_guest_and_its_console(demo, windows, picture, line):
     page = windows(demo.about["page"], viewport=PHONE)
     page.select_option("#person", "U0ALICE")

@@ -30,7 +30,7 @@ WITH_OPTION = (
     *("backups", "certs acme domain a.example.com", "certs acme order", "certs renew", "certs update"),
     *("corosync restart", "corosync start", "corosync stop", "create other", "daemon restart pveproxy", "guests"),
     *("join new01", "links test 0", "pmxcfs backup", "pmxcfs list", "replication", "storage", "tasks"),
-    *("corosync restore", "updates", "updates refresh"),
+    *("corosync restore", "updates", "updates refresh", "guest restore 110"),
 )
 LINES = (
     *(f"{command} {DEAD}" for command in WITH_ARGUMENT),

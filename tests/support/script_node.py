@@ -96,7 +96,11 @@ class ScriptNode:
                 return self._list_volumes()
             case ("lxc-info", "-n", vmid, "-p"):
                 return ProcessOutput(f"PID: {self._pid(int(vmid))}\n" if int(vmid) in self._running() else "")
-            case ("perl" | "journalctl", *_) | ("qm" | "pct", "resume" | "snapshot" | "delsnapshot", *_):
+            case (
+                ("perl" | "journalctl", *_)
+                | ("pvesm", "extractconfig", _)
+                | ("qm" | "pct", "resume" | "snapshot" | "delsnapshot", *_)
+            ):
                 return ProcessOutput()
             case ("pvesh", "get", path, *_) if path.endswith(("/migrate", "/replication", "/content")):
                 return ProcessOutput("[]\n" if path.endswith("/content") else "{}\n")

@@ -9,6 +9,7 @@ from unittest.mock import patch
 from bot.actions.guest.backup.scripts import START as START_BACKUP
 from bot.approvals.staleness import stale_reason
 from bot.cluster.backups.running import TASKS_KEY
+from bot.cluster.operations.restore.step import SCRIPT_NAME as RESTORE_SCRIPT
 from bot.cluster.pve.combined_reads import ask_combined
 from bot.core.action import Severity
 from bot.core.probe_arguments import find_upid
@@ -23,7 +24,7 @@ _MENTION = re.compile(rf"(?:(?<![\w./-])|(?<=bin/))(?:{'|'.join(TOOL_NAMES)})(?!
 _LOADS_PVE = re.compile(r"(?:-M|\buse |\brequire )PVE::")
 _CHANGE = re.compile(
     r"(qm|pct) (start|shutdown|reboot|stop|reset|resume|migrate|unlock|(del)?snapshot|rollback)"
-    r"|ha-manager (set|migrate|crm-command)|vzdump"
+    r"|ha-manager (set|migrate|crm-command)|vzdump|restore"
 )
 
 
@@ -119,6 +120,8 @@ def _list_tools(state, node, argv):
         return [tool]
     if START_BACKUP in argv:  # test_backup_scripts.py runs it against task logs
         return ["vzdump"]
+    if RESTORE_SCRIPT in argv:  # one Perl process, which calls the API method of qmrestore or pct restore
+        return ["restore"]
     text = re.sub(r"(?m)^\s*#.*", "", "\n".join(argv))
     if not (_MENTION.search(text) or _LOADS_PVE.search(text)):
         return []

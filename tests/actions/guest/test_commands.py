@@ -215,7 +215,7 @@ def test_proxmox_spellings(typed, meant):
 
 @pytest.mark.parametrize("line", ["guest", "guest 101", "guest stop 100"])
 def test_other_operations_are_out_of_scope(line):
-    assert "or restore a guest, use Proxmox VE" in ask(line).text
+    assert "or delete a guest, use Proxmox VE" in ask(line).text
 
 
 @pytest.mark.parametrize(

@@ -146,7 +146,7 @@ def test_guests_that_ha_keeps_apart_get_different_targets():
 def test_guests_that_ha_keeps_together_migrate_once():
     plan = ask("guest migrate 100,102 pve03", TOGETHER).plan
     assert plan.steps == ask("guest migrate 100 pve03", TOGETHER).plan.steps
-    assert outline_plan(plan.text).guests == (100, 102)
+    assert outline_plan(plan.text).filing.guests == (100, 102)
 
 
 def test_a_shared_warning_is_stated_once_with_every_name():

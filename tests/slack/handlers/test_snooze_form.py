@@ -77,7 +77,10 @@ async def test_form_reveals_no_health_that_the_user_may_not_read(slack):
     watch(slack, (Rule(actions=frozenset({"status"}), groups=frozenset({"nobody"})),))
     async with slack.open():
         await slack.send_command("snooze node.offline")
-        assert "pve04" not in str(await slack.view("U0ALICE"))
+        await slack.settle()
+        state = slack.server.on_loop(slack.server.sim.state)
+    assert state["views"] == []
+    assert "pve04" not in str(state)
 
 
 @pytest.mark.parametrize("count", [10, 11])

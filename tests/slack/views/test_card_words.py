@@ -34,6 +34,7 @@ BUDGETS = {
     ("sample", "guest snapshot db first", "guest delsnapshot db first"): 75,
     ("prod", "guest backup 100 --storage local"): 80,
     ("sample", "guest snapshot db first", "guest rollback db first"): 120,
+    ("sample", "guest restore db"): 115,
     ROLLOUT: 150,
 }
 FRENCH_EXCESS = 1.2
