@@ -10,6 +10,7 @@ Those two are a `Fact` with a fixed `ARGV`, and a follow-up read whose command `
 `followup_reads` can also change how it reads an ordinary fact:
 
 - `StagedReads` adds a round that depends on the answers.
+- `LaterReads` does so for one field, so that it can be merged with other code's reads.
 - `FallbackReads` asks further nodes only if the first one's answer is not enough.
 - `PromptReads` waits less for a `SlowFact`.
 - `KEY_MARK` reads one fact several times from the same node, such as once for each guest.
@@ -99,6 +100,14 @@ class StagedReads(dict[str, Mapping[NodeName, tuple[str, ...]]]):
     def __init__(self, reads: FollowupReads, then: Callable[[Any], FollowupReads]) -> None:
         super().__init__(reads)
         self.then = then
+
+
+class LaterReads(dict[NodeName, tuple[str, ...]]):
+    """One field of `FollowupReads`. `select` requests it from the field's own group, once the others are read."""
+
+    def __init__(self, select: Callable[[Any], Mapping[NodeName, tuple[str, ...]]]) -> None:
+        super().__init__()
+        self.select = select
 
 
 class FallbackReads(dict[NodeName, tuple[str, ...]]):

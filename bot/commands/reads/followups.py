@@ -14,7 +14,7 @@ from bot.core.bmc import BmcState
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.node_access import BmcClient
-from bot.core.reads import KEY_MARK, BatchedFact, FallbackReads, PromptReads, SlowFact, StagedReads
+from bot.core.reads import KEY_MARK, BatchedFact, FallbackReads, LaterReads, PromptReads, SlowFact, StagedReads
 
 _KEYS_AT_ONCE = 6  # a node runs the reads of a round in parallel, and each may load Proxmox VE's Perl modules
 
@@ -64,6 +64,8 @@ class FollowupReader:
         """Return the facts with the answers to all stages of the selected reads."""
         reads = select_reads(facts)
         facts = self._read_stage(facts, reads)
+        if later := _select_later(facts, reads):
+            facts = self._read_stage(facts, later)
         if isinstance(reads, StagedReads):
             return self.read(facts, reads.then)
         return facts
@@ -173,8 +175,7 @@ class FollowupReader:
 
     def _read_in_batches(self, read: _FieldRead, facts: Any) -> PerNode[Any]:
         """Read a `BatchedFact`, the nodes in parallel. One failed batch fails its node: a partial result is not used."""
-        group_path, _, _ = read.path.rpartition(".")
-        group = get_field(facts, group_path) if group_path else facts
+        group = _group_of(facts, read.path)
         batches = {call.node: read.fact.batches(group, call.node) for call in read.calls}
         parts: dict[NodeName, list[Any]] = {node: [] for node in batches}
         errors: dict[NodeName, Text] = {}
@@ -198,6 +199,19 @@ class FollowupReader:
 
         complete = {node: read.fact.merge(node_parts) for node, node_parts in parts.items() if node not in errors}
         return PerNode(complete, errors)
+
+
+def _select_later(facts: Any, reads: FollowupReads) -> FollowupReads:
+    later = {}
+    for path, request in reads.items():
+        if isinstance(request, LaterReads) and (selected := request.select(_group_of(facts, path))):
+            later[path] = selected
+    return later
+
+
+def _group_of(facts: Any, path: str) -> Any:
+    group_path, _, _ = path.rpartition(".")
+    return get_field(facts, group_path) if group_path else facts
 
 
 def _without_key(path: str) -> str:
