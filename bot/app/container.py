@@ -144,7 +144,7 @@ def build_container(config: Config, resources: SharedResources, cleanup: ExitSta
     outbox = store.SqlOutbox(engine)
     senders = _Senders(
         delivery=slack_parts.build_delivery(outbox, services, client),
-        card_sync=slack_parts.build_card_sync(config, services, client, settings.language),
+        card_sync=slack_parts.build_card_sync(services, client, settings.language),
         homes=slack_parts.build_app_home(engine, services, background, client, threads.home_refreshes),
     )
     # The senders need the services, so these can only now be told whom to wake.

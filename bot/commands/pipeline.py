@@ -190,7 +190,7 @@ class CommandPipeline[C: ConfiguredCluster]:
         is_limited = self._is_limited(user, command, cluster.name)
         session = responder.open_session(response, command, user, cluster, is_limited=is_limited)
         try:
-            admission = self._admit_guests(user, command, cluster.name, session)
+            admission = self._admit_guests(user, command, cluster.name, session.read_guests)
         except UserError as error:
             return session.refuse(error)
         return session.answer(admission)
@@ -208,14 +208,14 @@ class CommandPipeline[C: ConfiguredCluster]:
             self.gatekeeper.admit(user, command, cluster)
 
     def _admit_guests(
-        self, user: User, command: Command, cluster: ClusterName, session: ClusterSession
+        self, user: User, command: Command, cluster: ClusterName, read_guests: Callable[[], Sequence[KnownGuest]]
     ) -> Admission | None:
         """Return the delegation that covers the command. Raise `UserError` if there is none, and the user needs one."""
         if not self.gatekeeper.is_delegated(user, command, cluster):
             return None
         is_optional = self.gatekeeper.admit(user, command, cluster)
         try:
-            guests = session.read_guests()
+            guests = read_guests()
             return admit_guests(user, command, cluster, guests, self.delegations, is_optional=is_optional)
         except UserError:
             if is_optional:
@@ -253,6 +253,22 @@ class CommandPipeline[C: ConfiguredCluster]:
         """Raise `UserError` unless the user could type the line for the cluster, or for none if that is empty."""
         command = parser.parse(line, self.actions)
         self.gatekeeper.authorize(who, command, ClusterName(cluster) if cluster else None)
+
+    def admit_offered(
+        self,
+        user: User,
+        command: Command,
+        cluster: ClusterName | None,
+        read_guests: Callable[[], Sequence[KnownGuest]] | None,
+    ) -> None:
+        """Raise `UserError` unless `run` would admit the command. `read_guests` is None if it names no guests yet."""
+        self._admit(user, command, None)
+        is_local = self._find_local_handler(command) is not None or not _reads_facts(command)
+        if cluster is None or (is_local and command.cluster is None):
+            return
+        self._admit(user, command, cluster)
+        if read_guests and command.subcommand.change and not self.gatekeeper.admit(user, command, cluster):
+            self._admit_guests(user, command, cluster, read_guests)
 
     def may_read_logs(self, who: User, cluster: str) -> bool:
         """Return whether the user may use `logs` on the cluster, and so see step output."""

@@ -15,6 +15,7 @@ from bot.commands.reads.collectors import CollectorFactory, Observation, gather_
 from bot.commands.reads.gather import FactCollector
 from bot.commands.replies.advisor import Advisor
 from bot.commands.replies.approval_summary import ClusterPolicy
+from bot.commands.replies.command_rights import CommandRights
 from bot.commands.replies.everyday_help import everyday_help
 from bot.commands.replies.help import help_report
 from bot.commands.replies.outdated_reader import blame_reader
@@ -135,7 +136,8 @@ class CommandResponder:
             action = command.action.name
             report = add_suggestions(report, self.pipeline.actions, self.pipeline.rules, cluster, source=action)
             response = replace(response, report=report)
-        return self.delegate_answers.screen(response, user)
+        rights = CommandRights(self.pipeline, user, None, lambda _cluster: response.delegated_guests)
+        return self.delegate_answers.screen(response, rights)
 
 
 @dataclass(frozen=True)
@@ -207,19 +209,8 @@ class _Session:
         if command.has(Trait.BUTTONS_NAME_CLUSTER):
             buttons = [replace(button, line=f"{button.line} --cluster {cluster}") for button in report.buttons]
             report = replace(report, buttons=tuple(buttons))
-        if report.pair_buttons:
-            allowed = {number: button for number, button in report.pair_buttons.items() if self._may_type(button.line)}
-            report = replace(report, pair_buttons=allowed)
         report = self.responder.complete_report(command, observation, self.user, report)
         return self.responder.mark(command, cluster, report)
-
-    def _may_type(self, line: str) -> bool:
-        pipeline = self.responder.pipeline
-        try:
-            command = parser.parse(line, pipeline.actions)
-        except UserError:
-            return False
-        return policy.is_authorized(self.user, command, self.cluster.name, pipeline.rules)
 
 
 def _with_reads(response: Response, collector: FactCollector) -> Response:

@@ -1,12 +1,14 @@
 """The results of processing a command: a report, a refusal or a proposed change."""
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
-from typing import Any
+from dataclasses import dataclass, field
+from typing import Any, Protocol
 
+from bot.approvals.messages import InteractionType
 from bot.approvals.own_guests import OwnGuests
 from bot.approvals.request import Request
 from bot.approvals.requirements import ApprovalRequirements
+from bot.commands.delegation.admission import KnownGuest
 from bot.commands.reads.read_log import OutputDigest
 from bot.core.action import Report
 from bot.core.attachments import WebLink
@@ -14,6 +16,16 @@ from bot.core.i18n import Text, join_texts
 from bot.core.names import ClusterName, truncate
 from bot.core.output.redact import redact
 from bot.core.plan import Plan
+
+
+class ButtonJudge(Protocol):
+    """Which buttons a view may have. `bot.services.buttons.ButtonGate` implements it."""
+
+    def may_run(self, line: str, cluster: str = "") -> bool: ...
+    def may_decide(self, request: Request, type_: InteractionType) -> bool: ...
+    def may_open(self, request: Request) -> bool: ...
+    def may_repeat(self, request: Request) -> bool: ...
+    def shared(self) -> ButtonJudge: ...
 
 
 @dataclass(frozen=True)
@@ -81,6 +93,8 @@ class Response:
         notice: What else the requester of `submitted` should know.
         own_guests: For a delegate, the only guests that the answer may name.
         offers_form: Whether the reply needs a button for the form that a slash command would have opened.
+        delegated_guests: The pools and tags of `own_guests`.
+        gate: Decides which buttons the reply keeps.
     """
 
     line: str
@@ -111,6 +125,8 @@ class Response:
     notice: Text | None = None
     own_guests: OwnGuests | None = None
     offers_form: bool = False
+    delegated_guests: tuple[KnownGuest, ...] = ()
+    gate: ButtonJudge | None = field(default=None, compare=False, repr=False)
 
     @property
     def understood(self) -> Text | None:

@@ -237,7 +237,10 @@ class ApprovalService:
         if first_use:
             recent = self.requests.find(set(State), person=first_use.person, cluster=first_use.cluster)
             uses = tuple(request for request in recent if request.is_break_glass)
-        return BreakGlassPolicy(self.glass_group, unreviewed, self.glass_window_s, first_use, recent_uses=uses)
+        last_use = self.requests.get(unreviewed) if unreviewed else None
+        # Nobody can review an open use yet, and it may be waiting for the answer "cannot tell".
+        open_use = last_use if last_use and last_use.is_open else None
+        return BreakGlassPolicy(self.glass_group, unreviewed, self.glass_window_s, first_use, open_use, uses)
 
     def _first_use(self, id_: str) -> Request | None:
         """Return the request that opened a break-glass request's window. It may have been reviewed since."""
@@ -260,14 +263,9 @@ class ApprovalService:
         return request
 
     def _break_glass_policy(self, interaction: Interaction) -> BreakGlassPolicy:
-        if interaction.type not in _WITH_BREAK_GLASS:
+        if interaction.type not in WITH_BREAK_GLASS:
             return BreakGlassPolicy(self.glass_group)
-        glass = self.load_break_glass_policy()
-        if interaction.type is InteractionType.CANNOT_TELL and glass.unreviewed:
-            last_use = self.requests.get(glass.unreviewed)
-            if last_use and last_use.is_open:  # nobody can review it yet, and it may be waiting for this answer
-                return replace(glass, open_use=last_use)
-        return glass
+        return self.load_break_glass_policy()
 
     def _unknown_request(self, interaction: Interaction, account: Account) -> Text:
         """Record and return the refusal for an unknown request, with its ID truncated."""
@@ -339,7 +337,7 @@ class ApprovalService:
             raise UserError(UNREVIEWED.format(id=self.requests.unreviewed())) from None
 
     def _start_lookups(self, request: Request, interaction: Interaction, accounts: Sequence[Account]) -> UserLookup:
-        glass_group = self.glass_group if interaction.type in _WITH_BREAK_GLASS else ""
+        glass_group = self.glass_group if interaction.type in WITH_BREAK_GLASS else ""
         request = self._with_statement_approvers(request, interaction, UNCHECKED)  # their groups may be needed
         if self.look_up is None:
             return self.users.look_up_user
@@ -366,7 +364,7 @@ class ApprovalService:
     def _build_messages(
         self, current: Request, interaction: Interaction, decision: Decision, awaited: tuple[str, ...]
     ) -> tuple[OutboundMessage, ...]:
-        if interaction.type in _WITH_BREAK_GLASS and decision.moved:
+        if interaction.type in WITH_BREAK_GLASS and decision.moved:
             return self.alert(replace(current, break_glass_reason=interaction.reason), decision.message)
         if interaction.type is InteractionType.REMIND:
             return self.remind(current, Reminder(TimerType.REMIND, awaited, is_urgent=True))
@@ -527,7 +525,7 @@ _INTERACTION_EVENTS = {
 }
 VOTES = frozenset({InteractionType.APPROVE, InteractionType.BREAK_GLASS})
 COUNTED = VOTES | {*ANSWERS, InteractionType.REVIEW}
-_WITH_BREAK_GLASS = frozenset({InteractionType.BREAK_GLASS, InteractionType.CANNOT_TELL})
+WITH_BREAK_GLASS = frozenset({InteractionType.BREAK_GLASS, InteractionType.CANNOT_TELL})
 _NOT_LOST = StepCheck(
     Text("The state of the request has just changed. Read its card, then answer again."), is_active=True
 )

@@ -13,6 +13,7 @@ from bot.commands.rollout.schedule import require_free_window
 from bot.core.i18n import Language
 from bot.core.identity import User
 from bot.services.approval_service import ApprovalService
+from bot.services.buttons import Buttons
 from bot.services.command_intake import CommandIntake, Directory, HandledCommand
 from bot.services.command_replies import CommandReplies
 from bot.services.duplicate_search import DuplicateSearch, show_duplicate
@@ -48,10 +49,15 @@ class CommandHandler:
     slack_glass_group: str = ""
     find_topic: Callable[[InboundCommand], ThreadTopic] = lambda _command: ThreadTopic()
 
+    @property
+    def buttons(self) -> Buttons:
+        return Buttons(self.workflow, self.directory.who, self.approvals.load_break_glass_policy)
+
     def handle(self, asked: InboundCommand, track: CollectorHook | None = None) -> HandledCommand:
         replies = CommandReplies(
             workflow=self.workflow,
             approvals=self.approvals,
+            buttons=self.buttons,
             language=self.language,
             share=self.share,
             slack_glass_group=self.slack_glass_group,

@@ -1,6 +1,6 @@
 """Word the answers to commands, for `command_intake` and `request_intake`."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import partial
@@ -11,17 +11,22 @@ from bot.approvals.messages import InboundCommand
 from bot.approvals.own_guests import is_delegated
 from bot.approvals.request import Request
 from bot.approvals.requirements import ApproverQuota, describe_approvers
+from bot.commands.delegation.admission import KnownGuest
 from bot.commands.phrases.answer import answer_script_line
 from bot.commands.plans.formatting import package_changes
 from bot.commands.plans.submission import Submission
 from bot.commands.processor import CommandProcessor
+from bot.commands.replies.command_rights import CommandRights
+from bot.commands.replies.suggestions import list_buttons
 from bot.commands.replies.web_links import add_links, needs_links
 from bot.commands.responder import CollectorHook
 from bot.commands.result import Response
+from bot.core.delegation import find_grant
 from bot.core.i18n import Language, Text, UserError, join_texts
 from bot.core.identity import User
 from bot.core.traits import Trait
 from bot.services.approval_service import ApprovalService
+from bot.services.buttons import ButtonGate, Buttons
 from bot.services.delegates.requests import has_access
 from bot.services.duplicate_search import DuplicateSearch, mention_identical, show_duplicate
 from bot.services.execution.stopping import refine_or_keep
@@ -50,6 +55,7 @@ class CommandReplies:
 
     workflow: CommandProcessor
     approvals: ApprovalService
+    buttons: Buttons
     language: Language
     share: Callable[[InboundCommand, User], Response] | None
     slack_glass_group: str
@@ -83,9 +89,29 @@ class CommandReplies:
         return replace(answer, report=refine_or_keep(partial(check, answer.report, answer.cluster), answer.report))
 
     def add_links(self, answer: Response, command: InboundCommand, user: User) -> Response:
+        answer = replace(answer, gate=self._build_gate(answer, command, user))
         if not needs_links(answer):
             return answer
         return refine_or_keep(partial(add_links, self.workflow, answer, command.line, user, command.channel), answer)
+
+    def _build_gate(self, answer: Response, command: InboundCommand, user: User) -> ButtonGate:
+        gate = self.buttons.gate(user, self.workflow.now_us(), command.channel)
+        guests = self._find_delegated_guests(answer, user)
+        return replace(gate, find_guests=lambda cluster: guests if cluster == answer.cluster else ())
+
+    def _find_delegated_guests(self, answer: Response, user: User) -> Sequence[KnownGuest]:
+        """Read them only for a delegate who sees the whole cluster, and only if a button depends on them."""
+        if answer.own_guests is not None or answer.report is None or answer.cluster is None:
+            return answer.delegated_guests
+        if not find_grant(user, answer.cluster, self.workflow.delegations):
+            return ()
+        rights = CommandRights(self.workflow, user, None, lambda _cluster: ())
+        if not any(rights.needs_guests(line, answer.cluster) for line in list_buttons(answer.report)):
+            return ()
+        try:
+            return self.workflow.read_own_guests(user, answer.cluster)
+        except UserError:
+            return ()
 
     # Decisions on requests
 

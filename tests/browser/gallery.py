@@ -27,6 +27,7 @@ from bot.slack.views.wizard import pages
 from tests.slack.handlers.command_form_helpers import ACTIONS, WHERE, every_incomplete, incomplete_command
 from tests.slack.views.helpers import draft
 from tests.support.builders import NOON_US, make_plan, make_request
+from tests.support.gates import shared_gate
 
 QUESTION = Text(en="How do you know that these are off: pve02?", fr="Comment savez-vous qu'ils sont éteints : pve02 ?")
 PLAN = replace(make_plan(confirm="pve-prod", statement=QUESTION, steps=2), undo=QUESTION)
@@ -34,7 +35,10 @@ PLAN = replace(make_plan(confirm="pve-prod", statement=QUESTION, steps=2), undo=
 
 def cards() -> Iterator[tuple[str, list[Object]]]:
     for state in State:
-        yield f"card-{state}", render_card(make_request(made=PLAN, state=state), NOON_US, "en", has_glass=True).blocks
+        yield (
+            f"card-{state}",
+            render_card(make_request(made=PLAN, state=state), NOON_US, "en", gate=shared_gate()).blocks,
+        )
     for name, over_us in (("incident", None), ("incident-over", NOON_US)):
         yield name, _incident(over_us)
 

@@ -15,7 +15,7 @@ from bot.commands.result import Response
 from bot.core.bmc import Power
 from bot.core.guest_profile import GuestProfile
 from bot.core.i18n import verbatim
-from bot.core.plan import Host
+from bot.core.plan import Host, hash_plan
 from bot.core.units import HOUR_S, SECOND_US
 from bot.demo.cluster.changes import resolve_program
 from bot.demo.cluster.model import pmxcfs
@@ -187,9 +187,11 @@ def pending_request(scenario: tuple[str, ...], **requirements: object) -> Reques
     if not required.needs_only_requester:
         required = required.with_quotas((ApproverQuota("operators"),))
     required = replace(required, **requirements)
+    plan_text = replace(request.plan, profiles=profiles).text
     return replace(
         request,
-        plan_text=replace(request.plan, profiles=profiles).text,
+        plan_text=plan_text,
+        plan_hash=hash_plan(plan_text),
         requirements=required,
         approve_by_us=request.created_us + required.approve_within_s * SECOND_US,
         reason="",

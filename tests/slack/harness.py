@@ -131,7 +131,7 @@ class SlackHarness:
     def new_card_sync(self) -> CardSync:
         """Create a `CardSync` with empty caches, as after a restart."""
         client = async_client(self.settings)
-        glass, of = bool(self.glass), self.directory.language_of
+        of = self.directory.language_of
         workflow = self.made.handler.workflow
         today = CurrentPolicyView(self.made.users.who, workflow).of
         return CardSync(
@@ -139,7 +139,7 @@ class SlackHarness:
             self.requests,
             client,
             self.now_us,
-            has_glass=glass,
+            buttons=self.made.handler.buttons,
             language_of=of,
             today=today,
             name_approvers=self.made.name_approvers,

@@ -6,7 +6,7 @@ from datetime import UTC
 from functools import cache
 from typing import Any
 
-from bot.approvals.messages import InteractionType, OutboundMessage
+from bot.approvals.messages import OutboundMessage
 from bot.approvals.reminders import Reminder
 from bot.approvals.request import Request, State
 from bot.approvals.timers import TimerType
@@ -27,6 +27,7 @@ from bot.slack.views.modals import KINDS, render_error_modal, render_request_mod
 from bot.slack.views.request_card import render_card
 from tests.slack.report_strategies import asked, who
 from tests.support.builders import NOON_US, make_plan, make_request
+from tests.support.gates import shared_gate
 
 Object = dict[str, Any]
 NODES = tuple(NodeName(f"pve{number:02}".ljust(63, "x")) for number in range(50))
@@ -96,7 +97,7 @@ def _cards(language: Language) -> Iterator[tuple[str, Any]]:
         for state in states:
             yield (
                 f"{name} card {state}",
-                vars(render_card(make_request(made=made, state=state), NOON_US, language, has_glass=True)),
+                vars(render_card(make_request(made=made, state=state), NOON_US, language, gate=shared_gate())),
             )
 
 
@@ -144,5 +145,5 @@ def _home(about: Request, language: Language) -> Object:
         )
         for number in range(20)
     )
-    waiting = (ActionableRequest(about, frozenset(InteractionType)),) * 3
+    waiting = (ActionableRequest(about, shared_gate()),) * 3
     return render_home(HomeData(healths=healths, waiting=waiting, mine=waiting), Calendar.at(NOON_US, UTC), language)

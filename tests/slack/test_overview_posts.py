@@ -7,7 +7,7 @@ from threading import Barrier
 import pytest
 
 from bot.app.factories.overview_posts import build_outside_history, build_overview_posts
-from bot.approvals.messages import InboundCommand, InteractionType
+from bot.approvals.messages import InboundCommand
 from bot.commands.policy import Rule
 from bot.core.i18n import verbatim
 from bot.core.units import MINUTE_US, SECOND_US
@@ -17,6 +17,7 @@ from tests.slack.fleet_harness import ALICE, Fleet, watched
 from tests.slack.harness import OPS
 from tests.slack.overview_posts_helpers import GENERAL, HOUR_US, public, start, tick
 from tests.support.builders import make_request
+from tests.support.gates import shared_gate
 from tests.support.outside_changes import as_event, task
 
 pytestmark = pytest.mark.integration
@@ -152,7 +153,7 @@ def test_fullest_home_tab_leads_to_every_broken_cluster(slack):
     tables = {f"site-{number:02}": watched(OPS) for number in range(60)}
     fleet = Fleet(slack, tables)
     fleet.poll(*tables)
-    offer = (home_data.ActionableRequest(make_request(), frozenset(InteractionType)),)
+    offer = (home_data.ActionableRequest(make_request(), shared_gate()),)
     blocks = fleet.render_home(
         "fr",
         waiting=offer * home_data.WAITING_MAX,

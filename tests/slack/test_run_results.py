@@ -24,6 +24,7 @@ from bot.slack.views.request_card import render_card
 from bot.store.db.tables import outbox
 from bot.store.ledger.history import search_history
 from tests.support.builders import ALICE, BOB
+from tests.support.gates import shared_gate
 from tests.support.rollout_harness import RolloutHarness
 
 pytestmark = pytest.mark.integration  # simulated guards run in a real shell
@@ -72,7 +73,7 @@ def run(site, line=MIGRATE, approver=BOB):
 
 
 def buttons(site, id_):
-    actions = render_card(site.get(id_), site.clock(), "en", has_glass=True).blocks[-1]
+    actions = render_card(site.get(id_), site.clock(), "en", gate=shared_gate(site.clock())).blocks[-1]
     return {button["action_id"]: button["text"]["text"] for button in actions["elements"]}
 
 
@@ -81,7 +82,7 @@ def test_success_with_a_danger_is_not_ok_anywhere(site, monkeypatch):
     request = run(site)
     (row,) = history(site)
     card = render_card(request, site.clock(), "en")
-    home = _render_request(ActionableRequest(request, frozenset(), site.clock()), "en")
+    home = _render_request(ActionableRequest(request, shared_gate(site.clock())), "en")
     views = {
         "direct message": notifications(site, ALICE.account.user)[-1],
         "thread": notifications(site, "C0OPS#")[-1],

@@ -12,7 +12,6 @@ from bot.app.factories.approvals import ApprovalServices
 from bot.app.factories.snoozes import build_snooze_handler
 from bot.app.health import BackgroundServices
 from bot.commands import policy
-from bot.config.loader import Config
 from bot.connectors.charts.renderer import ChartRenderer
 from bot.core.i18n import Language
 from bot.core.names import ClusterName
@@ -45,9 +44,8 @@ def build_delivery(outbox: store.SqlOutbox, services: ApprovalServices, client: 
     return OutboxSender(outbox, client, now_us, services.cards, services.make, fill_deferred=fill)
 
 
-def build_card_sync(config: Config, services: ApprovalServices, client: AsyncWebClient, language: Language) -> CardSync:
+def build_card_sync(services: ApprovalServices, client: AsyncWebClient, language: Language) -> CardSync:
     workflow = services.handler.workflow
-    has_break_glass = config.break_glass is not None
     current_policy = CurrentPolicyView(services.users.who, workflow)
     return CardSync(
         services.cards,
@@ -55,7 +53,7 @@ def build_card_sync(config: Config, services: ApprovalServices, client: AsyncWeb
         client,
         now_us,
         language,
-        has_break_glass,
+        services.handler.buttons,
         services.language_of,
         today=current_policy.of,
         name_approvers=services.name_approvers,

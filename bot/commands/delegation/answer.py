@@ -12,15 +12,14 @@ from bot.commands.delegation.access import DelegateAccess
 from bot.commands.delegation.guests import PooledGuest, read_guests
 from bot.commands.plans.planner import DryRunReport, dry_run_report
 from bot.commands.reads.gather import FactCollector
+from bot.commands.replies.command_rights import CommandRights
 from bot.commands.replies.suggestions import keep_buttons
 from bot.commands.result import Response
-from bot.commands.syntax import parser
 from bot.core.action import NodeUnreachableError, Report
 from bot.core.delegate_findings import WITHHELD, read_text, screen_findings
 from bot.core.delegation import find_grant
 from bot.core.i18n import Text, UserError, verbatim
 from bot.core.identity import User
-from bot.core.names import ClusterName
 from bot.core.supplied_facts import VisibleGuests
 
 
@@ -45,9 +44,9 @@ class DelegateAnswers:
         """Respond without the preliminary result, the evidence and the advice, which are about whole nodes."""
         guests = self.read_own_guests(user, cluster)
         collector.visible_guests = VisibleGuests(frozenset((guest.node, guest.id) for guest in guests))
-        return replace(respond(collector), own_guests=OwnGuests.of(guests))
+        return replace(respond(collector), own_guests=OwnGuests.of(guests), delegated_guests=tuple(guests))
 
-    def screen(self, response: Response, user: User) -> Response:
+    def screen(self, response: Response, rights: CommandRights) -> Response:
         """Rebuild a finished answer from what a delegate may read and follow. Other users' answers pass unchanged."""
         own = response.own_guests
         if own is None:
@@ -57,17 +56,15 @@ class DelegateAnswers:
             refusal = read_text(refusal) or (_NO_ANSWER if response.unknown else WITHHELD)
         report = response.report
         if report:
-            report = _keep_advice(_screen_report(report, own), partial(self._may_type, user, response.cluster))
+            report = _keep_advice(_screen_report(report, own), partial(_may_type, rights, response.cluster or ""))
         return replace(response, refusal=refusal, report=report, is_private=True)
 
-    def _may_type(self, user: User, cluster: ClusterName | None, line: str) -> bool:
-        try:
-            command = parser.parse(line, self.access.actions)
-        except parser.IncompleteCommandError as incomplete:
-            command = incomplete.begun
-        except UserError:  # it has placeholders, so only its action is known
-            return line.partition(" ")[0] in GUEST_ACTIONS
-        return self.access.is_authorized(user, command, cluster)
+
+def _may_type(rights: CommandRights, cluster: str, line: str) -> bool:
+    is_admitted = rights.may_run(line, cluster)
+    if is_admitted is None:  # it has placeholders, so only its action is known
+        return line.partition(" ")[0] in GUEST_ACTIONS
+    return is_admitted
 
 
 def _screen_report(report: Report, own: OwnGuests) -> Report:

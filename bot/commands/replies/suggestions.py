@@ -59,6 +59,12 @@ def button_of(advice: Text, actions: Mapping[str, Action], source: str) -> str:
     return "" if source in BUILT_IN_ACTIONS else extract_command(advice, actions)
 
 
+def list_buttons(report: Report) -> list[str]:
+    """Return the commands of a report's buttons, the most prominent first."""
+    lines = [finding.command for finding in report.findings if finding.command]
+    return [*lines, *report.commands, *(button.line for button in (*report.buttons, *report.pair_buttons.values()))]
+
+
 def keep_buttons(report: Report, is_wanted: Callable[[str], bool]) -> Report:
     """Remove the other buttons. The advice around them stays."""
     findings = []
@@ -139,6 +145,17 @@ def extract_command(fix: Text, actions: Mapping[str, Action]) -> str:
     if mention is None or mention["backtick"]:
         return ""
     return _longest_command(mention["line"].split(), actions)
+
+
+def list_commands(text: Text, actions: Mapping[str, Action]) -> list[str]:
+    """Return every command that a text names. A stored one, such as a plan's Undo, has only their words."""
+    lines = [line for line, _button in text.suggestions()]
+    if lines:
+        return lines
+    for mention in _COMMAND.finditer(text.render("en")):
+        if is_command_name(mention["name"]):
+            lines.append(_longest_command(mention["line"].partition("`")[0].split(), actions))
+    return [line for line in lines if line]
 
 
 def _longest_command(tokens: list[str], actions: Mapping[str, Action]) -> str:

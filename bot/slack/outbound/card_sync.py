@@ -21,6 +21,7 @@ from bot.core.errors import BotError
 from bot.core.i18n import Language, Text, UserError
 from bot.core.identity import Account
 from bot.core.units import SECOND_US
+from bot.services.buttons import ButtonGate, Buttons
 from bot.services.delegates.requests import screen_queue
 from bot.services.periodic import ItemFailures
 from bot.services.requests_command import PERSON
@@ -41,7 +42,7 @@ from bot.slack.outbound.queue_watch import QueueWatch
 from bot.slack.views import block_kit
 from bot.slack.views.answer_modal import build_modal
 from bot.slack.views.plain_forms import message_forms, view_forms
-from bot.slack.views.request_card import Audience, RenderedCard, render_card
+from bot.slack.views.request_card import RenderedCard, render_card
 
 log = structlog.get_logger()
 POLL_S = 0.5
@@ -82,7 +83,7 @@ class CardSync:
     working buttons.
 
     Attributes:
-        has_glass: Whether break-glass is configured.
+        buttons: Decides each card's buttons. Without it, a request's own terms do, as for a shared card.
         png: Unused: `PlanFiles` sends diagrams on request.
         today: Returns a request with its current approval requirements. It may raise `UserError`.
         news: Set it to wake the loop.
@@ -96,7 +97,7 @@ class CardSync:
     client: AsyncWebClient
     now_us: Callable[[], int]
     language: Language = "en"
-    has_glass: bool = False
+    buttons: Buttons | None = None
     language_of: Callable[[str], Language] | None = None
     png: Callable[[str], bytes] | None = None
     today: Callable[[Request], Request] = lambda request: request
@@ -227,6 +228,7 @@ class CardSync:
         await self._schedule_retry(card, str(error), after_s)
 
     def _render(self, card: Card, request: Request) -> RenderedCard:
+        gate = self._build_gate(card, request)
         queue = describe_turn(self.requests, self._queue.read_turns, request, partial(_may_name, card, request))
         with suppress(UserError):  # on failure, show the original approvers
             request = self.today(request)
@@ -240,14 +242,22 @@ class CardSync:
             request,
             self.now_us(),
             self._language(card.reader),
-            has_glass=self.has_glass,
+            gate=gate,
             queue=queue,
             children=self.requests.children(request.id) if request.plan.scope else (),
             rollout_ahead=_rollout_to_stop(request, queue),
-            audience=_find_audience(card, request),
             approvers=self.name_approvers(request),
             shows_output=shows_output,
         )
+
+    def _build_gate(self, card: Card, request: Request) -> ButtonGate:
+        if self.buttons is None:
+            return ButtonGate(at_us=self.now_us()).about(request)
+        reader = None
+        if PERSON.fullmatch(card.reader):
+            with suppress(UserError):  # a card that is awaited must not be held up by a lookup
+                reader = self.buttons.who(_reader(card, request))
+        return self.buttons.gate(reader, self.now_us()).about(request)
 
     def _is_for_delegate(self, card: Card, request: Request) -> bool:
         if not is_delegated(request.plan) or not _is_copy(card, request):
@@ -380,12 +390,6 @@ def _rollout_to_stop(request: Request, queue: QueueStatus) -> Request | None:
     """Return the rollout ahead, unless the request is an ordinary one that may never be approved."""
     is_offered = request.state is State.APPROVED or QueueEntry.of(request).is_urgent
     return queue.ahead[0].rollout if queue.ahead and is_offered else None
-
-
-def _find_audience(card: Card, request: Request) -> Audience:
-    if card.reader == request.requester.user:
-        return Audience.REQUESTER
-    return Audience.OTHER_PERSON if _is_copy(card, request) else Audience.CHANNEL
 
 
 def _not_posted(

@@ -39,6 +39,7 @@ from bot.slack.views.button_labels import clarify_buttons, label_shows
 from bot.slack.views.dry_run import render_dry_run
 from bot.slack.views.guest_search import needs_search_menu, render_search_menu
 from bot.slack.views.overview import render_sections
+from bot.slack.views.pressable import keep_pressable
 from bot.slack.views.refusal_forms import render_accept_button, render_reason_button
 from bot.slack.views.request_submitted import render_duplicate, render_submitted
 from bot.slack.views.small_type import render_pairs
@@ -89,11 +90,12 @@ def build_replies(answer: Response, asked: InboundCommand, who: User) -> list[Ou
     if deferred and not is_public:
         notice = _TASKS_FOLLOW_IN_DM if asked.view_id else _TASKS_FOLLOW
         blocks[-1] = block_kit.context(notice.render(who.language))  # the deferred report has the footer
-    packed = split_messages(blocks, who.language)
+    packed = split_messages(_keep_allowed(blocks, answer, is_shared=is_public), who.language)
     messages = _route_messages(packed, asked, who.language, is_public=is_public)
     messages[0] = _follow_request(messages[0], answer, asked)
     if can_share:
-        copy = _copy_for_sharing(answer, asked, split_messages([*body, *understood, footer], who.language))
+        shared = _keep_allowed([*body, *understood, footer], answer, is_shared=True)
+        copy = _copy_for_sharing(answer, asked, split_messages(shared, who.language))
         messages[0] = replace(messages[0], payload={**messages[0].payload, SHARE_KEY: copy})
     if details:
         subject = {"id": _share_id(asked), "user": asked.account.user, "line": answer.line, "cluster": answer.cluster}
@@ -102,6 +104,13 @@ def build_replies(answer: Response, asked: InboundCommand, who: User) -> list[Ou
         messages.append(_build_deferred(deferred, _footer_text(answer, asked), asked, who.language))
         messages = [_in_own_queue(message, asked) for message in messages]
     return [*messages, _build_file(attachment, asked, who.language)] if attachment else messages
+
+
+def _keep_allowed(blocks: list[Block], answer: Response, *, is_shared: bool) -> list[Block]:
+    if answer.gate is None:
+        return blocks
+    request = answer.duplicate.request if answer.duplicate else answer.submitted
+    return keep_pressable(blocks, answer.gate.shared() if is_shared else answer.gate, [request] if request else [])
 
 
 def _render_left_out(command: InboundCommand, language: Language) -> list[Block]:

@@ -5,6 +5,7 @@ from copy import deepcopy
 from dataclasses import dataclass, replace
 from typing import Any
 
+from bot.approvals.decisions import BreakGlassPolicy
 from bot.approvals.messages import InboundCommand
 from bot.approvals.request import Progress, Request, State, StepRun
 from bot.approvals.requirements import ApprovalRequirements, ApproverQuota, describe_approvers
@@ -20,6 +21,7 @@ from bot.core.rollout import ClusterShape, NodeScope, Scope
 from bot.core.times.parsing import format_timestamp
 from bot.core.units import HOUR_US
 from bot.ledger.checkpoint import Checkpoint, Receipt, SignedCheckpoint
+from bot.services.buttons import ButtonGate
 from bot.services.monitoring.incidents import Incident, IncidentEntry
 from bot.services.monitoring.snapshot import HealthIssue
 from bot.slack.outbound.incidents import render_incident
@@ -124,8 +126,10 @@ def _overview(now_us: int) -> Report:
 
 
 def _requests(now_us: int, language: Language) -> list[Sample]:
+    gate = ButtonGate(at_us=now_us, load_glass=lambda: BreakGlassPolicy(_NAME))
+
     def card(request: Request) -> _Payload:
-        rendered = render_card(request, now_us, language, has_glass=True)
+        rendered = render_card(request, now_us, language, gate=gate)
         return {"text": rendered.text, "blocks": [*rendered.blocks]}
 
     simple, phased = _request(_plan(), now_us), _request(_plan(Text("Sample phase")), now_us)

@@ -2,7 +2,6 @@
 
 from itertools import chain
 
-from bot.approvals.messages import InteractionType
 from bot.approvals.offers import without_old_offers
 from bot.approvals.outcomes import with_result
 from bot.approvals.request import Request, State
@@ -23,7 +22,8 @@ from bot.slack.views.break_glass import break_glass_rows
 from bot.slack.views.guest_search import render_search_menu
 from bot.slack.views.home_data import ActionableRequest, ClusterOverview, HomeData
 from bot.slack.views.overview import DIVIDER, render_sections
-from bot.slack.views.request_card import Audience, render_buttons
+from bot.slack.views.pressable import keep_pressable
+from bot.slack.views.request_card import render_buttons
 from bot.slack.views.request_summary import describe_change
 from bot.slack.views.result import render_next_steps, render_overtaken
 
@@ -49,7 +49,8 @@ def render_home(data: HomeData, calendar: Calendar, language: Language, menu_ver
     hint = _DELEGATE_HINT if data.delegated and not data.healths else USAGE_HINT
     below += [DIVIDER, block_kit.context(hint.format(slash=slash_command()).render(language).replace("`", ""))]
     overview = data.overview or _summarize_snapshots(data.healths, calendar)
-    return _view([*above, *_render_overview(overview, language, _BLOCKS_MAX - len(above) - len(below)), *below])
+    clusters = _render_overview(overview, language, _BLOCKS_MAX - len(above) - len(below))
+    return _view([*above, *(keep_pressable(clusters, data.gate) if data.gate else clusters), *below])
 
 
 def _view(shown: list[Block]) -> dict[str, Json]:
@@ -99,19 +100,13 @@ def _render_requests(title: Text, offers: tuple[ActionableRequest, ...], languag
 
 def _render_request(offer: ActionableRequest, language: Language) -> list[Block]:
     """Render a request with the buttons the user may use now. There is no room for the plan, so it opens in a modal."""
-    request = without_old_offers(offer.request, offer.at_us or 0)
-    mark, state = label_state(request, offer.at_us)
-    title = REQUEST.format(mark=mark, words=_shorten(describe_change(request, offer.at_us)))
+    gate = offer.gate
+    request = without_old_offers(offer.request, gate.at_us)
+    mark, state = label_state(request, gate.at_us)
+    title = REQUEST.format(mark=mark, words=_shorten(describe_change(request, gate.at_us)))
     where = " · ".join(filter(None, (request.cluster, request.name)))
     summary = with_result(request, ABOUT.format(state=state, where=where, id=request.id))
-    audience = Audience.REQUESTER if InteractionType.CANCEL in offer.deeds else Audience.CHANNEL
-    has_glass = InteractionType.BREAK_GLASS in offer.deeds
-    offered = render_buttons(request, language, is_short=False, has_glass=has_glass, audience=audience)
-    buttons: list[Json] = [
-        button
-        for button in offered
-        if str(button["action_id"]).removeprefix("form/") in UNRESTRICTED_BUTTONS | offer.deeds
-    ]
+    buttons: list[Json] = [*render_buttons(request, language, gate, is_short=False)]
     text = block_kit.clean(title.render(language))
     if offer.activity:
         text += f"\n{block_kit.pairs(((NOW, offer.activity),), language)[0].text}"
@@ -120,7 +115,7 @@ def _render_request(offer: ActionableRequest, language: Language) -> list[Block]
         *_render_small(summary.render(language)),
         *block_kit.pairs(tuple(break_glass_rows(request) if request.waits_for_review else ()), language),
         *_render_guest_state(request, language),
-        *render_next_steps(request, language),
+        *keep_pressable(render_next_steps(request, language), gate),
     ]
     if len(buttons) == 1 and not TIMESTAMP_PATTERN.search(text):  # a section cannot show a local time
         section: block_kit.Object = {"type": "section", "text": block_kit.plain(truncate(text, block_kit.TEXT_MAX))}
@@ -157,7 +152,6 @@ def _shorten(text: Text) -> Text:
     return literal(*(truncate(text.render(language), TEXT_MAX) for language in ("en", "fr")))
 
 
-UNRESTRICTED_BUTTONS = frozenset({"plan"})
 TITLE = Text("Proxmox VE clusters")
 NEEDS_YOU = Text("Waiting for you")
 NOTHING_NEEDS_YOU = Text("No requests need your attention")

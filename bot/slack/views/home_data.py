@@ -2,11 +2,11 @@
 
 from collections.abc import Callable, Collection, Iterable
 from dataclasses import dataclass, replace
-from functools import partial
+from itertools import islice
 
-from bot.approvals.decisions import BreakGlassPolicy, decide
+from bot.approvals.decisions import BreakGlassPolicy
 from bot.approvals.delegate_views import screen_request
-from bot.approvals.messages import Interaction, InteractionType
+from bot.approvals.messages import InteractionType
 from bot.approvals.repository import RequestRepository
 from bot.approvals.request import OPEN, Request, State
 from bot.commands import policy
@@ -18,8 +18,8 @@ from bot.core.delegation import find_grant
 from bot.core.i18n import Text, UserError
 from bot.core.identity import Account, User
 from bot.core.names import ClusterName
-from bot.services.approval_service import CurrentPolicyView, PolicySource, may_request
 from bot.services.audit.service import AuditService, RecentEvents
+from bot.services.buttons import ButtonGate, Buttons
 from bot.services.delegates.requests import TeamRequests, has_access
 from bot.services.history.service import HistoryService
 from bot.services.monitoring.repository import SnapshotRepository
@@ -35,9 +35,10 @@ WAITING_MAX, ROLLOUTS_MAX = 10, 3
 OWN_REQUESTS_MAX, EVENTS_MAX = 3, 3
 EXECUTED_STATES = (State.SUCCEEDED, State.FAILED, State.ABORTED, State.RECONCILED)
 _UNDECIDED_STATES = (State.PENDING, State.INDETERMINATE)
-AWAITED_INTERACTIONS = frozenset(
-    {InteractionType.APPROVE, InteractionType.DID, InteractionType.DID_NOT, InteractionType.REVIEW}
-)
+_AWAITED_BY_STATE = {
+    State.PENDING: (InteractionType.APPROVE,),
+    State.INDETERMINATE: (InteractionType.DID, InteractionType.DID_NOT),
+}
 
 
 @dataclass(frozen=True)
@@ -59,12 +60,17 @@ class ClusterOverview:
 
 @dataclass(frozen=True)
 class ActionableRequest:
-    """A request and the interactions (`deeds`) that the user may perform on it at `at_us`."""
+    """A request, and the gate that decides the user's buttons for it."""
 
     request: Request
-    deeds: frozenset[InteractionType]
-    at_us: int | None = None
+    gate: ButtonGate
     activity: Text | None = None  # of a rollout
+
+    @property
+    def is_awaited(self) -> bool:
+        """Whether the request waits for this user's decision."""
+        awaited = _AWAITED_BY_STATE.get(self.request.state, (InteractionType.REVIEW,))
+        return any(self.gate.may_decide(self.request, type_) for type_ in awaited)
 
 
 @dataclass(frozen=True)
@@ -81,6 +87,7 @@ class HomeData:
         activity: The newest rows of `history`, without the requests above.
         can_find_guests: Whether the user may list the guests of any cluster.
         delegated: The clusters on which the user sees only their own guests.
+        gate: Decides the buttons that belong to no request.
     """
 
     who: User | None = None
@@ -94,6 +101,7 @@ class HomeData:
     activity: tuple[tuple[Text, Cell], ...] = ()
     can_find_guests: bool = False
     delegated: tuple[ClusterName, ...] = ()
+    gate: ButtonGate | None = None
 
 
 @dataclass(frozen=True)
@@ -114,7 +122,8 @@ class HomeLoader:
         who: User | None = None
         try:
             who = self.who(account)
-            return self._add_delegated(self._load_with_access(who, is_opened=is_opened), who)
+            data = self._add_delegated(self._load_with_access(who, is_opened=is_opened), who)
+            return replace(data, gate=self._build_gate(who))
         except UserError as error:
             return HomeData(who, refused=error.text)
 
@@ -147,16 +156,16 @@ class HomeLoader:
     def _load_team_requests(self, who: User, clusters: Collection[str]) -> tuple[list[ActionableRequest], ...]:
         """Return the team's requests awaiting the user's decision, and the user's other requests, as they are stored."""
         team = TeamRequests(self.requests, self.workflow.delegations, who, clusters)
-        glass, at_us = self.glass(), self.requests.clock_us()
-        offers = self._with_interactions(team.find(_UNDECIDED_STATES, MAX_LISTED), who, at_us, glass)
-        waiting = [offer for offer in offers if offer.deeds & AWAITED_INTERACTIONS][:WAITING_MAX]
+        gate = self._build_gate(who)
+        offers = self._with_gates(team.find(_UNDECIDED_STATES, MAX_LISTED), gate)
+        waiting = _find_awaited(offers)
 
         known = {offer.request.id for offer in waiting}
         own_requests = []
         for states in (OPEN, frozenset(State) - OPEN):
             own_requests += team.find(states, OWN_REQUESTS_MAX + len(known), person=who.person)
         mine = [request for request in own_requests if request.id not in known][:OWN_REQUESTS_MAX]
-        return waiting, self._with_interactions(mine, who, at_us, glass)
+        return waiting, self._with_gates(mine, gate)
 
     def _load(self, who: User, *, is_opened: bool) -> HomeData:
         snapshots = self.snapshots.last()
@@ -193,13 +202,12 @@ class HomeLoader:
     def _load_requests(self, who: User) -> tuple[tuple[ActionableRequest, ...], ...]:
         """Return the requests awaiting the user's decision, the approved rollouts, and the user's other requests."""
         closed = policy.forbidden_clusters(who, parse("requests", self.workflow.actions), self.workflow.rules)
-        glass, at_us = self.glass(), self.requests.clock_us()
+        gate = self._build_gate(who)
+        glass = gate.load_glass()
         unreviewed = self.requests.get(glass.unreviewed) if glass.unreviewed else None
         others = [unreviewed] if unreviewed and unreviewed.cluster not in closed else []
-        offers = self._with_interactions(
-            [*filter(is_listed, self.requests.find(OPEN, but=closed)), *others], who, at_us, glass
-        )
-        waiting = [offer for offer in offers if offer.deeds & AWAITED_INTERACTIONS][:WAITING_MAX]
+        offers = self._with_gates([*filter(is_listed, self.requests.find(OPEN, but=closed)), *others], gate)
+        waiting = _find_awaited(offers)
         approved = [entry for entry in offers if entry.activity]
         rollouts = sorted(approved, key=lambda entry: entry.request.not_before_us or 0)[:ROLLOUTS_MAX]
         known = {offer.request.id for offer in (*waiting, *rollouts)}
@@ -211,34 +219,19 @@ class HomeLoader:
             key=lambda request: request.state not in OPEN,
         )
         mine = remaining[:OWN_REQUESTS_MAX]
-        return tuple(waiting), tuple(rollouts), tuple(self._with_interactions(mine, who, at_us, glass))
+        return tuple(waiting), tuple(rollouts), tuple(self._with_gates(mine, gate))
 
-    def _with_interactions(
-        self, requests: Iterable[Request], who: User, at_us: int, glass: BreakGlassPolicy
-    ) -> list[ActionableRequest]:
+    def _build_gate(self, who: User) -> ButtonGate:
+        return Buttons(self.workflow, self.who, self.glass).gate(who, self.requests.clock_us())
+
+    def _with_gates(self, requests: Iterable[Request], gate: ButtonGate) -> list[ActionableRequest]:
         return [
-            ActionableRequest(
-                request, self._allowed_interactions(request, who, at_us, glass), at_us, self._activity(request, at_us)
-            )
-            for request in requests
+            ActionableRequest(request, gate.about(request), self._activity(request, gate.at_us)) for request in requests
         ]
 
     def _activity(self, request: Request, at_us: int) -> Text | None:
         children = self.requests.children(request.id) if request.state is State.ACTIVE else ()
         return describe_activity(request, children, at_us)
-
-    def _allowed_interactions(
-        self, request: Request, who: User, at_us: int, glass: BreakGlassPolicy
-    ) -> frozenset[InteractionType]:
-        try:
-            today = CurrentPolicyView(self.who, self.workflow).of(request)
-        except UserError:
-            return frozenset()  # the approval service would refuse too
-        return frozenset(
-            interaction_type
-            for interaction_type in InteractionType
-            if _is_allowed(today, interaction_type, who, at_us, glass, self.workflow)
-        )
 
     def _may_run(self, who: User, line: str, cluster: ClusterName | None = None) -> bool:
         return policy.is_authorized(who, parse(line, self.workflow.actions), cluster, self.workflow.rules)
@@ -249,18 +242,5 @@ def _for_delegate(offer: ActionableRequest) -> ActionableRequest:
     return replace(offer, request=screen_request(offer.request))
 
 
-def _is_allowed(
-    request: Request,
-    interaction_type: InteractionType,
-    who: User,
-    at_us: int,
-    glass: BreakGlassPolicy,
-    rules: PolicySource,
-) -> bool:
-    """Return whether the interaction would be accepted with valid inputs. A real one is checked again."""
-    act = Interaction(interaction_type, request.id, "button", request.plan_hash, request.plan.confirm, "…", "…")
-    try:
-        decide(request, act, who, at_us, glass, may_request=partial(may_request, rules, request))
-    except UserError:
-        return False
-    return True
+def _find_awaited(offers: Iterable[ActionableRequest]) -> list[ActionableRequest]:
+    return list(islice((offer for offer in offers if offer.is_awaited), WAITING_MAX))

@@ -3,7 +3,6 @@
 import shlex
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
-from enum import Enum, auto
 
 from bot.approvals.labels import with_severity
 from bot.approvals.lost_step import describe_guest_lock
@@ -15,7 +14,7 @@ from bot.approvals.requirements import describe_approvers, missing_approvals
 from bot.approvals.routine import is_routine
 from bot.approvals.stop_reply import is_at_restore, is_at_timed_force
 from bot.approvals.timers import last_deadline_us
-from bot.approvals.waiting import awaits_confirmation, waits_for_requester
+from bot.approvals.waiting import waits_for_requester
 from bot.cluster.changes.approved_guests import LIST_KEY
 from bot.cluster.ha import live_status
 from bot.cluster.operations.maintenance.scripts import FAILED_MIGRATIONS
@@ -29,6 +28,7 @@ from bot.core.plan import Plan
 from bot.core.step_ticket import NODE_STATE_DIR, ticket_id, unit_name
 from bot.core.times.parsing import format_timestamp
 from bot.core.units import SECOND_US
+from bot.services.buttons import ButtonGate
 from bot.services.command_replies import TOO_LONG
 from bot.services.execution.step_monitor import reports_silence
 from bot.services.waits import snapshot_freeze
@@ -43,6 +43,7 @@ from bot.slack.views.notification import shorten
 from bot.slack.views.phases import find_phases, render_phase_progress, render_phases
 from bot.slack.views.plan import plan_text, render_plan
 from bot.slack.views.power_cut import is_power_cut, render_power_cut
+from bot.slack.views.pressable import AGAIN_ACTION_ID, PLAN_ACTION_ID, keep_pressable, may_press
 from bot.slack.views.progress import OUTPUT_MAX, render_progress, render_progress_without_output
 from bot.slack.views.queue import render_advice, render_way_out
 from bot.slack.views.request_summary import (
@@ -320,14 +321,6 @@ _READ_SCRIPTS = {
 }
 
 
-class Audience(Enum):
-    """Who sees a card. A channel's has the buttons of the requester and of the approvers."""
-
-    CHANNEL = auto()
-    REQUESTER = auto()
-    OTHER_PERSON = auto()
-
-
 @dataclass(frozen=True)
 class RenderedCard:
     """A card's notification text and blocks. `plan_file` holds the full plan if it is long, otherwise ""."""
@@ -342,11 +335,10 @@ def render_card(
     now_us: int,
     language: Language,
     *,
-    has_glass: bool = False,
+    gate: ButtonGate | None = None,
     ahead: QueueEntry | None = None,
     children: Sequence[Request] = (),
     rollout_ahead: Request | None = None,
-    audience: Audience = Audience.CHANNEL,
     approvers: Text | None = None,
     queue: QueueStatus | None = None,
     shows_output: bool = True,
@@ -357,10 +349,15 @@ def render_card(
     `children` are those of a rollout, and
     `rollout_ahead` is the rollout that `ahead` belongs to.
     `approvers` names the people whose approval is awaited. `shows_output` is false unless every reader may use `logs`.
+    Without a `gate`, the buttons are those of a shared card, by the request's own terms.
     """
+    gate = gate or ButtonGate(at_us=now_us)
+    gate = gate if gate.stored else gate.about(request)
+    request = _with_reader_undo(request, gate)
     plan = request.plan
     top = render_header(request, now_us, language, ahead, children=children, rollout_ahead=rollout_ahead, queue=queue)
     top += render_next_steps(request, language)
+    top = keep_pressable(top, gate, _list_others(queue, rollout_ahead))
     bottom = render_footer(request, language, approvers, shows_output=shows_output)
     top += [] if fits_in_modal(request) else block_kit.finding(Finding(Severity.BAD, TOO_LONG), language)
     used, has_phases = length([*top, *bottom]), bool(find_phases(plan))
@@ -381,16 +378,27 @@ def render_card(
     buttons = render_buttons(
         request,
         language,
+        gate,
         is_short=is_complete and not has_phases,
-        has_glass=has_glass,
-        now_us=now_us,
-        audience=audience,
         names_others=bool(queue and (queue.ahead or queue.overruled)),
     )
     if not _fits(body):
         body = [] if request.state in _AFTER_RUN else _render_oversized(plan, language)
     shown = [*top, *body, *bottom]
     return _assemble(summary(request, language, now_us), shown, buttons, "" if is_short else plan_text(plan, language))
+
+
+def _with_reader_undo(request: Request, gate: ButtonGate) -> Request:
+    undo = gate.restate(request.plan.undo, request.cluster)
+    if undo is request.plan.undo:
+        return request
+    return replace(request, plan_text=replace(request.plan, undo=undo).text)
+
+
+def _list_others(queue: QueueStatus | None, rollout_ahead: Request | None) -> list[Request]:
+    """Return the other requests for which the card can have a button."""
+    others = [rollout_ahead, *(other.request for other in (queue.ahead if queue else ()))]
+    return [other for other in others if other]
 
 
 def _render_rollout_body(request: Request, children: Sequence[Request], language: Language, room: int) -> list[Block]:
@@ -496,23 +504,21 @@ def _list_buttons(request: Request) -> list[tuple[str, Text, str]]:
 
 
 def render_buttons(
-    request: Request,
-    language: Language,
-    *,
-    is_short: bool,
-    has_glass: bool,
-    now_us: int | None = None,
-    audience: Audience = Audience.CHANNEL,
-    names_others: bool = False,
+    request: Request, language: Language, gate: ButtonGate, *, is_short: bool, names_others: bool = False
 ) -> list[Object]:
-    """Render the buttons for the current state. `is_short` allows approval without the form."""
-    if request.plan.scope or request.parent_id:
-        is_short = has_glass = False
+    """Render those of the current state's buttons that the gate allows. `is_short` allows approval without the form."""
     if request.state is State.PENDING:
-        pending = _list_pending_buttons(request, audience, is_short=is_short, has_glass=has_glass)
-        return [_render_button(request, *button, language) for button in pending]
-    can_cancel = audience is not Audience.OTHER_PERSON
-    buttons = [button for button in _list_buttons(request) if can_cancel or button != CANCEL]
+        is_short = is_short and not (request.plan.scope or request.parent_id)
+        buttons = _list_pending_buttons(request, is_short=is_short, is_own=gate.is_for(request.person))
+    else:
+        buttons = _list_later_buttons(request, names_others=names_others)
+    is_waiting = request.state is not State.PENDING and is_scheduled(request, gate.at_us)
+    allowed = [button for button in buttons if may_press(button[0], request, gate)]
+    return [_render_button(request, *button, language, is_waiting=is_waiting) for button in allowed]
+
+
+def _list_later_buttons(request: Request, *, names_others: bool) -> list[tuple[str, Text, str]]:
+    buttons = _list_buttons(request)
     if request.state is State.ACTIVE:
         buttons = [] if request.stop_by else [(InteractionType.STOP, STOP_ROLLOUT, "danger")]
     if request.state is State.APPROVED and names_others:
@@ -522,32 +528,20 @@ def render_buttons(
         buttons = [(InteractionType.STOP, stop, "danger")] if stop else []
     if request.waits_for_review:
         buttons.append((InteractionType.REVIEW, REVIEWED, "primary"))
-    buttons.append(("form/plan", FULL_PLAN, ""))
-    is_waiting = now_us is not None and is_scheduled(request, now_us)
-    return [_render_button(request, *button, language, is_waiting=is_waiting) for button in buttons]
+    return [*buttons, (PLAN_ACTION_ID, FULL_PLAN, "")]
 
 
-def _list_pending_buttons(
-    request: Request, audience: Audience, *, is_short: bool, has_glass: bool
-) -> list[tuple[str, Text, str]]:
-    """Offer Deny only where someone other than the requester may press it."""
+def _list_pending_buttons(request: Request, *, is_short: bool, is_own: bool) -> list[tuple[str, Text, str]]:
+    """Leave out the buttons that would only repeat another: to its requester, Deny is the same as Cancel."""
     is_alone = waits_for_requester(request)
-    is_own = is_alone or audience is Audience.REQUESTER
-    can_cancel = audience is not Audience.OTHER_PERSON
-    buttons: list[tuple[str, Text, str]] = [] if is_own else [_DENY]
-    if can_cancel:
-        buttons.append(_CANCEL_OWN if is_own else CANCEL)
+    buttons: list[tuple[str, Text, str]] = [_CANCEL_OWN] if is_alone or is_own else [_DENY, CANCEL]
     if not fits_in_modal(request):
         return buttons
 
-    if not is_own or awaits_confirmation(request):
-        buttons.insert(0, _choose_vote_button(request, is_short=is_short))
-    if can_cancel and not is_alone:
-        buttons.append((InteractionType.REMIND, _REMIND, ""))
-    buttons.append(("form/plan", FULL_PLAN, ""))
+    buttons.insert(0, _choose_vote_button(request, is_short=is_short))
+    buttons += [(InteractionType.REMIND, _REMIND, ""), (PLAN_ACTION_ID, FULL_PLAN, "")]
     # If nobody else's approval is needed, break-glass could only skip a wait.
-    has_wait = bool(request.requirements.hours or request.requirements.cooldown_s)
-    if has_glass and (has_wait or not is_alone):
+    if request.requirements.hours or request.requirements.cooldown_s or not is_alone:
         buttons.append(("form/break_glass", BREAK_GLASS, "danger"))
     return buttons
 
@@ -640,7 +634,7 @@ _GO_BACK = Text("Go back")
 CANCEL = (InteractionType.CANCEL, Text("Cancel my request"), "")
 _CANCEL_OWN = (InteractionType.CANCEL, Text("Cancel"), "")
 _DENY = (InteractionType.DENY, Text("Deny"), "danger")
-ASK_AGAIN = ("again", Text("Request again"), "")
+ASK_AGAIN = (AGAIN_ACTION_ID, Text("Request again"), "")
 _BUTTONS_BY_STATE: Mapping[State, tuple[tuple[str, Text, str], ...]] = {
     State.APPROVED: (
         (InteractionType.STOP, Text("Stop"), "danger"),

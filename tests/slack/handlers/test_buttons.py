@@ -5,7 +5,6 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from sqlalchemy import Engine
 
-from bot.approvals.messages import InteractionType
 from bot.approvals.request import State, Trigger, Verdict
 from bot.approvals.requirements import ApproverQuota
 from bot.commands.policy import Rule
@@ -16,6 +15,7 @@ from bot.slack.views.home import render_home
 from bot.slack.views.home_data import ActionableRequest, HomeData
 from bot.slack.views.modals import render_request_modal
 from tests.slack.harness import OPS, SlackHarness
+from tests.support.gates import shared_gate
 
 pytestmark = pytest.mark.integration
 
@@ -135,7 +135,7 @@ async def test_break_glass_uses_form_raises_alarm_and_needs_review(
         alarm = str(slack.card("C0GENERAL")["blocks"])
         assert f"/p{slack.card()['ts'].replace('.', '')}" in alarm
         request = slack.request()
-        offer = ActionableRequest(request, frozenset({InteractionType.REVIEW}))
+        offer = ActionableRequest(request, shared_gate())
         home = render_home(HomeData(waiting=(offer,)), Calendar.at(slack.now_us()), "en")
         for view in (alarm, slack.card()["blocks"], home, render_request_modal("plan", request, "", "en")):
             assert "Reason for break-glass" in str(view)
@@ -162,7 +162,7 @@ async def test_unapprovable_request_is_filed_for_break_glass_user(
 
 async def test_user_outside_group_gets_no_break_glass_form(break_glass_slack: SlackHarness) -> None:
     async with break_glass_slack.open():
-        await break_glass_slack.asks(user="U0CAROL")
+        await break_glass_slack.asks()
         assert "only on their own requests" in await break_glass_slack.immediate_reply("U0CAROL", "form/break_glass")
     assert break_glass_slack.views("U0CAROL") == []
     assert break_glass_slack.request().state is State.PENDING

@@ -18,10 +18,11 @@ from bot.slack.views.request_card import render_card
 from tests.demo.request_cards import blocks_text
 from tests.slack.request_strategies import LANGUAGES, all_text
 from tests.support.builders import NOON_US, PVE01, make_plan, make_request
+from tests.support.gates import shared_gate
 
 
 def buttons(asked: Request, language: Language = "en", *, glass: bool = False) -> list[str]:
-    blocks: Any = render_card(asked, NOON_US, language, has_glass=glass).blocks
+    blocks: Any = render_card(asked, NOON_US, language, gate=shared_gate(glass=glass)).blocks
     return [one["action_id"] for block in blocks if block["type"] == "actions" for one in block["elements"]]
 
 
@@ -45,7 +46,7 @@ def test_each_state_has_its_own_label_icon_and_buttons(state: State, language: L
     drawn = render_card(make_request(state=state), NOON_US, language)
     assert f"{STATE_ICONS[state]} " in blocks_text(drawn.blocks)
     assert STATE_LABELS[state].render(language) in blocks_text(drawn.blocks)
-    assert buttons(make_request(state=state), language) == [*BUTTONS.get(state, []), "form/plan"]
+    assert buttons(make_request(state=state, ended_by="bob"), language) == [*BUTTONS.get(state, []), "form/plan"]
 
 
 def test_no_two_states_look_alike() -> None:
@@ -185,4 +186,4 @@ def test_pending_card_has_one_line_about_approvers_and_expires_to_the_minute() -
 
 
 def test_french_break_glass_label_is_not_mistranslated() -> None:
-    assert "Bris de glace…" in str(render_card(make_request(), NOON_US, "fr", has_glass=True).blocks)
+    assert "Bris de glace…" in str(render_card(make_request(), NOON_US, "fr", gate=shared_gate()).blocks)

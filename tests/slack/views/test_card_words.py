@@ -6,16 +6,18 @@ from dataclasses import replace
 import pytest
 
 from bot.app.factories.base import all_actions
+from bot.approvals.decisions import BreakGlassPolicy
 from bot.approvals.request import State
 from bot.approvals.requirements import REQUESTER, ApproverQuota
 from bot.core.i18n import verbatim
 from bot.slack.views.modals import render_request_modal
-from bot.slack.views.request_card import Audience, render_card, summary
+from bot.slack.views.request_card import render_card, summary
 from bot.slack.views.request_submitted import render_submitted
 from bot.slack.views.request_summary import render_stakes
 from tests.demo.request_cards import blocks_text
 from tests.slack.demo_plans import ON, demo_request, pending_request
 from tests.support.builders import NOON_US
+from tests.support.gates import gate_of, shared_gate
 
 pytestmark = pytest.mark.integration
 
@@ -60,8 +62,9 @@ def count_words(text):
     return sum(bool(re.search(r"\w", word)) for word in text.split())
 
 
-def labels(request, audience):
-    buttons = render_card(request, NOON_US, "en", audience=audience).blocks[-1]["elements"]
+def labels(request, reader):
+    gate = replace(gate_of(reader, request) if reader else shared_gate(), load_glass=BreakGlassPolicy)
+    buttons = render_card(request, NOON_US, "en", gate=gate).blocks[-1]["elements"]
     return [button["text"]["text"] for button in buttons]
 
 
@@ -171,17 +174,17 @@ def test_rollout_states_its_offline_node_and_its_quorum_once():
     assert "Tolerates no more failures" in text
 
 
-@pytest.mark.parametrize("audience", [Audience.CHANNEL, Audience.REQUESTER])
-def test_requester_confirms_or_cancels_whether_or_not_it_is_routine(audience):
+@pytest.mark.parametrize("reader", [None, "alice"])
+def test_requester_confirms_or_cancels_whether_or_not_it_is_routine(reader):
     request = pending_request(REBOOT, slots=(ApproverQuota(REQUESTER),))
-    assert labels(request, audience) == ["Confirm", "Cancel", "Full plan"]
+    assert labels(request, reader) == ["Confirm", "Cancel", "Full plan"]
     assert render_request_modal("approve", request, "C1", "en")["submit"]["text"] == "Confirm"
 
 
 def test_deny_is_only_where_an_approver_can_see_it():
     request = pending_request(REBOOT)
-    assert labels(request, Audience.CHANNEL) == ["Approve", "Deny", "Cancel my request", "Remind", "Full plan"]
-    assert labels(request, Audience.OTHER_PERSON) == ["Approve", "Deny", "Full plan"]
-    assert labels(request, Audience.REQUESTER) == ["Cancel", "Remind", "Full plan"]
+    assert labels(request, None) == ["Approve", "Deny", "Cancel my request", "Remind", "Full plan"]
+    assert labels(request, "bob") == ["Approve", "Deny", "Full plan"]
+    assert labels(request, "alice") == ["Cancel", "Remind", "Full plan"]
     with_own_seat = pending_request(REBOOT, slots=(ApproverQuota(REQUESTER), ApproverQuota("operators")))
-    assert labels(with_own_seat, Audience.REQUESTER) == ["Approve", "Cancel", "Remind", "Full plan"]
+    assert labels(with_own_seat, "alice") == ["Approve", "Cancel", "Remind", "Full plan"]

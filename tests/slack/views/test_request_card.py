@@ -17,6 +17,7 @@ from bot.slack.views.modals import KINDS, fits_in_modal, render_request_modal
 from bot.slack.views.request_card import RenderedCard, render_card
 from tests.slack.request_strategies import LANGUAGES, MANY, all_text, missing_scripts, normalize, requests
 from tests.support.builders import NOON_US
+from tests.support.gates import shared_gate
 
 pytestmark = pytest.mark.integration
 
@@ -30,7 +31,7 @@ def everything(drawn: RenderedCard) -> str:
 def test_card_and_full_plan_are_complete_in_any_state_and_either_language(
     asked: Request, language: Language, *, glass: bool
 ) -> None:
-    drawn = render_card(asked, NOON_US, language, has_glass=glass)
+    drawn = render_card(asked, NOON_US, language, gate=shared_gate(glass=glass))
     shown = everything(drawn) + normalize(all_text(render_request_modal("plan", asked, "C1", language)["blocks"]))
     for words in _must_be_there(asked, language):
         assert normalize(words) in shown
@@ -65,7 +66,7 @@ def _must_be_there(asked: Request, language: Language) -> list[str]:
 @MANY
 @given(asked=requests(), language=st.sampled_from(LANGUAGES), glass=st.booleans())
 def test_every_card_is_valid_for_slack(asked: Request, language: Language, *, glass: bool) -> None:
-    drawn = render_card(asked, NOON_US, language, has_glass=glass)
+    drawn = render_card(asked, NOON_US, language, gate=shared_gate(glass=glass))
     assert lint_blocks(drawn.blocks, "message") == []
     assert len(drawn.blocks) <= 50
     assert len(drawn.text) <= 4_000

@@ -5,7 +5,6 @@ from datetime import UTC, datetime
 
 import pytest
 
-from bot.approvals.messages import InteractionType
 from bot.approvals.repository import QueueEntry
 from bot.approvals.request import Progress, State
 from bot.cli.do import describe_stage, exit_code_of
@@ -25,6 +24,7 @@ from tests.demo.request_cards import blocks_text
 from tests.slack.request_strategies import LANGUAGES
 from tests.slack.rollout_samples import START_US, child, rollout
 from tests.support.builders import MINUTE_US, NOON_US, make_request
+from tests.support.gates import gate_of, shared_gate
 
 pytestmark = pytest.mark.integration
 
@@ -143,7 +143,9 @@ def test_live_card_of_32_nodes_fits_a_phone(language):
     ],
 )
 def test_buttons(fields, now_us, offered):
-    assert buttons(render_card(rollout(**fields), now_us, "en", has_glass=True)) == [(id_, "all") for id_ in offered]
+    assert buttons(render_card(rollout(**fields), now_us, "en", gate=shared_gate(now_us))) == [
+        (id_, "all") for id_ in offered
+    ]
 
 
 def test_request_behind_a_child_offers_to_stop_the_rollout():
@@ -179,9 +181,7 @@ def test_requests_and_the_shell_show_a_rollout():
 
 def test_home_shows_a_scheduled_rollout_with_stop():
     parent = rollout()
-    offer = ActionableRequest(
-        parent, frozenset({InteractionType.STOP}), NOON_US, describe_activity(parent, [], NOON_US)
-    )
+    offer = ActionableRequest(parent, gate_of("bob", parent), describe_activity(parent, [], NOON_US))
     blocks = render_home(HomeData(rollouts=(offer,)), Calendar.at(NOON_US, UTC), "en")["blocks"]
     assert all(words in blocks_text(blocks) for words in ("scheduled to start", "Stop the rollout"))
     assert "Cancel" not in blocks_text(blocks)
@@ -201,7 +201,7 @@ def confirmations(blocks):
 @pytest.mark.parametrize("language", LANGUAGES)
 def test_only_stopping_a_rollout_asks_for_confirmation(language):
     parent, other = rollout(), make_request(state=State.APPROVED)
-    offer = ActionableRequest(parent, frozenset({InteractionType.STOP}), NOON_US)
+    offer = ActionableRequest(parent, gate_of("bob", parent))
     for blocks in (
         render_card(parent, NOON_US, language).blocks,
         render_card(parent, START_US, language).blocks,
