@@ -509,7 +509,7 @@ def render_buttons(
     """Render those of the current state's buttons that the gate allows. `is_short` allows approval without the form."""
     if request.state is State.PENDING:
         is_short = is_short and not (request.plan.scope or request.parent_id)
-        buttons = _list_pending_buttons(request, is_short=is_short, is_own=gate.is_for(request.person))
+        buttons = _list_pending_buttons(request, gate, is_short=is_short)
     else:
         buttons = _list_later_buttons(request, names_others=names_others)
     is_waiting = request.state is not State.PENDING and is_scheduled(request, gate.at_us)
@@ -531,15 +531,18 @@ def _list_later_buttons(request: Request, *, names_others: bool) -> list[tuple[s
     return [*buttons, (PLAN_ACTION_ID, FULL_PLAN, "")]
 
 
-def _list_pending_buttons(request: Request, *, is_short: bool, is_own: bool) -> list[tuple[str, Text, str]]:
+def _list_pending_buttons(request: Request, gate: ButtonGate, *, is_short: bool) -> list[tuple[str, Text, str]]:
     """Leave out the buttons that would only repeat another: to its requester, Deny is the same as Cancel."""
     is_alone = waits_for_requester(request)
+    is_own = gate.is_for(request.person)
     buttons: list[tuple[str, Text, str]] = [_CANCEL_OWN] if is_alone or is_own else [_DENY, CANCEL]
     if not fits_in_modal(request):
         return buttons
 
     buttons.insert(0, _choose_vote_button(request, is_short=is_short))
-    buttons += [(InteractionType.REMIND, _REMIND, ""), (PLAN_ACTION_ID, FULL_PLAN, "")]
+    if is_own or gate.reader is None:  # an approver would remind themselves
+        buttons.append((InteractionType.REMIND, _REMIND, ""))
+    buttons.append((PLAN_ACTION_ID, FULL_PLAN, ""))
     # If nobody else's approval is needed, break-glass could only skip a wait.
     if request.requirements.hours or request.requirements.cooldown_s or not is_alone:
         buttons.append(("form/break_glass", BREAK_GLASS, "danger"))
