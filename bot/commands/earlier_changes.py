@@ -52,16 +52,17 @@ def warn_of_superseding(plan: Plan, queue: Iterable[Request]) -> list[Finding]:
 
 
 def _effects_on_guests(ahead: Plan, plan: Plan) -> Iterator[Text]:
-    changed = {guest.vmid: guest for guest in _guests_of(ahead)}
+    changed = _guests_of(ahead)
     drained = find_moved_guests(ahead) if ahead.action != "guest" else set()
     for guest in _guests_of(plan):
         if guest.vmid in drained:
             yield from _effects_of_drain(ahead, plan, guest)
-        for other in changed.values():
+        for other in changed:
             if guest.vmid in other.partners and guest.node != other.target:
                 yield _MOVES.format(guest=_label(guest), node=str(other.target))
-        if (same := changed.get(guest.vmid)) and guest.node in {same.node, same.target}:
-            yield from _effects_of_guest_change(ahead, same, plan, guest)
+        for same in changed:
+            if same.vmid == guest.vmid and guest.node in {same.node, same.target}:
+                yield from _effects_of_guest_change(ahead, same, plan, guest)
 
 
 def _effects_of_drain(ahead: Plan, plan: Plan, guest: ApprovedGuest) -> Iterator[Text]:

@@ -19,12 +19,14 @@ class Menu:
         hint: What was left out, and why.
         delegate_hint: The same, in words that tell only of the chosen guests. Delegates never read `hint`.
         if_empty: What happens if an optional argument is left empty.
+        selected: If the argument takes several values, those that the typed one stands for. Otherwise None.
     """
 
     labels: Mapping[str, Text]
     hint: Text | None = None
     delegate_hint: Text | None = field(default=None, compare=False)
     if_empty: Text | None = None
+    selected: tuple[str, ...] | None = None
 
 
 @dataclass(frozen=True, kw_only=True)

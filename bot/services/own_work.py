@@ -97,10 +97,12 @@ def _describe_drain(request: Request) -> Iterator[GuestWork]:
 
 
 def _describe_guests(request: Request) -> Iterator[GuestWork]:
+    """Of several deletions for one guest, describe only the latest: any lock that the guest has is that one's."""
+    latest = {}
     for guest, steps in steps_by_guest(request):
-        begun = [run for run in steps if run.progress not in NEVER_RAN]
-        if not begun:
-            continue
+        if begun := [run for run in steps if run.progress not in NEVER_RAN]:
+            latest[guest.node, guest.vmid] = guest, steps, begun
+    for guest, steps, begun in latest.values():
         is_active = _is_active(request, steps)
         ended_us = None if is_active else max(run.finished_us or 0 for run in begun)
         has_failed = not is_active and any(run.progress is not Progress.DONE for run in steps)

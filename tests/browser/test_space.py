@@ -17,9 +17,9 @@ ZFS = on_zfs("new01", REPLICATED, LEFTOVER, ("subvol-111-disk-0", "old", 5, 400)
 @pytest.mark.parametrize(
     ("name", "state", "line", "button"),
     [
-        ("snapshot-list", STATE, "guests --snapshots", "Delete old of 111"),
-        ("full-thin-pool", FULL_THIN_POOL, "storage local-lvm --node new02", "Delete fresh-install of 121"),
-        ("full-zfs-pool", STATE, "storage tank", "Delete old of 111"),
+        ("snapshot-list", STATE, "guests --snapshots", "111: delete old"),
+        ("full-thin-pool", FULL_THIN_POOL, "storage local-lvm --node new02", "121: delete fresh-install"),
+        ("full-zfs-pool", STATE, "storage tank", "111: delete old"),
         ("full-container", STATE, "guests 111", "storage tank"),
     ],
 )

@@ -12,7 +12,7 @@ from bot.actions.guest.restore import subcommand as restore
 from bot.actions.guest.restore.menus import RESTORE_MENUS
 from bot.actions.guest.snapshots import rollback
 from bot.actions.guest.snapshots.create import SnapshotList
-from bot.actions.guest.snapshots.delete import DeletionList
+from bot.actions.guest.snapshots.deletion_list import DeletionList
 from bot.actions.guest.subjects import with_subjects
 from bot.cluster.operations.ha_effects import with_ha_effects
 from bot.core.action import Action

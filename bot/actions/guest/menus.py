@@ -7,9 +7,11 @@ from typing import cast
 from bot.actions.guest import checks
 from bot.actions.guest.backup import facts as backup
 from bot.actions.guest.facts import Args, Facts, MigrateArgs, Selected, select
-from bot.actions.guest.snapshots.facts import GuestWithSnapshots, check_snapshots_read
+from bot.actions.guest.lists.parts import facts_of, keyed_field, name_guest
+from bot.actions.guest.snapshots.facts import UNLISTED, GuestWithSnapshots, check_snapshots_read
 from bot.actions.guest.snapshots.rollback import is_incomplete
-from bot.cluster.pve.guests.snapshots import GuestSnapshots, Snapshot
+from bot.actions.guest.snapshots.selection import SnapshotChoice
+from bot.cluster.pve.guests.snapshots import GuestSnapshots, Snapshot, SnapshotName
 from bot.cluster.pve.storage.backup_server import ServerSpace
 from bot.cluster.pve.storage.snapshot_support import find_newer_blockers
 from bot.cluster.pve.storage.space import StorageSpace
@@ -18,10 +20,11 @@ from bot.core.action import AnySubcommand, Change, Finding, FollowupReads
 from bot.core.delegate_findings import screen_findings
 from bot.core.guest_selector import GuestList
 from bot.core.i18n import Text, UserError, join_texts, verbatim
-from bot.core.menus import Menu, MenuSpec, TypedArguments
-from bot.core.names import NodeName
+from bot.core.menus import MAX_CHOICES, Menu, MenuSpec, TypedArguments
+from bot.core.names import NodeName, truncate
 from bot.core.overrides import SPACE, accepts
 from bot.core.times.ages import format_age
+from bot.core.wording.guest_label import guest_label
 from bot.core.wording.sizes import format_bytes
 
 _MAX_REASONS = 3
@@ -41,9 +44,9 @@ def _require_reachable(guest: Selected) -> None:
         raise UserError(checks.check_node(guest)[0].text)
 
 
-def _select_snapshots(typed: TypedArguments, facts: Facts) -> GuestWithSnapshots:
+def _select_snapshots(args: Args, facts: Facts) -> GuestWithSnapshots:
     """Raise `UserError` if the guest's snapshots are unknown."""
-    subject = GuestWithSnapshots.select(_first_guest(typed), facts)
+    subject = GuestWithSnapshots.select(args, facts)
     _require_reachable(subject.guest)
     for refusal in check_snapshots_read(subject):
         raise UserError(refusal.text)
@@ -58,14 +61,68 @@ def _label_snapshots(subject: GuestWithSnapshots, snapshots: Iterable[Snapshot])
     return labels
 
 
+def _deletable_reads(typed: TypedArguments, facts: Facts) -> FollowupReads:
+    guests = [select(Args(selector), facts) for selector in typed["guest"].selectors]
+    reachable = (guest for guest in guests if guest.is_reachable)
+    return {keyed_field("snapshots", guest): {guest.node: GuestSnapshots.argv(guest.id)} for guest in reachable}
+
+
+def _read_each_guest(typed: TypedArguments, facts: Facts) -> tuple[list[GuestWithSnapshots], list[Selected]]:
+    """Return the guests whose snapshots are known, and the others. Raise `UserError` if none is known."""
+    subjects, unread, errors = [], [], []
+    seen = set()
+    for selector in typed["guest"].selectors:
+        guest = select(Args(selector), facts)
+        if guest.entry in seen:  # by both its VMID and its name
+            continue
+        seen.add(guest.entry)
+        try:
+            subjects.append(_select_snapshots(Args(selector), facts_of(guest, facts)))
+        except UserError as error:
+            unread.append(guest)
+            errors.append(error)
+    if not subjects:
+        raise errors[0]
+    return subjects, unread
+
+
 def _list_deletable(typed: TypedArguments, facts: Facts) -> dict[str, Menu]:
-    subject = _select_snapshots(typed, facts)
-    labels = _label_snapshots(subject, reversed(subject.listed.snapshots))
-    return {"snapshot": _build_menu(labels, None if labels else _NO_SNAPSHOTS.format(guest=subject.guest.label))}
+    """Offer the snapshots of every guest. Of too many, offer those that were typed, and the oldest."""
+    subjects, unread = _read_each_guest(typed, facts)
+    listed = [*(subject.guest.entry for subject in subjects), *(guest.entry for guest in unread)]
+    choices = typed["snapshot"].choices if "snapshot" in typed else ()
+    labels, times, selected = {}, {}, []
+    unmatched = list(choices)
+    for subject in subjects:
+        owner = name_guest(subject.guest) if len(listed) > 1 else None
+        for name, label in _label_snapshots(subject, reversed(subject.listed.snapshots)).items():
+            value = str(SnapshotChoice(SnapshotName(name), owner))
+            labels[value] = join_texts((verbatim(_shorten(subject.guest)), label), " · ") if owner else label
+            times[value] = subject.find(name).taken_s
+            if matches := [
+                each for each in choices if each.name == name and each.applies_to(subject.guest.entry, listed)
+            ]:
+                selected.append(value)
+                unmatched = [choice for choice in unmatched if choice not in matches]
+
+    hints = [_NOT_FOUND.format(names=", ".join(map(str, unmatched)))] if unmatched else []
+    if unread:
+        hints.append(UNLISTED.format(guest=", ".join(guest.label for guest in unread)))
+    hints += [_NO_SNAPSHOTS.format(guest=each.guest.label) for each in subjects if not each.listed.snapshots]
+    shown = sorted(labels, key=lambda value: (value not in selected, times[value]))[:MAX_CHOICES]
+    if len(shown) < len(labels):
+        hints.insert(0, _ONLY_OLDEST.format(shown=len(shown), n=len(labels)))
+    menu = _build_menu({value: label for value, label in labels.items() if value in shown}, join_reasons(hints))
+    return {"snapshot": replace(menu, selected=tuple(value for value in selected if value in shown))}
+
+
+def _shorten(guest: Selected) -> str:
+    """Leave room for the snapshot's name, which can take 40 of an option's 75 characters."""
+    return guest_label(guest.id, truncate(guest.entry.name, 16))
 
 
 def _list_rollback_points(typed: TypedArguments, facts: Facts) -> dict[str, Menu]:
-    subject = _select_snapshots(typed, facts)
+    subject = _select_snapshots(_first_guest(typed), facts)
     if not subject.listed.snapshots:
         return {"snapshot": _build_menu({}, _NO_SNAPSHOTS.format(guest=subject.guest.label))}
     possible, reasons = [], []
@@ -162,11 +219,13 @@ def join_reasons(reasons: Iterable[Text]) -> Text | None:
 BOT_CHOOSES = Text("Leave empty to let the bot choose.")
 _JOBS_STORAGE = Text("Leave empty to use the storage of the guest's backup job.")
 _NO_SNAPSHOTS = Text("{guest} has no snapshots")
+_NOT_FOUND = Text("Not found: {names}")
+_ONLY_OLDEST = Text("Showing the oldest {shown} of {n} snapshots")
 _INCOMPLETE = Text("Snapshot {name} is incomplete")
 _NOT_NEWEST = Text("Older snapshots are not listed: this storage rolls back only to the newest")
 _NO_STORAGE = Text("No active storage holds backups")
 FREE_STORAGE = Text("{storage} · {free} free")
 
 ROLLBACK_POINTS = MenuSpec(build=_list_rollback_points, followup_reads=_snapshot_reads)
-SNAPSHOTS = MenuSpec(build=_list_deletable, followup_reads=_snapshot_reads)
+SNAPSHOTS = MenuSpec(build=_list_deletable, followup_reads=_deletable_reads)
 STORAGES = MenuSpec(build=_list_storages, followup_reads=_storage_reads)

@@ -122,6 +122,7 @@ class ApprovedGuests:
     """The guests of a plan, in the order of its steps. For a report, the runner adds what happened to the steps.
 
     Attributes:
+        guests: A deletion of several snapshots has a guest once for each of them.
         is_list: Whether the plan stores a list, even of one guest.
         is_step_unsent: Whether the run ended between two steps.
         backup_writes: What the guards of a backup require room for.
@@ -146,6 +147,10 @@ class ApprovedGuests:
             backup_tasks={node: BackupTask(**task) for node, task in stored.get(TASKS_KEY, {}).items()},
             stopped_nodes=tuple(stored.get(STOPPED_NODES_KEY, ())),
         )
+
+    @property
+    def distinct(self) -> list[ApprovedGuest]:
+        return [*{(guest.node, guest.vmid): guest for guest in self.guests}.values()]
 
     def find(self, vmid: int) -> ApprovedGuest:
         """Return the guest, or one with the defaults if the plan does not have it."""

@@ -32,14 +32,11 @@ def with_snapshots(
     steps = []
     if len(shown) < len(snapshots):
         steps.append(_MORE.format(shown=len(shown), n=len(snapshots)))
-    buttons = _delete_buttons(shown, health)
-    if len(buttons) > _MAX_BUTTONS:
-        steps.append(_DELETE_ANOTHER)
     return replace(
         report,
         tables=(_build_table(shown, now_s),) if shown else (),
         next=(*report.next, *steps),
-        buttons=(*report.buttons, *buttons[:_MAX_BUTTONS]),
+        buttons=(*report.buttons, *_delete_buttons(shown, health)),
         data={**report.data, "snapshots": [_to_json(snapshot, now_s) for snapshot in snapshots]},
     )
 
@@ -62,13 +59,19 @@ def explain_snapshots(snapshots: Sequence[ListedSnapshot], facts: SnapshotFacts)
 
 
 def _delete_buttons(snapshots: Sequence[ListedSnapshot], health: Facts) -> list[NavButton]:
-    """Return a button for each name. It covers all the guests that are shown with a snapshot of that name."""
+    """Return a button for each name. It covers all the guests that are shown with a snapshot of that name.
+
+    If there are several names, the first button opens the form with the snapshots of all those guests.
+    """
     guests_by_name: dict[str, dict[str, int]] = {}  # a replica has the word of its original
     for snapshot in snapshots:
         word = _select_guest(snapshot, health) if snapshot.can_delete else ""
         if word:
             guests_by_name.setdefault(snapshot.name, {})[word] = snapshot.vmid
     buttons = []
+    if len(guests_by_name) > 1:
+        words = [*dict.fromkeys(word for guests in guests_by_name.values() for word in guests)][:MAX_SELECTED]
+        buttons.append(NavButton(_CHOOSE, f"guest delsnapshot {','.join(words)}", has_form=True))
     for name, guests in guests_by_name.items():
         words = [*guests][:MAX_SELECTED]
         if len(words) == 1:
@@ -76,7 +79,7 @@ def _delete_buttons(snapshots: Sequence[ListedSnapshot], health: Facts) -> list[
         else:
             label = _DELETE_SEVERAL.format(n=len(words), name=name)
         buttons.append(NavButton(label, f"guest delsnapshot {','.join(words)} {name}", has_form=True))
-    return buttons
+    return buttons[:_MAX_BUTTONS]
 
 
 def _select_guest(snapshot: ListedSnapshot, health: Facts) -> str:
@@ -162,10 +165,11 @@ _OF_JOB = Text("last replication")
 _OF_REMOVED_JOB = Text("replication (its job is gone)")
 _OTHER = Text("{name} (only in ZFS)")
 _OTHERS = Text("{name} and {n} newer (only in ZFS)")
-_DELETE = Text("Delete {name} of {vmid}…")
-_DELETE_SEVERAL = Text("Delete {name} of {n} guests…")
+# A phone cuts off the end of a label, so the guest comes first.
+_DELETE = Text("{vmid}: delete {name}…")
+_DELETE_SEVERAL = Text("{n} guests: delete {name}…")
+_CHOOSE = Text("Delete several…")
 _MORE = Text("Showing {shown} of {n} snapshots. For the others, add --all")
-_DELETE_ANOTHER = Text("To delete another: /pve-cluster guest delsnapshot GUEST SNAPSHOT")
 _LEFTOVER = Text(
     "A replication snapshot of guest {vmid} holds {size} on {node}, and its job is gone",
     code="storage.leftover-snapshot",

@@ -53,10 +53,13 @@ def check_guests(record: DelegationRecord, known: Sequence[PooledGuest]) -> Iter
 
 
 def _find_first_steps(plan: Plan) -> Iterator[tuple[ApprovedGuest, int]]:
-    """Yield each guest with the number of the first step that changes it."""
+    """Yield each guest with the number of the first step that changes it, or with that of each snapshot's deletion."""
+    found = set()
     for guest in ApprovedGuests.from_stored(plan.preconditions).guests:
         for number, step in enumerate(plan.steps):
-            if not step.wait and guest.vmid in plan.subject_of_step(number).guests:
+            is_own = not step.wait and guest.vmid in plan.subject_of_step(number).guests
+            if is_own and (guest.vmid, number) not in found:
+                found.add((guest.vmid, number))
                 yield guest, number
                 break
 

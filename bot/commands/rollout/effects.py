@@ -122,7 +122,7 @@ def _check_failed_guests(plan: Plan, rollout: _Rollout, facts: Any, collector: F
     if rollout.begun_us is None:
         return
     evidence = collector.gather_more(FailedGuestFacts, facts, lambda _fact, _node: True, lambda _facts: {})
-    for approved in ApprovedGuests.from_stored(plan.preconditions).guests:
+    for approved in ApprovedGuests.from_stored(plan.preconditions).distinct:
         for vmid in (approved.vmid, *approved.partners):
             guest = facts.model.guest(vmid)
             # The guest's own node gave this status. The one that the cluster publishes can be 10 s old.
@@ -140,7 +140,7 @@ def _check_failed_guests(plan: Plan, rollout: _Rollout, facts: Any, collector: F
 def _check_scope(plan: Plan, rollout: _Rollout, model: ClusterModel) -> Iterator[Finding]:
     """Name the guests that will run on a node that is yet to be drained, and whose move was not approved."""
     drained = {work.node for work in rollout.remaining if work.drains}
-    for approved in ApprovedGuests.from_stored(plan.preconditions).guests:
+    for approved in ApprovedGuests.from_stored(plan.preconditions).distinct:
         node = NodeName(approved.target or approved.node)
         guest = model.guest(approved.vmid)
         will_run = plan.subcommand == "start" or (guest is not None and guest.runs)

@@ -63,7 +63,7 @@ def _find_urgent_runs(requests: RequestRepository, cluster: str, own: Run) -> li
 
 def _has_finished(own: Run, guest: ApprovedGuest) -> bool:
     works = [work for work in own.guests if work.vmid == guest.vmid and work.is_on(guest.node)]
-    return any(work.ended_us is not None and not work.has_failed for work in works)
+    return any(work.snapshot == guest.snapshot and work.ended_us is not None and not work.has_failed for work in works)
 
 
 def _find_emergencies(urgent: Sequence[Run], guest: ApprovedGuest, node: str) -> Iterator[Emergency]:

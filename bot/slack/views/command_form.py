@@ -153,13 +153,18 @@ def _menu_field(word: Parameter, given: Any, menu: Menu, language: Language) -> 
     """Render the menu, or only the reason why it is empty."""
     label = _MENU_LABELS.get(word.name) or _label(word)
     default = menu.if_empty if menu.labels else None
-    is_gone = bool(given) and str(given) not in menu.labels
+    is_gone = menu.selected is None and bool(given) and str(given) not in menu.labels
     notes = (_NOT_AVAILABLE.format(value=str(given)) if is_gone else None, default, menu.hint)
     hint = truncate("\n".join(note.render(language) for note in notes if note), _HINT_MAX)
     if not menu.labels:
         return {"type": "section", "text": plain(hint or _NOTHING_TO_CHOOSE.render(language))}
     labels = {value: text.render(language) for value, text in menu.labels.items()}
-    element = _menu(labels, [str(given)] if given and not is_gone else [])
+    if menu.selected is None:
+        element = _menu(labels, [str(given)] if given and not is_gone else [])
+    else:
+        element = _menu(labels, menu.selected, are_many=True)
+        if len(labels) <= CHECKBOXES_MAX:  # they show every label whole, without a tap
+            element["type"] = "checkboxes"
     block = _field(word.name, label.render(language), element) | {"optional": word.optional}
     return block | {"hint": plain(hint)} if hint else block
 

@@ -2,6 +2,7 @@
 
 import pytest
 
+from bot.actions.guest.snapshots.selection import SnapshotSelection
 from bot.cluster.pve.guests.snapshots import GuestSnapshots
 from bot.commands.syntax.parser import Command
 from bot.core.guest_selector import GuestList
@@ -40,6 +41,15 @@ def test_zfs_offers_only_its_newest_snapshot_for_a_rollback_but_all_for_deletion
     assert [*offered.labels] == ["second"]
     assert "only to the newest" in hint(offered)
     assert {*menu(day, "delsnapshot", "dns").labels} == {"first", "second"}
+
+
+def test_deletion_offers_the_snapshots_of_every_guest_and_selects_those_typed():
+    day = cluster("guest snapshot web,dns first", "guest snapshot dns second")
+    offered = menu(day, "delsnapshot", "web,cold,dns", snapshot=SnapshotSelection("first,web/second"))
+    assert {*offered.labels} == {"100/first", "102/first", "102/second"}
+    assert offered.labels["102/second"].render("en") == "102 dns · second · 0 min ago"
+    assert offered.selected == ("100/first", "102/first")
+    assert hint(offered) == "Not found: web/second\nVM 101 cold has no snapshots"
 
 
 def test_an_incomplete_snapshot_is_named_instead_of_offered(monkeypatch):

@@ -45,7 +45,9 @@ def test_oldest_comes_first_and_age_is_no_fault():
     result = run(SpaceNodes(STATE), "guests --snapshots")
     assert (result.report.level, result.codes) == (Severity.GOOD, [])
     assert listed(result, "name") == ["old", "fresh-install", "before-split", "upgrade"]
-    assert deletions(result) == [f"guest delsnapshot {each.vmid} {each.name}" for each in SNAPSHOTS]
+    several, *single = deletions(result)
+    assert several == "guest delsnapshot 111,121,133,110"
+    assert single == [f"guest delsnapshot {each.vmid} {each.name}" for each in SNAPSHOTS]
     for line in ("status", "diagnose", "storage tank"):
         assert run(SpaceNodes(STATE), line).alarms == []
 
@@ -107,7 +109,7 @@ def test_offline_node_keeps_its_snapshots_without_buttons():
     result = run(SpaceNodes(STATE.with_power("new03", Power.OFF)), "guests --snapshots")
     assert (133, None) in listed(result, "guest", "size_bytes")
     assert result.alarms == ["listing.node-offline"]
-    assert [line.split()[2] for line in deletions(result)] == ["111", "121", "110"]
+    assert [line.split()[2] for line in deletions(result)] == ["111,121,110", "111", "121", "110"]
 
 
 @pytest.mark.parametrize(
@@ -228,7 +230,7 @@ def test_thousand_guests_give_a_short_report_without_further_reads():
     few, many = SpaceNodes(STATE), SpaceNodes(STATE, **on_zfs(""), **{INDEX: printing("".join(lines))})
     run(few, "guests --snapshots")
     result = run(many, "guests --snapshots")
-    assert (len(listed(result, "name")), len(result.report.tables[0].rows), len(deletions(result))) == (3000, 12, 3)
+    assert (len(listed(result, "name")), len(result.report.tables[0].rows), len(deletions(result))) == (3000, 12, 4)
     assert len(many.asked) == len(few.asked)
 
 

@@ -299,7 +299,7 @@ def _guest_reads(args: guest_facts.Args, facts: guest_facts.Facts) -> FollowupRe
 def followup_reads(args: Args, facts: Facts) -> FollowupReads:
     """Read each guest with its settings, and ask each node for what concerns its task."""
     for_one_guest = replace(unlock.SUBCOMMAND, followup_reads=_guest_reads)
-    reads: dict[str, Any] = dict(parts.followup_reads(for_one_guest, args, facts))
+    reads: dict[str, Any] = dict(parts.followup_reads(partial(parts.split, for_one_guest), args, facts))
     for backup in plan_backups(args, facts):
         node = backup.node
         if not backup.guests[0].is_reachable:

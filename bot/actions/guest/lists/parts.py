@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Any
 
@@ -16,16 +16,23 @@ from bot.core.introspect import field_types
 from bot.core.reads import KEY_MARK, StagedReads, answers_for
 from bot.core.run_result import NEVER_RAN_KEY
 
-_PER_GUEST_FIELDS = ("states", "processes", "backup_tasks", "task_logs", "snapshots", "volumes", "volume_snapshots")
+_PER_SNAPSHOT_FIELDS = ("volumes", "volume_snapshots")
+_PER_GUEST_FIELDS = ("states", "processes", "backup_tasks", "task_logs", "freezes", "snapshots", *_PER_SNAPSHOT_FIELDS)
+type _Splitter = Callable[[Any, Facts], list[GuestPart]]
 
 
 @dataclass(frozen=True)
 class GuestPart:
-    """One guest's share of a request, as the subcommand for a single guest sees it."""
+    """One guest's share of a request, as the subcommand for a single guest sees it.
+
+    Attributes:
+        snapshot: Its snapshot's name, if the guest can have a part for each of several.
+    """
 
     subcommand: AnySubcommand
     args: Any
     facts: Facts
+    snapshot: str = field(default="", kw_only=True)
 
     @cached_property
     def guest(self) -> Selected:
@@ -39,6 +46,10 @@ class GuestPart:
 
     def check(self) -> list[Finding]:
         return self.change.check(self.args, self.facts)
+
+    @cached_property
+    def findings(self) -> Sequence[Finding]:
+        return self.check()
 
     def plan(self) -> tuple[Step, ...]:
         return self.change.plan(self.args, self.facts)
@@ -66,32 +77,49 @@ def split(subcommand: AnySubcommand, args: Any, facts: Facts) -> list[GuestPart]
     return parts
 
 
+def split_off_snapshot(part: GuestPart, name: str, facts: Facts) -> GuestPart:
+    """Return the share of one snapshot in a guest's part. `facts` are those of the whole list."""
+    key = _key(part.guest, name)
+    answers: dict[str, Any] = {each: answers_for(getattr(facts, each), key) for each in _PER_SNAPSHOT_FIELDS}
+    return GuestPart(part.subcommand, replace(part.args, snapshot=name), replace(part.facts, **answers), snapshot=name)
+
+
 def _build_part(subcommand: AnySubcommand, args: Args, facts: Facts) -> GuestPart:
-    key = _key(select(args, facts))
+    return GuestPart(subcommand, args, facts_of(select(args, facts), facts))
+
+
+def facts_of(guest: Selected, facts: Facts) -> Facts:
+    """Return the facts of a list with only this guest's answers."""
     fields = [name for name in _PER_GUEST_FIELDS if name in field_types(type(facts))]
-    answers: dict[str, Any] = {name: answers_for(getattr(facts, name), key) for name in fields}
-    return GuestPart(subcommand, args, replace(facts, **answers))
+    answers: dict[str, Any] = {name: answers_for(getattr(facts, name), _key(guest)) for name in fields}
+    return replace(facts, **answers)
 
 
-def _key(guest: Selected) -> str:
-    return f"{guest.node}/{guest.id}"  # standalone hosts can share a VMID
+def keyed_field(name: str, guest: Selected, snapshot: str = "") -> str:
+    """Return the name under which a list requests this guest's answer."""
+    return f"{name}{KEY_MARK}{_key(guest, snapshot if name in _PER_SNAPSHOT_FIELDS else '')}"
 
 
-def followup_reads(subcommand: AnySubcommand, args: Args, facts: Facts) -> FollowupReads:
+def _key(guest: Selected, snapshot: str = "") -> str:
+    key = f"{guest.node}/{guest.id}"  # standalone hosts can share a VMID
+    return f"{key}/{snapshot}" if snapshot else key
+
+
+def followup_reads(split_list: _Splitter, args: Args, facts: Facts) -> FollowupReads:
     """Combine the guests' reads, round by round. What they share is read once."""
 
     def first_round(part: GuestPart) -> FollowupReads:
-        return subcommand.followup_reads(part.args, part.facts)
+        return part.subcommand.followup_reads(part.args, part.facts)
 
     def second_round(part: GuestPart) -> FollowupReads:
         reads = first_round(part)
         return reads.then(part.facts) if isinstance(reads, StagedReads) else {}
 
-    parts = split(subcommand, args, facts)
+    parts = split_list(args, facts)
     reads = _combine_reads(parts, first_round)
     if not parts or not isinstance(first_round(parts[0]), StagedReads):
         return reads
-    return StagedReads(reads, lambda later: _combine_reads(split(subcommand, args, later), second_round))
+    return StagedReads(reads, lambda later: _combine_reads(split_list(args, later), second_round))
 
 
 def _combine_reads(parts: Iterable[GuestPart], reads_of: Callable[[GuestPart], FollowupReads]) -> FollowupReads:
@@ -100,20 +128,25 @@ def _combine_reads(parts: Iterable[GuestPart], reads_of: Callable[[GuestPart], F
     for part in sorted(parts, key=lambda part: part.guest.node in part.guest.views.ring):
         for path, by_node in reads_of(part).items():
             if path in _PER_GUEST_FIELDS:
-                reads[f"{path}{KEY_MARK}{_key(part.guest)}"] = by_node
+                reads[keyed_field(path, part.guest, part.snapshot)] = by_node
             elif reads.setdefault(path, by_node) != by_node:
                 reads[path] = {**reads[path], **by_node}
     return reads
 
 
 def format_labels(parts: Iterable[GuestPart]) -> str:
-    return ", ".join(part.guest.label for part in parts)
+    """Name each guest once, with the snapshots that have their own parts."""
+    snapshots: dict[tuple[str, str], list[str]] = {}
+    for part in parts:
+        snapshots.setdefault((part.guest.label, part.guest.node), []).extend(filter(None, [part.snapshot]))
+    return ", ".join(f"{label} ({', '.join(names)})" if names else label for (label, _), names in snapshots.items())
 
 
 def as_argument(parts: Sequence[GuestPart]) -> GuestSelector:
-    """Name the guests for a command: by VMID, unless another host has the same."""
-    words = []
-    for part in parts:
-        is_shared = sum(entry.id == part.guest.id for entry in part.facts.entries) > 1
-        words.append(part.guest.entry.name if is_shared else str(part.guest.id))
-    return GuestList(",".join(words))
+    return GuestList(",".join(name_guest(part.guest) for part in parts))
+
+
+def name_guest(guest: Selected) -> GuestSelector:
+    """Name the guest for a command: by VMID, unless another host has the same."""
+    is_shared = sum(entry.id == guest.id for entry in guest.facts.entries) > 1
+    return GuestSelector(guest.entry.name if is_shared else str(guest.id))

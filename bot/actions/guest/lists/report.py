@@ -7,10 +7,11 @@ from typing import Any
 from bot.actions.guest import checks, outcome
 from bot.actions.guest.emergencies import account_for
 from bot.actions.guest.facts import Facts
-from bot.actions.guest.lists.parts import GuestPart, as_argument, format_labels, split
+from bot.actions.guest.lists.parts import GuestPart, format_labels
 from bot.actions.guest.lists.request import ListRequest
 from bot.actions.guest.side_effects import is_done, with_side_effects
 from bot.cluster.changes.approved_guests import ApprovedGuest, ApprovedGuests
+from bot.cluster.work import Operation
 from bot.core.action import Finding, Json, Report, Severity
 from bot.core.finding_traits import FindingTrait, declare_traits
 from bot.core.guest_selector import guest_type
@@ -27,12 +28,13 @@ declare_traits(_DONE_CODE, FindingTrait.SHOWN_TO_DELEGATES)
 
 def report(kind: type[ListRequest], args: Any, before: Facts, after: Facts, failed_step: int | None = None) -> Report:
     """Judge each guest by its own report. `failed_step` is the step that failed or was not started, if any."""
-    parts = split(kind.SUBCOMMAND, args, after)
+    parts = kind.split(args, after)
     approved = ApprovedGuests.from_stored(after.approved)
     attempted = _attempted_guests(approved, failed_step)
     missing = _missing_guests(parts, approved)
     findings = [Finding(Severity.WARNING, _NOT_FOUND.format(guests=", ".join(missing)))] if missing else []
-    done, left, untouched = [], [], []
+    done, untouched = [], []
+    left: list[GuestPart] = []
     side_effects: list[Finding] = []
     rows: list[Json] = []
     logs: list[Text] = []
@@ -41,13 +43,16 @@ def report(kind: type[ListRequest], args: Any, before: Facts, after: Facts, fail
         result = account_for(part.subcommand.report(part.args, before, part.facts), part.guest)
         rows.append({**result.data, "done": is_done(result)})
         if is_done(result):
-            side_effects += result.findings if result.is_final else ()
+            side_effects += [finding for finding in result.findings if result.is_final and finding not in side_effects]
             done.append(part)
             continue
+        is_guest_reported = any(other.guest.entry == part.guest.entry for other in left)
         left.append(part)
         if part.facts.approved_guest not in attempted:
             if _can_repeat(part):
                 untouched.append(part)
+                continue
+            if is_guest_reported:  # by the result of an earlier snapshot
                 continue
             # Its own report would blame it for a step that it never got, and offer force.
             result = account_for(outcome.conclude(part.guest, outcome.CURRENT_STATE, is_done=False), part.guest)
@@ -69,9 +74,9 @@ def report(kind: type[ListRequest], args: Any, before: Facts, after: Facts, fail
     level = Severity.BAD if failed_step is None else Severity.WARNING
     if all(part.guest.state is None for part in left):
         level = Severity.UNKNOWN
-    names = ", ".join([*(part.guest.label for part in left), *missing])
+    names = ", ".join(filter(None, (format_labels(left), *missing)))
     headline = _LEFT.format(done=len(done), total=len(parts) + len(missing), guests=names)
-    ways_on = (*logs[:1], *_ways_on(args, left, untouched))
+    ways_on = (*logs[:1], *_ways_on(kind, args, left, untouched), *_way_after_unlock(kind, args, left, attempted))
     unfinished = Report(level, headline, findings=tuple(findings), next=ways_on, data=data, web_target=web_target)
     return with_side_effects(unfinished, side_effects)
 
@@ -95,6 +100,8 @@ def _missing_guests(parts: Sequence[GuestPart], approved: ApprovedGuests) -> lis
 
 def _describe_done(parts: Sequence[GuestPart]) -> str:
     """Name each guest with its node, including those that HA has moved along."""
+    if any(part.snapshot for part in parts):
+        return format_labels(parts)
     entries = []
     for part in parts:
         partners = part.facts.approved_guest.partners
@@ -118,7 +125,9 @@ def _can_repeat(part: GuestPart) -> bool:
     return not (checks.check_node(guest) or any(checks.check_ha(guest, "started", "stopped", "disabled")))
 
 
-def _ways_on(args: Any, left: Sequence[GuestPart], untouched: Sequence[GuestPart]) -> Iterator[Text]:
+def _ways_on(
+    kind: type[ListRequest], args: Any, left: Sequence[GuestPart], untouched: Sequence[GuestPart]
+) -> Iterator[Text]:
     repeatable = [part for part in left if _can_repeat(part)]
     if not repeatable:
         if not left or not all(part.facts.approved_guest.emergencies for part in left):
@@ -127,15 +136,33 @@ def _ways_on(args: Any, left: Sequence[GuestPart], untouched: Sequence[GuestPart
     target = argument_value(args, "node")
     if target and not repeatable[0].guest.views.online(target):
         args = replace(args, node=None)
-    yield _CONTINUE.format(command=_suggest(args, repeatable))
+    yield _CONTINUE.format(command=_suggest(kind, args, repeatable))
     if 0 < len(untouched) < len(repeatable):
         failed = repeatable[: -len(untouched)]
-        yield _WITHOUT.format(guests=format_labels(failed), command=_suggest(args, untouched))
+        yield _WITHOUT.format(guests=format_labels(failed), command=_suggest(kind, args, untouched))
 
 
-def _suggest(args: Any, parts: Sequence[GuestPart]) -> Text:
-    line = format_line(f"guest {parts[0].subcommand.name}", replace(args, guest=as_argument(parts)))
-    return suggest(line, has_button=not argument_value(args, "accept"))  # an override has to be typed
+def _way_after_unlock(
+    kind: type[ListRequest], args: Any, left: Sequence[GuestPart], attempted: Sequence[ApprovedGuest]
+) -> Iterator[Text]:
+    """Give the command for the remaining snapshots of locked guests. It gets no button, which would be refused now."""
+    locked = []
+    for part in left:
+        lock = part.guest.entry.lock
+        is_half_deleted = lock in Operation.DELETION.locks and part.facts.approved_guest in attempted
+        if part.snapshot and lock and not is_half_deleted:  # the advice on the lock removes that one
+            locked.append(part)
+    if locked:
+        yield _AFTER_UNLOCK.format(command=suggest(_format_line(kind, args, locked), has_button=False))
+
+
+def _suggest(kind: type[ListRequest], args: Any, parts: Sequence[GuestPart]) -> Text:
+    has_button = not argument_value(args, "accept")  # an override has to be typed
+    return suggest(_format_line(kind, args, parts), has_button=has_button)
+
+
+def _format_line(kind: type[ListRequest], args: Any, parts: Sequence[GuestPart]) -> str:
+    return format_line(f"guest {kind.SUBCOMMAND.name}", kind.narrow(args, parts))
 
 
 _LEFT = Text("{done} of {total} done. Left: {guests}")
@@ -143,5 +170,6 @@ _NOT_FOUND = Text(
     "No node lists these guests now: {guests}", code="guest.not-listed", traits=FindingTrait.SHOWN_TO_DELEGATES
 )
 _CONTINUE = Text("To continue: {command}")
+_AFTER_UNLOCK = Text("Once the lock is gone, continue with: {command}")
 _WITHOUT = Text("To leave out {guests}: {command}")
 _FIND_CAUSE = Text("Find the cause: {suggestion}").suggest("diagnose")

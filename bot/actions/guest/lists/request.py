@@ -9,7 +9,7 @@ from typing import Any, ClassVar
 from bot.actions.guest import checks, copies, reboot, shutdown, timed_force
 from bot.actions.guest import claims as guest_claims
 from bot.actions.guest.facts import Facts, Selected
-from bot.actions.guest.lists.parts import GuestPart, format_labels, split
+from bot.actions.guest.lists.parts import GuestPart, as_argument, format_labels, split
 from bot.actions.guest.subjects import name_guests
 from bot.cluster.changes.approved_guests import LIST_KEY
 from bot.core import overrides
@@ -46,8 +46,24 @@ class ListRequest(ABC):
     def __init__(self, args: Any, facts: Facts) -> None:
         self.args = args
         self.facts = facts
-        self.listed = split(self.SUBCOMMAND, args, facts)
-        self.pending = [part for part in self.listed if not self.is_in_wanted_state(part.guest)]
+        self.listed = self.split(args, facts)
+        self.pending = [part for part in self.listed if not self.skips(part)]
+
+    @classmethod
+    def is_list(cls, args: Any) -> bool:
+        return "," in args.guest
+
+    @classmethod
+    def split(cls, args: Any, facts: Facts) -> list[GuestPart]:
+        return split(cls.SUBCOMMAND, args, facts)
+
+    @classmethod
+    def narrow(cls, args: Any, parts: Sequence[GuestPart]) -> Any:
+        """Return the arguments of a request for only these parts."""
+        return replace(args, guest=as_argument(parts))
+
+    def skips(self, part: GuestPart) -> bool:
+        return self.is_in_wanted_state(part.guest)
 
     @abstractmethod
     def is_in_wanted_state(self, guest: Selected, /) -> bool: ...
@@ -68,15 +84,28 @@ class ListRequest(ABC):
 
     def check(self) -> list[Finding]:
         if not self.pending:  # each guest's own refusal says why
-            return _merge_findings(self.listed)
-        findings = [*self.check_together(), *_merge_findings(self.parts), *self._note_skipped()]
+            return self._merge_findings(self.listed)
+        findings = [*self.check_together(), *self._merge_findings(self.parts)]
+        if skipped := [part for part in self.listed if self.skips(part)]:
+            findings.append(self.note_skipped(skipped))
         if "accept" in vars(self.args):
             return overrides.with_offer(findings, f"guest {self.SUBCOMMAND.name}", self.args)
         return findings
 
-    def _note_skipped(self) -> Iterator[Finding]:
-        if skipped := [part for part in self.listed if self.is_in_wanted_state(part.guest)]:
-            yield Finding(Severity.NOTE, _SKIPPED.format(guests=format_labels(skipped)))
+    def note_skipped(self, skipped: Sequence[GuestPart]) -> Finding:
+        return Finding(Severity.NOTE, _SKIPPED.format(guests=format_labels(skipped)))
+
+    def findings_of(self, part: GuestPart) -> Iterable[Finding]:
+        return part.findings
+
+    def _merge_findings(self, parts: Iterable[GuestPart]) -> list[Finding]:
+        """Combine the guests' findings, so that each is stated once and names the guests that it is about."""
+        alike: dict[Hashable, list[tuple[GuestPart, Finding]]] = {}
+        for part in parts:
+            for finding in name_guests([*self.findings_of(part)], [part.guest.id]):
+                if finding.code != CAN_ACCEPT.code:  # its command would leave out the other guests
+                    alike.setdefault(_merge_key(finding), []).append((part, finding))
+        return [_merge(*zip(*group, strict=True)) for group in alike.values()]
 
     def summary(self) -> Text:
         nodes = dict.fromkeys(part.guest.node for part in self.parts)
@@ -107,16 +136,6 @@ class ListRequest(ABC):
         return first.change.votes(first.args, first.facts)
 
 
-def _merge_findings(parts: Iterable[GuestPart]) -> list[Finding]:
-    """Combine the guests' findings, so that each is stated once and names the guests that it is about."""
-    alike: dict[Hashable, list[tuple[GuestPart, Finding]]] = {}
-    for part in parts:
-        for finding in name_guests(part.check(), [part.guest.id]):
-            if finding.code != CAN_ACCEPT.code:  # its command would leave out the other guests
-                alike.setdefault(_merge_key(finding), []).append((part, finding))
-    return [_merge(*zip(*group, strict=True)) for group in alike.values()]
-
-
 def _lists_guests(finding: Finding) -> bool:
     return finding.text.placeholders == {"guests"}
 
@@ -133,7 +152,7 @@ def _merge(parts: Sequence[GuestPart], findings: Sequence[Finding]) -> Finding:
     first = findings[0]
     text = first.text
     if first.code in _WITHOUT_NAME:
-        text = _ABOUT.format(guests=format_labels(parts), finding=text).with_code(first.code)
+        text = ABOUT.format(guests=format_labels(parts), finding=text).with_code(first.code)
     elif first.code in _DOWNTIME and len(parts) > 1:
         text = text.format(guest=_EACH.format(guests=format_labels(parts)))
     elif _lists_guests(first):
@@ -149,5 +168,5 @@ _SKIPPED = Text(
 )
 
 
-_ABOUT = Text("{guests}: {finding}")
+ABOUT = Text("{guests}: {finding}")
 _EACH = Text("Each of {guests}")

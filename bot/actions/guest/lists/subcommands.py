@@ -20,23 +20,23 @@ def with_lists[T](kind: type[ListRequest]) -> AnySubcommand:
         raise TypeError("only a change with a failure report can take a list of guests")
 
     def planned(for_one: Callable[..., T], method: Callable[[ListRequest], T]) -> Callable[..., T]:
-        return _dispatch(for_one, lambda args, facts: method(_build(kind, args, facts)))
+        return _dispatch(kind, for_one, lambda args, facts: method(_build(kind, args, facts)))
 
     return replace(
         single,
-        followup_reads=_dispatch(single.followup_reads, partial(followup_reads, single)),
-        report=_dispatch(single.report, partial(report, kind)),
+        followup_reads=_dispatch(kind, single.followup_reads, partial(followup_reads, kind.split)),
+        report=_dispatch(kind, single.report, partial(report, kind)),
         change=replace(
             change,
             summary=planned(change.summary, kind.summary),
             check=planned(change.check, kind.check),
             plan=planned(change.plan, kind.plan),
             preconditions=planned(change.preconditions, kind.preconditions),
-            claims=_dispatch(change.claims, lambda args, facts, steps: _build(kind, args, facts).claim(steps)),
+            claims=_dispatch(kind, change.claims, lambda args, facts, steps: _build(kind, args, facts).claim(steps)),
             undo=planned(change.undo, kind.undo),
             votes=planned(change.votes, kind.votes),
             receivers=planned(change.receivers, kind.receivers),
-            failure_report=_dispatch(change.failure_report, partial(report, kind)),
+            failure_report=_dispatch(kind, change.failure_report, partial(report, kind)),
         ),
     )
 
@@ -48,8 +48,8 @@ def _build(kind: type[ListRequest], args: Any, facts: Facts) -> ListRequest:
     return request
 
 
-def _dispatch[T](for_one: Callable[..., T], for_list: Callable[..., T]) -> Callable[..., T]:
+def _dispatch[T](kind: type[ListRequest], for_one: Callable[..., T], for_list: Callable[..., T]) -> Callable[..., T]:
     def call(args: Any, *others: Any) -> T:
-        return for_list(args, *others) if "," in args.guest else for_one(args, *others)
+        return for_list(args, *others) if kind.is_list(args) else for_one(args, *others)
 
     return call

@@ -7,6 +7,7 @@ from itertools import count
 
 from bot.actions.guest import binding, checks, claims, outcome
 from bot.actions.guest.facts import Args, Facts, Selected
+from bot.actions.guest.lists.parts import as_argument, name_guest
 from bot.actions.guest.lists.request import ListRequest
 from bot.actions.guest.side_effects import with_side_effects
 from bot.actions.guest.snapshots import effects, room, storage
@@ -18,6 +19,7 @@ from bot.actions.guest.snapshots.facts import (
     snapshot_reads,
     warn_of_copies,
 )
+from bot.actions.guest.snapshots.selection import SnapshotSelection
 from bot.cluster.changes.approved_guests import ApprovedGuest
 from bot.cluster.operations.evacuate.plan import RUN
 from bot.cluster.placement import facts as placement
@@ -33,7 +35,7 @@ from bot.core.action import Finding, FollowupReads, Json, Report, Severity, Step
 from bot.core.claims import Claims
 from bot.core.finding_traits import FindingTrait
 from bot.core.guest_selector import GuestList
-from bot.core.i18n import Text, join_texts, suggest
+from bot.core.i18n import Text, suggest
 from bot.core.names import truncate
 from bot.core.overrides import AcceptedRisks
 from bot.core.parsed_command import GuestEffect
@@ -197,7 +199,7 @@ def _summarize(args: _Args, facts: Facts) -> Text:
 
 def _delete_command(args: _Args, facts: Facts) -> Text:
     subject = GuestWithSnapshots.select(args, facts)
-    return suggest(f"{subject.guest.command('delsnapshot')} {_choose_name(args, subject)}", has_button=False)
+    return suggest(f"guest delsnapshot {name_guest(subject.guest)} {_choose_name(args, subject)}", has_button=False)
 
 
 def _report(args: _Args, _before: Facts, after: Facts, failed_step: int | None = None) -> Report:
@@ -299,4 +301,7 @@ class SnapshotList(ListRequest):
         )
 
     def undo(self) -> Text:
-        return RUN.format(line=join_texts((_delete_command(part.args, part.facts) for part in self.parts), ", "))
+        names = SnapshotSelection.of(
+            (name_guest(part.guest), _choose_name(part.args, GuestWithSnapshots(part.guest))) for part in self.parts
+        )
+        return RUN.format(line=suggest(f"guest delsnapshot {as_argument(self.parts)} {names}", has_button=False))

@@ -1,14 +1,11 @@
-"""`guest delsnapshot`: delete a snapshot of one guest or several. Their current data stays as it is."""
+"""`guest delsnapshot`: delete one snapshot of a guest, whose current data stays as it is."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from dataclasses import dataclass, replace
-from functools import cached_property
 
 from bot.actions.guest import binding, checks, outcome, paused
 from bot.actions.guest import claims as guest_claims
-from bot.actions.guest.facts import Facts, Selected
-from bot.actions.guest.lists.parts import GuestPart
-from bot.actions.guest.lists.request import ListRequest
+from bot.actions.guest.facts import Facts
 from bot.actions.guest.snapshots import storage
 from bot.actions.guest.snapshots.effects import check_health
 from bot.actions.guest.snapshots.facts import (
@@ -24,18 +21,20 @@ from bot.actions.guest.snapshots.facts import (
     warn_of_copies,
     with_dataset_reads,
 )
+from bot.actions.guest.snapshots.selection import SnapshotSelection
 from bot.cluster.health.task_reads import tasks_of
 from bot.cluster.pve.guests.needs import format_volumes
 from bot.cluster.pve.guests.snapshots import Snapshot
 from bot.cluster.pve.storage.snapshot_support import REPLICATION_PREFIX, SnapshotMethod, local_dataset
 from bot.cluster.task_failures.rollbacks import find_failed_rollbacks, may_be_only_copy
 from bot.core import overrides
-from bot.core.action import Finding, Report, Severity, Step, Subcommand, blocker
+from bot.core.action import NOT_QUERIED, Finding, FollowupReads, Report, Severity, Step, Subcommand, blocker
 from bot.core.claims import Claims
 from bot.core.finding_traits import FindingTrait
 from bot.core.guest_selector import GuestList
 from bot.core.i18n import Text
 from bot.core.parsed_command import GuestEffect
+from bot.core.reads import StagedReads
 from bot.core.units import HOUR_S
 
 SCRIPT_NAME = "delete-snapshot"
@@ -48,8 +47,32 @@ _OVERDUE_S = HOUR_S
 
 
 @dataclass(frozen=True)
-class _Args(SnapshotArgs):
+class DeletionArgs(SnapshotArgs):
     guest: GuestList
+    snapshot: SnapshotSelection
+
+    def __post_init__(self) -> None:
+        """Drop the guests that were only offered in a form, so that the request is not filed under them."""
+        if not isinstance(self.snapshot, SnapshotSelection):  # one part of a list
+            return
+        offered = GuestList(self.guest).selectors
+        chosen = {choice.guest for choice in self.snapshot.choices}
+        if chosen < set(offered):
+            object.__setattr__(self, "guest", GuestList(",".join(word for word in offered if word in chosen)))
+
+
+def _reads(args: SnapshotArgs, facts: Facts) -> FollowupReads:
+    """Test the disks in the second round if the first has not, as for a guest's further snapshots in a list."""
+    first_round = snapshot_reads(args, facts)
+
+    def second_round(later: Facts) -> FollowupReads:
+        reads = with_dataset_reads(args, first_round).then(later)
+        is_listed = GuestWithSnapshots.select(args, later).listed.find(args.snapshot) is not None
+        if is_listed and later.volumes is NOT_QUERIED and "volumes" in first_round:
+            return {**reads, "volumes": first_round["volumes"]}
+        return reads
+
+    return StagedReads(first_round, second_round)
 
 
 def _check(args: SnapshotArgs, facts: Facts) -> list[Finding]:
@@ -93,7 +116,7 @@ def _check_replication(subject: GuestWithSnapshots, snapshot: Snapshot) -> Itera
 
 def _describe(subject: GuestWithSnapshots, snapshot: Snapshot) -> Iterator[Finding]:
     label = subject.guest.label
-    yield Finding(Severity.WARNING, _LOST.format(guest=label, time=subject.describe_time(snapshot)))
+    yield Finding(Severity.WARNING, LOST.format(guest=label, time=subject.describe_time(snapshot)))
     yield from subject.quote_description(snapshot)
     if subject.runs and (volumes := subject.volumes_with(SnapshotMethod.INTERNAL_QCOW2, snapshot)):
         yield Finding(Severity.WARNING, _BLOCKS.format(guest=label, volumes=format_volumes(volumes)))
@@ -131,7 +154,7 @@ def _claim(args: SnapshotArgs, facts: Facts, steps: tuple[Step, ...]) -> Claims:
 
 def _summarize(args: SnapshotArgs, facts: Facts) -> Text:
     guest = GuestWithSnapshots.select(args, facts).guest
-    return _SUMMARY.format(name=args.snapshot, guest=guest.label, node=guest.node)
+    return SUMMARY.format(name=args.snapshot, guest=guest.label, node=guest.node)
 
 
 def _report(args: SnapshotArgs, before: Facts, after: Facts) -> Report:
@@ -143,15 +166,15 @@ def _report(args: SnapshotArgs, before: Facts, after: Facts) -> Report:
         return result
     planned = GuestWithSnapshots.select(args, replace(before, approved=after.approved))  # one guest, also of a list
     waiting = paused.offer_after_deletion(planned.guest, subject.guest)
-    return replace(result, findings=(*result.findings, *waiting))
+    return replace(result, findings=(*result.findings, *waiting), is_final=True)
 
 
-_SUMMARY = Text("Delete snapshot {name} of {guest} on {node}")
+SUMMARY = Text("Delete snapshot {name} of {guest} on {node}")
 _DONE = Text("Snapshot {name} of {guest} is deleted")
 _NOT_DELETED = Text("{guest} still has snapshot {name}")
 _HALF_DELETED = Text("Snapshot {name} of {guest} is partly deleted, and cannot be rolled back to")
-_NO_UNDO = Text("A deleted snapshot cannot be restored")
-_LOST = Text(
+NO_UNDO = Text("A deleted snapshot cannot be restored")
+LOST = Text(
     "{guest} can no longer be rolled back to its state of {time}. Its current data is not affected",
     code="guest.deletes-snapshot",
     traits=FindingTrait.LOSES_DATA | FindingTrait.SHOWN_TO_DELEGATES,
@@ -180,16 +203,19 @@ _NEEDED = Text(
     traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 
-_SUBCOMMAND = Subcommand(
+SUBCOMMAND = Subcommand(
     name="delsnapshot",
     effect=GuestEffect.USES_DISKS,
-    summary=Text("Delete a snapshot of a guest"),
-    form_title=Text("Delete a snapshot"),
-    help=Text("The guest keeps its current data, but can no longer be rolled back to the snapshot."),
-    examples=("guest delsnapshot web01 before-upgrade",),
-    args=_Args,
+    summary=Text("Delete snapshots of guests"),
+    form_title=Text("Delete snapshots"),
+    help=Text(
+        "The guest keeps its current data, but can no longer be rolled back to the snapshot. A name applies to "
+        "each listed guest that has it, and GUEST/NAME only to that guest."
+    ),
+    examples=("guest delsnapshot web01 before-upgrade", "guest delsnapshot 100,102 100/monday,102/test"),
+    args=DeletionArgs,
     facts=SnapshotFacts,
-    followup_reads=lambda args, facts: with_dataset_reads(args, snapshot_reads(args, facts)),
+    followup_reads=_reads,
     report=_report,
     change=outcome.guest_change(
         summary=_summarize,
@@ -197,28 +223,7 @@ _SUBCOMMAND = Subcommand(
         plan=_plan,
         preconditions=preconditions,
         claims=_claim,
-        undo=lambda _args, _facts: _NO_UNDO,
+        undo=lambda _args, _facts: NO_UNDO,
         failure_report=lambda args, before, after, _number: as_failure(_report(args, before, after)),
     ),
 )
-
-
-class DeletionList(ListRequest):
-    SUBCOMMAND = _SUBCOMMAND
-    SUMMARY = _SUMMARY
-    DONE = Text("Snapshot deleted: {guests}")
-
-    def is_in_wanted_state(self, guest: Selected) -> bool:
-        subject = GuestWithSnapshots(guest)
-        return guest.node in subject.facts.snapshots.by_node and subject.listed.find(self.args.snapshot) is None
-
-    @cached_property
-    def parts(self) -> Sequence[GuestPart]:
-        """Give each guest the list's `--accept`, which decides its warnings and its guard."""
-        return [replace(part, args=replace(part.args, accept=self.args.accept)) for part in self.pending]
-
-    def summary(self) -> Text:
-        return super().summary().format(name=self.args.snapshot)
-
-    def undo(self) -> Text:
-        return _NO_UNDO

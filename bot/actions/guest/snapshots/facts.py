@@ -115,7 +115,7 @@ class GuestWithSnapshots:
 
     def quote_description(self, snapshot: Snapshot) -> Iterator[Finding]:
         if snapshot.description:
-            yield Finding(Severity.NOTE, _DESCRIPTION.format(words=truncate(snapshot.description, _MAX_DESCRIPTION)))
+            yield Finding(Severity.NOTE, DESCRIPTION.format(words=truncate(snapshot.description, _MAX_DESCRIPTION)))
 
     def conclude(self, name: str, success: Text, *, is_done: bool, failure: Text | None = None) -> Report:
         """Report on the snapshot `name`. Without the list of snapshots, the result is unknown."""
@@ -127,7 +127,7 @@ class GuestWithSnapshots:
         if report.level is Severity.UNKNOWN:
             return replace(report, data=data)
         if not is_listed:
-            return replace(report, level=Severity.UNKNOWN, headline=_UNLISTED.format(guest=guest.label), data=data)
+            return replace(report, level=Severity.UNKNOWN, headline=UNLISTED.format(guest=guest.label), data=data)
         headline = failure if failure and not is_done else success
         return replace(report, headline=headline.format(**values), data=data)
 
@@ -149,7 +149,7 @@ def snapshot_reads(args: Args, facts: Facts) -> FollowupReads:
     return {**reads, "power_states": copies.bmc_reads(guest)}
 
 
-def with_dataset_reads(args: SnapshotArgs, reads: FollowupReads) -> FollowupReads:
+def with_dataset_reads(args: SnapshotArgs, reads: FollowupReads) -> StagedReads:
     """Once the guest's snapshots are known, also list those of the ZFS datasets in the selected one."""
 
     def dataset_reads(facts: Facts) -> FollowupReads:
@@ -214,10 +214,10 @@ def require_snapshot(snapshot: Snapshot) -> str:
     return precondition(_SAME_SNAPSHOT.format(name=snapshot.name), line)
 
 
-_DESCRIPTION = Text(
+DESCRIPTION = Text(
     "The snapshot's description: “{words}”", code="guest.snapshot-description", traits=FindingTrait.SHOWN_TO_DELEGATES
 )
-_UNLISTED = Text("Cannot read the snapshots of {guest}")
+UNLISTED = Text("Cannot read the snapshots of {guest}")
 _LISTED = Text("{name} ({age})")
 _WHICH_SNAPSHOTS = Text("the guest's snapshots")
 _WHICH_STORAGES = Text("the storage configuration")
