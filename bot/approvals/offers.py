@@ -2,6 +2,7 @@
 
 from dataclasses import replace
 
+from bot.approvals.deleted_snapshots import has_taken, list_deleted
 from bot.approvals.next_steps import NextStep
 from bot.approvals.repository import QueueEntry
 from bot.approvals.request import Request, State
@@ -31,6 +32,11 @@ def after_later_run(earlier: Request, later: Request) -> Request:
     is_overtaken = _overtakes(later, earlier)
     steps = tuple(step for step in earlier.next_steps if not _is_obsolete(step, later, is_overtaken=is_overtaken))
     return replace(earlier, next_steps=steps, overtaken_by=later.id if is_overtaken else earlier.overtaken_by)
+
+
+def after_deletion(earlier: Request, later: Request) -> Request:
+    """Outdate the request, and with it its Undo, if the later run has deleted a snapshot that it took."""
+    return replace(earlier, overtaken_by=later.id) if has_taken(earlier, list_deleted(later)) else earlier
 
 
 def _overtakes(later: Request, earlier: Request) -> bool:

@@ -74,6 +74,8 @@ CARE = {
     "guest snapshot {replicated} --ram": 2,
     "guest rollback {replicated} before": 25,
     "guest delsnapshot {replicated} before": 5,
+    "guest snapshot {replicated} later": 4,
+    "guest delsnapshot {replicated} before,later": 4,
     "guest backup {vmid}": 12,
 }
 # Only the drills of restores type these. {original} is a guest that has backups, whether or not it still exists.

@@ -140,7 +140,10 @@ class Goals:
         return snapshot is not None and snapshot.taken_s >= self.began_s
 
     def _guest_delsnapshot(self, vmid, planned):
-        return self._find_snapshot(vmid, planned) is None
+        """A plan lists a guest once for each snapshot, and must not drop one that was typed and still exists."""
+        typed = {choice.name for choice in self.args.snapshot.choices if choice.guest in {None, str(vmid)}}
+        left = {each.name for each in self.state.pve_of(planned["guest_node"]).snapshots if each.vmid == vmid}
+        return left.isdisjoint({planned["snapshot"], *typed})
 
     def _guest_rollback(self, vmid, planned):
         """A guest that ran runs again, and each replica is rolled back too unless the card said otherwise."""

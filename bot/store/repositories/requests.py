@@ -26,7 +26,7 @@ from sqlalchemy import (
 )
 from sqlalchemy.exc import IntegrityError
 
-from bot.approvals import family, offers, requirements, timers
+from bot.approvals import deleted_snapshots, family, offers, requirements, timers
 from bot.approvals.integrity import RequestEvent
 from bot.approvals.messages import OutboundMessage, about_cluster, merge_results
 from bot.approvals.next_steps import decode_next_steps, encode_next_steps
@@ -67,7 +67,7 @@ from bot.core.delegation import DELEGATION_KEY
 from bot.core.events import Event, EventType
 from bot.core.i18n import Text, literal
 from bot.core.identity import Account
-from bot.core.units import HOUR_US
+from bot.core.units import HOUR_US, SECOND_US
 from bot.ledger.mac import NO_MAC, RowMac
 from bot.store.db.clock import LAST_RESET_SEQ, DatabaseClock
 from bot.store.db.engine import read_tx, write_tx
@@ -86,6 +86,7 @@ MAX_REASON_LENGTH = 200
 # The earlier results that the end of a run can outdate.
 _OFFERS_AGE_US = 30 * 24 * HOUR_US
 _OFFERS_MAX = 50
+_SNAPSHOT_MARGIN_US = 24 * HOUR_US  # for a long list, and for a node whose clock is wrong
 _OUTPUT_COLUMN = "said"
 _FIELDS_WITHOUT_COLUMN = frozenset({"votes", "steps", "parent", "reminded_us", "result", "break_glass_reason"})
 # Building these frequent statements takes longer than running them.
@@ -446,6 +447,7 @@ class SqlRequestRepository:
         _compare_and_set(connection, request, _updated_fields(request, change, at_us))
         if _ends_own_run(request, change):  # before the audit log is locked, as for any other row
             self._withdraw_offers(connection, request, at_us)
+            self._withdraw_snapshot_undos(connection, request.with_step(change.step))
         _write_vote_and_step(connection, request.id, change)
         output = None
         if change.step is not None and change.step.progress is not Progress.STARTED:
@@ -468,14 +470,21 @@ class SqlRequestRepository:
 
     def _withdraw_offers(self, connection: Connection, later: Request, at_us: int) -> None:
         """Take the buttons that a run has outdated off the cluster's earlier results."""
-        for id_ in sorted(connection.execute(_select_offering(later, at_us)).scalars()):
+        self._revise(connection, _select_offering(later, at_us), partial(offers.after_later_run, later=later))
+
+    def _withdraw_snapshot_undos(self, connection: Connection, later: Request) -> None:
+        if deleted := deleted_snapshots.list_deleted(later):
+            self._revise(connection, _select_takers(later, deleted), partial(offers.after_deletion, later=later))
+
+    def _revise(self, connection: Connection, ids: Select[Any], revise: Callable[[Request], Request]) -> None:
+        for id_ in sorted(connection.execute(ids).scalars()):
             try:
                 earlier = _read_request(connection, id_, locked=True)
             except _DECODE_ERRORS:
                 continue
             if earlier is None:
                 continue
-            after = offers.after_later_run(earlier, later)
+            after = revise(earlier)
             if after == earlier:
                 continue
             values = {"next_steps": after.next_steps, "overtaken_by": after.overtaken_by}
@@ -504,6 +513,21 @@ def _select_offering(later: Request, at_us: int) -> Select[Any]:
         .where(can_repeat | table.c.next_steps.is_not(None))
         .order_by(table.c.created_us.desc())
         .limit(_OFFERS_MAX)
+    )
+
+
+def _select_takers(later: Request, deleted: Sequence[Any]) -> Select[Any]:
+    """Select the requests that may have taken these snapshots: they name one, and ended at about its time."""
+    matches = []
+    for stored in deleted:
+        taken_us = stored.get("snapshot_time", 0) * SECOND_US
+        is_near = table.c.ended_us.between(taken_us - _SNAPSHOT_MARGIN_US, taken_us + _SNAPSHOT_MARGIN_US)
+        matches.append(is_near & table.c.plan_text.contains(json.dumps(stored.get("snapshot")), autoescape=True))
+    return select(table.c.id).where(
+        table.c.cluster == later.cluster,
+        table.c.state.in_([State.SUCCEEDED, State.RECONCILED]),
+        table.c.overtaken_by == "",
+        or_(*matches),
     )
 
 

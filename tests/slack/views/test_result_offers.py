@@ -44,6 +44,19 @@ def test_unrelated_change_keeps_start(site, line):
     assert "Start" in site.buttons(forced)
 
 
+def test_undo_of_a_snapshot_ends_with_its_deletion(site):
+    listed, other_guest, other_name = (
+        site.finish(f"guest snapshot {words}") for words in ("200,300 first", "100 first", "300 second")
+    )
+    assert "guest delsnapshot 200,300 first" in site.text(listed)
+    site.finish("guest snapshot 300 third")
+    deletion = site.finish("guest delsnapshot 300 first,third")
+    assert site.get(deletion).state is State.SUCCEEDED
+    assert "Undo" not in site.text(listed)
+    assert f"Outdated by the later request {deletion}" in site.text(listed)
+    assert all("Undo" in site.text(id_) for id_ in (other_guest, other_name))
+
+
 def test_denied_next_step_stays_on_offer(site, hung):
     site.act(InteractionType.DENY, site.submit(site.buttons(hung)["Force off"]))
     assert "Force off" in site.buttons(hung)
