@@ -8,8 +8,11 @@ from bot.cluster.ha.commands import CrmCommands
 from bot.cluster.ha.package import HaPackage
 from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.host.candidates import Candidates
+from bot.cluster.host.daemon_crashes import may_have_crashed
 from bot.cluster.host.daemon_probe import PORTS, DaemonProbe
 from bot.cluster.host.logs.daemon_log import DaemonLog
+from bot.cluster.host.logs.daemon_starts import DaemonStarts
+from bot.cluster.host.logs.error_log import ErrorLog
 from bot.cluster.host.network.interfaces_file import ConfiguredPorts
 from bot.cluster.host.services import Daemons, DisabledUnits, Services
 from bot.cluster.quorum.qdevice import QdeviceDaemon, QdeviceLog, qdevice_log_queries
@@ -25,6 +28,7 @@ class CauseFacts(FactGroup):
     Attributes:
         daemon_log: The journal of each node's `Daemons.first_failed`.
         pvedaemon_log: Its journal where its port does not answer. Likewise for pveproxy and spiceproxy.
+        errors: With `starts`, read where a daemon may have crashed.
     """
 
     commands: PerNode[CrmCommands] = NO_ANSWERS
@@ -37,6 +41,8 @@ class CauseFacts(FactGroup):
     pvedaemon_log: PerNode[DaemonLog] = NOT_QUERIED
     pveproxy_log: PerNode[DaemonLog] = NOT_QUERIED
     spiceproxy_log: PerNode[DaemonLog] = NOT_QUERIED
+    errors: PerNode[ErrorLog] = NOT_QUERIED
+    starts: PerNode[DaemonStarts] = NOT_QUERIED
 
     def log_of_silent(self, node: NodeName, unit: str) -> DaemonLog | None:
         logs = {"pvedaemon": self.pvedaemon_log, "pveproxy": self.pveproxy_log, "spiceproxy": self.spiceproxy_log}
@@ -60,6 +66,7 @@ def cause_followups(
     units = [(node, states.by_name) for node, states in daemons.by_node.items()]
     units += [(node, states.by_name) for node, states in services.by_node.items()]
     stopped = [node for node, by_name in units if not all(service.is_running for service in by_name.values())]
+    crashed = [node for node, by_name in units if any(may_have_crashed(*unit) for unit in by_name.items())]
     outdated = [
         node for node, package in packages.by_node.items() if package.has_stale_rejoin_bug and node in views.ids
     ]
@@ -69,6 +76,8 @@ def cause_followups(
             node: DaemonLog.argv(states.first_failed) for node, states in daemons.by_node.items() if states.first_failed
         },
         **{f"{unit}_log": dict.fromkeys(_silent_on(probes, unit), DaemonLog.argv(unit)) for unit in PORTS},
+        "errors": dict.fromkeys(crashed, ErrorLog.ARGV),
+        "starts": dict.fromkeys(crashed, DaemonStarts.ARGV),
         "ports": dict.fromkeys(sorted(cut_off), ConfiguredPorts.ARGV),
         "qdevice_log": qdevice_log_queries(qdevices),
         "ha_package": dict.fromkeys(outdated, HaPackage.ARGV),

@@ -14,10 +14,12 @@ from bot.cluster.health.node_health import FREE
 from bot.cluster.health.nodes.watchdog_reset import may_hold_watchdog
 from bot.cluster.health.pmxcfs import ALSO_ENABLE, hosts_fix
 from bot.cluster.host.cluster_units import FIREWALL, LRM, QDEVICE, RRDCACHED, SCHEDULER, STARTABLE
+from bot.cluster.host.daemon_crashes import Crash, find_crash
 from bot.cluster.host.file_systems import CHECK_DISK, FREE_SPACE, FileSystem, FileSystems, Need
+from bot.cluster.host.logs.daemon_starts import DaemonStarts
 from bot.cluster.host.repair_advice import THEN_RESTART_PMXCFS, THEN_START_UNITS, advise_start, start_command
 from bot.cluster.host.root_disk import FULL_INODES, FULL_KIB
-from bot.cluster.host.services import HA_UNITS, PMXCFS, RESTARTABLE, WATCHDOG_MUX, Service
+from bot.cluster.host.services import COROSYNC, HA_UNITS, PMXCFS, RESTARTABLE, WATCHDOG_MUX, Service
 from bot.cluster.host.unit_faults import UnitFaults
 from bot.cluster.quorum import qdevice_votes
 from bot.core.action import Finding
@@ -64,6 +66,24 @@ def _services(facts: Facts, node: NodeName) -> dict[str, Service]:
     return {unit: service for read in reads if read for unit, service in read.by_name.items()}
 
 
+def crash_of(facts: Facts, node: NodeName, unit: str) -> Crash | None:
+    service = _services(facts, node).get(unit)
+    log = facts.causes.errors.by_node.get(node)
+    if service is None or log is None:
+        return None
+    return find_crash(unit, service, log, facts.causes.starts.by_node.get(node, DaemonStarts()))
+
+
+def repair_crashes(facts: Facts, node: NodeName, unit: str) -> Repair | None:
+    """Return what to check if the unit crashes at every start. A full disk can cause that, and has its own repair."""
+    crash = crash_of(facts, node, unit)
+    if crash is None or not crash.is_repeated or not can_run_repair(facts, node):
+        return None
+    verify = _VERIFY_FILE.format(file=crash.file) if crash.file else _VERIFY_ALL
+    then_start = _THEN_START_COROSYNC if unit == COROSYNC else THEN_START_UNITS.format(units=unit)
+    return _manual(node, _START_IS_FUTILE, verify, _IF_INTACT, then_start)
+
+
 def _needs_qdevice(facts: Facts, node: NodeName) -> bool:
     views = facts.views
     daemon = facts.daemon.by_node.get(node)
@@ -89,7 +109,8 @@ def start_unit(facts: Facts, node: NodeName, unit: str) -> Repair | None:
     if log and log.write_failure:
         return restart_pmxcfs(facts, node)
     protection = protect_newer_disks(facts, node, only_sends=True) if {LRM, SCHEDULER} & set(units) else None
-    return protection or _start(facts, node, units, QDEVICE if units == [QDEVICE] else "")
+    obstacle = protection or repair_crashes(facts, node, unit)
+    return obstacle or _start(facts, node, units, QDEVICE if units == [QDEVICE] else "")
 
 
 def _is_unlisted(facts: Facts, node: NodeName) -> bool:
@@ -121,6 +142,8 @@ def start_pmxcfs(facts: Facts, node: NodeName) -> Repair:
         repair = replace(_manual(node, obstacle.fix, then_start, _SEE_LOG.format(unit=PMXCFS)), cause=obstacle.cause)
     elif service.is_running or service.is_changing:
         return inspect
+    elif after_crashes := repair_crashes(facts, node, PMXCFS):
+        repair = after_crashes
     elif node in facts.views.by_node:
         repair = protect_newer_disks(facts, node) or repair
     if facts.causes.is_disabled(node, PMXCFS):
@@ -238,6 +261,14 @@ def _manual(node: NodeName, *steps: Text) -> Repair:
 
 
 _HANG_FIRST = Text("{node} cannot safely rejoin while /etc/pve does not answer on {hung}")
+_START_IS_FUTILE = Text("Another start is unlikely to help")
+_VERIFY_FILE = Text(
+    "On {node}, find the file's package (`dpkg -S {file}`), check it with `dpkg --verify`, and reinstall it if it is "
+    "damaged"
+)
+_VERIFY_ALL = Text("On {node}, look for damaged packages with `dpkg --verify`, and reinstall them")
+_IF_INTACT = Text("Otherwise, look for an incomplete upgrade, or test the node's memory")
+_THEN_START_COROSYNC = Text("Then run `{suggestion}`").suggest("corosync start --node {target}", has_button=False)
 _CAUSE = Text("Cause: {meaning}")
 _NAME_UNRESOLVED = Text("Its host name does not resolve to a non-loopback address")
 _INSPECT = Text("On {node}: {log_command}").suggest_log("systemctl status pve-cluster")

@@ -6,6 +6,7 @@ from bot.cluster.host.bystanders import Bystanders
 from bot.cluster.host.cluster_units import STARTABLE, StrayFiles
 from bot.cluster.host.daemon_probe import PORTS, PROBED, DaemonProbe
 from bot.cluster.host.logs.daemon_log import DaemonLog
+from bot.cluster.host.logs.daemon_starts import DaemonStarts
 from bot.cluster.host.services import PMXCFS
 from bot.demo.cluster.handlers import etc_pve, ha
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
@@ -53,7 +54,8 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
         return _probe(host)
     if argv and argv == Bystanders.argv(argv[-1]):
         return ProcessOutput(f"0    1400       1 {'pmxcfs' if argv[-1] == PMXCFS else argv[-1]}\n")
-    return ProcessOutput() if argv == StrayFiles.ARGV or argv in map(DaemonLog.argv, STARTABLE) else None
+    is_empty = argv in {StrayFiles.ARGV, DaemonStarts.ARGV} or argv in map(DaemonLog.argv, STARTABLE)
+    return ProcessOutput() if is_empty else None
 
 
 SCRIPTS: Scripts = {
