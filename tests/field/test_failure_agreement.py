@@ -76,7 +76,8 @@ def test_commands_and_alerts_agree(tasks, places):
 def test_slips_stay_visible_in_tasks():
     report = run(Site(tasks=SLIPS), "tasks --all").report
     assert {finding.level for finding in report.findings if finding.code.startswith("tasks.")} == {Severity.NOTE}
-    assert {failure["no_fault"] for failure in report.data["failed"]} == {"aborted", "refused", "died"}
+    verdicts = {(failure["no_fault"], failure["lock_timeout"]) for failure in report.data["failed"]}
+    assert verdicts == {("aborted", False), ("refused", False), ("died", False), (None, True)}
 
 
 @pytest.mark.parametrize("line", ["tasks --node pve02", "tasks pve02"])

@@ -1,6 +1,6 @@
 """The arguments and facts of `guests`, and the guests that they describe."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import KW_ONLY, dataclass, field, replace
 from functools import cached_property
 from typing import Self
@@ -13,6 +13,7 @@ from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
 from bot.cluster.ha.config import HaResources, HaRules
 from bot.cluster.ha.status import Ha, Lrms
 from bot.cluster.health import facts as health
+from bot.cluster.health.guests import failed_starts
 from bot.cluster.health.inquorate_guests import InquorateFacts, InquorateGuests
 from bot.cluster.health.listing import ListingFacts
 from bot.cluster.health.load import LoadFacts
@@ -37,7 +38,7 @@ from bot.cluster.pve.storage.replication import Replication
 from bot.cluster.pve.storage.space import StorageSpace
 from bot.cluster.pve.storage.storages import Storages
 from bot.cluster.pve.tasks.activity import RecentTasks
-from bot.cluster.pve.tasks.history import BACKUP, TaskEntry, TaskHistory
+from bot.cluster.pve.tasks.history import BACKUP, TaskEntry, TaskHistory, TaskLogs
 from bot.cluster.pve.usage import ClusterUsage, GuestStatus
 from bot.cluster.pve.vzdump_jobs import PoolMembers, VzdumpJobs
 from bot.cluster.room import Pools
@@ -48,6 +49,7 @@ from bot.core.delegate_findings import screen_findings
 from bot.core.guest_selector import GuestSelector, guest_type
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName, truncate
+from bot.core.reads import LaterReads
 from bot.core.supplied_facts import VisibleGuests
 
 UNKNOWN = "unknown"
@@ -162,6 +164,7 @@ class Facts(ListingFacts):
     exits: PerNode[GuestExits] = NOT_QUERIED
     kernel_logs: PerNode[KernelLog] = NOT_QUERIED
     failures: FailureFacts = field(default_factory=FailureFacts, kw_only=True)
+    start_logs: PerNode[TaskLogs] = field(default=NOT_QUERIED, kw_only=True)
     visible: VisibleGuests = field(default_factory=VisibleGuests, kw_only=True)
     protected: ProtectedGuests = field(default_factory=ProtectedGuests, kw_only=True)
     storages: PerNode[Storages] = field(default=NOT_QUERIED, kw_only=True)
@@ -203,6 +206,7 @@ class Facts(ListingFacts):
             thin_pools=self.thin_pools,
             zfs_pools=self.zfs_pools,
             processes=self.processes,
+            start_logs=self.start_logs,
             processes_again=self.processes_again,
             guest_index=PerNode({node: index for node, index in self.index.by_node.items() if node == self.member}, {}),
         )
@@ -294,6 +298,10 @@ class Facts(ListingFacts):
         return "disabled" if state == "stopped" and resources.by_sid[sid].state == "disabled" else state
 
 
+def _start_log_reads(facts: Facts) -> Mapping[NodeName, tuple[str, ...]]:
+    return failed_starts.log_reads(facts.health, facts.exits, facts.kernel_logs)
+
+
 def followup_reads(args: GuestsArgs, facts: Facts) -> FollowupReads:
     reads = facts.followups(
         index=GuestIndex.ARGV,
@@ -310,7 +318,7 @@ def followup_reads(args: GuestsArgs, facts: Facts) -> FollowupReads:
     nodes = (*facts.base.readers, *facts.sources)
     reads = {**reads, **{name: dict.fromkeys(nodes, argv) for name, argv in on_each_node.items()}}
     reads = {**reads, "processes_again": dict.fromkeys(facts.processes.by_node, GuestProcesses.ARGV)}
-    reads = {**reads, **facts.failures.followup_reads()}
+    reads = {**reads, **facts.failures.followup_reads(), "start_logs": LaterReads(_start_log_reads)}
     reads = {**reads, **followups_in("inquorate", InquorateFacts.followup_reads(facts.base.views))}
     if args.guest is None:
         return reads

@@ -1,5 +1,6 @@
 """Group the failed tasks that repeat. `bot.cluster.task_failures` decides which are unresolved."""
 
+from collections.abc import Sequence
 from dataclasses import dataclass, field
 
 from bot.actions.tasks.facts import Args, Facts, failures_in_period, is_backup_job, recent_tasks
@@ -10,6 +11,7 @@ from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.measures import NO_MEASURES
 from bot.cluster.pve.tasks.excuses import Excuse
 from bot.cluster.pve.tasks.history import TaskEntry, TaskErrors
+from bot.cluster.task_failures.lock_timeouts import LockTimeout
 from bot.cluster.task_failures.tasks import FailureFacts, TaskFailure
 from bot.core.i18n import Text
 from bot.core.names import NodeName
@@ -23,7 +25,9 @@ class Failure:
         task: The latest one.
         errors: From its log; None if that was not read.
         is_resolved: Whether the same task succeeded later, or its goal was reached in another way.
-        excuse: Why it is no fault, if it is none.
+        error: Its quote, for the first of `guests`.
+        excuse: Why it blames nothing, if it does not.
+        lock: What it waited for, if it timed out on a lock.
         dismissal: Who dismissed it and why, if anyone did.
         guests: Those of the latest task to which the verdict applies.
         keys: What a dismissal stores.
@@ -34,7 +38,9 @@ class Failure:
     errors: TaskErrors | None
     count: int
     is_resolved: bool
+    error: str = field(kw_only=True)
     excuse: Excuse | None = field(default=None, kw_only=True)
+    lock: LockTimeout | None = field(default=None, kw_only=True)
     dismissal: Text | None = field(default=None, kw_only=True)
     guests: tuple[int, ...] = field(default=(), kw_only=True)
     keys: tuple[str, ...] = field(default=(), kw_only=True)
@@ -53,11 +59,12 @@ class _Verdict:
 
 
 def find_failures(args: Args, facts: Facts, vmid: int | None, *, by_guest: bool = False) -> list[Failure]:
-    """Return the failures of one guest or of all: unresolved, dismissed, faultless, then resolved, each newest first.
+    """Return the failures of one guest or of all: unresolved, dismissed, excused, then resolved, each newest first.
 
     With `by_guest`, a backup of several guests gives one for each.
     """
-    by_task = _judge_tasks(args, facts, vmid)
+    tasks = failures_in_period(args, facts)
+    by_task = _judge_tasks(tasks, facts, vmid)
     failures = []
     for node in facts.history.by_node:
         groups: dict[object, list[tuple[TaskEntry, _Verdict, list[TaskFailure]]]] = {}
@@ -75,7 +82,9 @@ def find_failures(args: Args, facts: Facts, vmid: int | None, *, by_guest: bool 
                 facts.errors_of(node, task),
                 len(group),
                 verdict.is_resolved,
+                error=_quote(parts),
                 excuse=verdict.excuse,
+                lock=tasks.examine_timeout(parts[0]) if verdict.excuse is Excuse.LOCKED else None,
                 dismissal=verdict.dismissal,
                 guests=tuple(part.vmid for part in parts if part.vmid),
                 keys=tuple(part.key for _, _, of_task in group for part in of_task),
@@ -84,11 +93,18 @@ def find_failures(args: Args, facts: Facts, vmid: int | None, *, by_guest: bool 
     return sorted(failures, key=_order)
 
 
+def _quote(parts: Sequence[TaskFailure]) -> str:
+    first = parts[0]
+    return first.error if all(part.error == first.error for part in parts) else f"{first.vmid}: {first.error}"
+
+
 def _order(failure: Failure) -> tuple[bool, bool, bool, int]:
     return failure.is_resolved, bool(failure.excuse), bool(failure.dismissal), -failure.task.started_s
 
 
-def _judge_tasks(args: Args, facts: Facts, vmid: int | None) -> dict[TaskEntry, dict[_Verdict, list[TaskFailure]]]:
+def _judge_tasks(
+    tasks: FailureFacts, facts: Facts, vmid: int | None
+) -> dict[TaskEntry, dict[_Verdict, list[TaskFailure]]]:
     """Return each task's failures by verdict. A failed start on a migration's target has that of the migration."""
     # `tasks` reads no quorum, so it has no record. The subjects of tasks are judged without one.
     subjects = health.Facts(
@@ -103,7 +119,6 @@ def _judge_tasks(args: Args, facts: Facts, vmid: int | None) -> dict[TaskEntry, 
         services=facts.services,
         daemons=facts.daemons,
     )
-    tasks = failures_in_period(args, facts)
     by_task: dict[TaskEntry, dict[_Verdict, list[TaskFailure]]] = {}
     for failure in tasks.all_failures:
         if vmid not in {None, failure.vmid}:

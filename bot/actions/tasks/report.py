@@ -16,6 +16,7 @@ from bot.actions.tasks.facts import (
 from bot.actions.tasks.failures import Failure, find_failures, unattributed_backups
 from bot.cluster.fitness import Fitness
 from bot.cluster.health import facts as health
+from bot.cluster.health.guests.held_locks import find_held_locks
 from bot.cluster.health.guests.locks import describe_own_locks, find_stale_locks
 from bot.cluster.health.guests.quorum_effects import without_refused_changes
 from bot.cluster.health.guests.stuck_tasks import find_stuck_tasks
@@ -30,11 +31,13 @@ from bot.cluster.pve.tasks.operations import BY_TYPE, REFRESH
 from bot.cluster.pve.usage import ClusterUsage
 from bot.cluster.recent_evidence.subjects import GuestEvidence
 from bot.cluster.task_failures.findings import FIX_REFRESH
+from bot.cluster.task_failures.lock_timeouts import describe_timeout
 from bot.core.action import NOT_QUERIED, Finding, Json, Report, Severity, Subject, Table
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName, abbreviate
 from bot.core.times.spans import format_rough
+from bot.core.units import HOUR_S
 
 _MAX_FAILURES, _MAX_RUNNING, _MAX_WITH_ALL = 5, 8, 100
 
@@ -57,9 +60,11 @@ def report(args: Args, facts: Facts, _after: Facts) -> Report:
     has_backup = any(failure.task.type == BACKUP and failure.is_open for failure in failures)
     hidden = len(failures) - len(shown) + len(running) - len(rows)
     hidden += 0 if args.all else len(blocked[_MAX_FAILURES:])
+    timeouts = _count_recent_timeouts(failures, facts.now_s)
+    quiet_level = Severity.NOTE if timeouts else Severity.GOOD
     result = Report(
-        Severity.WARNING if open_count or blocked else Severity.UNKNOWN if gaps else Severity.GOOD,
-        _headline(args, vmid, open_count, len(running), is_partial=bool(gaps)),
+        Severity.WARNING if open_count or blocked else Severity.UNKNOWN if gaps else quiet_level,
+        _headline(args, vmid, _count(open_count, timeouts, len(running), is_partial=bool(gaps))),
         pairs=tuple(_pairs(args, facts, resolved_count)),
         findings=(
             *blocked[: _MAX_WITH_ALL if args.all else _MAX_FAILURES],
@@ -84,7 +89,12 @@ def _request_evidence(args: Args, facts: Facts, vmid: int | None) -> GuestEviden
     guest = facts.guests.any.by_id.get(vmid or 0) if facts.guests.any else None
     if guest is None or guest.node not in facts.history.by_node:
         return None
-    cluster = health.Facts(
+    subject = Subject((NodeName(guest.node),), (guest.id,))
+    return GuestEvidence(subject, _health_facts(facts), failures_in_period(args, facts))
+
+
+def _health_facts(facts: Facts) -> health.Facts:
+    return health.Facts(
         quorum=NOT_QUERIED,
         members=facts.members,
         conf=NOT_QUERIED,
@@ -93,8 +103,6 @@ def _request_evidence(args: Args, facts: Facts, vmid: int | None) -> GuestEviden
         work=facts.work,
         metrics=facts.metrics,
     )
-    subject = Subject((NodeName(guest.node),), (guest.id,))
-    return GuestEvidence(subject, cluster, failures_in_period(args, facts))
 
 
 def _describe_failures(args: Args, facts: Facts, failures: Sequence[Failure]) -> Iterator[Finding]:
@@ -111,13 +119,14 @@ def _offer_dismissal(failures: Sequence[Failure]) -> Iterator[Text]:
 
 
 def _find_blocked(facts: Facts) -> Iterator[Finding]:
-    """Yield the tasks that seem stuck, and the locks that nobody is known to hold."""
+    """Yield the tasks that seem stuck or block others, and the locks that nobody is known to hold."""
 
     def usage_of(node: NodeName) -> ClusterUsage | None:
         return facts.metrics.by_node[node].usage if node in facts.metrics.by_node else None
 
     histories = facts.history.by_node
     yield from find_stuck_tasks(histories, facts.log_times, facts.running_backups, usage_of)
+    yield from find_held_locks(_health_facts(facts), histories)
     for source, index in facts.guests.by_node.items():
         online = (name for name, entry in facts.members.by_node[source].nodes.items() if entry.online)
         details = facts.snapshots.any, facts.change_times.any
@@ -138,8 +147,20 @@ def _running(args: Args, facts: Facts, vmid: int | None) -> list[TaskEntry]:
     return sorted(tasks, key=lambda task: task.started_s)
 
 
-def _headline(args: Args, vmid: int | None, failed: int, running: int, *, is_partial: bool) -> Text:
-    counts = (COUNTS if failed else NONE_FOUND if is_partial else NONE_FAILED).format(failed=failed, running=running)
+def _count_recent_timeouts(failures: Sequence[Failure], now_s: int) -> int:
+    """Count the series of timeouts on a lock that went on into the last hour."""
+    return sum(failure.count for failure in failures if failure.lock and now_s - failure.task.started_s <= HOUR_S)
+
+
+def _count(failed: int, timeouts: int, running: int, *, is_partial: bool) -> Text:
+    if failed:
+        return COUNTS.format(failed=failed, running=running)
+    if timeouts:
+        return _TIMED_OUT.format(n=timeouts, running=running)
+    return (NONE_FOUND if is_partial else NONE_FAILED).format(running=running)
+
+
+def _headline(args: Args, vmid: int | None, counts: Text) -> Text:
     if vmid is not None:
         return OF_GUEST.format(vmid=vmid, counts=counts)
     return (OF_NODE.format(node=args.node) if args.node else OF_CLUSTER).format(counts=counts)
@@ -170,20 +191,20 @@ def describe_failure(failure: Failure, now_s: int) -> Finding:
     task, errors = failure.task, failure.errors or TaskErrors()
     backups = {id_: error for id_, error in errors.failed_backups.items() if id_ in failure.guests}
     guests = tuple(backups) or ((task.vmid,) if task.vmid else ())
-    error = next(iter(backups.values()), errors.after_status(task.status))
-    if len(set(backups.values())) > 1:
-        error = f"{guests[0]}: {error}"
     text = (FAILED if failure.count == 1 else FAILED_REPEATEDLY).format(
         task=f"{task.type} {abbreviate([*map(str, guests)], 10) or task.id}".strip(),
         node=failure.node,
         n=failure.count,
         span=format_rough(now_s - (task.ended_s or now_s)),
-        error=error,
+        error=failure.error,
     )
     subject = Subject((failure.node,), guests)
     read_log = suggest_log(task)
     if failure.is_resolved:
         text = join_texts((text, HAS_SUCCEEDED), ". ").with_code("tasks.resolved")
+        return Finding(Severity.NOTE, text, read_log, subject=subject)
+    if failure.lock:
+        text = join_texts((text, describe_timeout(failure.lock)), ". ").with_code("tasks.lock-timeout")
         return Finding(Severity.NOTE, text, read_log, subject=subject)
     if failure.excuse:
         text = join_texts((text, _EXCUSES[failure.excuse]), ". ").with_code("tasks.no-fault")
@@ -229,6 +250,7 @@ def _data(
     shorter = _shorter_periods(args, facts)
     return {
         "guest": vmid,
+        "node": args.node,
         "failed": [_failure_data(failure) for failure in failures],
         "running": [_task_data(task) for task in running],
         "covered_since_s": {node: shorter.get(node) or since_s(args, facts) for node in facts.history.by_node},
@@ -257,7 +279,9 @@ def _failure_data(failure: Failure) -> Json:
         "failed_guests": {str(id_): error for id_, error in errors.failed_backups.items()} if errors else None,
         "count": failure.count,
         "resolved": failure.is_resolved,
-        "no_fault": failure.excuse.value if failure.excuse else None,
+        "error": failure.error,
+        "no_fault": failure.excuse.value if failure.excuse and not failure.lock else None,
+        "lock_timeout": failure.lock is not None,
         "dismissed": failure.dismissal.render("en") if failure.dismissal else None,
     }
 
@@ -266,6 +290,7 @@ UNREADABLE = Text("Cannot list the tasks: no node could be read")
 OF_CLUSTER, OF_NODE = Text("Tasks: {counts}"), Text("Tasks on {node}: {counts}")
 OF_GUEST = Text("Tasks of guest {vmid}: {counts}")
 COUNTS = Text("{failed} failed, {running} running")
+_TIMED_OUT = Text("{n} timed out on a lock, {running} running")
 NONE_FAILED = Text("no unresolved failure, {running} running")
 NONE_FOUND = Text("no unresolved failure in what could be read, {running} running")
 PERIOD, RESOLVED, RUNNING = Text("Period"), Text("Resolved"), Text("Running tasks")

@@ -55,11 +55,13 @@ class Read:
 
     Attributes:
         followup: Returns the command for each node to ask, given the other facts. Otherwise all run the fact's `ARGV`.
+        into: A field that `Facts` has for it, if another check reads the same fact in an earlier round.
         is_state: Ignored. The fact's `MASKS` decide what a recording keeps.
     """
 
     fact: type[Any]
     followup: Callable[[Facts], Mapping[NodeName, tuple[str, ...]]] | None = None
+    into: str = field(default="", kw_only=True)
     is_state: bool = field(default=False, kw_only=True)
 
 
@@ -316,8 +318,8 @@ def with_reads[F: Facts](checks: Iterable[Check]) -> Callable[[type[F]], type[F]
 
     def add_fields(facts: type[F]) -> type[F]:
         annotations = inspect.get_annotations(facts)
-        for read in _combine_reads(checks):
-            name, default = field_of(read.fact), NOT_QUERIED if read.followup else NO_ANSWERS
+        for name, read in _combine_reads(checks).items():
+            default = NOT_QUERIED if read.followup else NO_ANSWERS
             annotations[name] = PerNode[read.fact]  # type: ignore[name-defined]
             setattr(facts, name, field(default=default, kw_only=True, metadata={FOLLOWUP: read.followup}))
         facts.__annotations__ = annotations
@@ -326,14 +328,15 @@ def with_reads[F: Facts](checks: Iterable[Check]) -> Callable[[type[F]], type[F]
     return add_fields
 
 
-def _combine_reads(checks: Iterable[Check]) -> list[Read]:
-    """Return one read for each fact, which asks every node that any of the checks needs."""
-    by_fact: dict[type[Any], Read] = {}
+def _combine_reads(checks: Iterable[Check]) -> dict[str, Read]:
+    """Return one read for each field, which asks every node that any of the checks needs."""
+    by_field: dict[str, Read] = {}
     for check in checks:
         for read in check.reads:
-            earlier = by_fact.get(read.fact)
-            by_fact[read.fact] = _combine(earlier, read) if earlier else read
-    return [*by_fact.values()]
+            name = read.into or field_of(read.fact)
+            earlier = by_field.get(name)
+            by_field[name] = _combine(earlier, read) if earlier else read
+    return by_field
 
 
 def _combine(earlier: Read, later: Read) -> Read:
@@ -342,7 +345,7 @@ def _combine(earlier: Read, later: Read) -> Read:
     select_later = later.followup
     if select_earlier is None or select_later is None:
         return Read(later.fact)
-    return Read(later.fact, lambda facts: {**select_earlier(facts), **select_later(facts)})
+    return replace(later, followup=lambda facts: {**select_earlier(facts), **select_later(facts)})
 
 
 def unread(facts: Facts, *reads: PerNode[Any]) -> Iterator[str]:

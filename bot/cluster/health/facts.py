@@ -48,6 +48,7 @@ from bot.cluster.pve.pools import StorageLog, ThinPools, ZfsPools
 from bot.cluster.pve.run_record import RunRecords
 from bot.cluster.pve.storage.replication import Replication, ReplicationStates
 from bot.cluster.pve.storage.storages import Storage, Storages
+from bot.cluster.pve.tasks.history import TaskLogs
 from bot.cluster.pve.usage import ClusterUsage, StorageUsage
 from bot.cluster.pveceph.followups import Queries, retry_query, with_retry
 from bot.cluster.pveceph.health import CephStatus
@@ -89,6 +90,7 @@ class Facts(Membership):
         bmc: What the BMCs of silent nodes report. Only `power_followups` requests it.
         balancer: Read only while HA is in use, and a node is missing or holds newer disks.
         ceph: The first, quick read. Checks use `ceph_answers`, which includes `ceph_retry`.
+        start_logs: The logs of the failed starts of guests that should run.
     """
 
     shared: PerNode[SharedConf] = NO_ANSWERS
@@ -141,6 +143,7 @@ class Facts(Membership):
     bmc: PerNode[BmcState] = field(default=NOT_QUERIED, kw_only=True)
     balancer: PerNode[LoadBalancer] = field(default=NOT_QUERIED, kw_only=True)
     ceph_retry: PerNode[CephStatus] = field(default=NOT_QUERIED, kw_only=True)
+    start_logs: PerNode[TaskLogs] = field(default=NOT_QUERIED, kw_only=True)
     inquorate: InquorateFacts = field(default_factory=InquorateFacts, kw_only=True)
     absences: LongAbsenceFacts = field(default_factory=LongAbsenceFacts, kw_only=True)
 

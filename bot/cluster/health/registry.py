@@ -17,6 +17,7 @@ from bot.cluster.health.guests import (
     backups,
     copies,
     down,
+    failed_starts,
     frozen,
     interrupted,
     locks,
@@ -31,6 +32,7 @@ from bot.cluster.health.ha import services as ha_services
 from bot.cluster.health.nodes import (
     boot_loader,
     certs,
+    crashes,
     drained,
     general,
     hung_daemons,
@@ -152,6 +154,8 @@ def run(checks: Iterable[Check], facts: Facts) -> list[Finding]:
 
     findings = explain_down_daemons(facts, findings)
     findings = offer_repairs(facts, findings)
+    findings = [*crashes.explain_crashes(facts, findings)]
+    findings = [*failed_starts.explain_ha_errors(facts, findings)]
     return units.merge_unit_faults(facts, findings)
 
 

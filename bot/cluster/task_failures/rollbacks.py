@@ -33,5 +33,5 @@ def _has_begun(failure: TaskFailure) -> bool:
     """Rule out the refusals before the first disk (pve-guest-common 6.0.2, AbstractConfig.pm: snapshot_rollback)."""
     if "got lock request timeout" in failure.error:  # a shared storage is locked for each disk in turn
         return True
-    is_refused = failure.excuse is Excuse.REFUSED or failure.error.startswith(("can't rollback", "unable to rollback"))
-    return not is_refused
+    is_refused = failure.excuse in {Excuse.REFUSED, Excuse.LOCKED}
+    return not (is_refused or failure.error.startswith(("can't rollback", "unable to rollback")))

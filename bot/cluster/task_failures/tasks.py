@@ -28,7 +28,7 @@ from bot.cluster.pve.tasks.operations import (
     STOP,
 )
 from bot.cluster.pve.vzdump_jobs import VzdumpJobs
-from bot.cluster.task_failures import backup_runs
+from bot.cluster.task_failures import backup_runs, lock_timeouts
 from bot.cluster.task_failures.backup_attempts import Attempt
 from bot.core.action import NOT_QUERIED, FactGroup, FollowupReads, PerNode, followups_in
 from bot.core.i18n import Text
@@ -116,7 +116,7 @@ class TaskFailure:
         is_of_start: Whether the guest failed to start, be it on the target of a migration.
         earlier: The UPIDs of the unresolved attempts before it.
         is_scheduled: Whether it may be a run of a backup job.
-        excuse: Why it is no fault, if it is none.
+        excuse: Why it blames no storage, node or guest, if it does not.
         dismissal: Who dismissed it and why, if anyone did.
         is_after_backup: Whether it is of a backup task that had finished its guests, as when the job's hook fails.
         upgrades: Those between the last success and the first failure, by node. Only `unresolved` sets them.
@@ -280,6 +280,23 @@ class FailureFacts(FactGroup):
             tasks += [task for task in history.tasks if task.ended_s and task.ended_s >= since_s]
         return sorted(filter(self._is_counted, tasks), key=_order, reverse=True)
 
+    def quote(self, task: TaskEntry, vmid: int | None = None) -> str:
+        """Return the error that stands for a failed task, or for one guest of a backup.
+
+        A migration's own error only says that the start on its target failed.
+        """
+        quoted = self.find_quoted_task(task)
+        return self.logs.by_node.get(NodeName(quoted.node), TaskLogs()).explain(quoted, vmid)
+
+    def find_quoted_task(self, task: TaskEntry) -> TaskEntry:
+        start = self._start_on_target(task) if operation_of(task) == MIGRATE else None
+        return start if start and start.has_failed else task
+
+    def examine_timeout(self, failure: TaskFailure) -> lock_timeouts.LockTimeout:
+        """Return what a failure with `Excuse.LOCKED` was waiting for."""
+        tasks = (task for history in self.history.by_node.values() for task in history.tasks)
+        return lock_timeouts.examine_timeout(self.find_quoted_task(failure.task), failure.error, tasks)
+
     def is_resolved(self, failure: TaskFailure) -> bool:
         """Return whether the task has succeeded since, or its goal was reached in another way."""
         task = failure.task
@@ -287,6 +304,8 @@ class FailureFacts(FactGroup):
             return True
         if task.type == BACKUP:
             return self._is_backed_up(failure, failure.vmid) if failure.vmid else not self.awaited_storages(failure)
+        if failure.excuse is Excuse.LOCKED:  # a success in the meantime may be the task that held the lock
+            task = replace(task, started_s=task.ended_s or task.started_s)
         if task.type == "vzmigrate" and self.has_arrived(failure, failure.target):
             return True  # a container that fails to start after its migration stays on the target
         return self._successes.resolve(task) or (failure.operation == REFRESH and self._is_refreshed(failure))
@@ -413,7 +432,7 @@ class FailureFacts(FactGroup):
         return self.logs.by_node.get(NodeName(task.node), TaskLogs()).by_upid.get(task.upid, TaskErrors())
 
     def _start_on_target(self, migration: TaskEntry) -> TaskEntry | None:
-        for task in self._by_guest[guest_of(migration)]:
+        for task in self._by_guest.get(guest_of(migration), ()):
             is_during = migration.started_s - CLOCK_SKEW_S <= task.started_s <= (migration.ended_s or 0)
             if is_during and task.node != migration.node and operation_of(task) == START:
                 return task
@@ -428,18 +447,16 @@ class FailureFacts(FactGroup):
     def _interpret(self, task: TaskEntry, start: TaskEntry | None) -> Iterator[TaskFailure]:
         log = self._log_of(task)
         age_s = max(0, self._now_s - (task.ended_s or 0))
-        failure = TaskFailure(
-            task, log.after_status(task.status), age_s, guest_of(task), is_of_start=operation_of(task) == START
-        )
+        failure = TaskFailure(task, self.quote(task), age_s, guest_of(task), is_of_start=operation_of(task) == START)
         if failure.operation == MIGRATE:
             failure = replace(failure, target=start.node if start else self._logged_target(task, log))
             if start and start.has_failed:
-                failure = replace(failure, error=self._log_of(start).after_status(start.status), is_of_start=True)
+                failure = replace(failure, is_of_start=True)
         if not log.failed_backups:
             has_finished = task.vmid in log.finished_backups or " job-end' failed" in log.cause
             yield replace(failure, is_after_backup=has_finished)
-        for vmid, error in log.failed_backups.items():
-            yield replace(failure, vmid=vmid, error=error)
+        for vmid in log.failed_backups:
+            yield replace(failure, vmid=vmid, error=self.quote(task, vmid))
 
     def _judge(self, failure: TaskFailure) -> TaskFailure:
         task = failure.task

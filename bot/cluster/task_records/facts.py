@@ -1,11 +1,13 @@
 """The tasks that concern a guest or a node, and the reads that show their origin."""
 
 from dataclasses import dataclass, field
+from functools import cached_property
 
 from bot.cluster.host.logs.upgrade_log import UpgradeLog
 from bot.cluster.pve.migration_targets import MigrationTargets
-from bot.cluster.pve.tasks.history import BACKUP, ROOT, TaskEntry, TaskHistory
+from bot.cluster.pve.tasks.history import BACKUP, ROOT, TaskEntry, TaskHistory, TaskLogs
 from bot.cluster.pve.tasks.operations import BY_TYPE, CERTIFICATE, CLONE, DOWNLOAD, REFRESH, SERVICE
+from bot.cluster.task_failures.tasks import FailuresInPeriod
 from bot.cluster.task_records.evidence import BackupStops, TaskMarkers, TaskUnits
 from bot.core.action import NOT_QUERIED, FollowupReads, PerNode
 from bot.core.names import NodeName
@@ -42,6 +44,13 @@ class TaskFacts:
     targets: PerNode[MigrationTargets] = NOT_QUERIED
     stops: PerNode[BackupStops] = NOT_QUERIED
     upgrades: PerNode[UpgradeLog] = field(default=NOT_QUERIED, kw_only=True)
+    logs: PerNode[TaskLogs] = field(default=NOT_QUERIED, kw_only=True)
+
+    @cached_property
+    def failures(self) -> FailuresInPeriod:
+        """They give each failed task its quote, however old it is."""
+        now_s = max((history.asked_at_s for history in self.history.by_node.values()), default=0)
+        return FailuresInPeriod(self.history, self.logs, period_s=now_s)
 
 
 def examined_since_s(scope: TaskScope, facts: TaskFacts) -> float:
@@ -89,6 +98,16 @@ def _relevant_tasks(scope: TaskScope, facts: TaskFacts, node: NodeName) -> list[
     if scope.node not in {"", node.lower()}:  # a migration to the node is in its source's list
         tasks = [task for task in tasks if OPERATIONS[task.type] == "migrate"]
     return tasks
+
+
+def history_reads(scope: TaskScope, facts: TaskFacts) -> FollowupReads:
+    """Add the logs of the failed tasks, whose status can be a mere exit code."""
+    quoted: dict[NodeName, dict[TaskEntry, None]] = {}
+    for tasks in select_tasks(scope, facts).values():
+        for task in (facts.failures.find_quoted_task(task) for task in tasks if task.has_failed):
+            quoted.setdefault(NodeName(task.node), {})[task] = None
+    logs = {node: TaskLogs.argv(tasks) for node, tasks in quoted.items()}
+    return {**followup_reads(scope, facts), "logs": logs}
 
 
 def followup_reads(scope: TaskScope, facts: TaskFacts) -> FollowupReads:

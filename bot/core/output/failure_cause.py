@@ -31,7 +31,7 @@ _WARNING = re.compile(r"(?:^|\s)(?:W|WARN|WARNING|[Ww]arning): ")
 _NOISE = re.compile(
     r"checking/canceling old backup job|conntrack state migration"
     r"|^restarting vm$|^guest is online again after "  # a failed backup in stop mode logs these ahead of its error
-    r"|task started by HA"
+    r"|task started by HA|^generating cloud-init ISO$"
     r"|failed to connect to monitor socket|^lxc-info: "  # queries of a container that is already gone
     r"|unable to (?:freeze|thaw) guest fs|guest-fsfreeze-"  # the backup goes on (qemu-server, VZDump/QemuServer.pm)
     r"|^mode failure - "  # it goes on in suspend mode (pve-manager, VZDump.pm: exec_backup_task)

@@ -82,7 +82,7 @@ def test_commands_that_run_a_check_also_read_its_facts(check):
         CardFacts: check.is_on_cards,
         SoakFacts: check.is_on_cards or (is_in_status and check.rollout is not InRollout.IGNORE),
     }
-    wanted = {field_of(read.fact) for read in check.reads}
+    wanted = {read.into or field_of(read.fact) for read in check.reads}
     assert [facts for facts, runs in readers.items() if runs and wanted - {one.name for one in fields(facts)}] == []
 
 

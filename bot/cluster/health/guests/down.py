@@ -18,7 +18,7 @@ from bot.cluster.health.declaration import (
 )
 from bot.cluster.health.evidence import log_evidence, with_evidence
 from bot.cluster.health.facts import Facts
-from bot.cluster.health.guests import should_resume
+from bot.cluster.health.guests import failed_starts, should_resume
 from bot.cluster.health.guests.arguments import guest_argument
 from bot.cluster.health.guests.quorum_effects import without_refused_changes
 from bot.cluster.health.guests.restarted import DIED_EARLIER, RESTARTED_BY_HA, find_restarted_guests
@@ -36,8 +36,8 @@ from bot.core.action import Finding, PerNode, Severity, Subject
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName
+from bot.core.reads import LaterReads
 from bot.core.times.ages import format_age
-from bot.core.times.parsing import format_timestamp
 from bot.core.units import SECOND_US
 from bot.core.wording.evidence_links import guest_report, link_evidence
 from bot.core.wording.suggestion import Suggestion
@@ -98,9 +98,10 @@ def _describe(guest: StoppedGuest) -> Finding:
 
 
 def _describe_failed_start(guest: StoppedGuest, task: TaskEntry) -> Finding:
-    logs = guest.facts.read(TaskLogs).by_node.get(guest.node, TaskLogs())  # `status` and the watch do not read them
-    quote = _TASK_ERROR.format(at=format_timestamp(task.started_s * SECOND_US), error=logs.explain(task))
-    return with_evidence(_offer_ways_on(guest, Severity.BAD, _START_FAILED, _FIX_CAUSE), quote)
+    """Quote the error on the first line, which is all that an alert shows."""
+    age = format_age(max(0, guest.now_s - (task.ended_s or task.started_s)))
+    text = _START_FAILED.format(age=age, error=failed_starts.quote_start(guest.facts, guest.node, task))
+    return _offer_ways_on(guest, Severity.BAD, text, _FIX_CAUSE)
 
 
 def _describe_death(guest: StoppedGuest, death: Death) -> Finding:
@@ -166,6 +167,10 @@ def _query(facts: Facts) -> dict[NodeName, tuple[str, ...]]:
     return {node: GuestExits.ARGV for node in nodes if node in usage and usage[node].guests}
 
 
+def _start_log_reads(facts: Facts) -> Mapping[NodeName, tuple[str, ...]]:
+    return failed_starts.log_reads(facts, facts.read(GuestExits), facts.read(KernelLog))
+
+
 def _unknown(facts: Facts) -> set[str]:
     starting = (node for node in facts.nodes if facts.started_within(node, STARTUP_S))
     unread = (node for node in facts.nodes if facts.from_member(facts.resources, node) is None)
@@ -209,11 +214,10 @@ _MEMORY = Text("{kind} {vmid} on {node} is down: the kernel killed it {age} for 
     _CRASHED.code
 )
 _START_FAILED = Text(
-    "{guest} is down on {node}: its last start failed",
+    "{guest} is down on {node}: its last start failed {age} with “{error}”",
     code="guest.start-failed",
     traits=FindingTrait.SHOWN_TO_DELEGATES,
 ).format(vmid=0)
-_TASK_ERROR = Text("{at}: “{error}”")
 _LEFT_DOWN = Text(
     "{guest} is down on {node}: it should run after request {id}, which did not succeed",
     code="guest.left-down",
@@ -276,7 +280,12 @@ CHECK = declare(
     "down-guests",
     _check,
     Topic("down-guests", Text("stopped guests"), _list_reads, unknown=_unknown),
-    reads=(EXITS_READ, Read(KernelLog), *should_resume.READS),
+    reads=(
+        EXITS_READ,
+        Read(KernelLog),
+        Read(TaskLogs, lambda _facts: LaterReads(_start_log_reads), into="start_logs"),
+        *should_resume.READS,
+    ),
     status=InStatus.ALL,
     rollout=InRollout.HALT,
     traits=FindingTrait.ABOUT_GUEST | FindingTrait.OUTAGE_IF_PROBLEM | FindingTrait.IMPACT_GUESTS,

@@ -16,6 +16,7 @@ from bot.cluster.health.declaration import (
     without_status,
 )
 from bot.cluster.health.facts import Facts
+from bot.cluster.health.guests.held_locks import LOCK_HELD, find_held_locks
 from bot.cluster.health.task_reads import recent_tasks, without_tasks
 from bot.cluster.pve.tasks.activity import RecentTasks, RunningBackup, RunningBackups, TaskLogTimes
 from bot.cluster.pve.tasks.history import BACKUP, CONSOLE_TYPES, TaskEntry, TaskHistory
@@ -103,7 +104,9 @@ def _finding(node: NodeName, task: TaskEntry, backup: RunningBackup, now_s: int,
 
 def _check(facts: Facts) -> Iterator[Finding]:
     reads = facts.read(TaskLogTimes), facts.read(RunningBackups)
-    return find_stuck_tasks(recent_tasks(facts), *reads, facts.usage_by_node.get)
+    histories = recent_tasks(facts)
+    yield from find_stuck_tasks(histories, *reads, facts.usage_by_node.get)
+    yield from find_held_locks(facts, histories)
 
 
 def _unknown(facts: Facts) -> Iterator[str]:
@@ -145,6 +148,7 @@ CHECK = declare(
     status=InStatus.STORED,
     rollout=InRollout.IGNORE,
     traits=FindingTrait.IMPACT_UPKEEP,
+    without_alert=(LOCK_HELD.code,),  # whoever started those tasks has just seen them fail
     alerts=(
         Alert(
             "stuck-task",

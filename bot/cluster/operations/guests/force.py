@@ -7,6 +7,7 @@ from bot.cluster.ha.live_status import READ_HA
 from bot.cluster.operations.evacuate.scripts import SERVICE_STATE, START_TIMEOUT_S
 from bot.cluster.operations.guests.scripts import OWN_SCOPE, REPORT_NOT_SHUT_DOWN, SHUTDOWN_COMMAND, START_COMMAND
 from bot.cluster.pve.guests.state import GUEST_PID, GUEST_STATUS, IS_STOPPED, QUICK_POLL_S
+from bot.cluster.pve.tasks.operations import SHUTDOWN_TYPES
 from bot.core.probe_arguments import HAND_OVER
 from bot.core.script_files import load_script
 from bot.core.step_ticket import NODE_RUNTIME_DIR, TICKET_VARIABLE
@@ -20,6 +21,7 @@ NONE = "none"
 _FORCE_FUNCTIONS = load_script(
     __name__,
     "force_functions.sh",
+    SHUTDOWN_TYPES=SHUTDOWN_TYPES,
     SERVICE_STATE=SERVICE_STATE,
     READ_HA=READ_HA,
     TIMEOUT_S=START_TIMEOUT_S,

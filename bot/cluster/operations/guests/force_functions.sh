@@ -46,7 +46,7 @@ return_to_ha() {
   [ -z "$ha_wanted" ] || ha-manager set "$sid" --state "$ha_wanted" || exit 1
 }
 pending_shutdowns() {
-  grep -sE "^UPID:([^:]*:){4}(qm|vz)(shutdown|reboot):$id:[^ ]* 0\$" /var/log/pve/tasks/active | cut -d' ' -f1
+  grep -sE "^UPID:([^:]*:){4}@SHUTDOWN_TYPES@:$id:[^ ]* 0\$" /var/log/pve/tasks/active | cut -d' ' -f1
 }
 end_task() { pvesh delete "/nodes/$(echo "$1" | cut -d: -f2)/tasks/$1"; }
 ## A reboot task that was killed leaves its request, and the VM would start after its next stop (CLI/qm.pm: cleanup).

@@ -192,7 +192,7 @@ def _parse_starts(rows: Mapping[str, list[str]], output: CommandResult, startall
 def _is_slip(start: TaskEntry) -> bool:
     """Count a refusal of root's start, as by a lock: it may be the start at boot, which nobody saw."""
     excuse = find_excuse(start, start.status)
-    if excuse is Excuse.REFUSED and start.user == ROOT:
+    if excuse in {Excuse.REFUSED, Excuse.LOCKED} and start.user == ROOT:
         return had_nothing_to_do(start.status)
     return excuse is not None
 

@@ -1,4 +1,4 @@
-"""Recognize the failed tasks that show no fault, so that they blame no storage, node or guest.
+"""Recognize the failed tasks that by themselves blame no storage, node or guest.
 
 The messages are those of Proxmox VE 9.2. Any other error is a fault.
 """
@@ -11,11 +11,15 @@ from bot.cluster.pve.tasks.operations import BY_TYPE, CLONE, CREATE, DOWNLOAD, R
 
 
 class Excuse(StrEnum):
-    """`REFUSED` includes typing errors. `DIED` is a task that left no result, usually because its node went down."""
+    """`REFUSED` includes typing errors. `DIED` is a task that left no result, usually because its node went down.
+
+    `LOCKED` is a timeout on a lock. Any fault lies with the holder, for which `task_failures.lock_timeouts` looks.
+    """
 
     ABORTED = "aborted"
     REFUSED = "refused"
     DIED = "died"
+    LOCKED = "locked"
 
 
 _ABORTED = re.compile(r"interrupted by (?:unexpected )?signal|received interrupt|^broken pipe$")
@@ -25,10 +29,8 @@ _NOTHING_TO_DO = re.compile(
     r"^(?:VM|CT) \d+ (?:already|not|is not) running$|^container '\d+' not running!$"
     r"|Configuration file 'nodes/[^']+' does not exist|unable to find (?:configuration file for VM|VM ')"
 )
-_BUSY = re.compile(
-    r"\b(?:VM|CT) is locked \(|can't lock file '[^']+' - got timeout|got lock request timeout"
-    r"|can't acquire lock '/var/run/vzdump\.lock'"
-)
+_LOCK_TIMEOUT = re.compile(r"can't (?:lock file|acquire lock) '[^']+' - got timeout|got lock request timeout")
+_BUSY = re.compile(r"\b(?:VM|CT) is locked \(|can't acquire lock '/var/run/vzdump\.lock'")
 _IMPOSSIBLE = re.compile(
     r"feature is not (?:available|supported)|protection mode enabled|\b(?:is|start) a template"
     r"|shrinking disks is not supported|unable to shrink disk size|is running - destroy failed"
@@ -42,13 +44,15 @@ _WRONG_STORAGE = re.compile(
 
 
 def find_excuse(task: TaskEntry, error: str, *, is_scheduled: bool = False) -> Excuse | None:
-    """Return why the error is no fault, or None if it is one. Nobody is there to see a scheduled job being refused."""
+    """Return why the error blames nothing, or None for a fault. Nobody is there to see a scheduled job being refused."""
     if _DIED.match(error):
         return Excuse.DIED
     if is_scheduled:
         return None
     if _ABORTED.search(error):
         return Excuse.ABORTED
+    if _LOCK_TIMEOUT.search(error):
+        return Excuse.LOCKED
     is_refused = had_nothing_to_do(error) or _BUSY.search(error) or _IMPOSSIBLE.search(error)
     return Excuse.REFUSED if is_refused or _was_given_wrong_storage(task, error) else None
 

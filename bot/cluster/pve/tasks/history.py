@@ -229,9 +229,10 @@ class TaskLogs:
     def reveal_hook_output(self) -> Self:
         return replace(self, by_upid={**self.by_upid, **self.with_hook_output})
 
-    def explain(self, task: TaskEntry) -> str:
-        """Return the status of a failed task, followed by the cause in its log if that adds anything."""
-        return self.by_upid.get(task.upid, TaskErrors()).after_status(task.status)
+    def explain(self, task: TaskEntry, vmid: int | None = None) -> str:
+        """Return the one quote of a failed task: its status and the cause in its log, or a backup's error for a guest."""
+        errors = self.by_upid.get(task.upid, TaskErrors())
+        return errors.failed_backups.get(vmid or task.vmid or 0) or errors.after_status(task.status)
 
 
 def _parse_errors(lines: list[str]) -> TaskErrors:

@@ -32,3 +32,5 @@ _TYPES = {
 BY_TYPE = {type_: operation for operation, types in _TYPES.items() for type_ in types.split()}
 HA_REQUESTS = frozenset({"hastart", "hastop", "hamigrate"})
 """These only file a request. Another task does the work."""
+SHUTDOWN_TYPES = "(qm|vz)(shutdown|reboot)"
+"""A pattern for the tasks that hold a guest's lock while they wait for it to shut down. `--force` ends them."""
