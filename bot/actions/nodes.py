@@ -15,7 +15,9 @@ from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.health.host.multipath import MultipathMaps
 from bot.cluster.health.load import Load, LoadFacts, with_load
 from bot.cluster.health.node_health import NodeHealth
+from bot.cluster.health.node_problems import find_problems, with_node_problems
 from bot.cluster.health.nodes import packages, shutdown
+from bot.cluster.health.nodes.crashes import explain_crashes
 from bot.cluster.health.nodes.packages import check_major_versions, check_support
 from bot.cluster.health.nodes.power import PowerReading, with_power
 from bot.cluster.health.nodes.watchdog_reset import announce_resets
@@ -171,8 +173,7 @@ def report(args: Args, facts: Facts, _after: Facts) -> Report:
     explained = {*outages, *absent}
     silent = [finding for finding in _failed_read_findings(facts) if finding.text.values["node"] not in explained]
     findings: tuple[Finding, ...] = (
-        *outages.values(),
-        *announce_resets(facts.health, health.findings()),
+        *explain_crashes(facts.health, (*outages.values(), *announce_resets(facts.health, health.findings()))),
         *rank_findings(_check_hosts(args, facts, answered)),
         *differences,
         *check_support(facts.pve, facts.clock),
@@ -207,6 +208,8 @@ def report(args: Args, facts: Facts, _after: Facts) -> Report:
         pairs = (*result.pairs, *_describe_node(args.node, facts))
         result = replace(result, pairs=pairs, buttons=(graph_button(f"nodes {args.node}"),))
         result = replace(result, evidence_request=_request_evidence(args.node, facts))
+        result = with_node_problems(lead_with_cause(result), args.node, find_problems(facts.health, args.node))
+        return replace(result, findings=tuple(failed_tasks.without_restated(result.findings)))
     return lead_with_cause(result) if answered else result
 
 

@@ -18,6 +18,7 @@ from bot.commands.replies.approval_summary import ClusterPolicy
 from bot.commands.replies.command_rights import CommandRights
 from bot.commands.replies.everyday_help import everyday_help
 from bot.commands.replies.help import help_report
+from bot.commands.replies.node_problems import explain_absence, find_subject_node
 from bot.commands.replies.outdated_reader import blame_reader
 from bot.commands.replies.recent_evidence import with_evidence
 from bot.commands.replies.suggestions import add_suggestions
@@ -209,6 +210,9 @@ class _Session:
         if command.has(Trait.BUTTONS_NAME_CLUSTER):
             buttons = [replace(button, line=f"{button.line} --cluster {cluster}") for button in report.buttons]
             report = replace(report, buttons=tuple(buttons))
+        if node := find_subject_node(command, observation, report):
+            may_run_status = self.responder.pipeline.gatekeeper.may_run(self.user, "status", cluster)
+            report = explain_absence(report, node, observation, may_run_status=may_run_status)
         report = self.responder.complete_report(command, observation, self.user, report)
         return self.responder.mark(command, cluster, report)
 

@@ -14,6 +14,7 @@ from bot.commands import policy
 from bot.commands.processor import CommandProcessor
 from bot.commands.reads.collectors import Observation
 from bot.commands.reads.read_log import LoggedRead, collecting_reads, log_read
+from bot.commands.replies.node_problems import find_subject_node
 from bot.commands.syntax.parser import Command, parse
 from bot.core.action import Report, Severity
 from bot.core.i18n import Text, UserError
@@ -35,7 +36,7 @@ from bot.services.overview.hourly_facts import (
 )
 from bot.services.overview.report import build_report
 from bot.services.overview.state import GuestMatch, OverviewState
-from bot.services.overview.stored_verdict import complete_diagnosis, complete_status, contradicts
+from bot.services.overview.stored_verdict import complete_diagnosis, complete_node_report, complete_status, contradicts
 from bot.services.requests_command import is_listed
 
 if TYPE_CHECKING:
@@ -96,13 +97,22 @@ class OverviewService:
             if line != STATUS and may_read:
                 self._expire_if_contradicted(name, line, report)
             if line not in {STATUS, DIAGNOSE}:
-                return report
+                return self._with_node_problems(command, observation, who, report)
             state = self._load_verdict(name, self.permissions_of(who), may_read=may_read)
         except UserError:  # without the database, the nodes' answers are still worth showing
             state = self._build_state(name, self.permissions_of(who), None, HourlyFacts())
         if line == STATUS:
             return complete_status(report, state)
         return complete_diagnosis(report, state) if line == DIAGNOSE else report
+
+    def _with_node_problems(self, command: Command, observation: Observation, who: User, report: Report) -> Report:
+        node = find_subject_node(command, observation, report)
+        name = observation.cluster.name
+        snapshot = self.monitor.snapshots.last().get(name) if node else None
+        if node is None or snapshot is None or self._has_run_since(name, snapshot):  # that run may have been the repair
+            return report
+        state = self._build_state(name, self.permissions_of(who), snapshot, HourlyFacts())
+        return complete_node_report(report, node, state)
 
     def _load_verdict(self, name: ClusterName, may_run: Permissions, *, may_read: bool) -> OverviewState:
         snapshot = self.monitor.snapshots.last().get(name)

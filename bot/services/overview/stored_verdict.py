@@ -1,4 +1,4 @@
-"""Complete `status` and `diagnose` with the stored faults that they are too quick to read."""
+"""Complete `status`, `diagnose` and the reports on one node with the stored faults that they are too quick to read."""
 
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
@@ -7,8 +7,10 @@ from bot.actions.diagnose.report import build_report as build_diagnosis
 from bot.cluster.health import verdict
 from bot.cluster.health.evidence import ORDER, rank_findings, symptom_codes
 from bot.cluster.health.headlines import lead_with_cause
-from bot.core.action import Finding, Json, Report, Severity
+from bot.cluster.health.node_problems import is_problem_of, with_node_problems
+from bot.core.action import Finding, Json, Report, Severity, Subject
 from bot.core.i18n import Language, Text, join_texts, per_language
+from bot.core.names import NodeName
 from bot.core.times.ages import format_age
 from bot.services.monitoring.snapshot import STATUS
 from bot.services.monitoring.stored_findings import StoredFinding
@@ -51,6 +53,21 @@ def complete_diagnosis(report: Report, state: OverviewState) -> Report:
         pairs=(),
         data={**report.data, **rebuilt.data},
     )
+
+
+def complete_node_report(report: Report, node: NodeName, state: OverviewState) -> Report:
+    """Add the node's Problems from the last poll, which costs no read."""
+    snapshot = state.snapshot
+    if snapshot is None or state.is_stale:
+        return report
+    faults = [*snapshot.quiet_faults]
+    for issue in snapshot.troubles:
+        subject = issue.subject or Subject()
+        faults.append(
+            StoredFinding(issue.level, issue.text, issue.fix, issue.command, subject=subject, source=issue.by)
+        )
+    problems = [fault for fault in faults if is_problem_of(node, fault.finding)]
+    return with_node_problems(report, node, _list_unstated(report, state, problems, snapshot.at_us))
 
 
 def contradicts(report: Report, line: str, state: OverviewState) -> bool:
