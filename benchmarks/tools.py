@@ -24,6 +24,7 @@ GUEST_CASES = {
     "reboot": (_SINGLE_AND_LIST, 0),
     "migrate": (_SINGLE_AND_LIST, 3),
     "resume": ({"VM": (_VM,), "HA VM": (_HA_VM,), "list": (_VM, _OTHER_VM)}, 0),
+    "thaw": ({"VM": (_VM,), "HA VM": (_HA_VM,), "list": (_VM, _OTHER_VM)}, 0),
     "unlock": (_SINGLE, 0),
     "snapshot": (_SINGLE_AND_LIST, 0),
     "rollback": (_SINGLE, 5),  # one listing of backups for each storage, and one to find the card's backup again
@@ -87,6 +88,8 @@ def _cluster(line: str) -> ClusterState:
         return pmxcfs.write(state, "pve02", locks=tuple((vmid, "backup") for vmid in kinds))
     if line.startswith("guest resume"):
         return replace(state, paused_guests=tuple((vmid, "io-error") for vmid in (_VM, _HA_VM, _OTHER_VM)))
+    if line.startswith("guest thaw"):
+        return replace(state, unthawed_guests=frozenset({_VM, _HA_VM, _OTHER_VM}))
     if line.endswith(_SNAPSHOT):
         return pmxcfs.write(state, "pve02", snapshots=tuple(GuestSnapshot(vmid, _SNAPSHOT, 1) for vmid in kinds))
     return state

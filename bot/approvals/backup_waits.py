@@ -25,6 +25,8 @@ class BackupWaits:
             return cls(is_for_all=True)  # a backup may write to the node that stops
         if claims and claims.type is ClaimType.FORCE and all(finding.code != FORCE_WAITS for finding in plan.findings):
             return cls()  # vzdump locks one guest at a time, and has not got to these or is done with them
+        if claims and claims.type is ClaimType.THAW:
+            return cls()  # a backup goes on after a failed thaw, and the step itself tests whether it needs the freeze
         if plan.action == "guest" and claims:
             is_backup = plan.subcommand == "backup"  # vzdump runs one task at a time on a node
             return cls(claims.guests, claims.nodes if is_backup else frozenset())

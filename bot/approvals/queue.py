@@ -177,7 +177,7 @@ class _ClusterQueue:
 
         running = [other for other in self._holders if _occupies_worker(other)]
         ordinary = [other for other in (*running, *starting) if not other.is_urgent]
-        is_at_limit = len(ordinary) >= MAX_ORDINARY_RUNS
+        is_at_limit = len(ordinary) >= MAX_ORDINARY_RUNS and not entry.is_thaw
 
         ahead = [*check_holders(self._holders, entry).ahead]
         ahead += [other for other in starting if conflicts(other.claims, entry.claims)]
@@ -255,6 +255,8 @@ def _occupies_worker(entry: QueueEntry) -> bool:
 
 
 def _is_earlier_change(other: QueueEntry, entry: QueueEntry) -> bool:
+    if entry.is_thaw:
+        return False
     return other.approval_order < entry.approval_order and not other.guests.isdisjoint(entry.guests)
 
 

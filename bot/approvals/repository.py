@@ -189,9 +189,14 @@ class QueueEntry:
         return self.claims is not None and self.claims.is_urgent
 
     @property
+    def is_thaw(self) -> bool:
+        """Whether it passes the queue. Unlike an urgent request, it ends no other."""
+        return self.claims is not None and self.claims.type is ClaimType.THAW
+
+    @property
     def needs_urgent_worker(self) -> bool:
-        """Whether it is urgent, or an urgent request may be waiting for it to stop."""
-        return self.is_urgent or bool(self.overruled_by)
+        """Whether it passes the queue, or an urgent request may be waiting for it to stop."""
+        return self.is_urgent or self.is_thaw or bool(self.overruled_by)
 
     @property
     def holds_cluster(self) -> bool:

@@ -17,11 +17,12 @@ class ClaimType(StrEnum):
     GUEST = "guest"
     CLEAN_STOP = "clean-stop"  # a guest's shutdown or reboot, from which a forced one takes over
     FORCE = "force"  # a forced stop or reset
+    THAW = "thaw"  # it waits for nothing, because any change may be stuck on the frozen guest
     EMERGENCY = "emergency"  # `recover`, `expected` and `power`
     NODE = "node"  # a node's update or reboot
 
 
-SHARED_TYPES = frozenset({ClaimType.GUEST, ClaimType.CLEAN_STOP, ClaimType.FORCE})
+SHARED_TYPES = frozenset({ClaimType.GUEST, ClaimType.CLEAN_STOP, ClaimType.FORCE, ClaimType.THAW})
 _URGENT_TYPES = frozenset({ClaimType.FORCE, ClaimType.EMERGENCY})
 _USABLE_MEMORY = 0.9  # of a node's free memory, which drifts between a plan and its run
 
@@ -174,6 +175,8 @@ def _decode_step(step: dict[str, Any]) -> GuestStep:
 
 def conflicts(ahead: Claims | None, new: Claims | None) -> bool:
     """Return whether a `new` change has to wait for the one `ahead`, whose claims list only its unfinished steps."""
+    if new is not None and new.type is ClaimType.THAW:
+        return ahead is not None and ahead.type is ClaimType.THAW and bool(ahead.guests & new.guests)
     if ahead is None or new is None or new.type is ClaimType.NODE:
         return True
     if not ahead.is_shared:

@@ -10,6 +10,7 @@ CONFIRMABLE_ALONE = (
     "guest shutdown",
     "guest reboot",
     "guest resume",
+    "guest thaw",
     "guest migrate",
     "guest unlock",
     "guest snapshot",

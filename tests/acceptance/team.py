@@ -34,6 +34,8 @@ _PENDING_STATES = ("waiting for approval", _UNCONFIRMED)
 _ROUTINE_COMMANDS = (
     "guest start",
     "guest resume",
+    "guest thaw",
+    "guest unlock",
     "guest migrate",
     "guest snapshot",
     "guest backup",

@@ -95,29 +95,29 @@ def _expect_unfrozen_copies(bed: Testbed, vm: LinuxVm, snapshot: str, log_line: 
     for line in (f"guest snapshot {vm.vmid} {snapshot}", f"guest backup {vm.vmid} --storage {BACKUP_STORAGE}"):
         _expect_verdict(bed.team.attempt_change(line, "done"), _WARNING, "crash-consistent", log_line)
     report = bed.team.ask(f"guests {vm.vmid}")
-    assert "fsfreeze-thaw" not in report, f"{vm} was never frozen, but its details advise a thaw\n{report}"
+    assert "guest thaw" not in report, f"{vm} was never frozen, but its details advise a thaw\n{report}"
 
 
 def _failed_thaw(bed: Testbed) -> None:
     """Proxmox VE loses the agent's socket between the freeze and the thaw."""
     vm, _ = bed.linux_vms
     socket = f"/run/qemu-server/{vm.vmid}.qga"
-    remedy = f"qm guest cmd {vm.vmid} fsfreeze-thaw"
+    remedy = f"guest thaw {vm.vmid}"
     started = time.time()
     with thin_pool.before_lvcreate(vm.node, f"snap_vm-{vm.vmid}-disk-0_frozen", f"mv {socket} {socket}.hidden"):
         result = bed.team.attempt_change(f"guest snapshot {vm.vmid} frozen", "failed")
     details = bed.team.open_report(f"guests {vm.vmid}")
     vm.node.run(f"mv {socket}.hidden {socket}")
-    _expect_verdict(result, _PROBLEM, "guest-fsfreeze-thaw problems", remedy)
+    _expect_verdict(result, _PROBLEM, "guest-fsfreeze-thaw problems")
     _expect_verdict(details, _PROBLEM, remedy)
 
     assert "frozen" in vm.node.run(f"qm guest cmd {vm.vmid} fsfreeze-status"), f"{vm} is not frozen"
-    _expect_verdict(bed.team.open_report(f"guests {vm.vmid}"), _PROBLEM, "are frozen", remedy)
-    alert = bed.team.read_alert(f"{CLUSTER}: {vm} was not thawed", since=started)  # not the request's card
-    assert remedy in alert, f"the alert lacks the remedy\n{alert}"
+    _expect_verdict(bed.team.open_report(f"guests {vm.vmid}"), _PROBLEM, "are frozen")
+    alert = bed.team.open_alert(f"{CLUSTER}: {vm} was not thawed", since=started)  # not the request's card
+    assert remedy in alert.commands, f"the alert lacks the remedy\n{alert.text}"
     for line in ("status", "overview"):
         bed.team.expect_reply(line, "was not thawed")
-    _run_advice(bed, result, remedy)
+    bed.team.change_from(result, remedy)
     vm.write_markers("thawed")
     vm.expect_markers("thawed")
     report = bed.team.ask(f"guests {vm.vmid}")
@@ -129,7 +129,7 @@ def _failed_backup_thaw(bed: Testbed) -> None:
     """As `_failed_thaw`. The freeze hook holds the backup up while the socket is hidden."""
     vm, _ = bed.linux_vms
     socket = f"/run/qemu-server/{vm.vmid}.qga"
-    remedy = f"qm guest cmd {vm.vmid} fsfreeze-thaw"
+    remedy = f"guest thaw {vm.vmid}"
     line = f"guest backup {vm.vmid} --storage {BACKUP_STORAGE}"
     vm.hang_next_freeze()
     logs = f"find /var/log/pve/tasks -name '*:vzdump:{vm.vmid}:*' -newermt @{vm.node.run('date +%s')}"
@@ -139,11 +139,11 @@ def _failed_backup_thaw(bed: Testbed) -> None:
     vm.release_freeze()
     result = bed.team.await_result(line, card, "done")
     vm.node.run(f"mv {socket}.hidden {socket}")
-    _expect_verdict(result, _PROBLEM, "was not thawed", remedy)
+    _expect_verdict(result, _PROBLEM, "was not thawed")
 
     assert "frozen" in vm.node.run(f"qm guest cmd {vm.vmid} fsfreeze-status"), f"{vm} is not frozen"
     bed.team.expect_reply("diagnose", "was not thawed")
-    _run_advice(bed, result, remedy)
+    bed.team.change_from(result, remedy)
     vm.write_markers("thawed")
     vm.expect_markers("thawed")
 

@@ -5,8 +5,7 @@ from dataclasses import replace
 import pytest
 from playwright.sync_api import expect
 
-from bot.cluster.pve.guests.addresses import AddressGap
-from bot.cluster.pve.guests.freeze import FailedThaw
+from bot.cluster.pve.guests.freeze import check_freeze
 from bot.cluster.pve.guests.index import GuestEntry
 from bot.core.action import Report
 from tests.actions.guest.rollback_cases import ROLLBACK
@@ -41,13 +40,14 @@ def test_a_lost_disk(show):
 
 
 @pytest.mark.parametrize(
-    "finding",
+    ("guest", "line", "command"),
     [
-        *FailedThaw((), AddressGap.FROZEN).describe(VM),
-        *FailedThaw(("guest-fsfreeze-thaw problems - got timeout",), AddressGap.FROZEN).describe(VM),
+        (VM, "guest-fsfreeze-thaw problems - got timeout", "/pve-cluster guest thaw 100"),
+        (replace(VM, kind="lxc"), "command failed: Connection timed out", "lxc-unfreeze -n 100"),
     ],
 )
-def test_a_command_in_the_headline(show, finding):
-    message = show(Report(finding.level, finding.text, findings=(finding,)), finding.code)
-    expect(message.locator("code").first).to_have_text("qm guest cmd 100 fsfreeze-thaw")
+def test_a_command_in_the_headline(show, guest, line, command):
+    (finding,) = check_freeze(line, guest, has_copy=False)
+    message = show(Report(finding.level, finding.text, findings=(finding,)), f"not-thawed-{guest.kind}")
+    expect(message.locator("code").first).to_have_text(command)
     expect(message).not_to_contain_text("`")

@@ -70,6 +70,7 @@ CARE = {
     "guest shutdown {vmid} --force --timeout 60": 4,
     "guest reboot {vmid} --force --timeout 60": 4,
     "guest resume {vmid}": 2,
+    "guest thaw {vmid}": 2,
     "guest snapshot {replicated}": 8,
     "guest snapshot {replicated} --ram": 2,
     "guest rollback {replicated} before": 25,

@@ -112,6 +112,9 @@ class Goals:
     def _guest_resume(self, vmid, _planned):
         return self.site.is_serving(vmid) and vmid not in dict(self.state.paused_guests)
 
+    def _guest_thaw(self, vmid, _planned):
+        return vmid not in self.state.unthawed_guests
+
     def _guest_reboot(self, vmid, _planned):
         return self.site.is_serving(vmid) and vmid not in self.state.hung_guests
 

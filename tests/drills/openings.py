@@ -350,6 +350,8 @@ def _freeze_guest(site, random):
     yield f"{random.choice(['fail-thaw', 'fail-thaw', 'pause'])} {guest.id}"
     if random.random() < 0.3:
         yield f"type guest migrate {guest.id} {random.choice([node for node in site.nodes if node != guest.node])}"
+    if random.random() < 0.3:
+        yield f"type guest thaw {guest.id}"
 
 
 def _stop_in_monitor(site, random):

@@ -10,7 +10,9 @@ _PASSED_BY_FORCE = {"update", "reboot", *_EMERGENCIES}
 def check_overlap(site, plan, step, held):
     """Fail unless the step may start while the step of the `held` run is active."""
     ticket = held.step.ticket
-    if held.plan.action != "guest":
+    if _is_thaw(plan):
+        is_allowed = True
+    elif held.plan.action != "guest":
         is_uninvolved = step.on not in held.plan.line.split()
         is_allowed = _is_forced(plan) and held.plan.action in _PASSED_BY_FORCE and is_uninvolved
     elif plan.action == "guest":
@@ -25,6 +27,8 @@ def check_overlap(site, plan, step, held):
 
 def check_wait(site, plan, holders):
     """Fail if an urgent request still waits, although only unrelated guest work holds claims."""
+    if _is_thaw(plan) and holders and not any(_is_thaw(holder.plan) for holder in holders):
+        raise DrillFailedError("thaw held up", f"`{plan.line}` waits for `{holders[0].plan.line}`")
     is_urgent = plan.action in _EMERGENCIES or _is_forced(plan)
     if is_urgent and holders and not any(_may_delay(site, plan, holder.plan) for holder in holders):
         raise DrillFailedError("emergency held up", f"`{plan.line}` waits for `{holders[0].plan.line}`")
@@ -33,7 +37,7 @@ def check_wait(site, plan, holders):
 def check_order(site, request, waiting):
     """Fail if the request starts while one of the `waiting` ones, approved earlier, changes one of its guests."""
     plan = request.plan
-    if plan.action in _EMERGENCIES or _is_forced(plan):
+    if plan.action in _EMERGENCIES or _is_forced(plan) or _is_thaw(plan):
         return
     for other in waiting:
         is_earlier = other.approved_us < request.approved_us and not other.parent_id  # a rollout gives way
@@ -57,6 +61,10 @@ def _may_delay(site, plan, ahead):
         if rule.startswith("resource-affinity") and partners & guests:
             guests |= partners
     return bool(guests & _guests_of(plan))
+
+
+def _is_thaw(plan):
+    return (plan.action, plan.subcommand) == ("guest", "thaw")
 
 
 def _is_forced(plan):

@@ -36,6 +36,17 @@ def test_a_paused_vm_is_resumed_alone_from_its_alert():
     assert (drill.request.state, drill.is_self_confirmed, drill.site.state.paused_guests) == (State.SUCCEEDED, True, ())
 
 
+def test_a_frozen_vm_is_thawed_alone_from_its_alert():
+    drill = play(f"3 ha routine; wait 900; fail-thaw 202; watch; watch; press guest thaw 202; {RUN}")
+    assert (drill.request.state, drill.is_self_confirmed) == (State.SUCCEEDED, True)
+    assert not drill.site.state.unthawed_guests
+
+
+def test_a_thaw_passes_the_shutdown_that_is_stuck_on_it():
+    drill = play(f"3; fail-thaw 200; hang 200; type guest shutdown 200; approve; hold; type guest thaw 200; {RUN}")
+    assert (drill.request.plan.line, drill.request.state) == ("guest thaw 200", State.SUCCEEDED)
+
+
 @pytest.mark.parametrize("fault", ["freeze pve01 pve02", "freeze pve01 pve03", "unplug pve02"])
 def test_alert_withdraws_resume_without_the_node_or_quorum(fault):
     drill = play(f"3; pause 200; watch; {fault}; watch")

@@ -38,7 +38,8 @@ def after(root, tasks, agent, kind="qemu"):
 def test_failed_thaw_is_a_problem_with_an_alert(tmp_path, line):
     state, _ = after(tmp_path, [BACKUP], "frozen")
     finding = state.run(line).finding(THAW)
-    assert "qm guest cmd 102 fsfreeze-thaw" in finding_text(finding)
+    assert finding.command == "guest thaw 102"
+    assert "qm guest cmd" not in finding_text(finding)
     assert issue_keys(finding) == ["guest-frozen pve02 102"]
 
 
@@ -53,6 +54,12 @@ def test_failed_thaw_is_a_problem_with_an_alert(tmp_path, line):
         ([BACKUP, ("qmsnapshot", 102, "OK", recorded_log("agent-stopped"))], "no-answer", [THAW], True),
         ([BACKUP, ("vzdump", "", "", backup_log(102))], "frozen", [MAYBE], False),
         ([("qmsnapshot", 102, "received interrupt", "")], "frozen", [FROZEN], True),
+        (
+            [("vzdump", 102, "got unexpected control message:  ", "INFO: Starting Backup of VM 102 (qemu)")],
+            "frozen",
+            [FROZEN],
+            True,
+        ),
         ([("qmsnapshot", 102, "received interrupt", "")], "no-answer", [], True),
         ([("qmsnapshot", 102, "snapshot name 'a' already used", "")], "frozen", [], False),
         ([GOOD_BACKUP], "frozen", [], False),

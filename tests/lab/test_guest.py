@@ -1,5 +1,6 @@
 """`guest` in the lab: each subcommand with and without HA, its guards, and commands that do nothing."""
 
+import shlex
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 
@@ -35,6 +36,22 @@ echo "$upid 0" >{ACTIVE}
 until rm /run/finish-backup 2>/dev/null; do sleep 0.2; done
 echo data >"/var/lib/vz/dump/vzdump-qemu-100-$(date +%Y_%m_%d-%H_%M_%S).vma.zst"
 printf 'INFO: Finished Backup of VM 100 (00:00:01)\\nTASK OK\\n' >>"$folder/$upid"
+"""
+
+# A frozen guest agent of VM 100. It ends with the client that has thawed it.
+AGENT = """import json, os, socket
+listener = socket.socket(socket.AF_UNIX)
+listener.bind("/run/qemu-server/100.qga")
+listener.listen()
+if os.fork():
+    raise SystemExit
+status = "frozen"
+while status == "frozen":
+    with listener.accept()[0] as client, client.makefile() as lines:
+        for command in map(json.loads, lines):
+            status = "thawed" if command["execute"] == "guest-fsfreeze-thaw" else status
+            client.sendall(json.dumps({"return": command.get("arguments", {}).get("id", status)}).encode() + b"\\n")
+os.unlink("/run/qemu-server/100.qga")
 """
 
 
@@ -150,6 +167,20 @@ def test_a_vm_is_resumed_only_from_the_approved_state(lab: Lab, bot: ChangeDrive
     run(lab, NODE, "qm suspend 100 --as io-error")
     succeed(bot, "guest resume 100")
     assert status(lab, "qm status 100") == {"pid": pid, "qmpstatus": "running", "status": "running"}
+
+
+def test_a_vm_is_thawed_only_while_no_snapshot_runs(lab: Lab, bot: ChangeDriver) -> None:
+    run(lab, NODE, f"echo 'lock: backup' >>{VM}; python3 -c {shlex.quote(AGENT)} >/dev/null 2>&1")
+    request = bot.file("guest thaw 100")
+    bot.approve(request)
+    start_snapshot = START_BACKUP.replace("vzdump:", "qmsnapshot:100")
+    ended = bot.run(request, before_step=at_step(0, lambda: run(lab, NODE, start_snapshot)))
+    assert "a running snapshot may need the freeze" in describe_run(ended)
+    assert blocking_codes(bot.ask("guest thaw 100")) == {"guest.freeze-running"}
+
+    run(lab, NODE, f"sed -i s/00000001/00FFFFFF/ {ACTIVE}")
+    succeed(bot, "guest thaw 100")
+    run(lab, NODE, "! test -e /run/qemu-server/100.qga")
 
 
 def test_a_backup_outlives_the_step_that_starts_it(lab: Lab, bot: ChangeDriver) -> None:

@@ -58,6 +58,7 @@ GOOD_PATHS = {
     ("guest", "backup"): "test_guest.py::test_a_backup_outlives_the_step_that_starts_it",
     ("guest", "restore"): "test_restore.py::test_a_copy_is_restored_without_the_originals_devices",
     ("guest", "resume"): "test_guest.py::test_a_vm_is_resumed_only_from_the_approved_state",
+    ("guest", "thaw"): "test_guest.py::test_a_vm_is_thawed_only_while_no_snapshot_runs",
     ("guest", "unlock"): "test_guest.py::test_a_backup_lock_is_cleared_only_while_no_backup_runs",
     ("guest", "snapshot"): SNAPSHOTS,
     ("guest", "rollback"): SNAPSHOTS,

@@ -75,7 +75,7 @@ def test_result_follows_the_log_without_waiting(team, monkeypatch, log, level, s
     assert (report.level, request.state, finding.code) == (level, state, code)
     assert ("VM 160 db was not" in card(team, request.id)) is (level is not Severity.GOOD)
     in_shell = with_result(request, request.why).render("en")
-    assert ("qm guest cmd 160 fsfreeze-thaw" in in_shell) is (code == THAW)
+    assert ("guest thaw 160" in in_shell) is (code == THAW)
 
 
 def test_list_leads_with_the_failed_thaw_and_repeats_no_snapshot(team, monkeypatch):

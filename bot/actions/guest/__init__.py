@@ -14,6 +14,7 @@ from bot.actions.guest.snapshots import rollback
 from bot.actions.guest.snapshots.create import SnapshotList
 from bot.actions.guest.snapshots.deletion_list import DeletionList
 from bot.actions.guest.subjects import with_subjects
+from bot.actions.guest.thaw.subcommand import ThawList
 from bot.cluster.operations.ha_effects import with_ha_effects
 from bot.core.action import Action
 from bot.core.i18n import Text
@@ -28,6 +29,7 @@ _SUBCOMMANDS = (
     with_subjects(with_ha_effects(with_lists(ShutdownList), "guest shutdown", lambda _args, facts: facts.ha_facts)),
     with_subjects(with_lists(RebootList)),
     with_subjects(with_lists(ResumeList)),
+    with_subjects(with_lists(ThawList)),
     menus.with_target_menu(with_subjects(_MIGRATE)),
     with_subjects(with_emergencies(unlock.SUBCOMMAND)),
     with_subjects(with_lists(SnapshotList)),

@@ -26,6 +26,10 @@ def claim_forced(args: Args, facts: Facts, steps: Sequence[Step]) -> Claims:
     return _claim_steps(ClaimType.FORCE, select(args, facts), steps)
 
 
+def claim_thaw(guest: Selected, steps: Sequence[Step]) -> Claims:
+    return _claim_steps(ClaimType.THAW, guest, steps)
+
+
 def claim_guest(
     guest: Selected,
     steps: Sequence[Step],
@@ -50,7 +54,7 @@ def claim_guest(
 
 
 def with_ha_arrivals(claims: Claims, facts: Facts, steps: Sequence[Step]) -> Claims:
-    if claims.type is ClaimType.FORCE:
+    if claims.type in {ClaimType.FORCE, ClaimType.THAW}:
         return claims
     return with_arrivals(claims, facts, forecast_ha_arrivals(facts.ha_facts, steps))
 

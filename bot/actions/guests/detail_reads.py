@@ -5,7 +5,7 @@ from functools import partial
 from bot.actions.guests import facts as listing
 from bot.actions.guests.causes import cause_reads
 from bot.actions.guests.facts import UNKNOWN, Facts, GuestsArgs, ListedGuest
-from bot.actions.guests.frozen import freeze_reads
+from bot.actions.guests.frozen import freeze_reads, has_stale_lock
 from bot.actions.guests.selection import select_guests
 from bot.actions.guests.snapshots import snapshot_reads
 from bot.actions.guests.space import file_system_reads, pool_reads
@@ -40,7 +40,7 @@ def followup_reads(args: GuestsArgs, facts: Facts) -> FollowupReads:
 
 def _can_ask_for_addresses(guest: ListedGuest, facts: Facts) -> bool:
     """Leave the agent of a locked VM alone: a backup, snapshot or clone needs it to freeze and thaw the guest."""
-    is_agent_needed = guest.kind == "qemu" and bool(guest.lock)
+    is_agent_needed = guest.kind == "qemu" and bool(guest.lock) and not has_stale_lock(guest, facts)
     may_run = guest.state in {"running", UNKNOWN} and not guest.is_template
     return may_run and not is_agent_needed and guest.node in facts.members.by_node
 

@@ -20,7 +20,15 @@ from bot.core.silence import is_reader_error
 _LOGGING_TASKS = frozenset({"qmsnapshot", "vzsnapshot", BACKUP})
 _FREEZING_TASKS = frozenset({*_LOGGING_TASKS, "qmclone"})
 _BOOTING_TASKS = frozenset({"qmstart", "qmreset", "qmreboot", "qmrollback", "vzstart", "vzreboot", "vzrollback"})
+_FREEZING_LOCKS = frozenset({"backup", "snapshot"})
 _MAX_LOGS = 20
+
+
+def has_stale_lock(guest: ListedGuest, facts: Facts) -> bool:
+    """Return whether a backup or snapshot has left its lock, as one does that is killed during its freeze."""
+    if guest.lock not in _FREEZING_LOCKS or NodeName(guest.node) not in facts.failures.history.by_node:
+        return False
+    return not any(task.is_running and task.type in _FREEZING_TASKS for task in facts.tasks_of(guest))
 
 
 def freeze_reads(guest: ListedGuest, facts: Facts) -> FollowupReads:
@@ -66,7 +74,7 @@ def _may_be_frozen(guest: ListedGuest, facts: Facts) -> bool:
 def _is_being_copied(guest: ListedGuest, facts: Facts) -> bool:
     """Use the lock that was read together with the agent's answer. A clone does not lock its source."""
     listed = facts.guest_snapshots.by_node.get(guest.source)
-    if listed and listed.current.options.get("lock"):
+    if listed and listed.current.options.get("lock") and not has_stale_lock(guest, facts):
         return True
     return any(task.is_running and task.type in _FREEZING_TASKS and task.id for task in facts.tasks_of(guest))
 

@@ -50,6 +50,7 @@ FRENCH_SUBCOMMANDS: Mapping[str, frozenset[str]] = {
     "reboot": frozenset({"redemarrer"}),
     "migrate": frozenset({"migrer", "deplacer"}),
     "resume": frozenset({"reprendre"}),
+    "thaw": frozenset({"degeler"}),
     "unlock": frozenset({"deverrouiller"}),
     "snapshot": frozenset({"instantane"}),
     "priority": frozenset({"priorite"}),

@@ -11,6 +11,7 @@ from bot.approvals.request import NEVER_RAN, Progress, Request, State, Transitio
 from bot.cluster.changes.approved_guests import LIST_KEY, RUN_STOPPED_KEY, STEP_OUTPUT_KEY, split_preconditions
 from bot.commands.processor import CommandProcessor
 from bot.core.action import Json, Report, Severity
+from bot.core.claims import ClaimType
 from bot.core.i18n import Text, UserError
 from bot.core.plan import Plan
 from bot.core.run_result import NEVER_RAN_KEY, UNREPEATABLE_KEY, UNSENT_KEY
@@ -187,7 +188,8 @@ def _with_step_outputs(request: Request) -> Plan:
     """
     plan = request.plan
     is_timed_force = any(isinstance(step.intent, TimedForce) for step in plan.steps)
-    if plan.action != "guest" or not (plan.subcommand == "snapshot" or is_timed_force):
+    is_thaw = plan.claims is not None and plan.claims.type is ClaimType.THAW
+    if plan.action != "guest" or not (plan.subcommand == "snapshot" or is_timed_force or is_thaw):
         return plan
     outputs: list[dict[str, Json]] = [
         {STEP_OUTPUT_KEY: run.output, RUN_STOPPED_KEY: bool(request.stop_by)} for run in request.steps

@@ -404,6 +404,8 @@ def _label_fix(command: str) -> Text:
             return _RETURN.format(node=node)
         case ["guest", "resume", guests]:
             return _RESUME_SEVERAL if "," in guests else _RESUME.format(vmid=guests)
+        case ["guest", "thaw", vmid]:
+            return _THAW.format(vmid=vmid)
         case ["guest", "restore", vmid]:
             return _RESTORE.format(vmid=vmid)
         case ["power", "on", node] if not node.startswith("-"):
@@ -598,6 +600,7 @@ _RESTORE = Text("Restore {vmid}")
 _FENCE = Text("Fence and recover {node}")
 _START_SEVERAL = Text("Start {n} guests")
 _RESUME = Text("Resume {vmid}")
+_THAW = Text("Thaw {vmid}")
 _RESUME_SEVERAL = Text("Resume the VMs")
 _ALL_STOPPED = Text("All stopped guests")
 _PROTECT = Text("Protect newer disks")

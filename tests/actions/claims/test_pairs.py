@@ -33,7 +33,7 @@ def test_only_these_subcommands_have_claims():
                 declared.add((action.name, subcommand.name))
             assert not subcommand.rollout or subcommand.rollout.change.claims is Change.claims
     guest = ("start", "shutdown", "reboot", "migrate", "unlock", "snapshot", "rollback", "delsnapshot", "backup")
-    guest += ("resume", "restore")
+    guest += ("resume", "restore", "thaw")
     assert declared == {
         *(("guest", name) for name in guest),
         *(("power", name) for name in ("on", "off", "cycle")),

@@ -20,6 +20,7 @@ LINES = (
     "guest reboot 102",
     "guest migrate 100 pve02",
     "guest resume 300",
+    "guest thaw 100",
     "guest unlock 200",
     "guest snapshot 100",
     "guest rollback 100 first",
@@ -31,6 +32,8 @@ LINES = (
 
 def gather_facts(line):
     state = replace(PLAIN, layout=replace(PLAIN.layout, cluster="pve-lab"), paused_guests=((300, "io-error"),))
+    if line.startswith("guest thaw"):
+        state = replace(state, unthawed_guests=frozenset({100}))
     if line.startswith("guest restore"):  # it needs a backup
         state = replace(state, layout=with_shared_disks(state.layout))
     cluster = SimulatedCluster(

@@ -192,6 +192,13 @@ TESTED_SEPARATELY = {
     "guest.may-run-elsewhere": "drills/test_guest_care.py",
     "guest.reset-too-late": "services/execution/test_handover.py",
     "guest.in-request": "drills/test_own_work.py",
+    **dict.fromkeys(
+        (
+            *("guest.freeze-running", "guest.not-frozen", "guest.thaw-agent-busy", "guest.thaw-container"),
+            *("guest.thaw-no-agent", "guest.thaw-no-answer", "guest.thaw-refused", "guest.thaw-stopped"),
+        ),
+        "actions/guest/test_thaw.py",
+    ),
     "guest.in-backup": "actions/guest/test_backup.py",
     "guest.backup-suspends-protected": "actions/guest/test_backup.py",
     "guest.backup-storage-inactive": "actions/guest/test_backup_checks.py",

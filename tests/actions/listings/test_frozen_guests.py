@@ -71,7 +71,9 @@ def test_agent_and_logs_tell_whether_a_vm_was_left_frozen(agent, tasks, codes):
     result = run(with_tasks(tasks, **{ADDRESSES: printing(agent)}), "guests wiki")
     assert freeze_codes(result) == codes
     assert (result.report.level is Severity.BAD) is (codes in ([THAW], [FROZEN]))
-    assert ("qm guest cmd 131 fsfreeze-thaw" in result.text) is bool(codes)
+    assert ("guest thaw 131" in result.text) is bool(codes)
+    has_button = any(finding.command == "guest thaw 131" for finding in result.findings)
+    assert has_button is (agent == "frozen" and bool(codes))
     can_reboot = any("guest reboot" in button.line for button in result.report.buttons)
     assert can_reboot is (result.report.level is not Severity.BAD)
 
@@ -83,6 +85,14 @@ def test_agent_and_logs_tell_whether_a_vm_was_left_frozen(agent, tasks, codes):
 def test_agent_is_asked_during_a_backup_only_after_its_thaw_failed(log, agent, codes, queries):
     nodes = with_tasks([("vzdump:131", "", log)], changed(locks=((131, "backup"),)), **{ADDRESSES: printing(agent)})
     assert (freeze_codes(run(nodes, "guests wiki")), nodes.count(ADDRESSES)) == (codes, queries)
+
+
+@pytest.mark.parametrize(("lock", "task"), [("backup", "vzdump:131"), ("snapshot", "qmsnapshot:131")])
+def test_lock_of_a_killed_task_does_not_hide_the_freeze(lock, task):
+    nodes = with_tasks(
+        [(task, "unexpected status", "")], changed(locks=((131, lock),)), **{ADDRESSES: printing("frozen")}
+    )
+    assert run(nodes, "guests wiki").finding(FROZEN).command == "guest thaw 131"
 
 
 def test_freeze_that_begins_during_the_command_is_no_problem():

@@ -65,7 +65,7 @@ def test_whole_and_filtered_log_give_the_same_findings(log, codes):
 @pytest.mark.parametrize(
     ("guest", "line", "remedy"),
     [
-        (VM, timeout("fsfreeze-thaw"), "qm guest cmd 100 fsfreeze-thaw"),
+        (VM, timeout("fsfreeze-thaw"), "guest thaw 100"),
         (CONTAINER, "command failed: Connection timed out", "lxc-unfreeze -n 100"),
         (
             CONTAINER,

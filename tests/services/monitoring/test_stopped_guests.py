@@ -182,7 +182,7 @@ def test_failed_thaw_alerts_once_until_the_vm_is_thawed(watch):
     watch.cluster.change(lambda state: fail_thaw(state, 120, time.time()))
     watch.looks(4)
     assert watch.told == {"1.0": ["guest-frozen new02 120"]}
-    assert "qm guest cmd 120 fsfreeze-thaw" in watch.messages["1.0"]["text"]
+    assert watch.buttons()["Thaw 120"].startswith("guest thaw 120")
     watch.cluster.change(lambda state: replace(state, unthawed_guests=frozenset()))
     watch.looks(2)
     assert "Guest 120 is no longer reported as frozen" in watch.messages["1.0"]["text"]

@@ -21,6 +21,7 @@ CHANGES = (
     "shutdown",
     "reboot",
     "resume",
+    "thaw",
     "migrate",
     "unlock",
     "snapshot",
@@ -31,7 +32,7 @@ CHANGES = (
 OWN_LINES = (
     *(f"guests {vmid} --all" for vmid in range(100, 105)),
     *(f"guests {options}" for options in ("--all", "--snapshots", "--sort cpu", "--node pve04", "--tag x", "--pool x")),
-    *(f"guest {change} {guests} --dry-run" for change in CHANGES[:8] for guests in ("104", "100,102,103")),
+    *(f"guest {change} {guests} --dry-run" for change in CHANGES[:9] for guests in ("104", "100,102,103")),
     *(f"guest {change} 102" for change in CHANGES),
     "guest migrate 102 pve01",
     "guest shutdown 102 --force --dry-run",

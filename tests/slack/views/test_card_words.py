@@ -30,6 +30,7 @@ BUDGETS = {
     ("locked", "guest unlock 100"): 62,
     REBOOT: 62,
     ("prod", "guest shutdown 100"): 65,
+    ("unthawed", ON, "guest thaw 100"): 60,
     ("paused", ON, "guest resume 100"): 62,
     ("prod", "guest shutdown 100 --force"): 75,
     ("prod", "guest reboot 100 --force"): 75,

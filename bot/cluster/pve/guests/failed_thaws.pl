@@ -16,8 +16,9 @@ for my $copy (sort { $b->{from} <=> $a->{from} } @running ? @copies : ()) {
 }
 my $suspicious = qr~@THAW_TROUBLE@~;
 my %agents;
-## A task that was killed between the freeze and the thaw logs neither.
-sub was_killed { return $_[0]{has_failed} && $_[0]{line} =~ /interrupt|unexpected status|broken pipe/ }
+## A task that was killed between the freeze and the thaw logs neither. If a shell started it, its status is
+## "got unexpected control message" (pve-common 9.2.15, RESTEnvironment.pm: tee_worker).
+sub was_killed { return $_[0]{has_failed} && $_[0]{line} =~ /interrupt|unexpected (status|control message)|broken pipe/ }
 for my $id (grep(was_killed($_) || log_of($_) =~ $suspicious, @searched) ? @running : ()) {
     my ($boot) = reverse grep $_->{type} =~ /start|reset|reboot|rollback/ && !$_->{has_failed}, tasks_of($id);
     my ($number, $is_suspect, $is_agent_needed);

@@ -19,7 +19,7 @@ from bot.core.action import CommandResult, Finding, ParseError, Severity, Subjec
 from bot.core.command_patterns import TASK_LOG, CommandPattern
 from bot.core.finding_traits import FindingTrait
 from bot.core.guest_selector import guest_type
-from bot.core.i18n import Text
+from bot.core.i18n import Suggestion, Text
 from bot.core.masks import Masks
 from bot.core.names import NodeName
 from bot.core.output.failure_cause import is_labelled, message_lines, shorten, without_label
@@ -157,12 +157,16 @@ class FailedThaw:
         for line in self.errors:
             finding = _describe_failed_thaw(guest, line)
             if not is_confirmed:
-                finding = replace(finding, level=Severity.WARNING, text=MAY_BE_FROZEN.format(**finding.text.values))
+                text = MAY_BE_FROZEN.format(**finding.text.values)
+                fix = _THAW_LATER.format(vmid=guest.id)
+                finding = replace(finding, level=Severity.WARNING, text=text, fix=fix, command="")
             elif guest.kind == LXC:
                 finding = replace(finding, fix=_ENDS_WITH_NEXT_TASK)
+            elif self.gap is AddressGap.NO_ANSWER:
+                finding = replace(finding, fix=REVIVE_AGENT.format(vmid=guest.id), command="")
             yield finding
         if self.gap is AddressGap.FROZEN and not self.errors:
-            yield _with_remedy(FROZEN, guest, "")
+            yield _offer_thaw(FROZEN, guest)
 
 
 def parse_failed_thaws(lines: Iterable[str], replies: Iterable[str], output: CommandResult) -> dict[int, FailedThaw]:
@@ -201,6 +205,8 @@ def check_freeze(log: str, guest: GuestEntry, *, has_copy: bool) -> list[Finding
     """
     logged = FreezeLog.parse(log, guest.id)
     findings = [_describe_failed_thaw(guest, line) for line in logged.thaw_errors]
+    if guest.kind != LXC:  # a request's card and the shell do not show a result's fixes
+        findings = [replace(finding, text=_RUN_THAW.format(**finding.text.values), fix=None) for finding in findings]
     if has_copy and logged.freeze_error:
         text = _NOT_FROZEN.format(guest=_label(guest), line=logged.freeze_error)
         fix = None if guest.kind == LXC else _CHECK_AGENT
@@ -212,20 +218,20 @@ def check_freeze(log: str, guest: GuestEntry, *, has_copy: bool) -> list[Finding
 
 
 def _describe_failed_thaw(guest: GuestEntry, line: str) -> Finding:
-    return _with_remedy(NOT_THAWED.format(line=line), guest, line)
-
-
-def _with_remedy(text: Text, guest: GuestEntry, line: str) -> Finding:
-    """Put the command into the text, because a request's card and the shell do not show a result's fixes."""
-    command = _thaw_command(guest, line)
-    text = text.format(guest=_label(guest), node=guest.node, command=command, vmid=guest.id)
-    fix = None if guest.kind == LXC else _REVIVE_AGENT.format(command=command, vmid=guest.id)
-    return Finding(Severity.BAD, text, fix, subject=_subject(guest))
-
-
-def _thaw_command(guest: GuestEntry, line: str) -> str:
     if guest.kind != LXC:
-        return f"qm guest cmd {guest.id} fsfreeze-thaw"
+        return _offer_thaw(NOT_THAWED.format(line=line), guest)
+    values = {"guest": _label(guest), "node": guest.node, "vmid": guest.id, "line": line}
+    text = _CONTAINER_NOT_THAWED.format(**values, command=_container_command(guest, line))
+    return Finding(Severity.BAD, text, subject=_subject(guest))
+
+
+def _offer_thaw(text: Text, guest: GuestEntry) -> Finding:
+    text = text.format(guest=_label(guest), node=guest.node, vmid=guest.id)
+    fix = _THAW.format(vmid=guest.id)
+    return Finding(Severity.BAD, text, fix, command=f"guest thaw {guest.id}", subject=_subject(guest))
+
+
+def _container_command(guest: GuestEntry, line: str) -> str:
     if mount_point := _MOUNT_POINT.match(line):
         return f"fsfreeze --unfreeze {shlex.quote(mount_point[1])}"
     return f"lxc-unfreeze -n {guest.id}"
@@ -240,17 +246,25 @@ def _subject(guest: GuestEntry) -> Subject:
 
 
 NOT_THAWED = Text(
-    "{guest} was not thawed, and may be unable to write. On {node}, run `{command}`. Log: “{line}”",
+    "{guest} was not thawed on {node}, and may be unable to write. Log: “{line}”",
     code="guest.thaw-failed",
     traits=FindingTrait.SHOWN_TO_DELEGATES,
 ).format(vmid=0)  # a part of the alert's key
+_RUN_THAW = (
+    Text("{guest} was not thawed, and may be unable to write. Run `{suggestion}`. Log: “{line}”")
+    .suggest("guest thaw {vmid}")
+    .with_code(NOT_THAWED.code)
+)
+_CONTAINER_NOT_THAWED = Text(
+    "{guest} was not thawed, and may be unable to write. On {node}, run `{command}`. Log: “{line}”"
+).with_code(NOT_THAWED.code)
 MAY_BE_FROZEN = Text(
-    "A snapshot or backup did not thaw {guest}. If it is still frozen, run `{command}` on {node}. Log: “{line}”",
+    "A snapshot or backup did not thaw {guest} on {node}. Log: “{line}”",
     code="guest.may-be-frozen",
     traits=FindingTrait.SHOWN_TO_DELEGATES,
 )
 FROZEN = Text(
-    "{guest} cannot write: its guest agent has frozen its file systems. On {node}, run `{command}`",
+    "{guest} on {node} cannot write: its guest agent has frozen its file systems",
     code="guest.frozen",
     traits=FindingTrait.SHOWN_TO_DELEGATES,
 ).format(vmid=0)
@@ -268,7 +282,12 @@ _ENDS_WITH_NEXT_TASK = Text(
     "The bot cannot see a thaw by hand, and reports this until the container's next start, snapshot or backup"
 )
 _CHECK_AGENT = Text("For a consistent copy, check the QEMU guest agent inside the VM, then make another")
-_REVIVE_AGENT = Text(
-    "If the guest agent does not answer, restart it from the VM's console and repeat `{command}`. "
-    "As a last resort: {suggestion}"
-).suggest("guest reboot {vmid} --force", has_button=False)
+_THAW = Text("To let it write again without loss of data: {suggestion}").suggest("guest thaw {vmid}")
+_THAW_LATER = Text("If it is still frozen once no task needs its guest agent: {suggestion}").suggest(
+    "guest thaw {vmid}", has_button=False
+)
+REVIVE_AGENT = (
+    Text("Restart the guest agent from the VM's console, then run `{suggestion}`. As a last resort: {reset}")
+    .suggest("guest thaw {vmid}", has_button=False)
+    .format(reset=Suggestion("guest reboot {vmid} --force", has_button=False))
+)

@@ -1,10 +1,12 @@
-"""Simulate the reads and steps that only `guest` uses: a guest's own state, its reboot, resume, forced stop and unlock."""
+"""Simulate the reads and steps that only `guest` uses: a guest's own state, reboot, resume, thaw, forced stop and unlock."""
 
 from dataclasses import replace
 
 from bot.actions.guest import resume, scripts
+from bot.actions.guest.thaw import scripts as thaw
 from bot.cluster.operations.guests import force
 from bot.cluster.operations.guests.scripts import HA_RESTART_NAME, RESTART_NAME
+from bot.cluster.pve.tasks.history import BACKUP
 from bot.demo.cluster.handlers import ha, ha_manager
 from bot.demo.cluster.handlers.guests.power import POWER_S, not_shut_down
 from bot.demo.cluster.handlers.guests.shutdown_tasks import with_task
@@ -17,6 +19,11 @@ from bot.demo.cluster.output.files import guests
 from bot.demo.cluster.program import Invocation, ProcessOutput, Program, Scripts, single_stage
 
 _RESTARTED = "guest {id} has restarted or stopped since the request\n"
+_FREEZING_TASKS = {
+    BACKUP: thaw.FreezeState.BACKUP,
+    "qmsnapshot": thaw.FreezeState.SNAPSHOT,
+    "qmclone": thaw.FreezeState.CLONE,
+}
 
 
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
@@ -27,7 +34,22 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
             return ProcessOutput("running\n" if _runs(host.now, host.node, int(id_)) else "absent\n")
         case ("sh", "-c", _, scripts.BACKUPS_NAME, _):
             return ProcessOutput()  # simulated backups take no time
+    if argv[:-1] == thaw.GuestFreeze.COMMAND:
+        return ProcessOutput(f"{_freeze_state(host.now, host.node, int(argv[-1]))}\n")
     return None
+
+
+def _freeze_state(state: ClusterState, node: str, vmid: int) -> thaw.FreezeState:
+    """Count the bot's own backups as past their freeze, and any other from its start to its end."""
+    for task_node, type_, id_ in state.tasks:
+        is_own_backup = type_ == BACKUP and any(task.is_running and task.node == node for task in state.backup_tasks)
+        if (task_node, id_) == (node, str(vmid)) and type_ in _FREEZING_TASKS and not is_own_backup:
+            return _FREEZING_TASKS[type_]
+    if not _runs(state, node, vmid):
+        return thaw.FreezeState.STOPPED
+    if vmid in dict(state.paused_guests):
+        return thaw.FreezeState.NO_ANSWER
+    return thaw.FreezeState.FROZEN if vmid in state.unthawed_guests else thaw.FreezeState.THAWED
 
 
 def _runs(state: ClusterState, node: str, vmid: int) -> bool | None:
@@ -134,6 +156,18 @@ def _resume(invocation: Invocation) -> Program:
     return single_stage(effect)
 
 
+def _thaw(invocation: Invocation) -> Program:
+    vmid = int(invocation.words[0])
+
+    def effect(state: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
+        freeze = _freeze_state(state, node, vmid)
+        if freeze not in {thaw.FreezeState.FROZEN, thaw.FreezeState.THAWED}:
+            return ProcessOutput("", f"ERROR: VM {vmid} was not thawed: {freeze}\n", 1), state
+        return ProcessOutput(f"{thaw.THAWED_MARKER}\n"), replace(state, unthawed_guests=state.unthawed_guests - {vmid})
+
+    return single_stage(effect)
+
+
 def _unlock(invocation: Invocation) -> Program:
     vmid = int(invocation.words[1])
 
@@ -150,6 +184,7 @@ SCRIPTS: Scripts = {
     HA_RESTART_NAME: with_task(_reboot, releases_ha=True),
     scripts.UNLOCK_NAME: _unlock,
     resume.SCRIPT_NAME: _resume,
+    thaw.STEP_NAME: _thaw,
     force.STOP_NAME: _force_off,
     force.TIMED_NAME: with_cancel(with_task(_shut_down_or_force, releases_ha=True)),
     force.RESET_NAME: _reset,

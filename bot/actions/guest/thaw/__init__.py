@@ -1,0 +1,1 @@
+"""`guest thaw`: thaw the file systems of a VM that a backup or snapshot has left frozen."""
