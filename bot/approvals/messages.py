@@ -23,6 +23,7 @@ DEADLINE_KEY = "deadline_us"  # of a post that is dropped after that time or if 
 AMENDMENT_KEY = "amendment"  # blocks to append to the thread's last message, instead of posting this one
 DEFERRED_KEY = "deferred"  # describes a report that is read on delivery, and replaces the message's content
 FOLLOW_KEY = "follow"  # the request and version that a modal or direct message shows, until its card replaces that
+REPLY_SUFFIX = "/reply"  # of the place of a follower that keeps its content, and only loses buttons
 POSTED_KEY = "posted"  # the channel and ts that Slack gave a message that a later one may amend or replace
 REVISION_KEY = "revision"  # names a subject; the message replaces a recent one just before it with the same subject
 THREAD_KEY = "thread"  # the ts of the thread that a reply belongs in
@@ -83,6 +84,7 @@ class InboundCommand:
         view_id: The modal that shows the reply, for a button outside a conversation.
         left_out: The quoted, struck-through and further text of a typed message, which is no part of `line`.
         has_further_lines: Whether some of that is neither quoted nor struck through.
+        shown_us: When the message was posted whose command button was pressed; 0 for anything else.
     """
 
     key: str
@@ -100,6 +102,7 @@ class InboundCommand:
     view_id: str = ""
     left_out: str = ""
     has_further_lines: bool = False
+    shown_us: int = 0
 
     @property
     def is_message(self) -> bool:
@@ -158,6 +161,12 @@ class OutboundMessage:
 def as_follower(message: OutboundMessage, request_id: str, version: int) -> OutboundMessage:
     """Have the request's card replace a message for one user, once the request is newer than `version`."""
     return replace(message, payload={**message.payload, FOLLOW_KEY: {"request": request_id, "version": version}})
+
+
+def as_reply(message: OutboundMessage, request_id: str) -> OutboundMessage:
+    """Have a report on the request lose its buttons for changes when they lapse, as the request's card does."""
+    followed: Json = {"request": request_id, "version": 0, "since_us": message.due_us}
+    return replace(message, payload={**message.payload, FOLLOW_KEY: followed})
 
 
 def about_cluster(message: OutboundMessage, cluster: str | None) -> OutboundMessage:

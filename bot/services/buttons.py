@@ -39,6 +39,7 @@ class ButtonGate:
         who: Looks up a requester. It may raise `UserError`.
         find_guests: The guests by which a delegation is judged. One that it lacks counts as not delegated.
         stored: The request that the view is about, as it was hashed. A delegate is shown a screened copy.
+        lapsed: The commands whose reason is gone, as `LapsedOffers` has found.
     """
 
     at_us: int
@@ -49,6 +50,7 @@ class ButtonGate:
     load_glass: Callable[[], BreakGlassPolicy] = BreakGlassPolicy
     find_guests: GuestSource = lambda _cluster: ()
     stored: Request | None = None
+    lapsed: frozenset[str] = frozenset()
     _lines: dict[tuple[str, str], bool] = field(default_factory=dict, init=False)
 
     def about(self, request: Request) -> ButtonGate:
@@ -65,6 +67,8 @@ class ButtonGate:
 
     def may_run(self, line: str, cluster: str = "") -> bool:
         """Return whether the command would be admitted. `cluster` applies if it names none."""
+        if line in self.lapsed:
+            return False
         if self._rights is None:
             return True
         if (line, cluster) not in self._lines:
@@ -173,6 +177,14 @@ class Buttons:
             who=self.who,
             load_glass=cache(self.load_glass),
         )
+
+    def gate_for_account(self, account: Account | None, at_us: int) -> ButtonGate:
+        """Treat a direct message as a shared one while its reader cannot be looked up, rather than hold it back."""
+        reader = None
+        if account:
+            with suppress(UserError):
+                reader = self.who(account)
+        return self.gate(reader, at_us)
 
 
 def _stand_in(person: str, groups: frozenset[str]) -> User:

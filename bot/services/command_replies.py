@@ -24,12 +24,15 @@ from bot.commands.result import Response
 from bot.core.delegation import find_grant
 from bot.core.i18n import Language, Text, UserError, join_texts
 from bot.core.identity import User
+from bot.core.plan import Plan
 from bot.core.traits import Trait
+from bot.core.wording.evidence_links import guest_report
 from bot.services.approval_service import ApprovalService
 from bot.services.buttons import ButtonGate, Buttons
 from bot.services.delegates.requests import has_access
 from bot.services.duplicate_search import DuplicateSearch, mention_identical, show_duplicate
 from bot.services.execution.stopping import refine_or_keep
+from bot.services.lapsed_offers import LapsedOffers
 from bot.services.missing_approvers import list_ways_out
 from bot.services.request_intake import is_beside_card
 from bot.services.requests_command import PERSON
@@ -67,7 +70,19 @@ class CommandReplies:
             return self.share(command, user)
         if command.via == "cli":
             return answer_script_line(self.workflow, command.line, user, command.channel, self.track)
-        return self._without_refused_buttons(self._answer_line(command, user))
+        answer = self._answer_line(command, user)
+        if answer.proposal and command.shown_us:
+            return self._refuse_outdated_force(answer, answer.proposal.plan, command)
+        return self._without_refused_buttons(answer)
+
+    def _refuse_outdated_force(self, answer: Response, plan: Plan, command: InboundCommand) -> Response:
+        """Slack cannot edit a private reply, and a client may show an edit late."""
+        offers = LapsedOffers(self.approvals.requests, self.workflow.actions)
+        refusal = offers.check_force(plan, command.shown_us, command.at_us)
+        if refusal is None:
+            return answer
+        details = tuple(f"{guest_report(vmid)} --cluster {plan.cluster}" for vmid in sorted(plan.effects.guests)[:1])
+        return replace(answer, proposal=None, refusal=refusal, offers=details)
 
     def _answer_line(self, command: InboundCommand, user: User) -> Response:
         if not command.is_message:

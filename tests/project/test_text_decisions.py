@@ -35,6 +35,7 @@ ALLOWED = {
         "commands/replies/log_advice.py:logs_for_advice": 1,
         "commands/replies/preliminary.py:preliminary": 1,
         "commands/replies/suggestions.py:extract_command": 1,
+        "commands/replies/suggestions.py:list_commands": 1,
         "slack/outbound/notices.py:_direct_reports": 1,
         "slack/views/request_summary.py:requester_rows": 1,
         "slack/views/request_summary.py:render_diff": 1,

@@ -51,6 +51,7 @@ from bot.slack.handlers.modal_window import PLACEHOLDER
 from bot.slack.handlers.recorder import InboxRecorder
 from bot.slack.handlers.wizard.controller import Wizard
 from bot.slack.handlers.wizard.listeners import register_wizard_handlers
+from bot.slack.outbound.button_screen import ButtonScreen
 from bot.slack.outbound.card_sync import CardSync
 from bot.slack.outbound.delivery import OutboxSender
 from bot.slack.outbound.replies import build_replies
@@ -126,7 +127,8 @@ class SlackHarness:
         self.inbox_worker = InboxWorker(handler, self.inbox, build_replies, lambda _event: None, self.pool)
         self.card_sync = self.new_card_sync()
         client = async_client(self.settings)
-        self.delivery = OutboxSender(store.SqlOutbox(engine), client, now, self.cards, self.made.make)
+        screen = ButtonScreen(handler.buttons, self.requests, now).apply
+        self.delivery = OutboxSender(store.SqlOutbox(engine), client, now, self.cards, self.made.make, screen=screen)
 
     def new_card_sync(self) -> CardSync:
         """Create a `CardSync` with empty caches, as after a restart."""
@@ -142,6 +144,7 @@ class SlackHarness:
             buttons=self.made.handler.buttons,
             language_of=of,
             today=today,
+            find_posted=store.SqlOutbox(self.engine).find_posted,
             name_approvers=self.made.name_approvers,
             has_access=lambda account, cluster: has_access(workflow, self.made.users.who(account), cluster),
         )

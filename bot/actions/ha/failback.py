@@ -6,7 +6,7 @@ Nor do `add` and `set` hand a guest to a broken node, or to one without KVM or t
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
-from bot.actions.ha.facts import AddArgs, Facts, MoveFacts, SetArgs
+from bot.actions.ha.facts import AddArgs, Facts, MoveFacts, RemoveArgs, SetArgs
 from bot.cluster.fitness import Part
 from bot.cluster.ha.balancer import LoadBalancer
 from bot.cluster.ha.facts import followup_guests, service_id
@@ -27,6 +27,7 @@ from bot.cluster.pve.storage.storages import Storages
 from bot.cluster.pve.tasks.history import TaskHistory
 from bot.core.action import Finding, FollowupReads, Subject, blocker, inconclusive_blocker
 from bot.core.i18n import Text
+from bot.core.names import NodeName
 from bot.core.overrides import REPLICATION
 
 
@@ -67,8 +68,10 @@ def damage_reads(args: AddArgs | SetArgs, facts: Facts) -> FollowupReads:
 
 def start_reads(args: AddArgs | SetArgs, facts: Facts) -> FollowupReads:
     """Request what each member offers to guests, if HA is to run or stop this one."""
-    if args.state == "ignored" or not isinstance(facts, MoveFacts):
+    if not isinstance(facts, MoveFacts):
         return {}
+    if args.state == "ignored":
+        return undo_reads(facts)
     ring = facts.views.ring
     owner = (facts.owners or {}).get(args.sid.id)
     return {
@@ -106,14 +109,38 @@ def _check_disks(args: AddArgs | SetArgs, facts: Facts) -> Iterator[Finding]:
         why = next(iter(facts.storages.errors.values()), "")
         yield inconclusive_blocker(_STORAGES_UNREAD.format(sid=sid, why=why), command="status")
         return
-    replicas = facts.disk_evidence.replica_nodes(facts.views, guest.id, guest.node)
-    nodes = find_nodes_without_disks(facts.scheduler, sid, guest.node, file.needs, storages, replicas)
+    nodes = _find_nodes_without_disks(args, facts)
     if nodes:
         fix = _ADD_IGNORED.format(advice=PROVIDE_DISKS) if isinstance(args, AddArgs) else PROVIDE_DISKS
         if guest.id in facts.views.measures.outdated_guests():  # a new job would overwrite its newer disks
             fix = SAVE_FIRST
         refusal = blocker(_WITHOUT_DISKS.format(sid=sid, nodes=", ".join(nodes)), fix, override=REPLICATION)
         yield replace(refusal, subject=Subject(guests=(guest.id,)))
+
+
+def _find_nodes_without_disks(args: AddArgs | RemoveArgs | SetArgs, facts: MoveFacts) -> list[NodeName]:
+    guest = facts.guest(args.sid)
+    file = facts.file.any
+    storages = facts.storages.any
+    if guest is None or file is None or storages is None:
+        return []
+    replicas = facts.disk_evidence.replica_nodes(facts.views, guest.id, guest.node)
+    return find_nodes_without_disks(facts.scheduler, service_id(guest), guest.node, file.needs, storages, replicas)
+
+
+def undo_reads(facts: Facts) -> FollowupReads:
+    """Request what `with_needed_override` decides from."""
+    return {"storages": {facts.views.lowest_node: Storages.ARGV}} if facts.views.ring else {}
+
+
+def with_needed_override(line: str, args: RemoveArgs | SetArgs, facts: Facts) -> str:
+    """Complete the command that gives the guest back to HA, which is refused if some nodes lack its disks.
+
+    The same override would let HA overwrite newer disks, so it is not suggested for a guest that has any.
+    """
+    if not isinstance(facts, MoveFacts) or args.sid.id in facts.views.measures.outdated_guests():
+        return line
+    return f"{line} --accept {REPLICATION}" if _find_nodes_without_disks(args, facts) else line
 
 
 def _check_start(args: AddArgs | SetArgs, facts: Facts) -> Iterator[Finding]:

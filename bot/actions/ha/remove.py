@@ -25,7 +25,7 @@ from bot.core.step_intents import RemoveFromHa
 
 
 def followup_reads(args: RemoveArgs, facts: Facts) -> FollowupReads:
-    return {**failback.followup_reads(args, facts), **followup_facts(args, facts)}
+    return {**failback.followup_reads(args, facts), **failback.undo_reads(facts), **followup_facts(args, facts)}
 
 
 def without_resource(args: RemoveArgs, facts: MoveFacts) -> MoveFacts:
@@ -47,20 +47,27 @@ def plan(args: RemoveArgs, facts: Facts) -> tuple[Step, ...]:
 
 
 def describe_undo(args: RemoveArgs, facts: Facts) -> Text:
-    line = _add_command(facts.full_sid(args.sid), facts.service_config(args.sid) or HaResource(steps.DEFAULT_STATE))
+    line = _add_command(args, facts)
     rules = facts.rules_of(args.sid)
     return UNDO.format(line=line, rules=", ".join(rules)) if rules and facts.purges_rules is not False else line
 
 
-def _add_command(name: str, config: HaResource) -> Text:
+def _add_command(args: RemoveArgs, facts: Facts) -> Text:
     """Return the command that restores the resource, using `ha-manager` if `ha add` lacks an option."""
+    name = facts.full_sid(args.sid)
+    config = facts.service_config(args.sid) or HaResource(steps.DEFAULT_STATE)
     options = (word for key, value in config.settings.items() for word in (f"--{key}", value))
     summarize = ("add", name, "--state", config.state, *options)
     is_ours = config.state in RequestedState.SHOWN.split("|") and config.settings.keys() <= {
         "max_restart",
         "max_relocate",
     }
-    return steps.undo_command(join(("ha", *summarize))) if is_ours else steps.manual_undo(*summarize)
+    if not is_ours:
+        return steps.manual_undo(*summarize)
+    line = join(("ha", *summarize))
+    if config.state != "ignored" and isinstance(facts, MoveFacts):
+        line = failback.with_needed_override(line, args, without_resource(args, facts))
+    return steps.undo_command(line)
 
 
 def describe_impact(args: RemoveArgs, facts: Facts) -> Iterator[Finding]:

@@ -54,7 +54,9 @@ def describe_undo(args: SetArgs, facts: Facts) -> Text:
     if args.sid.id in facts.failed_guests:  # the error itself cannot be restored
         before = "stopped" if args.state == "started" else "started"
     if before in {"started", "stopped", "ignored"}:
-        return steps.undo_command(f"ha set {facts.full_sid(args.sid)} --state {before}")
+        line = f"ha set {facts.full_sid(args.sid)} --state {before}"
+        is_released = args.state == "ignored" and before != "ignored"
+        return steps.undo_command(failback.with_needed_override(line, args, facts) if is_released else line)
     return steps.manual_undo("set", facts.full_sid(args.sid), "--state", before)
 
 

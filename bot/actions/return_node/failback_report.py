@@ -30,7 +30,9 @@ from bot.cluster.operations.reboot.report import (
 )
 from bot.cluster.overwrites import SAVE_FIRST
 from bot.cluster.placement.guest import Guest
+from bot.cluster.placement.ha_disks import PROVIDE_DISKS, find_nodes_without_disks
 from bot.cluster.placement.messages import format_guests
+from bot.cluster.placement.model import ClusterModel
 from bot.cluster.placement.risks import OLDER_QEMU, OTHER_CPU, find_risks
 from bot.cluster.pve.args import GuestIds
 from bot.cluster.pve.run_record import RunRecord
@@ -141,8 +143,17 @@ def _offer_ha(after: Failback) -> Iterator[Finding]:
     for guest in filter(None, map(after.model.guest, _approved(after, MOVING_KEY))):
         resource = after.model.ha.config.by_sid.get(guest.sid)
         if resource and resource.state == "ignored" and guest.runs and guest.node == after.node:
-            command = f"ha set {guest.sid} --state started"
-            yield Finding(Severity.WARNING, _IGNORED_BY_HA.format(guest=guest.label), command=command)
+            text = _IGNORED_BY_HA.format(guest=guest.label)
+            if nodes := _find_nodes_without_disks(after.model, guest):  # `ha set` would be refused
+                yield Finding(Severity.WARNING, text, _LACKS_DISKS.format(nodes=", ".join(nodes), fix=PROVIDE_DISKS))
+            else:
+                yield Finding(Severity.WARNING, text, command=f"ha set {guest.sid} --state started")
+
+
+def _find_nodes_without_disks(model: ClusterModel, guest: Guest) -> list[NodeName]:
+    jobs = [job for job in model.replication.jobs if job.guest == guest.id]
+    replicas = {NodeName(job.target_from(guest.node) or guest.node) for job in jobs}
+    return find_nodes_without_disks(model.ha, guest.sid, guest.node, guest.needs, model.storages, replicas)
 
 
 def describe_remaining(after: Failback) -> Iterator[Finding]:
@@ -241,6 +252,7 @@ _MISFITS = Text(
 )
 _SHUT_DOWN_FIRST = Text("Shut them down before you repeat `return {node}`")
 _IGNORED_BY_HA = Text("HA still ignores {guest}, and would not recover it", code="return.ignored-by-ha")
+_LACKS_DISKS = Text("HA could recover it to a node without its disks: {nodes}. {fix}")
 _DISKS_KEPT = Text(
     "{node} still holds the newer disks of these guests, which are not replicated to it: {guests}",
     code="return.disks-kept",

@@ -31,17 +31,30 @@ from bot.slack.handlers.messages import MessageHandler, register_message_handler
 from bot.slack.handlers.selftest import SelfTest, register_selftest_handler
 from bot.slack.handlers.wizard.controller import Wizard
 from bot.slack.handlers.wizard.listeners import register_wizard_handlers
+from bot.slack.outbound.button_screen import ButtonScreen
 from bot.slack.outbound.card_sync import CardSync
 from bot.slack.outbound.deferred_reports import fill_deferred
 from bot.slack.outbound.delivery import OutboxSender
 from bot.slack.views.home_data import HomeLoader
 
 
+def build_button_screen(services: ApprovalServices) -> ButtonScreen:
+    return ButtonScreen(services.handler.buttons, services.requests, now_us, services.handler.language)
+
+
 def build_delivery(outbox: store.SqlOutbox, services: ApprovalServices, client: AsyncWebClient) -> OutboxSender:
     fill = None
     if services.read_deferred:
         fill = partial(fill_deferred, read=services.read_deferred)
-    return OutboxSender(outbox, client, now_us, services.cards, services.make, fill_deferred=fill)
+    return OutboxSender(
+        outbox,
+        client,
+        now_us,
+        services.cards,
+        services.make,
+        fill_deferred=fill,
+        screen=build_button_screen(services).apply,
+    )
 
 
 def build_card_sync(services: ApprovalServices, client: AsyncWebClient, language: Language) -> CardSync:
@@ -59,6 +72,7 @@ def build_card_sync(services: ApprovalServices, client: AsyncWebClient, language
         name_approvers=services.name_approvers,
         are_logs_open=partial(policy.are_logs_open, rules=workflow.rules),
         has_access=lambda account, cluster: has_access(workflow, services.users.who(account), cluster),
+        find_posted=store.SqlOutbox(services.requests.engine).find_posted,
     )
 
 

@@ -11,8 +11,10 @@ from bot.cluster.health.guests.down import without_start
 from bot.cluster.operations.rollout.command import RolloutChange
 from bot.commands.cluster_access import NodeReader
 from bot.commands.plans.broken_nodes import check_steps
+from bot.commands.plans.parsed_commands import reduce_command
 from bot.commands.plans.planner import change_of, run_checks
 from bot.commands.reads.gather import FactCollector
+from bot.commands.replies.button_commands import parse_button
 from bot.commands.replies.suggestions import keep_buttons
 from bot.commands.syntax.parser import Command
 from bot.core.action import CommandResult, NodeUnreachableError, RemoteCommand, Report
@@ -119,15 +121,19 @@ class ButtonCheck:
 
 
 def is_for_later(line: str) -> bool:
-    return line.partition(" ")[0] in FOR_LATER
+    command = parse_button(line)
+    return command is not None and command.action.name in FOR_LATER
 
 
 def is_way_out(line: str, silent_nodes: Collection[NodeName]) -> bool:
     """Return whether the line deals with a silent node or its missing vote. The node's verdict has chosen those."""
-    action, *arguments = line.split()
-    if action == "expected":
+    command = parse_button(line)
+    if command is None:
+        return False
+    if command.action.name == "expected":
         return bool(silent_nodes)
-    return any(node in arguments for node in silent_nodes)
+    arguments = reduce_command(command, "", {}).arguments.values()
+    return any(node in words for node in silent_nodes for words in arguments)
 
 
 def _list_buttons(report: Report) -> list[str]:

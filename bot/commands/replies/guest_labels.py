@@ -1,16 +1,12 @@
 """Find the label in words that a subcommand for a guest declares for its buttons."""
 
 from dataclasses import dataclass
-from functools import cache
 
-from bot.actions import load_actions
 from bot.commands.plans.parsed_commands import reduce_command
-from bot.commands.syntax.parser import parse
-from bot.core.i18n import Text, UserError
+from bot.commands.replies.button_commands import parse_button
+from bot.core.i18n import Text
 from bot.core.introspect import argument_value
 from bot.core.plan import Plan
-
-_load_built_in_actions = cache(load_actions)
 
 
 @dataclass(frozen=True)
@@ -24,9 +20,8 @@ class GuestLabel:
 
 def find_guest_label(line: str, plan: Plan) -> GuestLabel | None:
     """Return None also for a command with a further argument, which a label would hide."""
-    try:
-        command = parse(line, _load_built_in_actions())
-    except UserError:
+    command = parse_button(line)
+    if command is None:
         return None
     subcommand = command.subcommand
     label = subcommand.force_label if argument_value(command.args, "force") else subcommand.button_label

@@ -6,7 +6,8 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 
 from bot.cluster.backups.archive_config import VOLUME
-from bot.commands.policy import BUILT_IN_ACTIONS, OPT_INS, RISKS, Rule, governing_actions, is_enabled, risk_of
+from bot.commands.policy import BUILT_IN_ACTIONS, Rule, governing_actions, is_enabled, risk_of
+from bot.commands.replies.button_commands import parse_button
 from bot.commands.replies.log_advice import logs_for_advice, logs_for_finding
 from bot.commands.syntax.parser import parse
 from bot.core.action import Action, Finding, Report, Risk
@@ -71,19 +72,21 @@ def keep_buttons(report: Report, is_wanted: Callable[[str], bool]) -> Report:
     for finding in report.findings:
         is_unwanted = bool(finding.command) and not is_wanted(finding.command)
         findings.append(replace(finding, command="") if is_unwanted else finding)
-    buttons = tuple(button for button in report.buttons if not _changes_guest(button) or is_wanted(button.line))
+    buttons = tuple(button for button in report.buttons if not _is_change(button) or is_wanted(button.line))
     return replace(
         report, findings=tuple(findings), commands=tuple(filter(is_wanted, report.commands)), buttons=buttons
     )
 
 
-def _changes_guest(button: NavButton) -> bool:
+def _is_change(button: NavButton) -> bool:
     """Tell the buttons in a guest's details, which are suggestions too, from those for paging."""
-    return button.line.startswith("guest ")
+    command = parse_button(button.line)
+    return command is not None and command.subcommand.change is not None
 
 
 def _with_cluster(button: NavButton, cluster: ClusterName | None) -> NavButton:
-    if cluster and _changes_guest(button) and "--cluster" not in button.line.split():
+    command = parse_button(button.line)
+    if cluster and command and command.subcommand.change and command.cluster is None:
         return replace(button, line=f"{button.line} --cluster {cluster}")
     return button
 
@@ -105,8 +108,7 @@ def _with_log_buttons(report: Report, *, reads_prose: bool) -> Report:
 def _is_line_enabled(
     line: str, actions: Mapping[str, Action], rules: Sequence[Rule], cluster: ClusterName | None
 ) -> bool:
-    is_opt_in = line.partition(" ")[0] in OPT_INS or "--fence" in line.split() or line.startswith("tasks log ")
-    if not is_opt_in or not _is_command(line, actions):
+    if not _is_command(line, actions):
         return True
     command = parse(line, actions)
     return all(is_enabled(action, risk_of(command), cluster, rules) for action in governing_actions(command))
@@ -119,10 +121,9 @@ def carry_reason_and_ticket(report: Report, action: str, reason: str, ticket: st
     related = _PATCHING if action in _PATCHING else {action}
 
     def carried(line: str) -> str:
-        name, subcommand, *_ = [*line.split(), "", ""]
-        risk = RISKS.get((name, subcommand), RISKS.get((name, name), Risk.READ))
-        fits = len(line + options) <= _CARRIED_MAX
-        return line + options if name in related and risk is not Risk.READ and fits else line
+        command = parse_button(line) if options and len(line + options) <= _CARRIED_MAX else None
+        is_same_job = command is not None and command.action.name in related and command.subcommand.change
+        return line + options if is_same_job else line
 
     findings = tuple(replace(finding, command=carried(finding.command)) for finding in report.findings)
     return replace(report, findings=findings, commands=tuple(map(carried, report.commands)))

@@ -10,6 +10,7 @@ from bot.commands.syntax.parser import split_line
 from bot.commands.syntax.tokenizer import truncate_line
 from bot.core.identity import Account
 from bot.core.output.control_characters import UNSAFE_CHARACTERS
+from bot.core.units import SECOND_US
 
 VALUE_MAX = 200
 DOUBLE_CLICK_S = 10  # clicks within one such interval create one request
@@ -105,7 +106,7 @@ def parse_command_button(body: dict[str, Any], action: dict[str, Any], now_us: i
     line = truncate_line(_read_value(pressed))
     interval = _click_interval(action)
     key = _dedup_key("ask", body["user"]["id"], channel_of(body) or "", line, interval)
-    return _build_command(body, key, line, now_us, None)
+    return replace(_build_command(body, key, line, now_us, None), shown_us=_find_shown_us(body, action, now_us))
 
 
 def parse_page_button(body: dict[str, Any], action: dict[str, Any], now_us: int) -> InboundCommand:
@@ -119,7 +120,16 @@ def parse_page_button(body: dict[str, Any], action: dict[str, Any], now_us: int)
         "turn", body["user"]["id"], container.get("message_ts", ""), action["action_id"], action["action_ts"]
     )
     is_ephemeral = bool(container.get("is_ephemeral"))
-    return replace(_build_command(body, key, line, now_us, None), replaces=is_ephemeral)
+    shown_us = _find_shown_us(body, action, now_us)
+    return replace(_build_command(body, key, line, now_us, None), replaces=is_ephemeral, shown_us=shown_us)
+
+
+def _find_shown_us(body: dict[str, Any], action: dict[str, Any], now_us: int) -> int:
+    """Return when the pressed message was posted. Only its age is taken from Slack, whose clock may differ from ours."""
+    message_ts = body.get("container", {}).get("message_ts")
+    if not message_ts:
+        return 0
+    return now_us - round((float(action["action_ts"]) - float(message_ts)) * SECOND_US)
 
 
 def parse_share_button(body: dict[str, Any], action: dict[str, Any], now_us: int) -> InboundCommand:

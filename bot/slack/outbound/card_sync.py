@@ -5,12 +5,13 @@ from collections.abc import Callable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
+from typing import cast
 
 import structlog
 from slack_sdk.web.async_client import AsyncWebClient
 
 from bot.approvals.delegate_views import screen_request
-from bot.approvals.messages import OutboundMessage
+from bot.approvals.messages import REPLY_SUFFIX, OutboundMessage
 from bot.approvals.offers import offers_end_us, without_old_offers
 from bot.approvals.own_guests import is_delegated
 from bot.approvals.queue import Turn
@@ -36,11 +37,13 @@ from bot.slack.api.errors import (
 )
 from bot.slack.api.rate_limit import BACKGROUND_MAX, COPY_MAX, RateLimits, UpdateBudget
 from bot.slack.api.shared_channels import SharedChannelGuard
+from bot.slack.outbound.button_screen import ButtonScreen
 from bot.slack.outbound.delivery import send_message
 from bot.slack.outbound.fallback import send_first_accepted
 from bot.slack.outbound.queue_watch import QueueWatch
 from bot.slack.views import block_kit
 from bot.slack.views.answer_modal import build_modal
+from bot.slack.views.block_kit import Object
 from bot.slack.views.plain_forms import message_forms, view_forms
 from bot.slack.views.request_card import RenderedCard, render_card
 
@@ -48,6 +51,7 @@ log = structlog.get_logger()
 POLL_S = 0.5
 MAX_CONCURRENT = 20
 RECHECK_US = 60 * SECOND_US
+_REPLY_RECHECK_US = 10 * RECHECK_US
 # These cards can change while their request does not: what it waits for, and who settles an unknown outcome.
 # A channel can also become shared.
 RECHECKED = frozenset({State.PENDING, State.APPROVED, State.ACTIVE, State.INDETERMINATE})
@@ -90,6 +94,7 @@ class CardSync:
         name_approvers: Names the people whose approval a request is waiting for.
         are_logs_open: Returns whether a cluster's cards may show step output.
         has_access: Returns whether an account may see all requests of a cluster. It may raise `UserError`.
+        find_posted: Returns the outbox message that was posted in a channel at a ts.
     """
 
     cards: CardRepository
@@ -105,6 +110,7 @@ class CardSync:
     name_approvers: Callable[[Request], Text | None] = lambda _request: None
     are_logs_open: Callable[[str], bool] = lambda _cluster: True
     has_access: Callable[[Account, str], bool] = lambda _account, _cluster: False
+    find_posted: Callable[[str, str], OutboundMessage | None] = lambda _channel, _ts: None
     failures: ItemFailures = field(default_factory=ItemFailures, init=False)
     _is_closed: bool = field(default=False, init=False)
 
@@ -172,6 +178,9 @@ class CardSync:
         if request is None:
             await self._schedule_retry(card, "no such request", None)
             return
+        if card.place.endswith(REPLY_SUFFIX):
+            await self._sync_reply(card, request)
+            return
         if card.is_follower:
             await self._sync_follower(card, request)
             return
@@ -197,11 +206,37 @@ class CardSync:
                 card = await self._send(card, await asyncio.to_thread(self._render, card, request))
             except (RetryableError, PermanentError) as error:
                 is_final = isinstance(error, PermanentError) or str(error) in _MODAL_GONE
-                wait_us = round(retry_delay_s(card.attempts) * SECOND_US)
-                await asyncio.to_thread(self.cards.later, card, due_us=None if is_final else self.now_us() + wait_us)
+                await self._retry_follower(card, is_final=is_final)
                 return
         shown = replace(card, drawn=request.version)
         await asyncio.to_thread(self.cards.drawn, shown, now_us=self.now_us(), again_us=None if has_expired else end_us)
+
+    async def _sync_reply(self, card: Card, request: Request) -> None:
+        """Take the changes that have lapsed off a report in the thread or in a direct message."""
+        message = await asyncio.to_thread(self.find_posted, card.channel, card.ts)
+        if message is None or self.buttons is None:  # the outbox may be about to record the delivery
+            await self._retry_follower(card, is_final=card.attempts >= SET_ASIDE_AFTER)
+            return
+        screen = ButtonScreen(self.buttons, self.requests, self.now_us, self.language)
+        screened = await asyncio.to_thread(screen.screen, message)
+        blocks = screened.payload["blocks"]
+        sent = _Sent(0, request.state, hash(repr(blocks)))
+        if screened.has_lapsed and self._sent.get((card.channel, card.ts)) != sent:
+            try:
+                await self._sharing.require_internal(card.channel)
+                await self._send(card, RenderedCard(str(message.payload["text"]), cast("list[Object]", blocks)))
+            except (RetryableError, PermanentError) as error:
+                await self._retry_follower(card, is_final=isinstance(error, PermanentError))
+                return
+            self._sent[card.channel, card.ts] = sent
+        # A run that ends during this check leaves no mark on the card, so it is repeated now and then.
+        again_us = screened.offers_end_us and min(screened.offers_end_us, self.now_us() + _REPLY_RECHECK_US)
+        shown = replace(card, drawn=request.version)
+        await asyncio.to_thread(self.cards.drawn, shown, now_us=self.now_us(), again_us=again_us)
+
+    async def _retry_follower(self, card: Card, *, is_final: bool) -> None:
+        wait_us = round(retry_delay_s(card.attempts) * SECOND_US)
+        await asyncio.to_thread(self.cards.later, card, due_us=None if is_final else self.now_us() + wait_us)
 
     def _may_see(self, card: Card, request: Request) -> bool:
         """Check the reader's access, which requesting does not need. A delegate gets a screened card."""
@@ -253,11 +288,8 @@ class CardSync:
     def _build_gate(self, card: Card, request: Request) -> ButtonGate:
         if self.buttons is None:
             return ButtonGate(at_us=self.now_us()).about(request)
-        reader = None
-        if PERSON.fullmatch(card.reader):
-            with suppress(UserError):  # a card that is awaited must not be held up by a lookup
-                reader = self.buttons.who(_reader(card, request))
-        return self.buttons.gate(reader, self.now_us()).about(request)
+        reader = _reader(card, request) if PERSON.fullmatch(card.reader) else None
+        return self.buttons.gate_for_account(reader, self.now_us()).about(request)
 
     def _is_for_delegate(self, card: Card, request: Request) -> bool:
         if not is_delegated(request.plan) or not _is_copy(card, request):

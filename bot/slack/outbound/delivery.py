@@ -23,6 +23,7 @@ from bot.approvals.messages import (
     DRY_RUN_KEY,
     FOLLOW_KEY,
     POSTED_KEY,
+    REPLY_SUFFIX,
     REVISION_KEY,
     ROOT_KEY,
     SET_ASIDE,
@@ -105,6 +106,7 @@ class OutboxSender:
         make: Generates the files of an attachment.
         news: Set it to wake the sender.
         fill_deferred: Returns the message of a `Report.deferred` with its content.
+        screen: Returns a message with only the buttons that it may have now. It blocks.
     """
 
     outbox: Outbox
@@ -117,6 +119,7 @@ class OutboxSender:
     _is_closed: bool = False
     failures: ItemFailures = field(default_factory=ItemFailures, init=False)
     fill_deferred: Callable[[OutboundMessage], Awaitable[OutboundMessage]] | None = field(default=None, kw_only=True)
+    screen: Callable[[OutboundMessage], OutboundMessage] = field(default=lambda message: message, kw_only=True)
 
     def __post_init__(self) -> None:
         self._sharing = SharedChannelGuard(self.client, self.now_us)
@@ -277,6 +280,8 @@ class OutboxSender:
         """Hand a delivered reply to the card sync, if it is to follow its request."""
         followed = message.payload.get(FOLLOW_KEY)
         if isinstance(followed, dict):
+            if "since_us" in followed:
+                place = f"{channel}/{ts}{REPLY_SUFFIX}"
             card = Card(str(followed["request"]), place, channel, ts, drawn=int(str(followed["version"])))
             with suppress(UserError):  # the reply has arrived, and must not be sent again
                 await asyncio.to_thread(self.cards.follow, card, now_us=self.now_us())
@@ -284,11 +289,11 @@ class OutboxSender:
     async def _send(self, message: OutboundMessage, web: aiohttp.ClientSession) -> OutboundMessage:
         """Send by the message's route and return it as sent. Raise `RetryableError` or `PermanentError` on failure."""
         if message.way == "message":
-            answer = await self._post(message)
+            answer = await self._post(await asyncio.to_thread(self.screen, message))
             await self._follow(message, f"{message.to}/{answer['ts']}", answer["channel"], answer["ts"])
             posted: Json = {"channel": answer["channel"], "ts": answer["ts"]}
             message = _with_root(message, answer)
-            may_be_edited = "request_id" in message.names or REVISION_KEY in message.payload
+            may_be_edited = "request_id" in message.names or bool({REVISION_KEY, FOLLOW_KEY} & message.payload.keys())
             return replace(message, payload={**message.payload, POSTED_KEY: posted}) if may_be_edited else message
         if message.way == "file":
             async with self._keep_leased(message):
@@ -444,10 +449,11 @@ class OutboxSender:
     async def _edit(self, message: OutboundMessage, where: Mapping[str, Json]) -> OutboundMessage | None:
         """Replace a posted message. If Slack refuses, return None: the earlier message stays as it is."""
         channel = str(where["channel"])
+        shown = await asyncio.to_thread(self.screen, message)
         try:
             await self._sharing.require_internal(channel)
             with self._limits.calling("chat.update"):
-                await send_message(self.client, "chat.update", message.payload, channel=channel, ts=str(where["ts"]))
+                await send_message(self.client, "chat.update", shown.payload, channel=channel, ts=str(where["ts"]))
         except (PermanentError, RetryableError) as error:
             if isinstance(error, RetryableError) and not may_be_about_blocks(
                 error, is_repeated=_keeps_failing(message)

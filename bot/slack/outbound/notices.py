@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from bot.approvals.delegate_views import screen_outcome, screen_request
 from bot.approvals.labels import is_done_with_warning, with_severity
 from bot.approvals.lost_step import describe_guest_lock
-from bot.approvals.messages import OutboundMessage, as_follower
+from bot.approvals.messages import OutboundMessage, as_follower, as_reply
 from bot.approvals.outcomes import find_worst_finding, has_task_report
 from bot.approvals.own_guests import is_delegated
 from bot.approvals.reminders import Reminder
@@ -30,6 +30,7 @@ from bot.slack.views import block_kit
 from bot.slack.views.break_glass import break_glass_reason_rows
 from bot.slack.views.next_step import mark_main_button, without_repeats
 from bot.slack.views.notification import shorten
+from bot.slack.views.pressable import list_commands
 from bot.slack.views.request_summary import summarize_outcome
 from bot.slack.views.result import name_buttons, render_next_steps
 from bot.slack.views.rollout_report import build_hold_report, build_report
@@ -108,7 +109,11 @@ class RequestNotices:
         report = without_repeats(report, language)
         report = carry_reason_and_ticket(report, request.plan.action, request.reason, request.ticket)
         blocks = mark_main_button(name_buttons(render_report(report, language, request.cluster), request, language))
-        first, *rest = (block_kit.build_message(to, part, self.now_us()) for part in split_messages(blocks, language))
+        messages = []
+        for part in split_messages(blocks, language):
+            message = block_kit.build_message(to, part, self.now_us())
+            messages.append(as_reply(message, request.id) if list_commands(part) else message)
+        first, *rest = messages
         return (_notify_of_worst(first, report, language), *rest)
 
     def still(self, request: Request, told: Report) -> tuple[OutboundMessage, ...]:

@@ -5,15 +5,18 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import takewhile
 
+from bot.commands.replies.button_commands import parse_button
 from bot.core.action import Json
-from bot.core.i18n import Language
+from bot.core.i18n import Language, Text
+from bot.core.introspect import argument_value
 from bot.core.names import truncate
+from bot.core.overrides import REPLICATION, accepts
 from bot.core.wording.slash_command import slash_command
 from bot.slack.views import block_kit
 from bot.slack.views.block_kit import COMMAND_LABEL, VISIBLE_LABEL_MAX, Block, Object
+from bot.slack.views.pressable import COMMAND_BUTTON_IDS
 
 _HEAD_MAX = 12  # what a look-alike keeps of the start of its label
-_COMMAND_BUTTON_IDS = re.compile(r"(ask|turn|fill)(/\d+)?")
 _NODE_OPTION = re.compile(r" --node[ =](?P<target>\S+)")
 _FIRST_ARGUMENT = re.compile(
     r"\A(?:(?:guest|ha|maintenance|power|replication|diagnose|updates) [a-z-]+|corosync log"
@@ -21,7 +24,6 @@ _FIRST_ARGUMENT = re.compile(
     r"(?P<argument> (?P<target>[^-\s]\S*))"
 )
 _CLUSTER_OPTION = re.compile(r" --cluster \S+\Z")
-_ACCEPTS_REPLICATION = re.compile(r" --accept[ =](?:[a-z-]+,)*replication\b")
 _CARRIED_OPTIONS = re.compile(r" --(?:ticket|reason)=.*", re.DOTALL)
 
 
@@ -55,13 +57,12 @@ def _lead_with_harmless_button(blocks: Sequence[Block], language: Language) -> S
     """Keep a button that gives up newer disks from being the first, as the retry of such a request would be."""
     for position, part in enumerate(blocks):
         for button in _buttons(part):
-            if not _COMMAND_BUTTON_IDS.fullmatch(str(button.get("action_id"))):
+            if not COMMAND_BUTTON_IDS.fullmatch(str(button.get("action_id"))):
                 continue
-            line = str(button["value"])
-            if not _ACCEPTS_REPLICATION.search(line):
+            command = parse_button(str(button["value"]))
+            if command is None or not accepts(argument_value(command.args, "accept"), REPLICATION):
                 return blocks
-            cluster = _CLUSTER_OPTION.search(line)
-            jobs = block_kit.command_button("replication", cluster[0].split()[-1] if cluster else "", language)
+            jobs = block_kit.command_button("replication", command.cluster or "", language)
             return [*blocks[:position], *jobs, *blocks[position:]]
     return blocks
 
@@ -78,7 +79,7 @@ def _label(button: Object) -> str:
 
 
 def _has_long_label(button: Object) -> bool:
-    is_command = _COMMAND_BUTTON_IDS.fullmatch(str(button.get("action_id"))) is not None
+    is_command = COMMAND_BUTTON_IDS.fullmatch(str(button.get("action_id"))) is not None
     return is_command and len(_label(button)) > VISIBLE_LABEL_MAX
 
 
@@ -88,12 +89,26 @@ def _lead_with_target(button: Object, language: Language) -> str:
     prefix = COMMAND_LABEL.format(line="").render(language)
     if not label.startswith(prefix) and not line.startswith(label.removesuffix("…")):
         return label
+    if in_words := _label_abandoning(line):
+        return in_words.render(language)
     command = line if "--cluster" in label else _CLUSTER_OPTION.sub("", line)
     if option := _NODE_OPTION.search(_CARRIED_OPTIONS.sub("", command)):
         return f"{option['target']}: {command.replace(option[0], '', 1)}"
     if first := _FIRST_ARGUMENT.match(command):
         return f"{first['target']}: {command[: first.start('argument')]}{command[first.end() :]}"
     return command
+
+
+def _label_abandoning(line: str) -> Text | None:
+    """Spelled out, this command is cut off before the guests that it gives up."""
+    command = parse_button(line)
+    if command is None or command.action.name != "recover" or not command.args.abandoned_ids:
+        return None
+    args = command.args
+    label = _FENCE_AND_GIVE_UP if args.fence else _GIVE_UP
+    vmids = sorted(args.abandoned_ids)
+    guests = str(vmids[0]) if len(vmids) == 1 else _GUESTS.format(n=len(vmids))
+    return label.format(node=args.node, guests=guests)
 
 
 def _is_written(line: str, text: str) -> bool:
@@ -132,3 +147,8 @@ def _set_apart(label: str, labels: Sequence[str]) -> str:
 def _shared_length(label: str, other: str) -> int:
     pairs = zip(label, other, strict=False)
     return len([*takewhile(lambda pair: pair[0] == pair[1], pairs)])
+
+
+_GIVE_UP = Text("{node}: give up {guests}")
+_FENCE_AND_GIVE_UP = Text("{node}: fence, give up {guests}")
+_GUESTS = Text("{n} {n:guest|guests}")

@@ -32,6 +32,17 @@ def keep_pressable(blocks: Iterable[Block], gate: ButtonJudge, requests: Iterabl
     return kept
 
 
+def list_commands(blocks: Iterable[Block]) -> list[str]:
+    """Return the command of each button that runs one."""
+    lines = []
+    for part in blocks:
+        elements = part.block.get("elements") if part.block["type"] == "actions" else [part.block.get("accessory")]
+        for element in elements if isinstance(elements, list) else ():
+            if isinstance(element, dict) and COMMAND_BUTTON_IDS.fullmatch(str(element.get("action_id"))):
+                lines.append(str(element["value"]))
+    return lines
+
+
 def may_press(action_id: str, request: Request, gate: ButtonJudge) -> bool:
     """Judge a button that refers to a request."""
     if action_id == AGAIN_ACTION_ID:

@@ -5,6 +5,7 @@ from dataclasses import replace
 from bot.approvals.next_steps import NextStep
 from bot.approvals.request import Progress, Request, State
 from bot.commands.plans.step_commands import is_scripted
+from bot.commands.replies.button_commands import parse_button
 from bot.commands.replies.guest_labels import find_guest_label
 from bot.commands.replies.suggestions import carry_reason_and_ticket
 from bot.core.action import Json, Report, Severity
@@ -15,8 +16,6 @@ from bot.slack.views import block_kit
 from bot.slack.views.block_kit import COMMAND_ACTION_ID, Block
 from bot.slack.views.button_labels import clarify_buttons
 from bot.slack.views.phases import find_phases
-
-_TASK_LOG_COMMAND = "tasks log "
 
 
 def render_overtaken(request: Request, language: Language) -> list[Block]:
@@ -32,7 +31,7 @@ def render_next_steps(request: Request, language: Language) -> list[Block]:
     blocks = block_kit.next_steps(advice, language)
     buttons = []
     # A task's log comes first, because it may show that a retry is futile.
-    for step in sorted(request.next_steps, key=lambda step: not step.command.startswith(_TASK_LOG_COMMAND)):
+    for step in sorted(request.next_steps, key=lambda step: not _is_task_log(step.command)):
         offer = Report(Severity.NOTE, request.plan.summary, commands=(step.command,))
         (command,) = carry_reason_and_ticket(offer, request.plan.action, request.reason, request.ticket).commands
         buttons += block_kit.command_button(command, request.cluster, language)
@@ -41,9 +40,14 @@ def render_next_steps(request: Request, language: Language) -> list[Block]:
     return [*(part for part in clarified if part not in rows), *_join_rows(rows)]
 
 
+def _is_task_log(line: str) -> bool:
+    command = parse_button(line)
+    return command is not None and (command.action.name, command.subcommand.name) == ("tasks", "log")
+
+
 def _needs_advice(step: NextStep) -> bool:
     is_bare = step.advice is not None and step.advice.render("en") == f"{slash_command()} {step.command}"
-    return not is_bare and not step.command.startswith(_TASK_LOG_COMMAND)
+    return not is_bare and not _is_task_log(step.command)
 
 
 def _join_rows(rows: list[Block]) -> list[Block]:
@@ -74,7 +78,7 @@ def _name_button(part: Block, request: Request, language: Language) -> Block:
 
 def _label_command(line: str, request: Request) -> Text | None:
     """Name the guest too, unless the request is about that guest alone."""
-    if line.startswith(_TASK_LOG_COMMAND):
+    if _is_task_log(line):
         return _TASK_LOG if request.plan.action == "guest" else None
     label = find_guest_label(line, request.plan)
     if label is None:

@@ -70,6 +70,14 @@ class SqlOutbox:
             row = connection.execute(query).first()
         return None if row is None else (_decode_message(row), row.done_us is not None)
 
+    def find_posted(self, channel: str, ts: str) -> OutboundMessage | None:
+        """Return the latest content of a message that may be edited. Sent messages are kept for a day."""
+        marker = json.dumps({POSTED_KEY: {"channel": channel, "ts": ts}})[1:-1]
+        query = select(outbox).where(outbox.c.way == "message", outbox.c.payload.contains(marker, autoescape=True))
+        with read_tx(self.engine) as connection:
+            row = connection.execute(query.order_by(outbox.c.id.desc()).limit(1)).first()
+        return None if row is None else _decode_message(row)
+
     def shareable(self, id_: str) -> dict[str, Any] | None:
         """Return the copy of a report that was stored with its reply. Sent messages are kept for a day."""
         return self._stored(SHARE_KEY, id_)

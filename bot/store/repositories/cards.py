@@ -6,7 +6,7 @@ from typing import Any
 
 from sqlalchemy import Connection, Engine, Row, bindparam, delete, func, insert, select, update
 
-from bot.approvals.messages import OutboundMessage
+from bot.approvals.messages import REPLY_SUFFIX, OutboundMessage
 from bot.approvals.repository import Card
 from bot.store.db.engine import read_tx, write_tx
 from bot.store.db.outbox import encode_message
@@ -149,6 +149,13 @@ def add_missing_cards(connection: Connection, request_id: str, wanted: Collectio
 def mark_cards_stale(connection: Connection, request_id: str, at_us: int) -> None:
     """Schedule an update of the request's cards, at most one every two seconds for each."""
     connection.execute(_MARK_STALE[connection.dialect.name], {"id": request_id, "at_us": at_us})
+
+
+def mark_replies_stale(connection: Connection, cluster: str, at_us: int) -> None:
+    """Schedule a check of the replies that still offer a change on the cluster. Only those have a due time."""
+    of_cluster = select(request.c.id).where(request.c.id == card.c.request_id, request.c.cluster == cluster).exists()
+    is_offering = card.c.due_us.is_not(None) & card.c.place.endswith(REPLY_SUFFIX)
+    connection.execute(update(card).where(is_offering, of_cluster).values(due_us=at_us))
 
 
 def release_card_leases(connection: Connection) -> None:

@@ -79,7 +79,13 @@ from bot.store.ledger.holders import parse_detail
 from bot.store.ledger.outputs import TAIL_CHARS, store_output
 from bot.store.ledger.run_results import load_results
 from bot.store.repositories import claim_events, ended_requests, measures, rollout_turns
-from bot.store.repositories.cards import add_missing_cards, card_destinations, insert_cards, mark_cards_stale
+from bot.store.repositories.cards import (
+    add_missing_cards,
+    card_destinations,
+    insert_cards,
+    mark_cards_stale,
+    mark_replies_stale,
+)
 
 log = structlog.get_logger()
 MAX_REASON_LENGTH = 200
@@ -471,6 +477,7 @@ class SqlRequestRepository:
     def _withdraw_offers(self, connection: Connection, later: Request, at_us: int) -> None:
         """Take the buttons that a run has outdated off the cluster's earlier results."""
         self._revise(connection, _select_offering(later, at_us), partial(offers.after_later_run, later=later))
+        mark_replies_stale(connection, later.cluster, self.now_us())
 
     def _withdraw_snapshot_undos(self, connection: Connection, later: Request) -> None:
         if deleted := deleted_snapshots.list_deleted(later):

@@ -45,3 +45,11 @@ def test_both_commands_agree(vmid, config, warning):
     assert set(added.codes) - {"ha.arms-first-watchdog", "ha.target-without-disks"} == ({warning} if warning else set())
     migrated = run(nodes, f"guest migrate {vmid}")
     assert migrated.refused == bool(warning), migrated.text
+
+
+@pytest.mark.parametrize("release", ["ha remove 100", "ha set 100 --state ignored"])
+@pytest.mark.parametrize("storage", ["nfs:100/vm-100-disk-1.raw", "local-lvm:vm-100-disk-1"])
+def test_undo_has_the_override_that_it_needs(release, storage):
+    state = with_files({"ha/resources.cfg": "vm: 100\n\tstate started\n"}, STATE)
+    undo = run(ExtendedNodes(state, {VM: f"scsi1: {storage}"}), release).plan.undo
+    assert undo.render("en").endswith("--accept replication") == storage.startswith("local")

@@ -5,7 +5,8 @@ import json
 import pytest
 from sqlalchemy import select
 
-from bot.approvals.messages import InteractionType
+from bot.approvals.messages import InboundCommand, InteractionType, OutboundMessage
+from bot.slack.outbound.button_screen import ButtonScreen
 from bot.store.db.tables import outbox
 from tests.demo.request_cards import blocks_text
 from tests.services.waits.harness import WaitSite
@@ -34,11 +35,19 @@ class ResultSite(WaitSite):
         return id_
 
     def replies(self, id_):
-        """Return the blocks of each message in the card's thread."""
+        """Return the blocks of each message in the card's thread, as they are shown now."""
         query = select(outbox.c.to, outbox.c.payload).order_by(outbox.c.id)
         with self.engine.connect() as connection:
             rows = connection.execute(query).all()
-        return [json.loads(payload)["blocks"] for to, payload in rows if to.partition("/")[0] == f"{CHANNEL}#{id_}"]
+        screen = ButtonScreen(self.bot.handler.buttons, self.bot.requests, self.clock)
+        messages = [OutboundMessage("message", to, json.loads(payload), 0) for to, payload in rows]
+        in_thread = [message for message in messages if message.to.partition("/")[0] == f"{CHANNEL}#{id_}"]
+        return [screen.apply(message).payload["blocks"] for message in in_thread]
+
+    def press(self, line, shown_us):
+        """Press a button of a message that was posted at that time, and store nothing."""
+        command = InboundCommand("ask/1", line, ALICE.account, "slack", self.clock(), CHANNEL, shown_us=shown_us)
+        return self.bot.handler.handle(command)
 
     def thread(self, id_):
         return "\n".join(blocks_text(blocks) for blocks in self.replies(id_))

@@ -24,6 +24,8 @@ def test_hung_guest_is_led_from_force_off_to_start(site, hung):
     assert "Force off" in site.thread(hung)
     forced = site.finish(site.buttons(hung)["Force off"])
     assert [*site.buttons(hung)] == ["Full plan"]
+    assert "Force off" not in site.thread(hung)
+    assert site.thread(hung).startswith(f"Outdated by the later request {forced}")
     assert f"Outdated by the later request {forced}" == site.text(hung).splitlines()[1]
     assert [*site.buttons(forced)] == ["Start", "Full plan"]
     assert site.get(site.finish(site.buttons(forced)["Start"])).state is State.SUCCEEDED
@@ -67,6 +69,21 @@ def test_next_steps_end_after_a_day(site, hung):
     assert "Force off" in site.buttons(hung)
     site.clock.advance(600)
     assert [*site.buttons(hung)] == ["Request again", "Full plan"]
+    assert "Force off" not in site.thread(hung)
+
+
+def test_force_off_of_an_old_message_spares_the_recovered_guest(site, hung):
+    line, shown_us = site.buttons(hung)["Force off"], site.get(hung).created_us
+    assert site.press(line, shown_us).filing
+    site.clock.advance(60)
+    assert site.get(site.finish("guest reboot 300 --force")).state is State.SUCCEEDED
+    pressed = site.press(line, shown_us)
+    assert (pressed.filing, pressed.answer.refusal.code) == (None, "request.button-overtaken")
+    site.clock.advance(1)
+    assert site.press(line, site.clock()).filing
+    shown_us = site.clock()
+    site.clock.advance(OFFER_US / SECOND_US)
+    assert site.press(line, shown_us).answer.refusal.code == "request.button-too-old"
 
 
 def test_change_to_one_guest_of_a_list_keeps_the_step_for_another(site):
