@@ -16,6 +16,7 @@ class GuestProfile:
         backup_s: When its newest good backup started; 0 if none was found.
         are_backups_listed: Whether the search was complete and current. If not, there may be a newer backup.
         excludes_disks: Whether its backups leave out a disk or a mount point.
+        has_search_failed: Whether the search has ended without a complete answer. Up to 0.11.0, that was not stored.
     """
 
     vmid: int
@@ -24,9 +25,13 @@ class GuestProfile:
     backup_s: int = 0
     are_backups_listed: bool = False
     excludes_disks: bool = False
+    has_search_failed: bool = False
 
     def to_json(self) -> Json:
-        return {**asdict(self), "tags": None if self.tags is None else [*self.tags]}
+        document: dict[str, Json] = {**asdict(self), "tags": None if self.tags is None else [*self.tags]}
+        if not self.has_search_failed:  # an earlier plan keeps its hash
+            del document["has_search_failed"]
+        return document
 
     @classmethod
     def from_json(cls, document: dict[str, Any]) -> Self:

@@ -1,5 +1,6 @@
-"""A plan names its guests' pools, tags and last backups, without reading more or resting on them."""
+"""A plan that stops guests or loses their data names their pools, tags and last backups, but does not rest on them."""
 
+from concurrent.futures import Future
 from dataclasses import replace
 
 import pytest
@@ -10,6 +11,7 @@ from bot.approvals.request import State
 from bot.approvals.staleness import stale_reason
 from bot.cluster.backups.listing import BackupListings
 from bot.commands.plans.guest_profiles import profile_rows, summarize_profiles
+from bot.connectors.ssh.cache import ReadCache
 from bot.core.guest_profile import GuestProfile
 from bot.core.plan import parse_plan
 from bot.core.units import HOUR_S, SECOND_US
@@ -41,6 +43,19 @@ class PolledSite(Site):
         (profile,) = self.plan(line).profiles
         return profile
 
+    def record_listings(self):
+        """Return a list that receives the backup listings from now on."""
+        listings = []
+        send = self.nodes.send
+
+        def record(call, *others):
+            if call.argv[: len(BackupListings.COMMAND)] == BackupListings.COMMAND:
+                listings.append(call)
+            return send(call, *others)
+
+        self.nodes.send = record
+        return listings
+
     def list_backups(self, rows):
         self.answers["backup-listing"] = (0, rows)
 
@@ -58,22 +73,46 @@ def summarize(*profiles, action="guest"):
     return summarize_profiles(replace(make_plan(), action=action, profiles=profiles)).render("en")
 
 
-def test_without_a_poll_only_the_backup_is_unknown(site):
+def test_without_a_poll_the_backups_are_listed(site):
+    site.list_backups(f"100 qemu {NOON_S - HOUR_S} 0\n")
+    listings = site.record_listings()
     profile = site.profile("guest reboot 100")
-    assert (profile.pool, profile.backup_s, profile.are_backups_listed) == ("shop", 0, False)
+    assert (profile.pool, profile.backup_s, profile.are_backups_listed) == ("shop", NOON_S - HOUR_S, True)
     assert profile.tags is not None
+    assert listings
+
+
+@pytest.mark.parametrize("line", ["guest snapshot 100 first", "guest migrate 100 pve02", "ha add 100"])
+def test_change_that_stops_nothing_has_no_profiles_and_lists_nothing(site, line):
+    listings = site.record_listings()
+    assert site.plan(line).profiles == ()
+    assert listings == []
+
+
+def test_dry_run_lists_nothing(site):
+    listings = site.record_listings()
+    assert not site.ask("guest reboot 100 --dry-run").blocked
+    assert listings == []
+
+
+def test_slow_listing_is_left_out(site, monkeypatch):
+    monkeypatch.setattr("bot.commands.plans.profile_facts._LISTING_WAIT_S", 0.01)
+    workflow = site.bot.runner.workflow
+    cluster = replace(workflow.clusters[site.cluster_name], cache=ReadCache(lambda calls: [Future() for _ in calls]))
+    plan = replace(workflow, clusters={cluster.name: cluster}).process("guest reboot 100", ALICE).proposal.plan
+    summary = summarize_profiles(plan).render("en")
+    assert summary.startswith("Pool shop")
+    assert "backup" not in summary
 
 
 def test_last_backup_comes_from_the_poll_and_nothing_is_listed_for_it(site):
     site.list_backups(f"100 qemu {NOON_S - HOUR_S} 0\n")
     site.poll()
-    sent, send = [], site.nodes.send
-    site.nodes.send = lambda call, *others: sent.append(call.argv) or send(call, *others)
+    listings = site.record_listings()
     profile = site.profile("guest reboot 100")
     assert (profile.backup_s, profile.are_backups_listed) == (NOON_S - HOUR_S, True)
     assert site.profile("guest reboot 200") == replace(profile, vmid=200, backup_s=0)
-    assert sent
-    assert [argv for argv in sent if argv[: len(BackupListings.COMMAND)] == BackupListings.COMMAND] == []
+    assert listings == []
 
 
 def test_storage_that_cannot_be_listed_is_not_no_backup(site):
@@ -93,7 +132,8 @@ def test_old_poll_is_not_used(site):
     site.list_backups(f"100 qemu {NOON_S - HOUR_S} 0\n")
     site.poll()
     site.clock.advance(3 * HOUR_S)
-    assert site.profile("guest reboot 100").backup_s == 0
+    site.list_backups(f"100 qemu {NOON_S} 0\n")
+    assert site.profile("guest reboot 100").backup_s == NOON_S
 
 
 def test_own_reads_win_over_the_poll(site):
@@ -106,10 +146,11 @@ def test_own_reads_win_over_the_poll(site):
     assert (profile.pool, profile.backup_s) == ("test", NOON_S)
 
 
-def test_a_node_change_takes_its_guests_from_the_poll(site):
-    assert site.profile("evacuate pve02") == GuestProfile(200)
-    site.poll()
-    assert site.profile("evacuate pve02").pool == "shop"
+def test_node_change_reads_the_guests_that_it_stops(site):
+    site.list_backups(f"200 qemu {NOON_S} 0\n")
+    assert site.plan("evacuate pve02").profiles == ()
+    profile = site.profile("reboot pve02 --shutdown 200")
+    assert (profile.vmid, profile.pool, profile.backup_s) == (200, "shop", NOON_S)
 
 
 def test_new_backup_or_pool_supersedes_nothing(site):
@@ -135,7 +176,7 @@ def test_snapshot_of_an_earlier_release_has_no_profiles(site):
 
 def test_plan_keeps_its_text_with_and_without_profiles():
     assert "profiles" not in make_plan().text
-    plan = replace(make_plan(), profiles=(KNOWN, GuestProfile(101)))
+    plan = replace(make_plan(), profiles=(KNOWN, GuestProfile(101, has_search_failed=True)))
     assert (parse_plan(plan.text).profiles, parse_plan(plan.text).text) == (plan.profiles, plan.text)
 
 
@@ -148,7 +189,8 @@ def test_delegate_sees_only_their_own_guests(site):
     ("profile", "words"),
     [
         (KNOWN, "Pool production · Tag web · Last backup 2027-01-15 12:00:00 UTC"),
-        (GuestProfile(100), "Pool unknown · Tags unknown · Last backup unknown"),
+        (GuestProfile(100, "shop", ()), "Pool shop · No tags"),
+        (GuestProfile(100, "shop", has_search_failed=True), "Pool shop · Last backup unknown"),
         (GuestProfile(100, "", (), are_backups_listed=True), "No pool · No tags · No backup"),
         (replace(KNOWN, are_backups_listed=False), "12:00:00 UTC or newer"),
         (replace(KNOWN, excludes_disks=True), "UTC · Some disks are not backed up"),
@@ -158,10 +200,16 @@ def test_unknown_is_not_none(profile, words):
     assert summarize(profile).endswith(words)
 
 
+@pytest.mark.parametrize("action", ["guest", "reboot"])
+def test_what_was_not_read_takes_no_line(action):
+    plan = replace(make_plan(), action=action, profiles=(GuestProfile(100),))
+    assert (summarize_profiles(plan), profile_rows(plan)) == (None, ())
+
+
 def test_many_guests_take_one_short_line_that_names_the_worst():
     profiles = [GuestProfile(n, f"p{n % 7}", (f"t{n}",), NOON_S - n, are_backups_listed=True) for n in range(100, 400)]
     profiles[50] = replace(profiles[50], backup_s=0)
-    profiles[60] = GuestProfile(160)
+    profiles[60] = GuestProfile(160, has_search_failed=True)
     text = summarize(*profiles, action="reboot")
     assert len(text) < 350
     assert "No backup (150) · Last backup unknown (160) · Last backup 2027-01-15 11:53:21 UTC or newer" in text

@@ -6,7 +6,7 @@ from dataclasses import dataclass, replace
 from bot.cluster.backups.facts import BackupFacts, Location
 from bot.cluster.backups.listing import Listing
 from bot.core.delegate_findings import READ_FAILED, for_delegates
-from bot.core.finding_traits import FindingTrait
+from bot.core.finding_traits import FindingTrait, has_trait
 from bot.core.guest_profile import GuestProfile
 from bot.core.i18n import Text
 
@@ -82,10 +82,13 @@ def latest_backup_on(facts: BackupFacts, vmid: int, storage: str) -> LatestBacku
 def with_latest_backup(profile: GuestProfile, facts: BackupFacts) -> GuestProfile:
     latest = latest_backup(facts, profile.vmid)
     has_unlisted_dumps = any(job.has_dumpdir and not job.storage for job in facts.jobs or ())
+    is_complete = latest.unknown is None and not has_unlisted_dumps
+    is_unanswered = any(has_trait(why.code, FindingTrait.SSH_SILENCE) for why in facts.unlisted.values())
     return replace(
         profile,
         backup_s=latest.backup.at_s if latest.backup else 0,
-        are_backups_listed=latest.unknown is None and not has_unlisted_dumps,
+        are_backups_listed=is_complete,
+        has_search_failed=not (is_complete or is_unanswered),
         excludes_disks=bool(latest.excluded_disks),
     )
 

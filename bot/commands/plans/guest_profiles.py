@@ -1,24 +1,30 @@
-"""Add the pool, tags and last backup of its guests to a new plan, and word them for its approvers.
+"""Add the pool, tags and last backup to a new plan that stops guests or can lose their data, and word them.
 
-Listing backups can take minutes, so they come from the health watch's last poll, unless the change has read them itself.
+Listing backups can take minutes, so the health watch's last poll is used where it is complete.
 A recheck does not come here, so a new backup or tag never supersedes a request.
 """
 
 from collections import defaultdict
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
 from bot.cluster.backups import facts as backups
 from bot.cluster.backups.latest import with_latest_backup
 from bot.cluster.changes.approved_guests import ApprovedGuests
+from bot.cluster.operations.rollout.plan import Rollout
 from bot.cluster.pve.guests.index import GuestIndex
 from bot.cluster.pve.vzdump_jobs import PoolMembers
-from bot.commands.reads.gather import find_known_results
+from bot.commands.cluster import Cluster
+from bot.commands.plans.profile_facts import read_profiles
+from bot.commands.reads.gather import FactCollector, find_known_results
 from bot.core.action import Cell
+from bot.core.declared_command import RUN_ACTION
+from bot.core.finding_traits import FindingTrait
 from bot.core.guest_profile import GuestProfile
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import NodeName, abbreviate, truncate
+from bot.core.parsed_command import GuestEffect
 from bot.core.plan import Plan
 from bot.core.step_intents import RestoreGuest
 from bot.core.times.parsing import format_timestamp
@@ -33,26 +39,79 @@ _UNDRAINED = frozenset(
 )
 
 
-def with_guest_profiles(plan: Plan, facts: Any, load_polled: Callable[[], Mapping[int, GuestProfile]]) -> Plan:
-    """Prefer what the planning has read anyway. Nothing is read for the profiles alone."""
-    vmids = _list_affected(plan)
+def with_guest_profiles(plan: Plan, facts: Any, cluster: Cluster, collector: FactCollector) -> Plan:
+    """Prefer what the planning has read anyway, then the poll. Read only if these leave a gap."""
+    vmids = _list_affected(plan) if _puts_guests_at_stake(plan) else []
     if not vmids:
         return plan
-    polled = load_polled()
+    facts = facts.facts if isinstance(facts, Rollout) else facts
+    polled = cluster.load_profiles()
     profiles = {vmid: polled.get(vmid, GuestProfile(vmid)) for vmid in vmids}
-
-    known = find_known_results([GuestIndex, PoolMembers], facts)
-    for guest in ApprovedGuests.from_stored(plan.preconditions).guests:
-        index = known[GuestIndex].by_node.get(NodeName(guest.node))
-        if index and guest.vmid in index.by_id:
-            profiles[guest.vmid] = replace(profiles[guest.vmid], tags=index.by_id[guest.vmid].tags)
-        if pools := known[PoolMembers].by_node.get(NodeName(guest.node)):
-            profiles[guest.vmid] = replace(profiles[guest.vmid], pool=pools.by_id.get(guest.vmid, ""))
 
     listed = vars(facts).get(backups.FIELD)
     if isinstance(listed, backups.BackupFacts) and listed.listings.by_node:
         profiles = {vmid: with_latest_backup(profile, listed) for vmid, profile in profiles.items()}
+    profiles = _with_known_labels(profiles, plan, facts)
+
+    if not all(map(_is_complete, profiles.values())):
+        read = read_profiles(collector, cluster.cache, facts, _list_nodes(plan))
+        profiles = {vmid: _fill_gaps(profile, read.get(vmid)) for vmid, profile in profiles.items()}
     return replace(plan, profiles=tuple(profiles.values()))
+
+
+def _puts_guests_at_stake(plan: Plan) -> bool:
+    """Return whether the plan stops guests or can lose their data. A team's own command may do either."""
+    findings = [finding for finding in plan.findings if not finding.is_context]
+    if plan.action == RUN_ACTION or any(finding.has(FindingTrait.LOSES_DATA) for finding in findings):
+        return True
+    if plan.guest_effect is GuestEffect.MOVES:  # a container cannot migrate live
+        guests = ApprovedGuests.from_stored(plan.preconditions).guests
+        return any(guest.kind == "lxc" and guest.status == "running" for guest in guests)
+    if plan.guest_effect is not GuestEffect.UNDECLARED:
+        return plan.guest_effect in {GuestEffect.STOPS, GuestEffect.RESTARTS}
+    if plan.scope:
+        return bool(plan.scope.guests.shutdown or plan.scope.guests.restarted)
+    return any(finding.has(FindingTrait.DOWNTIME) for finding in findings)
+
+
+def _with_known_labels(profiles: Mapping[int, GuestProfile], plan: Plan, facts: Any) -> dict[int, GuestProfile]:
+    """Take the pools and tags that a `guest` command has read."""
+    labelled = dict(profiles)
+    known = find_known_results([GuestIndex, PoolMembers], facts)
+    for guest in ApprovedGuests.from_stored(plan.preconditions).guests:
+        index = known[GuestIndex].by_node.get(NodeName(guest.node))
+        if index and guest.vmid in index.by_id:
+            labelled[guest.vmid] = replace(labelled[guest.vmid], tags=index.by_id[guest.vmid].tags)
+        if pools := known[PoolMembers].by_node.get(NodeName(guest.node)):
+            labelled[guest.vmid] = replace(labelled[guest.vmid], pool=pools.by_id.get(guest.vmid, ""))
+    return labelled
+
+
+def _is_complete(profile: GuestProfile) -> bool:
+    return profile.pool is not None and profile.tags is not None and _was_searched(profile)
+
+
+def _was_searched(profile: GuestProfile) -> bool:
+    return profile.are_backups_listed or profile.has_search_failed
+
+
+def _fill_gaps(profile: GuestProfile, read: GuestProfile | None) -> GuestProfile:
+    if read is None:
+        return profile
+    is_search_better = not _was_searched(profile) and (_was_searched(read) or read.backup_s > profile.backup_s)
+    return replace(
+        read if is_search_better else profile,
+        pool=profile.pool if read.pool is None else read.pool,
+        tags=read.tags,
+    )
+
+
+def _list_nodes(plan: Plan) -> list[NodeName]:
+    """Return the nodes that the plan is about, starting with its guests' own."""
+    nodes = [guest.node for guest in ApprovedGuests.from_stored(plan.preconditions).guests]
+    nodes += [work.node for work in plan.scope.nodes] if plan.scope else []
+    nodes += [step.on for step in plan.steps]
+    return [NodeName(node) for node in dict.fromkeys(nodes)]
 
 
 def _list_affected(plan: Plan) -> list[int]:
@@ -66,7 +125,7 @@ def _list_affected(plan: Plan) -> list[int]:
         vmids.update(int(key.partition("@")[0]) for key in plan.claims.guests)
     if plan.scope:
         impact = plan.scope.guests
-        vmids.update(impact.shutdown, impact.restarted, impact.copied)
+        vmids.update(impact.shutdown, impact.restarted)
     for finding in plan.findings:
         if finding.code in _UNDRAINED:
             vmids.update(finding.subject.guests)
@@ -76,22 +135,25 @@ def _list_affected(plan: Plan) -> list[int]:
 def summarize_profiles(plan: Plan) -> Text | None:
     """Sum up the guests in one line, however many they are. The title of a `guest` command already names them."""
     profiles = plan.profiles
-    if not profiles:
-        return None
     summary = _describe(profiles)
-    if plan.action == "guest":
+    if summary is None or plan.action == "guest":
         return summary
     return _GUESTS.format(n=len(profiles), guests=_list_vmids(profiles), summary=summary)
 
 
 def profile_rows(plan: Plan) -> tuple[tuple[Text, Cell], ...]:
     """Give each guest a line of its own, for the full plan."""
-    lines = [_LINE.format(vmid=profile.vmid, summary=_describe([profile])) for profile in plan.profiles]
+    lines = []
+    for profile in plan.profiles:
+        if summary := _describe([profile]):
+            lines.append(_LINE.format(vmid=profile.vmid, summary=summary))
     return ((_AS_REQUESTED, join_texts(lines, "\n")),) if lines else ()
 
 
-def _describe(profiles: Sequence[GuestProfile]) -> Text:
-    return join_texts([*_describe_pools(profiles), *_describe_tags(profiles), *_describe_backups(profiles)], " · ")
+def _describe(profiles: Sequence[GuestProfile]) -> Text | None:
+    """Leave out what was not read."""
+    parts = [*_describe_pools(profiles), *_describe_tags(profiles), *_describe_backups(profiles)]
+    return join_texts(parts, " · ") if parts else None
 
 
 def _describe_pools(profiles: Sequence[GuestProfile]) -> list[Text]:
@@ -99,31 +161,29 @@ def _describe_pools(profiles: Sequence[GuestProfile]) -> list[Text]:
     for profile in profiles:
         if profile.pool:
             members[truncate(profile.pool, _NAME_LENGTH_MAX)].append(profile)
-    parts = []
     if members:
         pools = [_about(verbatim(pool), members[pool], profiles).render("en") for pool in sorted(members)]
-        parts.append(_POOLS.format(n=len(pools), pools=abbreviate(pools, _NAMED_MAX)))
-    if unknown := [profile for profile in profiles if profile.pool is None]:
-        parts.append(_about(_POOL_UNKNOWN, unknown, profiles))
-    return parts or [_NO_POOL]
+        return [_POOLS.format(n=len(pools), pools=abbreviate(pools, _NAMED_MAX))]
+    read = [profile for profile in profiles if profile.pool is not None]
+    return [_about(_NO_POOL, read, profiles)] if read else []
 
 
 def _describe_tags(profiles: Sequence[GuestProfile]) -> list[Text]:
     tags = sorted({truncate(tag, _NAME_LENGTH_MAX) for profile in profiles for tag in profile.tags or ()})
-    parts = [_TAGS.format(n=len(tags), tags=abbreviate(tags, _TAGS_MAX))] if tags else []
-    if unknown := [profile for profile in profiles if profile.tags is None]:
-        parts.append(_about(_TAGS_UNKNOWN, unknown, profiles))
-    return parts or [_NO_TAGS]
+    if tags:
+        return [_TAGS.format(n=len(tags), tags=abbreviate(tags, _TAGS_MAX))]
+    read = [profile for profile in profiles if profile.tags is not None]
+    return [_about(_NO_TAGS, read, profiles)] if read else []
 
 
 def _describe_backups(profiles: Sequence[GuestProfile]) -> list[Text]:
-    """Lead with the worst: no backup, then an unknown one, then the oldest of the others."""
+    """Lead with the worst: no backup, then a failed search, then the oldest of the others."""
     without = [profile for profile in profiles if not profile.backup_s]
     backed_up = [profile for profile in profiles if profile.backup_s]
     parts = []
     if missing := [profile for profile in without if profile.are_backups_listed]:
         parts.append(_about(_NO_BACKUP, missing, profiles))
-    if unknown := [profile for profile in without if not profile.are_backups_listed]:
+    if unknown := [profile for profile in without if profile.has_search_failed]:
         parts.append(_about(_BACKUP_UNKNOWN, unknown, profiles))
     if backed_up:
         oldest_s = min(profile.backup_s for profile in backed_up)
@@ -152,10 +212,8 @@ _ABOUT = Text("{text} ({guests})")
 _AS_REQUESTED = Text("Guests, as last seen before the request")
 _POOLS = Text("{n:Pool|Pools} {pools}")
 _NO_POOL = Text("No pool")
-_POOL_UNKNOWN = Text("Pool unknown")
 _TAGS = Text("{n:Tag|Tags} {tags}")
 _NO_TAGS = Text("No tags")
-_TAGS_UNKNOWN = Text("Tags unknown")
 _BACKUP = Text("Last backup {time}")
 _BACKUP_OR_NEWER = Text("Last backup {time} or newer")
 _NO_BACKUP = Text("No backup")

@@ -73,7 +73,8 @@ class Proposer:
         plan = with_cut_evidence(plan, cluster.bmcs, cluster.load_measures)
         if admission is None:  # a delegated team may not see a node's power state
             plan = restate_plan(plan, facts, collector)
-        plan = with_guest_profiles(plan, facts, cluster.load_profiles)
+        if not command.dry_run:  # only a card shows them
+            plan = with_guest_profiles(plan, facts, cluster, collector)
         schedule = self.builder.history.load_schedule(cluster.name)
         plan = with_rollout_effects(plan, requirements, schedule, facts, collector)
         # A delegated team cannot approve the plan if it may not read one of these last findings.
