@@ -126,7 +126,25 @@ def test_node_state_survives_demo_restart(tmp_path: Path) -> None:
 def test_arguments_arrive_as_planned(lone_survivor: SimulatedCluster, word: str) -> None:
     ticket = replace(EXPECTED_1, argv=(word, "x"))
     run_ticket(lone_survivor, ticket)
-    assert trace(lone_survivor, ticket).err == f"{word}: not on this node\n"
+    assert trace(lone_survivor, ticket).err == f"The demo does not simulate this command: {word} x\n"
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        *("qm", "qm status 100", "qm set 100 --memory 4096", "qm migrate x y", "pct fsck 102 --force"),
+        *("ceph -s", "ceph osd df tree", "ceph osd set norebalance", "ceph osd set-group noout pve01"),
+        *("pvesr status", "pvesr run --id 100-0", "pvenode startall", "ha-manager status", "pvecm status"),
+        *("env A=b apt-get clean", "env A=b apt-get install htop", "sleep 1m", "df -h"),
+    ],
+)
+def test_unknown_command_fails_and_changes_nothing(lone_survivor: SimulatedCluster, line: str) -> None:
+    before = lone_survivor.situation
+    ticket = replace(EXPECTED_1, argv=tuple(line.split()))
+    run_ticket(lone_survivor, ticket)
+    files = trace(lone_survivor, ticket)
+    assert (files.result, files.err) == ("exit-code exited 127", f"The demo does not simulate this command: {line}\n")
+    assert lone_survivor.situation == before
 
 
 @pytest.mark.parametrize(

@@ -15,7 +15,17 @@ from bot.demo.cluster.handlers.guests import power as guest_power
 from bot.demo.cluster.handlers.membership import cleanup, create, join, remove
 from bot.demo.cluster.model import votes
 from bot.demo.cluster.model.state import ClusterState
-from bot.demo.cluster.program import Effect, Invocation, ProcessOutput, Program, Scripts, no_effect, single_stage
+from bot.demo.cluster.program import (
+    Effect,
+    Invocation,
+    NotSimulatedError,
+    ProcessOutput,
+    Program,
+    Scripts,
+    no_effect,
+    not_simulated,
+    single_stage,
+)
 from bot.demo.cluster.reads import MODULES
 
 PVECM: Scripts = {
@@ -61,6 +71,13 @@ TOOLS: Mapping[str, Callable[[tuple[str, ...], str], Program]] = {
 
 def resolve_program(argv: tuple[str, ...], secret: str = "") -> Program:
     """Return the program for `argv`, with `secret` as its standard input."""
+    try:
+        return _resolve_known_program(argv, secret)
+    except NotSimulatedError:
+        return _unknown_program(argv)
+
+
+def _resolve_known_program(argv: tuple[str, ...], secret: str) -> Program:
     for length in (3, 2):  # a key of one word is the name of a script
         command = " ".join(argv[:length])
         if len(argv) >= length and command in SCRIPTS:
@@ -90,15 +107,17 @@ def _resolve_system_program(argv: tuple[str, ...]) -> Program:
             return single_stage(no_effect)
         case ("sleep", seconds):
             return single_stage(no_effect, float(seconds))
-        case ("env", _, "apt-get", *words):
-            return qnetd.apt_get(tuple(words))
+        case ("env", _, "apt-get", *words, qnetd.QNETD | "corosync-qdevice" as package) if {"install", "remove"} & {
+            *words
+        }:
+            return qnetd.apt_get((*words, package))
         case ("systemctl", *words) if tuple(words) in SYSTEMCTL:
             return single_stage(SYSTEMCTL[tuple(words)])
     return _unknown_program(argv)
 
 
 def _unknown_program(argv: tuple[str, ...]) -> Program:
-    return single_stage(lambda state, _node, _clock: (ProcessOutput("", f"{argv[0]}: not on this node\n", 127), state))
+    return single_stage(lambda state, _node, _clock: (not_simulated(argv), state))
 
 
 def _expected(state: ClusterState, node: str, n: str) -> tuple[ProcessOutput, ClusterState]:

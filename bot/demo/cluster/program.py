@@ -70,8 +70,16 @@ class ProgramExitError(BotError):
         self.said, self.now = said, now
 
 
+class NotSimulatedError(BotError):
+    """A program is simulated, but not with these arguments. A team's own command can have any."""
+
+
 Scripts = Mapping[str, Callable[[Invocation], Program]]
 """Program factories, keyed by the $0 of a step's script, or by the first two or three words of a plain command."""
+
+
+def not_simulated(argv: tuple[str, ...]) -> ProcessOutput:
+    return ProcessOutput("", f"The demo does not simulate this command: {' '.join(argv)[:200]}\n", 127)
 
 
 def single_stage(effect: Effect, takes_s: float = 0.0) -> Program:

@@ -7,8 +7,11 @@ from collections.abc import Callable
 from dataclasses import dataclass, field, replace
 from itertools import pairwise
 
-from bot.demo.cluster.program import ProcessOutput, Program, Stage
+import structlog
 
+from bot.demo.cluster.program import ProcessOutput, Program, Stage, not_simulated
+
+log = structlog.get_logger()
 PRE_START_PROPERTIES, SPEND_COMMAND = ("ExecCondition", "ExecStartPre"), "/usr/bin/mkdir"
 LIMIT_S = 90.0  # systemd's default start timeout
 TIMED_OUT = 124
@@ -128,7 +131,13 @@ class UnitManager:
 
     def _run(self, unit: TransientUnit, running: RunningUnit) -> None:
         failed = next(filter(None, (self._pre_start_failure(unit, words) for words in unit.before)), "")
-        ended = failed or self._run_stages(unit, running)
+        try:
+            ended = failed or self._run_stages(unit, running)
+        except Exception:  # a team's own command can give a simulated program any arguments, and its unit must end
+            log.exception("cannot simulate a command", program=unit.argv[0])
+            output = not_simulated(unit.argv)
+            self._record(unit, output=output)
+            ended = _result(output)
         with self._lock:
             if running.cut.is_set():
                 return

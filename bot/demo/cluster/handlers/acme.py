@@ -7,7 +7,16 @@ from bot.demo.cluster.host import Argv, Files, HostContext, ReadHandler
 from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.cert_files import repair
 from bot.demo.cluster.model.state import ClusterState
-from bot.demo.cluster.program import PACE, Invocation, ProcessOutput, Program, ProgramExitError, Scripts, single_stage
+from bot.demo.cluster.program import (
+    PACE,
+    Invocation,
+    NotSimulatedError,
+    ProcessOutput,
+    Program,
+    ProgramExitError,
+    Scripts,
+    single_stage,
+)
 
 FOLDER = "priv/acme"
 PLUGINS = f"{FOLDER}/plugins.cfg"
@@ -16,12 +25,7 @@ PLUGINS = f"{FOLDER}/plugins.cfg"
 def pvenode(words: tuple[str, ...], secret: str) -> Program:
     name = next((name for name in PVENODE if " ".join(words).startswith(name)), "")
     if not name:
-        return single_stage(
-            lambda state, _node, _clock: (
-                ProcessOutput("", f"ERROR: unknown command 'pvenode {words[:1]}'\n", 255),
-                state,
-            )
-        )
+        raise NotSimulatedError
     return PVENODE[name](Invocation(words[2:] if name.startswith("config") else words[3:], secret))
 
 

@@ -14,7 +14,7 @@ from bot.core.action import READ_TIMEOUT_S
 from bot.demo.cluster.guard import run_guard
 from bot.demo.cluster.host import Argv, Files, HostContext, ReadHandler
 from bot.demo.cluster.model.state import ClusterState, Power
-from bot.demo.cluster.program import Invocation, ProcessOutput, Program, Scripts, single_stage
+from bot.demo.cluster.program import Invocation, NotSimulatedError, ProcessOutput, Program, Scripts, single_stage
 
 NO_CEPH = "Error initializing cluster client: ObjectNotFound('RADOS object not found (error calling conf_read_file)')\n"
 TIMED_OUT = ProcessOutput("", "timed out\n", 1)
@@ -204,7 +204,9 @@ def change(words: tuple[str, ...], secret: str) -> Program:
             return _remove(lambda _state: (f"mon.{node}",))
         case ("auth", "rm", key):
             return _remove(lambda _state: (key,))
-    return change_flag(words, secret)
+        case ("osd", "set" | "unset", "noout") | ("osd", "set-group" | "unset-group", "noout", _, *_):
+            return change_flag(words, secret)
+    raise NotSimulatedError
 
 
 def _purge(invocation: Invocation) -> Program:

@@ -13,7 +13,7 @@ from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.guest_starts import stop_guests
 from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.output.files import guests
-from bot.demo.cluster.program import ProcessOutput, Program, single_stage
+from bot.demo.cluster.program import NotSimulatedError, ProcessOutput, Program, single_stage
 
 Resources = dict[str, dict[str, str]]
 NO_QUORUM = ProcessOutput("", "cluster not ready - no quorum?\n", 255)
@@ -32,7 +32,9 @@ def ha_manager(words: tuple[str, ...]) -> Program:
             return single_stage(partial(_set_disarm_mode, mode))
         case ("crm-command", "arm-ha"):
             return single_stage(partial(_set_disarm_mode, ""))
-    return ha.node_maintenance(words)
+        case ("crm-command", "node-maintenance", *_):
+            return ha.node_maintenance(words)
+    raise NotSimulatedError
 
 
 def _edit_resources(

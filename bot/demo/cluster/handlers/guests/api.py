@@ -24,14 +24,13 @@ from bot.demo.cluster.output.files import guest_config, guests
 from bot.demo.cluster.program import (
     PACE,
     Invocation,
+    NotSimulatedError,
     ProcessOutput,
     Program,
     ProgramExitError,
     Scripts,
     Stage,
     no_effect,
-    print_effect,
-    single_stage,
     unless_slow,
 )
 
@@ -155,9 +154,9 @@ def _conditions(host: HostContext, guest: _Guest) -> str:
 
 def migrate(tool: str, words: tuple[str, ...]) -> Program:
     """Simulate `qm migrate` or `pct migrate`, with progress output and exit code."""
-    subcommand, id_, target, *_options = words
-    if subcommand != "migrate":
-        return single_stage(print_effect("", f"ERROR: unknown command '{tool} {subcommand}'\n"))
+    if len(words) < 3 or words[0] != "migrate" or not words[1].isdecimal():
+        raise NotSimulatedError
+    _, id_, target, *_options = words
     begins = Stage(lambda state, node, _clock: (ProcessOutput(_begin(state, node, tool, id_, target)), state))
     return Program((begins, Stage(lambda state, node, clock: move(state, node, clock, int(id_), target), MOVE_S)))
 

@@ -15,7 +15,16 @@ from bot.demo.cluster.model import networks, pmxcfs
 from bot.demo.cluster.model.layout import MANAGEMENT
 from bot.demo.cluster.model.pve import root_key_comment
 from bot.demo.cluster.model.state import ClusterState
-from bot.demo.cluster.program import Effect, Invocation, ProcessOutput, Program, ProgramExitError, Scripts, single_stage
+from bot.demo.cluster.program import (
+    Effect,
+    Invocation,
+    NotSimulatedError,
+    ProcessOutput,
+    Program,
+    ProgramExitError,
+    Scripts,
+    single_stage,
+)
 
 FOLDERS = ("lxc", "openvz", "priv", "pve-ssl.key", "pve-ssl.pem", "qemu-server", "ssh_known_hosts")
 PING = ("ping", "-n", "-q", "-c", "2", "-i", "0.3", "-W", "1")
@@ -60,6 +69,8 @@ def _forget_hosts(invocation: Invocation) -> Program:
 
 def pvesr(words: tuple[str, ...]) -> Program:
     """Simulate `pvesr disable`, `enable` and `delete`. With --keep, a real job lasts until the scheduler runs."""
+    if len(words) < 2 or words[0] not in {"disable", "enable", "delete"}:
+        raise NotSimulatedError
     subcommand, job, *_options = words
 
     def edited(section: re.Match[str]) -> str:
