@@ -90,6 +90,9 @@ _LIMITS = {
     "backup_server": Text(
         "The bot lists the backups on a Proxmox Backup Server, but does not check the server itself."
     ),
+    "backup_sync": Text(
+        "The bot does not read the backup server or its sync jobs. This report covers only the cluster's backups."
+    ),
     "next_backup": Text("The bot does not show when backup jobs run."),
     "pve_version": Text("This report lacks the Proxmox VE version. For that, run /pve-cluster nodes NODE"),
     "address": Text(

@@ -55,9 +55,8 @@ _NOT_CLUSTERS = frozenset({"guest", "snapshot", "user", "backup", "storage", "ce
 _ONE_OR_MORE = ("GUEST", "VMID", "SID", "SOURCE", "NODE", "DAEMON")
 _GUEST_LIST = re.compile(r"GUEST(?: (?:and |et )?(?:vm |ct )?GUEST)+")
 _NAME_KINDS = {NodeName: "NODE", GuestSelector: "GUEST", GuestList: "GUEST"}
-_KEEPING_REASON = ("guest start ", "guest snapshot ", "guest backup ")
 # An exact order for one of these gives its card, which runs nothing until it is confirmed or approved.
-_DIRECT = (*_KEEPING_REASON, "guest shutdown ", "guest reboot ", "guest migrate ")
+_DIRECT = ("guest start ", "guest snapshot ", "guest backup ", "guest shutdown ", "guest reboot ", "guest migrate ")
 _COPY_WORDS = frozenset({"snapshot", "back up", "backup", "sauvegarde", "instantane", "with", "avec"})
 
 
@@ -550,7 +549,7 @@ class _Matcher:
         return line.startswith("backups") and self.reading.values.get("SINCE") in (["yesterday"], ["today"])
 
     def _keeps_reason(self, line: str) -> bool:
-        return f"{line} ".startswith(_KEEPING_REASON) and not any(word.startswith("--reason") for word in self.tail)
+        return f"{line} ".startswith(_DIRECT) and not any(word.startswith("--reason") for word in self.tail)
 
     def _with_unused(self, meaning: Interpretation, rule: PhraseRule, lines: Sequence[str]) -> Interpretation:
         reading, is_change = self.reading, self._takes_dry_run(lines[0]) or (bool(rule.offers) and not meaning.reads)

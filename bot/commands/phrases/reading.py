@@ -96,7 +96,7 @@ class Reading:
         exception: The words that leave something out.
         excluded: The reading of `exception`.
         sequence: All of `text` in order, with its filler, and with placeholders for the names and numbers.
-        reason: The remark that says why a guest is to be started or copied. `text` lacks it.
+        reason: The remark that says why a guest is to be changed. `text` lacks it.
     """
 
     words: list[str]
@@ -181,13 +181,17 @@ def _is_for_some_guests(reading: Reading, name: str) -> bool:
 
 
 def _takes_reason(order: Reading, reason: str) -> bool:
-    """`snapshot 101 before the upgrade` means now. For a start, `before` may give an order of events."""
+    """`snapshot 101 before the upgrade` means now. For other changes, `before` may give an order of events."""
     if order.reason or any(map(order.has, ("ask", "past", "not", "why", "problem"))):
         return False
     if order.has("take_snapshot") or order.has("take_backup"):
         return True
-    starts_guest = order.has("start") and order.has("GUEST") and _starts_with_verb(order.text)
-    return starts_guest and split_words(reason)[0] not in {"before", "avant"}
+    if not (order.has("GUEST") and _starts_with_verb(order.text)) or split_words(reason)[0] in {"before", "avant"}:
+        return False
+    if order.has("start"):
+        return True
+    qualifiers = split_qualifiers(reason, lambda _word: False)
+    return any(map(order.has, ("restart", "stop", "migrate"))) and not (qualifiers.time or qualifiers.exception)
 
 
 def _read_qualified(text: str, cluster: ClusterName | None, known: KnownNames, guest_names: GuestNames) -> Reading:
@@ -233,7 +237,7 @@ def _read_order(text: str, known: KnownNames, guest_names: GuestNames) -> Readin
     if whole.has("off_and_on") and len(whole.values["GUEST"]) == 1:
         order = None  # `stop wiki and start it again` is one order
     if order and _PRONOUNS.isdisjoint(order.words) and (len(orders) > 1 or not whole.has("whatif")):
-        order.concepts |= whole.concepts & {"QUESTION", "whatif", "mains"}
+        order.concepts |= whole.concepts & {"QUESTION", "whatif", "mains", "force_if_hung"}
         order.values |= {name: whole.values[name] for name in whole.values.keys() & {"CLUSTER"}}
         order.text, order.terms, order.sequence = whole.text, whole.terms, whole.sequence
         return order

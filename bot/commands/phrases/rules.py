@@ -93,6 +93,10 @@ _DELETE_WHICH = Text(
     "To delete a snapshot, name it: /pve-cluster guest delsnapshot GUEST SNAPSHOT", code="phrase.incomplete-delsnapshot"
 ).format(incomplete_subcommand="delsnapshot")
 
+_NO_FREEZE = Text(
+    "No command freezes changes. To refuse all changes, an administrator sets `read_only = true` in the bot's "
+    "config.toml and reloads the bot. The setting has no end date."
+)
 _NO_ADDRESSES = Text("The bot does not search by address. The details of a guest show its addresses.")
 _WHO_APPROVES = Text("That depends on the change. The card of each open request names who can approve it.")
 _NAME_THE_GUEST = Text("Which guest? Ask again with its name or VMID.")
@@ -139,6 +143,7 @@ _NOT_IN_OVERVIEW = (
 ALWAYS = (
     PhraseRule("approvers", "requests [ID]", note=_WHO_APPROVES),
     _unsupported("IP who|where|guest !GUEST !NODE !link !qdevice !join", _NO_ADDRESSES, "guests"),
+    _unsupported("change_freeze", _NO_FREEZE),
     _change("outside export", f"history export {_OUTSIDE}"),
     PhraseRule("outside !howto !whatif", f"history {_OUTSIDE}"),
     _change(f"{_ROLE} export", f"history export [GUEST] {_OF_PEOPLE}"),
@@ -303,6 +308,8 @@ CHANGES = (
     _change("migrate GUEST !storage", "guest migrate GUEST [TARGET]", read="guests GUEST"),
     _change("drain !GUEST !storage !log", "evacuate [SOURCE] [--to OTHER]", read="impact [SOURCE]"),
     _change("migrate SOURCE guest|all|down !object", "evacuate SOURCE [--to OTHER]", read="impact SOURCE"),
+    _change("GUEST restart force_if_hung", "guest reboot GUEST --force --timeout 3m", read="guests GUEST"),
+    _change("GUEST stop force_if_hung", "guest shutdown GUEST --force --timeout 3m", read="guests GUEST"),
     _change("GUEST off_and_on force", "guest reboot GUEST --force", read="guests GUEST"),
     _change("GUEST off_and_on", "guest reboot GUEST", read="guests GUEST"),
     _change("GUEST stop force", "guest shutdown GUEST --force", read="guests GUEST"),

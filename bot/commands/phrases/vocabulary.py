@@ -121,6 +121,8 @@ TOPICS: Mapping[str, str] = {
     "ceph": "slow_ops ceph osd pg mon mgr mds rbd rados cephfs pveceph noout placement_group rebalanc* backfill*",
     "backup": "backup backed backed_up back_up vzdump dump proxmox_backup_client unprotected sauvegard* restore_point",
     "backup_server": "pbs backup_server serveur_de_sauvegarde",
+    "backup_sync": "offsite_sync off_site_sync remote_sync pbs_sync backup_sync synchro_hors_site synchro_pbs "
+    "synchronisation_hors_site synchronisation_pbs",
     "restorable": "restorable restaurable verified verification verifiee",
     "next_backup": "next_backup backup_schedule prochaine_sauvegarde",
     "replication": "replica* repl pvesr sync synced repliq* synchro* rpo",
@@ -191,6 +193,8 @@ TOPICS: Mapping[str, str] = {
     "console": "console pct_enter shell ssh vnc novnc terminal spice exec",
     "user": "user password passwd permission acl role pveum 2fa tfa ldap api_token account utilisateur mot_de_passe "
     "droit compte",
+    "change_freeze": "change_freeze freeze_changes freeze_all_changes block_changes block_all_changes "
+    "gel_des_changements gele_les_changements geler_les_changements gele_tous_les_changements geler_tous_les_changements",
     "firewall": "firewall iptables nftables port vlan bridge sdn pare_feu parefeu",
     "hardware": "temperature fan bios firmware iso template subscription license licence",
 }
@@ -226,6 +230,8 @@ MOODS: Mapping[str, str] = {
     "least": "least lowest moins",
     "mine": "my mine mes ma mon_dernier",
     "back": "back revenu revenue de_retour retabli*",
+    "force_if_hung": "reset_it_if_it_hangs force_it_if_it_hangs kill_it_if_it_hangs reset_if_it_hangs force_if_it_hangs "
+    "force_it_if_needed force_if_needed force_it_if_necessary force_if_necessary force_si_besoin force_si_necessaire",
     "force": "force forced forcibly forcefully by_force hard kill forcer tuer tuez tue_la tue_le brutalement",
 }
 # Concepts that lead to the report of a broader one. Whether that report answers them is for `_coverage` to say.
@@ -237,7 +243,7 @@ RELATED: Mapping[str, str] = {
     "hung": "down",
     "reach": "status",
     "read_only": "quorum",
-    **dict.fromkeys(("next_backup", "backup_server"), "backup"),
+    **dict.fromkeys(("next_backup", "backup_server", "backup_sync"), "backup"),
     "zsync": "replication",
     "traffic": "link",
 }
