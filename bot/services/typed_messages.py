@@ -9,7 +9,7 @@ from bot.approvals.requirements import NO_ACCESS
 from bot.commands import policy
 from bot.commands.cluster_choice import WHICH_CLUSTER
 from bot.commands.phrases.answer import answer_line
-from bot.commands.phrases.matcher import MAX_OFFERS
+from bot.commands.phrases.matcher import MAX_OFFERS, has_word_as_name, interpret
 from bot.commands.processor import CommandProcessor
 from bot.commands.responder import CollectorHook
 from bot.commands.result import Response
@@ -20,6 +20,7 @@ from bot.core.i18n import Text, UserError
 from bot.core.identity import User
 from bot.core.names import ClusterName
 from bot.core.traits import Trait
+from bot.services.history.action import NAME as HISTORY
 from bot.services.monitoring.incidents import MonitorState
 
 
@@ -90,11 +91,37 @@ def answer_message(
 ) -> Response:
     """Answer a message as a slash command. `topic` is that of its thread, if it is in one."""
     processor = processor.for_user(who)
+    if topic and topic.is_known and _asks_for_whole_history(processor, command):
+        command = replace(command, line=f"{command.line} --cluster {topic.clusters[0]}")
     if topic and _needs_cluster(processor, command.line, command.channel):
         answer = _answer_in_thread(processor, command, who, topic, track)
     else:
         answer = answer_typed(processor, command, who, track)
     return replace(answer, offers_form=_has_form(processor, answer))
+
+
+def _asks_for_whole_history(processor: CommandProcessor, command: InboundCommand) -> bool:
+    """Recognize `what happened?`. Without `--cluster`, `history` covers all clusters, also in one cluster's channel."""
+    if len(processor.clusters) < 2:
+        return False
+    line = command.line
+    known = processor.chooser.known_names(command.channel)
+    parsed = _parse(processor, line)
+    if parsed is None or has_word_as_name(line, processor.actions, known):
+        meaning = interpret(line, processor.actions, known)
+        if meaning is None or not meaning.reads or meaning.is_for_all_clusters:
+            return False
+        parsed = _parse(processor, meaning.reads[0])
+    if parsed is None or (parsed.action.name, parsed.subcommand.name) != (HISTORY, "list") or parsed.cluster:
+        return False
+    return all(word.startswith(("since:", "until:", "what:")) for word in parsed.args.filters)
+
+
+def _parse(processor: CommandProcessor, line: str) -> parser.Command | None:
+    try:
+        return parser.parse(line, processor.actions)
+    except UserError:
+        return None
 
 
 def _answer_in_thread(

@@ -448,6 +448,14 @@ async def test_thread_of_a_result_in_a_direct_conversation_means_its_cluster(bot
     assert button_lines(await reply_under(bot, result, "reboot"))["fill"] == "reboot --cluster pve-new"
 
 
+@pytest.mark.parametrize("cluster", ["pve-prod", "pve-new"])
+async def test_history_in_a_thread_is_that_of_its_cluster(bot, cluster):
+    (parent,) = await mention(bot, f"nodes --cluster {cluster}", channel=DIRECT)
+    for line in ("what happened?", "history", "history since:today"):
+        await reply_under(bot, parent, line)
+        assert answered_cluster(bot) == cluster
+
+
 async def test_threads_of_a_question_and_of_its_answer_mean_its_cluster(bot):
     question = bot.slack.on_loop(lambda: bot.slack.workspace.post_as_bot(DIRECT, {"text": "stands for it"}))
     (answer,) = await deliver(bot, message_event(OPERATOR, DIRECT, "nodes --cluster pve-new", ts=question.ts))
