@@ -24,6 +24,7 @@ from bot.core.times.parsing import Calendar, format_timestamp
 from bot.services.delegates.history_filters import Selection, parse_selection
 from bot.services.delegates.requests import MAX_SEARCHED, is_of_team, newest_first
 from bot.services.history.action import PageArgs
+from bot.services.history.rows import TOO_FEW
 
 _MAX_ROWS = 20
 
@@ -96,7 +97,8 @@ def _describe(request: Request) -> tuple[Text, Cell]:
     moment = format_timestamp(request.created_us)
     about = _ABOUT.format(state=state, moment=moment, name=request.name, cluster=request.cluster)
     if approvers := [vote.name for vote in request.votes_for(Verdict.APPROVE) if vote.person != request.person]:
-        about = join_texts((about, _APPROVED.format(names=", ".join(approvers))), " · ")
+        votes = TOO_FEW if request.approved_us is None else _APPROVED
+        about = join_texts((about, votes.format(names=", ".join(approvers))), " · ")
     return _TITLE.format(mark=mark, words=request.plan.summary), with_result(request, about)
 
 

@@ -252,7 +252,7 @@ def _approvers(row: HistoryRow) -> Text | None:
         return None
     names = join_texts((_approver(approver, row) for approver in approval.approvers), ", ")
     if approval.is_partial:
-        return _TOO_FEW.format(names=names)
+        return TOO_FEW.format(names=names)
     return names if approval.request == row.request else INHERITED.format(names=names, request=approval.request)
 
 
@@ -338,7 +338,7 @@ _CONFIRMED_ALONE = Text("confirmed alone")
 _CONFIRMED_AS_ROUTINE = Text("confirmed alone (routine)")
 UNAPPROVED = Text("Requested by {requester}")
 _BY = Text("By {name}")
-_TOO_FEW = Text("not approved: only {names} voted for it")
+TOO_FEW = Text("not approved: only {names} voted for it")
 _SNOOZED_UNTIL = Text("Snoozed until {until}")
 _SNOOZE_ENDED = Text("Snooze ended early")
 BY_BREAK_GLASS = Text("{name} (break-glass)")

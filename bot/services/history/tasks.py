@@ -12,6 +12,7 @@ from bot.commands import policy
 from bot.commands.cluster import Cluster
 from bot.commands.processor import CommandProcessor
 from bot.commands.reads.gather import FactCollector
+from bot.commands.replies.powered_off import PoweredOff
 from bot.commands.syntax import parser
 from bot.core.i18n import Text
 from bot.core.identity import User
@@ -128,7 +129,12 @@ def _scope(query: HistoryQuery) -> TaskScope:
 
 
 def _gather(scope: TaskScope, cluster: Cluster) -> tuple[str, TaskFacts]:
-    return cluster.name, FactCollector(cluster.nodes).gather(TaskFacts, partial(followup_reads, scope))
+    collector = FactCollector(cluster.nodes, bmcs=cluster.bmcs)
+    facts = collector.gather(TaskFacts, partial(followup_reads, scope))
+    errors = dict(facts.history.errors)
+    for node, verdict in PoweredOff.read(collector, collector.verdicts(facts)).verdicts.items():
+        errors[node] = verdict.describe(with_time=False)
+    return cluster.name, replace(facts, history=replace(facts.history, errors=errors))
 
 
 def _matches(record: TaskRecord, query: HistoryQuery) -> bool:

@@ -2,6 +2,7 @@
 
 import json
 import re
+from dataclasses import replace
 from datetime import UTC
 from pathlib import Path
 
@@ -11,15 +12,19 @@ from bot.cluster.pve.tasks.history import TaskHistory
 from bot.cluster.task_records.evidence import SCOPE_PREFIX, TaskMarkers
 from bot.commands.cluster import Cluster
 from bot.core.action import CommandResult, NodeUnreachableError
+from bot.core.bmc import Power
 from bot.core.i18n import verbatim
 from bot.core.step_ticket import unit_name
 from bot.core.units import SECOND_US
+from bot.demo.cluster.simulated import SimulatedCluster, pve_prod
 from bot.ledger.history import HistoryQuery
 from bot.ledger.query import AuditQuery
 from bot.services.audit.listing import DisplayContext
 from bot.services.history.filters import HistorySearch
 from bot.services.history.task_rows import slack_report
 from bot.services.history.tasks import read_tasks
+from tests.support.fake_bmcs import FakeBmcs
+from tests.support.simulated_nodes import SimulatedNodes
 
 RECORDING = Path(__file__).parents[2] / "data/tasks/who-stopped.json"
 DANA = "acceptance-dana@pve"
@@ -133,6 +138,15 @@ def test_silent_nodes_are_named(nodes):
     nodes.lines["pve02"].clear()
     report = history(nodes, "99920")
     assert (report.level, codes(report)) == ("unknown", {"history.tasks-unread"})
+
+
+def test_powered_off_node_is_not_blamed_on_ssh():
+    cluster = SimulatedNodes(SimulatedCluster(pve_prod())).as_cluster("prod")
+    query = HistoryQuery(AuditQuery(), "", "101")
+    page = read_tasks([replace(cluster, bmcs=FakeBmcs({"pve04": Power.OFF}))], query, 20)
+    report = slack_report(page, HistorySearch(query, " 101"), DisplayContext(UTC, {}))
+    (gap,) = (finding for finding in report.findings if finding.code == "history.tasks-unread")
+    assert "pve04 is powered off" in gap.text.render("en")
 
 
 def test_filters(nodes):
