@@ -1,5 +1,6 @@
 """`pve-cluster-bot check`: test the configuration, database, Slack app and node access."""
 
+import re
 import sys
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
@@ -46,6 +47,12 @@ lazy from bot.cli.check.samples import check_samples
 lazy from bot.slack.api.check import TOKEN
 
 EXIT_NOT_FOUND = 127  # env(1): the program was not found
+_RUN_OTHERS = frozenset({"sh", "bash", "env", "timeout"})
+_NOT_FOUND = re.compile(
+    r"(?P<by_shell>[\w./+-]{1,80}): (?:command )?not found$"
+    r"|^(?:env:|timeout: failed to run command) ['‘](?P<by_wrapper>[\w./+-]{1,80})['’]: No such file",
+    re.MULTILINE,
+)
 
 
 Section = tuple[str, Finding]
@@ -312,7 +319,7 @@ def check_reads(
         yield Finding(Severity.WARNING, text, _sudo_fix(login, reason))
     for read, answer in answers.items():
         if isinstance(answer, CommandResult) and (why := read.parse_error(answer)) is not None:
-            yield _unparsable_read(node, login, read, answer.exit, why)
+            yield _unparsable_read(node, login, read, answer, why)
 
 
 def _refused_reads(
@@ -338,14 +345,23 @@ def _sudo_fix(login: Login, why: Text) -> Text | None:
     return ALLOW.format(user=login.user, init=reader_command(login)) if why.code == SUDO_REFUSED.code else None
 
 
-def _unparsable_read(node: NodeName, login: Login, read: NodeRead, exit_: int, why: str) -> Finding:
+def _unparsable_read(node: NodeName, login: Login, read: NodeRead, answer: CommandResult, why: str) -> Finding:
     command = name_command(read.argv, 300)  # the fix asks the user to run it
     values = {"node": node, "command": command, "actions": ", ".join(read.actions), "why": why}
     level = Severity.BAD if read.is_required else Severity.WARNING
-    if exit_ == EXIT_NOT_FOUND:
-        fix = INSTALL.format(program=read.argv[0], host=login.host, user=login.user)
-        return Finding(level, MISSING.format(program=read.argv[0], **values), fix)
+    if program := _find_missing_program(read, answer):
+        fix = INSTALL.format(program=program, host=login.host, user=login.user)
+        return Finding(level, MISSING.format(program=program, **values), fix)
     return Finding(level, NOT_READ.format(**values), TRY.format(host=login.host, user=login.user))
+
+
+def _find_missing_program(read: NodeRead, answer: CommandResult) -> str:
+    """Take the name from the error, because a script passes on the exit code of a program that it could not find."""
+    if answer.exit != EXIT_NOT_FOUND:
+        return ""
+    if missing := _NOT_FOUND.search(answer.stderr):
+        return missing["by_shell"] or missing["by_wrapper"]
+    return "" if read.argv[0] in _RUN_OTHERS else read.argv[0]
 
 
 _NEEDS_SLACK = Text("needs --slack")
