@@ -216,7 +216,10 @@ class CommandPipeline[C: ConfiguredCluster]:
         is_optional = self.gatekeeper.admit(user, command, cluster)
         try:
             guests = read_guests()
-            return admit_guests(user, command, cluster, guests, self.delegations, is_optional=is_optional)
+            sees_all = self.delegates.sees_all_guests(user, cluster)
+            return admit_guests(
+                user, command, cluster, guests, self.delegations, is_optional=is_optional, sees_all_guests=sees_all
+            )
         except UserError:
             if is_optional:
                 return None

@@ -114,6 +114,18 @@ def test_a_foreign_guest_is_refused_like_a_missing_one(guests):
     assert Site().refusal(f"guest reboot {guests}").code == "guest.unknown-id"
 
 
+@pytest.mark.parametrize(
+    ("guests", "code"),
+    [
+        ("300", "delegation.not-delegated"),
+        ("100,qemu300", "delegation.not-delegated"),
+        ("999", "guest.unknown-id"),
+    ],
+)
+def test_a_delegate_who_reads_the_cluster_learns_that_a_guest_is_foreign(guests, code):
+    assert Site().refusal(f"guest reboot {guests}", member_of("devs", "#C1")).code == code
+
+
 def test_a_name_selects_only_among_the_delegated_guests():
     layout = POOLED.layout
     names = {100: "app", 300: "app", 200: "shop", 301: "shops"}

@@ -44,6 +44,9 @@ class DelegateAccess:
     def is_authorized(self, user: User, command: Command, cluster: ClusterName | None) -> bool:
         return self.opens(user, command, cluster) or policy.is_authorized(user, command, cluster, self.rules)
 
+    def sees_all_guests(self, user: User, cluster: ClusterName) -> bool:
+        return policy.is_authorized(user, parser.parse("guests", self.actions), cluster, self.rules)
+
     def find_limit(self, user: User, cluster: ClusterName) -> Grant:
         """Return the grant that limits which guests the user sees. It is false for a user who sees all, or none."""
         is_limited = bool(self.delegations) and self.opens(user, parser.parse("guests", self.actions), cluster)

@@ -55,6 +55,7 @@ def admit_guests(
     delegations: Sequence[Delegation],
     *,
     is_optional: bool,
+    sees_all_guests: bool,
 ) -> Admission:
     """Find a group of the user's that may request the command for all its guests. Prefer one that confirms alone.
 
@@ -63,7 +64,10 @@ def admit_guests(
     """
     action = f"{command.action.name} {command.subcommand.name}"
     selectors = GuestList(command.args.guest).selectors
-    guests = _select_guests(selectors, known, find_grant(user, cluster, delegations), action)
+    grant = find_grant(user, cluster, delegations)
+    if sees_all_guests:
+        _require_delegated(selectors, known, grant)
+    guests = _select_guests(selectors, known, grant, action)
     has_namesake = _has_namesake(selectors, guests, known)
 
     admissions = []
@@ -81,6 +85,17 @@ def admit_guests(
     if not admissions:
         raise UserError(_SEVERAL_TEAMS)
     return admissions[0]
+
+
+def _require_delegated(selectors: Sequence[GuestSelector], known: Sequence[KnownGuest], grant: Grant) -> None:
+    """Tell a user who can list every guest that one is not theirs. Their own guest wins over a namesake."""
+    own_names = {guest.name.lower() for guest in known if grant.covers(guest.pool, guest.tags)}
+    for selector in selectors:
+        if selector.id is None and selector.lower() in own_names:
+            continue
+        guest = resolve_guest(selector, known)
+        if not grant.covers(guest.pool, guest.tags):
+            raise UserError(_NOT_DELEGATED.format(guest=guest.label))
 
 
 def _select_guests(
@@ -119,6 +134,7 @@ def _record_guest(guest: KnownGuest, delegations: Sequence[Delegation]) -> Deleg
     return DelegatedGuest(guest.id, pool, tuple(sorted(tags)))
 
 
+_NOT_DELEGATED = Text("{guest} is not delegated to you. Ask an operator.", code="delegation.not-delegated")
 _NOT_FOR_GUEST = Text(
     "Your delegation does not include “{action}” for {guest}. Ask an operator.",
     code="delegation.not-for-guest",
