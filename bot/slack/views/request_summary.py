@@ -183,6 +183,8 @@ def render_effects(plan: Plan, language: Language, *, with_undo: bool = True) ->
 def render_undo(plan: Plan, language: Language) -> list[Block]:
     """Render how to undo the change. Lines after the first are left to the full plan."""
     summary, _, commands = plan.undo.render(language).partition("\n")
+    if plan.scope:  # the report of a halt names the command for its node
+        return block_kit.pairs(((UNDO, summary),), language)
     return block_kit.pairs(((UNDO, SEE_FULL_PLAN.format(summary=summary) if commands else plan.undo),), language)
 
 
