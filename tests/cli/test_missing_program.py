@@ -19,7 +19,9 @@ class Unparsable:
 
 def check(argv):
     ran = subprocess.run(argv, capture_output=True, text=True, check=False)
-    answers = {NodeRead(argv, (Unparsable,), ("status",)): CommandResult("pve01", ran.returncode, ran.stdout, ran.stderr)}
+    answers = {
+        NodeRead(argv, (Unparsable,), ("status",)): CommandResult("pve01", ran.returncode, ran.stdout, ran.stderr)
+    }
     (finding,) = check_reads("pve01", Login("pve01", 22, "root", Path("key")), answers)
     return finding
 
