@@ -14,7 +14,6 @@ from bot.core.action import Cell, Finding, Json, Report, Severity, Table
 from bot.core.attachments import NavButton
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import NodeName, abbreviate
-from bot.core.output.failure_cause import cut_middle
 from bot.core.times.parsing import format_iso_utc
 from bot.core.units import SECOND_US
 from bot.ledger.history import CHANGE
@@ -23,7 +22,6 @@ from bot.services.audit.listing import DisplayContext, zone_name
 from bot.services.history.filters import HistorySearch
 from bot.services.history.tasks import TaskPage, TaskRow
 
-_MAX_ERROR_LENGTH = 150
 _MAX_NAMED_NODES = 32
 _MAX_UPGRADES = 3
 _MAX_SLACK_ROWS = 25  # they must fit one message
@@ -137,7 +135,7 @@ def _paragraph(row: TaskRow, page: TaskPage, reader: DisplayContext) -> tuple[Te
     record = row.record
     lines = [describe_actor(record), verbatim(f"{_time(record.task.started_s, reader)} · {_place(row, page)}")]
     if record.outcome != "succeeded":
-        lines.append(_outcome(record))
+        lines.append(_outcome(row, page))
     return describe_task(record), join_texts([*lines, verbatim("")], "\n")  # a blank line separates the rows
 
 
@@ -148,7 +146,7 @@ def _cells(row: TaskRow, page: TaskPage, reader: DisplayContext) -> tuple[Cell, 
         _place(row, page),
         describe_task(record),
         describe_actor(record),
-        _outcome(record),
+        _outcome(row, page),
     )
 
 
@@ -164,8 +162,10 @@ def _in_cluster(name: str, cluster: str, page: TaskPage) -> str:
     return f"{name} ({cluster})" if len(page.facts) > 1 else name
 
 
-def _outcome(record: TaskRecord) -> Text:
-    status = cut_middle(record.last_task.status, _MAX_ERROR_LENGTH)
+def _outcome(row: TaskRow, page: TaskPage) -> Text:
+    record = row.record
+    task = record.last_task
+    status = page.facts[row.cluster].failures.quote(task) if task.has_failed else task.status
     return _OUTCOMES[record.outcome].format(error=status) if record.outcome in _OUTCOMES else verbatim(status)
 
 

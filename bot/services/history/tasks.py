@@ -7,7 +7,7 @@ from functools import partial
 from typing import NamedTuple
 
 from bot.cluster.task_records.attribution import POWER_OPERATIONS, TaskOrigin, TaskRecord, attribute_tasks
-from bot.cluster.task_records.facts import OPERATIONS, TaskFacts, TaskScope, examined_since_s, followup_reads
+from bot.cluster.task_records.facts import OPERATIONS, TaskFacts, TaskScope, examined_since_s, history_reads
 from bot.commands import policy
 from bot.commands.cluster import Cluster
 from bot.commands.processor import CommandProcessor
@@ -130,7 +130,7 @@ def _scope(query: HistoryQuery) -> TaskScope:
 
 def _gather(scope: TaskScope, cluster: Cluster) -> tuple[str, TaskFacts]:
     collector = FactCollector(cluster.nodes, bmcs=cluster.bmcs)
-    facts = collector.gather(TaskFacts, partial(followup_reads, scope))
+    facts = collector.gather(TaskFacts, partial(history_reads, scope))
     errors = dict(facts.history.errors)
     for node, verdict in PoweredOff.read(collector, collector.verdicts(facts)).verdicts.items():
         errors[node] = verdict.describe(with_time=False)
