@@ -16,7 +16,7 @@ from bot.approvals.labels import with_severity
 from bot.core.action import Cell, CodeBlock, Finding, Json, Report, Section, Severity, Table
 from bot.core.i18n import Language, Text, replace_surrogates
 from bot.core.output.control_characters import escape_controls
-from bot.core.overrides import end_with_safe_way
+from bot.core.overrides import end_with_override
 from bot.core.wording.slash_command import slash_command
 lazy from bot.cluster.health.headlines import split_lead
 
@@ -70,7 +70,7 @@ def print_report(report: Report, spoken: Language) -> None:
         _print_code(console, code, spoken)
     if report.summary:
         console.print(f"\n{report.summary.render(spoken)}")
-    findings = end_with_safe_way(others)
+    findings = end_with_override(others)
     for finding in findings if report.findings_first else ():
         console.print(f"\n{format_finding(finding, spoken)}")
     if report.pairs or not others:  # each finding starts with its own blank line

@@ -10,6 +10,7 @@ from bot.commands.delegation.admission import Admission
 from bot.commands.delegation.answer import DelegateAnswers
 from bot.commands.delegation.guests import PooledGuest, read_guests
 from bot.commands.pipeline import CommandPipeline, refuse
+from bot.commands.plans.alternatives import with_alternative
 from bot.commands.plans.proposer import Proposer, ReportMarker
 from bot.commands.reads.collectors import CollectorFactory, Observation, gather_facts
 from bot.commands.reads.gather import FactCollector
@@ -194,6 +195,8 @@ class _Session:
     ) -> Response:
         if command.subcommand.change:
             response = self.responder.proposer.propose(response, command, self.user, observation, admission)
+            if response.blocked:
+                response = self._with_alternative(response, command, observation)
         else:
             response = replace(response, report=self._build_report(command, observation))
         if response.report is None:
@@ -203,6 +206,10 @@ class _Session:
         if verdicts:
             response = replace(response, report=replace(response.report, verdicts=verdicts))
         return response
+
+    def _with_alternative(self, refusal: Response, command: Command, observation: Observation) -> Response:
+        requirements = policy.requirements_for(command, self.cluster.name, self.responder.pipeline.rules)
+        return with_alternative(refusal, command, observation, self.responder.proposer.builder, requirements)
 
     def _build_report(self, command: Command, observation: Observation) -> Report:
         cluster = self.cluster.name

@@ -15,6 +15,7 @@ from enum import StrEnum
 from functools import cached_property
 from typing import Any, ClassVar, Literal, Protocol, Self
 
+from bot.core.alternatives import Alternative
 from bot.core.attachments import Attachment, NavButton, WebLink, WebTarget
 from bot.core.claims import Claims
 from bot.core.errors import BotError
@@ -567,6 +568,8 @@ class Change[A, F]:
         guests: For a change without claims, returns the VMIDs that it changes. No later change overtakes it on these.
             With claims, returns further VMIDs under which `history` files it.
         routine_objection: Returns why a change that can be routine is not so here, apart from its warnings.
+        alternatives: Returns what to try if it is refused, the best first. The facts may be incomplete then.
+        foresee: Returns the facts as the changes ahead in the queue will leave them, or else the same object.
     """
 
     summary: Callable[[A, F], Text]
@@ -590,6 +593,8 @@ class Change[A, F]:
     claims: Callable[[A, F, tuple[Step, ...]], Claims | None] = lambda _args, _facts, _steps: None
     guests: Callable[[A, F], Iterable[int]] = lambda _args, _facts: ()
     routine_objection: Callable[[A, F], Text | None] = lambda _args, _facts: None
+    alternatives: Callable[[A, F], Iterable[Alternative]] = lambda _args, _facts: ()
+    foresee: Callable[[A, F], F] = lambda _args, facts: facts
 
 
 # Declarations.

@@ -36,6 +36,7 @@ class FindingTrait(Flag):
     UNKNOWN_GUEST = auto()
     BAD_GUEST_ARGUMENT = auto()  # A guest command cannot use a word, which may be meant as a guest's name
     WAY_OUT = auto()  # It says how to get past a refusal
+    DESCRIBES_RUN = auto()  # It says what the plan will do, so a refusal leaves it out
 
     # A rollout waits for these obstacles to pass, and halts at any other.
     OTHER_WORK = auto()  # It ends by itself

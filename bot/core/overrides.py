@@ -105,9 +105,10 @@ def with_offer(findings: Iterable[Finding], action: str, args: Any) -> list[Find
     return all_findings
 
 
-def end_with_safe_way(findings: Sequence[Finding]) -> list[Finding]:
-    """Order a refusal for display: its causes, the override, then the ways that need none. People act on the last line."""
-    if all(finding.code != CAN_ACCEPT.code for finding in findings):
+def end_with_override(findings: Sequence[Finding]) -> list[Finding]:
+    """Order a refusal for display: its causes, the ways that need no override, and only then the override."""
+    offers = [finding for finding in findings if finding.code == CAN_ACCEPT.code]
+    if not offers:
         return list(findings)
     causes = []
     alternatives = []
@@ -118,15 +119,15 @@ def end_with_safe_way(findings: Sequence[Finding]) -> list[Finding]:
             fixes.setdefault(finding.command, Finding(Severity.NOTE, _SAFE_WAY, finding.fix, command=finding.command))
         elif finding.level is Severity.NOTE and finding.command:
             alternatives.append(finding)
-        else:
+        elif finding not in offers:
             causes.append(finding)
-    return [*causes, *alternatives, *fixes.values()]
+    return [*causes, *alternatives, *fixes.values(), *offers]
 
 
 UNKNOWN_RISK = Text("“{word}” is not a risk that --accept knows: {risks}")
 ACCEPTED = Text("Overridden with --accept {risk}: {finding}")
 CAN_ACCEPT = Text(
-    "If you know that it is safe, you can override this. Approvers see the override",
+    "If you know that it is safe, you can override the refusal. Approvers see the override",
     code="risk.can-accept",
     traits=FindingTrait.SHOWN_TO_DELEGATES,
 )

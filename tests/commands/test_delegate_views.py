@@ -87,7 +87,7 @@ def test_ordinary_views_withhold_nothing_and_show_nothing_of_the_nodes():
 def test_a_refusal_gives_its_reason_without_the_name_of_the_rule():
     site = DelegateSite(USUAL.build_state())
     assert (
-        "No eligible target for 108 shop-db (pve03: excluded by an HA rule)"
+        "Cannot migrate to pve03: 108 shop-db (pve03: excluded by an HA rule)"
         in site.answer("guest migrate 108 pve03").text
     )
     assert USUAL.rule in site.answer("guest migrate 108 pve03", OPERATOR).text

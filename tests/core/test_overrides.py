@@ -7,7 +7,7 @@ from bot.cluster.operations.reboot.args import Args
 from bot.commands.replies.suggestions import add_suggestions
 from bot.core.action import Finding, Report, Severity, blocker
 from bot.core.i18n import Text, UserError
-from bot.core.overrides import AcceptedRisks, end_with_safe_way, with_offer
+from bot.core.overrides import AcceptedRisks, end_with_override, with_offer
 
 MEMORY = blocker(Text("no memory", "", code="sample.memory"), override="memory")
 SPACE = blocker(Text("no space", "", code="sample.space"), override="space")
@@ -46,10 +46,14 @@ def test_an_unknown_risk_lists_the_known_ones(word):
         AcceptedRisks(word)
 
 
-def test_safe_commands_follow_the_override_once_each():
+def test_safe_commands_precede_the_override_once_each():
     cause = blocker(MEMORY.text, Text("make room", ""), "evacuate pve02", override="memory")
     alternative = Finding(Severity.NOTE, SPACE.text, command="reboot pve01 --shutdown")
-    shown = end_with_safe_way(check([cause, alternative, cause]))
-    assert [finding.code for finding in shown[:3]] == ["sample.memory", "sample.memory", "risk.can-accept"]
-    assert [finding.command for finding in shown] == ["", "", "", alternative.command, cause.command]
-    assert shown[-1].fix == cause.fix
+    shown = end_with_override(check([cause, alternative, cause]))
+    assert [finding.code for finding in (*shown[:2], shown[-1])] == [
+        "sample.memory",
+        "sample.memory",
+        "risk.can-accept",
+    ]
+    assert [finding.command for finding in shown] == ["", "", alternative.command, cause.command, ""]
+    assert shown[-2].fix == cause.fix

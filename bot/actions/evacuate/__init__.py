@@ -5,7 +5,7 @@ from dataclasses import replace
 from bot.actions.evacuate import report
 from bot.actions.evacuate.report import failure_report
 from bot.cluster.operations.evacuate import plan as migrations
-from bot.cluster.operations.evacuate.checks import check
+from bot.cluster.operations.evacuate.checks import check, list_other_targets
 from bot.cluster.operations.evacuate.facts import Args, Facts, all_followup_facts
 from bot.cluster.operations.evacuate.placement import place_guests
 from bot.cluster.operations.ha_effects import with_ha_effects
@@ -36,7 +36,7 @@ _EVACUATE = Subcommand(
     facts=Facts,
     followup_reads=all_followup_facts,
     report=report.report,
-    change=replace(_CHANGE, receivers=_find_receivers, guests=_find_guests),
+    change=replace(_CHANGE, receivers=_find_receivers, guests=_find_guests, alternatives=list_other_targets),
 )
 ACTION = Action(
     name="evacuate",

@@ -157,7 +157,10 @@ def with_target_menu(migrate: AnySubcommand) -> AnySubcommand:
                 labels[str(node)] = verbatim(node)
         hint = join_reasons(refusal.text for refusal in refusals)
         screened = screen_findings(refusals, {guest.id for guest in guests})
-        return {"node": Menu(labels, hint, join_reasons(refusal.text for refusal in screened), BOT_CHOOSES)}
+        # Several guests may fit only if they go to different nodes.
+        can_choose = bool(labels) or _first_refusal(change.check(parse(typed), facts)) is None
+        delegate_hint = join_reasons(refusal.text for refusal in screened)
+        return {"node": Menu(labels, hint, delegate_hint, BOT_CHOOSES if can_choose else None)}
 
     def followup_reads(typed: TypedArguments, facts: Facts) -> FollowupReads:
         return migrate.followup_reads(parse(typed), facts)

@@ -5,6 +5,7 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 
 from bot.actions.guest import binding, checks, claims, outcome
+from bot.actions.guest.facts import Args as GuestArgs
 from bot.actions.guest.facts import Facts, MigrateArgs, Selected, select, state_reads
 from bot.actions.guest.reads import STOPPED
 from bot.actions.guest.subjects import name_guests
@@ -26,6 +27,7 @@ from bot.cluster.pve.resources import Resources
 from bot.cluster.pve.usage import FAILED_STATES
 from bot.core import overrides
 from bot.core.action import Finding, FollowupReads, Json, Report, Severity, Step, Subcommand, Subject, blocker
+from bot.core.alternatives import Alternative
 from bot.core.claims import Claims
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, suggest
@@ -118,6 +120,22 @@ def _describe(guest: Selected, plan: Placement) -> Iterator[Finding]:
         yield Finding(Severity.NOTE, LIVE.format(guests=format_guests(live)))
     yield from evacuate.describe_impact(plan)
     yield from evacuate.headroom_findings(plan)
+
+
+def _list_other_targets(args: MigrateArgs, facts: Facts) -> Iterator[Alternative]:
+    """Name the target that the bot would choose. Several guests may fit only if they go to different ones."""
+    guests = [select(GuestArgs(selector), facts) for selector in args.guest.selectors]
+    if args.node is None or any(guest.node == args.node or checks.check_node(guest) for guest in guests):
+        return
+    unrestricted = replace(args, node=None, accept=None)
+    first = _migration(unrestricted, guests[0])
+    if evacuate.check_source(first):
+        return
+    target = place_guests(first).homes.get(guests[0].id)
+    if target and target != args.node:
+        yield Alternative(_OTHER_TARGET.format(target=target), replace(args, node=target))
+    if len(guests) > 1:
+        yield Alternative(evacuate.OTHER_TARGETS, unrestricted)
 
 
 def plan(args: MigrateArgs, facts: Facts, earlier: _Moves = ()) -> tuple[Step, ...]:
@@ -242,8 +260,9 @@ MOVES_ALONG = Text(
 LIVE = Text(
     "Live migration pauses these VMs briefly at the switchover: {guests}",
     code="guest.live-migration",
-    traits=FindingTrait.SHOWN_TO_DELEGATES,
+    traits=FindingTrait.DESCRIBES_RUN | FindingTrait.SHOWN_TO_DELEGATES,
 )
+_OTHER_TARGET = Text("a migration to {target}")
 CHANGE_RULE = Text("Change the HA rule or group in Datacenter > HA first")
 # These replace the fixes that name options of `evacuate`.
 _FIXES = {
@@ -276,6 +295,7 @@ SUBCOMMAND = Subcommand(
         claims=claim,
         undo=describe_undo,
         failure_report=_failure_report,
+        alternatives=_list_other_targets,
         receivers=lambda args, facts: place_guests(_migration(args, select(args, facts))).receivers,
     ),
 )

@@ -68,6 +68,17 @@ def _can_migrate_snapshots(model: ClusterModel, guest: Guest, disk: Disk) -> boo
         return storage.type in _WITH_SNAPSHOTS
     if guest.runs:
         return storage.type == ZFS and disk.replicate and bool(model.replication_targets(guest))
+    return _keeps_snapshots_offline(model, disk)
+
+
+def can_migrate_snapshots_offline(model: ClusterModel, guest: Guest) -> bool:
+    """Return whether a shutdown would let the snapshots of this running VM migrate."""
+    disks = (disk for disk in model.local_disks(guest) if disk.in_snapshot)
+    return guest.runs and guest.kind != LXC and all(_keeps_snapshots_offline(model, disk) for disk in disks)
+
+
+def _keeps_snapshots_offline(model: ClusterModel, disk: Disk) -> bool:
+    storage = model.storage_of(disk)
     if disk.volume.endswith(".qcow2"):
         return not storage.has_snapshot_chains
     return storage.type in _WITH_SNAPSHOTS and not disk.volume.endswith(".vmdk")

@@ -16,6 +16,7 @@ from bot.commands.rollout.plan import show_scope
 from bot.commands.syntax.parser import Command
 from bot.commands.syntax.usage import options, positionals
 from bot.core.action import Cell, Change, Finding, Json, Report, Severity, Step
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.introspect import argument_tokens, argument_value
 from bot.core.plan import Plan, join_questions
@@ -108,7 +109,8 @@ def with_last_step(report: Report, plan: Plan, number: int) -> Report:
 
 
 def blocked_report(command: Command, found: tuple[Finding, ...]) -> Report:
-    """Report that a check blocked the change, with all findings."""
+    """Report that a check blocked the change, with all findings but those that describe its run."""
+    found = tuple(finding for finding in found if finding.blocks or not finding.has(FindingTrait.DESCRIBES_RUN))
     action, subcommand = command.action, command.subcommand
     named = [action.name] if subcommand.is_bare or subcommand.name == action.name else [action.name, subcommand.name]
     given = [getattr(command.args, word.name) for word in positionals(subcommand)]

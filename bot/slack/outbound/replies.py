@@ -25,7 +25,7 @@ from bot.core.i18n import Language, Text
 from bot.core.identity import User
 from bot.core.names import truncate
 from bot.core.output.redact import redact
-from bot.core.overrides import CAN_ACCEPT, end_with_safe_way
+from bot.core.overrides import CAN_ACCEPT, end_with_override
 from bot.core.times.parsing import format_timestamp
 from bot.core.wording.slash_command import slash_command
 from bot.services.monitoring.snoozes import ACK
@@ -291,7 +291,7 @@ def _render_full(report: Report, language: Language, cluster: str, override: Seq
         blocks += block_kit.paragraph(report.summary.render(language))
     pairs = render_pairs(report, language)
     findings: list[Block] = []
-    ordered = end_with_safe_way(others)
+    ordered = end_with_override(others)
     for finding, following in zip_longest(ordered, ordered[1:]):
         findings += _render_finding(finding, following, cluster, language)
         findings += override if finding.code == CAN_ACCEPT.code else ()

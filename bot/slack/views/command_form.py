@@ -307,7 +307,7 @@ def render_command_form(begun: Command, where: FormChoices, channel: str, langua
     # On submission, these words must select the same arguments again.
     words = command_name(begun) + (" --all" if _is_rollout(begun) else "")
     arguments = form_arguments(begun)
-    blocks = [_section(begun.subcommand.summary, language)]
+    blocks: list[Object] = [_section(begun.subcommand.summary, language)]
     if where.guest:
         words += f" {begun.args[_GUEST]}"
         arguments = tuple(word for word in arguments if word.name != _GUEST)
@@ -328,6 +328,9 @@ def render_command_form(begun: Command, where: FormChoices, channel: str, langua
         if _is_rollout(begun) and (label := _ROLLOUT_LABELS.get(word.name)):
             fields = (block | {"label": plain(label.render(language))} for block in fields)
         blocks += fields
+    if any(not menu.labels and menu.if_empty is None for menu in where.menus.values()):
+        # The command would be refused. Slack accepts a form without a submit button only if it has no input.
+        return _modal(begun, [block for block in blocks if block["type"] != "input"], language)
     sent: Object = {
         "callback_id": GUEST_CALLBACK_ID if is_first_page else CALLBACK_ID,
         "private_metadata": CommandMetadata(words, cluster, channel).text,

@@ -12,7 +12,7 @@ from bot.commands.rollout.format import describe_downtime, guest_labels
 from bot.core.action import Finding, Json, Severity
 from bot.core.finding_traits import FindingTrait, has_trait
 from bot.core.i18n import Language, Text
-from bot.core.overrides import end_with_safe_way
+from bot.core.overrides import end_with_override
 from bot.core.plan import Plan
 from bot.services.command_replies import TOO_LONG
 from bot.slack.views import block_kit, modals
@@ -112,7 +112,7 @@ def _render_refusal(report: DryRunReport, cluster: str, language: Language) -> t
     answer = block_kit.headline(Severity.BAD, _NO.format(action=report.subject), language)
     blocks = [*answer, block_kit.context(_NOTHING_REQUESTED.render(language))]
     shown = _select_findings(report.findings, language, _TARGET_LENGTH - length(blocks))
-    ordered = end_with_safe_way(shown)
+    ordered = end_with_override(shown)
     for finding, following in zip_longest(ordered, ordered[1:]):
         if following and finding.blocks and (finding.fix, finding.command) == (following.fix, following.command):
             blocks += block_kit.finding(replace(finding, fix=None), language)  # the advice follows once

@@ -60,7 +60,7 @@ def test_target_rejected_by_proxmox_is_excluded() -> None:
     assert guest_targets(guest) == {100: "pve03"}
     line = "evacuate pve01 --to pve02"
     assert blocking(gather_facts(guest, line=line), line) == [
-        "No eligible target for 100 g100 (pve02: not allowed by Proxmox VE (fast))"
+        "Cannot migrate to pve02: 100 g100 (pve02: not allowed by Proxmox VE (fast))"
     ]
 
 

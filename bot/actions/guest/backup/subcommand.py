@@ -1,6 +1,6 @@
 """The plan of `guest backup`: first a step that starts each node's task, then a wait that follows each."""
 
-from bot.actions.guest import binding, claims, outcome
+from bot.actions.guest import alternatives, binding, claims, outcome
 from bot.actions.guest.backup import checks, hooks, report, scripts
 from bot.actions.guest.backup.facts import STORAGE_KEY, Args, Facts, NodeBackup, followup_reads, plan_backups
 from bot.actions.guest.backup.job_settings import choose_excluded_paths, choose_options
@@ -142,5 +142,6 @@ SUBCOMMAND: Subcommand[Args, Facts] = Subcommand(
         undo=lambda _args, _facts: _UNDO,
         votes=_predict_votes,
         failure_report=report.failure_report,
+        alternatives=alternatives.list_other_storages,
     ),
 )

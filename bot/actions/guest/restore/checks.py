@@ -21,6 +21,7 @@ from bot.cluster.quorum.second_copy import find_sign_of_copy
 from bot.cluster.room import Verdict
 from bot.core import overrides
 from bot.core.action import Finding, Severity, blocker, inconclusive_blocker
+from bot.core.alternatives import Alternative
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts, suggest
 from bot.core.introspect import format_line
@@ -43,6 +44,14 @@ def check(args: Args, facts: Facts) -> list[Finding]:
         needs = Dependencies(place.node, storages=(place.storage,), targets=(place.node,))
         findings += check_dependencies(facts.health, needs, said=findings)
     return overrides.with_offer(findings, "guest restore", args)
+
+
+def list_other_places(args: Args, _facts: Facts) -> Iterator[Alternative]:
+    """Keep as much as possible of the place that was named. Left to itself, the bot has already chosen the best."""
+    if args.node and args.storage:
+        yield Alternative(_OTHER_STORAGE.format(node=args.node), replace(args, storage=None))
+    if args.node or args.storage:
+        yield Alternative(_OTHER_PLACE, replace(args, node=None, storage=None))
 
 
 def _check_cluster(restore: Restore) -> Iterator[Finding]:
@@ -238,6 +247,8 @@ _NO_PLACE = Text("No node can receive {guest}. {why}", code="restore.no-place")
 _NO_ROOM = Text("There is no room for the restore: {why}", code="restore.no-space", traits=FindingTrait.NEVER_MERGED)
 _UPPER_BOUND = Text("The disks count with their full size. The backup itself has {size}")
 _CHOOSE_PLACE = Text("--node and --storage choose another place")
+_OTHER_STORAGE = Text("a restore to another storage on {node}")
+_OTHER_PLACE = Text("a restore to the node and storage that the bot chooses")
 _TIGHT = Text("There is little room for the restore: {why}", code="restore.crowds-storage")
 _ROOM_UNKNOWN = Text("Not checked: the room for the restore. {why}", code="restore.space-unknown")
 _FIX_BEFORE_START = Text("Choose another node with --node, or correct this before the start")

@@ -103,6 +103,7 @@ SUBCOMMAND: Subcommand[Args, Facts] = Subcommand(
         undo=lambda args, facts: _UNDO.format(vmid=str(restore_of(args, facts).vmid)),
         votes=_predict_votes,
         settle_s=_SETTLE_S,
+        alternatives=checks.list_other_places,
         failure_report=report.failure_report,
     ),
 )

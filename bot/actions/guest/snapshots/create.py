@@ -6,6 +6,7 @@ from datetime import UTC
 from itertools import count
 
 from bot.actions.guest import binding, checks, claims, outcome
+from bot.actions.guest.alternatives import list_instead_of_snapshot
 from bot.actions.guest.facts import Args, Facts, Selected
 from bot.actions.guest.lists.parts import as_argument, name_guest
 from bot.actions.guest.lists.request import ListRequest
@@ -275,6 +276,7 @@ _SUBCOMMAND = Subcommand(
         plan=_plan,
         preconditions=_preconditions,
         claims=_claim,
+        alternatives=list_instead_of_snapshot,
         undo=lambda args, facts: RUN.format(line=_delete_command(args, facts)),
         failure_report=_report,
     ),

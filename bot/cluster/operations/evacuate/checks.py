@@ -2,6 +2,7 @@
 
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
+from typing import Any
 
 from bot.cluster.fitness import Part
 from bot.cluster.ha.checks import advise_for_running, check_service_errors
@@ -15,6 +16,7 @@ from bot.cluster.operations.evacuate.placement import MAX_GUESTS, Placement, pla
 from bot.cluster.placement import checks as fit
 from bot.cluster.placement import space, volumes
 from bot.cluster.placement.messages import DETAIL
+from bot.cluster.placement.obstacles import can_migrate_snapshots_offline
 from bot.cluster.placement.refusals import (
     CDROM_IN_SNAPSHOT,
     CLONES,
@@ -35,6 +37,7 @@ from bot.cluster.pve.guests.needs import format_volumes
 from bot.cluster.pve.resources import LXC
 from bot.core import overrides
 from bot.core.action import Finding, Severity, Subject, blocker
+from bot.core.alternatives import Alternative
 from bot.core.delegate_findings import READ_FAILED, for_delegates
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, join_texts, verbatim
@@ -323,7 +326,12 @@ def _blocked_finding(evac: Evacuation, text: Text, blocked: list[_BlockedGuest])
         for _, guest, reason in blocked
     ]
     guests = [guest for _, guest, _ in blocked]
-    fix = FIXES[text.code].format(
+    advice = FIXES[text.code]
+    if text.code == SNAPSHOTS.code and all(can_migrate_snapshots_offline(evac.model, guest) for guest in guests):
+        advice = _STOP_FOR_SNAPSHOTS
+    if text.code == refusals.NO_ELIGIBLE_TARGET.code and evac.args.to:  # other nodes may well be eligible
+        text = refusals.NOT_TO_TARGETS.format(targets=", ".join(evac.args.to.names))
+    fix = advice.format(
         node=evac.node,
         id=str(guests[0].id) if len(guests) == 1 else "ID",
         kind=guests[0].kind if len(guests) == 1 else "TYPE",
@@ -351,17 +359,29 @@ def _suggest_keep(evac: Evacuation, stuck: list[Guest]) -> Iterator[Finding]:
         yield Finding(Severity.NOTE, OTHERS_CAN_MOVE.format(node=evac.node), COMMAND.format(line=line), command=line)
 
 
+def list_other_targets(args: Any, _facts: object) -> Iterator[Alternative]:
+    """Offer a drain that is not restricted by `--to`."""
+    if args.to:
+        yield Alternative(OTHER_TARGETS, replace(args, to=None))
+
+
+OTHER_TARGETS = Text("a migration to the nodes that the bot chooses")
+_STOP_FOR_SNAPSHOTS = Text(
+    "These snapshots can migrate only offline. Shut the guest down first, move the disks to shared storage, or "
+    "delete the snapshots"
+)
 FREE_MEMORY = Text("Stop some guests, or exclude them with --keep. If you gave --to, name more targets")
 HEADROOM = Text(
     "{target} gets {guests} and has {left} of {memory} left (allocated: {promised}, {given} of {cpus} CPUs)",
     code="evacuate.target-capacity",
-    traits=FindingTrait.INFORMATIONAL,
+    traits=FindingTrait.DESCRIBES_RUN | FindingTrait.INFORMATIONAL,
 )
 OVERCOMMITTED = for_delegates(
     Text(
         "{target} gets {guests} and is overcommitted: {promised} of {memory} allocated ({left} free at current "
         "usage; {given} of {cpus} CPUs)",
         code="evacuate.memory-overcommitted",
+        traits=FindingTrait.DESCRIBES_RUN,
     ),
     Text("The target's memory is overcommitted after the migration"),
 )
@@ -373,7 +393,7 @@ TOO_MANY_GUESTS = Text(
 DOWNTIME = Text(
     "Containers restart and are down while they migrate: {guests}",
     code="evacuate.container-restart",
-    traits=FindingTrait.DOWNTIME | FindingTrait.SHOWN_TO_DELEGATES,
+    traits=FindingTrait.DESCRIBES_RUN | FindingTrait.DOWNTIME | FindingTrait.SHOWN_TO_DELEGATES,
 )
 NEEDS_DEVICE = Text(
     "These containers use devices or paths of their node. If the target lacks them, they fail to start or run without them: {guests}",
@@ -383,7 +403,7 @@ NEEDS_DEVICE = Text(
 STOPPED = Text(
     "Stopped guests migrate offline: {guests}",
     code="evacuate.offline-migration",
-    traits=FindingTrait.SHOWN_TO_DELEGATES,
+    traits=FindingTrait.DESCRIBES_RUN | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _DISKS_INFLATE = Text(
     "Thin disks without discard take up their full size after a live migration, and stay that large: {guests}",
@@ -394,7 +414,7 @@ _ENABLE_DISCARD = Text("To keep them thin, turn on Discard for each disk and reb
 DISKS_COPIED = Text(
     "Local disks ({size}) are copied over the network: {guests}",
     code="evacuate.disks-copied",
-    traits=FindingTrait.SHOWN_TO_DELEGATES,
+    traits=FindingTrait.DESCRIBES_RUN | FindingTrait.SHOWN_TO_DELEGATES,
 )
 UNKNOWN_SIZE = Text(
     "These local disks of unknown size also migrate: {disks}. Free space for them was not checked; each such guest is allowed {hours} h more",
@@ -418,12 +438,12 @@ SETTINGS_UNREAD = for_delegates(
 REPLICATION_REVERSES = Text(
     "These guests migrate to their replication target, then replicate back to {node}: {guests}",
     code="evacuate.replication-reversed",
-    traits=FindingTrait.SHOWN_TO_DELEGATES,
+    traits=FindingTrait.DESCRIBES_RUN | FindingTrait.SHOWN_TO_DELEGATES,
 )
 BY_HA = Text(
     "HA migrates these guests, and each step waits for it: {guests}",
     code="evacuate.ha-managed",
-    traits=FindingTrait.SHOWN_TO_DELEGATES,
+    traits=FindingTrait.DESCRIBES_RUN | FindingTrait.SHOWN_TO_DELEGATES,
 )
 NOT_IN_MAINTENANCE = Text(
     "{node} is not in maintenance: HA or an admin may start guests on it again",
@@ -470,10 +490,7 @@ FIXES = {
     DEVICES.code: Text("Remove the devices, use resource mappings, or stop the guest and exclude it with --keep"),
     MOUNTS.code: Text("Remove the mount points, or mark them shared=1 if every node has them"),
     LOCAL_CDROM.code: Text("Eject the image in the VM's Hardware panel"),
-    SNAPSHOTS.code: Text(
-        "Stop the guest if its storage migrates snapshots offline (ZFS, Btrfs, qcow2 without volume chains), move "
-        "the disks to shared storage, or delete the snapshots"
-    ),
+    SNAPSHOTS.code: Text("Delete the snapshots, or move the disks to shared storage"),
     CLONES.code: Text("Make a full clone, or move the disks to shared storage"),
     refusals.HA_DISARMED.code: Text("Rearm HA: {suggestion}").suggest("ha arm"),
     refusals.HA_ERROR.code: Text("Check {suggestion}").suggest("ha status"),

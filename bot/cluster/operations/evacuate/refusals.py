@@ -80,3 +80,4 @@ NO_ELIGIBLE_TARGET = for_delegates(
     Text("No eligible target for {guests}", code="evacuate.no-eligible-target", traits=FindingTrait.SHOWN_TO_DELEGATES),
     Text("No eligible target has room for the guest's disks"),
 )
+NOT_TO_TARGETS = Text("Cannot migrate to {targets}: {guests}").with_code(NO_ELIGIBLE_TARGET.code)

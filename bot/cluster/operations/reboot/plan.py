@@ -9,6 +9,7 @@ from bot.cluster.changes.guards import build_guard
 from bot.cluster.ha.shutdown import check_released
 from bot.cluster.health.changes import Dependencies, check_dependencies
 from bot.cluster.host.versions import PveVersion
+from bot.cluster.operations.evacuate.checks import list_other_targets
 from bot.cluster.operations.evacuate.plan import quorum_guard
 from bot.cluster.operations.guests.steps import TOOLS, in_start_order, startup_of
 from bot.cluster.operations.ha_effects import check_ha_effects, forecast_ha_arrivals
@@ -449,6 +450,7 @@ def declare_change[A: Args](
         confirm=lambda args, _facts: args.node,
         settle_s=report.SETTLE_S,
         failure_report=left,
+        alternatives=list_other_targets,
         reminder=ReminderSpec(
             of=lambda args: args.node, remind=lambda args, facts: report.remind(action, args.node, facts)
         ),
