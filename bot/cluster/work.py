@@ -9,13 +9,15 @@ A run owns only the locks and tasks that its operation causes. Any other is some
 import re
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field, replace
-from enum import Enum
+from enum import Enum, auto
+from itertools import takewhile
 
 from bot.cluster.pve.guests.index import GuestEntry
 from bot.cluster.pve.tasks.history import BACKUP, CONSOLE_TYPES, TaskEntry, TaskHistory
 from bot.core.action import Step
 from bot.core.claims import Claims
 from bot.core.i18n import Text
+from bot.core.parsed_command import GuestEffect
 from bot.core.units import SECOND_US
 
 LAG_S = 30  # pvestatd publishes the guests' states and the cluster's task list only every 10 s
@@ -98,16 +100,69 @@ class Run:
     step: Step | None = None
 
 
+class Stage(Enum):
+    """How far an open request has come with one of its guests."""
+
+    QUEUED = auto()
+    RUNNING = auto()
+    DONE = auto()  # but the run has yet to end
+    UNKNOWN = auto()
+
+
+@dataclass(frozen=True)
+class GuestChange:
+    """What an approved or running `guest` request does to one guest.
+
+    Attributes:
+        target: The node to which it migrates the guest, or "".
+        is_ha: Whether HA managed the guest when the change was planned.
+        snapshot: The name of the snapshot that it takes, deletes or rolls back to.
+    """
+
+    request: str
+    plan_hash: str
+    summary: Text
+    subcommand: str
+    effect: GuestEffect
+    stage: Stage
+    vmid: int
+    node: str
+    target: str
+    is_ha: bool
+    snapshot: str
+
+    def concerns(self, node: str, vmid: int) -> bool:
+        return vmid == self.vmid and node in {self.node, self.target}
+
+    @property
+    def final_status(self) -> str:
+        """The power state in which it leaves the guest, or "" if it sets none or nobody can tell."""
+        if self.stage is Stage.UNKNOWN or self.snapshot:  # after a rollback, that depends on the snapshot
+            return ""
+        return _FINAL_STATUS.get(self.effect, "")
+
+
+_FINAL_STATUS = {GuestEffect.STARTS: "running", GuestEffect.RESTARTS: "running", GuestEffect.STOPS: "stopped"}
+
+
 @dataclass(frozen=True)
 class Work:
     """The unfinished runs of a cluster and those that have just ended, oldest first.
 
     Attributes:
         since_us: The time from which the nodes may still show an operation that has ended.
+        changes: The running and queued changes to guests, in the order in which they take effect.
+        foreseen: Those of them that a plan takes for done (`Change.foresee`).
     """
 
     runs: tuple[Run, ...] = ()
     since_us: int = field(default=0, compare=False)
+    changes: tuple[GuestChange, ...] = ()
+    foreseen: tuple[GuestChange, ...] = ()
+
+    @property
+    def is_idle(self) -> bool:
+        return not (self.runs or self.changes)
 
     @property
     def vmids(self) -> set[int]:
@@ -129,7 +184,21 @@ class Work:
                 runs.append(replace(run, has_ended=True, guests=finished))
             else:
                 runs.append(run)
-        return replace(self, runs=tuple(runs))
+        changes = tuple(change for change in self.changes if change.request != request)
+        return replace(self, runs=tuple(runs), changes=changes)
+
+    def ahead_of(self, plan_hash: str) -> Work:
+        """Return the work without this plan's changes and those queued behind it. A pending plan comes last."""
+        return replace(self, changes=tuple(takewhile(lambda change: change.plan_hash != plan_hash, self.changes)))
+
+    def changes_to(self, node: str, vmid: int) -> list[GuestChange]:
+        return [change for change in self.changes if change.concerns(node, vmid)]
+
+    def foreseen_status(self, node: str, vmid: int) -> str:
+        for change in self.foreseen:
+            if change.concerns(node, vmid):
+                return change.final_status
+        return ""
 
     def runs_on(self, node: str) -> list[Run]:
         """Return the unfinished runs that have begun on the node."""

@@ -17,16 +17,25 @@ from bot.cluster.pve.resources import Resources
 from bot.cluster.pve.tasks.activity import RecentTasks
 from bot.cluster.pve.tasks.running import Tasks
 from bot.cluster.work import Work
-from bot.commands.reads.fact_fields import declared_fields, with_field
+from bot.commands.reads.fact_fields import declared_fields, with_field, with_value
 from bot.commands.syntax.parser import Command
 from bot.core.action import PerNode
 from bot.core.traits import Trait
 
 
 def at_rest(command: Command, facts: Any, work: Work) -> Any:
-    """Return the facts without the locks and tasks of the bot's runs, or the same object if they show none."""
-    if not command.has(Trait.WAITS_FOR_GUESTS) or not work.runs:
+    """Return the facts as the work will leave them, or the same object if that makes no difference."""
+    if not command.has(Trait.WAITS_FOR_GUESTS) or work.is_idle:
         return facts
+    facts = _without_locks_and_tasks(facts, work)
+    if command.subcommand.change is None or not work.changes:
+        return facts
+    with_queue = with_value(facts, Work, work)
+    foreseen = command.subcommand.change.foresee(command.args, with_queue)
+    return facts if foreseen is with_queue else foreseen
+
+
+def _without_locks_and_tasks(facts: Any, work: Work) -> Any:
     for path, kind, _ in declared_fields(type(facts)):
         settle = _SETTLERS.get(get_args(kind)[0]) if get_origin(kind) is PerNode else None
         if settle is None or path.startswith("health."):  # the health checks describe the present

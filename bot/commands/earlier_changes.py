@@ -7,7 +7,7 @@ from typing import Any
 from bot.approvals.request import Request
 from bot.cluster.changes.approved_guests import LIST_KEY, ApprovedGuest, ApprovedGuests, split_preconditions
 from bot.cluster.operations.moved_guests import find_moved_guests
-from bot.core.action import Finding, Severity
+from bot.core.action import Finding, Json, Severity
 from bot.core.claims import ClaimType
 from bot.core.guest_selector import guest_type
 from bot.core.i18n import Text
@@ -17,7 +17,9 @@ from bot.core.step_intents import SnapshotGuest
 from bot.core.wording.guest_label import guest_label
 
 _RUNNING, _STOPPED = "running", "stopped"
-_POWER_KEYS = ("guest_status", "pending_options", "by_ha")
+_PENDING_KEY = "pending_options"
+_POWER_KEYS = ("guest_status", _PENDING_KEY, "by_ha")
+_REVERSALS = {GuestEffect.STARTS: GuestEffect.STOPS, GuestEffect.STOPS: GuestEffect.STARTS}
 _DRAINS = frozenset({"evacuate", "reboot", "update", "poweroff"})
 
 
@@ -27,6 +29,8 @@ def with_approved_power_state(approved: Plan, now: Plan) -> Plan:
     They do no more to a stopped guest than their card said of the running one. The steps must still be the same, which
     rules out a snapshot with RAM. A start is not outlasted, because the card did not warn of a pause or a freeze.
     """
+    if approved.guest_effect is GuestEffect.STARTS:
+        return _with_approved_pending_options(approved, now)
     if not _only_touches_disks(approved):
         return now
     guests = split_preconditions(now.preconditions)
@@ -34,7 +38,22 @@ def with_approved_power_state(approved: Plan, now: Plan) -> Plan:
     for guest, planned in zip(guests, split_preconditions(approved.preconditions), strict=False):
         is_harmless = guest["guest_status"] in {planned["guest_status"], _STOPPED}
         settled.append(guest | {key: planned[key] for key in _POWER_KEYS if key in planned} if is_harmless else guest)
-    if len(settled) != len(guests):
+    return _with_guests(now, settled)
+
+
+def _with_approved_pending_options(approved: Plan, now: Plan) -> Plan:
+    """Let a start outlast the shutdown ahead, which applies them (qemu-server 9.2, QemuServer.pm: vm_stop_cleanup)."""
+    settled = []
+    for guest, planned in zip(
+        split_preconditions(now.preconditions), split_preconditions(approved.preconditions), strict=False
+    ):
+        are_applied = guest.get(_PENDING_KEY) == [] and _PENDING_KEY in planned
+        settled.append(guest | {_PENDING_KEY: planned[_PENDING_KEY]} if are_applied else guest)
+    return _with_guests(now, settled)
+
+
+def _with_guests(now: Plan, settled: list[dict[str, Json]]) -> Plan:
+    if len(settled) != len(split_preconditions(now.preconditions)):
         return now
     changed: Any = {LIST_KEY: settled} if LIST_KEY in now.preconditions else settled[0]
     return replace(now, preconditions={**now.preconditions, **changed})
@@ -45,10 +64,19 @@ def warn_of_superseding(plan: Plan, queue: Iterable[Request]) -> list[Finding]:
     if plan.claims and plan.claims.type is ClaimType.EMERGENCY:
         return []
     find_effects = _effects_on_guests if plan.action == "guest" else _effects_on_drain
-    for ahead in queue:
+    requests = sorted(queue, key=lambda request: request.approved_us or 0)
+    for position, ahead in enumerate(requests):
+        if any(_reverses(later.plan, ahead.plan) for later in requests[position + 1 :]):
+            continue
         if effect := next(find_effects(ahead.plan, plan), None):
             return [Finding(Severity.WARNING, _SUPERSEDES.format(id=ahead.id, effect=effect), _ASK_AGAIN)]
     return []
+
+
+def _reverses(later: Plan, earlier: Plan) -> bool:
+    """Return whether the later plan gives all guests of a start or a shutdown their power state back."""
+    is_opposite = later.guest_effect is _REVERSALS.get(earlier.guest_effect)
+    return is_opposite and earlier.effects.guests <= later.effects.guests
 
 
 def _effects_on_guests(ahead: Plan, plan: Plan) -> Iterator[Text]:

@@ -15,7 +15,8 @@ from bot.services import recovery_note, rollout_note
 from bot.services.measures.cluster_records import ClusterRecords
 from bot.services.measures.outages import find_outage, find_power_offs
 from bot.services.monitoring.open_runs import mark_open_runs
-from bot.services.own_work import load_claimed_vmids, load_work
+from bot.services.own_work import load_claimed_vmids
+from bot.services.work_ahead import load_work_ahead
 
 
 @dataclass(frozen=True)
@@ -31,7 +32,7 @@ class StoredRequestHistory:
             attached[name] = replace(
                 cluster,
                 load_measures=partial(records.load, name),
-                load_work=partial(load_work, self.requests, name),
+                load_work=partial(load_work_ahead, self.requests, name),
                 load_claimed_vmids=partial(load_claimed_vmids, self.requests, name),
             )
         return attached

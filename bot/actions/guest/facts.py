@@ -172,6 +172,8 @@ class Selected:
     @property
     def state(self) -> GuestState | None:
         state = self.facts.states.by_node.get(self.node)
+        if state and (status := self.views.work.foreseen_status(self.node, self.id)):
+            return replace(state, status=status)
         if state and self.work_ahead:
             return replace(state, status=self.views.work.status_at_rest(self.node, self.id, state.status))
         return state
@@ -292,12 +294,14 @@ def ha_move_reads(guest: Selected) -> FollowupReads:
     if facts.approved or guest.node not in views.ring or not facts.ha_config.by_sid:
         return {}
     reads = {**followups_in(placement.FIELD, {"balancer": {guest.node: LoadBalancer.ARGV}})}
-    if guest.is_ha:
+    # HA ignores a resource during its shutdown, behind which a start can be planned.
+    is_resource = guest.is_ha or (guest.sid in facts.ha_config.by_sid and not guest.is_released_by_ha)
+    if is_resource:
         reads |= facts.disk_evidence.followup_reads(views)
     ha = facts.ha_facts.scheduler
-    if guest.is_ha and (ha.has_partners(guest.sid) or ha.node_rule(guest.sid)):
+    if is_resource and (ha.has_partners(guest.sid) or ha.node_rule(guest.sid)):
         reads |= {**placement.followup_facts(views), "resources": {guest.node: Resources.ARGV}}
-    elif guest.is_ha and may_react(ha):
+    elif is_resource and may_react(ha):
         reads |= followups_in(placement.FIELD, {"space": dict.fromkeys(views.ring, StorageSpace.ARGV)})
     return reads
 

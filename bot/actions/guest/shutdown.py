@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from dataclasses import replace
 
-from bot.actions.guest import binding, checks, claims, force, outcome, paused, timed_force
+from bot.actions.guest import binding, checks, claims, force, foresight, outcome, paused, timed_force
 from bot.actions.guest.facts import (
     Facts,
     PowerFacts,
@@ -190,6 +190,7 @@ SUBCOMMAND = Subcommand(
         claims=force.unless_forced(_claim, claims.claim_forced),
         undo=lambda args, facts: RUN.format(line=suggest(select(args, facts).command("start"))),
         settle_s=_SETTLE_S,
+        foresee=foresight.foresee_shutdown,
         failure_report=force.unless_forced(_failure_report, outcome.failure_report),
     ),
 )

@@ -3,7 +3,7 @@
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field, replace
 
-from bot.actions.guest import binding, checks, claims, copies, outcome
+from bot.actions.guest import binding, checks, claims, copies, foresight, outcome
 from bot.actions.guest.facts import (
     HIBERNATED_LOCK,
     Args,
@@ -325,5 +325,6 @@ SUBCOMMAND = Subcommand(
         claims=_claim,
         undo=lambda args, facts: RUN.format(line=suggest(select(args, facts).command("shutdown"))),
         failure_report=_failure_report,
+        foresee=foresight.foresee_start,
     ),
 )

@@ -3,6 +3,7 @@
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
+from bot.actions.guests.busy import can_follow, is_shutting_down, settle
 from bot.actions.guests.facts import Facts, ListedGuest
 from bot.cluster.backups.facts import BackupFacts
 from bot.cluster.fitness import Part
@@ -51,10 +52,28 @@ def without_ruled_out_start(findings: Sequence[Finding]) -> Sequence[Finding]:
 def change_buttons(
     guest: ListedGuest, everyone: Sequence[ListedGuest], facts: Facts, findings: Sequence[Finding]
 ) -> tuple[NavButton, ...]:
+    """Return the changes that fit the guest. Behind the bot's own changes, they are those that can queue."""
+    work = facts.base.views.work
+    buttons = _list_buttons(settle(guest, work), everyone, facts, findings)
+    if guest.state in FAILED_STATES:  # a forced stop waits for no turn
+        return buttons
+    queuing = [button for button in buttons if can_follow(button.line.split()[1], guest, work)]
+    if buttons and is_shutting_down(guest, work) and not guest.lock and not _must_keep_running(guest, facts):
+        queuing.append(NavButton(FORCE_OFF, f"guest shutdown {_name_in_command(guest, everyone)} --force"))
+    return tuple(queuing)
+
+
+def _name_in_command(guest: ListedGuest, everyone: Sequence[ListedGuest]) -> str:
+    is_id_shared = sum(other.id == guest.id for other in everyone) > 1  # on standalone hosts
+    return guest.name.lower() if is_id_shared else str(guest.id)
+
+
+def _list_buttons(
+    guest: ListedGuest, everyone: Sequence[ListedGuest], facts: Facts, findings: Sequence[Finding]
+) -> tuple[NavButton, ...]:
     has_second_copy = any(finding.has(FindingTrait.SECOND_COPY) for finding in findings)
     is_frozen = any(finding.code in {"guest.frozen", "guest.thaw-failed"} for finding in findings)
-    is_id_shared = sum(other.id == guest.id for other in everyone) > 1  # on standalone hosts
-    word = guest.name.lower() if is_id_shared else str(guest.id)
+    word = _name_in_command(guest, everyone)
     if has_second_copy or is_frozen or not word or not _can_change(guest, facts):
         return ()
     offered = {finding.command for finding in findings}

@@ -4,6 +4,7 @@ from collections import Counter
 from collections.abc import Container, Iterator, Mapping, Sequence
 from dataclasses import replace
 
+from bot.actions.guests.busy import with_activity
 from bot.actions.guests.buttons import change_buttons, details_line, without_ruled_out_start
 from bot.actions.guests.causes import find_causes, request_evidence, with_damage_reads
 from bot.actions.guests.details import describe_guest, describe_state, guest_to_json, name_guest
@@ -16,6 +17,7 @@ from bot.cluster.health import failed_tasks, registry
 from bot.cluster.health.coverage import REFUSED
 from bot.cluster.health.guests.down import describe_paused, find_down_guests
 from bot.cluster.health.guests.frozen import find_frozen_guests
+from bot.cluster.health.guests.held_locks import find_held_locks
 from bot.cluster.health.guests.locks import describe_own_locks, find_stale_locks
 from bot.cluster.health.guests.paused import find_halted_vms
 from bot.cluster.health.guests.quorum_effects import without_refused_changes
@@ -96,10 +98,13 @@ def _report_guest(
 ) -> Report:
     details = describe_guest(guest, facts, show_all=args.all)
     details = replace(details, findings=tuple(facts.screen(details.findings)))
+    quiet_findings = details.findings
+    details = with_activity(details, guest, facts)
     problems = without_ruled_out_start(problems)
     graph = () if guest.is_template else (graph_button(details_line(guest, facts)),)
     buttons = (*graph, *change_buttons(guest, everyone, facts, problems))
-    has_problems = bool(problems) or any(finding.level is not Severity.NOTE for finding in details.findings)
+    is_busy = details.findings != quiet_findings
+    has_problems = is_busy or bool(problems) or any(finding.level is not Severity.NOTE for finding in details.findings)
     details = replace(details, next=_explain_locks([guest]), buttons=buttons, findings_first=has_problems)
     details = replace(details, evidence_request=request_evidence(guest, facts))
     # A paused VM's finding already names its full storage, and leads there.
@@ -187,6 +192,10 @@ def _check_tasks(args: GuestsArgs, facts: Facts, guests: Sequence[ListedGuest]) 
         if (source, failure.vmid) in listed:
             failures.append(failure)
     yield from describe_failures(failures)
+    places = {(guest.node, guest.id) for guest in guests}
+    for finding in find_held_locks(facts.health, facts.tasks.by_node):
+        if (finding.subject.nodes[0], finding.subject.guests[0]) in places:
+            yield finding
     tasks = facts.failures.on({NodeName(guest.node) for guest in guests})
     for finding in facts.check_reads(**{failed_tasks.TOPIC: (tasks.history, tasks.logs)}):
         if args.guest is not None or finding.code != REFUSED.code:

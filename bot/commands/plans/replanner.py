@@ -28,7 +28,7 @@ from bot.commands.verdicts import Halt, Ready, Skip, Wait
 from bot.core.action import Finding
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, UserError
-from bot.core.plan import Plan
+from bot.core.plan import Plan, hash_plan
 
 _CLUSTER_REMOVED = Text("Cluster {name} is no longer configured")
 _BEHIND_OWN_WORK = Text(
@@ -68,7 +68,7 @@ class Replanner:
         observation = Observation(cluster, collector, gather_facts(collector, command))
         result = self._plan_again(approved, requirements, command, observation)
 
-        later_facts = at_rest(command, observation.facts, collector.work)
+        later_facts = at_rest(command, observation.facts, collector.work.ahead_of(hash_plan(approved.text)))
         if later_facts is observation.facts or stale_reason(approved, result.plan) is None:
             return result
 

@@ -199,6 +199,7 @@ class FactCollector:
 
         values: dict[Any, Any] = {kind: results[fact_of(kind)] for kind in kinds}
         values |= {OpenMeasures: self.measures, Fitness: self.fitness, Work: self.work}
+        values[ExternalHosts] = ExternalHosts(self.beside)
         return self.gather_followups(build_facts(facts, values), followup_reads)
 
     def gather_followups(self, facts: Any, followup_reads: FollowupSelector) -> Any:
@@ -361,7 +362,7 @@ class FactCollector:
             self.work = self.load_work(read_us)
         except UserError:  # without the database, Proxmox's tasks still explain the locks
             return facts
-        if not self.work.runs:
+        if self.work.is_idle:
             return facts
         return with_value(facts, Work, self.work)
 
