@@ -264,7 +264,7 @@ def _json(done: HandledCommand) -> dict[str, Json]:
 def _duplicate_json(answer: Response) -> dict[str, Json]:
     if answer.duplicate is None:
         return {}
-    request = answer.duplicate.request
+    request = answer.duplicate
     return {"duplicate_of": {"request": request.id, "state": request.state, "requester": request.name}}
 
 

@@ -39,14 +39,6 @@ class Proposal:
 
 
 @dataclass(frozen=True)
-class Duplicate:
-    """The open request that a command repeats, and whether it waits for this user's approval or confirmation."""
-
-    request: Request
-    may_approve: bool
-
-
-@dataclass(frozen=True)
 class LocalChange:
     """A requested operation on the bot's own data that needs approval and involves no node.
 
@@ -121,7 +113,7 @@ class Response:
     links: tuple[WebLink, ...] = ()
     is_private: bool = False
     may_quote_hooks: bool = False
-    duplicate: Duplicate | None = None
+    duplicate: Request | None = None
     notice: Text | None = None
     own_guests: OwnGuests | None = None
     offers_form: bool = False

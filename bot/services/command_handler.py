@@ -87,8 +87,8 @@ class CommandHandler:
     def prepare_interim(self, command: InboundCommand, write: InterimWriter, send: MessageSender) -> InterimMessages:
         return InterimMessages(command, write, send)
 
-    def show_duplicate(self, answer: Response, request: Request, user: User) -> Response:
-        return show_duplicate(answer, request, user)
+    def show_duplicate(self, answer: Response, request: Request) -> Response:
+        return show_duplicate(answer, request)
 
 
 @dataclass(frozen=True)

@@ -31,7 +31,7 @@ _OUTCOMES = {
 }
 FAILED = Text("The command failed because of an internal error. See the bot's log under number {number}")
 
-ShowDuplicate = Callable[[Response, Request, User], Response]
+ShowDuplicate = Callable[[Response, Request], Response]
 """Turn the answer to a change into one that shows the open request for it."""
 
 
@@ -54,7 +54,7 @@ class Replies(Protocol):
     def explain_block(self, blocked: Response, user: User) -> Response:
         """Show the run of the same change, if there is one, instead of the checks that it made fail."""
 
-    def show_duplicate(self, answer: Response, request: Request, user: User) -> Response: ...
+    def show_duplicate(self, answer: Response, request: Request) -> Response: ...
     def announce(self, answer: Response, submission: Submission, command: InboundCommand, user: User) -> Response: ...
     def add_links(self, answer: Response, command: InboundCommand, user: User) -> Response: ...
 
@@ -136,7 +136,7 @@ class CommandIntake:
         try:
             submission = self.requests.submit(proposal, command, user)
         except DuplicateRequestError as error:
-            return _Outcome(EventType.REQUEST_REFUSED, self.replies.show_duplicate(answer, error.request, user), user)
+            return _Outcome(EventType.REQUEST_REFUSED, self.replies.show_duplicate(answer, error.request), user)
         except UserError as error:
             return _Outcome(EventType.REQUEST_REFUSED, replace(answer, proposal=None, refusal=error.text), user)
         except Exception:
@@ -174,7 +174,7 @@ def store_handled(
     try:
         store(handled)
     except DuplicateRequestError as error:
-        answer = show_duplicate(handled.answer, error.request, handled.who)
+        answer = show_duplicate(handled.answer, error.request)
         detail = {**handled.event.detail, "said": _logged_message(answer)}
         event = replace(handled.event, kind=EventType.REQUEST_REFUSED, outcome="refused", detail=detail)
         handled = HandledCommand(answer, handled.who, event)

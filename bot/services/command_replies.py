@@ -179,15 +179,15 @@ class CommandReplies:
 
     # Refused requests
 
-    def show_duplicate(self, answer: Response, request: Request, user: User) -> Response:
-        return show_duplicate(answer, request, user)
+    def show_duplicate(self, answer: Response, request: Request) -> Response:
+        return show_duplicate(answer, request)
 
     def explain_block(self, blocked: Response, user: User) -> Response:
         return refine_or_keep(partial(self._show_run, blocked, user), blocked)
 
     def _show_run(self, blocked: Response, user: User) -> Response:
         run = DuplicateSearch(self.approvals.requests, self.workflow, user).find_running(blocked)
-        return show_duplicate(blocked, run, user) if run else blocked
+        return show_duplicate(blocked, run) if run else blocked
 
     def explain_missing_approvers(self, request: Request, missing: tuple[ApproverQuota, ...], user: User) -> Text:
         glass_group = self.approvals.glass_group or self.slack_glass_group

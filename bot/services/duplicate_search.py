@@ -6,10 +6,9 @@ from bot.approvals.messages import InboundCommand
 from bot.approvals.repository import RequestRepository
 from bot.approvals.request import OPEN, Request, State
 from bot.approvals.staleness import stale_reason
-from bot.approvals.waiting import is_awaited, waits_for_requester
 from bot.commands.duplicates import DuplicateCheck, is_same_command, is_visible
 from bot.commands.processor import CommandProcessor
-from bot.commands.result import Duplicate, Response
+from bot.commands.result import Response
 from bot.commands.rollout.status import label_state
 from bot.commands.syntax import parser
 from bot.core.i18n import Text, UserError
@@ -70,13 +69,11 @@ class DuplicateSearch:
             return True
 
 
-def show_duplicate(answer: Response, request: Request, user: User) -> Response:
+def show_duplicate(answer: Response, request: Request) -> Response:
     """Turn the answer to a change into one that shows the open request for it."""
-    may_approve = user.person == request.person if waits_for_requester(request) else is_awaited(request, user)
-    duplicate = Duplicate(request, may_approve and request.state is State.PENDING)
     refusal = ALREADY_OPEN.format(request=_describe(request), id=request.id)
     answer = replace(answer, report=None, blocked=False, proposal=None, message=None, submitted=None, is_on_card=False)
-    return replace(answer, refusal=refusal, duplicate=duplicate)
+    return replace(answer, refusal=refusal, duplicate=request)
 
 
 def mention_identical(request: Request) -> Text:

@@ -109,7 +109,7 @@ def build_replies(answer: Response, asked: InboundCommand, who: User) -> list[Ou
 def _keep_allowed(blocks: list[Block], answer: Response, *, is_shared: bool) -> list[Block]:
     if answer.gate is None:
         return blocks
-    request = answer.duplicate.request if answer.duplicate else answer.submitted
+    request = answer.duplicate or answer.submitted
     return keep_pressable(blocks, answer.gate.shared() if is_shared else answer.gate, [request] if request else [])
 
 
@@ -137,7 +137,7 @@ def _follow_request(reply: OutboundMessage, answer: Response, command: InboundCo
     """Have a modal follow the request that it names: from its next change, or at once after a decision."""
     if not command.view_id:
         return reply
-    if request := answer.duplicate.request if answer.duplicate else answer.submitted:
+    if request := answer.duplicate or answer.submitted:
         return as_follower(reply, request.id, request.version)
     if command.act and answer.refusal is None:
         return as_follower(reply, command.act.request_id, 0)

@@ -1,8 +1,7 @@
 """The reply to a requester who cannot see the new card from where they are, or whose change is already requested."""
 
-from bot.approvals.request import Request
+from bot.approvals.request import Request, State
 from bot.approvals.waiting import waits_for_requester
-from bot.commands.result import Duplicate
 from bot.commands.rollout.status import label_state
 from bot.core.action import Severity
 from bot.core.i18n import Language, Text
@@ -26,9 +25,8 @@ def render_submitted(request: Request, announcement: Text, language: Language) -
     ]
 
 
-def render_duplicate(duplicate: Duplicate, language: Language) -> list[Block]:
-    """Name the open request, with a button for its card and, for a user whom it waits for, one for its form."""
-    request = duplicate.request
+def render_duplicate(request: Request, language: Language) -> list[Block]:
+    """Name the open request, with a button for its card and one for its form."""
     _icon, state = label_state(request)
     status = _INSTEAD.format(id=request.id, name=request.name, state=state)
     blocks = [
@@ -36,7 +34,7 @@ def render_duplicate(duplicate: Duplicate, language: Language) -> list[Block]:
         *block_kit.paragraph(status.render(language)),
         *_render_place(request, language),
     ]
-    if duplicate.may_approve:
+    if request.state is State.PENDING:
         label = _REVIEW if waits_for_requester(request) else REVIEW
         button = request_button(request, "form/approve", label.render(language), "primary")
         blocks.append(Block({"type": "actions", "elements": [button]}, ""))

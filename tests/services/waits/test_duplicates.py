@@ -26,7 +26,7 @@ def shown(site, line, user=ALICE):
     """Return the ID of the request that is shown instead, or None if a new one would be created."""
     handled = ask(site, line, user)
     assert bool(handled.filing) != bool(handled.answer.duplicate), handled.answer
-    return handled.answer.duplicate and handled.answer.duplicate.request.id
+    return handled.answer.duplicate and handled.answer.duplicate.id
 
 
 def without_glass(site):
@@ -108,7 +108,7 @@ def test_request_stored_during_the_planning_is_shown(site):
         lambda done: site.bot.requests.file(done.filing, done.event) if done.filing else ledger.record(done.event),
         site.bot.handler.show_duplicate,
     )
-    assert (stored.filing, stored.answer.duplicate.request.id) == (None, first)
+    assert (stored.filing, stored.answer.duplicate.id) == (None, first)
     assert stored.event.kind is EventType.REQUEST_REFUSED
     assert not ledger.verify().problem
 
