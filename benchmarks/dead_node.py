@@ -51,7 +51,7 @@ database.upgrade(config)
 engine = store.open_engine(database_url(config))
 with base.open_clusters(config) as clusters:
     requests = store.SqlRequestRepository(engine, now_us)
-    monitor = monitoring.build_health_monitor(config, engine, clusters, requests, Mock(), lambda report, _: report)
+    monitor = monitoring.build_health_monitor(config, engine, clusters, requests, Mock(), lambda report, _: report, screen=dict)
     monitor.notify = notify
     tasks = [*monitoring.build_tasks(monitor), *monitoring.build_heartbeat_tasks(monitor)]
     for task in tasks:

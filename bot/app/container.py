@@ -135,7 +135,10 @@ def build_container(config: Config, resources: SharedResources, cleanup: ExitSta
     # The services that work without a command.
     checkpointer = checkpoints.build_checkpointer(config, engine, services.requests, services.gate.is_open)
     without_refused = services.handler.workflow.without_refused_summary_buttons
-    monitor = monitoring.build_health_monitor(config, engine, clusters, services.requests, directory, without_refused)
+    screen = slack_parts.build_button_screen(services).apply_shared
+    monitor = monitoring.build_health_monitor(
+        config, engine, clusters, services.requests, directory, without_refused, screen=screen
+    )
     forwarders = feeds.build_forwarders(config, engine)
     background = BackgroundServices(forwarders, monitor, checkpointer, base.oversight_channels(config))
 

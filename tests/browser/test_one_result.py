@@ -8,6 +8,7 @@ from playwright.sync_api import expect
 from tests.browser.helpers import RUN_MS, layout_problems
 from tests.demo.demo_process import running_demo
 from tests.demo.request_cards import Card, request_cards, submit_request, until
+from tests.demo.request_cards import messages as messages_of
 
 PHONE = {"width": 390, "height": 844}
 
@@ -77,6 +78,12 @@ def test_result_is_the_same_everywhere(windows, picture, tmp_path, reader):
         expect(messages).to_contain_text(reader.outdated, timeout=RUN_MS)
         expect(button(messages, reader.force_off)).to_have_count(0, timeout=RUN_MS)
         look("outdated", messages.locator("> li", has_text=reader.outdated).last)
+
+        def find_reply():
+            replies = [message for message in messages_of(demo) if message.get("thread_ts") == failed.ts]
+            return next((reply for reply in replies if "Outdated by" in str(reply["blocks"])), None)
+
+        assert "--force" not in str([block for block in until(find_reply)["blocks"] if block["type"] == "actions"])
 
         demo.sim("guest_fault", vmid=102, name="unstartable", on=True)
         migration = submit_request(demo, "guest migrate 102 pve02", reader.user)

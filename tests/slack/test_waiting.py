@@ -12,6 +12,7 @@ from bot.commands.policy import Rule
 from bot.core.action import Severity
 from bot.core.events import EventType
 from bot.core.i18n import UserError, verbatim
+from bot.core.identity import Account
 from bot.core.units import MINUTE_US
 from bot.demo.slack.people import Person
 from bot.services.monitoring.incidents import Incident, IncidentEntry
@@ -95,10 +96,14 @@ async def test_remind_is_limited_audited_and_leads_to_the_card(slack):
         await slack.asks()
         assert "guest" in await slack.told("U0DAVE", "remind")
         await slack.told("U0ALICE", "remind")
-        assert "reminded recently" in await slack.told("U0CAROL", "remind")
+        assert "remind" not in slack.buttons()
+        press = Interaction(InteractionType.REMIND, slack.request().id, "button")
+        with pytest.raises(UserError, match="reminded recently"):
+            await asyncio.to_thread(slack.made.approvals.handle, press, Account("T0LOCAL", "U0CAROL"))
         (reminder,) = reminders(slack, "D0CAROL")
         assert slack.card()["ts"].replace(".", "") in shown(reminder)
         slack.later_us += 5 * MINUTE_US
+        await slack.settle()
         await slack.told("U0ALICE", "remind")
         await slack.clicks("U0CAROL", "form/approve", reminder)
         await slack.submits("U0CAROL", {})

@@ -1,6 +1,6 @@
 """Build the health monitor and its tasks from the configuration."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 
@@ -28,6 +28,7 @@ from bot.services.periodic import PeriodicTask
 from bot.slack.api.client import sync_client
 from bot.slack.api.directory import SlackDirectory
 from bot.slack.outbound.incidents import IncidentPublisher
+from bot.slack.views.block_kit import Object
 
 ATTEMPTS_PER_INTERVAL = 4  # lease attempts per interval, since another replica may have polled last
 _MAX_STAGGER_S = 15
@@ -52,9 +53,11 @@ def build_health_monitor(
     requests: RequestRepository,
     slack: SlackDirectory,
     without_refused: ButtonFilter,
+    *,
+    screen: Callable[[Object], Object],
 ) -> HealthMonitor:
     settings = base.slack_settings(config)
-    publisher = IncidentPublisher(sync_client(settings), slack.require_internal, settings.language)
+    publisher = IncidentPublisher(sync_client(settings), slack.require_internal, settings.language, screen)
     rules = base.build_rules(config)
     watched = {}
     for key, table in config.clusters.items():

@@ -84,11 +84,17 @@ class _Part:
 
 @dataclass(frozen=True)
 class IncidentPublisher:
-    """Posts incidents from the monitor's thread. `require_ours` raises for externally shared channels."""
+    """Posts incidents from the monitor's thread.
+
+    Attributes:
+        require_ours: Raises for externally shared channels.
+        screen: Removes the buttons that nobody may press.
+    """
 
     client: WebClient
     require_ours: Callable[[str], None]
     language: Language = "en"
+    screen: Callable[[Object], Object] = lambda message: message
     _failing: set[tuple[str, str]] = field(default_factory=set, init=False)
 
     def publish(self, channel: str, cluster: str, incident: Incident) -> str:
@@ -101,7 +107,7 @@ class IncidentPublisher:
             UserError: Any other failure.
         """
         self.require_ours(channel)
-        message = render_incident(cluster, incident, self.language)
+        message = self.screen(render_incident(cluster, incident, self.language))
         if incident.replaced_by:
             message = self._link_to(message, channel, incident.replaced_by)
         forms = self._forms(message, cluster, incident)
@@ -120,7 +126,7 @@ class IncidentPublisher:
     def _forms(self, message: Object, cluster: str, incident: Incident) -> Iterator[Mapping[str, Json]]:
         """List every issue in the simpler forms, because they may lose the button that shows the rest."""
         yield message
-        whole = _render_message(cluster, incident, self.language, is_abridged=False)
+        whole = self.screen(_render_message(cluster, incident, self.language, is_abridged=False))
         yield from islice(message_forms(whole, is_update=bool(incident.ts)), 1, None)
 
     def _link_to(self, message: Object, channel: str, ts: str) -> Object:
