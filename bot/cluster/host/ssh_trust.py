@@ -1,4 +1,4 @@
-"""A probe of whether root can log in to other hosts as `pvecm` does: by RSA key, without prompts."""
+"""A probe of whether root can log in to other hosts as Proxmox VE does: by RSA key, without prompts."""
 
 import re
 from collections.abc import Mapping
@@ -26,14 +26,14 @@ LOGIN = (
         for word in ("-o", option)
     ),
 )
-# $@: pairs of address and node name ("-" for an external host). Newer Proxmox VE versions look up a node's host key by
-# name in a per-node file. Targets are probed in parallel, one output line each, within 14 s.
+# $@: pairs of address and node name ("-" for an external host). A node's host key is looked up by its name, and only in
+# its own file if it has one (pve-cluster 9.1.6, SSHInfo.pm). Targets are probed in parallel, one output line each.
 SCRIPT = f"""\
-login() {{ timeout 7 {" ".join(LOGIN)} "$@" true 2>&1; }}
-named() {{ login -o "HostKeyAlias=$2" -o "UserKnownHostsFile=/etc/pve/nodes/$2/ssh_known_hosts" "root@$1"; }}
 ask() {{
-  said=$(login "root@$1"); code=$?
-  [ "$code" = 0 ] || [ "$2" = - ] || ! named "$@" >/dev/null || code=0
+  local options=() keys="/etc/pve/nodes/$2/ssh_known_hosts"
+  [ "$2" = - ] || options=(-o "HostKeyAlias=$2")
+  [ ! -f "$keys" ] || options+=(-o "UserKnownHostsFile=$keys" -o GlobalKnownHostsFile=none)
+  said=$(timeout 7 {" ".join(LOGIN)} "${{options[@]}}" "root@$1" true 2>&1); code=$?
   printf '%s %s|%s\\n' "$1" "$code" "${{said//$'\\n'/|}}"
 }}
 while [ $# -ge 2 ]; do
@@ -41,6 +41,7 @@ while [ $# -ge 2 ]; do
   shift 2
 done
 wait"""
+_CHANGED_KEY = "REMOTE HOST IDENTIFICATION HAS CHANGED"
 _LINE = re.compile(r"(\S+) (\d{1,3})\|(.*)")
 
 
@@ -96,7 +97,10 @@ def _parse_attempt(number: int, line: str) -> tuple[str, LoginAttempt]:
     if match is None:
         raise ParseError(f"line {number}: {line[:200]!r}")
     address, code, text = match.groups()
-    return address, LoginAttempt(_classify_login(int(code), text), text.strip("| ")[:200])
+    message = text.strip("| ")
+    if _CHANGED_KEY in message:  # a long warning, whose last line has the result
+        message = message.rpartition("|")[2]
+    return address, LoginAttempt(_classify_login(int(code), text), message[:200])
 
 
 def _classify_login(code: int, text: str) -> LoginStatus:

@@ -90,7 +90,7 @@ def test_login_result_is_derived_from_ssh_output() -> None:
         SshTrust.parse(command_result("what\n"))
 
 
-def test_each_host_is_tried_once_and_a_node_by_its_name_too(tmp_path: Path) -> None:
+def test_each_host_is_tried_once_and_a_node_by_its_name(tmp_path: Path) -> None:
     """The stub ssh logs its arguments, and knows a node only by its name."""
     ssh = tmp_path / "ssh"
     ssh.write_text(
@@ -110,5 +110,5 @@ def test_each_host_is_tried_once_and_a_node_by_its_name_too(tmp_path: Path) -> N
         False,
     )
     calls = (tmp_path / "calls").read_text().splitlines()
-    assert len(calls) == 3
+    assert len(calls) == 2
     assert all("BatchMode=yes" in call and "StrictHostKeyChecking=yes" in call for call in calls)
