@@ -2,7 +2,7 @@
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
-from dataclasses import KW_ONLY, dataclass, replace
+from dataclasses import KW_ONLY, dataclass, field, replace
 from functools import cached_property
 
 from bot.cluster.changes.return_offers import OVERWRITES
@@ -11,8 +11,9 @@ from bot.cluster.health import facts as health
 from bot.cluster.health import open_measures, registry
 from bot.cluster.health.listing import ListingFacts, with_problems, with_table
 from bot.cluster.health.reads import NO_ANSWERS
+from bot.cluster.health.replication_evidence import ReplicationEvidence
 from bot.cluster.health.storage import outdated
-from bot.cluster.health.storage.replication import NEVER, OVERDUE
+from bot.cluster.health.storage.replication import NEVER, OVERDUE, STALLED
 from bot.cluster.host.versions import Booted
 from bot.cluster.operations import replication_jobs
 from bot.cluster.pve.guests.index import GuestIndex
@@ -56,10 +57,17 @@ class Facts(ListingFacts):
     pmxcfs: PerNode[PmxcfsLog] = NO_ANSWERS
     index: PerNode[GuestIndex] = NOT_QUERIED
     booted: PerNode[Booted] = NO_ANSWERS
+    replication_evidence: ReplicationEvidence = field(default_factory=ReplicationEvidence)
 
     @cached_property
     def health(self) -> health.Facts:
-        return replace(self.base, replication=self.replication, replication_states=self.states, pmxcfs=self.pmxcfs)
+        return replace(
+            self.base,
+            replication=self.replication,
+            replication_states=self.states,
+            pmxcfs=self.pmxcfs,
+            replication_evidence=self.replication_evidence,
+        )
 
 
 @dataclass(frozen=True)
@@ -72,11 +80,12 @@ class _Row:
     state: str
     runs: JobState | None
     age_s: int | None
+    running_s: int | None  # the age of an unfinished run
     is_recovered: bool  # the time of its last sync stayed on the failed node
 
 
 def followup_reads(_args: ReplicationArgs, facts: Facts) -> FollowupReads:
-    return facts.followups(index=GuestIndex.ARGV)
+    return {**facts.followups(index=GuestIndex.ARGV), **facts.health.replication_reads}
 
 
 def report(args: ReplicationArgs, facts: Facts, _after: Facts) -> Report:
@@ -107,8 +116,8 @@ def report(args: ReplicationArgs, facts: Facts, _after: Facts) -> Report:
 
 
 def _list_rows(facts: Facts, config: Replication, index: GuestIndex, findings: Sequence[Finding]) -> Iterator[_Row]:
-    late = (finding.subject for finding in findings if finding.code == OVERDUE.code)
-    overdue = {(vmid, subject.nodes[-1]) for subject in late for vmid in subject.guests}
+    overdue = _jobs_with(OVERDUE, findings)
+    stalled = _jobs_with(STALLED, findings)
     interrupted = {job for disk in facts.health.views.measures.newer_disks for job in disk.jobs}
     for stored in sorted(config.jobs, key=lambda job: (job.guest, job.id)):
         status, entry = facts.health.cluster_usage.guests.get(stored.guest), index.by_id.get(stored.guest)
@@ -116,18 +125,27 @@ def _list_rows(facts: Facts, config: Replication, index: GuestIndex, findings: S
         job = stored.as_run_from(source) if source else stored
         states = facts.states.by_node.get(source) if source else None
         runs = states.by_job.get((job.guest, job.target), JobState()) if states else None
-        age_s = None
+        age_s = running_s = None
         if source and states and runs and runs.last_sync_s:
             age_s = max(0, facts.health.node_time_s(source, states.asked_at_us) - runs.last_sync_s)
         if source and states and runs and runs.last_try_s and (boot := facts.booted.by_node.get(source)):
             booted_s = facts.health.node_time_s(source, states.asked_at_us) - boot.uptime_s
             runs = replace(runs, is_running=runs.is_running and runs.last_try_s >= booted_s)  # a crash leaves its pid
-        state = _judge(job, runs, is_overdue=(job.guest, job.target) in overdue)
+        if source and states and runs:
+            running_s = runs.running_for_s(facts.health.node_time_s(source, states.asked_at_us))
+        key = job.guest, job.target
+        state = _judge(job, runs, is_stalled=key in stalled, is_overdue=key in overdue)
         name = entry.name if entry else status.name if status else ""
-        yield _Row(job, name, source or job.source, state, runs, age_s, is_recovered=job.id in interrupted)
+        yield _Row(job, name, source or job.source, state, runs, age_s, running_s, is_recovered=job.id in interrupted)
 
 
-def _judge(job: ReplicationJob, runs: JobState | None, *, is_overdue: bool) -> str:
+def _jobs_with(text: Text, findings: Sequence[Finding]) -> set[tuple[int, NodeName]]:
+    """Return the guest and target of the jobs that have this kind of finding."""
+    subjects = [finding.subject for finding in findings if finding.code == text.code]
+    return {(vmid, subject.nodes[-1]) for subject in subjects for vmid in subject.guests}
+
+
+def _judge(job: ReplicationJob, runs: JobState | None, *, is_stalled: bool, is_overdue: bool) -> str:
     if job.is_being_removed:
         return "removing"
     if not job.is_enabled:
@@ -136,8 +154,8 @@ def _judge(job: ReplicationJob, runs: JobState | None, *, is_overdue: bool) -> s
         return "unknown"
     if runs.fail_count:
         return "failing"
-    if is_overdue:
-        return "overdue"
+    if is_stalled or is_overdue:
+        return "stalled" if is_stalled else "overdue"
     return "syncing" if runs.is_running else "ok" if runs.last_sync_s else "pending"
 
 
@@ -157,7 +175,9 @@ def _select_problems(facts: Facts, rows: Sequence[_Row], findings: Sequence[Find
         elif any((vmid, subject.nodes[-1]) in jobs for vmid in subject.guests) if subject.guests else has_orphans:
             yield finding
     yield from facts.check_sources({*sources, *targets}, uses_status=False)
-    for finding in facts.check_reads(replication=(facts.base.metrics, facts.states)):
+    for finding in facts.check_reads(
+        replication=(facts.base.metrics, facts.states, facts.replication_evidence.processes)
+    ):
         if {*sources, facts.member}.intersection(finding.subject.nodes):
             yield finding
 
@@ -180,7 +200,10 @@ def _format_row(row: _Row) -> tuple[Cell, ...]:
     unsynced = _BEFORE_RECOVERY if row.is_recovered else NEVER
     last: Cell = "?" if row.runs is None else unsynced if row.age_s is None else format_age(row.age_s)
     label = f"{row.job.id} {truncate(given_name(row.job.guest, row.name), 20)}".rstrip()
-    return label, _STATES[row.state], last, f"{row.source or '?'} → {row.job.target}", truncate(row.job.schedule, 20)
+    state = _STATES[row.state]
+    if row.state in {"syncing", "stalled"} and row.running_s is not None:
+        state = _SINCE.format(state=state, began=format_age(row.running_s))
+    return label, state, last, f"{row.source or '?'} → {row.job.target}", truncate(row.job.schedule, 20)
 
 
 def _row_to_json(row: _Row) -> Json:
@@ -196,6 +219,7 @@ def _row_to_json(row: _Row) -> Json:
         "state": row.state,
         "last_sync_s": (runs.last_sync_s or None) if runs else None,
         "age_s": row.age_s,
+        "running_s": row.running_s,
         "duration_s": runs.duration_s if runs else None,
         "fail_count": runs.fail_count if runs else None,
         "error": redact_log(runs.error) if runs else None,
@@ -212,6 +236,7 @@ HEADLINE = Text("{n} replication {n:job|jobs}: {states}")
 COUNT = Text("{n} {state}")
 _STATES = {
     "failing": Text("failing"),
+    "stalled": Text("stalled"),
     "overdue": Text("overdue"),
     "unknown": Text("unknown"),
     "pending": Text("not synced yet"),
@@ -220,6 +245,7 @@ _STATES = {
     "syncing": Text("syncing"),
     "ok": Text("OK"),
 }
+_SINCE = Text("{state} (began {began})")
 _BEFORE_RECOVERY = Text("before recovery")
 _BRING_BACK = Text("To see how {node} can return: {suggestion}").suggest("status")
 NONE = Text("No replication job is configured")

@@ -83,6 +83,7 @@ class Cluster:
         """Return a collector for the health watch, which starts slow reads but never waits for them."""
         return FactCollector(
             self.nodes,
+            beside=self.beside,
             protected=self.protected_guests,
             backup_exemptions=self.backup_exemptions,
             cache=self.cache,

@@ -5,6 +5,7 @@ import re
 from hashlib import sha256
 from types import SimpleNamespace
 
+from bot.cluster.pve.storage.replication import ReplicationStates
 from bot.demo.cluster.model.ca import SimulatedCa
 from tests.support.in_process import split_option
 
@@ -88,6 +89,13 @@ class Node:
         status, texts, stderr = self._open(_paths(args), "head: cannot open '{}' for reading")
         header = "==> {} <==\n" if "-v" in args or len(_paths(args)) > 1 else ""
         return status, "\n".join(header.format(path) + text for path, text in texts.items()), stderr
+
+    def do_tail(self, args):
+        if args[:2] != ["-v", "-n"]:
+            return None
+        status, texts, stderr = self._open(_paths(args), "tail: cannot open '{}' for reading")
+        lines = {path: text.splitlines(keepends=True)[-int(args[2]) :] for path, text in texts.items()}
+        return status, "\n".join(f"==> {path} <==\n{''.join(last)}" for path, last in lines.items()), stderr
 
     def do_sha256sum(self, args):
         status, texts, stderr = self._open(_paths(args), "sha256sum: {}")
@@ -223,6 +231,8 @@ class Node:
     def do_perl(self, args):
         if args[2:] == ["guest-processes"]:
             return _ok(self.state.get("processes", self._published_processes()))
+        if args[2:] == ["sync-processes"]:
+            return _ok("".join(self._sync_processes()))
         if args[2:] == ["zpool-status"]:
             return self.state.get("zpool", _ok(""))
         return None
@@ -230,6 +240,14 @@ class Node:
     def do_sh(self, args):
         """No case has Ceph."""
         return _ok("") if args[2:] == ["ceph-status"] else self.do_bash(args)
+
+    def _sync_processes(self):
+        """A run's process lives if the case has its file in /proc."""
+        states = json.loads(re.sub(r"@NOW(-\d+)?@", "1", self.files[ReplicationStates.ARGV[-1]]))
+        for guest, jobs in states.items():
+            for target, job in jobs.items():
+                if "pid" in job:
+                    yield f"{guest} {target} {'alive' if f'/proc/{job["pid"]}/stat' in self.files else 'dead'}\n"
 
     def _published_processes(self):
         """A node runs the guests that it publishes as running, unless the state lists its `processes`."""

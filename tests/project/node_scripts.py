@@ -68,6 +68,8 @@ PERL = {
     "bot.cluster.host.logs.error_log._SCRIPT",
     "bot.cluster.host.logs.upgrade_log._SCRIPT",
     "bot.cluster.pve.combined_reads._SCRIPT",
+    "bot.cluster.pve.storage.replication_runs.IS_SYNCING",
+    "bot.cluster.pve.storage.replication_runs._LIST_PROCESSES",
     "bot.cluster.pve.tasks.history._EXCERPT",
     "bot.cluster.task_records.new_activity._PERL",
     "bot.connectors.ssh.reader._TEMPLATE",

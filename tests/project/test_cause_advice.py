@@ -32,6 +32,7 @@ ALLOWED = {
         "cluster/packages/checks.py:RETRY",
         "cluster/packages/dpkg.py:FIX_ERROR",
         "cluster/placement/failed_targets.py:_MAY_FAIL_AGAIN",
+        "cluster/quorum/qnetd_evidence.py:_REPAIR",
     },
     "the result quotes the step that failed": {
         "actions/certs/acme/messages.py:NOT_DONE",

@@ -1,7 +1,7 @@
 """Arguments, facts and derived state of `qdevice setup` and `qdevice remove`."""
 
 from collections.abc import Iterator
-from dataclasses import KW_ONLY, dataclass
+from dataclasses import KW_ONLY, dataclass, field
 from functools import cached_property
 from typing import Any
 
@@ -9,6 +9,7 @@ from bot.cluster.changes import guards
 from bot.cluster.changes.conf_lock import ConfChange
 from bot.cluster.conf.model import CorosyncConf, Device, is_ip
 from bot.cluster.host.apt import AptTrial
+from bot.cluster.host.logs.daemon_log import DaemonLog
 from bot.cluster.host.network.addresses import Addresses
 from bot.cluster.host.network.reachability import Paths
 from bot.cluster.host.ssh_keys import HostKeys, OwnKey
@@ -18,6 +19,7 @@ from bot.cluster.quorum.membership import Membership
 from bot.cluster.quorum.qdevice import QdeviceDaemon, QdeviceStore, QdeviceUnit
 from bot.cluster.quorum.qdevice_args import Cidr, DeviceAddress
 from bot.cluster.quorum.qnetd import Qnetd, QnetdCertificates
+from bot.cluster.quorum.qnetd_evidence import QnetdEvidence
 from bot.cluster.quorum.quorumtool import QuorumView
 from bot.cluster.quorum.views import ClusterViews
 from bot.cluster.quorum.votes import as_votes, tally
@@ -67,6 +69,7 @@ class Facts(Membership):
         brief: The executor's temporary logins on it.
         outside: Its IP addresses.
         qnetd: The state of its daemon.
+        qnetd_log: Its journal, if it does not run.
         certificates: The cluster certificates that it has signed.
         apt: Dry runs on the hosts where a package is to be installed or removed.
         unit: Only `qdevice remove` reads it, because a failed unit does not hinder a setup.
@@ -84,6 +87,7 @@ class Facts(Membership):
     brief: PerNode[BriefLogins] = NOT_QUERIED
     outside: PerNode[Addresses] = NOT_QUERIED
     qnetd: PerNode[Qnetd] = NOT_QUERIED
+    qnetd_log: PerNode[DaemonLog] = field(default=NOT_QUERIED, kw_only=True)
     certificates: PerNode[QnetdCertificates] = NOT_QUERIED
     apt: PerNode[AptTrial] = NOT_QUERIED
     unit: PerNode[QdeviceUnit] = NOT_QUERIED
@@ -163,6 +167,11 @@ class QdeviceState:
     def qnetd_host(self) -> NodeName | None:
         """The QDevice's host, if its login is configured."""
         return next(iter(self.facts.beside), None)
+
+    @property
+    def qnetd_evidence(self) -> QnetdEvidence:
+        facts = self.facts
+        return QnetdEvidence(facts.beside, facts.paths, facts.outside, facts.qnetd, facts.qnetd_log)
 
     def is_qnetd_address(self, address: str) -> bool:
         """Return whether the qnetd host has this IP address. A hostname, which corosync.conf allows, never matches."""

@@ -3,17 +3,18 @@
 from bot.actions.qdevice.facts import Facts, QdeviceState, RemoveArgs, SetupArgs
 from bot.actions.qdevice.prepare import key_comment, required_packages
 from bot.cluster.host.apt import INSTALL, QNETD_PACKAGE, AptTrial
+from bot.cluster.host.logs.daemon_log import DaemonLog
 from bot.cluster.host.network.addresses import Addresses
 from bot.cluster.host.network.reachability import Paths, Port
 from bot.cluster.host.ssh_keys import HostKeys
 from bot.cluster.host.ssh_trust import SshTrust
 from bot.cluster.host.temporary_login import BriefLogins
 from bot.cluster.quorum.qdevice import QdeviceUnit
-from bot.cluster.quorum.qnetd import Qnetd, QnetdCertificates
+from bot.cluster.quorum.qnetd import UNIT, Qnetd, QnetdCertificates
+from bot.cluster.quorum.qnetd_evidence import QNETD_PORT
 from bot.core.action import FollowupReads
 from bot.core.names import NodeName
-
-QNETD_PORT = 5403  # corosync-qnetd(8)
+from bot.core.reads import LaterReads
 
 
 def setup_followup_facts(args: SetupArgs, facts: Facts) -> FollowupReads:
@@ -26,6 +27,7 @@ def setup_followup_facts(args: SetupArgs, facts: Facts) -> FollowupReads:
         "paths": dict.fromkeys(standing.nodes, paths),
         "trust": {standing.executor: SshTrust.argv(names)},
         **_qnetd_host_reads(standing.qnetd_host),
+        "qnetd_log": LaterReads(_stopped_qnetd_reads),
         **(_preparation_reads(standing) if args.prepare else {}),
     }
 
@@ -42,6 +44,11 @@ def remove_followup_facts(args: RemoveArgs, facts: Facts) -> FollowupReads:
         if args.server and standing.qnetd_host
         else {},
     }
+
+
+def _stopped_qnetd_reads(facts: Facts) -> dict[NodeName, tuple[str, ...]]:
+    daemons = facts.qnetd.by_node.items()
+    return {host: DaemonLog.argv(UNIT) for host, daemon in daemons if daemon.installed and not daemon.running}
 
 
 def _preparation_reads(standing: QdeviceState) -> FollowupReads:

@@ -31,9 +31,6 @@ DROP_MODE = Text("Remove {key} from the quorum section first")
 MOVE_OUT = Text("Use a host outside the cluster")
 OTHER_NETWORK = Text("Omit --network (pvecm ignores it), or give the subnet shared by the nodes and the QDevice")
 INSTALL = Text("On {node}: apt install corosync-qdevice")
-OPEN_PORT = Text(
-    "On {address}: apt install corosync-qnetd; systemctl enable --now corosync-qnetd. Open TCP {port} from {node} to it"
-)
 MAKE_KEY = Text("On {node}: ssh-keygen -t rsa -b 4096 -N '' -f /root/.ssh/id_rsa")
 COPY_KEY = Text("Run once, interactively, on {executor}: ssh-copy-id -i /root/.ssh/id_rsa root@{address}")
 ADD_LOGIN = Text("Omit the option, or enroll the QDevice's host first. On the bot's host: {command}")

@@ -17,6 +17,7 @@ from bot.cluster.host.ssh_keys import LoginKey, add_known_hosts_argv, remove_kno
 from bot.cluster.host.temporary_login import QDEVICE_TAG, VALID_HOURS
 from bot.cluster.operations.join.messages import MAKE_HOST_KEYS
 from bot.cluster.operations.join.state import routable_addresses
+from bot.cluster.quorum.qnetd_evidence import SEE_UNIT
 from bot.core.action import Finding, Json, Severity, Step, blocker
 from bot.core.i18n import Text
 from bot.core.names import NodeName
@@ -284,7 +285,6 @@ HALF_INSTALLED = Text(
 )
 QNETD_STARTED = Text("qnetd is now running on {host}, with no clients yet", code="qdevice.qnetd-started")
 QNETD_NOT_STARTED = Text("qnetd is not running on {host}", code="qdevice.qnetd-not-started")
-SEE_UNIT = Text("On {host}: journalctl -u corosync-qnetd; systemctl enable --now corosync-qnetd")
 ROOT_LOGIN_KEPT = Text(
     "A node still has root SSH access to {address}, which only the setup needed. You can remove its key from "
     "/root/.ssh/authorized_keys there.",

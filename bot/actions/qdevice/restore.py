@@ -8,10 +8,11 @@ from bot.cluster.changes import guards
 from bot.cluster.changes.conf_lock import ConfChange
 from bot.cluster.quorum import qdevice_checks, qdevice_votes
 from bot.cluster.quorum.outdated import check_current
+from bot.cluster.quorum.qnetd_evidence import QnetdEvidence
 from bot.cluster.quorum.views import ClusterViews
 from bot.cluster.quorum.votes import as_votes
 from bot.core import overrides
-from bot.core.action import Finding, Json, NoArgs, PerNode, Report, Severity, Step, Votes, blocker
+from bot.core.action import NOT_QUERIED, Finding, Json, NoArgs, PerNode, Report, Severity, Step, Votes, blocker
 from bot.core.i18n import Text, suggest
 from bot.core.names import NodeName
 from bot.core.overrides import AcceptedRisks
@@ -119,7 +120,7 @@ def report(_args: NoArgs, before: Facts, after: Facts) -> Report:
     return Report(
         level,
         text.format(nodes=", ".join(pending or lost), votes=views.best.total, expected=views.best.expected),
-        findings=tuple(qdevice_checks.daemon_findings(views, after.daemon)),
+        findings=tuple(qdevice_checks.daemon_findings(views, after.daemon, NOT_QUERIED, QnetdEvidence())),
         next=commands,
         data={"restored": not pending, "pending": [*pending]},
     )

@@ -7,14 +7,13 @@ from shlex import join, quote
 
 from bot.actions.qdevice import common, messages, prepare
 from bot.actions.qdevice.facts import Facts, QdeviceState, SetupArgs
-from bot.actions.qdevice.followup import QNETD_PORT
 from bot.actions.qdevice.prepare import check_preparation
 from bot.cluster.changes import guards
 from bot.cluster.conf.lint.quorum import QDEVICE_CONFLICTS
-from bot.cluster.host.network.reachability import PortState
+from bot.cluster.host.network.reachability import Port, PortState
 from bot.cluster.host.ssh_trust import LOGIN, LoginStatus
-from bot.cluster.links.preflight import PORT_STATE_LABELS
 from bot.cluster.quorum.qdevice import NSS_DB
+from bot.cluster.quorum.qnetd_evidence import QNETD_PORT, explain_dropped_packets
 from bot.core.action import CodeBlock, Finding, Json, Report, Severity, Step, Votes, blocker
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, suggest
@@ -119,17 +118,23 @@ def _suggest_prepare(args: SetupArgs, standing: QdeviceState, finding: Finding) 
 def _check_port(args: SetupArgs, standing: QdeviceState) -> Iterator[Finding]:
     paths = standing.facts.paths
     yield from common.require_fact(standing, paths, messages.FACT_REACHABILITY)
-    for node, node_paths in paths.by_node.items():
-        port_state = node_paths.port_state(args.address, QNETD_PORT)
-        if port_state in {None, PortState.OPEN} or (
-            args.prepare and port_state is PortState.REFUSED and prepare.needs_qnetd_start(standing)
-        ):
+    port = Port(args.address, QNETD_PORT)
+    evidence = standing.qnetd_evidence
+    needs_start = prepare.needs_qnetd_start(standing)
+    for state, nodes in evidence.group_nodes(sorted(paths.by_node), port).items():
+        if state in {None, PortState.OPEN} or (args.prepare and state is PortState.REFUSED and needs_start):
             continue
-        values = {"node": node, "address": args.address, "port": QNETD_PORT}
-        closed = blocker(
-            PORT_CLOSED.format(how=PORT_STATE_LABELS[port_state], **values), messages.OPEN_PORT.format(**values)
+        if args.prepare and needs_start:  # the plan would start qnetd, but its port would stay out of reach
+            cause = explain_dropped_packets(port, nodes)
+        else:
+            cause = evidence.explain(port, state, nodes)
+        if cause is None:
+            continue
+        text = PORT_CLOSED.format(
+            node=", ".join(nodes), n=len(nodes), address=args.address, port=QNETD_PORT, cause=cause.text
         )
-        yield _suggest_prepare(args, standing, closed) if prepare.needs_qnetd_start(standing) else closed
+        closed = blocker(text, cause.fix)
+        yield _suggest_prepare(args, standing, closed) if needs_start and not cause.has_failed else closed
 
 
 def _check_root_login(args: SetupArgs, standing: QdeviceState) -> Iterator[Finding]:
@@ -392,7 +397,7 @@ OUTSIDE_NETWORK = Text("{address} is not in {network}", code="qdevice.address-ou
 NOT_IN_NETWORK = Text("{node} has no address in {network}", code="qdevice.node-outside-network")
 NO_PACKAGE = Text("corosync-qdevice is not installed on {node}", code="qdevice.setup-package-missing")
 PORT_CLOSED = Text(
-    "{node} cannot reach TCP port {port} on {address}: {how}",
+    "{node} cannot reach TCP port {port} on {address}. {cause}",
     code="qdevice.port-unreachable",
     traits=FindingTrait.NODE_ABSENT,
 )

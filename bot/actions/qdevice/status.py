@@ -8,9 +8,22 @@ from bot.cluster.quorum import qdevice_checks
 from bot.cluster.quorum.membership import Membership
 from bot.cluster.quorum.qdevice import QdeviceDaemon, QdeviceLog, describe_qdevice_flags, qdevice_log_queries
 from bot.cluster.quorum.qdevice_checks import format_device_votes
+from bot.cluster.quorum.qnetd_evidence import QnetdEvidence
 from bot.cluster.quorum.views import ClusterViews, check_views
 from bot.cluster.quorum.votes import tally, tally_with_qdevice
-from bot.core.action import NOT_QUERIED, Cell, Finding, FollowupReads, Json, NoArgs, PerNode, Report, Severity, Table
+from bot.core.action import (
+    NOT_QUERIED,
+    Cell,
+    Finding,
+    FollowupReads,
+    Json,
+    NoArgs,
+    PerNode,
+    Report,
+    Severity,
+    Table,
+    followups_in,
+)
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, suggest
 from bot.core.names import NodeName
@@ -20,10 +33,12 @@ from bot.core.names import NodeName
 class Facts(Membership):
     daemon: PerNode[QdeviceDaemon]
     logs: PerNode[QdeviceLog] = field(default=NOT_QUERIED, kw_only=True)
+    qnetd: QnetdEvidence = field(default_factory=QnetdEvidence, kw_only=True)
 
 
 def followup_facts(_args: NoArgs, facts: Facts) -> FollowupReads:
-    return {"logs": qdevice_log_queries(facts.daemon)}
+    qnetd = facts.qnetd.followup_reads(facts.build_views().file, facts.daemon)
+    return {"logs": qdevice_log_queries(facts.daemon), **followups_in("qnetd", qnetd)}
 
 
 def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
@@ -36,7 +51,10 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
     device = views.file.device
     if device is None:
         return _not_configured(views.file, check_views(views))
-    findings = (*qdevice_checks.check_qdevice(views, facts.daemon, device, facts.logs), *check_views(views))
+    findings = (
+        *qdevice_checks.check_qdevice(views, facts.daemon, device, facts.logs, facts.qnetd),
+        *check_views(views),
+    )
     cast = _votes_cast(views)
     result = Report(
         level=_level(cast, findings),

@@ -122,7 +122,6 @@ RULES = (
         {"qdevice.votes-suspended", "qdevice.votes-not-counted"},
         {"qdevice.daemon-stopped", "quorum.no-margin", "quorum.nodes-disagree"},
     ),
-    CauseRule({"qdevice.disconnected"}, {"qdevice.disconnected"}, on_any_node=True),
     CauseRule(_QDEVICE, {"quorum.qdevice-vote-missing"}),
     CauseRule({"pmxcfs.not-mounted"}, _NAME),
     CauseRule(_PMXCFS_DOWN, {"conf.shared-copy-missing", "cert.not-served", *_STALE}),
@@ -141,7 +140,10 @@ RULES = (
     CauseRule(
         {"cert.unusable", "cert.missing"}, {"service.hung:pveproxy", "service.starting:pveproxy", "cert.not-served"}
     ),
-    CauseRule({"service.not-running:pvescheduler", "service.suspended:pvescheduler"}, {"replication.overdue"}),
+    CauseRule(
+        {"service.not-running:pvescheduler", "service.suspended:pvescheduler"},
+        {"replication.overdue", "replication.stalled"},
+    ),
     CauseRule({"storage.zfs-failed"}, {"storage.inactive"}),
     CauseRule({*_STORAGE_FAILED, *_DISK_FULL}, {"guest.io-error"}, level=Severity.BAD),
     CauseRule(_CLOCK_OFF, {"ceph.warning:MON_CLOCK_SKEW"}),
@@ -335,7 +337,7 @@ def _merge(cause: Finding, symptoms: list[Finding]) -> Finding:
         restated.add("node.unreachable")
     for symptom in symptoms:
         if symptom.code not in restated and symptom not in series:
-            evidence.append(without_evidence(symptom.text))
+            evidence.append(_as_symptom(symptom))
         if symptom.code not in _LOSS_LOG | _EXIT_LOG:
             evidence += evidence_of(symptom.text)
     level = min((finding.level for finding in (cause, *symptoms)), key=ORDER.index)
@@ -347,6 +349,13 @@ def _merge(cause: Finding, symptoms: list[Finding]) -> Finding:
         subject=_merged_subject(cause, symptoms),
     )
     return with_evidence(merged, *_unique(evidence))
+
+
+def _as_symptom(finding: Finding) -> Text:
+    """Return its line of evidence. A text that states its cause has the part without it as the value `as_symptom`."""
+    text = without_evidence(finding.text)
+    short = text.values.get("as_symptom")
+    return short if isinstance(short, Text) else text
 
 
 def _other_units(cause: Finding, symptoms: list[Finding]) -> list[str]:

@@ -25,6 +25,7 @@ from bot.cluster.health.long_absence import LongAbsenceFacts
 from bot.cluster.health.node_health import NodeHealth
 from bot.cluster.health.pinned_host_keys import PinnedHostKeys
 from bot.cluster.health.reads import NO_ANSWERS
+from bot.cluster.health.replication_evidence import ReplicationEvidence, replication_followups
 from bot.cluster.host.clock import Clock
 from bot.cluster.host.daemon_probe import DaemonProbe
 from bot.cluster.host.network.addresses import Addresses
@@ -54,6 +55,7 @@ from bot.cluster.pveceph.followups import Queries, retry_query, with_retry
 from bot.cluster.pveceph.health import CephStatus
 from bot.cluster.quorum.membership import Membership
 from bot.cluster.quorum.qdevice import QdeviceDaemon
+from bot.cluster.quorum.qnetd_evidence import QnetdEvidence
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import NOT_QUERIED, FollowupReads, PerNode, followups_in
 from bot.core.bmc import BmcState
@@ -145,6 +147,8 @@ class Facts(Membership):
     ceph_retry: PerNode[CephStatus] = field(default=NOT_QUERIED, kw_only=True)
     start_logs: PerNode[TaskLogs] = field(default=NOT_QUERIED, kw_only=True)
     inquorate: InquorateFacts = field(default_factory=InquorateFacts, kw_only=True)
+    replication_evidence: ReplicationEvidence = field(default_factory=ReplicationEvidence, kw_only=True)
+    qnetd: QnetdEvidence = field(default_factory=QnetdEvidence, kw_only=True)
     absences: LongAbsenceFacts = field(default_factory=LongAbsenceFacts, kw_only=True)
 
     @property
@@ -157,6 +161,13 @@ class Facts(Membership):
         best = self.views.best
         is_outage = best is not None and not best.quorate and len(self.quorum.errors) >= len(self.quorum.by_node)
         return {} if is_outage else retry_query(self.ceph)
+
+    @property
+    def replication_reads(self) -> FollowupReads:
+        """The follow-ups for a field named `replication_evidence`."""
+        config = self.from_member(self.replication)
+        reads = replication_followups(config, self.replication_states, self.from_member(self.members), self.node_time_s)
+        return followups_in("replication_evidence", reads)
 
     @property
     def health(self) -> NodeHealth:
@@ -376,6 +387,8 @@ def quick_followups(facts: Facts) -> FollowupReads:
         "dpkg": dict.fromkeys(unsettled, DpkgState.ARGV),
         "last_install": dict.fromkeys(unsettled, LastInstall.ARGV),
         **followups_in("causes", causes),
+        **facts.replication_reads,
+        **followups_in("qnetd", facts.qnetd.followup_reads(facts.views.file, facts.daemon)),
         **followups_in("inquorate", InquorateFacts.followup_reads(facts.views)),
         **{spec.name: select(facts) for spec in fields(facts) if (select := spec.metadata.get(FOLLOWUP))},
     }

@@ -25,7 +25,10 @@ from bot.core.output.failure_cause import without_details
 
 TOPIC = "failed-tasks"
 # The findings that quote a guest's failed task themselves, by operation.
-_QUOTED_BY = {START: ("guest.start-failed", "guest.meant-to-be-off"), MIGRATE: ("ha.migration-loop",)}
+_QUOTED_BY = {
+    START: ("guest.start-failed", "guest.meant-to-be-off"),
+    MIGRATE: ("ha.migration-loop", "migration.login-fails"),
+}
 
 
 def find_persistent(facts: Facts, tasks: FailureFacts) -> list[TaskFailure]:

@@ -4,7 +4,7 @@ from collections.abc import Iterable
 from importlib import import_module
 from pkgutil import iter_modules
 
-from bot.cluster.health import failed_tasks, host, migration_leftovers, open_measures
+from bot.cluster.health import failed_tasks, host, migration_leftovers, migration_logins, open_measures
 from bot.cluster.health.ceph import osds
 from bot.cluster.health.ceph import status as ceph
 from bot.cluster.health.ceph.causes import explain_down_daemons
@@ -89,6 +89,7 @@ CHECKS = (
     stuck_tasks.CHECK,
     migration_leftovers.CHECK,
     locks.CHECK,
+    migration_logins.CHECK,
     ha_migrations.CHECK,
     ha_disks.CHECK,
     outdated.CHECK,

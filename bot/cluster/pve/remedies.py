@@ -1,4 +1,4 @@
-"""Choose the advice for an error of a storage, a backup or a replication job by what the error says.
+"""Choose the advice for an error of a storage, a backup, a migration or a replication job by what the error says.
 
 The texts are those of pve-storage 9.1.7 (Storage.pm and its plugins), pve-apiclient 3.4.2 (LWP.pm),
 proxmox-backup-client, librados2-perl, mount.nfs, iscsiadm and OpenSSH.
@@ -13,6 +13,7 @@ from bot.core.i18n import Text
 
 _NO_ROUTE = "Connection (refused|timed out)|No route to host|Network is unreachable"
 _NO_SPACE = "No space left on device|Disk quota exceeded|out of space"
+_SSH_UNREACHABLE = r"connect to host \S+ port \d+: (?:Connection timed out|No route to host|Network is unreachable)"
 _NAMED_STORAGE = re.compile(r"storage '([^']+)'")
 _USER = re.compile(r"[\w.@!$\\-]{1,100}")  # not the mask that the read-only login sees
 
@@ -55,10 +56,26 @@ def io_error_remedy(storages: Iterable[Storage]) -> Text:
     return _CHECK_PATHS if ("lvm", True) in kinds else _CHECK_DISK
 
 
-def replication_remedy(error: str, source: str, target: str) -> Text | None:
-    """Return the advice for the error of a replication job, or None if the error is unknown."""
-    matches = (advice for pattern, advice in _REPLICATION_RULES if re.search(pattern, error))
-    return next((advice.format(source=source, target=target) for advice in matches), None)
+def login_remedy(error: str, source: str, target: str) -> Text | None:
+    """Return the advice if the error says why root on one node could not log in to another."""
+    return _first_remedy(_LOGIN_RULES, error, source, target)
+
+
+def transfer_remedy(error: str, source: str, target: str) -> Text | None:
+    """Return the advice for any other known error of a replication job."""
+    return _first_remedy(_TRANSFER_RULES, error, source, target)
+
+
+def is_unreachable(error: str) -> bool:
+    """Return whether ssh got no answer at all from the address."""
+    return re.search(_SSH_UNREACHABLE, error) is not None
+
+
+def _first_remedy(rules: Iterable[tuple[str, Text]], error: str, source: str, target: str) -> Text | None:
+    for pattern, advice in rules:
+        if match := re.search(pattern, error):
+            return advice.format(source=source, target=target, **match.groupdict())
+    return None
 
 
 _CHECK_DISK = Text(
@@ -175,7 +192,7 @@ _STORAGE_RULES = (
     ("pbs", _NO_SPACE, _SERVER_FULL),
     ("", _NO_SPACE, _FULL),
 )
-_REPLICATION_RULES = (
+_LOGIN_RULES = (
     (
         r"Host key verification failed|REMOTE HOST IDENTIFICATION HAS CHANGED",
         Text(
@@ -191,8 +208,38 @@ _REPLICATION_RULES = (
         ),
     ),
     (
+        r"connect to host \S+ port \d+: Connection refused",
+        Text("{source} cannot reach {target} over SSH. Check that sshd runs there, and that no firewall rejects it"),
+    ),
+    (
         r"connect to host \S+ port \d+: |No route to host|Network is unreachable",
         Text("{source} cannot reach {target} over SSH. Check that sshd runs there, and the network and firewall to it"),
+    ),
+    (  # pve-cluster 9.1.6, Cluster.pm: remote_node_ip
+        r"hostname lookup '[^']+' failed",
+        Text("{source} knows no address of {target}. Check /etc/pve/.members, and /etc/hosts on both nodes"),
+    ),
+    (  # pve-cluster 9.1.6, CLI/pvecm.pm: mtunnel
+        r"could not get migration ip: .*? network '(?P<network>[^']+)'",
+        Text("{target} needs exactly one address in {network}. Give it one, or correct Datacenter → Options"),
+    ),
+)
+_TRANSFER_RULES = (
+    (
+        r"storage '(?P<storage>[^']+)' is not available on node",
+        Text(
+            "Both {source} and {target} need storage {storage}. Create its ZFS pool where it is missing, and add that "
+            "node under Datacenter → Storage"
+        ),
+    ),
+    (r"storage '(?P<storage>[^']+)' is disabled", Text("Enable {storage} under Datacenter → Storage")),
+    (
+        r"could not activate storage '(?P<storage>[^']+)'",
+        Text("Check with `zpool status` that the pool of {storage} exists and is imported on {target} and on {source}"),
+    ),
+    (
+        rf"cannot receive .*({_NO_SPACE}|space quota exceeded)",
+        Text("Space ran out on {target}. Check the free space and quota of its ZFS pool"),
     ),
     (_NO_SPACE, Text("Space ran out. Check the free space and quota of the ZFS pool on {target} and on {source}")),
 )

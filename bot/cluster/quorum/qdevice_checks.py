@@ -5,17 +5,22 @@ from dataclasses import replace
 from bot.cluster.conf.model import Device
 from bot.cluster.quorum import qdevice_votes
 from bot.cluster.quorum.qdevice import QdeviceDaemon, QdeviceLog
+from bot.cluster.quorum.qnetd_evidence import CHECK_QNETD, QnetdCause, QnetdEvidence, qnetd_port, unconnected_nodes
 from bot.cluster.quorum.views import ClusterViews, errors_by_node
-from bot.core.action import NOT_QUERIED, Finding, PerNode, Severity, Subject
+from bot.core.action import Finding, PerNode, Severity, Subject
 from bot.core.finding_traits import FindingTrait
-from bot.core.i18n import Text
+from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 
 
 def check_qdevice(
-    views: ClusterViews, daemons: PerNode[QdeviceDaemon], device: Device, logs: PerNode[QdeviceLog]
+    views: ClusterViews,
+    daemons: PerNode[QdeviceDaemon],
+    device: Device,
+    logs: PerNode[QdeviceLog],
+    qnetd: QnetdEvidence,
 ) -> list[Finding]:
-    findings = daemon_findings(views, daemons, logs)
+    findings = daemon_findings(views, daemons, logs, qnetd)
     known = errors_by_node(views.quorum, views.members)
     findings += [
         Finding(Severity.WARNING, DAEMON_UNKNOWN.format(node=node, why=reason), subject=Subject((node,)))
@@ -44,7 +49,7 @@ def check_qdevice(
 
 
 def daemon_findings(
-    views: ClusterViews, daemons: PerNode[QdeviceDaemon], logs: PerNode[QdeviceLog] = NOT_QUERIED
+    views: ClusterViews, daemons: PerNode[QdeviceDaemon], logs: PerNode[QdeviceLog], qnetd: QnetdEvidence
 ) -> list[Finding]:
     """Report each daemon's state. Starting a stopped daemon is not enough while its votes are suspended."""
     summary, pending = qdevice_votes.restore_findings(views), qdevice_votes.nodes_to_restore(views)
@@ -56,7 +61,35 @@ def daemon_findings(
                 findings.append(finding)
             elif not summary:
                 findings.append(replace(finding, command=qdevice_votes.RESTORE_COMMAND) if can_restore else finding)
-    return _group_nodes(findings)
+    return [*_group_nodes(findings), *find_unconnected(views, daemons, logs, qnetd)]
+
+
+def find_unconnected(
+    views: ClusterViews, daemons: PerNode[QdeviceDaemon], logs: PerNode[QdeviceLog], qnetd: QnetdEvidence
+) -> list[Finding]:
+    """Return one finding for all nodes whose daemons fail to connect for the same reason."""
+    dropped = {node for node, log in logs.by_node.items() if log.dropped}
+    nodes = [node for node in unconnected_nodes(daemons) if node in views.ids and node not in dropped]
+    port = qnetd_port(views.file)
+    if port is None:
+        return [_describe_unconnected(views, nodes, daemons.by_node[nodes[0]], None)] if nodes else []
+    return [
+        _describe_unconnected(views, group, daemons.by_node[group[0]], qnetd.explain(port, state, group))
+        for state, group in qnetd.group_nodes(nodes, port).items()
+    ]
+
+
+def _describe_unconnected(
+    views: ClusterViews, nodes: list[NodeName], daemon: QdeviceDaemon, cause: QnetdCause | None
+) -> Finding:
+    text = UNCONNECTED.format(node=", ".join(nodes), n=len(nodes), host=daemon.host, state=daemon.state)
+    fix = CHECK_QNETD
+    if cause:
+        text = join_texts((text, cause.text), ". ").format(**text.values).with_code(UNCONNECTED.code)
+        fix = cause.fix
+    if _can_do_without(views):
+        fix = _CHECK_OR_REMOVE.format(check=fix)
+    return Finding(Severity.WARNING, text, fix, subject=Subject(tuple(nodes)))
 
 
 def _group_nodes(findings: list[Finding]) -> list[Finding]:
@@ -105,14 +138,7 @@ def _check_daemon(
         text = DROPPED.format(node=node, host=daemon.host, line=log.dropped)
         fix = SET_UP_LATER if views.missing() else SET_UP_AGAIN
         return [Finding(Severity.WARNING, text, fix, subject=Subject((node,)))]
-    return [
-        Finding(
-            Severity.WARNING,
-            UNCONNECTED.format(node=node, host=daemon.host, state=daemon.state),
-            _CHECK_OR_REMOVE.format(check=CHECK_QNETD) if _can_do_without(views) else CHECK_QNETD,
-            subject=Subject((node,)),
-        )
-    ]
+    return []  # see `find_unconnected`
 
 
 def _can_do_without(views: ClusterViews) -> bool:
@@ -162,7 +188,7 @@ START = (
     .format(target="NODE")
 )
 UNCONNECTED = Text(
-    "{node} has no connection to qnetd on {host} ({state})",
+    "{node} {n:has|have} no connection to qnetd on {host} ({state})",
     code="qdevice.disconnected",
     traits=FindingTrait.IMPACT_REDUNDANCY,
 )
@@ -183,4 +209,3 @@ SET_UP_LATER = Text(
 _CHECK_OR_REMOVE = Text("{check}. If that host is gone for good, remove the QDevice: `{suggestion}`").suggest(
     "qdevice remove", has_button=False
 )
-CHECK_QNETD = Text("Check that the host is up, corosync-qnetd is running, and TCP 5403 is open from the nodes")

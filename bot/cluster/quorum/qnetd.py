@@ -8,6 +8,7 @@ from bot.core.action import CommandResult, ParseError
 from bot.core.command_patterns import CommandPattern
 from bot.core.masks import NO_SECRETS, Masks
 
+UNIT = "corosync-qnetd"
 STORE = "/etc/corosync/qnetd/nssdb"
 LIST = ("corosync-qnetd-tool", "-l")
 _CLUSTER = re.compile(r'Cluster "(.*)":')

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterable, Iterator, Sequence
 
+from bot.cluster.pve.remedies import login_remedy
 from bot.cluster.pve.tasks.history import BACKUP, TaskEntry
 from bot.cluster.pve.tasks.names import log_command, short_name
 from bot.cluster.pve.tasks.operations import REFRESH
@@ -9,7 +10,7 @@ from bot.cluster.task_failures.tasks import TaskFailure, without_numbers
 from bot.core.action import Finding, Severity, Subject
 from bot.core.delegate_findings import for_delegates
 from bot.core.finding_traits import FindingTrait
-from bot.core.i18n import Text
+from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName, abbreviate
 from bot.core.output.failure_cause import lacks_hook_message, without_details
 from bot.core.times.ages import format_age
@@ -62,8 +63,14 @@ def _describe_group(failures: Sequence[TaskFailure]) -> Finding:
     text = quote_failures(failures)
     if last.operation == REFRESH:
         return Finding(Severity.WARNING, text, FIX_REFRESH, command="updates", subject=subject)
-    fix = advise_debug_start(last.task, last.error) or _FIX.format(task=short_name(last.task))
+    fix = advise_debug_start(last.task, last.error) or _advise(last)
     return Finding(Severity.WARNING, text, fix, command=command, subject=subject)
+
+
+def _advise(failure: TaskFailure) -> Text:
+    repeat = _FIX.format(task=short_name(failure.task))
+    remedy = login_remedy(failure.error, failure.node, failure.target) if failure.target else None
+    return join_texts((remedy, repeat), ". ") if remedy else repeat
 
 
 def advise_debug_start(task: TaskEntry, error: str) -> Text | None:

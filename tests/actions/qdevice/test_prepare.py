@@ -168,9 +168,11 @@ def test_concurrent_apt_is_awaited_and_reported() -> None:
 def test_only_a_port_that_the_plan_opens_may_be_closed(port_state: str) -> None:
     ways: Answers = {(node, "=paths"): (0, f"tcp {ADDRESS} 5403 {port_state}\n", "") for node in PAIR.nodes}
     found = blockers_for(PREPARE, {**unprepared_answers(), **ways})
-    assert [text.partition(" cannot reach")[0] for text in found] == ([] if "refused" in port_state else [*PAIR.nodes])
+    assert [text.partition(" cannot reach")[0] for text in found] == (
+        [] if "refused" in port_state else ["pve01, pve02"]
+    )
     runs = unprepared_answers(tool=connected_clusters())
-    assert len(blockers_for(PREPARE, {**runs, **ways})) == 2, "qnetd runs, so nothing would open it"
+    assert len(blockers_for(PREPARE, {**runs, **ways})) == 1, "qnetd runs, so nothing would open it"
 
 
 @pytest.mark.parametrize(("beside", "wanted"), [(True, PREPARE), (False, "")])

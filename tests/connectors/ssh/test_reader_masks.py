@@ -64,6 +64,7 @@ OUTPUTS = {
     "TaskLogTail": "==> log <==\nPBS_PASSWORD=§\nupdate VM 100: -description a\n\n§\nTASK ERROR: tool --password §\n",
     "Tasks": '[{"status":"tool --password §"}]',
     "ReplicationStates": '{"100":{"a":{"error":"tool --password §"}}}',
+    "ReplicationLogs": "2026-01-01 10:00:00 100-0: tool --password §\n",
     "LastInstall": "dpkg: error: secret=§\n",
 }
 MASKED = [name for name, fact in FACTS.items() if declared_masks(fact) != NO_SECRETS]

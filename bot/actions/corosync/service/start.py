@@ -9,7 +9,7 @@ from bot.cluster.changes.return_offers import offer_return
 from bot.cluster.conf.files import config_version
 from bot.cluster.conf.lint.engine import lint
 from bot.cluster.conf.model import CorosyncConf
-from bot.cluster.host.network.reachability import Paths, Port, PortState
+from bot.cluster.host.network.reachability import Paths, PortState
 from bot.cluster.operations.boot_check import with_split
 from bot.cluster.operations.corosync_service import checks, messages
 from bot.cluster.operations.corosync_service.checks import LINT_ERROR
@@ -18,6 +18,7 @@ from bot.cluster.operations.corosync_service.guards import before_start
 from bot.cluster.quorum import qdevice_votes
 from bot.cluster.quorum.fingerprints import Fingerprints
 from bot.cluster.quorum.qnetd_choice import rivals_with
+from bot.cluster.quorum.qnetd_evidence import qnetd_port
 from bot.cluster.quorum.quorumtool import QuorumView
 from bot.cluster.quorum.restore_offer import RESTORE, restore_command, with_restore_offer
 from bot.cluster.quorum.rival_check import advise_on_rivals
@@ -38,27 +39,18 @@ from bot.core.i18n import Text
 from bot.core.names import NodeName
 
 SETTLE_S = 30
-_DEFAULT_QNETD_PORT = 5403  # corosync-qdevice(8)
 
 
 def followup_reads(args: Args, facts: Facts) -> FollowupReads:
     reads = {**second_quorum.followup_reads(args, facts), **replication.followup_reads(args, facts)}
     if facts.views.measures.missed:  # a silent node that has power may be waiting for this vote
         reads["rival_power"] = facts.views.bmc_reads()
-    port = _qnetd_port(facts)
+    port = qnetd_port(facts.views.file)
     if port and facts.runs(args.node) is False and votes_with_qdevice(facts.views, args.node):
         reads["start_qnetd"] = {args.node: Paths.argv((), (port,))}
     if not facts.in_ring(args.node) and args.node in facts.identity.by_node and restore_command(args.node, facts.views):
         reads["start_files"] = dict.fromkeys((args.node, facts.views.lowest_node), Fingerprints.ARGV)
     return reads
-
-
-def _qnetd_port(facts: Facts) -> Port | None:
-    file = facts.views.file
-    if not (file and file.device and file.device.host):
-        return None
-    setting = file.root.last("quorum", "device", "net", "port")
-    return Port(file.device.host, int(setting.value) if setting and setting.value.isdecimal() else _DEFAULT_QNETD_PORT)
 
 
 def summarize(args: Args, facts: Facts) -> Text:

@@ -8,6 +8,7 @@ from bot.cluster.changes.return_offers import check_return_buttons
 from bot.cluster.changes.way_back import describe_forced_quorum
 from bot.cluster.health.corosync.power_loss import NO_POWER, check_power_loss
 from bot.cluster.health.declaration import NODE, OFF, Alert, InRollout, InStatus, Topic, declare, without_ha_view
+from bot.cluster.health.evidence import extend_text
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.guests.quorum_effects import with_guest_state
 from bot.cluster.health.inquorate_guests import WAITING, WITHOUT_QUORUM
@@ -25,6 +26,7 @@ from bot.cluster.quorum.checks import (
     check_wait_for_all,
 )
 from bot.cluster.quorum.forcing import advise_from_power
+from bot.cluster.quorum.qdevice_checks import find_unconnected
 from bot.cluster.quorum.views import check_views
 from bot.core.action import Finding, PerNode
 from bot.core.i18n import Text
@@ -44,7 +46,19 @@ def check(facts: Facts) -> Iterator[Finding]:
         yield from check_return_buttons(describe_forced_quorum(views), views, facts.scheduler, facts.replication.any)
         yield from check_wait_for_all(best)
         yield from check_offline_nodes(views)
-        yield from check_qdevice_vote(views, best)
+        for finding in check_qdevice_vote(views, best):
+            yield _with_qnetd_cause(finding, facts)
+
+
+def _with_qnetd_cause(finding: Finding, facts: Facts) -> Finding:
+    """Say why the vote is missing, because its alert shows no other finding."""
+    if finding.code != quorum_checks.QDEVICE_NOT_VOTING.code:
+        return finding
+    causes = find_unconnected(facts.views, facts.daemon, facts.causes.qdevice_log, facts.qnetd)
+    if not causes:
+        return finding
+    text = extend_text(finding.text, *(cause.text for cause in causes)).format(as_symptom=finding.text)
+    return replace(finding, text=text, fix=causes[0].fix)
 
 
 def _reads(facts: Facts) -> tuple[PerNode[Any], ...]:
@@ -145,7 +159,13 @@ CHECK = declare(
             is_severe=True,
             resolved=Text("No fault of /etc/pve is found on {node}"),
         ),
-        Alert("qdevice", {(): _QDEVICE_FINDINGS}, is_cluster_wide=True, resolved=Text("No QDevice vote is missing")),
+        Alert(
+            "qdevice",
+            {(): _QDEVICE_FINDINGS},
+            is_cluster_wide=True,
+            updates_advice=True,
+            resolved=Text("No QDevice vote is missing"),
+        ),
         Alert(
             "forced",
             {(): (quorum_checks.FORCED,)},

@@ -124,7 +124,9 @@ def _check_qdevice(facts: Facts, best: QuorumView) -> Iterator[Finding]:
     file = facts.views.file
     if file and file.device:
         yield from check_qdevice_vote(facts.views, best)
-        yield from qdevice_checks.check_qdevice(facts.views, facts.daemon, file.device, facts.causes.qdevice_log)
+        yield from qdevice_checks.check_qdevice(
+            facts.views, facts.daemon, file.device, facts.causes.qdevice_log, facts.qnetd
+        )
 
 
 PARTITIONS = Text("votes (and membership) on {rings}")

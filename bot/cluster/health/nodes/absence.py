@@ -16,7 +16,7 @@ from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 from bot.core.units import SECOND_US
 
-_REPLICATION = frozenset({"replication.failing", "replication.overdue"})
+_REPLICATION = frozenset({"replication.failing", "replication.stalled", "replication.overdue"})
 
 
 def absent_nodes(facts: Facts) -> tuple[NodeName, ...]:

@@ -1,4 +1,4 @@
-"""The errors in the journal of a Proxmox VE daemon."""
+"""The errors in the journal of a Proxmox VE daemon, or of qnetd."""
 
 import re
 from collections import Counter
@@ -23,7 +23,7 @@ _PERL_ERROR = re.compile(r" at \S+ line \d+")
 # These concern one request or task.
 _BY_CLIENT = re.compile(r"authentication failure|problem with client|UPID:")
 _RECENT_US = 60 * SECOND_US
-_UNITS = sorted({*DAEMONS, *RESTARTABLE, *STARTABLE})
+_UNITS = sorted({*DAEMONS, *RESTARTABLE, *STARTABLE, "corosync-qnetd"})
 
 
 def _journal_command(unit: str) -> tuple[str, ...]:

@@ -3,6 +3,7 @@
 from collections.abc import Sequence
 
 from bot.cluster.ha.live_status import READ_HA
+from bot.cluster.pve.storage.replication_runs import IS_SYNCING
 from bot.core.action import NOT_YET
 from bot.core.script_files import load_script
 
@@ -54,16 +55,14 @@ case $node in "" | "$home") exit 0 ;; esac
 jobs=$(pvesh get "/nodes/$node/replication" --guest "$id" --output-format json) || exit {NOT_YET}
 case $jobs in *'"pid"'*) echo "guest $id is replicating"; exit {NOT_YET} ;; esac
 """
-# The same for a guest on this node, from the file and the test that the API uses (pve-guest-common 6.0.2,
-# ReplicationState.pm; pve-common 9.2.1, ProcFSTools.pm: check_process_running).
+# The same for a guest on this node, from the file that the API uses (pve-guest-common 6.0.2, ReplicationState.pm).
 _LOCAL_REPLICATION_IDLE = rf"""set -eu
-perl -MJSON::PP -e 'my ($id, $path) = @ARGV;
+perl -MJSON::PP -e '{IS_SYNCING}
+my ($id, $path) = @ARGV;
 -s $path or exit 0;
 open my $file, "<", $path or die "$path: $!\n";
 for my $job (values %{{ decode_json(join "", <$file>)->{{$id}} || {{}} }}) {{
-  $job->{{pid}} && $job->{{ptime}} && open my $stat, "<", "/proc/$job->{{pid}}/stat" or next;
-  my ($state, $started) = (split " ", join("", <$stat>) =~ s/.*\) //sr)[0, 19];
-  die "guest $id is replicating\n" if $started && $started eq $job->{{ptime}} && $state ne "Z";
+  die "guest $id is replicating\n" if is_syncing($job);
 }}' "$1" /var/lib/pve-manager/pve-replication-state.json || exit {NOT_YET}
 """
 LOCK_ATTEMPTS = 30

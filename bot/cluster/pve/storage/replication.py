@@ -122,6 +122,10 @@ class JobState:
     is_running: bool = False
     last_try_s: int = field(default=0, compare=False)
 
+    def running_for_s(self, now_s: int) -> int | None:
+        """Return the age of the unfinished run, if there is one. Its process may have died."""
+        return max(0, now_s - self.last_try_s) if self.is_running and self.last_try_s else None
+
     @property
     def short_error(self) -> str:
         """The error on one line. A long one keeps its end, where Proxmox VE puts the cause after a command line."""
@@ -160,10 +164,6 @@ class ReplicationStates:
         except (AttributeError, TypeError, ValueError, OverflowError) as error:
             raise ParseError(f"line 1: not a replication state: {error}") from error
         return cls(states, output.sent_at_us)
-
-    @property
-    def is_busy(self) -> bool:
-        return any(state.is_running for state in self.by_job.values())
 
 
 _INVALID_IDS = Text("“{word}” is not a list of replication jobs. Use comma-separated job IDs, as in 101-0,105-0")

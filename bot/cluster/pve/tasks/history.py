@@ -37,8 +37,10 @@ _LOG_LINE = re.compile(rf"{DIRECTORY}/[0-9A-Fa-f]/({_UPID})[:-](.*)")  # grep ma
 _FAILED_BACKUP = re.compile(r"ERROR: Backup of VM (\d{1,9}) failed - (.*)")
 _FINISHED_BACKUP = re.compile(r"INFO: Finished Backup of VM (\d{1,9}) ")
 _BACKUP_COMMAND = re.compile(r"INFO: starting new backup job: (.*)")
+# ssh's warning about a changed host key is so long that the excerpt lacks the command ahead of it.
 _REMOTE_NODE = re.compile(
-    r"(?:(?:to|remote) node '|HostKeyAlias=|^(?:[\d-]+ [\d:]+ )?\[)([a-zA-Z](?:[a-zA-Z0-9-]{0,61}[a-zA-Z0-9])?)['\]]",
+    r"(?:(?:to|remote) node '|HostKeyAlias=|Host key for |^(?:[\d-]+ [\d:]+ )?\[)"
+    r"([a-zA-Z](?:[a-zA-Z0-9-]{0,61}[a-zA-Z0-9])?)(?:['\]]| has changed)",
     re.MULTILINE,
 )
 _WARNINGS = re.compile(r"WARNINGS: \d+")

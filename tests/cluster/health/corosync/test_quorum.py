@@ -57,7 +57,7 @@ def test_qdevice_without_vote_is_reported() -> None:
     report = run_diagnosis(
         "diagnose quorum", lambda now: now.with_power("qnetd", Power.OFF), layout=layout, silent=("pve03",)
     )
-    assert "pve01 has no connection to qnetd on 10.0.1.100:5403 (Connect failed)" in findings_text(report)
+    assert "pve01, pve02 have no connection to qnetd on 10.0.1.100:5403 (Connect failed)" in findings_text(report)
 
 
 def test_expected_is_offered_when_the_qdevice_host_is_down_too() -> None:

@@ -5,6 +5,7 @@ from collections.abc import Callable
 from dataclasses import replace
 
 from bot.cluster.host import apt
+from bot.cluster.host.logs.daemon_log import DaemonLog
 from bot.cluster.host.network.addresses import Addresses
 from bot.cluster.host.ssh_keys import HostKeys
 from bot.cluster.host.temporary_login import BriefLogins
@@ -27,6 +28,7 @@ def answer(host: HostContext, argv: Argv) -> ProcessOutput:
         QnetdCertificates.argv(): lambda: ProcessOutput(
             "".join(f"{STORE}/cluster-{name}.crt\n" for name in here.signed)
         ),
+        DaemonLog.argv(QNETD): ProcessOutput,
         Addresses.ARGV: lambda: ProcessOutput(_addresses(host.now.layout.qnetd)),
         HostKeys.ARGV: lambda: _host_keys(host),
         ("id", "-u"): lambda: ProcessOutput("0\n"),
