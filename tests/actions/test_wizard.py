@@ -43,4 +43,4 @@ def test_network_of_a_single_host_is_not_shared() -> None:
 def test_missing_data_is_unknown() -> None:
     found = report_for({(node, "*"): verbatim("timed out") for node in NODES})
     assert found.level is Severity.UNKNOWN
-    assert found.data == {"hosts": {}, "networks": [], "silent": ["pve01", "pve02", "pve03"]}
+    assert found.data == {"hosts": {}, "networks": [], "silent": ["pve01", "pve02", "pve03"], "is_complete": False}

@@ -31,7 +31,7 @@ def test_a_stuck_node_is_separated_after_its_name_was_typed(demo: Demo) -> None:
     assert card.send(form, "U0BOB", typed="pve-prod")["errors"].keys() == {"typed"}
     card.send(form, "U0BOB", typed="pve04")
     done = card.becomes("done")
-    assert "stands alone; 5 keys may log in again" in done
+    assert "stands alone; 5 keys are authorized" in done
     card.tells("/pve-cluster remove pve04")
     assert "pve04 is still listed in the cluster, but is now a standalone host" in demo.send_command("status")
 

@@ -34,7 +34,10 @@ def test_over_ssh_a_host_joins_only_while_it_is_trusted_and_stays_in_the_list(ho
     lines = trust.known_hosts_lines(MEMBER, hosts.fact(HostKeys, "pve01").keys, PVE02)
     hosts.run_words("pve02", trust.add_known_hosts_argv(lines))
     assert "Permission denied" in hosts.run("pve02", ADD).err
-    assert "let in until" in hosts.run_words("pve01", trust.grant_join_login(key, ["10.88.1.12"], PVE02)).out
+    assert (
+        "temporary login valid until"
+        in hosts.run_words("pve01", trust.grant_join_login(key, ["10.88.1.12"], PVE02)).out
+    )
     assert [one.options.split(",")[0] for one in hosts.fact(LoginKeys, "pve01").keys][-1] == "restrict"
     hosts.run_words("pve02", trust.remove_known_hosts_argv(lines))
     assert hosts.run("pve02", ADD).err == "unable to copy ssh ID: exit code 1\n"

@@ -187,7 +187,7 @@ def test_a_node_is_separated_and_joins_again_by_hand(stuck: Stuck) -> None:
     ended = stuck.bot.change(f"reset {NODE}")
     assert_state(ended, State.SUCCEEDED)
     assert (
-        "pve03 stands alone; 4 keys may log in again, and one did; backup in /var/lib/pve-cluster-bot/backup-"
+        "pve03 stands alone; 4 keys are authorized, and a test login succeeded; backup in /var/lib/pve-cluster-bot/backup-"
         in describe_run(ended)
     )
     report = stuck.bot.reports[-1]

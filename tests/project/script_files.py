@@ -44,7 +44,7 @@ PINS = (
     Pin("actions/recover/start.sh", "scripts:START", "63ec3e36beb4"),
     Pin("actions/remove/delnode_and_lower_votes.sh", "quorum:_SCRIPT", "0ef2141ba6b2"),
     Pin("actions/remove/archive_node.sh", "scripts:_ARCHIVE", "ce132e1534ef"),
-    Pin("actions/reset/separate.sh", "plan:SCRIPT", "7b7595f42308"),
+    Pin("actions/reset/separate.sh", "plan:SCRIPT", "e5fa8ab9a93e"),
     Pin("cli/init/read_copy_first.sh", "copy_first:_SCRIPT", "dbd7ca4067cc"),
     Pin("cli/init/login_prelude.sh", "node_login:_PRELUDE", "a85b459265b1"),
     Pin("cli/init/inspect_login.sh", "node_login:_INSPECT", "7b09ae93ed34"),

@@ -33,6 +33,7 @@ NEVER_BLOCKING = {
     "conf.byte-order-mark",
     "conf.local-node-missing",
     "conf.offline-node-outdated",
+    "conf.single-link",
     "corosync.stop-guest-impact",
     "corosync.stop-running-guests",
     "create.corosync-version-mismatch",

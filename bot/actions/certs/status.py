@@ -100,16 +100,15 @@ def _table(by_node: Mapping[NodeName, Certificates]) -> Table:
     rows = tuple(
         (
             node,
-            certificate.file,
+            SERVED.format(file=certificate.file) if _is_served(certificate, certs) else certificate.file,
             str(certs.days_left(certificate)),
             format_date(certificate.not_after_us),
             certificate.issuer,
-            SERVED if _is_served(certificate, certs) else verbatim(""),
         )
         for node, certs in by_node.items()
         for certificate in certs.by_file.values()
     )
-    return Table((NODE, FILE, DAYS, UNTIL, ISSUER, PVEPROXY), rows, minor_columns=3)
+    return Table((NODE, FILE, DAYS, UNTIL, ISSUER), rows, minor_columns=2)
 
 
 def _is_served(certificate: Certificate, certs: Certificates) -> bool:
@@ -151,7 +150,6 @@ FILE = Text("File")
 ISSUER = Text("Issuer")
 UNTIL = Text("Expires (UTC)")
 DAYS = Text("Days left")
-PVEPROXY = Text("pveproxy")
-SERVED = Text("served")
+SERVED = Text("{file} (served)")
 FINGERPRINT = Text("SHA-256 fingerprint")
 JOIN_FINGERPRINTS = Text("Fingerprints for pvecm add --fingerprint, by existing member")

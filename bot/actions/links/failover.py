@@ -12,7 +12,7 @@ from typing import Self
 
 from bot.cluster.changes import guards
 from bot.cluster.changes.conf_update import RELOAD
-from bot.cluster.conf.model import CorosyncConf, is_ip, link_port, link_transport
+from bot.cluster.conf.model import PASSIVE, CorosyncConf, is_ip, link_port, link_transport
 from bot.cluster.corosync.cmap import RunningConfig, stale_ping_timeouts
 from bot.cluster.corosync.log import CorosyncLog, LinkEvent
 from bot.cluster.ha import watchdog
@@ -55,7 +55,6 @@ from bot.core.names import NodeName
 from bot.core.times.parsing import count_of, format_timestamp
 from bot.core.wording.suggestion import Suggestion
 
-PASSIVE = "passive"
 MIN_SECONDS, MAX_SECONDS = (
     3,
     30,
@@ -172,12 +171,6 @@ class Failover:
         addresses = self.addresses
         ips = [ip_address(address) for address in addresses.values() if is_ip(address)]
         return len(ips) == len(self.conf.nodes) and len({ip.version for ip in ips}) == 1
-
-    @property
-    def link_mode(self) -> str:
-        """The configured link mode. In the default, `passive`, one link carries traffic at a time."""
-        setting = self.conf.root.last("totem", "link_mode")
-        return setting.value if setting else PASSIVE
 
     @property
     def transport(self) -> str:
@@ -305,8 +298,8 @@ def _notes(args: Args, test: Failover) -> Iterator[Finding]:
         cut = test.cut(args.seconds)
         ends = {"own": cut.own, "others": ", ".join(cut.others), "port": cut.port}
         yield Finding(Severity.NOTE, CUT_SCOPE.format(node=args.node, **ends))
-    if test.link_mode != PASSIVE:
-        yield Finding(Severity.WARNING, NO_SWITCHOVER_TIME.format(mode=test.link_mode))
+    if test.conf.link_mode != PASSIVE:
+        yield Finding(Severity.WARNING, NO_SWITCHOVER_TIME.format(mode=test.conf.link_mode))
     unseen = [peer for peer in test.peers if test.connected(peer, args.node, args.link) is None]
     if unseen:
         yield Finding(Severity.WARNING, PEERS_UNKNOWN.format(peers=", ".join(unseen)))
@@ -455,7 +448,7 @@ def _outcome(test: Failover, record: LinkRecord, views: tuple[NodeObservation, .
 
 def _has_switchover_time(test: Failover, record: LinkRecord) -> bool:
     """Return whether the other links were idle before, so that their first packet marks the switchover."""
-    return record.carried and not record.shared and test.link_mode == PASSIVE
+    return record.carried and not record.shared and test.conf.link_mode == PASSIVE
 
 
 def _times(test: Failover, record: LinkRecord) -> tuple[tuple[Text, Cell], ...]:

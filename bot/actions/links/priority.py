@@ -9,7 +9,7 @@ from bot.actions.links.common import active_link, check_conf_update
 from bot.actions.links.facts import Facts
 from bot.cluster.changes.conf_update import general_blockers
 from bot.cluster.conf.edit import with_priorities
-from bot.cluster.conf.model import DEFAULT_PRIORITY, CorosyncConf
+from bot.cluster.conf.model import DEFAULT_PRIORITY, PASSIVE, CorosyncConf
 from bot.cluster.links.node_args import LinkPriority
 from bot.core.action import Finding, Severity, blocker
 from bot.core.i18n import Text
@@ -66,9 +66,8 @@ def _check_links(args: Args, conf: CorosyncConf) -> Iterator[Finding]:
 
 
 def _traffic_notes(args: Args, conf: CorosyncConf, facts: Facts) -> Iterator[Finding]:
-    mode = conf.root.last("totem", "link_mode")
-    if mode is not None and mode.value != "passive":
-        yield Finding(Severity.WARNING, OTHER_MODE.format(mode=mode.value), SET_PASSIVE)
+    if conf.link_mode != PASSIVE:
+        yield Finding(Severity.WARNING, OTHER_MODE.format(mode=conf.link_mode), SET_PASSIVE)
     after = {**conf.priorities, **args.by_link}
     listed = ", ".join(f"{link}: {conf.priorities[link]} → {priority}" for link, priority in after.items())
     yield Finding(Severity.NOTE, PRIORITIES.format(listed=listed))

@@ -8,6 +8,7 @@ from bot.actions.links.common import check_conf_update, redundancy_finding
 from bot.actions.links.facts import Facts, count_redundant_links
 from bot.cluster.changes.conf_update import general_blockers
 from bot.cluster.conf.edit import without_link
+from bot.cluster.conf.lint.links import ONE_LINK
 from bot.cluster.conf.model import DEFAULT_PRIORITY, CorosyncConf
 from bot.cluster.links.args import LinkNumber
 from bot.core.action import Finding, blocker
@@ -50,7 +51,9 @@ def check(args: Args, facts: Facts) -> list[Finding]:
         return [blocker(missing), *general_blockers(facts)]
     lone = len(conf.links) == 1
     blockers = [blocker(LAST_LINK.format(link=args.link), ADD_FIRST)] if lone else [*_check_other_links(args, facts)]
-    return [*check_conf_update(args, facts, blockers), *_redundancy_notes(args, conf, facts)]
+    # The note on redundancy says what a single link means. The lint rule's advice would be to undo the request.
+    findings = [finding for finding in check_conf_update(args, facts, blockers) if finding.code != ONE_LINK.code]
+    return [*findings, *_redundancy_notes(args, conf, facts)]
 
 
 def _check_other_links(args: Args, facts: Facts) -> Iterator[Finding]:
@@ -77,7 +80,7 @@ def _redundancy_notes(args: Args, conf: CorosyncConf, facts: Facts) -> Iterator[
 NO_SUCH_LINK = Text("There is no link {link}. Links: {links}", code="links.remove-unknown-link")
 LAST_LINK = Text("Link {link} is the only link: removing it would isolate every node", code="links.last-link")
 WOULD_DISCONNECT = Text(
-    "Link {link} is the only working link between these nodes: {pairs}", code="links.remove-would-partition"
+    "No link other than link {link} is known to work between these nodes: {pairs}", code="links.remove-would-partition"
 )
 LINKS_UNKNOWN = Text(
     "Cannot read the link status on {node} ({why}); its other links may be down", code="links.remove-state-unknown"

@@ -6,7 +6,7 @@ from bot.cluster.conf.model import CorosyncConf, newest_conf
 from bot.cluster.health.headlines import lead_with_cause
 from bot.cluster.host.network.addresses import Addresses
 from bot.cluster.links.checks import check_links, no_answer_findings, problem_pairs
-from bot.cluster.links.state import LinkFacts, LinkPair, link_pairs, stopped_nodes
+from bot.cluster.links.state import LinkFacts, LinkPair, link_pairs, pairs_in_use, stopped_nodes
 from bot.cluster.parsing.results import absent_hosts, worst_severity
 from bot.cluster.pve.members import Members
 from bot.cluster.quorum.standalone import report_cluster_only
@@ -35,7 +35,7 @@ def report(_args: NoArgs, facts: LinkFacts, _after: LinkFacts) -> Report:
     result = Report(
         level=level,
         headline=_headline(pairs, level, conf),
-        pairs=(*_priorities(conf), *_omitted_counts(pairs, odd)),
+        pairs=(*_describe_links(pairs, conf), *_omitted_counts(pairs, odd)),
         findings=wrong,
         tables=(_table(listed),) if listed else (),
         next=(
@@ -85,9 +85,20 @@ def _headline(pairs: tuple[LinkPair, ...], level: Severity, conf: CorosyncConf) 
     return ALL_UP.format(links=len(conf.links), all=len(pairs))
 
 
-def _priorities(conf: CorosyncConf) -> Iterator[tuple[Text, Cell]]:
+def _describe_links(pairs: tuple[LinkPair, ...], conf: CorosyncConf) -> Iterator[tuple[Text, Cell]]:
+    """Give each link's priority, and its share of the traffic between the nodes that are connected."""
+    in_use = pairs_in_use(pairs, conf)
+    connected_count = len({(pair.a, pair.b) for pair in in_use})
     for link in conf.links:
-        yield LINK_N.format(link=link), PRIORITY.format(priority=conf.priorities[link])
+        carried_count = sum(pair.link == link for pair in in_use)
+        if carried_count:
+            text = _CARRIES_ALL if carried_count == connected_count else _CARRIES_SOME
+        else:
+            text = _STANDBY if any(pair.connected for pair in pairs if pair.link == link) else PRIORITY
+        yield (
+            LINK_N.format(link=link),
+            text.format(priority=conf.priorities[link], n=carried_count, all=connected_count),
+        )
 
 
 def _omitted_counts(pairs: tuple[LinkPair, ...], odd: tuple[LinkPair, ...]) -> Iterator[tuple[Text, Cell]]:
@@ -101,14 +112,13 @@ def _omitted_counts(pairs: tuple[LinkPair, ...], odd: tuple[LinkPair, ...]) -> I
 
 
 def _table(pairs: tuple[LinkPair, ...]) -> Table:
-    return Table((LINK, PAIR, STATE, SINCE, LATENCY, MTU, DOWNS), tuple(_row(pair) for pair in pairs))
+    return Table((PAIR, STATE, SINCE, LATENCY, MTU, DOWNS), tuple(_row(pair) for pair in pairs))
 
 
 def _row(pair: LinkPair) -> tuple[Cell, ...]:
     state = UNKNOWN if pair.connected is None else ONE_WAY if pair.one_sided else UP if pair.connected else DISCONNECTED
     return (
-        str(pair.link),
-        f"{pair.a} ↔ {pair.b}",
+        _CONNECTION.format(a=pair.a, b=pair.b, link=pair.link),
         state,
         _time_cell(pair.turned_us),
         _latency(pair),
@@ -162,12 +172,15 @@ _STANDALONE = Text("Not in a cluster, so there are no corosync links")
 NO_NODE_ANSWERED = Text("Link status is unknown: no node returned a corosync.conf")
 LINK_N = Text("Link {link}")
 PRIORITY = Text("priority {priority}")
+_CARRIES_ALL = Text("carries the traffic, priority {priority}")
+_CARRIES_SOME = Text("carries the traffic of {n} of {all} node pairs, priority {priority}")
+_STANDBY = Text("standby, priority {priority}")
 NOT_LISTED = Text("Not listed")
 MORE_UNHEALTHY = Text("{count} more {count:connection|connections} with problems")
 HEALTHY = Text("{count} healthy {count:connection|connections}")
 UNREACHABLE = Text("{count} {count:connection|connections} to unreachable nodes")
-LINK = Text("Link")
 PAIR = Text("Between")
+_CONNECTION = Text("{a} ↔ {b}, link {link}")
 STATE = Text("State")
 SINCE = Text("Since")
 MEAN_MAX = Text("{mean} / {max}")

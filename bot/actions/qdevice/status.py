@@ -172,7 +172,7 @@ EVEN = Text(
     traits=FindingTrait.IMPACT_REDUNDANCY,
 )
 ODD = Text(
-    "With {nodes} nodes, an odd number, a QDevice is not advised",
+    "With {nodes} {nodes:node|nodes}, an odd number, a QDevice is not advised",
     code="qdevice.not-recommended",
     traits=FindingTrait.IMPACT_REDUNDANCY,
 )

@@ -43,6 +43,10 @@ def _unreachable(node: NodeName, facts: Facts) -> Finding:
     text = UNREACHABLE.format(node=node, why=why)
     if is_silence(why):
         text = join_texts((text, _NO_HARDWARE_RESET), ". ").format(node=node).with_code(text.code)
+        rest = facts.views_without(node)
+        if not rest.online(node):
+            is_removed = bool(rest.ids) and node not in rest.ids
+            fix = (_BOOT_ISOLATED if is_removed else _REMOVE_INSTEAD).format(node=node)
     return blocker(text, fix or REPAIR_ACCESS.format(node=node))
 
 
@@ -226,6 +230,10 @@ NO_SUCH_NODE = Text(
 UNREACHABLE = Text("{node} does not respond: {why}", code="reset.node-unreachable", traits=FindingTrait.NODE_ABSENT)
 _NO_HARDWARE_RESET = Text("`reset` is no hardware reset: it makes a running node standalone")
 REPAIR_ACCESS = Text("Restore the bot's access to {node} first")
+_REMOVE_INSTEAD = Text("{node} must run for that. To take a node that is off out of the cluster, use `remove`")
+_BOOT_ISOLATED = Text(
+    "If {node} is off, do not boot it on the cluster's networks: reinstall it, or cut it off from the other nodes first"
+)
 ALREADY_STANDALONE = Text("{node} is already standalone", code="reset.already-standalone")
 HOSTNAME_MISMATCH = Text("The host configured as {node} is named {host}", code="reset.hostname-mismatch")
 CHECK_CONFIG = Text("Check the nodes in config.toml")

@@ -48,7 +48,7 @@ _NO_WATCHDOG = """[ ! -e /run/watchdog-mux.active ] || {
   exit 1
 }"""
 BACKUPS = "/var/lib/pve-cluster-bot/backup-"
-LOGIN_VERIFIED = "may log in again, and one did"
+LOGIN_VERIFIED = "are authorized, and a test login succeeded"
 
 SCRIPT = load_script(__name__, "separate.sh", BACKUPS=BACKUPS, PROVED=LOGIN_VERIFIED)
 KEY_COMMANDS = ("systemctl stop corosync", "pmxcfs -l", "rm -f /etc/pve/corosync.conf")
@@ -163,7 +163,8 @@ def report(args: Args, before: Facts, after: Facts) -> Report:
     findings = list(_removal_findings(node, after) if listed else ())
     had_peers = bool(after.views_without(node).ids or after.identity.errors)
     if had_peers and (shared := stale.shared_storages(node, after)):
-        level = Severity.WARNING
+        if level is Severity.GOOD:
+            level, text = Severity.WARNING, _STILL_SHARES
         kept = SHARED_KEPT.format(node=node, storages=", ".join(shared))
         findings.insert(0, Finding(Severity.WARNING, kept, DISABLE.format(node=node)))
     return Report(
@@ -226,6 +227,7 @@ UNDO = Text(
 NO_ANSWER = Text("{node} does not respond, so the reset cannot be verified: {why}")
 NOT_STANDALONE = Text("{node} is not standalone: see the step's output")
 STANDALONE = Text("{node} is standalone, with {keys} authorized SSH {keys:key|keys}")
+_STILL_SHARES = Text("{node} is standalone, but can still write to the cluster's shared storage")
 STILL_MOUNTED = Text(
     "{node} is standalone, but shared storage is still mounted: {mounts}. Unmount it before creating guests there"
 )

@@ -17,6 +17,7 @@ from bot.core.traits import Trait
 from bot.core.wording.enrollment import ONE_HOST, RUN_INIT
 
 HOSTS, NETWORKS, UNREACHABLE = "hosts", "networks", "silent"
+IS_COMPLETE = "is_complete"
 
 
 @dataclass(frozen=True)
@@ -33,6 +34,12 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
     unreachable = tuple(no_answer_finding(node, reason) for node, reason in sorted(facts.identity.errors.items()))
     data: dict[str, Json] = {HOSTS: _host_clusters(facts), NETWORKS: [_network_data(each) for each in networks]}
     data[UNREACHABLE] = [*sorted(facts.identity.errors)]
+    cluster = _find_complete_cluster(facts)
+    data[IS_COMPLETE] = bool(cluster)
+    if cluster:
+        return Report(
+            Severity.NOTE, _COMPLETE.format(cluster=cluster), findings=unreachable, next=(RUN_INIT,), data=data
+        )
     if not networks:
         level = Severity.BAD if facts.addresses.by_node else Severity.UNKNOWN
         return Report(
@@ -46,6 +53,16 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
         next=(_build_command(networks[:DEFAULT_LINK_COUNT]),),
         data=data,
     )
+
+
+def _find_complete_cluster(facts: Facts) -> str:
+    """Return the name of the cluster that every enrolled host belongs to, if there is one with several nodes."""
+    hosts = {*facts.identity.by_node, *facts.identity.errors}
+    names = {members.cluster for members in facts.members.by_node.values()}
+    if len(names) != 1 or len(hosts) == 1:
+        return ""
+    is_complete = all(hosts.issubset(members.nodes) for members in facts.members.by_node.values())
+    return names.pop() if is_complete else ""
 
 
 def _warn_one_host(facts: Facts) -> tuple[Finding, ...]:
@@ -91,6 +108,7 @@ def _build_command(best: tuple[SharedNetwork, ...]) -> Text:
 
 
 OPENS = Text("The wizard opens a form in Slack. Elsewhere, use `build`")
+_COMPLETE = Text("Every enrolled host is already a member of {cluster}. To add a node, enroll it first")
 NO_NETWORK = Text("Cannot build a cluster: the reachable hosts have no network in common")
 NO_NODE_ANSWERED = Text("No host reported its network addresses")
 BUILD_COMMAND = Text("/pve-cluster build NAME {hosts}")

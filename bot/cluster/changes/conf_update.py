@@ -276,7 +276,7 @@ class ConfUpdate:
             if issue.level is Severity.BAD:
                 yield blocker(INVALID.format(what=issue.what), issue.fix)
             else:
-                yield Finding(issue.level, issue.what, issue.fix)
+                yield Finding(issue.level, _AFTERWARDS.format(what=issue.what).with_code(issue.what.code), issue.fix)
 
 
 def general_blockers(facts: ConfUpdateFacts) -> list[Finding]:
@@ -311,3 +311,4 @@ OFFLINE_NODE_OUTDATED = Text(
     "/etc/pve on all nodes. Bring it online first, or copy the new corosync.conf to it before it reconnects.",
     code="conf.offline-node-outdated",
 )
+_AFTERWARDS = Text("After the change: {what}")

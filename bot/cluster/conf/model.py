@@ -20,6 +20,7 @@ from bot.core.names import NodeName
 _RING = re.compile(r"ring(\d{1,9})_addr")
 DEFAULT_TOKEN_MS = 3000  # corosync 3.1 (totemconfig.c); 1000 before 3.1
 DEFAULT_COEFFICIENT_MS = 650
+PASSIVE = "passive"
 DEFAULT_PRIORITY = 1
 
 BASE_PORT = 5405
@@ -113,6 +114,12 @@ class CorosyncConf:
     def transport(self) -> str:
         setting = self.root.last("totem", "transport")
         return setting.value if setting else "knet"
+
+    @property
+    def link_mode(self) -> str:
+        """In the default, `passive`, one link carries the traffic at a time."""
+        setting = self.root.last("totem", "link_mode")
+        return setting.value if setting else PASSIVE
 
     @property
     def links(self) -> tuple[int, ...]:

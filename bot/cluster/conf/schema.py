@@ -2,7 +2,7 @@
 
 import re
 
-_U32 = (0, 4294967295)
+U32 = (0, 4294967295)
 _U8 = (0, 255)
 _YES_NO = frozenset({"yes", "no"})
 
@@ -60,7 +60,7 @@ NUMBER_RANGES: dict[tuple[str, ...], dict[str, tuple[int, int]]] = {
                 "nodeid",
                 "knet_compression_threshold",
             ],
-            _U32,
+            U32,
         ),
         "token_warning": (0, 100),
     },
@@ -69,17 +69,17 @@ NUMBER_RANGES: dict[tuple[str, ...], dict[str, tuple[int, int]]] = {
         "mcastport": (1, 65535),
         "ttl": _U8,
         "knet_link_priority": _U8,
-        "knet_ping_interval": _U32,
-        "knet_ping_timeout": _U32,
-        "knet_ping_precision": _U32,
-        "knet_pong_count": _U32,
+        "knet_ping_interval": U32,
+        "knet_ping_timeout": U32,
+        "knet_ping_precision": U32,
+        "knet_pong_count": U32,
     },
-    NODE: {"nodeid": (1, 4294967295), "quorum_votes": _U32},
+    NODE: {"nodeid": (1, 4294967295), "quorum_votes": U32},
     QUORUM: {
-        **dict.fromkeys(("expected_votes", "votes", "last_man_standing_window", "leaving_timeout"), _U32),
+        **dict.fromkeys(("expected_votes", "votes", "last_man_standing_window", "leaving_timeout"), U32),
         **dict.fromkeys(("two_node", "wait_for_all", "last_man_standing", "auto_tie_breaker", "allow_downscale"), _U8),
     },
-    DEVICE: dict.fromkeys(("votes", "timeout", "sync_timeout"), _U32),
+    DEVICE: dict.fromkeys(("votes", "timeout", "sync_timeout"), U32),
 }
 
 CHOICES: dict[tuple[str, ...], dict[str, frozenset[str]]] = {

@@ -12,6 +12,7 @@ from bot.core.action import Cell, CodeBlock, Finding, Json, NoArgs, PerNode, Rep
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, suggest, verbatim
 from bot.core.names import NodeName
+from bot.core.wording.counts import all_nodes
 from bot.core.wording.suggestion import Suggestion
 
 _TIMEOUTS_MS = ("token", "consensus", "join")
@@ -49,7 +50,9 @@ def _headline(copies: ConfCopies, level: Severity) -> Text:
     version = config_version(next(iter(copies.texts.values())))
     shown = "?" if version is None else version
     members = sum(bool(copy.text) for copy in copies.shared.by_node.values())  # a spare host has no copy
-    return (SAME if level is Severity.GOOD else NOT_SAME).format(version=shown, nodes=members)
+    if level is Severity.GOOD:
+        return SAME.format(version=shown, nodes=all_nodes(members))
+    return NOT_SAME.format(version=shown)
 
 
 def _level(copies: ConfCopies, findings: tuple[Finding, ...]) -> Severity:
@@ -173,7 +176,7 @@ def _node_data(node: NodeName, facts: Facts) -> dict[str, Json]:
 
 NO_RESPONSE = Text("No node responded: cannot read corosync.conf")
 NO_FILE = Text("No /etc/pve/corosync.conf on any node: the nodes are standalone, or pmxcfs is not running")
-SAME = Text("corosync.conf version {version}: the same on {nodes:the only node|all {nodes} nodes}, and loaded")
+SAME = Text("corosync.conf version {version}: the same on {nodes}, and loaded")
 NOT_SAME = Text("corosync.conf version {version}: different, not loaded or unknown on some nodes")
 STOPPED = Text(
     "corosync is not running on {node}", code="corosync.no-running-config", traits=FindingTrait.OUTAGE_IF_PROBLEM

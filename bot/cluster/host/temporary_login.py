@@ -37,7 +37,7 @@ old=""
 printf '%s\\n' "$old" "restrict,from=\\"$1\\",expiry-time=\\"$until\\" $2 $3" | grep . >"$new"
 sync "$new"
 mv -f "$new" "$list"
-echo "$3: let in until $until"
+echo "$3: temporary login valid until $until"
 """.replace("@HOURS@", str(VALID_HOURS))
 # $1: the key; $2: the temporary entry's comment; $3: the permanent entry's comment, if one is wanted.
 # The script retries because /etc/pve can be read-only for a few seconds after a join.
@@ -56,7 +56,7 @@ replaced() {
   sync "$new" && mv -f "$new" "$list"
 }
 @RETRY_FOR@retry_for 30 replaced "$@"
-echo "$2: let in no more"
+echo "$2: temporary login removed"
 """.replace("@RETRY_FOR@", RETRY_FOR)
 
 

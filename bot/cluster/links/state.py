@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from itertools import combinations
 from typing import ClassVar, Self
 
-from bot.cluster.conf.model import CorosyncConf, is_ip
+from bot.cluster.conf.model import PASSIVE, CorosyncConf, is_ip
 from bot.cluster.corosync.cmap import parse_cmap
 from bot.cluster.corosync.log import CorosyncLog
 from bot.cluster.host.network.addresses import Addresses, is_on_link
@@ -237,6 +237,15 @@ def isolated_nodes(found: tuple[LinkPair, ...], facts: LinkFacts) -> tuple[NodeN
     running = [name for name in names if _is_running(facts, name)]
     apart = set(running) <= set(lost)
     return tuple(name for name in lost if name not in running or not apart)
+
+
+def pairs_in_use(pairs: Collection[LinkPair], conf: CorosyncConf) -> list[LinkPair]:
+    """Return the connections that carry traffic. In passive mode, that is the best one between each two nodes."""
+    connected = [pair for pair in pairs if pair.connected]
+    if conf.link_mode != PASSIVE:
+        return connected
+    best_last = sorted(connected, key=lambda pair: (conf.priorities.get(pair.link, 0), -pair.link))
+    return [*{(pair.a, pair.b): pair for pair in best_last}.values()]
 
 
 def stopped_nodes(facts: LinkFacts) -> tuple[NodeName, ...]:

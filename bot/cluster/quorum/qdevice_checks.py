@@ -152,7 +152,7 @@ def format_device_votes(device: Device) -> Text:
 
 
 ODD_NODE_COUNT = Text(
-    "{nodes} nodes is an odd number: the QDevice ({votes}) becomes nearly a single point of failure",
+    "{nodes} {nodes:node|nodes} is an odd number: the QDevice ({votes}) becomes nearly a single point of failure",
     code="qdevice.odd-node-count",
     traits=FindingTrait.IMPACT_REDUNDANCY,
 )

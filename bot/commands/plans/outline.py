@@ -31,7 +31,7 @@ def _outline_details(group: StepGroup) -> list[Text]:
     else:
         details = [_SCRIPT if is_scripted(step) else _LONG_COMMAND]
     lines = [_ON_NODE.format(node=step.on, command=detail) for detail in details]
-    return [*lines, group.repeats] if group.repeats else lines
+    return [*lines, group.further_steps] if group.further_steps else lines
 
 
 _INDENT = verbatim("   ")

@@ -38,12 +38,12 @@ class StepGroup:
 
     @property
     def label(self) -> str:
-        """The steps' numbers as in the full plan, so that folding leaves no gap: `4`, `4–6` or `4, 6, 8`."""
-        first, last = self.numbers[0], self.numbers[-1]
-        if first < last and last - first + 1 == len(self.numbers):
-            return f"{first}–{last}"
-        shown = (first, self.numbers[1], "…", last) if len(self.numbers) > LISTED_MAX else self.numbers
-        return ", ".join(map(str, shown))
+        """The number as in the full plan: `4`, or `4–6`. If other steps lie between, `further_steps` has the rest."""
+        return f"{self.numbers[0]}–{self.numbers[-1]}" if self._is_range else str(self.numbers[0])
+
+    @property
+    def _is_range(self) -> bool:
+        return 1 < len(self.numbers) == self.numbers[-1] - self.numbers[0] + 1
 
     @property
     def is_abridged(self) -> bool:
@@ -54,9 +54,20 @@ class StepGroup:
 
     @property
     def repeats(self) -> Text | None:
-        """A description of the steps after the first."""
+        """The count of the steps after the first, and their nodes."""
         nodes = list(dict.fromkeys(step.on for step in self.steps[1:]))
         return SIMILAR.format(n=len(self.steps) - 1, nodes=_abridge(nodes)) if nodes else None
+
+    @property
+    def further_steps(self) -> Text | None:
+        """The steps after the first, for a numbered list, which must have no gap. A few are named one by one."""
+        if self._is_range or not self.repeats:
+            return self.repeats
+        numbers = self.numbers[1:]
+        if len(numbers) >= LISTED_MAX:
+            return _NUMBERED.format(repeats=self.repeats, numbers=_abridge([str(number) for number in numbers]))
+        named = zip(numbers, self.steps[1:], strict=True)
+        return join_texts([_LIKEWISE.format(number=number, title=step.title) for number, step in named], "\n")
 
 
 def group_steps(plan: Plan, *, fold_above: int = 0) -> list[StepGroup]:
@@ -214,6 +225,8 @@ def describe_quorum(before: Votes, after: Votes, findings: Sequence[Finding]) ->
 
 
 SIMILAR = Text("+ {n} similar {n:step|steps} on {nodes}")
+_NUMBERED = Text("{repeats} (steps {numbers})")
+_LIKEWISE = Text("Likewise in step {number}: {title}")
 VOTES = Text("{present} of {expected} {expected:vote|votes}")
 VOTES_CHANGE = Text("{before} → {present} of {expected}")
 KEPT = Text("Quorum is kept: {votes}. {margin}")

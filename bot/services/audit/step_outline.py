@@ -51,7 +51,7 @@ def _fold(plan: Plan, numbers: Collection[int]) -> tuple[dict[int, Text], int]:
             checks += len(steps)
         elif len(steps) > _UNFOLDED_MAX:
             group = StepGroup(members, steps)
-            lines[members[0]] = _format_step(group.label, outline_step(steps[0]), group.repeats)
+            lines[members[0]] = _format_step(group.label, outline_step(steps[0]), group.further_steps)
         else:
             for number, step in zip(members, steps, strict=True):
                 lines[number] = _format_step(str(number), outline_step(step), None)

@@ -247,7 +247,7 @@ def _render_group(group: StepGroup, plan: Plan, language: Language) -> list[Bloc
     title = [] if repeats_summary else _line(STEP.format(number=group.label, title=step.title), language)
     # A step that runs `true` exists only for its guard, and a wait changes nothing.
     code = "" if step.argv == ("true",) or (step.wait and not group.commands) else f"{step.on}: " + "\n".join(commands)
-    repeats = _line(group.repeats, language) if group.repeats else []
+    repeats = _line(group.further_steps, language) if group.further_steps else []
     return [*title, *block_kit.preformatted(block_kit.clean(code)), *repeats]
 
 

@@ -90,7 +90,7 @@ def test_revoking_trust_keeps_permanent_entry(ssh: Path) -> None:
     text = merged(admit(ssh), LINE)
     (ssh / "authorized_keys").write_text(text)
     done = run(trust.revoke_join_login(KEY, NEW), ssh)
-    assert (done.returncode, done.stdout) == (0, "pve-cluster-bot join pve04: let in no more\n")
+    assert (done.returncode, done.stdout) == (0, "pve-cluster-bot join pve04: temporary login removed\n")
     assert (ssh / "authorized_keys").read_text() == f"{OTHERS}{LINE}\n"
 
 

@@ -169,7 +169,7 @@ def test_the_initial_mtu_warns_only_once_discovery_is_overdue(samples, codes):
 
 def test_a_dead_link_has_no_latency_any_more() -> None:
     found = seen(recorded("dual-link-one-link-down"))
-    shown = {row[2].render("en"): row[4] for row in found.tables[0].rows if isinstance(row[2], Text)}
+    shown = {row[1].render("en"): row[3] for row in found.tables[0].rows if isinstance(row[1], Text)}
     assert shown["disconnected"] == "–"
     assert shown["connected"] != "–"
     pairs = json.loads(json.dumps(found.data))["pairs"]
@@ -194,8 +194,8 @@ def test_link_state_change_time_comes_from_the_log() -> None:
     lines = (LogLine(1_767_268_800_000_000, "[KNET  ] link: host: 2 link: 0 is down"),)
     facts = recorded("dual-link-one-link-down")
     found = seen(replace(facts, log=PerNode({**facts.log.by_node, A: CorosyncLog(lines)}, {})))
-    assert found.tables[0].rows[0][3] == "2026-01-01 12:00:00 UTC"
-    assert isinstance(found.tables[0].rows[1][3], Text)
+    assert found.tables[0].rows[0][2] == "2026-01-01 12:00:00 UTC"
+    assert isinstance(found.tables[0].rows[1][2], Text)
 
 
 def test_a_node_whose_corosync_is_stopped_is_named() -> None:
@@ -229,7 +229,7 @@ def twelve_node_report(change: Callable[[SimulatedCluster], object], *silent: st
     change(cluster)
     facts = gather_facts("links", HealthyNodes(cluster, frozenset(silent), tuple(map(NodeName, names))))
     found = seen(facts)
-    return found, {str(row[1]) for table in found.tables for row in table.rows}
+    return found, {row[0].render("en").partition(",")[0] for table in found.tables for row in table.rows}
 
 
 def unlisted(found: Report) -> list[str]:

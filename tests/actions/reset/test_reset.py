@@ -187,7 +187,7 @@ def test_it_backs_up_before_it_stops_and_stops_before_it_removes() -> None:
         "\npkill -x pmxcfs\ngone\n",
         "\nsystemctl start pve-cluster\n",
         "\nrm -rf /var/lib/corosync/*\n",
-        "may log in again, and one did",
+        "are authorized, and a test login succeeded",
     ]
     places = [script.rindex(line) for line in order]
     assert places == sorted(places)

@@ -19,6 +19,7 @@ from bot.core.action import Finding, Json, Report, Severity, Step, Votes, blocke
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName
+from bot.core.wording.counts import all_nodes
 from bot.core.wording.suggestion import Suggestion
 
 SETTLE_S = 60  # rearming HA and reconnecting pmxcfs each take a little over 10 s
@@ -156,11 +157,13 @@ def _outcome(nodes: tuple[NodeName, ...], before: Facts, after: Facts) -> tuple[
     if missing := [node for node in after.ids if not _has_rejoined(node, after)]:
         return Severity.BAD, NOT_REJOINED.format(nodes=", ".join(missing))
     if before is after:  # the bot restarted during the run, so the earlier facts are lost
-        return Severity.WARNING, ALL_ONLINE.format(nodes=", ".join(nodes), count=len(best.members))
+        return Severity.WARNING, ALL_ONLINE.format(
+            nodes=", ".join(nodes), count=len(best.members), all=all_nodes(len(best.members))
+        )
     if unchanged := [node for node in nodes if not _was_restarted(node, before, after)]:
         return Severity.BAD, NOT_RESTARTED.format(nodes=", ".join(unchanged))
     level = Severity.WARNING if any(_warn_ha_disarmed(before, after)) else Severity.GOOD
-    return level, DONE.format(nodes=", ".join(nodes), count=len(best.members))
+    return level, DONE.format(nodes=", ".join(nodes), count=len(best.members), all=all_nodes(len(best.members)))
 
 
 def _has_rejoined(node: NodeName, facts: Facts) -> bool:
@@ -286,12 +289,9 @@ QUORATE = Text(
     "The cluster is quorate: {present} {present:vote|votes} present, {needed} needed",
     code="corosync.restart-quorum-kept",
 )
-DONE = Text(
-    "corosync was restarted on {nodes}: {count:the node is|all {count} nodes are} online and /etc/pve is writable"
-)
+DONE = Text("corosync was restarted on {nodes}: {all} {count:is|are} online and /etc/pve is writable")
 ALL_ONLINE = Text(
-    "{count:The node is|All {count} nodes are} online and /etc/pve is writable; "
-    "check the step output to confirm the restart on {nodes}"
+    "/etc/pve is writable and {all} {count:is|are} online; check the step output to confirm the restart on {nodes}"
 )
 NOT_REJOINED = Text("{nodes} did not fully rejoin the cluster")
 NOT_RESTARTED = Text("corosync did not restart on {nodes}")

@@ -4,8 +4,9 @@ from collections.abc import Iterator
 from difflib import get_close_matches
 
 from bot.cluster.conf.lint.issue import LintIssue, LintRule
+from bot.cluster.conf.lint.totem import HIGHEST_TOKEN_MS, LOWEST_TOKEN_MS
 from bot.cluster.conf.parser import Section, Setting
-from bot.cluster.conf.schema import CHOICES, NUMBER_RANGES, OBSOLETE, QUORUM, SECTIONS, known_keys, sections_of
+from bot.cluster.conf.schema import CHOICES, NUMBER_RANGES, OBSOLETE, QUORUM, SECTIONS, U32, known_keys, sections_of
 from bot.core.action import Severity
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
@@ -18,8 +19,14 @@ def number(root: Section) -> Iterator[LintIssue]:
     for path, setting in _settings(root):
         span = NUMBER_RANGES.get(path, {}).get(setting.key)
         if span and setting.value and not _in_range(setting.int_value, span):
-            fix = NUMBER_FIX.format(low=span[0], high=span[1])
-            yield _make_issue("number", setting, Severity.BAD, NOT_A_NUMBER, fix)
+            yield _make_issue("number", setting, Severity.BAD, NOT_A_NUMBER, _advise_number(setting.key, span))
+
+
+def _advise_number(key: str, span: tuple[int, int]) -> Text:
+    """Name only a range that is fit for use. Other rules refuse most of what merely fits the integer type."""
+    if key == "token":
+        return _MILLISECONDS_FIX.format(low=LOWEST_TOKEN_MS, high=HIGHEST_TOKEN_MS)
+    return _INTEGER_FIX if span == U32 else NUMBER_FIX.format(low=span[0], high=span[1])
 
 
 def word(root: Section) -> Iterator[LintIssue]:
@@ -124,6 +131,8 @@ def _suggest_name(name: str, known: frozenset[str] | list[str]) -> Text:
 
 
 NOT_A_NUMBER = Text("`{key}` is “{value}”, which is not a number in the allowed range", code="conf.number-invalid")
+_INTEGER_FIX = Text("Set `{key}` to an integer without a sign or a unit")
+_MILLISECONDS_FIX = Text("Set `{key}` to {low} to {high} milliseconds, without a unit")
 NUMBER_FIX = Text("Set `{key}` to an integer from {low} to {high}")
 NOT_A_WORD = Text(
     "`{key}` cannot be “{value}”: corosync rejects it or silently uses another value", code="conf.value-invalid"

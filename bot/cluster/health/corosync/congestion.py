@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from bot.cluster.conf.model import CorosyncConf
 from bot.cluster.health.evidence import log_evidence, with_evidence
 from bot.cluster.health.facts import Facts
-from bot.cluster.links.state import SLOW_US, LinkPair, common_subject
+from bot.cluster.links.state import SLOW_US, LinkPair, common_subject, pairs_in_use
 from bot.cluster.parsing.journal import LogLine
 from bot.core.action import Finding, Severity, Subject
 from bot.core.finding_traits import FindingTrait
@@ -29,7 +29,7 @@ def check(facts: Facts, conf: CorosyncConf) -> Iterator[Finding]:
         return
     witness = max(sorted(delays), key=lambda node: _count_intervals(delays[node]))
     intervals, quote = _count_intervals(delays[witness]), log_evidence(witness, delays[witness][-1])
-    slow = [pair for pair in _pairs_in_use(facts, conf) if (pair.latency_us or 0) >= SLOW_US]
+    slow = [pair for pair in pairs_in_use(facts.pairs, conf) if (pair.latency_us or 0) >= SLOW_US]
     if slow and intervals >= _MIN_INTERVALS_IF_SLOW:
         for link in sorted({pair.link for pair in slow}):
             yield with_evidence(_congested([pair for pair in slow if pair.link == link]), quote)
@@ -48,7 +48,9 @@ def check(facts: Facts, conf: CorosyncConf) -> Iterator[Finding]:
 def links_near_limit(facts: Facts) -> Iterator[tuple[str]]:
     conf = facts.views.file
     if conf and any(_recent_delays(facts, node) for node in facts.views.ring):
-        yield from ((str(pair.link),) for pair in _pairs_in_use(facts, conf) if (pair.latency_us or 0) >= _CLEARS_US)
+        yield from (
+            (str(pair.link),) for pair in pairs_in_use(facts.pairs, conf) if (pair.latency_us or 0) >= _CLEARS_US
+        )
 
 
 def _recent_delays(facts: Facts, node: NodeName) -> list[LogLine]:
@@ -67,16 +69,6 @@ def _token_lines(lines: list[LogLine]) -> list[LogLine]:
 
 def _count_intervals(lines: list[LogLine]) -> int:
     return len({(line.at_us - lines[0].at_us) // (_INTERVAL_S * SECOND_US) for line in lines})
-
-
-def _pairs_in_use(facts: Facts, conf: CorosyncConf) -> list[LinkPair]:
-    """Return the connections that carry traffic. In passive mode, that is the best one between each two nodes."""
-    connected = [pair for pair in facts.pairs if pair.connected]
-    mode = conf.root.last("totem", "link_mode")
-    if mode and mode.value != "passive":
-        return connected
-    best_last = sorted(connected, key=lambda pair: (conf.priorities.get(pair.link, 0), -pair.link))
-    return [*{(pair.a, pair.b): pair for pair in best_last}.values()]
 
 
 def _congested(pairs: list[LinkPair]) -> Finding:

@@ -124,7 +124,7 @@ class Wizard:
         """Query the hosts, then resume the user's draft or start a new one."""
         answer = self.ask(command)
         report = answer.report
-        if report is None or answer.cluster is None or not report.data.get("networks"):
+        if report is None or answer.cluster is None or not report.data.get("networks") or report.data["is_complete"]:
             return render_error_modal(report.headline if report else answer.refusal or FAILED, language)
         offer, saved = Inventory.of(report.data), self.load_draft(command.account, answer.cluster)
         new = Draft(answer.cluster, command.channel or "", offer, name=offer.default_name(answer.cluster))

@@ -43,7 +43,7 @@ def _drop_guests(state: ClusterState, node: str) -> ClusterState:
 
 SEPARATED = (
     "pve-cluster-bot: backup in /var/lib/pve-cluster-bot/backup-{made}\n"
-    "pve-cluster-bot: {node} stands alone; {keys} keys may log in again, and one did; "
+    "pve-cluster-bot: {node} stands alone; {keys} keys are authorized, and a test login succeeded; "
     "backup in /var/lib/pve-cluster-bot/backup-{made}\n"
 )
 

@@ -63,7 +63,9 @@ def _grant_login(invocation: Invocation) -> Program:
         if not state.can_write(node, clock):
             raise ProgramExitError(ProcessOutput("", "mv: cannot move: Permission denied\n", 1))
         keys = (*state.pve_of(node).keys, comment)
-        return ProcessOutput(f"{comment}: let in until {login_expiry(clock)}\n"), pmxcfs.write(state, node, keys=keys)
+        return ProcessOutput(f"{comment}: temporary login valid until {login_expiry(clock)}\n"), pmxcfs.write(
+            state, node, keys=keys
+        )
 
     return single_stage(effect)
 
@@ -74,7 +76,7 @@ def _revoke_login(invocation: Invocation) -> Program:
     def effect(state: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
         _, comment, lasting = invocation.words
         keys = dict.fromkeys((*(key for key in state.pve_of(node).keys if key != comment), lasting))
-        return ProcessOutput(f"{comment}: let in no more\n"), pmxcfs.write(state, node, keys=tuple(keys))
+        return ProcessOutput(f"{comment}: temporary login removed\n"), pmxcfs.write(state, node, keys=tuple(keys))
 
     return Program((Stage(effect, ready=is_writable),))
 
