@@ -1,9 +1,18 @@
 """A failure has the same quote in every report, in the alert and on the card."""
 
+from datetime import UTC
+
 import pytest
 
 from bot.cluster.pve.guests.exits import GuestExits
 from bot.cluster.pve.tasks.history import TaskLogs
+from bot.commands.cluster import Cluster
+from bot.ledger.history import HistoryQuery
+from bot.ledger.query import AuditQuery
+from bot.services.audit.listing import DisplayContext
+from bot.services.history.filters import HistorySearch
+from bot.services.history.task_rows import slack_report
+from bot.services.history.tasks import read_tasks
 from tests.field.journal import logging, write
 from tests.field.recent_evidence_helpers import JournalSite, events
 from tests.support.in_process import run
@@ -12,6 +21,8 @@ pytestmark = pytest.mark.integration
 
 STATUS = "start failed: QEMU exited with code 1"
 REASON = "no physical interface on bridge 'vmbr0'"  # pve-common 9.2.15, Network.pm: activate_bridge_vlan
+MIGRATION_ERROR = "2027-01-15 07:48:20 ERROR: migration aborted (duration 00:00:01): "
+IN_ERROR = "service 'vm:560' in error state, must be disabled and fixed first"
 LOG = (
     f"generating cloud-init ISO\n{REASON}\n"
     "kvm: -netdev type=tap,id=net0,ifname=tap560i0: network script /usr/libexec/qemu-server/pve-bridge failed with "
@@ -66,3 +77,28 @@ def test_migration_is_quoted_by_the_start_on_its_target(tmp_path):
     site.fail_migration()
     quotes = {failure["error"] for failure in run(site, "tasks").report.data["failed"]}
     assert [*quotes] == events(run(site, "guests 560"), "failed-task")
+
+
+@pytest.mark.parametrize(
+    ("name", "status", "reason"),
+    [
+        ("qmstart:560", STATUS, REASON),
+        (
+            "vzstart:560",
+            "startup for container '560' failed",
+            "lxc_create_network_priv: 3466 Failed to create network device",
+        ),
+        ("qmigrate:560", "migration aborted", f"{MIGRATION_ERROR}no export formats for 'nas:560/vm-560-disk-0.raw'"),
+        ("hastart:560", "command 'ha-manager set vm:560 --state started' failed: exit code 255", IN_ERROR),
+    ],
+)
+def test_history_quotes_as_tasks_does(tmp_path, name, status, reason):
+    site = JournalSite(tmp_path)
+    site.task(name, 700, status, "pve03", log=f"{reason}\nTASK ERROR: {status}\n")
+    quote = run(site, "tasks").report.data["failed"][0]["error"]
+    assert reason.removeprefix(MIGRATION_ERROR) in quote
+    query = HistoryQuery(AuditQuery(), "", "560")
+    report = slack_report(
+        read_tasks([Cluster("lab", site)], query, 20), HistorySearch(query, ""), DisplayContext(UTC, {})
+    )
+    assert any(quote in text.render("en") for _, text in report.pairs)

@@ -24,6 +24,7 @@ from tests.cluster.health.declarations_helpers import FINDINGS, example, yieldin
 from tests.services.overview_helpers import Fleet, Nodes, only_ops, with_dead_node
 from tests.support.builders import ALICE, CAROL
 from tests.support.healthy_cluster import THREE, HealthyNodes
+from tests.support.in_process import OPT_IN_RULES
 
 BACKED_UP = with_shared_disks(THREE)
 JOB_DELETED = replace(BACKED_UP, files=tuple({**dict(BACKED_UP.files), "jobs.cfg": ""}.items()))
@@ -192,3 +193,13 @@ def test_old_snapshots_are_only_a_note(engine, days, is_noted):
     fleet.poll()
     report = fleet.stored()
     assert (report.level, "overview.old-snapshots" in codes_of(report)) == (Severity.GOOD, is_noted)
+
+
+@pytest.mark.parametrize("line", ["pmxcfs list --node {}", "logs {}", "tasks {}", "storage --node {}", "nodes {}"])
+def test_report_on_a_node_shows_its_problems_from_the_last_poll(engine, line):
+    fleet = build_fleet(engine, nodes_of(stopped=frozenset({("pve02", "pveproxy")})), rules=OPT_IN_RULES)
+    fleet.poll()
+    report = read(fleet, line.format("pve02"))
+    assert (report.level, report.headline.code) == (Severity.BAD, "service.not-running")
+    assert [finding.code for finding in report.findings].count("service.not-running") == 1
+    assert "service.not-running" not in codes_of(read(fleet, line.format("pve01")))

@@ -21,35 +21,54 @@ from bot.core.action import NOT_QUERIED, Finding, FollowupReads, PerNode, Report
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 from bot.core.names import NodeName
+from bot.core.reads import LaterReads
 from bot.core.units import HOUR_S
 from bot.core.wording.evidence_links import guest_report, link_evidence
 
 _RECENT_S = HOUR_S
+_MAX_LOGS = 40  # per node
 
 
 def followup_reads(views: ClusterViews) -> FollowupReads:
     """Request every member's tasks and guest configurations, because HA may have tried a guest on any of them."""
     configs = {node: GuestConfigs.argv(node) for node in views.ring}
-    return {
-        "task_history": dict.fromkeys(views.ring, TaskHistory.ARGV),
-        **followups_in(placement.FIELD, {"configs": configs}),
-    }
+    histories = dict.fromkeys(views.ring, TaskHistory.ARGV)  # one read answers both fields
+    for_model = {"configs": configs, "tasks_after_run": histories, "logs_after_run": LaterReads(_log_reads)}
+    return {"task_history": histories, **followups_in(placement.FIELD, for_model)}
+
+
+def _log_reads(facts: placement.PlacementFacts) -> dict[NodeName, tuple[str, ...]]:
+    """Request the log of each guest's last failed start and migration, if it is recent."""
+    reads = {}
+    for node, history in facts.tasks_after_run.by_node.items():
+        last: dict[tuple[str, str], TaskEntry] = {}
+        for task in history.tasks:
+            if task.has_failed and task.type in {*STARTS, *MIGRATIONS} and _is_recent(task, history):
+                last.setdefault((task.type, task.id), task)
+        if last:
+            reads[node] = TaskLogs.argv([*last.values()][:_MAX_LOGS])
+    return reads
+
+
+def _is_recent(task: TaskEntry, history: TaskHistory) -> bool:
+    return history.asked_at_s - (task.ended_s or 0) <= _RECENT_S
 
 
 def explain(model: ClusterModel, histories: PerNode[TaskHistory], vmids: Collection[int]) -> Iterator[Finding]:
     """Quote the task that failed for each guest, and say how to start those that are down. All of them should run."""
     loops = _find_loops(model, histories)
+    logs = model.facts.logs_after_run
     for vmid in sorted(set(vmids) & model.resources.guests.keys()):
         guest = model.resources.guests[vmid]
         is_ha = service_id(guest) in model.ha.status.services
         damage = [*_check_arrival(model, histories, guest)]
         yield from damage
         yield from _warn_of_leftovers(model, histories, guest)
-        failure = failed_start(histories, vmid)
+        failure = _recent_failure(histories, logs, vmid, STARTS)
         if is_ha and vmid in loops:
             yield loops[vmid]  # each attempt may also have left a failed start on its target
         elif failure is None and is_ha:  # any other migration prints its error in the step's output
-            failure = _recent_failure(histories, vmid, MIGRATIONS)
+            failure = _recent_failure(histories, logs, vmid, MIGRATIONS)
         if failure is None:
             continue
         if guest.status == "stopped" and not (is_ha or guest.lock or damage):
@@ -61,9 +80,10 @@ def explain(model: ClusterModel, histories: PerNode[TaskHistory], vmids: Collect
 
 
 def _find_loops(model: ClusterModel, histories: PerNode[TaskHistory]) -> dict[int, Finding]:
-    """Return the migrations that HA retries, by VMID. The wait's output has the error from the log."""
+    """Return the migrations that HA retries, by VMID."""
     statuses = model.resources.statuses
-    loops = find_loops(histories.by_node, model.ha.config, model.ha.status, statuses, NOT_QUERIED, FAILURES_IN_RUN)
+    logs = model.facts.logs_after_run
+    loops = find_loops(histories.by_node, model.ha.config, model.ha.status, statuses, logs, FAILURES_IN_RUN)
     return {loop.subject.guests[0]: loop for loop in loops}
 
 
@@ -137,24 +157,24 @@ def _warn_of_leftovers(model: ClusterModel, histories: PerNode[TaskHistory], gue
 
 
 def failed_start(histories: PerNode[TaskHistory], vmid: int) -> Finding | None:
-    """Quote the guest's recent failed start, even if HA has since started it on another node."""
-    return _recent_failure(histories, vmid, STARTS)
+    """Return the guest's recent failed start without its log, even if HA has since started it on another node."""
+    return _recent_failure(histories, NOT_QUERIED, vmid, STARTS)
 
 
 def _recent_failures(histories: PerNode[TaskHistory], vmid: int, types: Collection[str]) -> dict[NodeName, TaskEntry]:
     failures = find_failures(histories.by_node, vmid, types).items()
-    return {
-        node: task for node, task in failures if histories.by_node[node].asked_at_s - (task.ended_s or 0) <= _RECENT_S
-    }
+    return {node: task for node, task in failures if _is_recent(task, histories.by_node[node])}
 
 
-def _recent_failure(histories: PerNode[TaskHistory], vmid: int, types: Collection[str]) -> Finding | None:
+def _recent_failure(
+    histories: PerNode[TaskHistory], logs: PerNode[TaskLogs], vmid: int, types: Collection[str]
+) -> Finding | None:
     """Quote the newest of `_recent_failures`."""
     failures = _recent_failures(histories, vmid, types)
     if not failures:
         return None
     node = max(failures, key=lambda name: failures[name].started_s)
-    quote = describe_failure(node, failures[node], histories.by_node[node], TaskLogs())
+    quote = describe_failure(node, failures[node], histories.by_node[node], logs.by_node.get(node, TaskLogs()))
     return replace(quote, fix=_SEE_LOG.format(task=short_name(failures[node])))
 
 

@@ -21,6 +21,7 @@ from bot.cluster.pve.mappings import Mappings
 from bot.cluster.pve.raw_options import RawOptions
 from bot.cluster.pve.storage.snippets import Snippets
 from bot.cluster.pve.storage.space import StorageSpace
+from bot.cluster.pve.tasks.history import TaskHistory, TaskLogs
 from bot.cluster.quorum.views import ClusterViews
 from bot.cluster.task_failures.tasks import FailureFacts
 from bot.core.action import NOT_QUERIED, FactGroup, FollowupReads, Json, PerNode, RecheckedPreconditions, followups_in
@@ -53,6 +54,8 @@ class PlacementFacts(FactGroup):
     support: PerNode[GuestSupport] = field(default=NOT_QUERIED, kw_only=True)
     processes: PerNode[GuestProcesses] = field(default=NOT_QUERIED, kw_only=True)
     space: PerNode[StorageSpace] = field(default=NOT_QUERIED, kw_only=True)
+    tasks_after_run: PerNode[TaskHistory] = field(default=NOT_QUERIED, kw_only=True)
+    logs_after_run: PerNode[TaskLogs] = field(default=NOT_QUERIED, kw_only=True)
     failures: FailureFacts = field(default_factory=FailureFacts)
     rechecked: RecheckedPreconditions = field(default_factory=RecheckedPreconditions)
 

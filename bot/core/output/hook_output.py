@@ -50,7 +50,8 @@ _ARCHIVERS = {
     "proxmox-backup-client": ("Error: ", "HTTP/2.0 connection failed", "catalog upload error"),
 }
 _VZDUMP_HOOK = re.compile(r"\S+ (?:job|backup|log|pre|post)-[a-z]+(?: [a-z]+ \d+)?' failed: ")
-_TASKS_WITH_HOOKS = re.compile(r"vzdump|.*(?:start|stop|shutdown|reboot|migrate|rollback|restore|destroy).*")
+# A request to HA only runs `ha-manager` (qemu-server 9.2.26, API2/Qemu.pm).
+_TASKS_WITH_HOOKS = re.compile(r"vzdump|(?!ha).*(?:start|stop|shutdown|reboot|migrate|rollback|restore|destroy).*")
 
 
 def can_task_run_hooks(task_type: str) -> bool:
