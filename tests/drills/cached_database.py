@@ -9,10 +9,26 @@ from bot.store import SqlSnapshotRepository
 from bot.store.repositories.hourly_facts import SqlHourlyFacts
 from bot.store.repositories.requests import SqlRequestRepository
 from bot.store.repositories.snoozes import SqlSnoozeRepository
+from tests.drills.cached_parsing import cached_parsing
 from tests.drills.deployment import create_database
 
+_TIMELESS = {"get", "find", "find_claims", "line", "ran_since", "children", "unreviewed"}
 _READS = {
-    SqlRequestRepository: ("get", "find", "find_claims", "line", "load_measures", "ran_since", "clock_us"),
+    SqlRequestRepository: (
+        "get",
+        "find",
+        "find_claims",
+        "line",
+        "load_measures",
+        "ran_since",
+        "clock_us",
+        "children",
+        "unreviewed",
+        "ended_since",
+        "due",
+        "events",
+        "find_by_precondition",
+    ),
     SqlHourlyFacts: ("load", "find_last_runs"),
     SqlSnapshotRepository: ("last",),
     SqlSnoozeRepository: ("active",),
@@ -26,6 +42,7 @@ def cached_reads():
         for repository, names in _READS.items():
             for name in names:
                 patches.enter_context(patch.object(repository, name, _cache(getattr(repository, name), observer)))
+        patches.enter_context(cached_parsing())
         yield
 
 
@@ -34,7 +51,7 @@ def _cache(read, observer):
 
     def cached_read(repository, *args, **kwargs):
         [(version,)] = observer.execute("PRAGMA data_version")  # changes with each commit of another connection
-        moment = version, repository.now_us()
+        moment = version, None if read.__name__ in _TIMELESS else repository.now_us()
         if moment not in answers:
             answers.clear()
         known = answers.setdefault(moment, {})

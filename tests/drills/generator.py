@@ -114,6 +114,7 @@ class Generator:
         self.has_thin_pools = "thin" in features
         self.drill = Drill(" ".join([random.choice(self.opening.sizes), *features]))
         self.site = self.drill.site
+        self.site.ssh.repeats_answers = True
 
     def play(self):
         self.drill.statistics["openings", self.name] += 1

@@ -56,16 +56,16 @@ class Review:
     def run(self):
         deployment = self._drill.deployment
         down = self._drill.oracle.find_down_guests()
+        self._drill.site.ssh.repeats_answers = True
         deployment.refresh_hourly_facts()
-        with self._drill.site.ssh.repeating_answers():
-            self._add("Home", deployment.home())
-            for line in (*SUMMARIES, *REPORTS, *self._list_details(down)):
-                if report := deployment.ask(line).report:
-                    self._add(line, report)
-            summaries = {name: self._reports[name].level for name in (*SUMMARIES, "Home")}
-            summaries["the watch"] = deployment.watch_level()
-            self._check_levels(summaries, down)
-            self._try_buttons()
+        self._add("Home", deployment.home())
+        for line in (*SUMMARIES, *REPORTS, *self._list_details(down)):
+            if report := deployment.ask(line).report:
+                self._add(line, report)
+        summaries = {name: self._reports[name].level for name in (*SUMMARIES, "Home")}
+        summaries["the watch"] = deployment.watch_level()
+        self._check_levels(summaries, down)
+        self._try_buttons()
 
     def _list_details(self, down):
         """Ask about one guest that is down, and one node that is off."""

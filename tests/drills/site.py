@@ -1,6 +1,5 @@
 """The machine room of a drill: the cluster, its BMCs, the bot's connections, and the faults that hit them."""
 
-from contextlib import contextmanager
 from copy import copy
 from dataclasses import replace
 from functools import partial
@@ -244,6 +243,8 @@ class Site:
 
 
 class _Ssh(Nodes):
+    """With `repeats_answers`, each read is simulated only once, until the cluster changes or time passes."""
+
     def __init__(self, site):
         super().__init__(site.cluster, site.clock)
         self._site = site
@@ -251,21 +252,25 @@ class _Ssh(Nodes):
         self.next_loss = None
         self.next_hold = None
         self.has_last_step_run = False
-        self._answers = None
-
-    @contextmanager
-    def repeating_answers(self):
-        """Simulate each read only once, while nothing changes."""
+        self.repeats_answers = False
+        self._moment = None
+        self._answered_state = None
         self._answers = {}
-        yield
-        self._answers = None
 
     def ask(self, calls):
-        if self._answers is None:
+        if not self.repeats_answers:
             return super().ask(calls)
-        new_calls = [call for call in calls if call not in self._answers]
-        self._answers.update(zip(new_calls, super().ask(new_calls), strict=True))
-        return [self._answers[call] for call in calls]
+        site = self._site
+        state = site.state
+        moment = id(state), site.clock(), frozenset(site.hidden), *site.cluster.boot_ids.values()
+        if moment != self._moment:
+            self._moment = moment
+            self._answered_state = state  # keeps its ID in use
+            self._answers = {}
+        answers = self._answers
+        new_calls = [call for call in calls if call not in answers]
+        answers.update(zip(new_calls, super().ask(new_calls), strict=True))
+        return [answers[call] for call in calls]
 
     def start(self, ticket):
         """Cut the bot off from the node before the step arrives (`lose-step`), or once it has run (`lose-result`)."""
