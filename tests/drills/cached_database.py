@@ -10,7 +10,7 @@ from bot.store.repositories.hourly_facts import SqlHourlyFacts
 from bot.store.repositories.requests import SqlRequestRepository
 from bot.store.repositories.snoozes import SqlSnoozeRepository
 from tests.drills.cached_parsing import cached_parsing
-from tests.drills.deployment import create_database
+from tests.drills.database import create_database
 
 _TIMELESS = {"get", "find", "find_claims", "line", "ran_since", "children", "unreviewed"}
 _READS = {

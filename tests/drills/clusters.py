@@ -12,6 +12,7 @@ from bot.demo.cluster.model.layout import Layout
 from bot.demo.cluster.model.pve import GuestSnapshot
 from bot.demo.cluster.model.state import ClusterState, QnetdHostState
 from bot.demo.cluster.workloads import _BACKUP_JOB, _NFS, _ZFS, STORAGE
+from tests.drills.people import DELEGATION_FEATURES, TEAM_TAG
 from tests.support.builders import NOON_US
 
 FEATURES = ("qdevice", "ha", "replication", "bmcs")
@@ -42,6 +43,7 @@ _EXTRAS = {
     "thin",
     "retention",
     "local",
+    *DELEGATION_FEATURES,
 }
 LOCAL_GUEST = 203
 _SHARED_WITH_HOST = ("mp0: /srv/data,mp=/data", "dev0: /dev/net/tun", "hookscript: nfs:snippets/hook.sh")
@@ -81,6 +83,7 @@ def build_cluster(description):
     `thin` puts the guests of pve02 on LVM-thin, in pools with room for them. `retention` lets the backup job prune.
     `local` adds `LOCAL_GUEST`, a container on pve02 that has only a backup, and all that a copy must not share.
     With it, earlier guests have left a pool membership for VMID 101, and a volume for 102.
+    `delegates` and `few-rights` delegate all guests but 100 to a team, as `people.py` describes.
     """
     size, *words = description.split()
     features = [word for word in words if "=" not in word]
@@ -108,6 +111,7 @@ def build_cluster(description):
         files["ha/rules.cfg"] = f"{section}\n{files.get('ha/rules.cfg', '')}"
     if "balancer" in features:  # these keep the load even while pve02 has its guests
         guests += [_guest(int(node[-1]) * 100 + 10, "qemu", node, NFS) for node in nodes if node != "pve02"]
+    guests = _with_team_tags(guests, features)
     if "host-cpu" in features:
         guests = [replace(guest, cpu="host") for guest in guests]
     disks = Disks()
@@ -123,6 +127,12 @@ def build_cluster(description):
     for node in nodes if "thin" in features else ():
         state = thin_pools.with_free(state, node, _ROOMY)
     return _with_snapshots(_with_qdevice(state) if "qdevice" in features else state, features)
+
+
+def _with_team_tags(guests, features):
+    if set(features).isdisjoint(DELEGATION_FEATURES):
+        return guests
+    return [guest if guest.id == 100 else replace(guest, tags=(TEAM_TAG,)) for guest in guests]
 
 
 def _with_local_guest(state, features):

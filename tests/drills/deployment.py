@@ -1,6 +1,5 @@
 """The bot of a drill: the real services on a real database, with the buttons read from its Slack messages."""
 
-import atexit
 import json
 import re
 import sqlite3
@@ -9,32 +8,45 @@ from dataclasses import replace
 from functools import cache
 from itertools import count
 from pathlib import Path
-from tempfile import TemporaryDirectory
 
-from bot.app.factories.approvals import _with_overview, with_snoozes
-from bot.app.factories.base import _rule
+from bot.app.factories.approvals import _with_overview, card_poster, with_local_handlers, with_snoozes
+from bot.app.factories.base import _rule, all_actions
 from bot.app.factories.health_watch import build_monitor
 from bot.approvals.messages import InboundCommand
 from bot.approvals.queue import find_runnable
 from bot.approvals.request import BUSY, Progress
 from bot.cli.init import config_file, template
 from bot.cluster.health.evidence import ORDER
+from bot.commands.replies.help import with_help
 from bot.core.names import ClusterName
 from bot.core.units import MINUTE_US
+from bot.services.audit.service import AuditService, AuditSettings
 from bot.services.execution.runner import Runner
 from bot.services.execution.steps import StepRunner
+from bot.services.history.service import HistoryService
 from bot.services.monitoring.health_monitor import WatchSettings
-from bot.services.overview.action import ACTION as OVERVIEW
 from bot.services.overview.hourly_facts import HourlyFacts, load_hourly_facts
 from bot.services.overview.service import OverviewService
+from bot.services.requests_command import RequestsHandler
 from bot.services.waits.status import load_status
 from bot.slack.outbound.incidents import render_incident
 from bot.slack.views.block_kit import COMMAND_ACTION_ID, FORM_ACTION_ID
+from bot.slack.views.home_data import HomeLoader
 from bot.slack.views.request_card import render_card
-from bot.store import SqlSnapshotRepository, open_engine, upgrade
+from bot.store import SqlCards, SqlRecords, SqlSnapshotRepository
 from bot.store.admin.recover import close_open_requests
 from bot.store.repositories.hourly_facts import SqlHourlyFacts
-from tests.support.builders import ALICE, BOB, NOON_US
+from tests.drills.database import empty_database
+from tests.drills.people import (
+    CLOSED_TO_OTHERS,
+    EVERYONE,
+    GLASS_GROUP,
+    OPERATORS,
+    REQUESTER,
+    build_delegations,
+    channel_of,
+)
+from tests.drills.workspace import Workspace
 from tests.support.in_process import ACTIONS, OPT_IN_RULES
 from tests.support.rollout_harness import CHANNEL, CLUSTER, People, RolloutHarness
 
@@ -49,16 +61,20 @@ class Deployment(RolloutHarness):
     `observer` provides `held`, `sleep`, `before_step`, `check_overlaps`, `within_step`, `after_run` and `on_result`.
     """
 
-    actions = ACTIONS | {OVERVIEW.name: OVERVIEW}
+    actions = with_help(all_actions() | ACTIONS)
 
     def __init__(self, site, observer):
-        self.engine = _empty_database()
+        self.engine = empty_database()
         self.clock = site.clock
         self.nodes = site.ssh
         self.bmcs = site.bmcs
         self.rules = _init_rules() if site.has_init_policy else OPT_IN_RULES
+        self.delegations = build_delegations(site.features)
+        if self.delegations:
+            self.rules += CLOSED_TO_OTHERS
         self.protected = frozenset()
-        self.people = People(*(replace(user, groups=user.groups | {"operators"}) for user in (ALICE, BOB)))
+        self.people = People(*(EVERYONE if self.delegations else OPERATORS))
+        self.workspace = Workspace()
         self._numbers = count(1)
         self._observer = observer
         self._alerts = {}
@@ -83,8 +99,36 @@ class Deployment(RolloutHarness):
         hourly_facts = SqlHourlyFacts(self.engine, self.clock)
         self._overview = OverviewService(processor, self._monitor, hourly_facts, {self.cluster_name: MINUTE_US})
         handler = replace(bot.handler, workflow=processor)
-        self._full_handler = replace(handler, workflow=_with_overview(processor, lambda: self._overview))
         self.bot = replace(bot, handler=handler, runner=_observe(bot.runner, self._observer))
+        self._add_views(_with_overview(processor, lambda: self._overview))
+
+    def _add_views(self, processor):
+        """Add what only people's presses need: break-glass, the commands about the bot itself, Home and Slack."""
+        bot = self.bot
+        approvals = replace(bot.approvals, glass_group=GLASS_GROUP)
+        settings = AuditSettings(frozenset(processor.clusters), frozenset(processor.actions), rules=self.rules)
+        audit = AuditService(
+            SqlRecords(self.engine), approvals.record, settings, self.clock, self.people.require_internal, verify=None
+        )
+        post_card = card_poster(SqlCards(self.engine), self.clock)
+        requests = RequestsHandler(bot.requests, approvals, post_card, self.rules, {}, self.delegations)
+        workflow = with_local_handlers(processor, requests, HistoryService(audit, None, lambda: workflow).answer)
+        self.full_handler = replace(bot.handler, workflow=workflow, approvals=approvals, new_id=lambda: "unfiled")
+        self.home_loader = HomeLoader(
+            workflow,
+            bot.requests,
+            self._monitor.snapshots,
+            audit,
+            self.people.who,
+            approvals.load_break_glass_policy,
+            overview=self._overview,
+        )
+        self.workspace.connect(self.full_handler, self.engine, self.clock)
+
+    def receive_messages(self):
+        """Let the bot post and update what is due, and return all messages but the alerts."""
+        self.workspace.receive()
+        return list(self.workspace.messages.values())
 
     def dispatch(self):
         """Leave the held runs to their own threads."""
@@ -122,9 +166,9 @@ class Deployment(RolloutHarness):
         self._alerts.clear()
         self.restart()
 
-    def send(self, line):
+    def send(self, line, user=REQUESTER):
         """Return the answer to a command, and the ID of the request that it created, if any."""
-        handled = self._handle(self.bot.handler, line)
+        handled = self._handle(self.bot.handler, line, user)
         if handled.filing is None:
             return handled.answer, None
         self.bot.requests.file(handled.filing, handled.event)
@@ -132,10 +176,10 @@ class Deployment(RolloutHarness):
 
     def ask(self, line):
         """Return the answer to a command, without filing its request. Only here does `status` add the slow checks."""
-        return self._handle(self._full_handler, line).answer
+        return self._handle(self.full_handler, line, REQUESTER).answer
 
-    def _handle(self, handler, line):
-        command = InboundCommand(self._new_id(), line, ALICE.account, "slack", self.clock(), CHANNEL)
+    def _handle(self, handler, line, user):
+        command = InboundCommand(self._new_id(), line, user.account, "slack", self.clock(), channel_of(user))
         handled = handler.handle(command)
         assert handled.event.kind != "command.failed", f"`{line}` crashed"
         return handled
@@ -146,8 +190,7 @@ class Deployment(RolloutHarness):
 
     def home(self):
         """Return the Home tab's report on the cluster."""
-        who = self.people.who(ALICE.account)
-        return self._overview.stored_report([self.cluster_name], self._overview.permissions_of(who))
+        return self._overview.stored_report([self.cluster_name], self._overview.permissions_of(REQUESTER))
 
     def watch_level(self):
         """Return the worst that the last poll and the hourly read have found."""
@@ -174,6 +217,14 @@ class Deployment(RolloutHarness):
         return ts
 
 
+def without_cluster(line):
+    return re.sub(rf" --cluster ({CLUSTER}|{_NEW_NAME})", "", line)
+
+
+def is_submitted_as_is(form_line):
+    return form_line.startswith(_SUBMITTED_AS_IS)
+
+
 def find_buttons(blocks):
     """Return the command lines of the buttons in Block Kit blocks."""
     lines = []
@@ -182,9 +233,9 @@ def find_buttons(blocks):
         if element.get("type") != "button":
             return
         action_id = element["action_id"]
-        is_complete_form = action_id.startswith(FORM_ACTION_ID) and element["value"].startswith(_SUBMITTED_AS_IS)
+        is_complete_form = action_id.startswith(FORM_ACTION_ID) and is_submitted_as_is(element["value"])
         if is_complete_form or action_id.startswith((COMMAND_ACTION_ID, "turn/")):
-            lines.append(re.sub(rf" --cluster ({CLUSTER}|{_NEW_NAME})", "", element["value"]))
+            lines.append(without_cluster(element["value"]))
 
     json.loads(json.dumps(blocks), object_hook=visit)
     return [line for line in dict.fromkeys(lines) if line.split()[0] not in _ABOUT_THE_BOT]
@@ -209,6 +260,10 @@ def _init_rules():
 
 
 def _observe(runner, observer):
+    def tell(request, report):
+        observer.on_result(request, report)
+        return runner.render_result(request, report)
+
     class ObservedSteps(StepRunner):
         def _run_step(self, request, number):
             observer.before_step(request, number)
@@ -232,33 +287,10 @@ def _observe(runner, observer):
         runner.requests,
         runner.workflow,
         runner.users,
-        observer.on_result,
+        tell,
         replace(runner.step_monitor, sleep=observer.sleep),
         observer.sleep,
         runner.owner,
         fresh=runner.fresh,
         build_support=runner.build_support,
     )
-
-
-def _empty_database():
-    engine, template = create_database()
-    with closing(engine.raw_connection()) as connection:
-        template.backup(connection.driver_connection)
-    return engine
-
-
-@cache
-def create_database():
-    """Keep one engine, so that SQLAlchemy compiles each statement once."""
-    memory = Path("/dev/shm")
-    folder = TemporaryDirectory(prefix="drills-", dir=memory if memory.is_dir() else None)
-    url = f"sqlite:///{folder.name}/bot.db"
-    upgrade(url, lambda: NOON_US)
-    engine = open_engine(url)
-    template = sqlite3.connect(":memory:")
-    with closing(engine.raw_connection()) as connection:
-        connection.driver_connection.backup(template)
-    for close in (folder.cleanup, engine.dispose, template.close):
-        atexit.register(close)
-    return engine, template

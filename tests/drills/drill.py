@@ -1,6 +1,8 @@
 """One drill, played from a script. The first line describes the cluster, and each further line is an event.
 
 type LINE, press LINE   the operator sends a command, or presses a button that has been offered
+delegate LINE           a delegate sends a command
+look                    everybody presses every button that they see, without any effect
 approve                 the approver approves the newest request, unless that needs a false statement or starts a second copy
 cancel                  the operator cancels it
 run [N FAULT]           the bot runs what is approved; the fault strikes after N steps
@@ -46,6 +48,9 @@ from tests.drills.deployment import Deployment, find_buttons, find_request_butto
 from tests.drills.held_runs import HeldRuns
 from tests.drills.oracle import DrillFailedError, Limit, Oracle
 from tests.drills.overlaps import check_order, check_overlap, check_wait
+from tests.drills.people import DELEGATE
+from tests.drills.people import REQUESTER as OPERATOR
+from tests.drills.readers import Readers
 from tests.drills.review import Review
 from tests.drills.site import Site
 from tests.drills.statements import is_true, warns_of_running_copy
@@ -112,19 +117,24 @@ class Drill:
         self.answer = None
         self.request_id = None
         self._log = log
+        self._readers = Readers(self, log)
+        self._current_results = set()  # requests since whose end nothing has happened
+        self._unread_replies = []
+        self._current_alerts = []
         self._steps = 0
         self._sleeps = 0
         self._due_faults = {}
         self._plain_events = {
             "approve": self._approve,
             "resolve": self._resolve,
-            "cancel": lambda: self.deployment.act(InteractionType.CANCEL, self.request_id, ALICE),
+            "cancel": lambda: self.deployment.act(InteractionType.CANCEL, self.request_id, self._requester),
             "release": self._release,
             "stop": self._stop_held,
             "unblock": self._unblock,
             "cannot-tell": self._settle_unresolved,
             "guess": self._guess,
             "follow": self._follow_lost_steps,
+            "look": self._look,
             "watch": self._watch,
             "review": self._review,
             "rename": self.deployment.rename,
@@ -138,12 +148,16 @@ class Drill:
     def request(self):
         return self.deployment.get(self.request_id) if self.request_id else None
 
+    @property
+    def _requester(self):
+        return self.deployment.people.who(self.request.requester) if self.request_id else OPERATOR
+
     def play(self, event):
         self.script.append(event)
         self._log(f"> {event}")
         match event.split(maxsplit=1):
-            case ["type", line]:
-                self._send(line)
+            case ["type" | "delegate" as who, line]:
+                self._send(line, OPERATOR if who == "type" else DELEGATE)
             case ["press", line]:
                 self._press(line)
             case ["hold", *title]:
@@ -168,22 +182,39 @@ class Drill:
                 timings = {State.PENDING: "before approval", State.APPROVED: "between approval and run"}
                 self._inject(event, timings.get(state, "between requests"))
 
-    def _move_by_hand(self, vmid, node):
+    def _outdate(self):
+        """Note that the cluster may no longer be as the messages so far describe it."""
         self.fresh = {}
+        self._current_results.clear()
+        self._unread_replies = []
+        self._current_alerts = []
+
+    def is_result_current(self, request_id):
+        return request_id in self._current_results
+
+    def _look(self):
+        replies = self._unread_replies
+        if self.deployment.delegations and self.script[-2] == "review":
+            replies += self._readers.ask_as_delegate(self.oracle.find_down_guests()[:1] or [200])
+        self._readers.look(replies, self._current_alerts)
+        self._unread_replies = []
+
+    def _move_by_hand(self, vmid, node):
+        self._outdate()
         with self.oracle.during_fault("move"):
             if self.site.move_config(vmid, node):
                 self.oracle.history.note_move_by_hand(vmid)
                 self.statistics["faults by kind", "move"] += 1
 
     def _take_config(self, vmid, node):
-        self.fresh = {}
+        self._outdate()
         with self.oracle.during_fault("take"):
             if self.site.take_config(vmid, node):
                 self.oracle.note_taken(vmid)
                 self.statistics["faults by kind", "take"] += 1
 
     def _restore(self):
-        self.fresh = {}
+        self._outdate()
         self.request_id = None
         self.deployment.restore()
 
@@ -207,7 +238,7 @@ class Drill:
                 continue
             has_run = (step and step.ticket) or self.site.ssh.has_last_step_run
             answer = InteractionType.DID if has_run else InteractionType.DID_NOT
-            self.fresh = {}
+            self._outdate()
             self.deployment.act(answer, request.id)
             self.statistics["lost steps resolved", str(answer)] += 1
             self._log(f"  {answer}")
@@ -231,7 +262,7 @@ class Drill:
         runner = self.deployment.bot.runner
         LostStepWatch(runner.requests, runner.step_monitor).check_all()
         self.statistics["lost steps resolved", "by the bot"] += len(lost) - len(self.unresolved)
-        self.fresh = {}
+        self._outdate()
         self._due_faults = {}
         self.held.poll()
         self._tick(set())
@@ -279,7 +310,7 @@ class Drill:
                 self.held.start(request, title)
 
     def _release(self):
-        self.fresh = {}
+        self._outdate()
         self._due_faults = {}
         self.held.release()
         for _ in range(_POLLS):
@@ -290,7 +321,7 @@ class Drill:
     def _inject(self, fault, timing):
         self.statistics["faults by kind", fault.split()[0]] += 1
         self.statistics["faults by timing", timing] += 1
-        self.fresh = {}
+        self._outdate()
         if fault in {"lose-step", "lose-result", "half-step"}:
             self.site.ssh.next_loss = fault
         elif fault == "release":
@@ -310,7 +341,7 @@ class Drill:
                 raise _BotKilled
 
     def _wait(self, seconds, after_tick=lambda: None):
-        self.fresh = {}
+        self._outdate()
         self.oracle.check()
         while seconds > 0:
             self.site.clock.advance(min(seconds, _TICK_S))
@@ -323,6 +354,7 @@ class Drill:
             self._wait(_TICK_S, self.held.poll)
             self.oracle.history.note_read()
             alerts = self.deployment.poll()
+        self._current_alerts = alerts
         self._show(alerts, "the alert")
 
     def _review(self):
@@ -355,13 +387,13 @@ class Drill:
         self.statistics["buttons pressed", "fresh" if source else "old"] += 1
         self._send(line)
         if source:
-            self._judge_button(line, source, self.answer)
+            self.judge_button(line, source, self.answer)
 
     def try_button(self, line, source):
         self.statistics["buttons pressed", "in a review"] += 1
-        self._judge_button(line, source, self.deployment.ask(line))
+        self.judge_button(line, source, self.deployment.ask(line))
 
-    def _judge_button(self, line, source, answer):
+    def judge_button(self, line, source, answer):
         if answer.duplicate or not (answer.blocked or answer.refusal):
             return
         findings = answer.report.findings if answer.report else ()
@@ -379,9 +411,10 @@ class Drill:
             raise DrillFailedError("refused button", f"{source} offers `{line}`: {why}")
         self.statistics["documented limits", str(limit)] += 1
 
-    def _send(self, line):
+    def _send(self, line, user=OPERATOR):
         self.oracle.history.note_read()
-        self.answer, request_id = self.deployment.send(line)
+        self.answer, request_id = self.deployment.send(line, user)
+        self._unread_replies.append((line, user, self.answer))
         if request_id:
             self.request_id = request_id
             self.oracle.note_request()
@@ -394,7 +427,7 @@ class Drill:
         outcome = "requested" if request_id else "refused" if self.answer.blocked or self.answer.refusal else "answered"
         self.statistics["commands", outcome] += 1
         if line.startswith("guests dismiss") and outcome == "answered":
-            self.fresh = {}
+            self._outdate()
             self.oracle.intent.excuse(self.answer.report.data["dismissed"])
         if line == "status" and self.answer.report.level is Severity.GOOD:
             self._check_nothing_stranded()
@@ -411,7 +444,7 @@ class Drill:
         request = self.request
         if request is None or request.state is not State.PENDING:
             return
-        approver = ALICE if _needs_only_requester(request) else BOB
+        approver = self._requester if _needs_only_requester(request) else BOB
         if not self.is_self_confirmed and warns_of_running_copy(request.plan, self.site):
             self._log("  declined: the guest still runs")
             self.deployment.act(InteractionType.DENY, request.id, approver)
@@ -491,7 +524,7 @@ class Drill:
         self.oracle.end()
 
     def before_step(self, request, number):
-        self.fresh = {}
+        self._outdate()
         self._sleeps = 0
         self.oracle.check()
         if request.is_unstarted:
@@ -529,8 +562,8 @@ class Drill:
 
     def on_result(self, request, report):
         self._show_report(report, f"the result of `{request.plan.line}`")
+        self._current_results.add(request.id)
         self.oracle.check_result(request.plan, report)
-        return ()
 
     def _switch(self, node, power):
         if power is Power.OFF:

@@ -20,6 +20,7 @@ from tests.drills.openings import (
     SIDE_EFFECT_OPENINGS,
     fill_pools,
 )
+from tests.drills.people import DELEGATION_FEATURES
 
 _ALL_OPENINGS = OPENINGS | ROUTINE_OPENINGS | CARE_OPENINGS | OVERLAP_OPENINGS | SIDE_EFFECT_OPENINGS | QUIET_OPENINGS
 _ALL_OPENINGS |= OUT_OF_SERVICE_OPENINGS | RESTORE_OPENINGS
@@ -34,6 +35,8 @@ _SIDE_EFFECT_ODDS = 0.2
 _QUIET_ODDS = 0.2
 _OUT_OF_SERVICE_ODDS = 0.22
 _RESTORE_ODDS = 0.1
+_DELEGATION_ODDS = 0.6
+_DELEGATE_ASKS_ODDS = 0.8
 _REPAIR_ODDS = 0.6
 _FILL_ODDS = 0.5
 _HOLD_ODDS = 0.3
@@ -96,8 +99,10 @@ def choose_opening(random):
 class Generator:
     """Plays an opening, then turns. A turn has any faults, and the operator's attempts until one makes a request."""
 
-    def __init__(self, random):
+    def __init__(self, random, *, has_readers=False):
         self.random = random
+        self.has_readers = has_readers
+        self.reader_random = Random(f"readers {random.getstate()}")
         self.list_random = Random(str(random.getstate()))  # its own stream, so that a seed keeps its other events
         has_init_policy = _uses_init_policy(random)
         self.has_overlaps = has_overlaps(random)
@@ -111,6 +116,13 @@ class Generator:
         features = [feature for feature in odds if random.random() < odds[feature]]
         if self.name not in SIDE_EFFECT_OPENINGS:
             features += (choose_routine_features if has_init_policy else choose_ha_variant)(features, random)
+        is_about_guests = (
+            self.is_care
+            or self.name in ROUTINE_OPENINGS | SIDE_EFFECT_OPENINGS | QUIET_OPENINGS | OUT_OF_SERVICE_OPENINGS
+        )
+        self.has_delegates = has_readers and is_about_guests and self.reader_random.random() < _DELEGATION_ODDS
+        if self.has_delegates:
+            features.append(self.reader_random.choice(DELEGATION_FEATURES))
         self.has_thin_pools = "thin" in features
         self.drill = Drill(" ".join([random.choice(self.opening.sizes), *features]))
         self.site = self.drill.site
@@ -133,6 +145,11 @@ class Generator:
         if self.random.random() < _REPAIR_ODDS:
             self._repair_hardware()
         self.drill.play("review")
+        self._look()
+
+    def _look(self):
+        if self.has_readers:
+            self.drill.play("look")
 
     def _repair_hardware(self):
         """While a node is missing, no summary is green, whatever else it overlooks."""
@@ -168,8 +185,14 @@ class Generator:
             self.drill.play(event)
 
     def _request(self, event):
+        """A guest's change is often left to a delegate, and the operator steps in if they are refused."""
         earlier = self.drill.request_id
-        self.drill.play(event)
+        line = event.partition(" ")[2]
+        if self.has_delegates and line.startswith("guest ") and self.reader_random.random() < _DELEGATE_ASKS_ODDS:
+            self.drill.play(f"delegate {line}")
+        if self.drill.request_id == earlier:
+            self.drill.play(event)
+        self._look()
         return self.drill.request_id != earlier
 
     def _approve_and_run(self, interruption_odds):
@@ -181,15 +204,20 @@ class Generator:
         self.drill.play("approve")
         request = self.drill.request
         if request.state not in {State.APPROVED, State.ACTIVE}:
+            self._look()
             return
+        if self.drill.held.runs or request.state is State.ACTIVE:  # otherwise it runs before anybody could look
+            self._look()
         if self._should_hold(request):
             self.drill.play("hold")
+            self._look()
             return
         if timing == "approved":
             self.drill.play(self._fault())
         if self.random.random() < (0.7 if self._is_ha_about_to_act() else 0.3):
             self.drill.play("wait 180")
         self.drill.play(f"run {self._interruption(request)}" if timing == "running" else "run")
+        self._look()
         if self.drill.unresolved:
             followed = 1.5 if self.has_overlaps else 0
             self._play_all(

@@ -15,12 +15,12 @@ from tests.drills.search import ends_in_harm, run_drills, shrink
 
 FILE = Path(__file__).with_name("guard_drills.toml")
 _HEADER = """\
-# Shrunk drills that end in harm once a guard is removed. `number` is the random drill that each came from.
+# Short drills that end in harm once a guard is removed. A search for another starts at the random drill `number`.
 # `python -m tests.drills --store-guard-drills` replaces every script that is empty or no longer ends in its harm.
 """
 _SEARCH_LENGTH = 3000
 # Only the searches for these pay for the review, which adds more than half to a drill's time.
-_REVIEW_HARMS = {"greener summary", "green with a guest down", "refused button"}
+_REVIEW_HARMS = {"greener summary", "green with a guest down", "refused button", "stale button"}
 
 
 def load_guard_drills(file=FILE):
@@ -39,6 +39,8 @@ def search_anew(stored):
     with remove_guard(stored["guard"]), cached_reads():
         failure = _find_harm(stored["harm"], numbers)
         script = shrink(failure)
+    if ends_in_harm(script, stored["harm"]):  # it has lost a pause, and the bot orders runs by their times
+        script = failure.script
     play(script)  # harmless with the guard
     return stored | {"number": failure.number, "script": script}
 

@@ -2,6 +2,7 @@
 
 import re
 from contextlib import ExitStack, contextmanager
+from dataclasses import replace
 from unittest.mock import patch
 
 from bot.actions import status
@@ -25,6 +26,7 @@ from bot.cluster.operations.reboot.leftovers import Leftovers
 from bot.cluster.operations.restore import step as restore_step
 from bot.cluster.quorum import outdated
 from bot.commands.replies import button_check
+from bot.services import buttons, lapsed_offers
 from bot.services.execution import pending_requests, runner
 
 
@@ -129,6 +131,22 @@ def _without_button_trials():
     yield patch.object(button_check.ButtonCheck, "passes", return_value=True)
 
 
+def _without_command_rights():
+    yield patch.object(buttons.ButtonGate, "may_run", return_value=True)
+
+
+def _without_decision_rights():
+    yield patch.object(buttons.ButtonGate, "may_decide", return_value=True)
+
+
+def _without_lapsing_replies():
+    yield patch.object(
+        lapsed_offers.LapsedOffers,
+        "follow",
+        lambda _self, request, offered, _since_us: replace(request, next_steps=offered),
+    )
+
+
 def _without_isolation():
     """Restore a copy with all its settings, as for a guest that returns."""
     yield patch.object(restore_step, "COPY", restore_step.RETURN)
@@ -172,6 +190,9 @@ MUTANTS = {
     "down-guests": _without_down_guests,
     "failed-thaws": _without_failed_thaws,
     "button-trials": _without_button_trials,
+    "command-rights": _without_command_rights,
+    "decision-rights": _without_decision_rights,
+    "lapsing-replies": _without_lapsing_replies,
     "isolation": _without_isolation,
     "clean-vmid": _without_clean_vmid,
     "restored-jobs": _without_stopped_replication,

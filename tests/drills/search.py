@@ -34,7 +34,7 @@ def run_drills(numbers, *, with_review):
     """Run the drill that each number seeds. Failures are recorded, not raised, so that one run finds every kind."""
     results = Results()
     for number in numbers:
-        generator = Generator(Random(number))
+        generator = Generator(Random(number), has_readers=with_review)
         drill = generator.drill
         try:
             generator.play()
@@ -61,14 +61,16 @@ def shrink(failure):
     """Drop each request, then each event, that the failure does not need. That takes about one replay per event."""
     events = failure.script.split("; ")
     for start in range(len(events) - 1, 0, -1):
-        if events[start].startswith(("type", "press")):
-            rest = dropwhile(lambda event: event.startswith(("wait", "approve", "run", "hold")), events[start + 1 :])
+        if events[start].startswith(("type", "press", "delegate")):
+            rest = dropwhile(
+                lambda event: event.startswith(("wait", "look", "approve", "run", "hold")), events[start + 1 :]
+            )
             shorter = [*events[:start], *rest]
             if ends_in_harm("; ".join(shorter), failure.harm):
                 events = shorter
     for start in range(len(events) - 1, 0, -1):
         shorter = events[:start] + events[start + 1 :]
-        is_request = events[start].startswith(("type", "press", "approve", "run", "hold"))
+        is_request = events[start].startswith(("type", "press", "delegate", "approve", "run", "hold"))
         if not is_request and ends_in_harm("; ".join(shorter), failure.harm):
             events = shorter
     return "; ".join(events)

@@ -51,10 +51,11 @@ class Site:
         self.hidden = set()  # from the bot only
         self.broken = set()  # cannot be powered on
         self.failed_bmcs = set()
-        self.needs_data = "needs-data" in description.split()  # whether the approver declines to give up newer disks
-        self.has_init_policy = "routine" in description.split()
+        self.features = frozenset(description.split())
+        self.needs_data = "needs-data" in self.features  # whether the approver declines to give up newer disks
+        self.has_init_policy = "routine" in self.features
         self.ssh = _Ssh(self)
-        self.bmcs = _Bmcs(self) if "bmcs" in description.split() else None
+        self.bmcs = _Bmcs(self) if "bmcs" in self.features else None
 
     @property
     def state(self):

@@ -4,7 +4,8 @@ from dataclasses import replace
 
 from bot.approvals.messages import InboundCommand
 from bot.commands.replies.help import with_help
-from tests.drills.deployment import _empty_database, _init_rules
+from tests.drills.database import empty_database
+from tests.drills.deployment import _init_rules
 from tests.support.builders import ALICE, BOB
 from tests.support.rollout_harness import CHANNEL, People, RolloutHarness, three_nodes
 
@@ -14,7 +15,7 @@ class Installation(RolloutHarness):
 
     def __init__(self, *nodes, groups=(), users=(ALICE, BOB), rules=None):
         state = three_nodes(nodes=nodes, standalone=len(nodes) == 1, guests_per_node=3)
-        super().__init__(_empty_database(), state, rules or _init_rules())
+        super().__init__(empty_database(), state, rules or _init_rules())
         self.people = People(*(replace(user, groups=frozenset({"operators", *groups})) for user in users))
         self.restart()
 

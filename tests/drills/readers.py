@@ -1,0 +1,197 @@
+"""Look at every view as each person who sees it, and press all its buttons. No press has a lasting effect."""
+
+from collections import defaultdict
+from datetime import UTC
+
+from bot.approvals.request import State
+from bot.commands.replies.suggestions import list_commands
+from bot.commands.syntax.parser import parse
+from bot.core.i18n import UserError
+from bot.core.times.parsing import Calendar
+from bot.core.wording.slash_command import slash_command
+from bot.slack.outbound.replies import build_replies
+from bot.slack.views.home import render_home
+from tests.drills.deployment import is_submitted_as_is, without_cluster
+from tests.drills.oracle import DrillFailedError
+from tests.drills.people import DELEGATE, EVERYONE, OPERATORS, is_operator
+from tests.drills.presses import Presses
+from tests.drills.workspace import Button, View
+
+_UNDO = "undo"  # stands for the action ID of a command that has to be typed
+
+
+class Readers:
+    """A private view's buttons must work for its reader, and a shared one's for somebody.
+
+    The bot cannot know what has happened to the cluster since it wrote a message. So only a current message's
+    commands must pass their checks, and an older one's must merely be admitted.
+    """
+
+    def __init__(self, drill, log):
+        self._drill = drill
+        self._deployment = drill.deployment
+        self._log = log
+        self._presses = Presses(drill.deployment)
+        self._people = EVERYONE if drill.deployment.delegations else OPERATORS
+        self._admitted = set()  # commands, with the groups of those who have pressed them
+        self._judged = set()  # presses that need no repetition
+        self._answers = {}  # of this look
+        self._once_on_card = defaultdict(set)  # commands by request
+
+    def look(self, replies=(), alerts=()):
+        """Press the buttons of the messages and the Home tabs, and of any `replies` and `alerts` of this moment."""
+        self._answers = {}
+        messages = self._deployment.receive_messages()
+        for view in sorted(messages, key=lambda view: not view.reader):  # a shared button needs only one presser
+            self._press_all(view, is_current=self._drill.is_result_current(view.request_id))
+        for user in self._people:
+            self._press_all(self._render_home(user), is_current=False)
+        for line, user, answer in replies:
+            self._press_all(self._render_reply(line, user, answer), is_current=True)
+        for alert in alerts:
+            self._press_all(
+                self._deployment.workspace.show_alert(alert), is_current=False
+            )  # the review tries its commands
+        self._check_reasons([view for view in messages if view.request_id])
+
+    def ask_as_delegate(self, vmids):
+        lines = ["help", "guests", *(f"guests {vmid}" for vmid in vmids)]
+        return [(line, DELEGATE, self._presses.run(line, DELEGATE)) for line in lines]
+
+    def _render_home(self, user):
+        data = self._deployment.home_loader.load_home(user.account)
+        assert data.refused is None, f"{user.name} has no Home tab"
+        tab = render_home(data, Calendar.at(self._deployment.clock(), UTC), "en")
+        return View("Home", tab["blocks"], user.account.user)
+
+    def _render_reply(self, line, user, answer):
+        messages = build_replies(answer, self._presses.build_command(line, user), user)
+        blocks = [block for message in messages for block in message.payload.get("blocks", ())]
+        return View(f"`{line}`", blocks, user.account.user)
+
+    def _press_all(self, view, *, is_current):
+        readers = [user for user in self._people if user.account.user == view.reader] or OPERATORS
+        for button in (*view.buttons, *self._find_undo(view)):
+            self._drill.statistics["buttons seen in", "reply" if view.name.startswith("`") else view.name] += 1
+            if button.is_command or button.action_id == _UNDO:
+                self._press_command(view, button, readers[0], is_current=is_current)
+            elif button.action_id != "share":
+                self._press_on_request(view, button, readers)
+
+    def _find_undo(self, view):
+        request = self._find_request(view)
+        if request is None:
+            return []
+        lines = list_commands(request.plan.undo, self._deployment.actions)
+        return [
+            Button(_UNDO, line) for line in lines if f"{slash_command()} {line}" in view.text and "Undo" in view.text
+        ]
+
+    def _find_request(self, view):
+        """After a restore of the database, a card may have lost its request."""
+        return self._deployment.bot.requests.get(view.request_id) if view.request_id else None
+
+    # Buttons of requests
+
+    def _press_on_request(self, view, button, readers):
+        request = self._deployment.bot.requests.get(button.value.split()[0])
+        if request is None:
+            return
+        if not view.reader and request.requester == DELEGATE.account:
+            readers = [*readers, DELEGATE]  # whom one can invite to the channel
+        moment = request.version, request.is_open and button.action_id != "form/plan" and self._deployment.clock()
+        if any((button, user.name, moment) in self._judged for user in readers):
+            return
+        for user in readers:
+            answer = self._presses.act(button, user)
+            self._count(user)
+            if answer.refusal is None or answer.duplicate or answer.unknown or self._is_evidence(request, answer):
+                self._judged.add((button, user.name, moment))
+                return
+        self._fail(view, user, f"{button.action_id} of a {request.state} request", answer.refusal)
+
+    def _is_evidence(self, request, answer):
+        """An answer about a lost step asks its node first. If the step may still run, the reply has the way on."""
+        if request.state is not State.INDETERMINATE:
+            return False
+        lost_steps = self._deployment.bot.approvals.lost_steps
+        return any(answer.refusal == check(request).evidence for check in (lost_steps.check, lost_steps.check_status))
+
+    # Commands
+
+    def _press_command(self, view, button, user, *, is_current):
+        line = without_cluster(button.value)
+        if button.action_id == _UNDO and is_current:  # of several commands, one may prepare the next
+            is_current = self._find_request(view).state is State.SUCCEEDED and len(self._find_undo(view)) == 1
+        is_form = button.kind == "fill" and not is_submitted_as_is(line)
+        key = line, user.groups
+        if key in self._admitted and (is_form or not is_current):
+            return
+        self._admitted.add(key)
+        self._count(user)
+        self._log(f"  {user.name} presses [{line}] in {self._describe(view)}")
+        if is_form:
+            answer = self._presses.open_form(line, user)
+        elif is_operator(user) and not (is_current and self._is_change(line)):
+            answer = self._presses.admit(line, user)
+        else:
+            answer = self._run(line, user)
+            if is_current and (is_operator(user) or answer.blocked):
+                self._drill.judge_button(line, self._describe(view), answer)
+                return
+            if answer.refusal and self._run(line, OPERATORS[0]).refusal:  # so it is no matter of rights
+                return
+        if answer.refusal and not (answer.duplicate or answer.is_incomplete):
+            self._fail(view, user, f"`{line}`", answer.refusal)
+
+    def _run(self, line, user):
+        """People with the same groups get the same answer."""
+        key = line, user.groups
+        if key not in self._answers:
+            self._answers[key] = self._presses.run(line, user)
+        return self._answers[key]
+
+    def _is_change(self, line):
+        try:
+            return parse(line, self._deployment.actions).subcommand.change is not None
+        except UserError:
+            return False
+
+    # Reasons
+
+    def _check_reasons(self, views):
+        """Fail on a change that a message offers after its card has withdrawn it, or a later request has made it."""
+        on_card = defaultdict(set)
+        for view in views:
+            if view.name == "card" and not view.reader:
+                on_card[view.request_id] |= self._list_changes(view)
+                self._once_on_card[view.request_id] |= on_card[view.request_id]
+        succeeded = self._deployment.bot.requests.find([State.SUCCEEDED], with_children=False)
+        for view in views:
+            request = self._find_request(view)
+            if request is None or request.is_open:
+                continue
+            gone = dict.fromkeys(self._once_on_card[request.id] - on_card[request.id], "its card has withdrawn it")
+            for later in succeeded:
+                if later.created_us >= request.ended_us and later.ended_us > request.ended_us:
+                    gone[without_cluster(later.plan.line)] = f"{later.id} has done that"
+            offered = self._list_changes(view) | {button.value for button in self._find_undo(view)}
+            for line in sorted(offered & gone.keys()):
+                raise DrillFailedError("stale button", f"{self._describe(view)} offers `{line}`, but {gone[line]}")
+
+    def _list_changes(self, view):
+        buttons = [button for button in view.buttons if button.is_command]
+        lines = {without_cluster(button.value) for button in buttons}
+        return set(filter(self._is_change, lines))
+
+    def _describe(self, view):
+        request = self._find_request(view)
+        return f"the result of `{request.plan.line}` ({view.name})" if request else view.name
+
+    def _count(self, user):
+        self._drill.statistics["buttons pressed by", user.name] += 1
+
+    def _fail(self, view, user, button, refusal):
+        raise DrillFailedError(
+            "refused button", f"{self._describe(view)} offers {user.name} {button}: {refusal.render('en')}"
+        )
