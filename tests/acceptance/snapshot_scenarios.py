@@ -3,10 +3,10 @@
 import re
 import shlex
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
 from urllib.parse import unquote
 
-from tests.acceptance.cleanup import REPLICATED_CT, REPLICATED_VM, ZFS_STORAGE
+from tests.acceptance.cleanup import REPLICATED_CT, REPLICATED_VM, SHARED_STORAGE, ZFS_STORAGE
 from tests.acceptance.guest_checks import (
     expect_boots,
     expect_container_marker,
@@ -21,6 +21,7 @@ from tests.acceptance.scenario import Scenario
 from tests.acceptance.testbed import HA_CT, HA_VM, PLAIN_CT, PLAIN_VM, Stage, Testbed
 from tests.acceptance.vms import Vm, create_vm
 
+_RUNNING_VM, _STOPPED_VM = 99978, 99979
 _REASON = "Mise à jour, 更新"
 _DELAY_S = 30  # HA looks for stopped guests every 10 s
 _WRAPPERS = "/var/tmp/acceptance-slow"  # /run does not allow programs
@@ -116,6 +117,43 @@ def _replicated_rollback(bed: Testbed) -> None:
     assert vm.read_counters(target).boots in {saved_boots, saved_boots + 1}, f"the replica of {vm} was not rolled back"
 
 
+def _several_snapshots(bed: Testbed) -> None:
+    """Each deletion rewrites the configuration's digest and its chain of parents, under the plan's later steps."""
+    bed.add_shared_storage()
+    home, other_home = bed.nodes[:2]
+    running = create_vm(home, _RUNNING_VM, SHARED_STORAGE, disk_format="qcow2")
+    stopped = create_vm(other_home, _STOPPED_VM, SHARED_STORAGE, disk_format="qcow2")
+    home.run(f"for name in s1 s2 s3 s4; do qm snapshot {running.vmid} $name; done")
+    other_home.run(f"qm stop {stopped.vmid}; for name in s1 t2 t3 t4 t5; do qm snapshot {stopped.vmid} $name; done")
+
+    line = f"guest delsnapshot {running.vmid},{stopped.vmid} s4,s1,{running.vmid}/s2"
+    bed.team.wait_until_allowed(line)
+    bed.team.expect_refusal(f"{line},typo", "has no snapshot typo")
+    bed.team.change(line, "Delete 4 snapshots", "s1 (", "s2 (", "s4 (", "no such snapshot")
+    _expect_snapshots(home, running, "s3")
+    _expect_snapshots(other_home, stopped, "t2", "t3", "t4", "t5")
+    assert re.findall(r"^parent: (.*)", read_config(home, running.vmid), re.MULTILINE) == ["s3"]
+    running.wait_for_write(home)
+
+    rest = f"guest delsnapshot {stopped.vmid} t4,t5"
+    with _wrapped(other_home, "qemu-img", "snapshot -d t3", "echo 'Input/output error' >&2; exit 1"):
+        bed.team.expect_failure(f"guest delsnapshot {stopped.vmid} t2,t3,t4,t5", rest)
+    _expect_snapshots(other_home, stopped, "t3", "t4", "t5")
+    other_home.run(f"qm unlock {stopped.vmid}; qm delsnapshot {stopped.vmid} t3")
+    bed.team.wait_until_allowed(rest)
+    bed.team.change(rest)
+    _expect_snapshots(other_home, stopped)
+    home.run(f"qm stop {running.vmid}; qm destroy {running.vmid}")
+    other_home.run(f"qm destroy {stopped.vmid}")
+
+
+def _expect_snapshots(node: Node, vm: Vm, *names: str) -> None:
+    in_config = re.findall(r"^\[(.+)\]", read_config(node, vm.vmid), re.MULTILINE)
+    listing = node.run(f"qemu-img snapshot -U -l {shlex.quote(vm.disk_path)}")
+    in_image = re.findall(r"^\d+\s+(\S+)", listing, re.MULTILINE)
+    assert sorted(in_config) == sorted(in_image) == [*names], f"{vm} lists {in_config}, and its disk has {in_image}"
+
+
 def _take_described_snapshots(bed: Testbed, *vmids: int) -> str:
     """Return the default name, which must be the same for all guests."""
     bed.team.change(f'guest snapshot {",".join(map(str, vmids))} --reason "{_REASON}"')
@@ -145,15 +183,19 @@ def _roll_back_slowly(bed: Testbed, vmid: int, name: str) -> None:
     assert tasks == ["rollback", "start"], f"guest {vmid} was not started once, after its rollback: {tasks}"
 
 
+def _delayed(node: Node, program: str, arguments: str) -> AbstractContextManager[None]:
+    return _wrapped(node, program, arguments, f"sleep {_DELAY_S}; touch {_WRAPPERS}/delayed")
+
+
 @contextmanager
-def _delayed(node: Node, program: str, arguments: str) -> Iterator[None]:
-    """Mount a wrapper over the program, which waits before each call whose arguments begin so."""
-    node.run(f"""# delay {program}
+def _wrapped(node: Node, program: str, arguments: str, commands: str) -> Iterator[None]:
+    """Mount a wrapper over the program, which runs the commands before each call whose arguments begin so."""
+    node.run(f"""# wrap {program}
 mkdir -p {_WRAPPERS}; cd {_WRAPPERS}
 cp "$(command -v {program})" {program}
 cat >wrapper <<'END'
 #!/bin/sh
-case "$*" in "{arguments} "*) sleep {_DELAY_S}; touch {_WRAPPERS}/delayed ;; esac
+case "$*" in "{arguments} "*) {commands} ;; esac
 exec {_WRAPPERS}/{program} "$@"
 END
 chmod 755 wrapper
@@ -175,6 +217,12 @@ def _boot_twice(vm: Vm, node: Node) -> int:
 
 
 SCENARIOS = (
+    Scenario(
+        _several_snapshots,
+        Stage.CLUSTER,
+        "One `guest delsnapshot` deletes several snapshots of two VMs on qcow2, and continues after a failure halfway",
+        needs=("vms",),
+    ),
     Scenario(
         _vm_rollback,
         Stage.MIXED,
