@@ -1,10 +1,12 @@
-"""A snapshot and its rollback on a phone."""
+"""Snapshots, a rollback and a deletion on a phone."""
 
+import pytest
 from playwright.sync_api import expect
 
 from tests.browser.helpers import RUN_MS, layout_problems
 from tests.browser.page_helpers import type_line
 from tests.demo.demo_process import running_demo
+from tests.demo.request_cards import submit_request
 
 
 def test_a_rollback_shows_its_losses_and_needs_a_second_person(windows, picture, tmp_path):
@@ -30,3 +32,40 @@ def test_a_rollback_shows_its_losses_and_needs_a_second_person(windows, picture,
         expect(messages.filter(has_text="Roll back VM 133").first).to_contain_text("— done", timeout=RUN_MS)
         picture(page, "rollback-result")
         page.close()
+
+
+@pytest.fixture(scope="module")
+def with_snapshots(disposable_demo):
+    for words in ("101 snap-20270109-2005", "200 snap-20270109-2005", "200 snap-20270109-2006"):
+        card = submit_request(disposable_demo, f"guest snapshot {words}")
+        card.click("U0ALICE", "approve")
+        card.becomes("done")
+    return disposable_demo
+
+
+@pytest.mark.parametrize(
+    ("person", "several", "submit"),
+    [("U0BOB", "En supprimer plusieurs…", "Continuer"), ("U0ALICE", "Delete several…", "Continue")],
+)
+def test_snapshots_with_different_names_are_chosen_by_taps(with_snapshots, windows, picture, person, several, submit):
+    page = windows(with_snapshots.about["page"], viewport={"width": 390, "height": 1100})
+    page.get_by_label("You are").select_option(person)
+    type_line(page, "/pve-cluster guests --snapshots")
+    button = page.get_by_role("button", name=several)
+    expect(button).to_be_visible()
+    picture(page, f"snapshot-buttons-{person}")
+    button.click()
+    form = page.locator("#modal")
+    form.get_by_label("101 qemu101 · snap-20270109-2005").check()
+    form.get_by_label("200 qemu200 · snap-20270109-2006").check()
+    expect(form.get_by_label("200 qemu200 · snap-20270109-2005")).not_to_be_checked()
+    assert layout_problems(form) == []
+    picture(page, f"snapshot-form-{person}")
+    form.get_by_role("button", name=submit, exact=True).click()
+
+    card = page.locator("#messages > li", has_text="qm delsnapshot 101").last
+    expect(card).to_contain_text("snap-20270109-2005 (")
+    expect(card).to_contain_text("snap-20270109-2006 (")
+    assert layout_problems(card) == []
+    picture(page, f"snapshot-deletion-{person}")
+    page.close()
