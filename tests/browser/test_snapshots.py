@@ -6,7 +6,7 @@ from playwright.sync_api import expect
 from tests.browser.helpers import RUN_MS, layout_problems
 from tests.browser.page_helpers import type_line
 from tests.demo.demo_process import running_demo
-from tests.demo.request_cards import submit_request
+from tests.demo.request_cards import Card, request_cards, submit_request
 
 
 def test_a_rollback_shows_its_losses_and_needs_a_second_person(windows, picture, tmp_path):
@@ -63,9 +63,12 @@ def test_snapshots_with_different_names_are_chosen_by_taps(with_snapshots, windo
     picture(page, f"snapshot-form-{person}")
     form.get_by_role("button", name=submit, exact=True).click()
 
-    card = page.locator("#messages > li", has_text="qm delsnapshot 101").last
+    card = page.locator("#messages > li", has_text="qm delsnapshot 101").filter(has_text="waiting for approval")
     expect(card).to_contain_text("snap-20270109-2005 (")
     expect(card).to_contain_text("snap-20270109-2006 (")
     assert layout_problems(card) == []
     picture(page, f"snapshot-deletion-{person}")
+    pending = Card(with_snapshots, request_cards(with_snapshots)[-1]["ts"])
+    pending.click(person, "cancel")
+    pending.becomes("cancelled by the requester")
     page.close()

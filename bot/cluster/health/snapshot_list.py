@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from functools import partial
 from shlex import quote
 
 from bot.cluster.health.facts import Facts
@@ -13,7 +14,7 @@ from bot.core.attachments import NavButton
 from bot.core.delegate_findings import READ_FAILED, for_delegates
 from bot.core.finding_traits import FindingTrait
 from bot.core.guest_selector import MAX_SELECTED, guest_type
-from bot.core.i18n import Text, join_texts, verbatim
+from bot.core.i18n import Language, Text, join_texts, per_language, verbatim
 from bot.core.names import NodeName, truncate
 from bot.core.silence import is_reader_error
 from bot.core.times.ages import format_age
@@ -21,6 +22,7 @@ from bot.core.wording.guest_label import guest_label
 from bot.core.wording.sizes import format_bytes
 
 _MAX_BUTTONS = 5
+_MAX_LABEL = 30  # a label "may truncate with ~30 characters" (@slack/types, `Button.text`)
 
 
 def with_snapshots(
@@ -74,12 +76,20 @@ def _delete_buttons(snapshots: Sequence[ListedSnapshot], health: Facts) -> list[
         buttons.append(NavButton(_CHOOSE, f"guest delsnapshot {','.join(words)}", has_form=True))
     for name, guests in guests_by_name.items():
         words = [*guests][:MAX_SELECTED]
-        if len(words) == 1:
-            label = _DELETE.format(vmid=str(guests[words[0]]), name=name)
-        else:
-            label = _DELETE_SEVERAL.format(n=len(words), name=name)
+        text = _DELETE.format(vmid=str(guests[words[0]])) if len(words) == 1 else _DELETE_SEVERAL.format(n=len(words))
+        label = per_language(partial(_fit_name, text, name))
         buttons.append(NavButton(label, f"guest delsnapshot {','.join(words)} {name}", has_form=True))
     return buttons[:_MAX_BUTTONS]
+
+
+def _fit_name(label: Text, name: str, language: Language) -> str:
+    """Drop the first words of a name that a phone would cut off. Dated names differ only at their end."""
+    words = name.split("-")
+    for shown in (name, *("…" + "-".join(words[first:]) for first in range(1, len(words)))):
+        rendered = label.format(name=shown).render(language)
+        if len(rendered) <= _MAX_LABEL:
+            return rendered
+    return label.format(name=name).render(language)
 
 
 def _select_guest(snapshot: ListedSnapshot, health: Facts) -> str:

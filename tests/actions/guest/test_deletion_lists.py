@@ -54,6 +54,14 @@ def test_list_of_snapshots_offers_one_deletion_for_each_name():
     assert lines == {"guest delsnapshot 100,102", "guest delsnapshot 100,102 first", "guest delsnapshot 100 second"}
 
 
+@pytest.mark.parametrize(
+    ("language", "label"), [("en", "100: delete …20270109-2005…"), ("fr", "100\xa0: supprimer …2005…")]
+)
+def test_label_keeps_the_guest_and_the_end_of_a_dated_name(language, label):
+    report = cluster("guest snapshot web snap-20270109-2005").ask("guests --snapshots").report
+    assert [button.label.render(language) for button in report.buttons] == [label]
+
+
 @pytest.fixture(scope="module")
 def prepared():
     return cluster(*(f"guest snapshot {words}" for words in ("web,dns s1", "web s2", "web s3", "zvol s4")))

@@ -86,10 +86,11 @@ class DeletionList(ListRequest):
             return
         siblings = [other for other in self.parts if other.guest.entry == part.guest.entry]
         for finding in part.findings:
-            is_about_guest = finding.code != DESCRIPTION.code and all(finding in other.findings for other in siblings)
+            others = self.parts if finding.code == DESCRIPTION.code else siblings  # a description names no guest
+            is_shared = all(finding in other.findings for other in others)
             if finding.code == delete.LOST.code:
                 yield replace(finding, text=_LOST.format(guest=part.guest.label, snapshots=_list_times(siblings)))
-            elif is_about_guest or "name" in finding.text.placeholders:
+            elif is_shared or "name" in finding.text.placeholders:
                 yield finding
             else:
                 text = ABOUT.format(guests=format_labels([part]), finding=finding.text)
