@@ -1,13 +1,16 @@
 """A refusal offers another way first, and that way plans."""
 
 import json
+from functools import partial
 
 import pytest
 
 from bot.demo.cluster.model import thin_pools
 from bot.demo.cluster.model.guests import GuestSpec
 from bot.demo.cluster.model.state import ClusterState, Layout, Power
+from bot.slack.handlers.command_form import CommandFormHandler
 from bot.slack.outbound.replies import render_report
+from bot.slack.views.command_form import FormChoices, render_command_form
 from tests.actions.guest.restore_cases import with_free
 from tests.actions.guest.snapshots_helpers import STORAGES, cluster
 from tests.actions.patch_day.harness import NODES, PatchDay
@@ -114,6 +117,27 @@ def test_snapshot_whose_ram_does_not_fit_leads_to_one_without():
     day = cluster()
     day.cluster.change(lambda state: thin_pools.with_free(state, "pve01", 3 << 30))
     assert find_offer(day, "guest snapshot web --ram") == "guest snapshot web"
+
+
+def render_form(day, line, language="en"):
+    begun = CommandFormHandler(None, None, day.processor, None).parse_partial(line)
+    (name,) = day.processor.clusters
+    menus = day.processor.load_menus(begun.subcommand.menu, begun, name)
+    return render_command_form(begun, FormChoices((name,), NODES, guest="VM 100 web", menus=menus), "C0OPS", language)
+
+
+@pytest.mark.parametrize("full", [("pve02",), ("pve02", "pve03")])
+def test_form_gives_each_full_target_its_reason_and_continues_only_with_an_eligible_one(full):
+    day = cluster()
+    for node in full:
+        day.cluster.change(partial(thin_pools.with_free, node=node, free=1 << 20))
+    form = render_form(day, "guest migrate web")
+    shown = json.dumps(form)
+    assert "No eligible target" not in shown
+    assert all(f"Cannot migrate to {node}" in shown for node in full)
+    has_target = len(full) == 1
+    assert ("submit" in form) == has_target
+    assert any(block["type"] == "input" for block in form["blocks"]) == has_target
 
 
 @pytest.mark.parametrize(("guest", "does_shutdown_help"), [("web", False), ("cold", False), ("zvol", True)])
