@@ -12,6 +12,9 @@ from bot.commands.replies.suggestions import button_of
 from bot.connectors.ssh import messages
 from bot.core.action import Severity
 from bot.core.i18n import UserError, suggest
+from bot.services.buttons import ButtonGate
+from bot.slack.outbound.replies import render_report
+from bot.slack.views.pressable import keep_pressable, list_commands
 from tests.support.backup_site import DAY, HOUR, Archived, Site
 from tests.support.builders import ALICE
 from tests.support.in_process import ACTIONS, run, ssh_failure
@@ -191,7 +194,10 @@ def test_restorable_points_have_a_form_for_those_who_may_request_it():
     only_storage_team = Rule(actions=frozenset({"guest restore"}), groups=frozenset({"storage-team"}))
     processor = make_processor({"lab": Cluster("lab", cluster)}, ACTIONS, (only_storage_team,))
     report = processor.process("backups web", ALICE).report
-    assert (len(report.data["restore_points"]), report.pair_buttons) == (3, {})
+    gate = ButtonGate(at_us=0, reader=ALICE, workflow=processor)
+    offered = list_commands(keep_pressable(render_report(report, "en", "lab"), gate))
+    assert len(report.data["restore_points"]) == 3
+    assert [line for line in offered if line.startswith("guest restore")] == []
 
 
 def test_suggestion_with_a_snapshot_of_the_backup_server_gets_its_button():
