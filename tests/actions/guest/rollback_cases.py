@@ -96,4 +96,5 @@ TESTED_SEPARATELY = (
     "guest.rollback-shared-disks",  # in test_rollback_settings.py
     "guest.no-snapshots",  # in test_snapshots.py, like the next
     "guest.snapshot-needed",
+    "guest.too-many-snapshots",  # in test_deletion_lists.py
 )
