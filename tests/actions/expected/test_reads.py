@@ -88,7 +88,7 @@ def test_working_qdevice_is_ok() -> None:
 
 def test_an_unreachable_qnetd_is_named_by_node_and_state() -> None:
     seen = asked(qdevice, RecordedNodes("two-node-qdevice-qnetd-down"))
-    assert "pve02 has no connection to qnetd on 198.18.0.250:5403 (Connect failed)" in findings_text(seen)
+    assert "pve01, pve02 have no connection to qnetd on 198.18.0.250:5403 (Connect failed)" in findings_text(seen)
     assert seen.level is Severity.WARNING
 
 
