@@ -25,20 +25,21 @@ _ENDED = re.compile(r"corosync\.service: (?:Failed with result|Deactivated succe
 
 
 def find_subject_node(command: Command, observation: Observation, report: Report) -> NodeName | None:
-    """Return the one node that a read is about. A delegate reads only about guests.
+    """Return the one node that a read is about, unless it is silent. A delegate reads only about guests.
 
     A report names it in its data if only the facts tell that an argument is a node, as in `tasks pve02`.
     """
     if observation.collector.visible_guests.guests is not None:
         return None
     named = argument_value(command.args, "node") or report.data.get("node")
-    return next((node for node in observation.cluster.nodes.names if node == named), None)
+    silent = observation.collector.failed_nodes()  # its verdict explains it, and gives the way out
+    return next((node for node in observation.cluster.nodes.names if node == named and node not in silent), None)
 
 
 def explain_absence(report: Report, node: NodeName, observation: Observation, *, may_run_status: bool) -> Report:
-    """Ask all nodes, as `status` does. A silent node is left to its verdict."""
+    """Ask all nodes, as `status` does."""
     collector = observation.collector
-    if node in collector.failed_nodes() or not _is_out(node, observation.facts) or explains_absence(report, node):
+    if not _is_out(node, observation.facts) or explains_absence(report, node):
         return report
     if may_run_status and not collector.replays_reads:
         everywhere = replace(collector, nodes=observation.cluster.nodes, on=None, read_errors={})

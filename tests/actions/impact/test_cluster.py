@@ -55,7 +55,7 @@ def test_recover_is_offered_only_for_a_silent_node_of_a_quorate_cluster(site):
     assert commands(site.impact()) == []
     site.cluster.service("new03", "corosync", runs=False)
     isolated = site.impact()
-    assert (commands(isolated), "impact.may-still-run" in isolated.codes) == (["diagnose"], True)
+    assert (commands(isolated), "impact.may-still-run" in isolated.codes) == (["corosync log new03", "diagnose"], True)
     site.cluster.power("new03", "off")
     assert commands(site.impact()) == ["recover new03"]
     site.cluster.power("new02", "off")
