@@ -33,8 +33,7 @@ def _frozen_vm(bed: Testbed) -> None:
     _expect_frozen(vm)
     bed.team.change_from(alert, thaw)
     assert _writes(vm), f"{vm} does not write after the thaw"
-    assert f"guest unlock {vm.vmid}" in bed.team.last_result, f"the result omits the lock\n{bed.team.last_result}"
-    bed.team.change_alone(f"guest unlock {vm.vmid}")
+    bed.team.change_by_button(f"guest unlock {vm.vmid}", since=started)
     bed.team.wait_for_alert("no longer reported as frozen", since=started)
 
     _thaw_past_shutdown(bed, vm)

@@ -38,7 +38,7 @@ PINS = (
     Pin("actions/guest/thaw/running_freeze.pl", "scripts:_READ", "92a46b672b2a"),
     Pin("actions/guest/thaw/freeze_status.pl", "scripts:_READ", "92a46b672b2a"),
     Pin("actions/guest/thaw/send_thaw.pl", "scripts:_THAW", "0138ea554b46"),
-    Pin("actions/guest/thaw/thaw.sh", "scripts:STEP", "edac89326028"),
+    Pin("actions/guest/thaw/thaw.sh", "scripts:STEP", "1ef5adf1f8fd"),
     Pin("actions/logs/journal.pl", "journal:Journal.COMMAND", "60b76abbe847"),
     Pin("actions/pmxcfs/backup.sh", "script:_SCRIPT", "8329e28f51eb"),
     Pin("actions/recover/start.sh", "scripts:START", "63ec3e36beb4"),

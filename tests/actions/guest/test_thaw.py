@@ -10,6 +10,7 @@ from bot.approvals.queue import MAX_ORDINARY_RUNS, Turns, check_claim
 from bot.approvals.repository import QueueEntry
 from bot.approvals.request import State
 from bot.cluster.changes.approved_guests import STEP_OUTPUT_KEY
+from bot.commands.plans.whole_commands import whole_commands
 from bot.core.action import Severity
 from bot.core.claims import Claims, ClaimType, GuestStep, conflicts
 from bot.demo.cluster.model import pmxcfs
@@ -37,6 +38,7 @@ def blockers(result):
 def test_frozen_vm_is_thawed(state):
     (step,) = ask(THAW, frozen(state)).plan.steps
     assert step.argv[3:] == (STEP_NAME, "100")
+    assert whole_commands(step) == ("fsfreeze_thaw 100",)
 
 
 def test_french_alias():

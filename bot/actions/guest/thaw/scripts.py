@@ -14,6 +14,7 @@ from bot.core.masks import NO_SECRETS, Masks
 from bot.core.script_files import load_script
 
 STEP_NAME = "thaw-vm"
+KEY_COMMAND = 'fsfreeze_thaw "$id"'
 THAW_COMMAND = "guest-fsfreeze-thaw"
 THAWED_MARKER = "fsfreeze-status: thawed"
 THAW_TIMEOUT_S = 180  # as Proxmox VE allows for the guest's hooks (qemu-server 9.2.26, QMPClient.pm)

@@ -113,7 +113,7 @@ def _plan(args: Args, facts: Facts) -> tuple[Step, ...]:
         ("sh", "-c", scripts.STEP, scripts.STEP_NAME, str(guest.id)),
         host_guard(guest.node, guest.facts, binding.identity_guard(guest), *quorum),
         timeout_s=_TIMEOUT_S,
-        key_commands=(scripts.THAW_COMMAND,),
+        key_commands=(scripts.KEY_COMMAND,),
     )
     return (step,)
 
@@ -231,9 +231,9 @@ _REFUSALS = {
 _CANNOT_WRITE = Text(
     "{guest} cannot write until it is thawed", code="guest.still-frozen", traits=FindingTrait.SHOWN_TO_DELEGATES
 )
-_CHECK_HOOK = Text("Look for the cause on the VM's console. As a last resort: {suggestion}").suggest(
-    "guest reboot {vmid} --force", has_button=False
-)
+_CHECK_HOOK = Text(
+    "Check the guest agent and its fsfreeze hook on the VM's console. As a last resort: {suggestion}"
+).suggest("guest reboot {vmid} --force", has_button=False)
 
 SUBCOMMAND = Subcommand(
     name="thaw",

@@ -5,9 +5,13 @@
 ##
 set -eu
 id=$1
+## `qm guest cmd` would release the agent between the test for a running freeze and the thaw.
+fsfreeze_thaw() {
+  perl -le @PERL@ "$1"
+}
 ## Another client, such as the bot's own monitoring, has the agent only for a moment.
 for _ in 1 2 3; do
-  state=$(perl -le @PERL@ "$id")
+  state=$(fsfreeze_thaw "$id")
   case $state in busy | no-answer) sleep 1 ;; *) break ;; esac
 done
 case $state in
