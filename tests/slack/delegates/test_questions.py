@@ -90,6 +90,14 @@ async def test_history_applies_its_filters(bot):
         assert answer(bot, line).refusal, line
 
 
+async def test_history_does_not_call_too_few_votes_an_approval(local_slack, tmp_path):
+    rule = '[[policy]]\nactions = ["guest reboot"]\napprovals = [{ group = "operators", count = 2 }]\n'
+    async with open_delegated_bot(local_slack, tmp_path, rule) as bot:
+        reboot = await request(bot, "guest reboot 100")
+        await bot.send(bot.press(OPERATOR, "approve", f"{reboot.id} {reboot.plan_hash}"))
+        assert "not approved: only" in await ask(bot, "history 100")
+
+
 async def test_outside_changes_are_refused_instead_of_listing_requests(bot):
     for line in ("history --outside", "history 101 --outside"):
         assert answer(bot, line).refusal.code == "delegation.no-outside-changes"
