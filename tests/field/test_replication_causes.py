@@ -43,6 +43,7 @@ def test_unreachable_address_is_compared_with_that_of_corosync(line):
     ((text, fix),) = failed(TIMED_OUT, last_sync=0).with_login(TIMED_OUT).findings(line)
     assert text.count(TIMED_OUT) == 1
     assert f"pve01 still cannot log in to pve02 over SSH at {ADDRESS}. Corosync reaches that node at 10.77.1.12" in text
+    assert "A migration to pve02 would fail too" in text
     assert "/etc/hosts" in fix
     assert "recovered" not in fix
 
@@ -50,7 +51,7 @@ def test_unreachable_address_is_compared_with_that_of_corosync(line):
 def test_login_is_tested_on_the_replication_network():
     message = TIMED_OUT.replace(ADDRESS, "10.9.0.12")
     ((text, fix),) = failed(message, "10.9.0.12").with_login(message, "10.9.0.12").findings("status")
-    assert "over SSH at 10.9.0.12" in text
+    assert ("over SSH at 10.9.0.12" in text, "migration" in text) == (True, False)
     assert ("Datacenter → Options" in fix, "/etc/hosts" in fix) == (True, False)
 
 

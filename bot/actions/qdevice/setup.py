@@ -130,9 +130,7 @@ def _check_port(args: SetupArgs, standing: QdeviceState) -> Iterator[Finding]:
             cause = evidence.explain(port, state, nodes)
         if cause is None:
             continue
-        text = PORT_CLOSED.format(
-            node=", ".join(nodes), n=len(nodes), address=args.address, port=QNETD_PORT, cause=cause.text
-        )
+        text = PORT_CLOSED.format(node=", ".join(nodes), address=args.address, port=QNETD_PORT, cause=cause.text)
         closed = blocker(text, cause.fix)
         yield _suggest_prepare(args, standing, closed) if needs_start and not cause.has_failed else closed
 

@@ -98,7 +98,11 @@ def _test_login(facts: Facts, source: NodeName, target: NodeName, lags: list[_La
     """Return the test of the login, unless it works and the jobs' errors are about something else."""
     for lag in lags:
         login = find_login(source, target, lag.state.error, facts.from_member(facts.members))
-        test = judge_login(login, facts.replication_evidence.logins, facts.views, lag.quote) if login else None
+        if login is None:
+            continue
+        test = judge_login(login, facts.replication_evidence.logins, facts.views, lag.quote)
+        if test and test.has_failed and login.is_default_address:  # every migration begins with this login
+            return replace(test, text=join_texts((test.text, _MIGRATIONS_FAIL.format(target=target)), ". "))
         may_be_cause = not lag.cause or login_remedy(lag.cause, source, target)
         if test and (test.has_failed or may_be_cause):
             return test
@@ -346,6 +350,7 @@ _CHECK_OLD_VOLUMES = Text(
 READ_LOG = Text("Read the job's log under {source} → Replication. To retry, on {source}: pvesr schedule-now {job}")
 _RETRY = Text("To retry, on {source}: pvesr schedule-now {job}")
 _IF_AGAIN = Text("If the error returns: {advice}")
+_MIGRATIONS_FAIL = Text("A migration to {target} would fail too")
 _LOG_UNREAD = Text("The job's log could not be read: {why}")
 _TARGET_DOWN = Text("{target} is offline. Replication resumes once it is back")
 _OVERWRITES = Text(
