@@ -1,7 +1,6 @@
 """Repeat the answers of the bot's database until it changes. Reading it again would take a third of a drill's time."""
 
-import sqlite3
-from contextlib import ExitStack, closing, contextmanager
+from contextlib import ExitStack, contextmanager
 from copy import copy
 from unittest.mock import patch
 
@@ -9,9 +8,10 @@ from bot.store import SqlSnapshotRepository
 from bot.store.repositories.hourly_facts import SqlHourlyFacts
 from bot.store.repositories.requests import SqlRequestRepository
 from bot.store.repositories.snoozes import SqlSnoozeRepository
-from tests.drills.cached_parsing import cached_parsing
-from tests.drills.database import create_database
+from tests.drills.cached_work import cached_work
+from tests.drills.database import read_version
 
+_MAX_MOMENTS = 8  # a press returns to the one before it
 _TIMELESS = {"get", "find", "find_claims", "line", "ran_since", "children", "unreviewed"}
 _READS = {
     SqlRequestRepository: (
@@ -37,22 +37,20 @@ _READS = {
 
 @contextmanager
 def cached_reads():
-    engine, _ = create_database()
-    with closing(sqlite3.connect(engine.url.database, check_same_thread=False)) as observer, ExitStack() as patches:
+    with ExitStack() as patches:
         for repository, names in _READS.items():
             for name in names:
-                patches.enter_context(patch.object(repository, name, _cache(getattr(repository, name), observer)))
-        patches.enter_context(cached_parsing())
+                patches.enter_context(patch.object(repository, name, _cache(getattr(repository, name))))
+        patches.enter_context(cached_work())
         yield
 
 
-def _cache(read, observer):
+def _cache(read):
     answers = {}
 
     def cached_read(repository, *args, **kwargs):
-        [(version,)] = observer.execute("PRAGMA data_version")  # changes with each commit of another connection
-        moment = version, None if read.__name__ in _TIMELESS else repository.now_us()
-        if moment not in answers:
+        moment = read_version(), None if read.__name__ in _TIMELESS else repository.now_us()
+        if moment not in answers and len(answers) >= _MAX_MOMENTS:
             answers.clear()
         known = answers.setdefault(moment, {})
         question = repr((args, kwargs))

@@ -44,28 +44,39 @@ def rolled_back():
         _copy().restore()
 
 
+def read_version():
+    """Return a value that changes with the database's content, and changes back when that is rolled back."""
+    return _copy().read_version()
+
+
 class _Copy:
-    """Pages are copied only after a commit. `data_version` changes with each commit of another connection."""
+    """Pages are copied only after a commit."""
 
     def __init__(self, path):
         self._database = sqlite3.connect(path, check_same_thread=False)
         self._pages = sqlite3.connect(":memory:", check_same_thread=False)
-        self._version = None
+        self._saved_version = None
+        self._restored_at = None  # the count of commits, which this connection's own writes do not raise
         for connection in (self._database, self._pages):
             atexit.register(connection.close)
 
+    def read_version(self):
+        commits = self._count_commits()
+        return self._saved_version if commits == self._restored_at else commits
+
     def save(self):
-        if self._version != self._read_version():
+        if (version := self.read_version()) != self._saved_version:
             self._database.backup(self._pages)
-            self._version = self._read_version()
+            self._saved_version = version
 
     def restore(self):
-        if self._version != self._read_version():
+        if self.read_version() != self._saved_version:
             self._pages.backup(self._database)
-            self._version = self._read_version()
+            self._restored_at = self._count_commits()
 
-    def _read_version(self):
-        return self._database.execute("PRAGMA data_version").fetchone()
+    def _count_commits(self):
+        [(commits,)] = self._database.execute("PRAGMA data_version")
+        return commits
 
 
 @cache

@@ -194,9 +194,10 @@ class Drill:
 
     def _look(self):
         replies = self._unread_replies
-        if self.deployment.delegations and self.script[-2] == "review":
+        is_after_review = self.script[-2] == "review"
+        if self.deployment.delegations and is_after_review:
             replies += self._readers.ask_as_delegate(self.oracle.find_down_guests()[:1] or [200])
-        self._readers.look(replies, self._current_alerts)
+        self._readers.look(replies, self._current_alerts, is_thorough=is_after_review)
         self._unread_replies = []
 
     def _move_by_hand(self, vmid, node):

@@ -2,6 +2,7 @@
 
 from collections import defaultdict
 from datetime import UTC
+from functools import cache
 
 from bot.approvals.request import State
 from bot.commands.replies.suggestions import list_commands
@@ -11,7 +12,8 @@ from bot.core.times.parsing import Calendar
 from bot.core.wording.slash_command import slash_command
 from bot.slack.outbound.replies import build_replies
 from bot.slack.views.home import render_home
-from tests.drills.deployment import is_submitted_as_is, without_cluster
+from tests.drills.database import read_version
+from tests.drills.deployment import Deployment, is_submitted_as_is, without_cluster
 from tests.drills.oracle import DrillFailedError
 from tests.drills.people import DELEGATE, EVERYONE, OPERATORS, is_operator
 from tests.drills.presses import Presses
@@ -36,23 +38,43 @@ class Readers:
         self._admitted = set()  # commands, with the groups of those who have pressed them
         self._judged = set()  # presses that need no repetition
         self._answers = {}  # of this look
+        self._seen_moment = None
+        self._seen_on_home = set()
+        self._undo_lines = {}  # by request
         self._once_on_card = defaultdict(set)  # commands by request
 
-    def look(self, replies=(), alerts=()):
+    def look(self, replies, alerts, *, is_thorough):
         """Press the buttons of the messages and the Home tabs, and of any `replies` and `alerts` of this moment."""
         self._answers = {}
-        messages = self._deployment.receive_messages()
-        for view in sorted(messages, key=lambda view: not view.reader):  # a shared button needs only one presser
-            self._press_all(view, is_current=self._drill.is_result_current(view.request_id))
-        for user in self._people:
-            self._press_all(self._render_home(user), is_current=False)
+        if self._seen_moment != (read_version(), self._deployment.clock()):
+            self._look_at_messages()
+            self._look_at_homes(is_thorough=is_thorough)
+            self._seen_moment = read_version(), self._deployment.clock()
         for line, user, answer in replies:
             self._press_all(self._render_reply(line, user, answer), is_current=True)
         for alert in alerts:
-            self._press_all(
-                self._deployment.workspace.show_alert(alert), is_current=False
-            )  # the review tries its commands
+            self._press_all(self._deployment.workspace.show_alert(alert), is_current=False)  # the review runs them
+
+    def _look_at_messages(self):
+        messages = self._deployment.receive_messages()
+        for view in sorted(messages, key=lambda view: not view.reader):  # a shared button needs only one presser
+            self._press_all(view, is_current=self._drill.is_result_current(view.request_id))
         self._check_reasons([view for view in messages if view.request_id])
+
+    def _look_at_homes(self, *, is_thorough):
+        """A request's row has the same buttons for the same kind of state, so a drill looks at each kind once."""
+        request = self._drill.request
+        kind = request and (
+            request.state,
+            request.person,
+            request.is_rollout,
+            request.requirements.slots,
+            bool(request.next_steps),
+        )
+        if is_thorough or (kind and kind not in self._seen_on_home):
+            self._seen_on_home.add(kind)
+            for user in self._people:
+                self._press_all(self._render_home(user), is_current=False)
 
     def ask_as_delegate(self, vmids):
         lines = ["help", "guests", *(f"guests {vmid}" for vmid in vmids)]
@@ -79,13 +101,13 @@ class Readers:
                 self._press_on_request(view, button, readers)
 
     def _find_undo(self, view):
-        request = self._find_request(view)
+        request = self._find_request(view) if "Undo" in view.text else None
         if request is None:
             return []
-        lines = list_commands(request.plan.undo, self._deployment.actions)
-        return [
-            Button(_UNDO, line) for line in lines if f"{slash_command()} {line}" in view.text and "Undo" in view.text
-        ]
+        if request.id not in self._undo_lines:
+            self._undo_lines[request.id] = list_commands(request.plan.undo, self._deployment.actions)
+        lines = self._undo_lines[request.id]
+        return [Button(_UNDO, line) for line in lines if f"{slash_command()} {line}" in view.text]
 
     def _find_request(self, view):
         """After a restore of the database, a card may have lost its request."""
@@ -99,16 +121,21 @@ class Readers:
             return
         if not view.reader and request.requester == DELEGATE.account:
             readers = [*readers, DELEGATE]  # whom one can invite to the channel
-        moment = request.version, request.is_open and button.action_id != "form/plan" and self._deployment.clock()
-        if any((button, user.name, moment) in self._judged for user in readers):
+        if any(self._identify_press(button, user, request) in self._judged for user in readers):
             return
         for user in readers:
             answer = self._presses.act(button, user)
             self._count(user)
             if answer.refusal is None or answer.duplicate or answer.unknown or self._is_evidence(request, answer):
-                self._judged.add((button, user.name, moment))
+                self._judged.add(self._identify_press(button, user, request))
                 return
         self._fail(view, user, f"{button.action_id} of a {request.state} request", answer.refusal)
+
+    def _identify_press(self, button, user, request):
+        """Return all that the answer depends on."""
+        if button.action_id == "form/plan":
+            return button, user.groups
+        return button, user.name, request.version, request.is_open and self._deployment.clock()
 
     def _is_evidence(self, request, answer):
         """An answer about a lost step asks its node first. If the step may still run, the reply has the way on."""
@@ -132,7 +159,7 @@ class Readers:
         self._log(f"  {user.name} presses [{line}] in {self._describe(view)}")
         if is_form:
             answer = self._presses.open_form(line, user)
-        elif is_operator(user) and not (is_current and self._is_change(line)):
+        elif is_operator(user) and not (is_current and _is_change(line)):
             answer = self._presses.admit(line, user)
         else:
             answer = self._run(line, user)
@@ -151,12 +178,6 @@ class Readers:
             self._answers[key] = self._presses.run(line, user)
         return self._answers[key]
 
-    def _is_change(self, line):
-        try:
-            return parse(line, self._deployment.actions).subcommand.change is not None
-        except UserError:
-            return False
-
     # Reasons
 
     def _check_reasons(self, views):
@@ -173,7 +194,8 @@ class Readers:
                 continue
             gone = dict.fromkeys(self._once_on_card[request.id] - on_card[request.id], "its card has withdrawn it")
             for later in succeeded:
-                if later.created_us >= request.ended_us and later.ended_us > request.ended_us:
+                is_later = later.created_us >= request.ended_us and later.ended_us > request.ended_us
+                if is_later and later.cluster == request.cluster:  # after a rename, old buttons name no cluster
                     gone[without_cluster(later.plan.line)] = f"{later.id} has done that"
             offered = self._list_changes(view) | {button.value for button in self._find_undo(view)}
             for line in sorted(offered & gone.keys()):
@@ -182,7 +204,7 @@ class Readers:
     def _list_changes(self, view):
         buttons = [button for button in view.buttons if button.is_command]
         lines = {without_cluster(button.value) for button in buttons}
-        return set(filter(self._is_change, lines))
+        return set(filter(_is_change, lines))
 
     def _describe(self, view):
         request = self._find_request(view)
@@ -195,3 +217,11 @@ class Readers:
         raise DrillFailedError(
             "refused button", f"{self._describe(view)} offers {user.name} {button}: {refusal.render('en')}"
         )
+
+
+@cache
+def _is_change(line):
+    try:
+        return parse(line, Deployment.actions).subcommand.change is not None
+    except UserError:
+        return False
