@@ -3,6 +3,7 @@
 from collections import defaultdict
 from datetime import UTC
 from functools import cache
+from unittest.mock import patch
 
 from bot.approvals.request import State
 from bot.commands.replies.suggestions import list_commands
@@ -10,6 +11,7 @@ from bot.commands.syntax.parser import parse
 from bot.core.i18n import UserError
 from bot.core.times.parsing import Calendar
 from bot.core.wording.slash_command import slash_command
+from bot.services.history.service import HistoryService
 from bot.slack.outbound.replies import build_replies
 from bot.slack.views.home import render_home
 from tests.drills.database import read_version
@@ -62,15 +64,9 @@ class Readers:
         self._check_reasons([view for view in messages if view.request_id])
 
     def _look_at_homes(self, *, is_thorough):
-        """A request's row has the same buttons for the same kind of state, so a drill looks at each kind once."""
+        """Look once for each situation of an open request. The look after the review sees those that have ended."""
         request = self._drill.request
-        kind = request and (
-            request.state,
-            request.person,
-            request.is_rollout,
-            request.requirements.slots,
-            bool(request.next_steps),
-        )
+        kind = _describe_situation(request) if request and request.is_open else None
         if is_thorough or (kind and kind not in self._seen_on_home):
             self._seen_on_home.add(kind)
             for user in self._people:
@@ -81,7 +77,8 @@ class Readers:
         return [(line, DELEGATE, self._presses.run(line, DELEGATE)) for line in lines]
 
     def _render_home(self, user):
-        data = self._deployment.home_loader.load_home(user.account)
+        with patch.object(HistoryService, "recent", lambda *_args, **_options: ()):  # slow, and without buttons
+            data = self._deployment.home_loader.load_home(user.account)
         assert data.refused is None, f"{user.name} has no Home tab"
         tab = render_home(data, Calendar.at(self._deployment.clock(), UTC), "en")
         return View("Home", tab["blocks"], user.account.user)
@@ -135,6 +132,8 @@ class Readers:
         """Return all that the answer depends on."""
         if button.action_id == "form/plan":
             return button, user.groups
+        if request.state is State.PENDING and self._deployment.clock() == request.created_us:
+            return button.action_id, user.name, _describe_situation(request)
         return button, user.name, request.version, request.is_open and self._deployment.clock()
 
     def _is_evidence(self, request, answer):
@@ -217,6 +216,13 @@ class Readers:
         raise DrillFailedError(
             "refused button", f"{self._describe(view)} offers {user.name} {button}: {refusal.render('en')}"
         )
+
+
+def _describe_situation(request):
+    """Return what decides who may do what to a request. Its steps play no part."""
+    plan = request.plan
+    form = bool(plan.confirm), bool(plan.statement)
+    return request.state, request.person, request.requirements.text, request.is_rollout, len(request.votes), form
 
 
 @cache
