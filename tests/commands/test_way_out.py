@@ -35,7 +35,7 @@ WITH_OPTION = (
 LINES = (
     *(f"{command} {DEAD}" for command in WITH_ARGUMENT),
     *(f"{command} --node {DEAD}" for command in WITH_OPTION),
-    *(f"guest {subcommand} 131" for subcommand in ("start", "shutdown", "reboot", "migrate", "unlock")),
+    *(f"guest {subcommand} 131" for subcommand in ("start", "shutdown", "reboot", "migrate", "unlock", "thaw")),
     "guests 131",
     f"run restart-unit {DEAD} chrony",
 )

@@ -7,6 +7,7 @@ from types import SimpleNamespace
 from unittest.mock import patch
 
 from bot.actions.guest.backup.scripts import START as START_BACKUP
+from bot.actions.guest.thaw.scripts import STEP as THAW_STEP
 from bot.approvals.staleness import stale_reason
 from bot.cluster.backups.running import TASKS_KEY
 from bot.cluster.operations.restore.step import SCRIPT_NAME as RESTORE_SCRIPT
@@ -120,6 +121,8 @@ def _list_tools(state, node, argv):
         return [tool]
     if START_BACKUP in argv:  # test_backup_scripts.py runs it against task logs
         return ["vzdump"]
+    if THAW_STEP in argv:  # it only looks for vzdump's task, and talks to the agent itself
+        return []
     if RESTORE_SCRIPT in argv:  # one Perl process, which calls the API method of qmrestore or pct restore
         return ["restore"]
     text = re.sub(r"(?m)^\s*#.*", "", "\n".join(argv))
