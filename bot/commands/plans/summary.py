@@ -67,7 +67,7 @@ class StepGroup:
         if len(numbers) >= LISTED_MAX:
             return _NUMBERED.format(repeats=self.repeats, numbers=_abridge([str(number) for number in numbers]))
         named = zip(numbers, self.steps[1:], strict=True)
-        return join_texts([_LIKEWISE.format(number=number, title=step.title) for number, step in named], "\n")
+        return join_texts([_FURTHER_STEP.format(number=number, title=step.title) for number, step in named], "\n")
 
 
 def group_steps(plan: Plan, *, fold_above: int = 0) -> list[StepGroup]:
@@ -226,7 +226,7 @@ def describe_quorum(before: Votes, after: Votes, findings: Sequence[Finding]) ->
 
 SIMILAR = Text("+ {n} similar {n:step|steps} on {nodes}")
 _NUMBERED = Text("{repeats} (steps {numbers})")
-_LIKEWISE = Text("Likewise in step {number}: {title}")
+_FURTHER_STEP = Text("Likewise in step {number}: {title}")
 VOTES = Text("{present} of {expected} {expected:vote|votes}")
 VOTES_CHANGE = Text("{before} → {present} of {expected}")
 KEPT = Text("Quorum is kept: {votes}. {margin}")
