@@ -10,6 +10,10 @@ from bot.approvals.offers import OFFER_US
 from bot.approvals.request import Trigger
 from bot.approvals.requirements import REQUESTER, ApproverQuota
 from bot.commands.policy import Rule
+from bot.core.action import Report, Severity
+from bot.core.i18n import verbatim
+from bot.core.units import HOUR_US
+from bot.store import SqlOutbox
 from tests.slack.handlers.modal_helpers import (
     ALICE,
     DIRECT,
@@ -137,3 +141,29 @@ async def test_french_requester_is_led_to_the_french_copy(slack: SlackHarness):
     assert "Plan complet" in str(copy["blocks"])
     assert f"/D0BOB/p{copy['ts'].replace('.', '')}" in str(result["blocks"])
     assert "Ouvrir votre copie" in str(result["blocks"])
+
+
+@pytest.mark.parametrize("is_repeated", [True, False])
+async def test_thread_reply_loses_a_change_that_was_done_or_is_old(slack, is_repeated):
+    def offered():
+        reply = next(message for message in slack.messages() if "Stuck" in message["text"])
+        rows = [block["elements"] for block in reply["blocks"] if block["type"] == "actions"]
+        return [button["value"].removesuffix(" --cluster pve-prod") for row in rows for button in row]
+
+    async with slack.open():
+        await slack.asks()
+        slack.end("expired")
+        await slack.settle()
+        report = Report(Severity.BAD, verbatim("Stuck"), commands=("gear turn", "requests"))
+        SqlOutbox(slack.engine).put(slack.notices.tell(slack.request(), report))
+        await slack.settle()
+        await slack.settle()
+        assert offered() == ["gear turn", "requests"]
+        if is_repeated:
+            await slack.asks()
+            await slack.votes("U0CAROL", "approve")
+            await slack.runs("req2")
+        else:
+            slack.later_us += OFFER_US - HOUR_US
+        await slack.settle()
+        assert offered() == ["requests"]
