@@ -7,7 +7,8 @@ import pytest
 
 from bot.approvals.next_steps import NextStep
 from bot.approvals.offers import OFFER_US
-from bot.approvals.request import Trigger
+from bot.approvals.repository import RequestUpdate
+from bot.approvals.request import Progress, StepRun, Trigger
 from bot.approvals.requirements import REQUESTER, ApproverQuota
 from bot.commands.policy import Rule
 from bot.core.action import Report, Severity
@@ -161,8 +162,10 @@ async def test_thread_reply_loses_a_change_that_was_done_or_is_old(slack, is_rep
         assert offered() == ["gear turn", "requests"]
         if is_repeated:
             await slack.asks()
-            await slack.votes("U0CAROL", "approve")
-            await slack.runs("req2")
+            slack.moves(Trigger.APPROVE, "req2")
+            slack.moves(Trigger.CLAIM, "req2")
+            slack.requests.change("req2", lambda *_: RequestUpdate(step=StepRun(0, Progress.STARTED, started_us=1)))
+            slack.moves(Trigger.FAIL, "req2")
         else:
             slack.later_us += OFFER_US - HOUR_US
         await slack.settle()
