@@ -14,9 +14,9 @@ _SAME_CRASH_US = 30 * SECOND_US  # systemd notices a crash only once the core du
 _AT_START_US = 120 * SECOND_US
 _UNLISTED_START_US = HOUR_S * SECOND_US
 _CRASH_RESULTS = frozenset({"signal", "core-dump", "protocol", "start-limit-hit"})
-# Not KILL, which comes from outside the program (systemd 257, unit.c: unit_log_process_exit).
+# Not KILL, which comes from outside the program. The wording is that in tests/data/field/c-crashed.json.
 _SIGNAL = r"(?:Main|Control) process exited, code=(?:killed|dumped), status=\d+/(?:SEGV|ABRT|BUS|ILL|FPE|TRAP|SYS)$"
-# Linux, arch/x86: show_signal_msg in mm/fault.c, and show_signal in kernel/traps.c.
+# As for a crash of QEMU, in `pve.guests.exits`.
 _FAULT = r"\[\d+\]:? (?:segfault|general protection|trap )"
 _FILE = re.compile(r" in ([\w.+-]+)\[")
 
