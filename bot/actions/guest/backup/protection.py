@@ -111,7 +111,10 @@ def _count_protected(backup: NodeBackup, guest: Selected) -> int:
 _PROTECTED = Text(
     "Nothing is pruned. The new backup of {guests} is protected, so it displaces no other and stays until it is removed",
     code="guest.backup-protected",
-    traits=FindingTrait.CAUTION | FindingTrait.NEVER_MERGED | FindingTrait.SHOWN_TO_DELEGATES,
+    traits=FindingTrait.DESCRIBES_RUN
+    | FindingTrait.CAUTION
+    | FindingTrait.NEVER_MERGED
+    | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _REMOVE = Text(
     "To remove it later, in Proxmox VE: storage {storage}, Backups, Change Protection, then Remove"
@@ -119,7 +122,10 @@ _REMOVE = Text(
 _UNPROTECTED = Text(
     "Nothing is pruned. The new backup of {guests} displaces no other on {storage}, so it is not protected",
     code="guest.backup-kept",
-    traits=FindingTrait.CAUTION | FindingTrait.NEVER_MERGED | FindingTrait.SHOWN_TO_DELEGATES,
+    traits=FindingTrait.DESCRIBES_RUN
+    | FindingTrait.CAUTION
+    | FindingTrait.NEVER_MERGED
+    | FindingTrait.SHOWN_TO_DELEGATES,
 )
 _DISPLACES = Text(
     "The retention on {storage} would delete another backup of {guests} early, because the new one cannot be "
