@@ -12,7 +12,7 @@ from bot.demo.cluster.model.layout import Layout
 from bot.demo.cluster.model.pve import GuestSnapshot
 from bot.demo.cluster.model.state import ClusterState, QnetdHostState
 from bot.demo.cluster.workloads import _BACKUP_JOB, _NFS, _ZFS, STORAGE
-from tests.drills.people import DELEGATION_FEATURES, TEAM_TAG
+from tests.drills.people import DELEGATION_FEATURES, OTHER_TEAMS_GUEST, TEAM_TAG
 from tests.support.builders import NOON_US
 
 FEATURES = ("qdevice", "ha", "replication", "bmcs")
@@ -132,7 +132,7 @@ def build_cluster(description):
 def _with_team_tags(guests, features):
     if set(features).isdisjoint(DELEGATION_FEATURES):
         return guests
-    return [guest if guest.id == 100 else replace(guest, tags=(TEAM_TAG,)) for guest in guests]
+    return [guest if guest.id == OTHER_TEAMS_GUEST else replace(guest, tags=(TEAM_TAG,)) for guest in guests]
 
 
 def _with_local_guest(state, features):

@@ -48,7 +48,7 @@ from tests.drills.deployment import Deployment, find_buttons, find_request_butto
 from tests.drills.held_runs import HeldRuns
 from tests.drills.oracle import DrillFailedError, Limit, Oracle
 from tests.drills.overlaps import check_order, check_overlap, check_wait
-from tests.drills.people import DELEGATE
+from tests.drills.people import DELEGATE, OTHER_TEAMS_GUEST
 from tests.drills.people import REQUESTER as OPERATOR
 from tests.drills.readers import Readers
 from tests.drills.review import Review
@@ -193,12 +193,13 @@ class Drill:
         return request_id in self._current_results
 
     def _look(self):
-        replies = self._unread_replies
         is_after_review = self.script[-2] == "review"
-        if self.deployment.delegations and is_after_review:
-            replies += self._readers.ask_as_delegate(self.oracle.find_down_guests()[:1] or [200])
-        self._readers.look(replies, self._current_alerts, is_thorough=is_after_review)
+        self._readers.look(self._unread_replies, self._current_alerts, is_thorough=is_after_review)
         self._unread_replies = []
+        if self.deployment.delegations and is_after_review:
+            self._readers.look_as_delegate(
+                [vmid for vmid in self.oracle.find_down_guests() if vmid != OTHER_TEAMS_GUEST]
+            )
 
     def _move_by_hand(self, vmid, node):
         self._outdate()

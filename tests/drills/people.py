@@ -12,6 +12,7 @@ DELEGATE, TEAMMATE = (make_user(name, "devs") for name in ("dana", "erin"))
 OPERATORS = (REQUESTER, APPROVER)
 EVERYONE = (*OPERATORS, DELEGATE, TEAMMATE)
 TEAM_TAG = "dev"
+OTHER_TEAMS_GUEST = 100
 # Without these, a delegate's results and Undo lines lead to commands that only an operator may request.
 _WAYS_BACK = frozenset({"guest start", "guest delsnapshot", "guest rollback"})
 _ACTIONS = {"delegates": frozenset(DELEGABLE), "few-rights": frozenset(DELEGABLE) - _WAYS_BACK}

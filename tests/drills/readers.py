@@ -72,9 +72,11 @@ class Readers:
             for user in self._people:
                 self._press_all(self._render_home(user), is_current=False)
 
-    def ask_as_delegate(self, vmids):
-        lines = ["help", "guests", *(f"guests {vmid}" for vmid in vmids)]
-        return [(line, DELEGATE, self._presses.run(line, DELEGATE)) for line in lines]
+    def look_as_delegate(self, down_vmids):
+        """The details of a guest that runs offer its changes untried, because that would cost a healthy cluster reads."""
+        for line in ("help", "guests", f"guests {down_vmids[0] if down_vmids else 200}"):
+            reply = self._render_reply(line, DELEGATE, self._presses.run(line, DELEGATE))
+            self._press_all(reply, is_current=bool(down_vmids) or line == "guests")
 
     def _render_home(self, user):
         with patch.object(HistoryService, "recent", lambda *_args, **_options: ()):  # slow, and without buttons
@@ -196,7 +198,9 @@ class Readers:
                 is_later = later.created_us >= request.ended_us and later.ended_us > request.ended_us
                 if is_later and later.cluster == request.cluster:  # after a rename, old buttons name no cluster
                     gone[without_cluster(later.plan.line)] = f"{later.id} has done that"
-            offered = self._list_changes(view) | {button.value for button in self._find_undo(view)}
+            offered = self._list_changes(view)
+            if request.plan.subcommand == "snapshot":  # any other Undo stays on its card as a record
+                offered |= {button.value for button in self._find_undo(view)}
             for line in sorted(offered & gone.keys()):
                 raise DrillFailedError("stale button", f"{self._describe(view)} offers `{line}`, but {gone[line]}")
 
