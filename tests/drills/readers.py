@@ -8,6 +8,7 @@ from unittest.mock import patch
 from bot.approvals.request import State
 from bot.commands.replies.suggestions import list_commands
 from bot.commands.syntax.parser import parse
+from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import UserError
 from bot.core.times.parsing import Calendar
 from bot.core.wording.slash_command import slash_command
@@ -164,6 +165,8 @@ class Readers:
             answer = self._presses.admit(line, user)
         else:
             answer = self._run(line, user)
+            if button.action_id == _UNDO and _awaits_node(answer):
+                return
             if is_current and (is_operator(user) or answer.blocked):
                 self._drill.judge_button(line, self._describe(view), answer)
                 return
@@ -220,6 +223,13 @@ class Readers:
         raise DrillFailedError(
             "refused button", f"{self._describe(view)} offers {user.name} {button}: {refusal.render('en')}"
         )
+
+
+def _awaits_node(answer):
+    """Return whether only an absent node is in the way. A dead node's removal, say, is undone after its repair."""
+    return answer.blocked and all(
+        finding.has(FindingTrait.NODE_ABSENT) for finding in answer.report.findings if finding.blocks
+    )
 
 
 def _describe_situation(request):
