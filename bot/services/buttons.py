@@ -12,7 +12,7 @@ from dataclasses import dataclass, field, replace
 from functools import cache, cached_property, partial
 
 from bot.approvals.decisions import BreakGlassPolicy, decide
-from bot.approvals.delegation_record import record_of
+from bot.approvals.delegation_record import DelegatedGuest, record_of
 from bot.approvals.messages import Interaction, InteractionType
 from bot.approvals.request import Request
 from bot.cluster.changes.approved_guests import ApprovedGuests
@@ -20,6 +20,7 @@ from bot.commands.delegation.guests import PooledGuest
 from bot.commands.processor import CommandProcessor
 from bot.commands.replies.command_rights import CommandRights, GuestSource
 from bot.commands.replies.suggestions import list_commands
+from bot.core.guest_profile import GuestProfile
 from bot.core.i18n import Language, Text, UserError, per_language
 from bot.core.identity import Account, MembershipStatus, User, assume_unknown_groups
 from bot.core.plan import Plan
@@ -196,7 +197,7 @@ def _list_guests(plan: Plan) -> Sequence[PooledGuest]:
     if plan.action != "guest":
         return ()
     record = record_of(plan)
-    sources = [*plan.profiles, *(record.guests if record else ())]
+    sources: list[GuestProfile | DelegatedGuest] = [*plan.profiles, *(record.guests if record else ())]
     guests = {}
     for guest in ApprovedGuests.from_stored(plan.preconditions).guests:
         pool = ""

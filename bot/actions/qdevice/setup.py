@@ -13,7 +13,7 @@ from bot.cluster.conf.lint.quorum import QDEVICE_CONFLICTS
 from bot.cluster.host.network.reachability import Port, PortState
 from bot.cluster.host.ssh_trust import LOGIN, LoginStatus
 from bot.cluster.quorum.qdevice import NSS_DB
-from bot.cluster.quorum.qnetd_evidence import QNETD_PORT, explain_dropped_packets
+from bot.cluster.quorum.qnetd_evidence import QNETD_PORT, QnetdCause, explain_dropped_packets
 from bot.core.action import CodeBlock, Finding, Json, Report, Severity, Step, Votes, blocker
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, suggest
@@ -124,6 +124,7 @@ def _check_port(args: SetupArgs, standing: QdeviceState) -> Iterator[Finding]:
     for state, nodes in evidence.group_nodes(sorted(paths.by_node), port).items():
         if state in {None, PortState.OPEN} or (args.prepare and state is PortState.REFUSED and needs_start):
             continue
+        cause: QnetdCause | None
         if args.prepare and needs_start:  # the plan would start qnetd, but its port would stay out of reach
             cause = explain_dropped_packets(port, nodes)
         else:

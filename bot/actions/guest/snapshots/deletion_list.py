@@ -51,7 +51,8 @@ class DeletionList(ListRequest):
     @classmethod
     def narrow(cls, args: delete.DeletionArgs, parts: Sequence[GuestPart]) -> delete.DeletionArgs:
         selection = SnapshotSelection.of((name_guest(part.guest), part.args.snapshot) for part in parts)
-        return replace(super().narrow(args, parts), snapshot=selection)
+        narrowed: delete.DeletionArgs = super().narrow(args, parts)
+        return replace(narrowed, snapshot=selection)
 
     def is_in_wanted_state(self, guest: Selected) -> bool:
         subject = GuestWithSnapshots(guest)

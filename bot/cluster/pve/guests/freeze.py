@@ -19,11 +19,12 @@ from bot.core.action import CommandResult, Finding, ParseError, Severity, Subjec
 from bot.core.command_patterns import TASK_LOG, CommandPattern
 from bot.core.finding_traits import FindingTrait
 from bot.core.guest_selector import guest_type
-from bot.core.i18n import Suggestion, Text
+from bot.core.i18n import Text
 from bot.core.masks import Masks
 from bot.core.names import NodeName
 from bot.core.output.failure_cause import is_labelled, message_lines, shorten, without_label
 from bot.core.wording.guest_label import guest_label
+from bot.core.wording.suggestion import Suggestion
 
 FREEZE_LINES = (
     "freez|thaw|Agent is not running|command socket|^command failed: |^snapshot create failed|^ERROR: "
