@@ -120,6 +120,18 @@ def test_snapshot_of_an_earlier_sync_keeps_the_warning_about_a_recovery():
     assert "schedule-now" not in fix
 
 
+@pytest.mark.parametrize("is_recovered", [False, True])
+def test_snapshot_of_another_job_from_this_node_shows_no_recovery(is_recovered):
+    site = failed(TIMED_OUT, last_sync=0).with_login(TIMED_OUT)
+    files, path = site.states["pve01"]["files"], ReplicationStates.ARGV[-1]
+    jobs = json.loads(files[path])["192"] | {"local/pve03": {"last_sync": NOW - 300, "last_try": NOW - 300}}
+    files[path] = json.dumps({"192": jobs})
+    names = [f"192-1_{NOW - 300}", *([f"192-0_{NOW - DAY_S}"] if is_recovered else [])]
+    site.with_snapshots("".join(f"tank/vm-192-disk-0@__replicate_{name}__\n" for name in names))
+    ((_, fix),) = site.findings("status")
+    assert ("replication disable 192-0" in fix, "schedule-now" in fix) == (is_recovered, not is_recovered)
+
+
 def test_refused_reads_are_named_and_prove_nothing():
     site = failed(TIMED_OUT, last_sync=0)
     site.refuses_followups = True

@@ -40,16 +40,18 @@ class ReplicationEvidence(FactGroup):
         """Return None if the run's process was not checked, or the run has ended since the state was read."""
         return self.processes.by_node.get(source, SyncProcesses()).is_alive.get((guest, target))
 
-    def rules_out_recovery(self, source: NodeName, guest: int, state: JobState) -> bool:
-        """Return whether the guest's disks have no snapshot of an earlier sync.
+    def rules_out_recovery(self, source: NodeName, guest: int, states: ReplicationStates) -> bool:
+        """Return whether the guest's disks have only the snapshots of the runs in the source's own `states`.
 
         A recovered guest runs on its former replica, which keeps those until a sync succeeds (Replication.pm: prepare).
         """
         listing = self.snapshots.by_node.get(source)
         if listing is None:
             return False
+        jobs = [state for (vmid, _), state in states.by_job.items() if vmid == guest]
+        own_runs_s = {at_s for state in jobs for at_s in (state.last_try_s, state.last_sync_s)}
         for snapshots in listing.by_dataset.values():
-            if any(snapshot.guest == guest and snapshot.at_s != state.last_try_s for snapshot in snapshots):
+            if any(snapshot.guest == guest and snapshot.at_s not in own_runs_s for snapshot in snapshots):
                 return False
         return True
 

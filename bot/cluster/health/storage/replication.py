@@ -153,7 +153,8 @@ def _may_follow_recovery(facts: Facts, source: NodeName, lag: _Lag) -> bool:
     is_on_record = any(lag.job.id in disk.jobs for disk in facts.views.measures.disks_on(lag.job.target))
     if is_on_record or _NO_BASE in lag.state.error or _is_down(facts, lag.job.target):
         return True
-    return not facts.replication_evidence.rules_out_recovery(source, lag.job.guest, lag.state)
+    states = facts.replication_states.by_node[source]
+    return not facts.replication_evidence.rules_out_recovery(source, lag.job.guest, states)
 
 
 def _is_down(facts: Facts, node: NodeName) -> bool:
