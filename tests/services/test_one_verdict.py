@@ -203,3 +203,14 @@ def test_report_on_a_node_shows_its_problems_from_the_last_poll(engine, line):
     assert (report.level, report.headline.code) == (Severity.BAD, "service.not-running")
     assert [finding.code for finding in report.findings].count("service.not-running") == 1
     assert "service.not-running" not in codes_of(read(fleet, line.format("pve01")))
+
+
+@pytest.mark.parametrize("line", ["nodes pve03", "tasks pve03", "guests --node pve03"])
+def test_report_on_a_node_that_is_back_ignores_the_poll_from_its_outage(engine, line):
+    nodes = nodes_of()
+    fleet = build_fleet(engine, nodes)
+    healthy = nodes.cluster.situation
+    nodes.cluster.power("pve03", "off")
+    assert "off pve03" in [issue.about for issue in fleet.poll().troubles]
+    nodes.cluster.change(lambda _state: healthy)
+    assert read(fleet, line).level is not Severity.BAD

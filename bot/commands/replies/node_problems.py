@@ -52,6 +52,12 @@ def explain_absence(report: Report, node: NodeName, observation: Observation, *,
     return with_node_problems(report, node, [absence])
 
 
+def is_quorate_member(node: NodeName, observation: Observation) -> bool:
+    """Return whether the node itself has just said so. Not every read asks."""
+    members = results_by_fact(observation.facts).get(Members, NOT_QUERIED).by_node.get(node)
+    return bool(members and members.cluster and members.quorate) and not _is_out(node, observation.facts)
+
+
 def _is_out(node: NodeName, facts: Any) -> bool:
     """Go by the node's own answers. pmxcfs lists no cluster if corosync has not run since it started."""
     results = results_by_fact(facts)

@@ -14,7 +14,7 @@ from bot.commands import policy
 from bot.commands.processor import CommandProcessor
 from bot.commands.reads.collectors import Observation
 from bot.commands.reads.read_log import LoggedRead, collecting_reads, log_read
-from bot.commands.replies.node_problems import find_subject_node
+from bot.commands.replies.node_problems import find_subject_node, is_quorate_member
 from bot.commands.syntax.parser import Command, parse
 from bot.core.action import Report, Severity
 from bot.core.i18n import Text, UserError
@@ -110,6 +110,9 @@ class OverviewService:
         name = observation.cluster.name
         snapshot = self.monitor.snapshots.last().get(name) if node else None
         if node is None or snapshot is None or self._has_run_since(name, snapshot):  # that run may have been the repair
+            return report
+        was_out = any(issue.about == f"{OFF} {node}" for issue in snapshot.troubles)
+        if was_out and is_quorate_member(node, observation):  # it has returned since that poll
             return report
         state = self._build_state(name, self.permissions_of(who), snapshot, HourlyFacts())
         return complete_node_report(report, node, state)
