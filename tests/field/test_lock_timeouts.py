@@ -95,3 +95,14 @@ def test_parallel_clones_waited_for_each_other(site, error, rivals):
     result = run(site, "tasks")
     parts = {name: value for part in result.finding(TIMEOUT).text.parts() for name, value in part.values.items()}
     assert (result.report.level, parts["storage"], parts["n"]) == (Severity.NOTE, "nas", rivals)
+
+
+@pytest.mark.parametrize("change", ["reboot", "shutdown"])
+def test_card_of_a_change_that_would_wait_for_the_lock_names_its_holder(site, change):
+    site.task("qmreboot:560", 540, node="pve03")
+    assert HELD not in run(site, f"guest {change} 560").codes
+    time_out(site)
+    result = run(site, f"guest {change} 560")
+    assert not result.refused
+    assert "guest shutdown 560 --force" in result.finding(HELD).fix.render("en")
+    assert HELD not in run(site, "guest shutdown 560 --force").codes

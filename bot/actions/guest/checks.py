@@ -10,11 +10,15 @@ from bot.cluster.fitness import Part
 from bot.cluster.ha.checks import CLEAR_WHILE_RUNNING
 from bot.cluster.ha.status import ERROR
 from bot.cluster.health.changes import Dependencies, check_dependencies
+from bot.cluster.health.evidence import without_evidence
+from bot.cluster.health.guests.held_locks import find_held_locks
 from bot.cluster.health.inquorate_guests import warn_of_forcing
+from bot.cluster.health.task_reads import by_node_clocks
 from bot.cluster.operations.evacuate import refusals
 from bot.cluster.operations.evacuate.checks import COMMAND, STATUS, WAIT, WHERE_SERVICES, WHICH_SERVICES
 from bot.cluster.operations.start_check import check_own_start
 from bot.cluster.placement.obstacles import host_obstacle
+from bot.cluster.pve.tasks.history import TaskHistory
 from bot.cluster.pve.usage import FAILED_STATES
 from bot.core.action import Finding, Severity, as_context, blocker
 from bot.core.finding_traits import FindingTrait
@@ -142,6 +146,16 @@ def warn_of_rearming(guest: Selected, *, will_run: bool) -> Iterator[Finding]:
         if (state in {"stopped", "disabled"}) == will_run:
             text = _HA_WILL_STOP if will_run else _HA_WILL_START
             yield Finding(Severity.WARNING, text.format(guest=guest.label, state=state))
+
+
+def warn_of_held_lock(guest: Selected) -> list[Finding]:
+    """Name what has made other tasks time out on the guest's lock. It may have ended before the change runs."""
+    health = guest.facts.health
+    findings = []
+    for finding in find_held_locks(health, by_node_clocks(health, health.read(TaskHistory))):
+        if guest.id in finding.subject.guests and guest.node in finding.subject.nodes:
+            findings.append(replace(finding, text=without_evidence(finding.text), command=""))
+    return as_context(findings)
 
 
 def boot_warnings(guest: Selected) -> list[Finding]:

@@ -63,6 +63,7 @@ def _check_running(guest: Selected) -> Iterator[Finding]:
 def _describe(guest: Selected, timeout_s: int) -> Iterator[Finding]:
     longest_s = longest_shutdown_s(guest.tool, timeout_s)
     yield Finding(Severity.WARNING, DOWNTIME.format(guest=guest.label, seconds=longest_s))
+    yield from checks.warn_of_held_lock(guest)
     if longest_s > timeout_s:
         yield Finding(Severity.NOTE, shutdown.WAITS_TWICE.format(seconds=timeout_s))
     if guest.is_ha:

@@ -61,7 +61,8 @@ def check(args: ShutdownArgs, facts: Facts) -> list[Finding]:
     if refused:
         return refused
     balanced = check_balancer(guest.facts.model, without=[guest.sid])
-    return [*no_start, *_describe(guest, args), *_check_earlier_shutdowns(guest), *balanced]
+    held = [] if timed_force.is_timed(args) else checks.warn_of_held_lock(guest)
+    return [*no_start, *_describe(guest, args), *held, *_check_earlier_shutdowns(guest), *balanced]
 
 
 def _check_earlier_shutdowns(guest: Selected) -> list[Finding]:

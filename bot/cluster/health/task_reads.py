@@ -19,7 +19,7 @@ def recent_tasks(facts: Facts) -> dict[NodeName, TaskHistory]:
     return by_node_clocks(facts, facts.read(RecentTasks))
 
 
-def by_node_clocks(facts: Facts, tasks: PerNode[RecentTasks]) -> dict[NodeName, TaskHistory]:
+def by_node_clocks[T: TaskHistory](facts: Facts, tasks: PerNode[T]) -> dict[NodeName, TaskHistory]:
     """Return the tasks of the nodes in the main partition, with `asked_at_s` by each node's own clock."""
     return {
         node: replace(history, asked_at_s=facts.node_time_s(node, history.asked_at_s * SECOND_US))
