@@ -34,7 +34,7 @@ def describe_scope(scope: Scope) -> tuple[tuple[Text, Cell], ...]:
 
 
 def summarize_scope(scope: Scope) -> tuple[tuple[Text, Cell], ...]:
-    """Describe the work for a card. Its title has the start, and the full plan has what is the same in every rollout."""
+    """Describe the work for the form. Its title has the start, and the full plan has what is the same in every rollout."""
     rows: tuple[tuple[Text, Cell], ...] = (
         (ORDER, list_nodes([work.node for work in scope.nodes], " → ")),
         (SOAK, "" if scope.soak_s == DEFAULT_SOAK_S else _describe_soak(scope)),
@@ -42,6 +42,13 @@ def summarize_scope(scope: Scope) -> tuple[tuple[Text, Cell], ...]:
         (REBOOTS, _describe_reboots(scope)),
     )
     return tuple(row for row in rows if row[1])
+
+
+def outline_scope(scope: Scope) -> tuple[tuple[Text, Cell], ...]:
+    """Describe the work for a card, whose title has the reboots. Every approver sees the packages in the form."""
+    rows = [row for row in summarize_scope(scope) if row[0] not in (PACKAGES, REBOOTS)]
+    kernels = _list_kernels(scope)
+    return (*rows, (_KERNEL, kernels)) if kernels else tuple(rows)
 
 
 def with_start(plan: Plan) -> Text:
@@ -170,9 +177,13 @@ def _package_rows(scope: Scope) -> Iterator[tuple[Text, Cell]]:
     yield REMOVED, abbreviate(sorted({change.name for change in changes if not change.new}))
 
 
+def _list_kernels(scope: Scope) -> str:
+    return abbreviate(sorted({work.kernel for work in scope.nodes if work.reboots and work.kernel}), 3)
+
+
 def _describe_reboots(scope: Scope) -> Text:
     rebooted = [work for work in scope.nodes if work.reboots]
-    kernels = abbreviate(sorted({work.kernel for work in rebooted if work.kernel}), 3)
+    kernels = _list_kernels(scope)
     text = (INTO_KERNEL if kernels else REBOOTED) if rebooted else NO_REBOOT
     return text.format(count=len(rebooted), n=len(scope.nodes), kernel=kernels)
 
@@ -223,6 +234,7 @@ SAME_COUNT = Text("{n} per node: {names}")
 VARYING_COUNT = Text("{least} to {n} per node: {names}")
 REMOVED = Text("Removed packages")
 REBOOTS = Text("Reboots")
+_KERNEL = Text("Kernel")
 REBOOTED = Text("{count} of {n} {n:node|nodes}")
 INTO_KERNEL = Text("{count} of {n} {n:node|nodes}, into kernel {kernel}")
 NO_REBOOT = Text("no node")

@@ -410,8 +410,8 @@ def _render_rollout_body(request: Request, children: Sequence[Request], language
         return block_kit.merge_rich_text([*nodes, *downtime, *render_lasting_risks(plan, language)])
     downtime, work, effects = (
         render_downtime(plan, language),
-        render_work(plan, language),
-        render_effects(plan, language, with_undo=may_undo(request)),
+        render_work(plan, language, is_abridged=True),
+        render_effects(plan, language, with_undo=False),  # it is the same for every rollout, and the form has it
     )
     room -= length([*downtime, *work, *effects])
     risks = render_first_risks(plan, language, room)

@@ -13,7 +13,7 @@ from bot.commands.plans.guest_profiles import summarize_profiles
 from bot.commands.plans.step_commands import changed_files, is_scripted
 from bot.commands.plans.summary import StepGroup, describe_quorum, fold_findings, group_steps
 from bot.commands.plans.whole_commands import format_calls, list_calls
-from bot.commands.rollout.format import summarize_scope, summarize_window, with_start
+from bot.commands.rollout.format import outline_scope, summarize_scope, summarize_window, with_start
 from bot.commands.rollout.status import is_scheduled
 from bot.core.action import Cell, CodeBlock, Finding, Json, Severity, Step
 from bot.core.finding_traits import FindingTrait
@@ -109,9 +109,10 @@ def render_risks(plan: Plan, language: Language, *, is_crowded: bool = False) ->
     return blocks
 
 
-def render_work(plan: Plan, language: Language) -> list[Block]:
+def render_work(plan: Plan, language: Language, *, is_abridged: bool = False) -> list[Block]:
     """Render a rollout's nodes and packages. Like the steps of other plans, they follow the risks."""
-    return block_kit.pairs(summarize_scope(plan.scope), language) if plan.scope else []
+    describe = outline_scope if is_abridged else summarize_scope
+    return block_kit.pairs(describe(plan.scope), language) if plan.scope else []
 
 
 def render_first_risks(plan: Plan, language: Language, room: int) -> list[Block]:

@@ -169,6 +169,14 @@ def test_a_deletion_still_says_that_it_is_final(render):
     )
 
 
+def test_rollout_leaves_to_its_form_what_every_update_has():
+    request = pending_request(ROLLOUT)
+    assert count_words(card(request)) <= 125
+    assert labels(request, "bob")[0] != "Approve"  # nobody approves it without the form
+    for words in ("Packages: 8 per node", "Reboots: 3 of 3 nodes", "not rolled back"):
+        assert (words in card(request), words in form(request)) == (False, True)
+
+
 def test_rollout_states_its_offline_node_and_its_quorum_once():
     text = card(pending_request(ROLLOUT))
     assert (text.count("pve04"), text.count("Quorum")) == (1, 1)

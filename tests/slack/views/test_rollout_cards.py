@@ -54,7 +54,8 @@ def test_card_and_form_of_32_nodes_and_1000_guests_fit_a_phone(language):
         assert len(text) <= PHONE
         assert lint_blocks(blocks, surface) == []
         assert all(f"pve{number:02}" in text for number in range(1, 33))
-        assert all(part in text for part in ("Europe/Paris", "pve-manager", "(+288)", "(+388)", "6.17.4-2-pve"))
+        assert all(part in text for part in ("Europe/Paris", "(+288)", "(+388)", "6.17.4-2-pve"))
+        assert ("pve-manager" in text) == (surface == "modal")
         assert "101 (web)" in text
 
 
@@ -66,6 +67,14 @@ def test_full_plan_lists_every_guest_package_and_host_key():
     assert all(str(vmid) in text for vmid in range(100, 1100))
     assert all(line in text for line in parent.plan.scope.nodes[0].packages)
     assert all(host.fingerprint in text for host in parent.plan.scope.hosts)
+
+
+def test_card_names_the_packages_that_are_removed():
+    parent = rollout(state=State.PENDING)
+    nodes = tuple(replace(work, packages=("ifupdown2 3.3.0 -> (none)",)) for work in parent.plan.scope.nodes)
+    plan = replace(parent.plan, scope=replace(parent.plan.scope, nodes=nodes))
+    text = blocks_text(render_card(replace(parent, plan_text=plan.text), NOON_US, "en").blocks)
+    assert "Removed packages: ifupdown2" in text
 
 
 def test_many_warnings_are_counted_on_the_card_and_listed_in_the_form():
