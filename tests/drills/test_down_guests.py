@@ -112,3 +112,9 @@ def test_container_that_a_drain_keeps_down_is_a_problem_until_the_undo(line, und
     go_on(drill, f"type {undo} pve02; {RUN}")
     assert (drill.request.state, drill.oracle.find_down_guests()) == (State.SUCCEEDED, [])
     assert go_on(drill, "wait 60; review").statistics["reviews by status", "good"] == 1
+
+
+def test_affinity_rule_does_not_move_a_container_that_cannot_be_drained():
+    drill = play(f"4 ha stopped together=ct:201,vm:302; undrainable 201; type reboot pve02 --minutes 2; {RUN}")
+    assert drill.request.state is State.FAILED
+    assert drill.oracle.history.homes[201] == "pve02"

@@ -92,6 +92,8 @@ def _migrate(state: ClusterState, master: str, sid: str, target: str, clock: flo
     ends_work = all(node in state.members(master) and state.has_pmxcfs(node) for node in (source, target))
     if source == target or not (ends_work and state.has_lrm(source) and state.can_write(master, clock)):
         return state
+    if sid in ha.find_retries(state, master):  # a rule's migration fails like that of the drain
+        return state
     _, state = move_by_ha(sid, target, state, master, clock)
     manager = state.pve_of(master).ha
     return pmxcfs.write(state, master, ha=replace(manager, own_moves=(*manager.own_moves, (clock, sid, target))))
