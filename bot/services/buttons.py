@@ -91,7 +91,9 @@ class ButtonGate:
         if self.workflow is None:
             return None
         user = self.reader or _stand_in(_SOMEBODY, self._configured_groups)
-        return CommandRights(self.workflow, user, self.channel, self.find_guests)
+        # An alert or a shared report does not know the pools and tags, and any team may read it.
+        find_guests = self.find_guests if self.reader or self.stored else None
+        return CommandRights(self.workflow, user, self.channel, find_guests)
 
     # Requests
 

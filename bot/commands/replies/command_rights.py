@@ -19,12 +19,15 @@ GuestSource = Callable[[ClusterName], Sequence[KnownGuest]]
 
 @dataclass(frozen=True)
 class CommandRights:
-    """One user's rights in one conversation, which chooses the cluster for a command that names none."""
+    """One user's rights in one conversation, which chooses the cluster for a command that names none.
+
+    Without `find_guests`, a delegation counts for any guest.
+    """
 
     pipeline: CommandPipeline[Cluster]
     user: User
     channel: str | None
-    find_guests: GuestSource
+    find_guests: GuestSource | None
 
     def may_run(self, line: str, cluster: str = "") -> bool | None:
         """Return None for a line that is no command as it stands, such as one with a placeholder."""
@@ -48,7 +51,7 @@ class CommandRights:
             command = replace(command, cluster=ClusterName(default_cluster))
         pipeline = self.pipeline.for_user(self.user)
         cluster = pipeline.chooser.find(command.cluster, self.channel)
-        read_guests = partial(self.find_guests, cluster) if cluster and is_complete else None
+        read_guests = partial(self.find_guests, cluster) if self.find_guests and cluster and is_complete else None
         try:
             pipeline.admit_offered(self.user, command, cluster, read_guests)
         except UserError:

@@ -1,10 +1,14 @@
 """A private view has only the buttons that its reader may press, and a shared one those that somebody may."""
 
 import json
+from dataclasses import replace
 
 from bot.approvals.repository import Card
 from bot.approvals.request import Trigger
+from bot.core.identity import Account
 from bot.demo.slack.people import Person
+from bot.slack.outbound.button_screen import ButtonScreen
+from bot.slack.views.block_kit import command_button
 from tests.slack.delegates.helpers import DELEGATE, TEAMMATE, ask, open_delegated_bot, request
 from tests.slack.private_bot import CHANNEL, OPERATOR, READER
 
@@ -59,6 +63,28 @@ async def test_each_copy_of_a_card_has_its_readers_buttons(local_slack, tmp_path
         of_operator = await bot.request("guest shutdown 100")
         assert "break_glass" in buttons(bot, of_operator, CHANNEL)
         assert "break_glass" not in buttons(bot, of_operator, READER)
+
+
+async def test_alert_keeps_only_the_changes_that_somebody_may_request(local_slack, tmp_path):
+    async with open_delegated_bot(local_slack, tmp_path) as bot:
+        services = bot.parts.services
+        configured = services.handler.buttons
+        without_operators = [rule for rule in configured.workflow.rules if not rule.groups]
+        delegates_only = replace(configured, workflow=replace(configured.workflow, rules=without_operators))
+        start, reboot = (
+            command_button(line, "pve-prod", "en")[0].block for line in ("guest start 101", "reboot pve01")
+        )
+        for gates, kept in ((configured, [start, reboot]), (delegates_only, [start])):
+            screen = ButtonScreen(gates, services.requests, lambda: 0)
+            assert screen.apply_shared({"blocks": [start, reboot]})["blocks"] == kept
+
+
+async def test_only_an_operator_is_offered_meant_to_be_off(local_slack, tmp_path):
+    async with open_delegated_bot(local_slack, tmp_path) as bot:
+        handler = bot.parts.services.handler
+        for user, is_offered in ((OPERATOR, True), (DELEGATE, False)):
+            gate = handler.buttons.gate_for_account(Account("T0LOCAL", user), 0)
+            assert gate.may_run("guests dismiss 101 --cluster pve-prod") is is_offered
 
 
 async def test_replies_and_undo_name_only_what_is_delegated(local_slack, tmp_path):
