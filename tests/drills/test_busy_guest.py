@@ -166,7 +166,7 @@ def test_repeated_start_shows_the_queued_one():
     drill, _ = hold(SNAPSHOTS, "guest shutdown 200")
     queued = queue(drill, "guest start 200")
     drill.play("type guest start 200")
-    assert drill.answer.duplicate.request.id == queued
+    assert drill.answer.duplicate.id == queued
 
 
 def test_shutdown_of_another_guest_or_a_pending_one_lets_no_start_queue():
