@@ -84,7 +84,7 @@ class InboundCommand:
         view_id: The modal that shows the reply, for a button outside a conversation.
         left_out: The quoted, struck-through and further text of a typed message, which is no part of `line`.
         has_further_lines: Whether some of that is neither quoted nor struck through.
-        shown_us: When the message was posted whose command button was pressed; 0 for anything else.
+        shown_us: When a pressed button's message was posted, or the request that it repeats was made; otherwise 0.
     """
 
     key: str

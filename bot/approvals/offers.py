@@ -6,7 +6,7 @@ from bot.approvals.deleted_snapshots import has_taken, list_deleted
 from bot.approvals.next_steps import NextStep
 from bot.approvals.repository import QueueEntry
 from bot.approvals.request import Request, State
-from bot.core.claims import vmid_of
+from bot.core.claims import ClaimType, vmid_of
 from bot.core.plan import Plan
 from bot.core.units import HOUR_US
 
@@ -39,6 +39,12 @@ def after_deletion(earlier: Request, later: Request) -> Request:
     return replace(earlier, overtaken_by=later.id) if has_taken(earlier, list_deleted(later)) else earlier
 
 
+def has_thawed(run: Request) -> bool:
+    """Return whether the run has ended a freeze, which is reason enough for a guest to ignore a shutdown."""
+    claims = run.plan.claims
+    return run.state is State.SUCCEEDED and claims is not None and claims.type is ClaimType.THAW
+
+
 def _overtakes(later: Request, earlier: Request) -> bool:
     """Return whether the earlier result no longer describes its guest or node."""
     if later.plan.command and later.plan.command == earlier.plan.command:
@@ -68,4 +74,5 @@ def _is_obsolete(step: NextStep, later: Request, *, is_overtaken: bool) -> bool:
         return is_overtaken
     changed = {vmid_of(key) for key in QueueEntry.of(later).guests}
     changes_state = is_overtaken or not later.plan.guest_effect.keeps_state
-    return changes_state and not changed.isdisjoint(step.parsed.guests)
+    ends_hang = step.parsed.forces_guests and has_thawed(later)
+    return (changes_state or ends_hang) and not changed.isdisjoint(step.parsed.guests)

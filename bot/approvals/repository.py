@@ -8,7 +8,7 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from hashlib import sha256
-from typing import Protocol
+from typing import Any, Protocol
 
 from bot.approvals.backup_waits import BackupWaits
 from bot.approvals.integrity import RequestEvent
@@ -375,6 +375,12 @@ class RequestRepository(Protocol):
 
     def ended_since(self, cluster: str, since_us: int) -> list[Request]:
         """Return the cluster's requests outside rollouts that have ended since a time, even without running."""
+
+    def find_outside_tasks(self, cluster: str, vmid: int, since_us: int) -> list[Mapping[str, Any]]:
+        """Return the details of the `outside.task` events since then whose UPID may name the guest."""
+
+    def revise_offers(self, cluster: str, revise: Callable[[Request], Request]) -> None:
+        """Store the next steps that `revise` leaves the cluster's recent results, and have their messages updated."""
 
     def events(self, id_: str) -> list[RequestEvent]:
         """Return the request's ledger events, oldest first."""

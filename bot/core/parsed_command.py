@@ -40,6 +40,10 @@ class ParsedCommand:
     guests: frozenset[int] = field(compare=False)
     effect: GuestEffect = field(compare=False)
 
+    @property
+    def forces_guests(self) -> bool:
+        return bool(self.guests) and "force" in self.arguments
+
     def to_json(self) -> dict[str, Any]:
         return {
             "cluster": self.cluster,

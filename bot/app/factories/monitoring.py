@@ -21,6 +21,7 @@ from bot.core.i18n import Text, UserError
 from bot.core.names import ClusterName, NodeName
 from bot.core.units import SECOND_US
 from bot.services.clock import now_us
+from bot.services.lapsed_offers import withdraw_outdated_offers
 from bot.services.monitoring.button_trials import ButtonFilter
 from bot.services.monitoring.health_monitor import HealthMonitor, WatchSettings
 from bot.services.outside.recorder import OutsideRecorder
@@ -87,8 +88,10 @@ def build_health_monitor(
 def build_outside_tasks(monitor: HealthMonitor, engine: Engine) -> Iterator[PeriodicTask]:
     """Yield one task per watched cluster, which records the changes that bypassed the bot. It delays no poll."""
     progress = store.SqlOutsideProgress(engine, now_us)
+    requests = store.SqlRequestRepository(engine, now_us)
     for name, watched in monitor.watched.items():
-        recorder = OutsideRecorder(name, monitor.clusters[name].nodes, progress, now_us, watched.every_us)
+        withdraw = partial(withdraw_outdated_offers, requests, name)
+        recorder = OutsideRecorder(name, monitor.clusters[name].nodes, progress, now_us, watched.every_us, withdraw)
         interval_s = watched.every_s / ATTEMPTS_PER_INTERVAL
         # The delay leaves the logins to the first poll.
         yield PeriodicTask((recorder.record_if_due,), interval_s, start_delay_s=min(interval_s, _MAX_STAGGER_S))

@@ -1,6 +1,6 @@
 """Read what a cluster's nodes have logged, and record the changes that bypassed the bot. Nobody is notified."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 
 import structlog
@@ -23,11 +23,14 @@ _FAILURES_FOR_GAP = 2  # a read may fail once while its node shuts down
 
 @dataclass(frozen=True)
 class OutsideRecorder:
+    """`recorded` is given each round's records, once they are stored."""
+
     cluster: ClusterName
     nodes: NodeReader
     repository: ProgressRepository
     now_us: Callable[[], int]
     every_us: int
+    recorded: Callable[[Sequence[OutsideRecord]], None] = lambda _records: None
 
     def record_if_due(self) -> None:
         """Read the cluster, unless this or another replica has just done so."""
@@ -40,6 +43,7 @@ class OutsideRecorder:
             for record in records
         ]
         self.repository.store(lease, progress, events)
+        self.recorded(records)
 
     def _read(self, stored: Progress) -> tuple[Progress, list[OutsideRecord]]:
         now_s = self.now_us() // SECOND_US

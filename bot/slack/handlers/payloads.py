@@ -97,7 +97,7 @@ def parse_resubmit(body: dict[str, Any], action: dict[str, Any], request: Reques
     _tokens, named_cluster = split_line(line)
     if request.cluster and named_cluster is None:
         line = f"{line} --cluster {request.cluster}"
-    return _build_command(body, key, line, now_us, None)
+    return replace(_build_command(body, key, line, now_us, None), shown_us=request.created_us)
 
 
 def parse_command_button(body: dict[str, Any], action: dict[str, Any], now_us: int) -> InboundCommand:

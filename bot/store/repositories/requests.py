@@ -312,6 +312,23 @@ class SqlRequestRepository:
         with read_tx(self.engine) as connection:
             return self._load_all(connection, _ENDED_IDS, cluster=cluster, since_us=since_us)
 
+    def find_outside_tasks(self, cluster: str, vmid: int, since_us: int) -> list[Mapping[str, Any]]:
+        event = audit_event.c
+        # The concatenation keeps the database on the index of types.
+        query = select(event.body).where(
+            event.kind == EventType.OUTSIDE_TASK,
+            event.at_us >= since_us,
+            event.cluster + "" == cluster,
+            event.body.contains(f":{vmid}:"),
+        )
+        with read_tx(self.engine) as connection:
+            return [parse_detail(body) for body in connection.execute(query).scalars()]
+
+    def revise_offers(self, cluster: str, revise: Callable[[Request], Request]) -> None:
+        with write_tx(self.engine) as connection:
+            self._revise(connection, _select_offering(cluster, self._clock.read(connection)), revise)
+            mark_replies_stale(connection, cluster, self.now_us())
+
     def file(self, submission: Submission, event: Event) -> None:
         """Store a new request together with the event of the command that created it."""
         self.require()
@@ -450,9 +467,10 @@ class SqlRequestRepository:
         is_first_claim = request.state is State.APPROVED and change.moved and change.moved.move is Trigger.CLAIM
         if is_first_claim:
             change = replace(change, passed=_find_passed(connection, request))
-        _compare_and_set(connection, request, _updated_fields(request, change, at_us))
+        fields = _updated_fields(request, change, at_us)
+        _compare_and_set(connection, request, fields)
         if _ends_own_run(request, change):  # before the audit log is locked, as for any other row
-            self._withdraw_offers(connection, request, at_us)
+            self._withdraw_offers(connection, replace(request, state=fields["state"]), at_us)
             self._withdraw_snapshot_undos(connection, request.with_step(change.step))
         _write_vote_and_step(connection, request.id, change)
         output = None
@@ -476,7 +494,8 @@ class SqlRequestRepository:
 
     def _withdraw_offers(self, connection: Connection, later: Request, at_us: int) -> None:
         """Take the buttons that a run has outdated off the cluster's earlier results."""
-        self._revise(connection, _select_offering(later, at_us), partial(offers.after_later_run, later=later))
+        earlier = _select_offering(later.cluster, at_us, but=later.id)
+        self._revise(connection, earlier, partial(offers.after_later_run, later=later))
         mark_replies_stale(connection, later.cluster, self.now_us())
 
     def _withdraw_snapshot_undos(self, connection: Connection, later: Request) -> None:
@@ -510,13 +529,13 @@ def _ends_own_run(request: Request, change: RequestUpdate) -> bool:
     return request.with_step(change.step).may_have_begun
 
 
-def _select_offering(later: Request, at_us: int) -> Select[Any]:
-    """Select the cluster's other recent requests that still have a next step or Request again."""
+def _select_offering(cluster: str, at_us: int, but: str = "") -> Select[Any]:
+    """Select the cluster's recent requests that still have a next step or Request again."""
     can_repeat = table.c.state.in_(sorted(offers.REPEATABLE)) & (table.c.overtaken_by == "")
     return (
         select(table.c.id)
-        .where(table.c.cluster == later.cluster, table.c.state.in_(sorted({State.SUCCEEDED, *offers.REPEATABLE})))
-        .where(table.c.created_us >= at_us - _OFFERS_AGE_US, table.c.id != later.id, ~IS_CHILD)
+        .where(table.c.cluster == cluster, table.c.state.in_(sorted({State.SUCCEEDED, *offers.REPEATABLE})))
+        .where(table.c.created_us >= at_us - _OFFERS_AGE_US, table.c.id != but, ~IS_CHILD)
         .where(can_repeat | table.c.next_steps.is_not(None))
         .order_by(table.c.created_us.desc())
         .limit(_OFFERS_MAX)

@@ -66,6 +66,15 @@ def summarize(changes):
     return [(change.operation, change.guests, change.account, change.keys) for change in changes]
 
 
+def test_records_are_passed_on(site):
+    passed = []
+    site.first.run("qmreset", 100, DANA)
+    for _ in range(2):
+        site.now_s += 60
+        replace(site.recorder(), recorded=passed.extend).record_if_due()
+    assert summarize(passed) == [("reset", (100,), DANA, ())]
+
+
 def test_each_change_is_recorded_once_with_its_account(site):
     upid = site.first.run("qmstop", 100, DANA)
     site.first.log(f"<{TOKEN}> update VM 100: -delete net1,tags -memory 2048")

@@ -7,8 +7,14 @@ from bot.approvals.offers import OFFER_US
 from bot.approvals.request import State
 from bot.core.i18n import Text
 from bot.core.units import SECOND_US
+from bot.services.lapsed_offers import withdraw_outdated_offers
+from bot.slack.handlers.payloads import parse_resubmit
 from bot.slack.views.plan import UNDO
+from bot.store.db.engine import write_tx
+from bot.store.ledger.chain import append_event
 from tests.slack.views.results import site as site  # noqa: PLC0414 - a fixture
+from tests.support.builders import ALICE
+from tests.support.outside_changes import as_event, task
 
 pytestmark = pytest.mark.integration
 
@@ -84,6 +90,66 @@ def test_force_off_of_an_old_message_spares_the_recovered_guest(site, hung):
     shown_us = site.clock()
     site.clock.advance(OFFER_US / SECOND_US)
     assert site.press(line, shown_us).answer.refusal.code == "request.button-too-old"
+
+
+def record_outside(site, *tasks):
+    with write_tx(site.engine) as connection:
+        for each in tasks:
+            append_event(connection, as_event("pve-prod", each), site.clock())
+    withdraw_outdated_offers(site.bot.requests, "pve-prod", tasks)
+
+
+def test_reset_in_proxmox_ends_the_offer_to_force_the_guest_off(site, hung):
+    line, shown_us = site.buttons(hung)["Force off"], site.get(hung).created_us
+    site.clock.advance(60)
+    now_s = site.clock() // SECOND_US
+    record_outside(
+        site,
+        task(shown_us // SECOND_US - 1, "start", 300),
+        task(now_s, "reset", 100),
+        task(now_s, "snapshot", 300),
+        task(now_s, "shutdown", 300, outcome="failed"),
+    )
+    assert "Force off" in site.buttons(hung)
+    assert "Force off" in site.thread(hung)
+    assert site.press(line, shown_us).filing
+
+    record_outside(site, task(now_s, "reset", 300))
+    assert [*site.buttons(hung)] == ["Request again", "Full plan"]
+    assert "Force off" not in site.thread(hung)
+    assert site.press(line, shown_us).answer.refusal.code == "request.button-changed-outside"
+
+    site.clock.advance(60)
+    hung_again = site.finish("guest shutdown 300")
+    assert site.press(site.buttons(hung_again)["Force off"], shown_us).filing
+
+
+def test_thaw_ends_the_offer_to_force_the_guest_off(site, hung):
+    line, shown_us = site.buttons(hung)["Force off"], site.get(hung).created_us
+    site.change(unthawed_guests=frozenset({100, 300}))
+    site.clock.advance(60)
+    assert site.get(site.finish("guest thaw 100")).state is State.SUCCEEDED
+    assert "Force off" in site.buttons(hung)
+    assert site.get(site.finish("guest thaw 300")).state is State.SUCCEEDED
+    assert [*site.buttons(hung)] == ["Request again", "Full plan"]
+    assert "Force off" not in site.thread(hung)
+    assert site.press(line, shown_us).answer.refusal.code == "request.button-overtaken"
+
+
+def test_request_again_of_an_old_forced_stop_spares_the_guest(site):
+    forced = site.get(site.submit("guest shutdown 300 --force"))
+    site.act(InteractionType.CANCEL, forced.id, ALICE)
+
+    def request_again():
+        body = {"user": {"id": ALICE.account.user, "team_id": ALICE.account.team}}
+        return site.bot.handler.handle(parse_resubmit(body, {"action_ts": "0"}, forced, site.clock()))
+
+    assert request_again().filing
+    site.clock.advance(60)
+    assert site.get(site.finish("guest reboot 300")).state is State.SUCCEEDED
+    pressed = request_again()
+    assert pressed.filing is None
+    assert pressed.answer.refusal.code == "request.button-overtaken"
 
 
 def test_change_to_one_guest_of_a_list_keeps_the_step_for_another(site):
