@@ -267,6 +267,8 @@ class CommandPipeline[C: ConfiguredCluster]:
         """Raise `UserError` unless `run` would admit the command. `read_guests` is None if it names no guests yet."""
         self._admit(user, command, None)
         is_local = self._find_local_handler(command) is not None or not _reads_facts(command)
+        if command.cluster and not is_local:  # a stored request may name a cluster that was renamed or removed
+            self.chooser.choose(command.cluster, None, user)
         if cluster is None or (is_local and command.cluster is None):
             return
         self._admit(user, command, cluster)

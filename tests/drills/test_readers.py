@@ -20,3 +20,9 @@ def test_presses_leave_no_trace():
     drill.play("look")
     assert drill.statistics["buttons pressed by", "bob"] >= 2  # Approve and Deny
     assert (drill.request, requests.events(drill.request_id)) == before
+
+
+def test_request_of_a_renamed_cluster_is_not_offered_again():
+    drill = play("3; type guest reboot 200; rename; look")
+    cards = drill.deployment.receive_messages()
+    assert {button.action_id for card in cards for button in card.buttons} == {"form/plan"}
