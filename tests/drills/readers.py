@@ -8,7 +8,6 @@ from unittest.mock import patch
 from bot.approvals.request import State
 from bot.commands.replies.suggestions import list_commands
 from bot.commands.syntax.parser import parse
-from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import UserError
 from bot.core.times.parsing import Calendar
 from bot.core.wording.slash_command import slash_command
@@ -150,8 +149,8 @@ class Readers:
 
     def _press_command(self, view, button, user, *, is_current):
         line = without_cluster(button.value)
-        if button.action_id == _UNDO and is_current:  # of several commands, one may prepare the next
-            is_current = self._find_request(view).state is State.SUCCEEDED and len(self._find_undo(view)) == 1
+        if button.action_id == _UNDO:
+            is_current = is_current and self._must_undo_pass(view)
         is_form = button.kind == "fill" and not is_submitted_as_is(line)
         key = line, user.groups
         if key in self._admitted and (is_form or not is_current):
@@ -165,8 +164,6 @@ class Readers:
             answer = self._presses.admit(line, user)
         else:
             answer = self._run(line, user)
-            if button.action_id == _UNDO and _awaits_node(answer):
-                return
             if is_current and (is_operator(user) or answer.blocked):
                 self._drill.judge_button(line, self._describe(view), answer)
                 return
@@ -174,6 +171,11 @@ class Readers:
                 return
         if answer.refusal and not (answer.duplicate or answer.is_incomplete):
             self._fail(view, user, f"`{line}`", answer.refusal)
+
+    def _must_undo_pass(self, view):
+        """An Undo is part of the approved plan, so it cannot allow for faults. Of several commands, one prepares the next."""
+        has_faults = any(topic == "faults by kind" for topic, _ in self._drill.statistics)
+        return not has_faults and self._find_request(view).state is State.SUCCEEDED and len(self._find_undo(view)) == 1
 
     def _run(self, line, user):
         """People with the same groups get the same answer."""
@@ -223,13 +225,6 @@ class Readers:
         raise DrillFailedError(
             "refused button", f"{self._describe(view)} offers {user.name} {button}: {refusal.render('en')}"
         )
-
-
-def _awaits_node(answer):
-    """Return whether only an absent node is in the way. A dead node's removal, say, is undone after its repair."""
-    return answer.blocked and all(
-        finding.has(FindingTrait.NODE_ABSENT) for finding in answer.report.findings if finding.blocks
-    )
 
 
 def _describe_situation(request):
