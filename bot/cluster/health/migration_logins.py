@@ -103,7 +103,7 @@ CHECK = declare(
     Topic(
         "migration-logins",
         Text("SSH logins of failed migrations"),
-        lambda facts: (facts.read(SshTrust),) if facts.read(SshTrust).errors else (),
+        lambda facts: (facts.read(RecentTasks), facts.read(SshTrust)),
         unknown=_unknown,
     ),
     # Only the task's log names the target.

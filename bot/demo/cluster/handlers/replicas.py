@@ -5,6 +5,7 @@ import re
 from bot.cluster.pve.storage.datasets import ZfsDatasets
 from bot.cluster.pve.storage.local_volumes import LocalVolumes
 from bot.cluster.pve.storage.replicas import ReplicaSnapshots
+from bot.cluster.pve.storage.replication_runs import SyncProcesses
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.model.guest_starts import lacks_disk
 from bot.demo.cluster.model.guests import ZFS
@@ -21,6 +22,8 @@ _CREATED_S = 1_700_000_000
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
     if argv == LocalVolumes.ARGV:
         return ProcessOutput(_local_volumes(host))
+    if argv == SyncProcesses.ARGV:
+        return ProcessOutput()  # a simulated run ends at once
     if argv == ZfsDatasets.ARGV:
         return ProcessOutput(_datasets(host))
     return ProcessOutput("".join(_snapshots(host))) if argv == ReplicaSnapshots.ARGV else None
