@@ -3,6 +3,7 @@
 from collections.abc import Callable
 from typing import Any, cast
 
+from bot.approvals.decisions import BreakGlassPolicy
 from bot.commands.processor import CommandProcessor
 from bot.services.command_handler import CommandHandler
 from bot.services.command_intake import Directory
@@ -15,5 +16,11 @@ class Unused:
         raise NotImplementedError(name)
 
 
+class NoApprovals(Unused):
+    """Every reply asks which buttons it may have, and so whether break-glass is on."""
+
+    load_break_glass_policy = BreakGlassPolicy
+
+
 def read_only_handler(flow: CommandProcessor, directory: Directory, now_us: Callable[[], int]) -> CommandHandler:
-    return CommandHandler(flow, directory, Unused(), cast(Any, Unused()), now_us, lambda: "unused")
+    return CommandHandler(flow, directory, Unused(), cast(Any, NoApprovals()), now_us, lambda: "unused")

@@ -38,9 +38,9 @@ def offers(day, vmid):
 
 
 def listed_deletions(day):
-    return [
-        button.line.split()[3] for button in day.ask("guests --snapshots").report.buttons if "delsnap" in button.line
-    ]
+    """Return the snapshots that have a button of their own. The form for several names none."""
+    lines = [button.line.partition(" --cluster")[0].split() for button in day.ask("guests --snapshots").report.buttons]
+    return [name for words in lines if words[:2] == ["guest", "delsnapshot"] for name in words[3:]]
 
 
 @pytest.mark.parametrize(("free_gib", "has_room", "routine"), [(40, True, True), (8, True, False), (2, False, False)])

@@ -3,6 +3,7 @@
 import re
 import time
 from concurrent.futures import Future
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -14,6 +15,8 @@ from bot.connectors.ssh import messages
 from bot.connectors.ssh.cache import ReadCache
 from bot.connectors.ssh.login import Login
 from bot.core.action import READ_TIMEOUT_S, Severity
+from bot.demo.cluster.model.backup_task import VzdumpTask
+from bot.demo.cluster.model.guests import NFS
 from bot.demo.cluster.model.pve import GuestSnapshot
 from bot.demo.cluster.model.state import Power
 from bot.slack.views.small_type import render_pairs
@@ -61,11 +64,16 @@ def test_standalone_host_has_the_same_details():
     assert (details["ip_addresses"], details["last_backup_unknown"]) == (["10.20.1.10"], False)
 
 
+def backing_up(vmid):
+    task = VzdumpTask(SAMPLE.layout.nodes[2], NFS, (vmid,), int(time.time()), 0, percent=40)
+    return replace(changed(locks=((vmid, "backup"),)), backup_tasks=(task,), slow_guests=frozenset({vmid}))
+
+
 @pytest.mark.parametrize(
     ("vmid", "state", "edits", "reason"),
     [
         (121, SAMPLE, (), "stopped"),
-        (131, changed(locks=((131, "backup"),)), (), "locked"),
+        (131, backing_up(131), (), "locked"),
         (131, SAMPLE, ((".rrd", "wiki:running", "wiki:paused"),), "halted"),
         (131, SAMPLE.with_power(SAMPLE.layout.nodes[2], Power.OFF), (), "node-unreachable"),
     ],
