@@ -118,3 +118,9 @@ def test_affinity_rule_does_not_move_a_container_that_cannot_be_drained():
     drill = play(f"4 ha stopped together=ct:201,vm:302; undrainable 201; type reboot pve02 --minutes 2; {RUN}")
     assert drill.request.state is State.FAILED
     assert drill.oracle.history.homes[201] == "pve02"
+
+
+def test_guest_cannot_be_dismissed_while_its_node_is_silent():
+    drill = play("3 bmcs; watch; monitor-stop 200; watch; hide pve02; split pve02; wait 300; watch")
+    assert "guests dismiss 200" not in drill.fresh
+    assert "guests dismiss 200" in go_on(drill, "reconnect; wait 180; watch").fresh

@@ -53,6 +53,7 @@ class IncidentEntry:
         began_us: When its own incident began, if that was merged into a later one. The ledger names this time.
         is_outdated: Whether later events have made its text untrue.
         is_held: Whether it is part of a series of failures, and notifies only if it lasts.
+        is_unconfirmed: Whether the last poll could not see the down guest that it is about.
     """
 
     trouble: HealthIssue
@@ -68,6 +69,7 @@ class IncidentEntry:
     began_us: int = field(default=0, kw_only=True)
     is_outdated: bool = field(default=False, kw_only=True)
     is_held: bool = field(default=False, kw_only=True)
+    is_unconfirmed: bool = field(default=False, kw_only=True)
 
     @property
     def outcome(self) -> Resolution:

@@ -8,6 +8,7 @@ from bot.cluster.health.ha.unrestored import NOT_RESTORED
 from bot.cluster.health.host.previous_boot import UNCLEAN_RESTART
 from bot.cluster.health.nodes.shutdown import SHUTDOWN
 from bot.cluster.health.open_measures import RECOVERY
+from bot.core.down_guests import is_down_guest
 from bot.core.units import HOUR_US
 from bot.services.monitoring.incidents import Incident, IncidentEntry, MonitorState
 from bot.services.monitoring.resolution import describe_resolution
@@ -107,17 +108,27 @@ def _restate(incident: Incident, current: HealthSnapshot) -> Incident:
     if incident.over_us is not None:
         return incident
     if not is_outage(incident):
-        lines = tuple(_follow_repair(line, current) for line in incident.lines)
+        lines = tuple(_follow_repair(_confirm_guest(line, current), current) for line in incident.lines)
         return replace(incident, lines=lines, is_told=incident.is_told and lines == incident.lines)
     verdict = current.verdicts[STATUS].state
     # Figures in the text of an effect can change with each poll, and are not worth an edit of their own.
     is_edited = not incident.is_told or verdict != incident.verdict
-    lines = tuple(_restate_entry(line, current, is_edited=is_edited) for line in incident.lines)
+    lines = tuple(
+        _restate_entry(_confirm_guest(line, current), current, is_edited=is_edited) for line in incident.lines
+    )
     nodes = {name for line in lines for name in line.trouble.subjects}
     newer_disks = tuple(node for node in current.newer_disks if node in nodes)
     refused = tuple(node for node in current.refused_overwrites if node in nodes)
     restated = replace(incident, lines=lines, verdict=verdict, newer_disks=newer_disks, refused_overwrites=refused)
     return replace(restated, is_told=incident.is_told and restated == incident)
+
+
+def _confirm_guest(line: IncidentEntry, current: HealthSnapshot) -> IncidentEntry:
+    """Note whether a down guest is still seen. While its node is silent, it cannot even be dismissed."""
+    if line.over_us is not None or not is_down_guest(line.trouble):
+        return line
+    is_seen = any(topic_of(other) == topic_of(line.trouble) for other in current.troubles)
+    return replace(line, is_unconfirmed=not is_seen and not _seems_over(line.trouble, current))
 
 
 def _follow_repair(line: IncidentEntry, current: HealthSnapshot) -> IncidentEntry:

@@ -376,7 +376,7 @@ def _label_commands(incident: Incident, ongoing: list[IncidentEntry]) -> dict[st
 
 def _select_issues(incident: Incident, ongoing: list[IncidentEntry]) -> list[HealthIssue]:
     """Return the issues that get buttons."""
-    issues = [line.trouble for line in ongoing]
+    issues = [line.trouble for line in ongoing if not line.is_unconfirmed]
     if _dead_nodes(incident):  # the room goes to the headline, and to the steps that end the outage or protect data
         issues[1:] = [issue for issue in issues[1:] if issue.kind in _URGENT_FIXES or is_down_guest(issue)]
     if issues and issues[0].kind == QUORUM and issues[0].command.startswith("corosync stop"):
