@@ -138,3 +138,19 @@ def test_report_on_a_node_outside_the_cluster_shows_why(line):
     assert result.report.level is Severity.BAD, result.text
     assert crash_values(result.findings) == {("corosync", 3, "libnss3.so")}, result.text
     assert result.text.count("segfault at 0") <= 1 + (line == "nodes pve03")
+
+
+@pytest.mark.parametrize(
+    ("unit", "line"),
+    [("corosync", "corosync start"), ("pvestatd", "daemon restart pvestatd"), ("pve-ha-lrm", "daemon start")],
+)
+def test_card_of_another_start_warns_of_the_crashes(unit, line):
+    def plan(runs):
+        state = State("c-crashed" if unit == "corosync" else "0-control").set("units", {unit: CRASHED}, ["pve03"])
+        return with_runs(state, unit, runs).run(f"{line} --node pve03")
+
+    result = plan(THRICE)
+    assert not result.refused, result.text
+    assert crash_values(result.findings) == {(unit, 3, "libnss3.so")}
+    assert "dpkg -S libnss3.so" in result.finding("daemon.crashes-at-start").fix.render("en")
+    assert not crash_values(plan(THRICE[-1:]).findings)

@@ -5,6 +5,8 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import ClassVar, Self
 
+from bot.cluster.host.crash_advice import CrashFacts
+from bot.cluster.host.daemon_crashes import may_have_crashed
 from bot.cluster.certs.facts import ServedCertificate
 from bot.cluster.changes.ha_overwrites import FailbackFacts
 from bot.cluster.conf.model import CorosyncConf
@@ -71,6 +73,7 @@ class Facts(Membership):
     units: PerNode[ClusterUnits] = NO_ANSWERS
     approved: ApprovedPreconditions = field(default_factory=ApprovedPreconditions)
     bystanders: PerNode[Bystanders] = NOT_QUERIED
+    crashes: CrashFacts = field(default_factory=CrashFacts, kw_only=True)
     # The follow-ups for cluster services.
     conf: PerNode[CorosyncConf] = field(default=NOT_QUERIED, kw_only=True)
     power: PerNode[BmcState] = NOT_QUERIED
@@ -149,7 +152,8 @@ def followup_reads(args: Args, facts: Facts) -> FollowupReads:
         return {**reads, **cluster_reads(args.node, [PMXCFS], facts)}
     reads["jobs"] = {args.node: ShutdownJobs.ARGV}
     if not service.is_running:
-        return {**reads, "log": {args.node: DaemonLog.argv(args.unit)}}
+        crashes = CrashFacts.followup_reads(args.node) if may_have_crashed(args.unit, service) else {}
+        return {**reads, **crashes, "log": {args.node: DaemonLog.argv(args.unit)}}
     if args.unit in PROBED:
         reads["probes"] = {args.node: DaemonProbe.ARGV}
     if args.unit == "pveproxy":

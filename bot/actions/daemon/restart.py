@@ -87,6 +87,7 @@ def _sends_to_newer_disks(node: NodeName, facts: Facts) -> bool:
 
 def _notes(args: Args, facts: Facts, service: Service) -> Iterator[Finding]:
     values = {"node": args.node, "unit": args.unit}
+    yield from facts.crashes.warn(args.node, {args.unit: service})
     yield from report.check_disabled(args, facts)
     if (log := facts.log.by_node.get(args.node)) and log.error and service.failed:
         yield Finding(Severity.NOTE, LAST_ERROR.format(**values, line=log.error))

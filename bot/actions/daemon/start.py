@@ -4,6 +4,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from typing import ClassVar, Self
 
+from bot.cluster.host.crash_advice import CrashFacts
+from bot.cluster.host.daemon_crashes import may_have_crashed
 from bot.actions.daemon import restart
 from bot.actions.daemon.facts import Facts, cluster_reads, normalize_unit
 from bot.actions.daemon.rejoin import DIAGNOSE, check_rejoin
@@ -48,7 +50,10 @@ def _units(args: _Args, facts: Facts) -> tuple[str, ...]:
 def _followup_reads(args: _Args, facts: Facts) -> FollowupReads:
     if args.node not in facts.units.by_node or args.node not in facts.identity.by_node:
         return {}
-    return cluster_reads(args.node, facts.started_units or _units(args, facts), facts)
+    reads = cluster_reads(args.node, facts.started_units or _units(args, facts), facts)
+    if any(may_have_crashed(*unit) for unit in facts.units.by_node[args.node].by_name.items()):
+        return {**reads, **CrashFacts.followup_reads(args.node)}
+    return reads
 
 
 def _check(args: _Args, facts: Facts) -> list[Finding]:
@@ -79,6 +84,7 @@ def _notes(node: NodeName, units: Sequence[str], facts: Facts) -> Iterator[Findi
     jobs = facts.jobs.by_node.get(node)
     if jobs and jobs.has_watchdog and (PMXCFS in units or facts.pmxcfs_hangs(node)):
         yield Finding(Severity.WARNING, _WATCHDOG_EXPIRES.format(node=node))
+    yield from facts.crashes.warn(node, {unit: service for unit, service in states.by_name.items() if unit in units})
     for unit, line in find_errors(node, units, facts):
         if states.by_name[unit].result == "exit-code":
             yield Finding(Severity.NOTE, restart.LAST_ERROR.format(unit=unit, line=line))

@@ -3,6 +3,8 @@
 from collections.abc import Iterator
 from dataclasses import replace
 
+from bot.cluster.host.crash_advice import CrashFacts
+from bot.cluster.host.services import COROSYNC, Services
 from bot.actions.corosync.service import replication, scripts, second_quorum
 from bot.actions.corosync.service.table import node_table, report_data
 from bot.cluster.changes.return_offers import offer_return
@@ -50,6 +52,9 @@ def followup_reads(args: Args, facts: Facts) -> FollowupReads:
         reads["start_qnetd"] = {args.node: Paths.argv((), (port,))}
     if not facts.in_ring(args.node) and args.node in facts.identity.by_node and restore_command(args.node, facts.views):
         reads["start_files"] = dict.fromkeys((args.node, facts.views.lowest_node), Fingerprints.ARGV)
+    unit = facts.unit.by_node.get(args.node)
+    if unit and unit.active == "failed":
+        reads |= {"start_services": {args.node: Services.ARGV}, **CrashFacts.followup_reads(args.node)}
     return reads
 
 
@@ -160,6 +165,7 @@ def check(args: Args, facts: Facts) -> list[Finding]:
         *checks.check_no_pending_change(facts),
         *second_quorum.check(args, facts),
         *replication.check(args, facts),
+        *_check_crashes(node, facts),
         *_notes(args, facts),
     ]
     if isinstance(args, replication.StartArgs):
@@ -206,6 +212,11 @@ def _check_conf_matches(args: Args, facts: Facts) -> Iterator[Finding]:
         text = OTHER_FILE.format(node=node, own=config_version(local), rest=config_version(other))
         yield with_restore_offer(blocker(text, COPY_CONF), node, facts.views)
     yield from checks.lint_findings(lint(local, node) if local else (), LINT_ERROR)
+
+
+def _check_crashes(node: NodeName, facts: Facts) -> Iterator[Finding]:
+    if services := facts.start_services.by_node.get(node):
+        yield from facts.crashes.warn(node, {COROSYNC: services.by_name[COROSYNC]})
 
 
 def _check_key(node: NodeName, facts: Facts) -> Iterator[Finding]:

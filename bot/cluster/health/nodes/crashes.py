@@ -2,6 +2,7 @@
 
 from collections.abc import Iterable, Iterator
 
+from bot.cluster.host.crash_advice import count_crashes
 from bot.cluster.health.evidence import log_evidence, with_evidence, with_sentence, without_evidence
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.node_health import DAEMON_DOWN
@@ -9,7 +10,6 @@ from bot.cluster.health.nodes.file_repairs import restore_corosync
 from bot.cluster.health.nodes.service_repairs import crash_of, repair_crashes
 from bot.cluster.host.services import COROSYNC, PMXCFS
 from bot.core.action import Finding
-from bot.core.i18n import Text
 from bot.core.names import NodeName
 
 _UNITS = {"corosync.stopped": COROSYNC, "corosync.not-running": COROSYNC, "pmxcfs.not-mounted": PMXCFS}
@@ -34,12 +34,7 @@ def _explain(facts: Facts, finding: Finding, node: NodeName, unit: str) -> Findi
     finding = with_evidence(finding, log_evidence(node, crash.line))
     if not crash.is_repeated:
         return finding
-    count = (_CRASHED_IN if crash.file else _CRASHED).format(daemon=unit, starts=crash.failed_starts, file=crash.file)
-    finding = with_sentence(finding, count)
+    finding = with_sentence(finding, count_crashes(unit, crash))
     has_wrong_files = unit == COROSYNC and restore_corosync(facts, node) is not None
     repair = None if has_wrong_files else repair_crashes(facts, node, unit)
     return repair.apply(finding) if repair else finding
-
-
-_CRASHED = Text("{daemon} has crashed at each of its last {starts} starts")
-_CRASHED_IN = Text("{daemon} has crashed in {file} at each of its last {starts} starts")

@@ -3,6 +3,7 @@
 import shlex
 from dataclasses import dataclass, replace
 
+from bot.cluster.host.crash_advice import advise_on_crashes
 from bot.cluster.changes.recorded_harm import KEEP_DATA, check_newer_disks
 from bot.cluster.changes.return_offers import explain_unkept
 from bot.cluster.corosync.pmxcfs_log import match_pmxcfs_message
@@ -79,9 +80,8 @@ def repair_crashes(facts: Facts, node: NodeName, unit: str) -> Repair | None:
     crash = crash_of(facts, node, unit)
     if crash is None or not crash.is_repeated or not can_run_repair(facts, node):
         return None
-    verify = _VERIFY_FILE.format(file=crash.file) if crash.file else _VERIFY_ALL
     then_start = _THEN_START_COROSYNC if unit == COROSYNC else THEN_START_UNITS.format(units=unit)
-    return _manual(node, _START_IS_FUTILE, verify, _IF_INTACT, then_start)
+    return _manual(node, _START_IS_FUTILE, advise_on_crashes(node, crash), then_start)
 
 
 def _needs_qdevice(facts: Facts, node: NodeName) -> bool:
@@ -262,12 +262,6 @@ def _manual(node: NodeName, *steps: Text) -> Repair:
 
 _HANG_FIRST = Text("{node} cannot safely rejoin while /etc/pve does not answer on {hung}")
 _START_IS_FUTILE = Text("Another start is unlikely to help")
-_VERIFY_FILE = Text(
-    "On {node}, find the file's package (`dpkg -S {file}`), check it with `dpkg --verify`, and reinstall it if it is "
-    "damaged"
-)
-_VERIFY_ALL = Text("On {node}, look for damaged packages with `dpkg --verify`, and reinstall them")
-_IF_INTACT = Text("Otherwise, look for an incomplete upgrade, or test the node's memory")
 _THEN_START_COROSYNC = Text("Then run `{suggestion}`").suggest("corosync start --node {target}", has_button=False)
 _CAUSE = Text("Cause: {meaning}")
 _NAME_UNRESOLVED = Text("Its host name does not resolve to a non-loopback address")

@@ -4,6 +4,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from functools import cached_property
 
+from bot.cluster.host.crash_advice import CrashFacts
+from bot.cluster.host.services import Services
 from bot.cluster.changes.conf_lock import ConfChange
 from bot.cluster.changes.ha_overwrites import FailbackFacts
 from bot.cluster.conf.files import ConfCopies, LocalConf, SharedConf
@@ -74,6 +76,8 @@ class Facts(Membership):
     start_qnetd: PerNode[Paths] = field(default=NOT_QUERIED, kw_only=True)
     start_replication: PerNode[Replication] = field(default=NOT_QUERIED, kw_only=True)
     start_usage: PerNode[ClusterUsage] = field(default=NOT_QUERIED, kw_only=True)
+    start_services: PerNode[Services] = field(default=NOT_QUERIED, kw_only=True)
+    crashes: CrashFacts = field(default_factory=CrashFacts, kw_only=True)
     failback: FailbackFacts = field(default_factory=FailbackFacts, kw_only=True)
 
     @property
