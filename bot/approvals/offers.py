@@ -22,6 +22,19 @@ def offers_end_us(request: Request) -> int | None:
     return None
 
 
+def repeat_end_us(request: Request) -> int | None:
+    """Return when Request again is withdrawn, if it would cut a guest's power. Any other one stays."""
+    command = request.plan.command
+    if request.state in REPEATABLE and not request.overtaken_by and command and command.forces_guests:
+        return request.created_us + OFFER_US
+    return None
+
+
+def list_lapses_us(request: Request) -> list[int]:
+    """Return the times at which its card loses a button."""
+    return sorted(filter(None, (offers_end_us(request), repeat_end_us(request))))
+
+
 def without_old_offers(request: Request, now_us: int) -> Request:
     end_us = offers_end_us(request)
     return replace(request, next_steps=()) if end_us is not None and end_us <= now_us else request

@@ -42,6 +42,7 @@ class Cluster:
         load_work: Loads the bot's own runs in it.
         load_claimed_vmids: Loads the VMIDs that its open requests change or create.
         load_profiles: Loads its guests by VMID, as the health watch has last seen them.
+        load_frozen: Loads the VMIDs of the guests that the health watch reports as frozen.
         load_backup_record: Loads what the last poll has recorded of its backups.
         neighbors: The other configured clusters, which may use the same Proxmox Backup Server.
         web_url: The address of its web interface, if one is configured.
@@ -65,6 +66,7 @@ class Cluster:
     load_work: Callable[[int | None], Work] = field(default=lambda _read_us: NO_WORK, kw_only=True)
     load_claimed_vmids: Callable[[], ClaimedVmids] = field(default=ClaimedVmids, kw_only=True)
     load_profiles: Callable[[], Mapping[int, GuestProfile]] = field(default=dict, kw_only=True)
+    load_frozen: Callable[[], set[int]] = field(default=set, kw_only=True)
     load_backup_record: Callable[[], BackupRecord] = field(default=BackupRecord, kw_only=True)
     neighbors: tuple[Neighbor, ...] = field(default=(), kw_only=True)
     web_url: str = field(default="", kw_only=True)

@@ -11,6 +11,8 @@ from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import cache, cached_property, partial
 
+from bot.approvals.repository import RequestRepository
+from bot.services.lapsed_offers import LapsedOffers
 from bot.approvals.decisions import BreakGlassPolicy, decide
 from bot.approvals.delegation_record import DelegatedGuest, record_of
 from bot.approvals.messages import Interaction, InteractionType
@@ -41,6 +43,7 @@ class ButtonGate:
         find_guests: The guests by which a delegation is judged. One that it lacks counts as not delegated.
         stored: The request that the view is about, as it was hashed. A delegate is shown a screened copy.
         lapsed: The commands whose reason is gone, as `LapsedOffers` has found.
+        offers: Tells whether Request again is outdated.
     """
 
     at_us: int
@@ -52,6 +55,7 @@ class ButtonGate:
     find_guests: GuestSource = lambda _cluster: ()
     stored: Request | None = None
     lapsed: frozenset[str] = frozenset()
+    offers: LapsedOffers | None = None
     _lines: dict[tuple[str, str], bool] = field(default_factory=dict, init=False)
 
     def about(self, request: Request) -> ButtonGate:
@@ -77,6 +81,8 @@ class ButtonGate:
         return self._lines[line, cluster]
 
     def may_repeat(self, request: Request) -> bool:
+        if self.offers and not self.offers.may_repeat(self._find_stored(request), self.at_us):
+            return False
         return self.may_open(request) and self.may_run(request.plan.line, request.cluster)
 
     def restate(self, advice: Text, cluster: str) -> Text:
@@ -169,6 +175,7 @@ class Buttons:
     workflow: CommandProcessor
     who: Callable[[Account], User]
     load_glass: Callable[[], BreakGlassPolicy]
+    requests: RequestRepository
 
     def gate(self, reader: User | None, at_us: int, channel: str | None = None) -> ButtonGate:
         """Return the gate for a private view, or without a `reader` for a shared message."""
@@ -179,6 +186,7 @@ class Buttons:
             workflow=self.workflow,
             who=self.who,
             load_glass=cache(self.load_glass),
+            offers=LapsedOffers(self.requests, self.workflow.actions),
         )
 
     def gate_for_account(self, account: Account | None, at_us: int) -> ButtonGate:

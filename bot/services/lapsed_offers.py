@@ -4,7 +4,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from bot.approvals.next_steps import NextStep
-from bot.approvals.offers import OFFER_US, after_later_run, has_thawed, without_old_offers
+from bot.approvals.offers import OFFER_US, after_later_run, has_thawed, repeat_end_us, without_old_offers
 from bot.approvals.repository import RequestRepository
 from bot.approvals.request import OPEN, Request, State
 from bot.cluster.task_records.attribution import POWER_OPERATIONS
@@ -67,6 +67,11 @@ class LapsedOffers:
         if now_us - shown_us >= OFFER_US:
             return _TOO_OLD
         return _CHANGED_OUTSIDE if self._was_powered_outside(plan.cluster, command.guests, shown_us) else None
+
+    def may_repeat(self, request: Request, now_us: int) -> bool:
+        """Return whether Request again is still offered. Only that of a forced stop or reset lapses."""
+        end_us = repeat_end_us(request)
+        return end_us is None or (now_us < end_us and not self.check_force(request.plan, request.created_us, now_us))
 
     def _was_powered_outside(self, cluster: str, vmids: Iterable[int], since_us: int) -> bool:
         for vmid in vmids:

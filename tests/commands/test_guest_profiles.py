@@ -215,3 +215,16 @@ def test_many_guests_take_one_short_line_that_names_the_worst():
     assert "No backup (150) · Last backup unknown (160) · Last backup 2027-01-15 11:53:21 UTC or newer" in text
     ((_, lines),) = profile_rows(replace(make_plan(), profiles=tuple(profiles)))
     assert len(lines.render("en").splitlines()) == len(profiles)
+
+
+def test_card_names_a_freeze_that_the_watch_has_seen_until_it_ends(site):
+    def freezes(line):
+        return [finding.command for finding in site.plan(line).findings if finding.code == "guest.thaw-failed"]
+
+    site.change(unthawed_guests=frozenset({100}))
+    assert not freezes("guest shutdown 100"), "a guest that is not reported is not read"
+    site.poll()
+    assert freezes("guest shutdown 100") == freezes("guest reboot 100,300") == ["guest thaw 100"]
+    assert not freezes("guest shutdown 300")
+    site.change(unthawed_guests=frozenset())
+    assert not freezes("guest shutdown 100")

@@ -4,6 +4,7 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Any, ClassVar, Self, cast
 
+from bot.actions.guest.thaw.scripts import GuestFreeze
 from bot.actions.guest.reads import GuestBackupTasks, GuestProcess, GuestState
 from bot.cluster.changes.approved_guests import ApprovedGuest, ApprovedGuests
 from bot.cluster.ha.balancer import LoadBalancer
@@ -122,6 +123,8 @@ class Facts(guests.Facts):
 @dataclass(frozen=True, kw_only=True)
 class PowerFacts(Facts):
     """The facts of `start`, `shutdown` and `reboot`, for which a guest that disarmed HA ignores is an ordinary one."""
+
+    freezes: PerNode[GuestFreeze] = NOT_QUERIED
 
     def is_ha(self, guest: Resource) -> bool:
         manager = self.ha_facts.state

@@ -3,9 +3,13 @@
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field, replace
 from functools import wraps
+from typing import cast
 
+from bot.actions.guest.thaw.scripts import FreezeState, GuestFreeze
+from bot.cluster.pve.guests.freeze import FROZEN, offer_thaw
+from bot.core.reads import StagedReads
 from bot.actions.guest import binding, checks, outcome, paused
-from bot.actions.guest.facts import Facts, Selected, ShutdownArgs, ha_move_reads, select, state_reads
+from bot.actions.guest.facts import Facts, PowerFacts, Selected, ShutdownArgs, ha_move_reads, select, state_reads
 from bot.actions.guest.reads import RUNNING, STOPPED, GuestState
 from bot.cluster.changes.approved_guests import ApprovedGuest
 from bot.cluster.ha.status import DISARMED, ERROR, IGNORE_MODE
@@ -81,7 +85,27 @@ def offer_force(result: Report, guest: Selected, subcommand: str) -> Report:
         via=guest.node,
         is_standalone=guest.is_standalone,
     )
-    return replace(result, headline=offer.text, findings=(offer, *result.findings), web_target=target)
+    findings = (*_offer_thaw(guest), offer, *result.findings)
+    return replace(result, headline=offer.text, findings=findings, web_target=target)
+
+
+def with_freeze_read(args: ShutdownArgs, facts: Facts, reads: FollowupReads) -> FollowupReads:
+    """After a run, ask the agent of a VM that has not shut down whether it is frozen."""
+
+    def ask_agent(later: Facts) -> FollowupReads:
+        guest = select(args, later)
+        is_same_process = later.approved_guest.pid in {None, _state(guest).pid}
+        if guest.entry.kind == LXC or guest.status != RUNNING or not is_same_process:
+            return {}
+        return {"freezes": {guest.node: GuestFreeze.argv(guest.id)}}
+
+    return StagedReads(reads, ask_agent) if facts.approved else reads
+
+
+def _offer_thaw(guest: Selected) -> Iterator[Finding]:
+    freeze = cast("PowerFacts", guest.facts).freezes.by_node.get(guest.node)
+    if freeze and freeze.state is FreezeState.FROZEN:
+        yield replace(offer_thaw(FROZEN, guest.entry), level=Severity.WARNING)
 
 
 def _command(guest: Selected, subcommand: str) -> str:

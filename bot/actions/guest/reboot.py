@@ -27,7 +27,8 @@ _MARGIN_S = 120
 def _followup_reads(args: ShutdownArgs, facts: Facts) -> FollowupReads:
     guest = select(args, facts)
     is_released = guest.is_ha and (guest.entry.kind == LXC or timed_force.is_timed(args))
-    return {**boot_reads(args, facts), **(ha_move_reads(guest) if is_released else {})}
+    reads = {**boot_reads(args, facts), **(ha_move_reads(guest) if is_released else {})}
+    return force.with_freeze_read(args, facts, reads)
 
 
 def check(args: ShutdownArgs, facts: Facts) -> list[Finding]:

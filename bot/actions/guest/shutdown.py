@@ -36,7 +36,8 @@ _SETTLE_S = 60  # HA takes up to three rounds to record a resource that it has t
 def _followup_reads(args: ShutdownArgs, facts: Facts) -> FollowupReads:
     guest = select(args, facts)
     configs = paused.storage_reads(guest) if force.is_forced(args) else config_reads(guest)
-    return {**state_reads(args, facts), **start_check_reads(guest), **configs, **ha_move_reads(guest)}
+    reads = {**state_reads(args, facts), **start_check_reads(guest), **configs, **ha_move_reads(guest)}
+    return reads if force.is_forced(args) else force.with_freeze_read(args, facts, reads)
 
 
 def check(args: ShutdownArgs, facts: Facts) -> list[Finding]:

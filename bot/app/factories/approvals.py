@@ -514,7 +514,14 @@ def with_polled_guests(workflow: CommandProcessor, engine: Engine, clock: Clock)
             return {}
         return guest_profiles.decode_profiles(snapshot.guest_profiles)
 
-    clusters = {name: replace(each, load_profiles=partial(load, name)) for name, each in workflow.clusters.items()}
+    def load_frozen(name: str) -> set[int]:
+        snapshot = snapshots.last().get(name)
+        return snapshot.frozen_guests if snapshot else set()
+
+    clusters = {
+        name: replace(each, load_profiles=partial(load, name), load_frozen=partial(load_frozen, name))
+        for name, each in workflow.clusters.items()
+    }
     return replace(workflow, clusters=with_backup_records(clusters, snapshots))
 
 

@@ -5,6 +5,7 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any
 
+from bot.commands.plans.known_freezes import with_known_freezes
 from bot.approvals.delegation_record import terms_of
 from bot.approvals.requirements import ApprovalRequirements, describe_approvers, require_reason_and_ticket
 from bot.cluster.operations.rollout.command import RolloutChange
@@ -70,6 +71,7 @@ class Proposer:
         requirements = requirements_of(plan, command, self.rules, self.delegations)
 
         plan = with_receiver_health(plan, command, facts, collector, partial(self.mark, command, cluster.name))
+        plan = with_known_freezes(plan, facts, cluster, collector)
         plan = with_cut_evidence(plan, cluster.bmcs, cluster.load_measures)
         if admission is None:  # a delegated team may not see a node's power state
             plan = restate_plan(plan, facts, collector)

@@ -9,6 +9,7 @@ from typing import Any
 
 import msgspec
 
+from bot.cluster.health.guests import frozen
 from bot.actions import status
 from bot.actions.certs import status as certs
 from bot.actions.links import status as links
@@ -205,6 +206,11 @@ class HealthSnapshot:
     refused_overwrites: tuple[str, ...] = field(default=(), kw_only=True, compare=False)
     protections: Mapping[str, str] = field(default_factory=dict, kw_only=True, compare=False)
     near_limit: tuple[str, ...] = field(default=(), kw_only=True, compare=False)
+
+    @property
+    def frozen_guests(self) -> set[int]:
+        subjects = [issue.subject for issue in self.troubles if issue.kind == frozen.ALERT_KIND and issue.subject]
+        return {vmid for subject in subjects for vmid in subject.guests}
 
     @property
     def _is_blind(self) -> bool:

@@ -12,7 +12,7 @@ from slack_sdk.web.async_client import AsyncWebClient
 
 from bot.approvals.delegate_views import screen_request
 from bot.approvals.messages import REPLY_SUFFIX, OutboundMessage
-from bot.approvals.offers import offers_end_us, without_old_offers
+from bot.approvals.offers import list_lapses_us, without_old_offers
 from bot.approvals.own_guests import is_delegated
 from bot.approvals.queue import Turn
 from bot.approvals.repository import Card, CardRepository, CorruptRequestError, QueueEntry, RequestRepository
@@ -196,8 +196,7 @@ class CardSync:
 
     async def _sync_follower(self, card: Card, request: Request) -> None:
         """Replace an outdated reply with the card. A modal that was closed, or shows something else, is left alone."""
-        end_us = offers_end_us(request)
-        has_expired = end_us is not None and end_us <= self.now_us()
+        has_expired = any(at_us <= self.now_us() for at_us in list_lapses_us(request))
         if request.version > card.drawn or has_expired:
             if not await asyncio.to_thread(self._may_see, card, request):
                 await self._schedule_retry(card, "no access", None)
@@ -209,7 +208,10 @@ class CardSync:
                 await self._retry_follower(card, is_final=is_final)
                 return
         shown = replace(card, drawn=request.version)
-        await asyncio.to_thread(self.cards.drawn, shown, now_us=self.now_us(), again_us=None if has_expired else end_us)
+        await asyncio.to_thread(self.cards.drawn, shown, now_us=self.now_us(), again_us=self._next_lapse_us(request))
+
+    def _next_lapse_us(self, request: Request) -> int | None:
+        return next((at_us for at_us in list_lapses_us(request) if at_us > self.now_us()), None)
 
     async def _sync_reply(self, card: Card, request: Request) -> None:
         """Take the changes that have lapsed off a report in the thread or in a direct message."""
@@ -372,7 +374,7 @@ class CardSync:
             del self._sent[next(iter(self._sent))]
         may_await_agent = request.state is State.RUNNING and request.plan.subcommand == "snapshot"
         again_us = self.now_us() + RECHECK_US if may_await_agent or request.state in RECHECKED else None
-        again_us = again_us or offers_end_us(without_old_offers(request, self.now_us()))
+        again_us = again_us or self._next_lapse_us(request)
         await asyncio.to_thread(self.cards.drawn, card, now_us=self.now_us(), again_us=again_us)
 
     async def _require_internal(self, place: str, *, now: bool) -> None:

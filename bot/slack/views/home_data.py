@@ -222,7 +222,7 @@ class HomeLoader:
         return tuple(waiting), tuple(rollouts), tuple(self._with_gates(mine, gate))
 
     def _build_gate(self, who: User) -> ButtonGate:
-        return Buttons(self.workflow, self.who, self.glass).gate(who, self.requests.clock_us())
+        return Buttons(self.workflow, self.who, self.glass, self.requests).gate(who, self.requests.clock_us())
 
     def _with_gates(self, requests: Iterable[Request], gate: ButtonGate) -> list[ActionableRequest]:
         return [

@@ -511,7 +511,8 @@ class SqlRequestRepository:
             if earlier is None:
                 continue
             after = revise(earlier)
-            if after == earlier:
+            # Request again on a forced stop is judged when its card is drawn.
+            if after == earlier and (offers.repeat_end_us(earlier) or 0) <= self.now_us():
                 continue
             values = {"next_steps": after.next_steps, "overtaken_by": after.overtaken_by}
             _compare_and_set(connection, earlier, {**values, "version": earlier.version + 1})

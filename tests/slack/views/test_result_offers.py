@@ -3,8 +3,10 @@
 import pytest
 
 from bot.approvals.messages import InteractionType
-from bot.approvals.offers import OFFER_US
-from bot.approvals.request import State
+from bot.approvals.offers import OFFER_US, list_lapses_us
+from bot.approvals.request import State, Trigger
+from bot.slack.views.request_card import render_card
+from tests.demo.request_cards import blocks_text
 from bot.core.i18n import Text
 from bot.core.units import SECOND_US
 from bot.services.lapsed_offers import withdraw_outdated_offers
@@ -150,6 +152,39 @@ def test_request_again_of_an_old_forced_stop_spares_the_guest(site):
     pressed = request_again()
     assert pressed.filing is None
     assert pressed.answer.refusal.code == "request.button-overtaken"
+
+
+@pytest.mark.parametrize("reason", ["reboot", "outside", "age"])
+def test_outdated_forced_stop_loses_request_again(site, reason):
+    forced = site.submit("guest shutdown 300 --force")
+
+    def read_card():
+        request = site.get(forced)
+        gate = site.bot.handler.buttons.gate(None, site.clock()).about(request)
+        return blocks_text(render_card(request, site.clock(), "en", gate=gate).blocks)
+
+    site.move(forced, Trigger.EXPIRE)
+    assert "Request again" in read_card()
+    site.clock.advance(60)
+    drawn = site.get(forced)
+    if reason == "reboot":
+        site.finish("guest reboot 300")
+    elif reason == "outside":
+        record_outside(site, task(site.clock() // SECOND_US, "reset", 300))
+    else:
+        site.clock.advance(OFFER_US // SECOND_US)
+    assert "Request again" not in read_card()
+    is_due = any(at_us <= site.clock() for at_us in list_lapses_us(drawn))
+    assert site.get(forced).version > drawn.version or is_due, "the card is not redrawn"
+
+
+@pytest.mark.parametrize("line", ["guest shutdown 100", "guest reboot 100", "guest shutdown 100,300"])
+def test_frozen_vm_that_does_not_shut_down_is_offered_a_thaw_first(site, line):
+    site.change(hung_guests=frozenset({100}), unthawed_guests=frozenset({100}))
+    id_ = site.finish(line)
+    first, second, *_ = (step.command for step in site.get(id_).next_steps if step.parsed)
+    assert (first.startswith("guest thaw 100"), "--force" in second) == (True, True)
+    assert "has frozen its file systems" in site.thread(id_)
 
 
 def test_change_to_one_guest_of_a_list_keeps_the_step_for_another(site):

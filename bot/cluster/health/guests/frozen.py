@@ -13,6 +13,8 @@ from bot.core.action import Finding, PerNode
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text
 
+ALERT_KIND = "guest-frozen"
+
 
 def find_frozen_guests(
     facts: Facts, exits: PerNode[GuestExits], only: Container[int] | None = None
@@ -49,7 +51,7 @@ CHECK = declare(
     without_alert=(freeze.MAY_BE_FROZEN.code,),
     alerts=(
         Alert(
-            "guest-frozen",
+            ALERT_KIND,
             {(*NODE, "vmid"): (freeze.NOT_THAWED, freeze.FROZEN)},
             near_limit=_list_unasked,
             resolved=Text("Guest {vmid} is no longer reported as frozen on {node}"),

@@ -167,7 +167,7 @@ class FailedThaw:
                 finding = replace(finding, fix=REVIVE_AGENT.format(vmid=guest.id), command="")
             yield finding
         if self.gap is AddressGap.FROZEN and not self.errors:
-            yield _offer_thaw(FROZEN, guest)
+            yield offer_thaw(FROZEN, guest)
 
 
 def parse_failed_thaws(lines: Iterable[str], replies: Iterable[str], output: CommandResult) -> dict[int, FailedThaw]:
@@ -220,13 +220,13 @@ def check_freeze(log: str, guest: GuestEntry, *, has_copy: bool) -> list[Finding
 
 def _describe_failed_thaw(guest: GuestEntry, line: str) -> Finding:
     if guest.kind != LXC:
-        return _offer_thaw(NOT_THAWED.format(line=line), guest)
+        return offer_thaw(NOT_THAWED.format(line=line), guest)
     values = {"guest": _label(guest), "node": guest.node, "vmid": guest.id, "line": line}
     text = _CONTAINER_NOT_THAWED.format(**values, command=_container_command(guest, line))
     return Finding(Severity.BAD, text, subject=_subject(guest))
 
 
-def _offer_thaw(text: Text, guest: GuestEntry) -> Finding:
+def offer_thaw(text: Text, guest: GuestEntry) -> Finding:
     text = text.format(guest=_label(guest), node=guest.node, vmid=guest.id)
     fix = _THAW.format(vmid=guest.id)
     return Finding(Severity.BAD, text, fix, command=f"guest thaw {guest.id}", subject=_subject(guest))
