@@ -86,7 +86,7 @@ def offer_force(result: Report, guest: Selected, subcommand: str) -> Report:
         is_standalone=guest.is_standalone,
     )
     findings = (*_offer_thaw(guest), offer, *result.findings)
-    return replace(result, headline=offer.text, findings=findings, web_target=target)
+    return replace(result, headline=findings[0].text, findings=findings, web_target=target)
 
 
 def with_freeze_read(args: ShutdownArgs, facts: Facts, reads: FollowupReads) -> FollowupReads:

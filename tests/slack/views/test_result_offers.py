@@ -184,7 +184,9 @@ def test_frozen_vm_that_does_not_shut_down_is_offered_a_thaw_first(site, line):
     id_ = site.finish(line)
     first, second, *_ = (step.command for step in site.get(id_).next_steps if step.parsed)
     assert (first.startswith("guest thaw 100"), "--force" in second) == (True, True)
-    assert "has frozen its file systems" in site.thread(id_)
+    thread = site.thread(id_)
+    assert "has frozen its file systems" in thread
+    assert thread.index("guest thaw 100") < thread.index("--force")
 
 
 def test_change_to_one_guest_of_a_list_keeps_the_step_for_another(site):
