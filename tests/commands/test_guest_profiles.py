@@ -146,8 +146,10 @@ def test_own_reads_win_over_the_poll(site):
     assert (profile.pool, profile.backup_s) == ("test", NOON_S)
 
 
-def test_node_change_reads_the_guests_that_it_stops(site):
+def test_node_change_describes_the_guests_that_it_stops_from_the_poll(site):
     site.list_backups(f"200 qemu {NOON_S} 0\n")
+    assert site.profile("reboot pve02 --shutdown 200").pool is None
+    site.poll()
     assert site.plan("evacuate pve02").profiles == ()
     profile = site.profile("reboot pve02 --shutdown 200")
     assert (profile.vmid, profile.pool, profile.backup_s) == (200, "shop", NOON_S)

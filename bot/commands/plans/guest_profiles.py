@@ -53,7 +53,7 @@ def with_guest_profiles(plan: Plan, facts: Any, cluster: Cluster, collector: Fac
         profiles = {vmid: with_latest_backup(profile, listed) for vmid, profile in profiles.items()}
     profiles = _with_known_labels(profiles, plan, facts)
 
-    if not all(map(_is_complete, profiles.values())):
+    if _is_worth_reading(plan) and not all(map(_is_complete, profiles.values())):
         read = read_profiles(collector, cluster.cache, facts, _list_nodes(plan))
         profiles = {vmid: _fill_gaps(profile, read.get(vmid)) for vmid, profile in profiles.items()}
     return replace(plan, profiles=tuple(profiles.values()))
@@ -61,8 +61,7 @@ def with_guest_profiles(plan: Plan, facts: Any, cluster: Cluster, collector: Fac
 
 def _puts_guests_at_stake(plan: Plan) -> bool:
     """Return whether the plan stops guests or can lose their data. A team's own command may do either."""
-    findings = [finding for finding in plan.findings if not finding.is_context]
-    if plan.action == RUN_ACTION or any(finding.has(FindingTrait.LOSES_DATA) for finding in findings):
+    if _may_lose_data(plan):
         return True
     if plan.guest_effect is GuestEffect.MOVES:  # a container cannot migrate live
         guests = ApprovedGuests.from_stored(plan.preconditions).guests
@@ -71,7 +70,20 @@ def _puts_guests_at_stake(plan: Plan) -> bool:
         return plan.guest_effect in {GuestEffect.STOPS, GuestEffect.RESTARTS}
     if plan.scope:
         return bool(plan.scope.guests.shutdown or plan.scope.guests.restarted)
-    return any(finding.has(FindingTrait.DOWNTIME) for finding in findings)
+    return _has_own_finding(plan, FindingTrait.DOWNTIME)
+
+
+def _is_worth_reading(plan: Plan) -> bool:
+    """Leave a node's clean shutdown of its guests to the poll, because reading costs three more rounds."""
+    return plan.guest_effect is not GuestEffect.UNDECLARED or _may_lose_data(plan)
+
+
+def _may_lose_data(plan: Plan) -> bool:
+    return plan.action == RUN_ACTION or _has_own_finding(plan, FindingTrait.LOSES_DATA)
+
+
+def _has_own_finding(plan: Plan, trait: FindingTrait) -> bool:
+    return any(finding.has(trait) and not finding.is_context for finding in plan.findings)
 
 
 def _with_known_labels(profiles: Mapping[int, GuestProfile], plan: Plan, facts: Any) -> dict[int, GuestProfile]:

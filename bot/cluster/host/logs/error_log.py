@@ -61,8 +61,9 @@ class ErrorLog:
     def parse(cls, output: CommandResult) -> Self:
         """Errors quote no log line, because they may be logged."""
         *rows, last_row = output.stdout.removesuffix("\n").split("\n")
-        if output.exit != 0 or last_row != "end":
-            raise ParseError(f"line {len(rows) + 1}: incomplete, exit code {output.exit}. {output.stderr}".strip())
+        incomplete = f"line {len(rows) + 1}: incomplete, exit code {output.exit}. {output.stderr}".strip()
+        if output.exit != 0:
+            raise ParseError(incomplete)
         messages: dict[str, tuple[int, str, str, str]] = {}
         lines = []
         unread_s = 0
@@ -77,6 +78,8 @@ class ErrorLog:
             if match is None or match[3] not in messages:
                 raise ParseError(f"line {number}: expected a journal entry")
             lines.append(ErrorLine(int(match[1]), int(match[2]), *messages[match[3]]))
+        if last_row != "end":
+            raise ParseError(incomplete)
         lines.reverse()  # so that lines of the same time keep their order
         lines.sort(key=lambda line: line.at_us)
         return cls(tuple(lines), unread_s, output.sent_at_us // SECOND_US)
