@@ -15,6 +15,7 @@ from bot.core.names import NodeName
 from bot.core.units import DAY_S, HOUR_S
 from tests.field.failed_operations_helpers import ADDRESS, ReplicationSite, is_followup
 from tests.field.node import NOW
+from tests.support.recorded_host import recorded
 
 EVERYWHERE = ["diagnose", "status", "replication", "watch"]
 SSH = "/usr/bin/ssh -e none -o 'BatchMode=yes' -o 'HostKeyAlias=pve02' root@{address}"
@@ -224,3 +225,10 @@ def test_script_tells_a_living_process_from_a_reused_pid(tmp_path):
 def test_unexpected_output_is_an_error(fact, code, stdout, stderr):
     with pytest.raises(ParseError):
         fact.parse(CommandResult(NodeName("pve01"), code, stdout, stderr))
+
+
+@pytest.mark.parametrize(
+    ("state", "is_alive"), [("healthy", {}), ("running", {(100, "pve02"): True}), ("killed", {(100, "pve02"): False})]
+)
+def test_processes_as_recorded(state, is_alive):
+    assert SyncProcesses.parse(recorded(SyncProcesses, state)).is_alive == is_alive

@@ -292,7 +292,6 @@ EVIDENCE = {
     "Storages": HEALTHY,
     "Subscription": pve_manager("PVE/API2/Subscription.pm"),
     "TagAccess": Source("pve-guest-common", "6.0.16", ("src/PVE/GuestHelpers.pm",)),
-    "SyncProcesses": guest_common("src/PVE/ReplicationState.pm"),
     "TaskHistory": TASK_FILES,
     "TaskLogs": SCRIPTS,
     "MigrationTargets": TASK_FILES,
