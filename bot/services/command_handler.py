@@ -51,7 +51,9 @@ class CommandHandler:
 
     @property
     def buttons(self) -> Buttons:
-        return Buttons(self.workflow, self.directory.who, self.approvals.load_break_glass_policy, self.approvals.requests)
+        return Buttons(
+            self.workflow, self.directory.who, self.approvals.load_break_glass_policy, self.approvals.requests
+        )
 
     def handle(self, asked: InboundCommand, track: CollectorHook | None = None) -> HandledCommand:
         replies = CommandReplies(
