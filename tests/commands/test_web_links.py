@@ -163,6 +163,7 @@ NOT_LINKED = (
     # These do not send the reader there.
     *("For what was done in", "To give them up", "Delete the duplicate line", "/etc/pve/nodes/{name} is left over"),
     "Only requests to the bot are listed",
+    "This button is outdated",
     "Accounts and SSH keys in",  # printed by `init`
     "Delete files in the VM",  # shown in a guest's details, which have the links
     "{name} in Proxmox VE",  # the label of a link

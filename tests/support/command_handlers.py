@@ -20,6 +20,7 @@ class NoApprovals(Unused):
     """Every reply asks which buttons it may have, and so whether break-glass is on."""
 
     load_break_glass_policy = BreakGlassPolicy
+    requests = Unused()
 
 
 def read_only_handler(flow: CommandProcessor, directory: Directory, now_us: Callable[[], int]) -> CommandHandler:

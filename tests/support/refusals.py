@@ -90,6 +90,7 @@ NEVER_BLOCKING = {
     "tasks.unresolved",
     "unit.failed",
     "unit.not-started",
+    "tasks.lock-held",
 }
 # tests/commands/test_broken_nodes.py has the cases of these, for all changes.
 OF_BROKEN_NODES = {
