@@ -87,10 +87,10 @@ NEVER_BLOCKING = {
     "remove.referenced-by-storage",
     "service.not-running",
     "tasks.hook-message",
+    "tasks.lock-held",
     "tasks.unresolved",
     "unit.failed",
     "unit.not-started",
-    "tasks.lock-held",
 }
 # tests/commands/test_broken_nodes.py has the cases of these, for all changes.
 OF_BROKEN_NODES = {
