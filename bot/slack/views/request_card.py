@@ -411,7 +411,7 @@ def _render_rollout_body(request: Request, children: Sequence[Request], language
     downtime, work, effects = (
         render_downtime(plan, language),
         render_work(plan, language, is_abridged=True),
-        render_effects(plan, language, with_undo=False),  # it is the same for every rollout, and the form has it
+        render_effects(plan, language, with_undo=may_undo(request)),
     )
     room -= length([*downtime, *work, *effects])
     risks = render_first_risks(plan, language, room)

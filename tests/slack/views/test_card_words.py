@@ -171,9 +171,10 @@ def test_a_deletion_still_says_that_it_is_final(render):
 
 def test_rollout_leaves_to_its_form_what_every_update_has():
     request = pending_request(ROLLOUT)
-    assert count_words(card(request)) <= 125
+    assert count_words(card(request)) <= 130
+    assert "Packages are not rolled back" in card(request)
     assert labels(request, "bob")[0] != "Approve"  # nobody approves it without the form
-    for words in ("Packages: 8 per node", "Reboots: 3 of 3 nodes", "not rolled back"):
+    for words in ("Packages: 8 per node", "Reboots: 3 of 3 nodes"):
         assert (words in card(request), words in form(request)) == (False, True)
 
 
