@@ -17,6 +17,8 @@ from tests.support.tool_counter import Round, list_rounds
 _VM, _CT, _HA_VM, _HA_CT, _OTHER_VM = 100, 101, 102, 103, 104
 _SINGLE = {"VM": (_VM,), "container": (_CT,), "HA VM": (_HA_VM,), "HA container": (_HA_CT,)}
 _SINGLE_AND_LIST = {**_SINGLE, "list": (_VM, _CT, _OTHER_VM)}
+# Without a recent poll, a change that can lose data lists the backups on each storage for its card, side by side.
+_LISTINGS = 4
 # The guests that each subcommand is tried on, and the most tools, which is also the most rounds.
 GUEST_CASES = {
     "start": (_SINGLE_AND_LIST, 1),
@@ -28,7 +30,7 @@ GUEST_CASES = {
     "unlock": (_SINGLE, 0),
     "snapshot": (_SINGLE_AND_LIST, 0),
     "rollback": (_SINGLE, 5),  # one listing of backups for each storage, and one to find the card's backup again
-    "delsnapshot": (_SINGLE, 0),
+    "delsnapshot": (_SINGLE, _LISTINGS),
     "backup": (_SINGLE_AND_LIST, 5),
     "restore": (_SINGLE, 25),  # the listings of backups, the configs in three backups, and the target's checks
 }
@@ -63,7 +65,7 @@ def cases() -> Iterator[Case]:
             yield Case(f"guest {subcommand}, {kind}", line.rstrip(), limit)
     for subcommand, guests in _FORCED_CASES.items():
         for kind, (vmid,) in guests.items():
-            yield Case(f"guest {subcommand} --force, {kind}", f"guest {subcommand} {vmid} --force", 0)
+            yield Case(f"guest {subcommand} --force, {kind}", f"guest {subcommand} {vmid} --force", _LISTINGS)
     for command, limit in _NODE_LIMITS.items():
         yield Case(command, f"{command} pve02", limit)
 

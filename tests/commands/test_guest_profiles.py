@@ -76,7 +76,7 @@ def summarize(*profiles, action="guest"):
 def test_without_a_poll_the_backups_are_listed(site):
     site.list_backups(f"100 qemu {NOON_S - HOUR_S} 0\n")
     listings = site.record_listings()
-    profile = site.profile("guest reboot 100")
+    profile = site.profile("guest reboot 100 --force")
     assert (profile.pool, profile.backup_s, profile.are_backups_listed) == ("shop", NOON_S - HOUR_S, True)
     assert profile.tags is not None
     assert listings
@@ -128,12 +128,18 @@ def test_job_that_writes_to_a_directory_is_not_no_backup(site):
     assert not site.profile("guest reboot 100").are_backups_listed
 
 
+def test_a_change_that_loses_no_data_reads_only_pool_and_tags(site):
+    site.list_backups(f"100 qemu {NOON_S} 0\n")
+    profile = site.profile("guest reboot 100")
+    assert (profile.pool, profile.tags, profile.backup_s, profile.has_search_failed) == ("shop", ("web",), 0, False)
+
+
 def test_old_poll_is_not_used(site):
     site.list_backups(f"100 qemu {NOON_S - HOUR_S} 0\n")
     site.poll()
     site.clock.advance(3 * HOUR_S)
     site.list_backups(f"100 qemu {NOON_S} 0\n")
-    assert site.profile("guest reboot 100").backup_s == NOON_S
+    assert site.profile("guest reboot 100 --force").backup_s == NOON_S
 
 
 def test_own_reads_win_over_the_poll(site):

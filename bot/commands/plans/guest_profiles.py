@@ -5,7 +5,7 @@ A recheck does not come here, so a new backup or tag never supersedes a request.
 """
 
 from collections import defaultdict
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
@@ -53,8 +53,8 @@ def with_guest_profiles(plan: Plan, facts: Any, cluster: Cluster, collector: Fac
         profiles = {vmid: with_latest_backup(profile, listed) for vmid, profile in profiles.items()}
     profiles = _with_known_labels(profiles, plan, facts)
 
-    if _is_worth_reading(plan) and not all(map(_is_complete, profiles.values())):
-        read = read_profiles(collector, cluster.cache, facts, _list_nodes(plan))
+    if _has_deciding_gap(plan, profiles.values()):
+        read = read_profiles(collector, cluster.cache, facts, _list_nodes(plan), lists_backups=_may_lose_data(plan))
         profiles = {vmid: _fill_gaps(profile, read.get(vmid)) for vmid, profile in profiles.items()}
     return replace(plan, profiles=tuple(profiles.values()))
 
@@ -73,9 +73,15 @@ def _puts_guests_at_stake(plan: Plan) -> bool:
     return _has_own_finding(plan, FindingTrait.DOWNTIME)
 
 
-def _is_worth_reading(plan: Plan) -> bool:
-    """Leave a node's clean shutdown of its guests to the poll, because reading costs three more rounds."""
-    return plan.guest_effect is not GuestEffect.UNDECLARED or _may_lose_data(plan)
+def _has_deciding_gap(plan: Plan, profiles: Collection[GuestProfile]) -> bool:
+    """Return whether to read. The last backup decides only if data can be lost, and listing it starts Perl tools.
+
+    A node's clean shutdown of its guests is left to the poll, because reading costs three more rounds.
+    """
+    lacks_labels = any(profile.pool is None or profile.tags is None for profile in profiles)
+    if _may_lose_data(plan):
+        return lacks_labels or not all(map(_was_searched, profiles))
+    return lacks_labels and plan.guest_effect is not GuestEffect.UNDECLARED
 
 
 def _may_lose_data(plan: Plan) -> bool:
@@ -97,10 +103,6 @@ def _with_known_labels(profiles: Mapping[int, GuestProfile], plan: Plan, facts: 
         if pools := known[PoolMembers].by_node.get(NodeName(guest.node)):
             labelled[guest.vmid] = replace(labelled[guest.vmid], pool=pools.by_id.get(guest.vmid, ""))
     return labelled
-
-
-def _is_complete(profile: GuestProfile) -> bool:
-    return profile.pool is not None and profile.tags is not None and _was_searched(profile)
 
 
 def _was_searched(profile: GuestProfile) -> bool:

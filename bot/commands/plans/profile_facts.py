@@ -35,7 +35,7 @@ class ProfileFacts(backups.BackupFacts):
 
 
 def read_profiles(
-    collector: FactCollector, cache: SlowReader | None, known: Any, nodes: Sequence[NodeName]
+    collector: FactCollector, cache: SlowReader | None, known: Any, nodes: Sequence[NodeName], *, lists_backups: bool
 ) -> dict[int, GuestProfile]:
     """Return the guests that share an /etc/pve with the plan's `nodes`. If those are down, another member is asked."""
     failed = collector.failed_nodes()
@@ -54,8 +54,11 @@ def read_profiles(
         return {}
     source = source if source in facts.readers else facts.readers[0]
     # No step rests on these reads, so the cache may answer.
-    facts = replace(collector, cache=cache).gather_followups(facts, partial(_followup_reads, source))
-    return _build_profiles(facts, source)
+    facts = replace(collector, cache=cache).gather_followups(
+        facts, partial(_followup_reads, source, lists_backups=lists_backups)
+    )
+    profiles = _build_profiles(facts, source)
+    return _with_backups(profiles, facts) if lists_backups else profiles
 
 
 def _as_seen_from(source: NodeName, facts: ProfileFacts) -> ProfileFacts:
@@ -72,13 +75,11 @@ def _as_seen_from(source: NodeName, facts: ProfileFacts) -> ProfileFacts:
     )
 
 
-def _followup_reads(source: NodeName, facts: ProfileFacts) -> FollowupReads:
-    return {
-        "index": {source: GuestIndex.ARGV},
-        "options": {source: BackupOptions.ARGV},
-        "pools": {source: PoolMembers.ARGV},
-        "listings": _listing_reads(facts),
-    }
+def _followup_reads(source: NodeName, facts: ProfileFacts, *, lists_backups: bool) -> FollowupReads:
+    labels = {"index": {source: GuestIndex.ARGV}, "pools": {source: PoolMembers.ARGV}}
+    if not lists_backups:
+        return labels
+    return {**labels, "options": {source: BackupOptions.ARGV}, "listings": _listing_reads(facts)}
 
 
 def _listing_reads(facts: ProfileFacts) -> PromptReads:
@@ -89,11 +90,17 @@ def _listing_reads(facts: ProfileFacts) -> PromptReads:
 def _build_profiles(facts: ProfileFacts, source: NodeName) -> dict[int, GuestProfile]:
     index = facts.index.by_node.get(source)
     pools = facts.pools.by_node.get(source)
-    # While a listing takes too long, the cache gives the one before.
-    is_outdated = listing_age_s(facts) > min(_listing_reads(facts).max_age_s, INTERACTIVE.max_age_s) + _LISTING_WAIT_S
     profiles = {}
     for guest in index.by_id.values() if index else ():
-        profile = GuestProfile(guest.id, pools.by_id.get(guest.id, "") if pools else None, guest.tags)
-        profile = with_latest_backup(profile, facts)
-        profiles[guest.id] = replace(profile, are_backups_listed=False) if is_outdated else profile
+        profiles[guest.id] = GuestProfile(guest.id, pools.by_id.get(guest.id, "") if pools else None, guest.tags)
     return profiles
+
+
+def _with_backups(profiles: dict[int, GuestProfile], facts: ProfileFacts) -> dict[int, GuestProfile]:
+    # While a listing takes too long, the cache gives the one before.
+    is_outdated = listing_age_s(facts) > min(_listing_reads(facts).max_age_s, INTERACTIVE.max_age_s) + _LISTING_WAIT_S
+    completed = {}
+    for vmid, profile in profiles.items():
+        with_backup = with_latest_backup(profile, facts)
+        completed[vmid] = replace(with_backup, are_backups_listed=False) if is_outdated else with_backup
+    return completed
