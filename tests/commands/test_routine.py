@@ -341,7 +341,7 @@ def test_a_requester_without_slack_asks_a_colleague():
     assert shell.current_requirements(proposal.plan) == proposal.requirements
 
 
-@pytest.mark.parametrize(("rules", "routine", "approved"), [(RULES, 6, 5), (OLD_RULES, 0, 11), ((), 0, 6)])
+@pytest.mark.parametrize(("rules", "routine", "approved"), [(RULES, 7, 5), (OLD_RULES, 0, 12), ((), 0, 6)])
 def test_help_follows_the_policy(rules, routine, approved):
     answer = replace(processor(rules=rules), actions=with_help(all_actions())).process("help guest", OPERATOR)
     text = " ".join(Result(answer).text.split())

@@ -74,11 +74,12 @@ def test_reports_name_the_fence_of_a_possible_majority_without_a_button():
         assert f"/pve-cluster {FENCE}" in drill.shown, event
 
 
-def test_refusal_ends_with_the_fence(capsys):
+def test_refusal_offers_the_fence_before_the_override(capsys):
     report = play(f"{FROZEN}; type expected 1").answer.report
     print_report(report, "en")
-    assert capsys.readouterr().out.endswith(f"/pve-cluster {FENCE}\n")
-    assert render_report(report, "en", "")[-1].text.endswith(FENCE)
+    in_slack = "\n".join(block.text for block in render_report(report, "en", ""))
+    for shown in (capsys.readouterr().out, in_slack):
+        assert shown.rindex(FENCE) < shown.index("you can override")
 
 
 def test_every_report_offers_the_same_single_node():
