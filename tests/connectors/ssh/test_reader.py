@@ -32,6 +32,7 @@ VALID = (
         "pve-cluster-bot qdevice pve01",
         "/root/.ssh/authorized_keys",
         "nfs:backup/vzdump-qemu-100-2027_01_09-02_00_00.vma.zst",
+        "/var/log/pve/replicate/100-0",
         "s=0123456789abcdef0123456789abcdef;i=1f2;b=a0",
         "00004482:0001B91B:6B36C054:00000000",
         LOG,

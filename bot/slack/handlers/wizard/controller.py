@@ -124,9 +124,11 @@ class Wizard:
         """Query the hosts, then resume the user's draft or start a new one."""
         answer = self.ask(command)
         report = answer.report
-        if report is None or answer.cluster is None or not report.data.get("networks") or report.data["is_complete"]:
+        if report is None or answer.cluster is None or not report.data.get("networks"):
             return render_error_modal(report.headline if report else answer.refusal or FAILED, language)
         offer, saved = Inventory.of(report.data), self.load_draft(command.account, answer.cluster)
+        if report.data["is_complete"] and saved is None:  # a draft resumes at its checklist, which has the next steps
+            return render_error_modal(report.headline, language)
         new = Draft(answer.cluster, command.channel or "", offer, name=offer.default_name(answer.cluster))
         draft = replace(saved.with_inventory(offer), channel=new.channel) if saved else new
         draft = replace(draft, thread=command.thread)
