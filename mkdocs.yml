@@ -59,6 +59,7 @@ nav:
       - commands/logs.md
       - commands/run.md
       - commands/guest.md
+      - commands/restore.md
       - commands/impact.md
       - commands/recover.md
       - commands/return.md

@@ -62,7 +62,8 @@ def test_sweep_covers_every_command_that_takes_a_node():
 @pytest.mark.parametrize("line", LINES)
 def test_reply_has_the_evidence_and_the_buttons(line):
     result = run(sample_site(), line, bmcs=FakeBmcs({DEAD: FROZEN}))
-    assert changes_offered(result) - {"power off new03"} == {CYCLE, RECOVER}
+    alternatives = {"guest migrate 110 new02"} if line == f"guest migrate 110 {DEAD}" else set()
+    assert changes_offered(result) - {"power off new03"} == {CYCLE, RECOVER, *alternatives}
     shown = "\n".join(block.text for block in render_report(result.report, "en", "lab"))
     for part in ("on but silent", "DIMM A1 failed", f"Run: {CYCLE}", f"Run: {RECOVER}"):
         assert part in shown

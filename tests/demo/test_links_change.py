@@ -38,5 +38,5 @@ def test_a_link_is_added_ranked_and_removed(demo: Demo) -> None:
 
 def test_removing_only_link_between_two_nodes_is_refused(demo: Demo) -> None:
     demo.sim("link", node="pve03", link=0, up=False)
-    assert "is the only working link between these nodes" in demo.send_command("links remove 1")
+    assert "is known to work between these nodes" in demo.send_command("links remove 1")
     demo.sim("link", node="pve03", link=0, up=True)

@@ -10,12 +10,15 @@ import pytest
 from sqlalchemy import Engine
 
 from bot import store
+from bot.approvals.messages import Interaction, InteractionType
 from bot.approvals.request import State, Trigger
 from bot.approvals.requirements import ApproverQuota
 from bot.commands.policy import Rule
 from bot.config.schema import ReadingTable
 from bot.core.action import Risk
 from bot.core.events import Event, EventType
+from bot.core.i18n import UserError
+from bot.core.identity import Account
 from bot.demo.slack.server import LocalSlack
 from bot.ledger.query import Scope
 from bot.services.audit import export_plan, export_service
@@ -169,7 +172,10 @@ async def test_export_requires_confirmation_by_requester(slack: SlackHarness) ->
     async with slack.open():
         await slack.send_command("audit export --format csv")
         await slack.send_command("requests req1", "U0CAROL")
-        assert "the requester" in await slack.told("U0CAROL", "approve", slack.card("D0CAROL"))
+        assert "approve" not in slack.buttons(slack.card("D0CAROL"))
+        press = Interaction(InteractionType.APPROVE, "req1", "button", slack.request().plan_hash)
+        with pytest.raises(UserError, match="the requester"):
+            await asyncio.to_thread(slack.made.approvals.handle, press, Account("T0LOCAL", "U0CAROL"))
         await slack.runs()
     assert files(slack, ALICE) == []
     assert slack.events(EventType.AUDIT_EXPORTED) == []
