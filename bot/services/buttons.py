@@ -11,11 +11,10 @@ from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import cache, cached_property, partial
 
-from bot.approvals.repository import RequestRepository
-from bot.services.lapsed_offers import LapsedOffers
 from bot.approvals.decisions import BreakGlassPolicy, decide
 from bot.approvals.delegation_record import DelegatedGuest, record_of
 from bot.approvals.messages import Interaction, InteractionType
+from bot.approvals.repository import RequestRepository
 from bot.approvals.request import Request
 from bot.cluster.changes.approved_guests import ApprovedGuests
 from bot.commands.delegation.guests import PooledGuest
@@ -29,6 +28,7 @@ from bot.core.plan import Plan
 from bot.core.wording.slash_command import slash_command
 from bot.services.approval_service import WITH_BREAK_GLASS, CurrentPolicyView, may_request
 from bot.services.delegates.requests import has_access, is_of_team
+from bot.services.lapsed_offers import LapsedOffers
 
 
 @dataclass(frozen=True, kw_only=True)

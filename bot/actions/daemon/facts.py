@@ -5,8 +5,6 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import ClassVar, Self
 
-from bot.cluster.host.crash_advice import CrashFacts
-from bot.cluster.host.daemon_crashes import may_have_crashed
 from bot.cluster.certs.facts import ServedCertificate
 from bot.cluster.changes.ha_overwrites import FailbackFacts
 from bot.cluster.conf.model import CorosyncConf
@@ -18,6 +16,8 @@ from bot.cluster.health.reads import NO_ANSWERS
 from bot.cluster.host.bystanders import Bystanders
 from bot.cluster.host.clock import Clock
 from bot.cluster.host.cluster_units import RRDCACHED, STARTABLE, ClusterUnits, StrayFiles
+from bot.cluster.host.crash_advice import CrashFacts
+from bot.cluster.host.daemon_crashes import may_have_crashed
 from bot.cluster.host.daemon_probe import PROBED, DaemonProbe, DaemonProcess
 from bot.cluster.host.identity import Identity
 from bot.cluster.host.logs.daemon_log import DaemonLog

@@ -4,8 +4,6 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from typing import ClassVar, Self
 
-from bot.cluster.host.crash_advice import CrashFacts
-from bot.cluster.host.daemon_crashes import may_have_crashed
 from bot.actions.daemon import restart
 from bot.actions.daemon.facts import Facts, cluster_reads, normalize_unit
 from bot.actions.daemon.rejoin import DIAGNOSE, check_rejoin
@@ -14,6 +12,8 @@ from bot.actions.daemon.selection import find_hung_pmxcfs, select_units
 from bot.actions.daemon.start_report import check_not_started, find_errors, name_units, report_start
 from bot.actions.daemon.start_step import start_units
 from bot.cluster.host.cluster_units import FIREWALL, GUESTS, LRM, QDEVICE, RRDCACHED, SCHEDULER, STARTABLE
+from bot.cluster.host.crash_advice import CrashFacts
+from bot.cluster.host.daemon_crashes import may_have_crashed
 from bot.cluster.host.services import COROSYNC, CRM, PMXCFS, RESTARTABLE
 from bot.cluster.quorum.votes import unchanged_votes
 from bot.core import overrides

@@ -4,8 +4,8 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Any, ClassVar, Self, cast
 
-from bot.actions.guest.thaw.scripts import GuestFreeze
 from bot.actions.guest.reads import GuestBackupTasks, GuestProcess, GuestState
+from bot.actions.guest.thaw.scripts import GuestFreeze
 from bot.cluster.changes.approved_guests import ApprovedGuest, ApprovedGuests
 from bot.cluster.ha.balancer import LoadBalancer
 from bot.cluster.ha.facts import service_id

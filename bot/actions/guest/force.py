@@ -5,18 +5,17 @@ from dataclasses import dataclass, field, replace
 from functools import wraps
 from typing import cast
 
-from bot.actions.guest.thaw.scripts import FreezeState, GuestFreeze
-from bot.cluster.pve.guests.freeze import FROZEN, offer_thaw
-from bot.core.reads import StagedReads
 from bot.actions.guest import binding, checks, outcome, paused
 from bot.actions.guest.facts import Facts, PowerFacts, Selected, ShutdownArgs, ha_move_reads, select, state_reads
 from bot.actions.guest.reads import RUNNING, STOPPED, GuestState
+from bot.actions.guest.thaw.scripts import FreezeState, GuestFreeze
 from bot.cluster.changes.approved_guests import ApprovedGuest
 from bot.cluster.ha.status import DISARMED, ERROR, IGNORE_MODE
 from bot.cluster.operations.guests import force as scripts
 from bot.cluster.operations.guests import steps
 from bot.cluster.operations.ha_effects import check_ha_effects
 from bot.cluster.placement.checks import check_balancer
+from bot.cluster.pve.guests.freeze import FROZEN, offer_thaw
 from bot.cluster.pve.resources import LXC
 from bot.cluster.pve.usage import FAILED_STATES
 from bot.cluster.work import Operation
@@ -24,6 +23,7 @@ from bot.core.action import NOT_QUERIED, Finding, FollowupReads, Json, Report, S
 from bot.core.attachments import WebTarget
 from bot.core.finding_traits import FindingTrait
 from bot.core.i18n import Text, suggest
+from bot.core.reads import StagedReads
 from bot.core.run_result import NEVER_RAN_KEY
 from bot.core.step_intents import ForceOff, ResetVm
 from bot.core.timed_force import was_force_cancelled

@@ -5,7 +5,6 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any
 
-from bot.commands.plans.known_freezes import with_known_freezes
 from bot.approvals.delegation_record import terms_of
 from bot.approvals.requirements import ApprovalRequirements, describe_approvers, require_reason_and_ticket
 from bot.cluster.operations.rollout.command import RolloutChange
@@ -20,6 +19,7 @@ from bot.commands.plans import broken_nodes, planner
 from bot.commands.plans.builder import PlanBuilder, has_blocker
 from bot.commands.plans.cut_evidence import with_cut_evidence
 from bot.commands.plans.guest_profiles import with_guest_profiles
+from bot.commands.plans.known_freezes import with_known_freezes
 from bot.commands.plans.receiver_health import with_receiver_health
 from bot.commands.reads.collectors import Observation
 from bot.commands.replies.powered_off import restate_plan

@@ -9,7 +9,6 @@ from typing import Any
 
 import msgspec
 
-from bot.cluster.health.guests import frozen
 from bot.actions import status
 from bot.actions.certs import status as certs
 from bot.actions.links import status as links
@@ -25,7 +24,7 @@ from bot.cluster.health.corosync.power_loss import NO_POWER
 from bot.cluster.health.declaration import EVERYWHERE, Alert, Observed, with_reads
 from bot.cluster.health.evidence import impact_rank, without_evidence
 from bot.cluster.health.facts import quick_followups
-from bot.cluster.health.guests import backups
+from bot.cluster.health.guests import backups, frozen
 from bot.cluster.health.guests.sightings import sight_guests
 from bot.cluster.health.nodes import absence, shutdown
 from bot.cluster.health.nodes.power import (

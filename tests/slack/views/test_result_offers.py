@@ -5,15 +5,15 @@ import pytest
 from bot.approvals.messages import InteractionType
 from bot.approvals.offers import OFFER_US, list_lapses_us
 from bot.approvals.request import State, Trigger
-from bot.slack.views.request_card import render_card
-from tests.demo.request_cards import blocks_text
 from bot.core.i18n import Text
 from bot.core.units import SECOND_US
 from bot.services.lapsed_offers import withdraw_outdated_offers
 from bot.slack.handlers.payloads import parse_resubmit
 from bot.slack.views.plan import UNDO
+from bot.slack.views.request_card import render_card
 from bot.store.db.engine import write_tx
 from bot.store.ledger.chain import append_event
+from tests.demo.request_cards import blocks_text
 from tests.slack.views.results import site as site  # noqa: PLC0414 - a fixture
 from tests.support.builders import ALICE
 from tests.support.outside_changes import as_event, task

@@ -3,15 +3,15 @@
 from collections.abc import Iterator
 from dataclasses import replace
 
-from bot.cluster.host.crash_advice import CrashFacts
-from bot.cluster.host.services import COROSYNC, Services
 from bot.actions.corosync.service import replication, scripts, second_quorum
 from bot.actions.corosync.service.table import node_table, report_data
 from bot.cluster.changes.return_offers import offer_return
 from bot.cluster.conf.files import config_version
 from bot.cluster.conf.lint.engine import lint
 from bot.cluster.conf.model import CorosyncConf
+from bot.cluster.host.crash_advice import CrashFacts
 from bot.cluster.host.network.reachability import Paths, PortState
+from bot.cluster.host.services import COROSYNC, Services
 from bot.cluster.operations.boot_check import with_split
 from bot.cluster.operations.corosync_service import checks, messages
 from bot.cluster.operations.corosync_service.checks import LINT_ERROR

@@ -2,12 +2,12 @@
 
 from collections.abc import Iterable, Iterator
 
-from bot.cluster.host.crash_advice import count_crashes
 from bot.cluster.health.evidence import log_evidence, with_evidence, with_sentence, without_evidence
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.node_health import DAEMON_DOWN
 from bot.cluster.health.nodes.file_repairs import restore_corosync
 from bot.cluster.health.nodes.service_repairs import crash_of, repair_crashes
+from bot.cluster.host.crash_advice import count_crashes
 from bot.cluster.host.services import COROSYNC, PMXCFS
 from bot.core.action import Finding
 from bot.core.names import NodeName

@@ -3,7 +3,6 @@
 import shlex
 from dataclasses import dataclass, replace
 
-from bot.cluster.host.crash_advice import advise_on_crashes
 from bot.cluster.changes.recorded_harm import KEEP_DATA, check_newer_disks
 from bot.cluster.changes.return_offers import explain_unkept
 from bot.cluster.corosync.pmxcfs_log import match_pmxcfs_message
@@ -15,6 +14,7 @@ from bot.cluster.health.node_health import FREE
 from bot.cluster.health.nodes.watchdog_reset import may_hold_watchdog
 from bot.cluster.health.pmxcfs import ALSO_ENABLE, hosts_fix
 from bot.cluster.host.cluster_units import FIREWALL, LRM, QDEVICE, RRDCACHED, SCHEDULER, STARTABLE
+from bot.cluster.host.crash_advice import advise_on_crashes
 from bot.cluster.host.daemon_crashes import Crash, find_crash
 from bot.cluster.host.file_systems import CHECK_DISK, FREE_SPACE, FileSystem, FileSystems, Need
 from bot.cluster.host.logs.daemon_starts import DaemonStarts

@@ -4,8 +4,6 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from functools import cached_property
 
-from bot.cluster.host.crash_advice import CrashFacts
-from bot.cluster.host.services import Services
 from bot.cluster.changes.conf_lock import ConfChange
 from bot.cluster.changes.ha_overwrites import FailbackFacts
 from bot.cluster.conf.files import ConfCopies, LocalConf, SharedConf
@@ -17,9 +15,11 @@ from bot.cluster.ha.package import HaPackage
 from bot.cluster.ha.status import Ha, Lrms
 from bot.cluster.ha.watchdog import WatchdogState
 from bot.cluster.host.clock import Clock
+from bot.cluster.host.crash_advice import CrashFacts
 from bot.cluster.host.identity import Identity
 from bot.cluster.host.network.reachability import Paths
 from bot.cluster.host.network.udp_sockets import UdpSockets
+from bot.cluster.host.services import Services
 from bot.cluster.pve.guests.counts import Guests
 from bot.cluster.pve.storage.replication import Replication
 from bot.cluster.pve.usage import ClusterUsage
