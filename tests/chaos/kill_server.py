@@ -11,7 +11,7 @@ from sqlalchemy import ColumnElement, Engine, func, select
 
 from bot.approvals.labels import STATE_LABELS
 from bot.approvals.request import OPEN, Request, State
-from bot.core.units import HOUR_US
+from bot.core.units import MINUTE_US
 from bot.demo.slack.server import LocalSlack
 from bot.services.clock import now_us
 from bot.store import SqlRequestRepository, open_engine
@@ -91,7 +91,7 @@ class ServerEnvironment:
 
     def is_quiet(self) -> bool:
         """Return whether no command, message or card update is pending, apart from the expiry of a result's buttons."""
-        is_due = card.c.due_us < now_us() + HOUR_US
+        is_due = card.c.due_us < now_us() + 5 * MINUTE_US  # a reply with buttons is checked again after ten
         return self._no_rows_match(inbox.c.done_us.is_(None), outbox.c.done_us.is_(None), is_due)
 
     def is_answered(self) -> bool:
