@@ -13,6 +13,7 @@ from unittest.mock import patch
 
 from bot.app.factories import slack_parts
 from bot.services.requests_command import PERSON
+from bot.slack.api.rate_limit import UpdateBudget
 from bot.store import SqlCards, SqlOutbox
 from bot.store.repositories.cards import MIN_UPDATE_INTERVAL_US
 
@@ -106,8 +107,10 @@ class Workspace:
             assert not sender.failures.health_error(), f"{type(sender).__name__} failed"
 
     async def _sync_cards(self):
-        while await self._card_sync.sync_due():
-            pass
+        # A drill's clock stands still between commands, so Slack's rate limit would hold an approver's copy back.
+        with patch.object(UpdateBudget, "record_call"):
+            while await self._card_sync.sync_due():
+                pass
 
     async def api_call(self, method, *, json=None, **_others):
         if method == "conversations.info":
